@@ -212,14 +212,27 @@ func (s *Authorities) createIssuer(ctx context.Context, a *Authority, root *Issu
 		return nil, err
 	}
 	rec.Kind, rec.Region, rec.Zone, rec.Parent = string(Issuing), region, a.Zone, root.Name
-	if err := s.propose(ctx, state.Proposal{Actor: actor, Tenant: a.Tenant, Reason: reason,
-		Command: &clusterv1.CreateIssuer{Authority: authority, Issuer: rec}}); err != nil {
+	res, err := s.commit(ctx, state.Proposal{Actor: actor, Tenant: a.Tenant, Reason: reason, Command: &clusterv1.CreateIssuer{Authority: authority, Issuer: rec}})
+	if err != nil {
 		return nil, err
 	}
 	if a, err = s.Get(ctx, authority); err != nil {
 		return nil, err
 	}
-	return a.issuer(name), nil
+	return a.created(name, region, res)
+}
+
+// created finds the issuing CA that a command made. A repeated command made it the first time, perhaps under another name.
+func (a *Authority) created(name, region string, by state.Result) (*Issuer, error) {
+	for _, i := range a.Issuers {
+		if by.Repeated && i.Kind == Issuing && i.Region == region && i.CreateTime.Equal(by.Time) {
+			name = i.Name
+		}
+	}
+	if i := a.issuer(name); i != nil {
+		return i, nil
+	}
+	return nil, fault.New(fault.NotFound, "no-issuer", "the new issuing CA of %s has not reached this controller yet", region).Do("see `csm ca get %s`", resource.Last(a.Name))
 }
 
 func newestRoot(a *Authority) *Issuer {
@@ -241,11 +254,17 @@ func (s *Authorities) SetState(ctx context.Context, issuer string, st State, act
 }
 
 func (s *Authorities) propose(ctx context.Context, p state.Proposal) error {
+	_, err := s.commit(ctx, p)
+	return err
+}
+
+func (s *Authorities) commit(ctx context.Context, p state.Proposal) (state.Result, error) {
 	if err := s.announce(ctx, p); err != nil {
-		return err
+		return state.Result{}, err
 	}
-	if _, err := s.log.Propose(ctx, p); err != nil {
-		return err
+	res, err := s.log.Propose(ctx, p)
+	if err != nil {
+		return res, err
 	}
 	switch c := p.Command.(type) {
 	case *clusterv1.CreateAuthority:
@@ -253,7 +272,7 @@ func (s *Authorities) propose(ctx context.Context, p state.Proposal) error {
 	case *clusterv1.CreateIssuer:
 		s.Forget(c.Authority)
 	}
-	return nil
+	return res, nil
 }
 
 func (s *Authorities) algorithm(k algorithm.Key) (algorithm.Key, error) {

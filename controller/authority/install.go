@@ -53,9 +53,10 @@ func (s *Authorities) Install(ctx context.Context, name string, certs []*x509.Ce
 }
 
 // carryOut writes what was planned, and retires the issuers whose key was certified once more.
-func (s *Authorities) carryOut(ctx context.Context, p *installation, actor string) (*Issuer, error) {
+func (s *Authorities) carryOut(ctx context.Context, p *installation, actor string) (_ *Issuer, err error) {
+	var res state.Result
 	if !p.present {
-		if err := s.install(ctx, p, actor); err != nil {
+		if res, err = s.install(ctx, p, actor); err != nil {
 			return nil, err
 		}
 	}
@@ -63,7 +64,10 @@ func (s *Authorities) carryOut(ctx context.Context, p *installation, actor strin
 	if err != nil {
 		return nil, err
 	}
-	i := a.issuer(p.issuer)
+	i, err := a.created(p.issuer, p.region, res)
+	if err != nil {
+		return nil, err
+	}
 	for _, old := range a.ofKey(p.chain[0]) {
 		if old.Name == i.Name {
 			break
@@ -148,23 +152,23 @@ func (s *Authorities) answered(ctx context.Context, a *Authority, p *installatio
 }
 
 // install writes what was planned, the root first.
-func (s *Authorities) install(ctx context.Context, p *installation, actor string) error {
+func (s *Authorities) install(ctx context.Context, p *installation, actor string) (res state.Result, err error) {
 	if p.renews != nil {
 		sum := certificate.Fingerprint(p.chain[0].Raw)
 		p.key.Name = p.issuer + "/keys/" + hex.EncodeToString(sum[:4])
 		// The name says which certificate it is for: there is one already when an installation broke off behind this line.
 		if _, err := s.keys.CopyKey(ctx, p.renews.Key, p.key.Name, actor); err != nil && !fault.HasReason(err, "key-exists") {
-			return err
+			return res, err
 		}
 		if (&Issuer{Certificate: p.chain[0]}).Signatures() == HybridSignatures {
 			if _, err := s.keys.CopyKey(ctx, secondKey(p.renews.Key), secondKey(p.key.Name), actor); err != nil && !fault.HasReason(err, "key-exists") {
-				return err
+				return res, err
 			}
 		}
 	}
 	parent, err := s.installAbove(ctx, p.authority, p.key, p.chain[1:], actor)
 	if err != nil {
-		return err
+		return res, err
 	}
 	rec := s.record(p.issuer, p.key.Name, p.chain[0], Issuing, parent)
 	rec.Region, rec.BaseUrls, rec.CrlShards = p.region, s.baseURLs(ctx), uint32(s.options.CRLShards)
@@ -172,7 +176,7 @@ func (s *Authorities) install(ctx context.Context, p *installation, actor string
 		id := sha256.Sum256(p.chain[0].Raw)
 		rec.PublicId = hex.EncodeToString(id[:10])
 	}
-	return s.propose(ctx, state.Proposal{Actor: actor, Tenant: resource.Segment(p.authority, "tenants"), Reason: cmp.Or(p.reason, "issuing CA of "+p.region+", signed elsewhere"),
+	return s.commit(ctx, state.Proposal{Actor: actor, Tenant: resource.Segment(p.authority, "tenants"), Reason: cmp.Or(p.reason, "issuing CA of "+p.region+", signed elsewhere"),
 		Command: &clusterv1.CreateIssuer{Authority: p.authority, Issuer: rec}})
 }
 

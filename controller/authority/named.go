@@ -2,6 +2,7 @@ package authority
 
 import (
 	"context"
+	"crypto/rand"
 
 	"github.com/cassandra-security-manager/csm/controller/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -49,6 +50,7 @@ func (s *Authorities) announce(ctx context.Context, p state.Proposal) error {
 	if err != nil {
 		return err
 	}
-	_, err = s.log.Propose(ctx, state.Proposal{Actor: p.Actor, Tenant: p.Tenant, Reason: "its certificates name the OCSP responder", Command: &clusterv1.NameResponder{PublicId: i.PublicId}})
+	// Not under the idempotency key of the request: its repeat makes another key, with another public id.
+	_, err = s.log.Propose(ctx, state.Proposal{ID: rand.Text(), Actor: p.Actor, Tenant: p.Tenant, Reason: "its certificates name the OCSP responder", Command: &clusterv1.NameResponder{PublicId: i.PublicId}})
 	return err
 }

@@ -82,6 +82,10 @@ func New(store Store, log state.Log, kek *KEK, recipient string) *Keyring {
 func (k *Keyring) Public() []byte { return k.kek.Public() }
 
 func (k *Keyring) propose(ctx context.Context, p state.Proposal) error {
+	switch p.Command.(type) {
+	case *clusterv1.CreateKey, *clusterv1.HoldKey:
+		p.ID = rand.Text() // a repeated request has made another key: the outcome of the first one must not answer for it
+	}
 	_, err := k.log.Propose(ctx, p)
 	return err
 }

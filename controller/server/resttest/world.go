@@ -55,6 +55,7 @@ const TrustDomain = "0123456789abcdef.csm"
 // World is one controller with its REST port, an authority "internal" with an issuer in region eu, and the administrator ada.
 type World struct {
 	t         testing.TB
+	untilLoss atomic.Int64
 	Log       *statetest.Log
 	People    *people.People
 	Grace     *grace.Grace
@@ -82,7 +83,7 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	t.Helper()
 	ctx := context.Background()
 	w := &World{t: t, Log: statetest.New(t, people.Module(), grace.Module(), fleet.Module(rollout.Gate{}, rotation.Guard()), joining.Module(), rollout.Module(), rotation.Module(rotation.Rollouts{}), keyring.Module(), authority.Module(), rulebook.Module(), ledger.Module(authority.Issuers{}, rulebook.Guard(fleet.Guard)), members.Module(), systemca.Module(), uses.Module(), handout.Module())}
-	log := rest.Log(w.Log)
+	log := rest.Log(losingLog{w.Log, &w.untilLoss})
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
 	w.must(err)
 	ring := keyring.New(w.Log.Store, log, kek, "csm1")

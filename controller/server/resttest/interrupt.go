@@ -1,0 +1,25 @@
+package resttest
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/cassandra-security-manager/csm/controller/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// LoseAnswer has the nth command from now applied and its answer lost, as when a leader is killed at that moment.
+func (w *World) LoseAnswer(n int) { w.untilLoss.Store(int64(n)) }
+
+type losingLog struct {
+	state.Log
+	left *atomic.Int64
+}
+
+func (l losingLog) Propose(ctx context.Context, p state.Proposal) (state.Result, error) {
+	res, err := l.Log.Propose(ctx, p)
+	if l.left.Add(-1) == 0 {
+		return state.Result{}, fault.New(fault.Unknown, "outcome-unknown", "the leader was lost while it had the write")
+	}
+	return res, err
+}
