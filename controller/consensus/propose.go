@@ -67,7 +67,7 @@ func (n *Node) Propose(ctx context.Context, p state.Proposal) (state.Result, err
 		case decided:
 			r, err := state.DecodeOutcome(a.outcome, e.Kind)
 			n.owe(r.Index)
-			if !p.Whole {
+			if !p.Whole || err != nil { // the caller may decide anew, and must see why it was refused
 				_ = n.CatchUp(ctx)
 			}
 			return r, err

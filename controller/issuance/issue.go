@@ -223,8 +223,12 @@ func (s *Issuance) produce(ctx context.Context, o order) (*Issued, error) {
 			continue
 		}
 		again := fault.HasReason(err, "issuer-not-active") || fault.HasReason(err, "serial-used")
-		if !again || attempt == 2 {
+		if !again {
 			return nil, err
+		}
+		if attempt == 2 { // the request is in order: this controller has not applied the change yet
+			f := fault.From(err)
+			return nil, fault.New(fault.Unavailable, f.Reason, "%s", f.Message).Do("ask again, or ask another controller")
 		}
 		s.authorities.Forget(o.authority)
 	}
