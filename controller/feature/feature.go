@@ -32,6 +32,8 @@ type Loop struct {
 	Leader bool
 	// Every is the longest pause between two runs, Rest the shortest. A loop with neither runs once, until its context ends.
 	Every, Rest time.Duration
+	// Sparing is for work that grows with the fleet: after each run the loop also rests four times as long as the run took, up to 5 s.
+	Sparing bool
 	// Wake names resources of the state; a change of one ends the pause.
 	Wake []string
 	// Run does the work once. An error is logged, and the work is tried again after the pause.

@@ -258,6 +258,24 @@ func (b *blocking) refusal() error {
 		Do("wait: the controller says when it is worth asking again")
 }
 
+// blockers remembers the first blocking node of each cluster during one read: finding that there is none reads the whole ring.
+type blockers map[string]*blocking
+
+// of gives what blocker gives.
+func (known blockers) of(ctx context.Context, q state.Querier, node, cluster string, now int64) (b *blocking, err error) {
+	b, ok := known[cluster]
+	if !ok {
+		if b, err = blocker(ctx, q, "", cluster, now); err != nil {
+			return nil, err
+		}
+		known[cluster] = b
+	}
+	if b != nil && b.node == node {
+		return blocker(ctx, q, node, cluster, now)
+	}
+	return b, nil
+}
+
 func blocker(ctx context.Context, q state.Querier, node, cluster string, now int64) (*blocking, error) {
 	var b blocking
 	var since, until int64
@@ -270,8 +288,8 @@ func blocker(ctx context.Context, q state.Querier, node, cluster string, now int
 		b.since, b.until = state.Time(since), state.Time(until)
 		return &b, nil
 	}
-	ok, err = state.Found(q.QueryRowContext(ctx, `SELECT n.name, s.store FROM nodes n JOIN stores s ON s.node = n.name JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
-		WHERE n.cluster = ? AND n.name <> ? AND s.unproved = 1 AND g.state <> ? ORDER BY n.name, s.store LIMIT 1`, cluster, node, Revoked).Scan(&b.node, &b.unproved))
+	ok, err = state.Found(q.QueryRowContext(ctx, `SELECT n.name, s.store FROM stores s CROSS JOIN nodes n ON n.name = s.node JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
+		WHERE s.name BETWEEN ? AND ? AND n.name <> ? AND s.unproved = 1 AND g.state <> ? ORDER BY n.name, s.store LIMIT 1`, cluster+"/", cluster+"0", node, Revoked).Scan(&b.node, &b.unproved))
 	if err != nil || !ok {
 		return nil, err
 	}

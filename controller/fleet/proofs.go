@@ -3,6 +3,7 @@ package fleet
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"time"
 
@@ -165,7 +166,7 @@ func ask(a *state.Apply, q asking) (tasks []string, err error) {
 			tasks = append(tasks, id)
 		}
 	}
-	if _, err := a.Exec(`UPDATE agents SET asked = ? WHERE node = ? AND state = ?`, a.Index, q.prober, Active); err != nil {
+	if _, err := a.Exec(`UPDATE agents SET asked = ? WHERE uid = (SELECT uid FROM nodes WHERE name = ?) AND state = ?`, a.Index, q.prober, Active); err != nil {
 		return nil, err
 	}
 	signalProofs(a, q.prober)
@@ -201,8 +202,12 @@ func chooseProber(a *state.Apply, n nodeRow, claim string, present []string) (st
 		name string
 		here int // tasks under this claim
 	}
+	names, err := json.Marshal(present)
+	if err != nil {
+		return "", err
+	}
 	list, err := state.Collect(a.Context(), a.Querier(), func(r state.Scanner) (x neighbour, err error) { return x, r.Scan(&x.name) },
-		`SELECT g.node `+neighbours+` ORDER BY g.asked, g.node`, neighbourArgs(n.name, n.cluster)...)
+		`SELECT g.node `+neighbours+` AND n.name IN (SELECT value FROM json_each(?)) ORDER BY g.asked, g.node`, append(neighbourArgs(n.name, n.cluster), string(names))...)
 	if err != nil {
 		return "", err
 	}
@@ -215,13 +220,9 @@ func chooseProber(a *state.Apply, n nodeRow, claim string, present []string) (st
 	for _, t := range tasks {
 		asked[t.name] = t.here
 	}
-	here := make(map[string]bool, len(present))
-	for _, p := range present {
-		here[p] = true
-	}
 	best := neighbour{}
 	for _, x := range list {
-		if x.here = asked[x.name]; here[x.name] && (best.name == "" || x.here < best.here) {
+		if x.here = asked[x.name]; best.name == "" || x.here < best.here {
 			best = x
 		}
 	}

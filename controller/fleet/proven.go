@@ -83,19 +83,21 @@ type Gap struct{ Code, Message string }
 
 // ProvenOf reads what is proved of a store; in Apply q is the transaction.
 func ProvenOf(ctx context.Context, q state.Querier, node, store string) (Proven, error) {
-	all, err := readProven(ctx, q, `s.name = ?`, resource.Store(node, store))
+	all, err := readProven(ctx, q, node, node)
 	if err != nil {
 		return Proven{Node: node, Store: store}, err
 	}
-	if len(all) == 0 {
-		return Proven{Node: node, Store: store}, noStore(node, store)
+	for _, p := range all {
+		if p.Store == store {
+			return p, nil
+		}
 	}
-	return all[0], nil
+	return Proven{Node: node, Store: store}, noStore(node, store)
 }
 
 // ProvenIn reads what is proved of every store of a cluster, by the store's full name.
 func ProvenIn(ctx context.Context, q state.Querier, cluster string) (map[string]Proven, error) {
-	all, err := readProven(ctx, q, `n.cluster = ?`, cluster)
+	all, err := provenStores.Of(ctx, q, cluster)
 	out := make(map[string]Proven, len(all))
 	for _, p := range all {
 		out[resource.Store(p.Node, p.Store)] = p
@@ -103,7 +105,10 @@ func ProvenIn(ctx context.Context, q state.Querier, cluster string) (map[string]
 	return out, err
 }
 
-func readProven(ctx context.Context, q state.Querier, where, name string) ([]Proven, error) {
+var provenStores = state.Derived[Proven]{Name: "proven", Read: readProven, Child: func(p *Proven) string { return p.Node },
+	From: map[string]string{"nodes": "name", "stores": "node", "port_proofs": "node"}}
+
+func readProven(ctx context.Context, q state.Querier, first, last string) ([]Proven, error) {
 	type row struct {
 		Proven
 		leaf, proven []byte
@@ -135,7 +140,7 @@ func readProven(ctx context.Context, q state.Querier, where, name string) ([]Pro
 		}
 		return x, nil
 	}, `SELECT n.name, s.store, n.incarnation, n.instance, s.installed, s.leaf_sha256, s.proven_sha256, s.wanted_sha256, s.issuer, s.facts, s.kept_sha256, s.kept_done
-		FROM stores s JOIN nodes n ON n.name = s.node WHERE `+where+` ORDER BY n.name, s.store`, name)
+		FROM stores s JOIN nodes n ON n.name = s.node WHERE s.node BETWEEN ? AND ? ORDER BY s.node, s.store`, first, last)
 	if err != nil {
 		return nil, err
 	}
@@ -153,8 +158,8 @@ func readProven(ctx context.Context, q state.Querier, where, name string) ([]Pro
 		}
 		return struct{}{}, err
 	}, `SELECT p.node, p.store, p.kind, p.address, p.port, p.authority, p.generation, p.leaf_sha256, p.anchor_sha256, p.marker, p.prober, p.proved, p.proved_ms
-		FROM stores s JOIN nodes n ON n.name = s.node JOIN port_proofs p ON p.node = s.node AND p.store = s.store AND p.truststore_sha256 IS s.truststore_sha256
-		WHERE `+where+` ORDER BY p.node, p.store, p.kind, p.address, p.port, p.authority`, name)
+		FROM stores s JOIN port_proofs p ON p.node = s.node AND p.store = s.store AND p.truststore_sha256 IS s.truststore_sha256
+		WHERE p.node BETWEEN ? AND ? ORDER BY p.node, p.store, p.kind, p.address, p.port, p.authority`, first, last)
 	out := make([]Proven, len(stores))
 	for i, x := range stores {
 		all := len(x.Ports) > 0 && len(x.leaf) > 0 && bytes.Equal(x.leaf, x.proven)

@@ -147,8 +147,9 @@ func (f *Fleet) nodes(ctx context.Context, q state.Querier, where string, limit 
 	if err != nil {
 		return nil, err
 	}
+	ahead := blockers{}
 	for i := range list {
-		if err := f.complete(ctx, q, &list[i]); err != nil {
+		if err := f.complete(ctx, q, &list[i], ahead); err != nil {
 			return nil, err
 		}
 	}
@@ -187,7 +188,7 @@ func scanNodeView(r state.Scanner) (n Node, err error) {
 }
 
 // complete adds what stands in other tables, and the sentence that explains it.
-func (f *Fleet) complete(ctx context.Context, q state.Querier, n *Node) (err error) {
+func (f *Fleet) complete(ctx context.Context, q state.Querier, n *Node, ahead blockers) (err error) {
 	now := f.clock.Now()
 	if n.Agent.Connected && !f.holds(n.Agent.Controller) {
 		n.Agent.Connected, n.Agent.orphaned = false, true
@@ -234,7 +235,7 @@ func (f *Fleet) complete(ctx context.Context, q state.Querier, n *Node) (err err
 		n.Conditions = append(n.Conditions, judge(*n, now)...)
 	}
 	worstFirst(n.Conditions)
-	b, err := blocker(ctx, q, n.Name, n.Cluster, now.UnixMilli())
+	b, err := ahead.of(ctx, q, n.Name, n.Cluster, now.UnixMilli())
 	if err != nil {
 		return err
 	}

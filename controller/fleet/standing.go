@@ -3,6 +3,8 @@ package fleet
 import (
 	"bytes"
 	"context"
+	"sort"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -69,14 +71,46 @@ func Connected(ctx context.Context, q state.Querier, node string, incarnation ui
 
 // Standings reads how the nodes of a cluster stand, by name.
 func Standings(ctx context.Context, q state.Querier, cluster string, now time.Time) ([]Standing, error) {
-	out, err := state.Collect(ctx, q, scanStanding, `SELECT n.name, n.incarnation, n.running, n.instance, coalesce(g.state, ?), coalesce(g.mode, 0), coalesce(g.hold, ''), coalesce(g.connected, 0),
-		EXISTS (SELECT 1 FROM ring_seen r WHERE r.node = n.name AND r.incarnation = n.incarnation) FROM nodes n LEFT JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE n.cluster = ? ORDER BY n.name`, Pending, cluster)
+	out, err := standings.Of(ctx, q, cluster)
 	if err != nil {
 		return nil, err
 	}
-	byName := make(map[string]*Standing, len(out))
-	for i := range out {
-		byName[out[i].Node] = &out[i]
+	type claimOf struct {
+		node string
+		ClaimStanding
+	}
+	claims, err := state.Collect(ctx, q, func(r state.Scanner) (c claimOf, err error) {
+		var since, until int64
+		err = r.Scan(&c.node, &c.Store, &since, &until)
+		c.Since, c.Until = state.Time(since), state.Time(until)
+		return c, err
+	}, `SELECT node, store, opened_ms, expires_ms FROM moves WHERE cluster = ? AND state = 'open' AND expires_ms > ? ORDER BY opened`, cluster, now.UnixMilli())
+	for _, c := range claims {
+		if n := StandingOf(out, c.node); n != nil {
+			n.Claim = &c.ClaimStanding
+		}
+	}
+	return out, err
+}
+
+// StandingOf finds a node in what Standings gave; nil when it is not there.
+func StandingOf(all []Standing, node string) *Standing {
+	i, ok := sort.Find(len(all), func(i int) int { return strings.Compare(node, all[i].Node) })
+	if !ok {
+		return nil
+	}
+	return &all[i]
+}
+
+// standings have no claims, which end by time.
+var standings = state.Derived[Standing]{Name: "standings", Read: readStandings, Child: func(s *Standing) string { return s.Node },
+	From: map[string]string{"clusters": "name", "nodes": "name", "agents": "node", "ring_seen": "node", "stores": "node"}}
+
+func readStandings(ctx context.Context, q state.Querier, first, last string) ([]Standing, error) {
+	out, err := state.Collect(ctx, q, scanStanding, `SELECT n.name, n.incarnation, n.running, n.instance, coalesce(g.state, ?), coalesce(g.mode, 0), coalesce(g.hold, ''), coalesce(g.connected, 0),
+		EXISTS (SELECT 1 FROM ring_seen r WHERE r.node = n.name AND r.incarnation = n.incarnation) FROM nodes n LEFT JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE n.name BETWEEN ? AND ? ORDER BY n.name`, Pending, first, last)
+	if err != nil {
+		return nil, err
 	}
 	type storeOf struct {
 		node string
@@ -99,30 +133,15 @@ func Standings(ctx context.Context, q state.Querier, cluster string, now time.Ti
 		s.Proven = len(row.leaf) > 0 && bytes.Equal(row.leaf, row.proven)
 		return s, nil
 	}, `SELECT s.node, s.store, s.generation, s.installed, s.state, s.wanted_sha256, s.leaf_sha256, s.proven_sha256, s.unproved, `+authorityOf+`, s.wish_authority, s.kept_sha256, s.kept_done, s.not_after_ms, s.wish_move
-		FROM stores s JOIN nodes n ON n.name = s.node JOIN clusters c ON c.name = n.cluster WHERE n.cluster = ? ORDER BY s.node, s.store`, cluster)
+		FROM stores s JOIN nodes n ON n.name = s.node JOIN clusters c ON c.name = n.cluster WHERE s.node BETWEEN ? AND ? ORDER BY s.node, s.store`, first, last)
 	if err != nil {
 		return nil, err
 	}
 	for _, s := range stores {
-		n := byName[s.node]
+		n := StandingOf(out, s.node)
 		n.Stores = append(n.Stores, s.StoreStanding)
 	}
-	type claimOf struct {
-		node string
-		ClaimStanding
-	}
-	claims, err := state.Collect(ctx, q, func(r state.Scanner) (c claimOf, err error) {
-		var since, until int64
-		err = r.Scan(&c.node, &c.Store, &since, &until)
-		c.Since, c.Until = state.Time(since), state.Time(until)
-		return c, err
-	}, `SELECT node, store, opened_ms, expires_ms FROM moves WHERE cluster = ? AND state = 'open' AND expires_ms > ? ORDER BY opened`, cluster, now.UnixMilli())
-	for _, c := range claims {
-		if n := byName[c.node]; n != nil {
-			n.Claim = &c.ClaimStanding
-		}
-	}
-	return out, err
+	return out, nil
 }
 
 // Told is the generation of the newest wish for a store.

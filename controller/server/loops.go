@@ -98,12 +98,17 @@ func (s *Server) repeat(ctx context.Context, l feature.Loop) error {
 		defer w.Close()
 		wake = w.C()
 	}
-	for wait(ctx, wake, l.Every) && wait(ctx, nil, l.Rest) {
+	var rested time.Time
+	for wait(ctx, wake, l.Every) && wait(ctx, nil, max(l.Rest, time.Until(rested))) {
 		if l.Leader && !s.dom.node.IsLeader() {
 			continue
 		}
+		began := time.Now()
 		if err := l.Run(ctx); err != nil && ctx.Err() == nil {
 			s.log.Warn("background work failed; trying again", "work", l.Name, "error", err)
+		}
+		if l.Sparing {
+			rested = time.Now().Add(min(4*time.Since(began), 5*time.Second))
 		}
 	}
 	return nil

@@ -243,6 +243,7 @@ func (b *batch) perform(l *raft.Log, e *clusterv1.Envelope) (*clusterv1.Outcome,
 			return nil, errUndo
 		}
 		if b.w.wrote {
+			b.w.lists.forget() // SQLite reports only the rollback of a whole transaction
 			if err := b.exec("ROLLBACK TO command"); err != nil {
 				return nil, err
 			}

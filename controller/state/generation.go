@@ -67,6 +67,9 @@ func (s *Store) openGeneration(ctx context.Context, number uint64) (*generation,
 			return h, broken(err)
 		}
 		g.writer.track = true
+		if err := g.writer.keepLists(s.opts.VerifyDerived); err != nil {
+			return h, err
+		}
 		if err := checkVersion(ctx, g.writer); err != nil {
 			return h, err
 		}

@@ -77,6 +77,8 @@ type session struct {
 	// rows are those given out since settle, when track is set.
 	track bool
 	rows  []*sql.Rows
+	// lists is nil but in the writer.
+	lists *lists
 }
 
 // maxStatements bounds the cache: a handler that builds SQL from values would fill it otherwise.
@@ -105,6 +107,9 @@ func (s *session) close() error {
 		}
 	}
 	s.execs = nil
+	if s.lists != nil {
+		_ = s.hook(nil, nil) // the driver would keep them; a connection that is closed already needs nothing
+	}
 	// ErrBadConn makes the pool close the connection, not keep it.
 	s.conn.Raw(func(any) error { return driver.ErrBadConn })
 	if err := s.conn.Close(); err != nil && !errors.Is(err, sql.ErrConnDone) && !errors.Is(err, driver.ErrBadConn) {

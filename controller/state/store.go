@@ -35,6 +35,8 @@ type Options struct {
 	Fatal func(error)
 	// Checked says that Inspect has just passed this file: Open does not read all of it once more after an unclean stop.
 	Checked bool
+	// VerifyDerived compares each Derived list with its rows whenever Apply uses it, and panics at a difference. For tests.
+	VerifyDerived bool
 }
 
 // Store is the state machine of one controller. ApplyBatch, Apply, Snapshot and Restore belong to raft's one goroutine;

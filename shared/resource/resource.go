@@ -47,11 +47,13 @@ func CheckID(what, s string) error {
 
 // Segment returns what follows collection in a name: Segment("tenants/a/clusters/b", "clusters") = "b"; empty if absent.
 func Segment(name, collection string) string {
-	parts := strings.Split(name, "/")
-	for i := 0; i+1 < len(parts); i += 2 {
-		if parts[i] == collection {
-			return parts[i+1]
+	for name != "" {
+		kind, rest, _ := strings.Cut(name, "/")
+		id, rest, _ := strings.Cut(rest, "/")
+		if kind == collection {
+			return id
 		}
+		name = rest
 	}
 	return ""
 }
@@ -70,9 +72,9 @@ func Short(name string) string {
 
 // Parent is the name without its last collection and id; empty for a root's child.
 func Parent(name string) string {
-	parts := strings.Split(name, "/")
-	if len(parts) < 4 {
+	if strings.Count(name, "/") < 3 {
 		return ""
 	}
-	return strings.Join(parts[:len(parts)-2], "/")
+	name = name[:strings.LastIndexByte(name, '/')]
+	return name[:strings.LastIndexByte(name, '/')]
 }

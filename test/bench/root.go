@@ -115,9 +115,13 @@ func (b *bench) root(ctx context.Context) error {
 	if err := e.start(ctx, func(a fleetsim.Agent) bool { return a.Open && a.Moves > 0 }); err != nil {
 		return err
 	}
-	if err := plane.Eventually(ctx, 5*time.Minute, func() error { return proven(ctx, p, r) }); err != nil {
-		return err
+	began := time.Now()
+	for err := proven(ctx, p, r); err != nil; err = proven(ctx, p, r) { // first proofs go one node after the other
+		if pause(ctx, 5*time.Second) != nil || time.Since(began) > time.Minute+time.Duration(e.agents)*time.Second {
+			return err
+		}
 	}
+	fmt.Fprintf(os.Stderr, "  first proofs took %s\n", time.Since(began).Round(time.Second))
 	return e.replaced(ctx, change{p, r.Cluster})
 }
 

@@ -14,6 +14,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // What is kept of clients: per node the newest, and none that was not seen for long.
@@ -129,54 +130,89 @@ func freshUnseen(f *agentv1.ClientFacts) string {
 	return f.FreshUnseen
 }
 
-// Clients says who was seen to speak CQL to a cluster in the last thirty days, plaintext first, then the newest.
-func Clients(ctx context.Context, q state.Querier, cluster string) (SeenClients, error) {
-	type key struct {
-		address, user, driver, version, tls string
-		protocol                            int
-	}
-	var out SeenClients
-	at1 := map[key]int{}
-	_, err := state.Collect(ctx, q, func(r state.Scanner) (struct{}, error) {
-		var k key
-		var node string
-		var connections int
-		var first, last int64
-		var fresh []byte
-		if err := r.Scan(&node, &k.address, &k.user, &k.driver, &k.version, &k.tls, &k.protocol, &connections, &first, &last, &fresh); err != nil {
-			return struct{}{}, err
+// clientKey tells clients apart.
+type clientKey struct {
+	address, user, driver, version, tls string
+	protocol                            int
+}
+
+// clientRow is what one node saw of one client.
+type clientRow struct {
+	clientKey
+	ClientSight
+	connections int
+	first       time.Time
+}
+
+// clientRows has one slice for each node: a driver connects to every node, so there are hundreds of times as many rows as nodes.
+var clientRows = state.Derived[[]clientRow]{Name: "clients", Read: readClientRows, Child: func(r *[]clientRow) string { return (*r)[0].Node },
+	From: map[string]string{"clients_seen": "node"}}
+
+func readClientRows(ctx context.Context, q state.Querier, first, last string) (out [][]clientRow, err error) {
+	cluster := resource.Cluster(resource.Segment(first, "tenants"), resource.Segment(first, "clusters"))
+	_, err = state.Collect(ctx, q, func(r state.Scanner) (none struct{}, err error) {
+		var x clientRow
+		var since, until int64
+		err = r.Scan(&x.Node, &x.address, &x.user, &x.driver, &x.version, &x.tls, &x.protocol, &x.connections, &since, &until, &x.FreshLeaf)
+		x.first, x.Last = state.Time(since), state.Time(until)
+		if len(out) == 0 || out[len(out)-1][0].Node != x.Node {
+			out = append(out, nil)
 		}
-		i, ok := at1[k]
-		if !ok {
-			i = len(out.Clients)
-			at1[k] = i
-			out.Clients = append(out.Clients, Client{Address: k.address, User: k.user, Driver: k.driver, DriverVersion: k.version, TLS: k.tls, Protocol: k.protocol, First: state.Time(first)})
-		}
-		c := &out.Clients[i]
-		c.Connections += connections
-		c.Nodes = append(c.Nodes, node)
-		c.Sights = append(c.Sights, ClientSight{node, state.Time(last), fresh})
-		if t := state.Time(first); t.Before(c.First) {
-			c.First = t
-		}
-		if t := state.Time(last); t.After(c.Last) {
-			c.Last = t
-		}
-		return struct{}{}, nil
-	}, `SELECT node, address, user, driver, driver_version, tls, protocol, connections, first_ms, last_ms, fresh_leaf FROM clients_seen WHERE cluster = ?
-		ORDER BY address, user, driver, driver_version, tls, protocol, node`, cluster)
-	if err != nil {
-		return out, err
-	}
-	slices.SortStableFunc(out.Clients, func(a, b Client) int {
-		return cmp.Or(cmp.Compare(state.Flag(a.TLS != ""), state.Flag(b.TLS != "")), b.Last.Compare(a.Last), cmp.Compare(a.Address, b.Address))
-	})
-	out.Looks, err = state.Collect(ctx, q, func(r state.Scanner) (l Look, err error) {
+		out[len(out)-1] = append(out[len(out)-1], x)
+		return none, err
+	}, `SELECT node, address, user, driver, driver_version, tls, protocol, connections, first_ms, last_ms, fresh_leaf FROM clients_seen
+		WHERE cluster = ? AND node BETWEEN ? AND ? ORDER BY node, address, user, driver, driver_version, tls, protocol`, cluster, first, last)
+	return out, err
+}
+
+var clientLooks = state.Derived[Look]{Name: "looks for clients", Read: readClientLooks, Child: func(l *Look) string { return l.Node },
+	From: map[string]string{"nodes": "name", "clients_looked": "node"}}
+
+func readClientLooks(ctx context.Context, q state.Querier, first, last string) ([]Look, error) {
+	return state.Collect(ctx, q, func(r state.Scanner) (l Look, err error) {
 		var looked int64
 		err = r.Scan(&l.Node, &looked, &l.Reason, &l.Unseen, &l.Truncated, &l.FreshUnseen)
 		l.Time = state.Time(looked)
 		return l, err
 	}, `SELECT n.name, coalesce(l.looked_ms, 0), coalesce(l.reason, 'not-told'), coalesce(l.unseen, 'its agent has not told yet'), coalesce(l.truncated, 0), coalesce(l.fresh_unseen, '')
-		FROM nodes n LEFT JOIN clients_looked l ON l.node = n.name WHERE n.cluster = ? AND n.incarnation > 0 ORDER BY n.name`, cluster)
-	return out, err
+		FROM nodes n LEFT JOIN clients_looked l ON l.node = n.name WHERE n.name BETWEEN ? AND ? AND n.incarnation > 0 ORDER BY n.name`, first, last)
+}
+
+// Clients says who was seen to speak CQL to a cluster in the last thirty days, plaintext first, then the newest.
+func Clients(ctx context.Context, q state.Querier, cluster string) (SeenClients, error) {
+	nodes, err := clientRows.Of(ctx, q, cluster)
+	if err != nil {
+		return SeenClients{}, err
+	}
+	looks, err := clientLooks.Of(ctx, q, cluster)
+	return SeenClients{Clients: joinClients(nodes), Looks: looks}, err
+}
+
+// joinClients sums up what the nodes saw of each client. Pure.
+func joinClients(nodes [][]clientRow) (out []Client) {
+	at := map[clientKey]int{}
+	for _, rows := range nodes {
+		for _, x := range rows {
+			i, ok := at[x.clientKey]
+			if !ok {
+				i = len(out)
+				at[x.clientKey] = i
+				out = append(out, Client{Address: x.address, User: x.user, Driver: x.driver, DriverVersion: x.version, TLS: x.tls, Protocol: x.protocol, First: x.first})
+			}
+			c := &out[i]
+			c.Connections += x.connections
+			c.Nodes, c.Sights = append(c.Nodes, x.Node), append(c.Sights, x.ClientSight)
+			if x.first.Before(c.First) {
+				c.First = x.first
+			}
+			if x.Last.After(c.Last) {
+				c.Last = x.Last
+			}
+		}
+	}
+	slices.SortFunc(out, func(a, b Client) int {
+		return cmp.Or(cmp.Compare(state.Flag(a.TLS != ""), state.Flag(b.TLS != "")), b.Last.Compare(a.Last), cmp.Compare(a.Address, b.Address), cmp.Compare(a.User, b.User),
+			cmp.Compare(a.Driver, b.Driver), cmp.Compare(a.DriverVersion, b.DriverVersion), cmp.Compare(a.TLS, b.TLS), cmp.Compare(a.Protocol, b.Protocol))
+	})
+	return out
 }

@@ -97,11 +97,7 @@ func Health(ctx context.Context, q state.Querier, cluster string) (RingHealth, e
 	if err != nil {
 		return h, err
 	}
-	enrolled, err := state.Collect(ctx, q, state.Text, `SELECT name FROM nodes WHERE cluster = ? AND incarnation > 0 ORDER BY name`, cluster)
-	if err != nil {
-		return h, err
-	}
-	left, err := leftOf(ctx, q, cluster)
+	enrolled, left, err := joinedIn(ctx, q, cluster)
 	if err != nil {
 		return h, err
 	}
@@ -129,7 +125,7 @@ func Health(ctx context.Context, q state.Querier, cluster string) (RingHealth, e
 
 // membersOf are the enrolled nodes and whatever else a view that counts holds. Pure.
 func membersOf(views []View, enrolled []string) []MemberHealth {
-	byNode, byID := map[string]*MemberHealth{}, map[string]*MemberHealth{}
+	byNode, byID := make(map[string]*MemberHealth, len(enrolled)), make(map[string]*MemberHealth, len(enrolled))
 	var out []*MemberHealth
 	for _, name := range enrolled {
 		m := &MemberHealth{Node: name}
@@ -181,7 +177,7 @@ type tellers struct {
 }
 
 func tellersOf(views []View, all map[string]told) tellers {
-	t := tellers{sights: sightsOf(views), self: map[string]string{}, sightOf: map[string]int{}, all: all, probed: map[string]map[string]*agentv1.RangeProbe{}}
+	t := tellers{sights: sightsOf(views), self: make(map[string]string, len(views)), sightOf: make(map[string]int, len(views)), all: all, probed: map[string]map[string]*agentv1.RangeProbe{}}
 	for _, v := range views {
 		t.self[v.Node] = v.hostID
 		x := t.told(v.Node)
@@ -225,18 +221,22 @@ func (t tellers) of(m MemberHealth) (out []Witness) {
 		sees = sees && m.HostID != ""
 		names := t.newest[i]
 		if sees && x.Up && x.state == agentv1.RingState_RING_STATE_NORMAL {
-			names = slices.Clone(names[:min(len(names), enoughContent)])
+			names = slices.Clip(names[:min(len(names), enoughContent)])
 			for node := range t.probed[m.HostID] {
 				if t.sightOf[node] == i && !slices.Contains(names, node) {
 					names = append(names, node)
 				}
 			}
 		}
+		out = slices.Grow(out, len(names))
 		for _, node := range names {
 			if node != m.Node && (m.HostID == "" || t.self[node] != m.HostID) {
 				out = append(out, t.witness(node, x, sees))
 			}
 		}
+	}
+	if len(out) == 0 {
+		return nil
 	}
 	slices.SortFunc(out, func(a, b Witness) int { return cmp.Compare(a.Node, b.Node) })
 	return out

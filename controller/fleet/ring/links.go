@@ -90,6 +90,13 @@ func unknownLinks(node string) *NodeLinks {
 
 // Links are those of each node of a cluster that has joined, by name; for gates, in Apply or out of it.
 func Links(ctx context.Context, q state.Querier, cluster string) ([]NodeLinks, error) {
+	return nodeLinks.Of(ctx, q, cluster)
+}
+
+var nodeLinks = state.Derived[NodeLinks]{Name: "links", Read: readLinks, Child: func(l *NodeLinks) string { return l.Node },
+	From: map[string]string{"nodes": "name", "link_wishes": "node"}}
+
+func readLinks(ctx context.Context, q state.Querier, first, last string) ([]NodeLinks, error) {
 	type row struct {
 		NodeLinks
 		incarnation uint64
@@ -110,7 +117,7 @@ func Links(ctx context.Context, q state.Querier, cluster string) ([]NodeLinks, e
 		}
 		x.NodeLinks = *l
 		return x, nil
-	}, `SELECT name, incarnation, instance FROM nodes WHERE cluster = ? AND incarnation > 0 ORDER BY name`, cluster)
+	}, `SELECT name, incarnation, instance FROM nodes WHERE name BETWEEN ? AND ? AND incarnation > 0 ORDER BY name`, first, last)
 	if err != nil {
 		return nil, err
 	}

@@ -170,8 +170,11 @@ type told struct {
 	facts  *agentv1.HealthFacts
 }
 
-func toldOf(ctx context.Context, q state.Querier, cluster string) (map[string]told, error) {
-	rows, err := state.Collect(ctx, q, func(r state.Scanner) (t told, err error) {
+var toldRows = state.Derived[told]{Name: "health", Read: readTold, Child: func(t *told) string { return t.node },
+	From: map[string]string{"nodes": "name", "agents": "node", "ring_health": "node"}}
+
+func readTold(ctx context.Context, q state.Querier, first, last string) ([]told, error) {
+	return state.Collect(ctx, q, func(r state.Scanner) (t told, err error) {
 		var body []byte
 		var seen int64
 		if err := r.Scan(&t.node, &t.look, &body, &seen, &t.counts); err != nil {
@@ -183,7 +186,11 @@ func toldOf(ctx context.Context, q state.Querier, cluster string) (map[string]to
 		}
 		return t, nil
 	}, `SELECT h.node, h.look, h.health, h.seen_ms, h.incarnation = n.incarnation AND n.running = 1 AND g.state = 'active' AND g.connected = 1
-		FROM ring_health h JOIN nodes n ON n.name = h.node JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE h.cluster = ? ORDER BY h.node`, cluster)
+		FROM ring_health h JOIN nodes n ON n.name = h.node JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE h.node BETWEEN ? AND ? ORDER BY h.node`, first, last)
+}
+
+func toldOf(ctx context.Context, q state.Querier, cluster string) (map[string]told, error) {
+	rows, err := toldRows.Of(ctx, q, cluster)
 	if err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -60,7 +61,7 @@ func Of(ctx context.Context, q state.Querier, cluster string) (Membership, error
 	if err != nil {
 		return Membership{}, err
 	}
-	known, err := enrolled(ctx, q, cluster)
+	known, err := enrolledNodes.Of(ctx, q, cluster)
 	if err != nil {
 		return Membership{}, err
 	}
@@ -79,9 +80,12 @@ type enrolledNode struct {
 	active                          bool
 }
 
-func enrolled(ctx context.Context, q state.Querier, cluster string) ([]enrolledNode, error) {
+var enrolledNodes = state.Derived[enrolledNode]{Name: "enrolled", Read: readEnrolled, Child: func(e *enrolledNode) string { return e.name },
+	From: map[string]string{"nodes": "name", "agents": "node", "ring_seen": "node"}}
+
+func readEnrolled(ctx context.Context, q state.Querier, first, last string) ([]enrolledNode, error) {
 	rows, err := q.QueryContext(ctx, `SELECT n.name, n.incarnation, g.state = 'active' AND g.mode = ?, s.host_id, n.instance FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
-		JOIN ring_seen s ON s.node = n.name AND s.incarnation = n.incarnation WHERE n.cluster = ? ORDER BY n.name`, int(agentv1.Mode_MODE_MANAGE), cluster)
+		JOIN ring_seen s ON s.node = n.name AND s.incarnation = n.incarnation WHERE n.name BETWEEN ? AND ? ORDER BY n.name`, int(agentv1.Mode_MODE_MANAGE), first, last)
 	if err != nil {
 		return nil, err
 	}
@@ -106,12 +110,12 @@ func enrolled(ctx context.Context, q state.Querier, cluster string) ([]enrolledN
 // ringFrom joins what the witnesses see with whom CSM knows. Pure.
 func ringFrom(views []View, known []enrolledNode) Membership {
 	var r Membership
-	seen := map[string]Member{}
+	seen := make(map[string]netip.Addr, len(views))
 	sights := sightsOf(views)
 	for _, s := range sights {
 		r.Witnesses = append(r.Witnesses, s.nodes...)
 		for _, m := range s.members {
-			seen[m.HostID] = Member{HostID: m.HostID, Address: m.Address.String()}
+			seen[m.HostID] = m.Address
 		}
 	}
 	slices.Sort(r.Witnesses)
@@ -122,12 +126,13 @@ func ringFrom(views []View, known []enrolledNode) Membership {
 	if len(r.Witnesses) < min(2, len(seen)) {
 		r.Doubts = append(r.Doubts, Doubt{"few-views", fmt.Sprintf("only %s tells of this ring of %d: two are needed", shortAll(r.Witnesses), len(seen))})
 	}
-	byID := map[string][]enrolledNode{}
+	r.Members = slices.Grow(r.Members, len(seen))
+	byID := make(map[string][]enrolledNode, len(known))
 	for _, e := range known {
 		byID[e.hostID] = append(byID[e.hostID], e)
 	}
 	for _, id := range slices.Sorted(maps.Keys(seen)) {
-		m, doubts := memberFrom(seen[id], len(seen), sights, byID[id])
+		m, doubts := memberFrom(Member{HostID: id, Address: seen[id].String()}, len(seen), sights, byID[id])
 		r.Members = append(r.Members, m)
 		r.Doubts = append(r.Doubts, doubts...)
 	}

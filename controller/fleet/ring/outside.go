@@ -22,7 +22,9 @@ func MindsLeavers(ctx context.Context, q state.Querier) (bool, error) {
 func coordinators(views []View, known []enrolledNode) (out []Member) {
 	alone := map[string]bool{}
 	for _, v := range views {
-		alone[v.Node] = v.hostID == "" && v.failed == "" && len(v.Members) > 0
+		if v.hostID == "" && v.failed == "" && len(v.Members) > 0 {
+			alone[v.Node] = true
+		}
 	}
 	for _, e := range known {
 		if alone[e.name] {
@@ -38,16 +40,35 @@ type outsiders struct {
 	revoked map[string]bool
 }
 
-func leftOf(ctx context.Context, q state.Querier, cluster string) (o outsiders, err error) {
-	if o.inForce, err = MindsLeavers(ctx, q); err != nil || !o.inForce {
-		return o, err
+// joinedNode is a node whose agent has joined.
+type joinedNode struct {
+	name    string
+	revoked bool
+}
+
+var joinedNodes = state.Derived[joinedNode]{Name: "joined", Read: readJoined, Child: func(n *joinedNode) string { return n.name },
+	From: map[string]string{"nodes": "name", "agents": "node"}}
+
+func readJoined(ctx context.Context, q state.Querier, first, last string) ([]joinedNode, error) {
+	return state.Collect(ctx, q, func(r state.Scanner) (n joinedNode, err error) { return n, r.Scan(&n.name, &n.revoked) },
+		`SELECT n.name, g.state IS 'revoked' FROM nodes n LEFT JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
+		WHERE n.name BETWEEN ? AND ? AND n.incarnation > 0 ORDER BY n.name`, first, last)
+}
+
+// joinedIn names the nodes of a cluster whose agents have joined, and knows which of them are outside of the ring.
+func joinedIn(ctx context.Context, q state.Querier, cluster string) (names []string, o outsiders, err error) {
+	nodes, err := joinedNodes.Of(ctx, q, cluster)
+	if err != nil {
+		return nil, o, err
 	}
-	names, err := state.Collect(ctx, q, state.Text, `SELECT n.name FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE n.cluster = ? AND g.state = 'revoked' ORDER BY n.name`, cluster)
-	o.revoked = make(map[string]bool, len(names))
-	for _, n := range names {
-		o.revoked[n] = true
+	names, o.revoked = make([]string, len(nodes)), map[string]bool{}
+	for i, n := range nodes {
+		if names[i] = n.name; n.revoked {
+			o.revoked[n.name] = true
+		}
 	}
-	return o, err
+	o.inForce, err = MindsLeavers(ctx, q)
+	return names, o, err
 }
 
 // is says whether a node is no member: no view that counts has it, its own neither. One that was a member must be missed by two others, or

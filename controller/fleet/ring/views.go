@@ -163,32 +163,45 @@ func Witnesses(views []View, but string, match func(Peer) bool) (see, lack []str
 
 // Views reads what the nodes of a cluster see, by name of node. Equal views are decoded once.
 func Views(ctx context.Context, q state.Querier, cluster string) ([]View, error) {
-	return readRing(ctx, q, `WHERE s.cluster = ? ORDER BY s.node`, cluster)
+	rows, err := viewRows.Of(ctx, q, cluster)
+	if err != nil {
+		return nil, err
+	}
+	return withMembers(ctx, q, rows)
 }
 
 // ViewOf is what one node sees; nil when it has told nothing.
 func ViewOf(ctx context.Context, q state.Querier, node string) (*View, error) {
-	views, err := readRing(ctx, q, `WHERE s.node = ?`, node)
+	rows, err := readViewRows(ctx, q, node, node)
+	if err != nil {
+		return nil, err
+	}
+	views, err := withMembers(ctx, q, rows)
 	if err != nil || len(views) == 0 {
 		return nil, err
 	}
 	return &views[0], nil
 }
 
-// readRing reads views, each different one once: a row for each node would carry a thousand members.
-func readRing(ctx context.Context, q state.Querier, where, name string) ([]View, error) {
-	type row struct {
-		view    View
-		cluster string
-		sum     []byte
-	}
-	rows, err := state.Collect(ctx, q, func(r state.Scanner) (x row, err error) {
+// viewRow is a view that names its members by their hash.
+type viewRow struct {
+	view    View
+	cluster string
+	sum     []byte
+}
+
+var viewRows = state.Derived[viewRow]{Name: "views", Read: readViewRows, Child: func(r *viewRow) string { return r.view.Node },
+	From: map[string]string{"nodes": "name", "agents": "node", "ring_seen": "node"}}
+
+func readViewRows(ctx context.Context, q state.Querier, first, last string) ([]viewRow, error) {
+	return state.Collect(ctx, q, func(r state.Scanner) (x viewRow, err error) {
 		return x, r.Scan(&x.view.Node, &x.view.hostID, &x.view.Counts, &x.cluster, &x.sum)
 	}, `SELECT s.node, s.host_id, n.running = 1 AND s.incarnation = n.incarnation AND g.state = 'active' AND g.connected = 1, s.cluster, s.sha256
-		FROM ring_seen s JOIN nodes n ON n.name = s.node JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation `+where, name)
-	if err != nil {
-		return nil, err
-	}
+		FROM ring_seen s JOIN nodes n ON n.name = s.node JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE s.node BETWEEN ? AND ? ORDER BY s.node`, first, last)
+}
+
+// withMembers reads each different list of members once: a row for each node would carry a thousand of them.
+func withMembers(ctx context.Context, q state.Querier, rows []viewRow) ([]View, error) {
 	type decoded struct {
 		sight  *ringSight
 		whole  bool
@@ -224,7 +237,7 @@ func readRing(ctx context.Context, q state.Querier, where, name string) ([]View,
 }
 
 func members(v *agentv1.RingView) []Peer {
-	var out []Peer
+	out := slices.Grow([]Peer(nil), len(v.GetMembers()))
 	for _, m := range v.GetMembers() {
 		a, _ := netip.AddrFromSlice(m.Address)
 		out = append(out, Peer{HostID: hostIDText(m.HostId), Address: a.Unmap(), Up: m.Up, state: m.State})

@@ -147,13 +147,12 @@ func (m MemberHealth) name() string {
 }
 
 // fresh are the witnesses whose answer is what is asked for.
-func (m MemberHealth) fresh(need Need) (out []Witness) {
-	for _, w := range m.Witnesses {
-		if w.Look >= need.Look && !w.Seen.Before(need.After) && (!w.Seen.IsZero() || need.Look == 0 && need.After.IsZero() && !need.Probe) {
-			out = append(out, w)
-		}
+func (m MemberHealth) fresh(need Need) []Witness {
+	stale := func(w Witness) bool { return w.Look < need.Look || w.Seen.Before(need.After) || w.Seen.IsZero() && need.any() }
+	if !slices.ContainsFunc(m.Witnesses, stale) {
+		return m.Witnesses
 	}
-	return out
+	return slices.DeleteFunc(slices.Clone(m.Witnesses), stale)
 }
 
 // judge says what the witnesses hold against a member.

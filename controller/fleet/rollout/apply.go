@@ -245,7 +245,7 @@ func gone(r row, stores []storeRow, nodes []fleet.Standing) (out []goneStore) {
 		if x.state != storePending && x.state != storeOpen {
 			continue
 		}
-		switch n := byName[x.node]; {
+		switch n := byName.of(x.node); {
 		case n.Incarnation != x.incarnation:
 			out = append(out, goneStore{x, fmt.Sprintf("joined anew as incarnation %d", n.Incarnation), false})
 		case n.Agent == fleet.Revoked:
@@ -458,7 +458,7 @@ func withdraw(a *state.Apply, r *row) error {
 		switch {
 		case err != nil:
 			return err
-		case x.state == storePending && asked(byName[x.node], x) && !back: // it had begun before its turn to go back came
+		case x.state == storePending && asked(byName.of(x.node), x) && !back: // it had begun before its turn to go back came
 			err = setStore(a, r.name, x, storeOpen, x.detail)
 		case x.state == storePending || x.state == storeOpen && back:
 			err = setStore(a, r.name, x, storeGone, "not begun: it was aborted")

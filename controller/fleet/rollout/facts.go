@@ -129,13 +129,14 @@ func tells(h ring.RingHealth) bool {
 }
 
 // nodesOf joins the stores of a rollout with how they stand: a node is as far as the store of it that is least so. Pure.
-func nodesOf(stores []storeRow, standings []fleet.Standing, canary bool) (out []Node) {
-	byName := standingOf(standings)
+func nodesOf(stores []storeRow, nodes []fleet.Standing, canary bool) (out []Node) {
+	byName := standingOf(nodes)
+	out = slices.Grow(out, len(stores))
 	for _, x := range stores {
-		p, fallen := phaseOf(x, byName[x.node])
+		p, fallen := phaseOf(x, byName.of(x.node))
 		n := Node{Name: x.node, Wave: x.wave, Phase: p, Since: state.Time(x.sinceMs), Detail: x.detail, Broken: x.state == storeBroken, Fallen: fallen, Canary: canary && x.wave == 0}
 		if s, ok := byName[x.node]; ok {
-			n.Unable = unable(s)
+			n.Unable = unable(*s)
 			if p == Moving {
 				n.Since, n.Waits = s.Claim.Since, s.Waits
 			}
@@ -149,13 +150,23 @@ func nodesOf(stores []storeRow, standings []fleet.Standing, canary bool) (out []
 	return out
 }
 
-// standingOf finds nodes by name.
-func standingOf(nodes []fleet.Standing) map[string]fleet.Standing {
-	out := make(map[string]fleet.Standing, len(nodes))
-	for _, n := range nodes {
-		out[n.Node] = n
+// standings finds nodes by name.
+type standings map[string]*fleet.Standing
+
+func standingOf(nodes []fleet.Standing) standings {
+	out := make(standings, len(nodes))
+	for i := range nodes {
+		out[nodes[i].Node] = &nodes[i]
 	}
 	return out
+}
+
+// of is the zero value for a node that does not exist any more.
+func (s standings) of(node string) fleet.Standing {
+	if n := s[node]; n != nil {
+		return *n
+	}
+	return fleet.Standing{}
 }
 
 // phaseOf reads off the store how far it is.
@@ -253,7 +264,9 @@ func (f *Facts) ring(r ring.Membership, nodes []fleet.Standing) {
 func (f *Facts) others(nodes []fleet.Standing) {
 	mine := map[string]bool{}
 	for _, n := range f.Nodes {
-		mine[n.Name] = n.flying()
+		if n.flying() {
+			mine[n.Name] = true
+		}
 	}
 	for _, n := range nodes {
 		if mine[n.Node] || n.Agent == fleet.Revoked {

@@ -1,15 +1,18 @@
 package rollout
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // States of a store within a rollout; what lies between open and done is read off the store itself.
@@ -85,13 +88,24 @@ type storeRow struct {
 
 const storeColumns = `SELECT wave, node, store, incarnation, datacenter, rack, state, detail, generation, before_generation, before_authority, named_before, refusals, since_ms FROM rollout_stores `
 
-func scanStore(s state.Scanner) (x storeRow, err error) {
-	err = s.Scan(&x.wave, &x.node, &x.store, &x.incarnation, &x.datacenter, &x.rack, &x.state, &x.detail, &x.generation, &x.before, &x.authority, &x.named, &x.refusals, &x.sinceMs)
+func scanStore(s state.Scanner) (*storeRow, error) {
+	x := &storeRow{}
+	err := s.Scan(&x.wave, &x.node, &x.store, &x.incarnation, &x.datacenter, &x.rack, &x.state, &x.detail, &x.generation, &x.before, &x.authority, &x.named, &x.refusals, &x.sinceMs)
 	return x, err
 }
 
+// storesOf reads the stores of a rollout, by wave, node and store.
 func storesOf(ctx context.Context, q state.Querier, rollout string) ([]storeRow, error) {
-	return state.Collect(ctx, q, scanStore, storeColumns+`WHERE rollout = ? ORDER BY wave, node, store`, rollout)
+	byNode, err := state.Derived[*storeRow]{Name: rollout, From: map[string]string{"rollout_stores": "node"}, Child: func(x **storeRow) string { return (*x).node },
+		Read: func(ctx context.Context, q state.Querier, first, last string) ([]*storeRow, error) {
+			return state.Collect(ctx, q, scanStore, storeColumns+`WHERE rollout = ? AND node BETWEEN ? AND ? ORDER BY node, store`, rollout, first, last)
+		}}.Of(ctx, q, resource.Parent(rollout))
+	slices.SortStableFunc(byNode, func(a, b *storeRow) int { return cmp.Compare(a.wave, b.wave) })
+	out := make([]storeRow, len(byNode))
+	for i, x := range byNode {
+		out[i] = *x
+	}
+	return out, err
 }
 
 // storeOf finds one store of a rollout; nil when it has no part in it.
@@ -100,7 +114,7 @@ func storeOf(ctx context.Context, q state.Querier, rollout, node, store string) 
 	if errors.Is(err, sql.ErrNoRows) {
 		return nil, nil
 	}
-	return &x, err
+	return x, err
 }
 
 func setStore(a *state.Apply, rollout string, x storeRow, st, detail string) error {

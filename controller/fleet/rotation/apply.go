@@ -81,7 +81,7 @@ func (m machine) applyAdvance(a *state.Apply, c *clusterv1.AdvanceRotation) (*cl
 		return nil, err
 	}
 	s := look(a.Context(), a.Querier(), a.Now, r)
-	v, err := s.view(m.waves)
+	v, err := s.phaseView(m.waves)
 	if err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ func (g Asked) MayMove(a *state.Apply, mv fleet.Moving) (owned bool, err error) 
 		return false, err
 	}
 	s := look(a.Context(), a.Querier(), a.Now, r)
-	v, err := s.view(nil)
+	v, err := s.ringView(nil)
 	if err != nil {
 		return false, err
 	}

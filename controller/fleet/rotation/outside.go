@@ -14,8 +14,12 @@ func (s *sight) outside(members []Member, coordinators []ring.Member, asides []A
 	if err != nil {
 		return nil, err
 	}
+	listed := make(map[string]bool, len(members))
+	for _, m := range members {
+		listed[m.Node] = true
+	}
 	for _, n := range s.standings {
-		if n.Incarnation == 0 || minds && n.Agent == fleet.Revoked || slices.ContainsFunc(members, func(m Member) bool { return m.Node == n.Node }) {
+		if n.Incarnation == 0 || minds && n.Agent == fleet.Revoked || listed[n.Node] {
 			continue
 		}
 		x := Member{Name: short(n.Node), Node: n.Node, HostID: n.Node, Incarnation: n.Incarnation, Stores: stores[n.Node]}

@@ -42,10 +42,10 @@ func (v View) awaited(node string) (out []Seen) {
 // seen reads them. Of a new issuer under the same root everybody knows the root already; on the way back leaves are of a CA that all
 // have trusted before.
 func (s *sight) seen(members []Member) ([]Seen, error) {
-	var speak []string
+	speak := make(map[string]bool, len(members))
 	for _, m := range members {
 		if m.Node != "" && slices.ContainsFunc(m.Stores, func(x Store) bool { return slices.ContainsFunc(x.Ports, func(p Port) bool { return p.CQL }) }) {
-			speak = append(speak, m.Node)
+			speak[m.Node] = true
 		}
 	}
 	if s.r.kind == Rekey || s.r.phase.Undo() || s.r.phase == phases.Retire || len(speak) == 0 {
@@ -74,18 +74,15 @@ func (s *sight) seenOf(clients []ring.Client, named map[string]bool) ([]Seen, er
 		since = s.r.created
 	}
 	since = since.Add(-seenSince)
+	back, err := s.cameBack(clients)
+	if err != nil {
+		return nil, err
+	}
 	var out []Seen
-	index, back := map[string]int{}, map[string]bool{}
+	index := map[string]int{}
 	for _, c := range clients {
-		who := strings.Join([]string{c.Address, c.User, c.Driver}, "\x00")
-		for _, x := range c.Sights {
-			side, err := s.side(x.FreshLeaf)
-			if err != nil {
-				return nil, err
-			}
-			back[who] = back[who] || side == phases.After
-		}
-		if c.TLS == "" || c.Last.Before(since) {
+		who := identify(c)
+		if c.TLS == "" || c.Last.Before(since) || back[who] {
 			continue
 		}
 		i, ok := index[who]
@@ -95,17 +92,37 @@ func (s *sight) seenOf(clients []ring.Client, named map[string]bool) ([]Seen, er
 			id := fmt.Sprintf("seen-%.8x", sha256.Sum256([]byte(who)))
 			out = append(out, Seen{Client: Client{Name: id, Detail: who, Named: named[id] || named[exceptSeen]}})
 		}
+		before := slices.Sorted(slices.Values(out[i].Nodes))
 		for _, x := range c.Sights {
-			if !x.Last.Before(since) && !slices.Contains(out[i].Nodes, x.Node) {
+			if _, listed := slices.BinarySearch(before, x.Node); !listed && !x.Last.Before(since) {
 				out[i].Nodes = append(out[i].Nodes, x.Node)
 			}
 		}
 	}
-	out = slices.DeleteFunc(out, func(x Seen) bool { return back[x.Detail] })
 	for i := range out {
 		out[i].Detail = s.words(out[i])
 	}
 	return out[:min(len(out), maxClients)], nil
+}
+
+func identify(c ring.Client) string { return c.Address + "\x00" + c.User + "\x00" + c.Driver }
+
+// cameBack are the clients that have connected to a node since it serves a leaf of the new CA.
+func (s *sight) cameBack(clients []ring.Client) (map[string]bool, error) {
+	back := map[string]bool{}
+	for _, c := range clients {
+		for _, x := range c.Sights {
+			side, err := s.side(x.FreshLeaf)
+			if err != nil {
+				return nil, err
+			}
+			if side == phases.After {
+				back[identify(c)] = true
+				break
+			}
+		}
+	}
+	return back, nil
 }
 
 func (s *sight) words(x Seen) string {
@@ -133,13 +150,13 @@ func shorts(nodes []string) string {
 }
 
 // blind stands for the clients of nodes that cannot tell who speaks to them, or which connections are new; nil when all can. Pure.
-func blind(looks []ring.Look, speak []string) *Seen {
+func blind(looks []ring.Look, speak map[string]bool) *Seen {
 	x := Seen{Client: Client{Name: exceptUnseen}}
 	reason := ""
 	for _, l := range looks {
 		why := l.Unseen
 		switch {
-		case !slices.Contains(speak, l.Node):
+		case !speak[l.Node]:
 			continue
 		case why == "" && l.Truncated:
 			why = "it has more clients than are told"

@@ -206,7 +206,7 @@ func (r *Rotations) comers(ctx context.Context, q state.Querier) (out []due, err
 		case !here:
 			continue
 		}
-		v, err := look(ctx, q, r.clock.Now(), x).view(r.waves)
+		v, err := look(ctx, q, r.clock.Now(), x).phaseView(r.waves)
 		if err != nil {
 			return nil, err
 		}
@@ -236,7 +236,7 @@ func (r *Rotations) due(ctx context.Context, q state.Querier) (out []due, err er
 		return nil, err
 	}
 	for _, x := range rows {
-		v, err := look(ctx, q, r.clock.Now(), x).view(r.waves)
+		v, err := look(ctx, q, r.clock.Now(), x).phaseView(r.waves)
 		if err != nil {
 			return nil, err
 		}
@@ -378,7 +378,7 @@ func (r *Rotations) whole(ctx context.Context, q state.Querier, x row) (Rotation
 	if out.Timeline, err = timeline(ctx, q, x.name); err != nil || x.phase.Ended() {
 		return out, err
 	}
-	v, err := look(ctx, q, r.clock.Now(), x).view(r.waves)
+	v, err := look(ctx, q, r.clock.Now(), x).phaseView(r.waves)
 	if err != nil {
 		return out, err
 	}

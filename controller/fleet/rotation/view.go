@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -39,6 +38,23 @@ func look(ctx context.Context, q state.Querier, now time.Time, r row) *sight {
 
 // view reads all of it.
 func (s *sight) view(waves Waves) (View, error) {
+	v, err := s.ringView(waves)
+	if err == nil {
+		v.Clients, err = s.clients()
+	}
+	return v, err
+}
+
+// phaseView reads what Decide needs: the certificates of applications count only in the phases after which anchors are withdrawn.
+func (s *sight) phaseView(waves Waves) (View, error) {
+	if s.r.phase == phases.Reissued || s.r.phase == phases.Undoing {
+		return s.view(waves)
+	}
+	return s.ringView(waves)
+}
+
+// ringView reads all but View.Clients, for which every valid certificate of both CAs is read. No gate of a claim asks for them.
+func (s *sight) ringView(waves Waves) (View, error) {
 	v := View{Phase: s.r.phase, Kind: s.r.kind, Paused: s.r.paused, Canary: s.r.canary, Idle: s.r.idle(), Emergency: s.r.emergency, Relaxed: s.r.relaxed}
 	z, err := fleet.FrozenAt(s.ctx, s.q, s.r.cluster, s.now)
 	if err != nil {
@@ -52,9 +68,6 @@ func (s *sight) view(waves Waves) (View, error) {
 	}
 	v.Wide = wide(s.standings)
 	if v.Signer, err = s.signer(); err != nil {
-		return v, err
-	}
-	if v.Clients, err = s.clients(); err != nil {
 		return v, err
 	}
 	if v.Seen, err = s.seen(v.Members); err != nil {
@@ -108,14 +121,14 @@ func (s *sight) members() ([]Member, []string, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	var out []Member
+	out := slices.Grow([]Member(nil), len(ring.Members))
 	for _, m := range ring.Members {
 		x := Member{Name: m.Address, Node: m.Node, HostID: m.HostID, Incarnation: m.Incarnation, Active: m.Active, Up: m.Up, State: m.State, Version: m.Version,
 			Datacenter: m.Datacenter, Rack: m.Rack, Stores: stores[m.Node]}
 		if m.Node != "" {
 			x.Name = short(m.Node)
 		}
-		if n := s.standing(m.Node); n != nil {
+		if n := fleet.StandingOf(s.standings, m.Node); n != nil {
 			x.Unprovable = unprovable(n.Internode)
 		}
 		x.linked(links, s.now)
@@ -128,15 +141,6 @@ func (s *sight) members() ([]Member, []string, error) {
 	}
 	outside, err := s.outside(out, ring.Coordinators, asides, stores, links)
 	return append(out, outside...), doubts, err
-}
-
-// standing is what stores has read of a node; nil when it has not.
-func (s *sight) standing(node string) *fleet.Standing {
-	i, ok := slices.BinarySearchFunc(s.standings, node, func(x fleet.Standing, name string) int { return strings.Compare(x.Node, name) })
-	if !ok {
-		return nil
-	}
-	return &s.standings[i]
 }
 
 func (s *sight) stores() (map[string][]Store, error) {

@@ -62,8 +62,9 @@ func Released(t testing.TB, modules ...state.Module) *Log {
 func open(t testing.TB, start time.Time, modules ...state.Module) *Log {
 	t.Helper()
 	clock := clockwork.NewFakeClockAt(start)
+	_, measured := t.(*testing.B)
 	store, err := state.Open(context.Background(), state.Options{
-		Dir: t.TempDir(), ClusterID: "testcluster00000", NodeID: "controller-1", Modules: modules, Clock: clock,
+		Dir: t.TempDir(), ClusterID: "testcluster00000", NodeID: "controller-1", Modules: modules, Clock: clock, VerifyDerived: !measured,
 		Logger: slog.New(slog.NewTextHandler(writer{t}, nil)),
 		Fatal:  func(err error) { panic(fmt.Sprintf("the state machine would end the process: %v", err)) },
 	})

@@ -21,7 +21,7 @@ type api struct {
 
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Routes: d.routes, Metrics: []feature.Metrics{d.metrics()}, Loops: []feature.Loop{{Name: "carry on rotations", Leader: true, Every: time.Second, Run: d.Rotations.Watch}}}
+	return feature.Feature{Routes: d.routes, Metrics: []feature.Metrics{d.metrics()}, Loops: []feature.Loop{{Name: "carry on rotations", Leader: true, Every: time.Second, Sparing: true, Run: d.Rotations.Watch}}}
 }
 
 func (d Deps) routes(a *rest.API) {
