@@ -19,7 +19,7 @@ func (b *bench) availability(ctx context.Context) error {
 		length /= 10
 	}
 	file := filepath.Join(b.work, "faults.json")
-	c := exec.CommandContext(ctx, filepath.Join(b.bin, "faults"), "-bin", b.bin, "-for", length.String(), "-out", file)
+	c := exec.CommandContext(ctx, filepath.Join(b.bin, "faults"), "-bin", b.bin, "-for", length.String(), "-at-once", "4", "-out", file)
 	c.Stdout, c.Stderr = os.Stderr, os.Stderr
 	if err := c.Run(); err != nil {
 		return err
@@ -34,6 +34,6 @@ func (b *bench) availability(ctx context.Context) error {
 	}
 	share := 100 * float64(sum.Due-sum.Missed) / float64(max(sum.Due, 1))
 	b.add(figure{Name: "requests answered that a healthy quorum could serve", Value: share, Unit: fmt.Sprintf("%% of %d", sum.Due), Goal: ">= 99.99 %", Holds: yes(share >= 99.99),
-		Load: fmt.Sprintf("%s of generated faults, %d seeds, 6 clients at all controllers", length, sum.Seeds)})
+		Load: fmt.Sprintf("%s of generated faults, %d seeds, 7 clients at all controllers", length, sum.Seeds)})
 	return nil
 }

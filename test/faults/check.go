@@ -43,6 +43,19 @@ func (e *estate) check(ctx context.Context, l *load) error {
 			}
 		}
 	}
+	for _, host := range l.hosts {
+		var all []issuer
+		err := plane.Eventually(ctx, settle, func() (err error) {
+			all, err = l.issuers(ctx, host)
+			return err
+		})
+		if err == nil {
+			err = rotated(l.rotations, all, l.signatures)
+		}
+		if err != nil {
+			return fmt.Errorf("issuing CAs of %s: %w", l.names[host], err)
+		}
+	}
 	if err := l.history.Check(); err != nil {
 		return err
 	}

@@ -34,8 +34,10 @@ type load struct {
 
 	mu sync.Mutex
 	// issued are the certificates of which clients know, revoked those of which a revocation was acknowledged.
-	issued  []string
-	revoked []string
+	issued     []string
+	revoked    []string
+	signatures []signature
+	rotations  []rotation
 	// asked and answered count the requests that a healthy quorum could serve.
 	asked []request
 	// odd are answers that no request should get.
@@ -121,10 +123,10 @@ func certain(err error) bool {
 	return errors.As(err, &dial) && dial.Op == "dial"
 }
 
-// passing says that another controller, or the same one later, may answer.
+// passing says that another controller, or the same one later, may answer. No fault excuses an internal error.
 func passing(err error) bool {
 	var p *plane.Problem
-	return !errors.As(err, &p) || p.Status >= 500 || p.Status == http.StatusTooManyRequests
+	return !errors.As(err, &p) || p.Status > http.StatusInternalServerError || p.Status == http.StatusTooManyRequests
 }
 
 // ask tries one controller after the other, as csm and agents do. maybe: it may have been done although nobody says so.
@@ -248,7 +250,7 @@ func (l *load) peek(client int, r *rand.Rand, key string) {
 
 func (l *load) issue(client int, r *rand.Rand, application string) {
 	id, began := cryptorand.Text(), time.Now()
-	var made struct{ Name string }
+	var made struct{ Name, Issuer string }
 	by, _, err := l.ask(r, "issue", func(ctx context.Context, host string) error {
 		return l.api.Once(ctx, host, "/v1/tenants/default/certificates:issue", id, map[string]any{"authority": "root", "csr": l.csr, "subject": application, "dns": []string{application}}, &made)
 	})
@@ -260,6 +262,7 @@ func (l *load) issue(client int, r *rand.Rand, application string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.issued = append(l.issued, made.Name)
+	l.signatures = append(l.signatures, signature{made.Name, made.Issuer, began})
 }
 
 func (l *load) revoke(client int, r *rand.Rand, certificate string) {

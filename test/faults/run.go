@@ -20,8 +20,8 @@ const clients = 6
 
 // Result of a run in which everything held.
 type Result struct {
-	// Certificates were issued and Revocations acknowledged.
-	Requests, Certificates, Revocations int
+	// Certificates were issued, Revocations and Rotations acknowledged.
+	Requests, Certificates, Revocations, Rotations int
 	// Due are the requests that a healthy quorum could serve, Missed those of them that had no answer in time.
 	Due, Missed int
 	// Took is the wall time.
@@ -49,6 +49,7 @@ func (e *estate) run(ctx context.Context, s Schedule, bin string) (r Result, err
 	for n := range clients {
 		busy.Go(func() { l.client(working, n+1, rand.New(rand.NewPCG(s.Seed, uint64(n)))) })
 	}
+	busy.Go(func() { l.operator(working, rand.New(rand.NewPCG(s.Seed, clients))) })
 	err = e.strike(ctx, s)
 	sleep(ctx, time.Second)
 	stop()
@@ -59,7 +60,7 @@ func (e *estate) run(ctx context.Context, s Schedule, bin string) (r Result, err
 	if err := e.check(ctx, l); err != nil {
 		return r, err
 	}
-	r = Result{Requests: len(l.asked), Certificates: len(l.issued), Revocations: len(l.revoked), Took: time.Since(began)}
+	r = Result{Requests: len(l.asked), Certificates: len(l.issued), Revocations: len(l.revoked), Rotations: len(l.rotations), Took: time.Since(began)}
 	for _, q := range l.asked {
 		if s.Served(q.at) {
 			r.Due++
