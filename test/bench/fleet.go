@@ -55,14 +55,9 @@ func (b *bench) fleet(ctx context.Context) error {
 	}
 	defer os.RemoveAll(dir)
 	defer e.stop()
-	began := time.Now()
-	if err := e.lay(ctx, dir); err != nil {
+	if err := e.grow(ctx, dir); err != nil {
 		return err
 	}
-	if err := e.start(ctx, func(a fleetsim.Agent) bool { return a.Open && !a.Target.IsZero() }); err != nil {
-		return err
-	}
-	fmt.Fprintf(os.Stderr, "  %d agents joined in %s\n", e.agents, time.Since(began).Round(time.Second))
 	if err := e.cost(ctx); err != nil {
 		return err
 	}
@@ -75,11 +70,36 @@ func (b *bench) fleet(ctx context.Context) error {
 	return e.bundle(ctx)
 }
 
-// lay makes rings of a hundred and what lies on their hosts.
-func (e *crowd) lay(ctx context.Context, dir string) error {
+// grow lets a tenth of the rings join and then the others, and times the same questions after each step.
+func (e *crowd) grow(ctx context.Context, dir string) error {
+	if err := (change{control: e.p}).next(ctx); err != nil {
+		return err
+	}
+	few := min(e.agents, max(1, e.agents/ringNodes/10)*ringNodes)
+	var took [2][]time.Duration
+	for i, step := range [][2]int{{1, few}, {few + 1, e.agents}} {
+		began := time.Now()
+		if err := e.lay(ctx, dir, step[0], step[1]); err != nil {
+			return err
+		}
+		err := e.start(ctx, func(a fleetsim.Agent) bool { return a.Open && !a.Target.IsZero() })
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(os.Stderr, "  agents %d to %d joined in %s\n", step[0], step[1], time.Since(began).Round(time.Second))
+		if took[i], err = asked(ctx, e.p, fleetQuestions); err != nil {
+			return err
+		}
+	}
+	e.b.grown(fleetQuestions, took[0], took[1], few, e.agents, "nodes")
+	return nil
+}
+
+// lay makes rings of a hundred for the agents with these numbers, and what lies on their hosts.
+func (e *crowd) lay(ctx context.Context, dir string, from, to int) error {
 	var rings []fleetsim.Ring
-	for first := 1; first <= e.agents; first += ringNodes {
-		r := fleetsim.Ring{Cluster: fmt.Sprintf("ring%d", len(rings)+1), First: first, Nodes: min(ringNodes, e.agents-first+1), Datacenters: 2, Racks: 3}
+	for first := from; first <= to; first += ringNodes {
+		r := fleetsim.Ring{Cluster: fmt.Sprintf("ring%d", first/ringNodes+1), First: first, Nodes: min(ringNodes, to-first+1), Datacenters: 2, Racks: 3}
 		body := map[string]string{"id": r.Cluster, "authority": authorityID("P-384"), "cassandraName": r.Cluster, "region": "eu-west"}
 		if err := e.p.API.Do(ctx, http.MethodPost, filepath.Dir(clusterPath), body, nil); err != nil {
 			return err
@@ -102,10 +122,9 @@ func (e *crowd) lay(ctx context.Context, dir string) error {
 	return nil
 }
 
-// start runs the simulators until every agent is as wanted.
+// start runs the simulators that do not run yet, until every agent is as wanted.
 func (e *crowd) start(ctx context.Context, want func(fleetsim.Agent) bool) error {
-	e.sims = nil
-	for _, s := range e.specs {
+	for _, s := range e.specs[len(e.sims):] {
 		f, err := fleetsim.Start(s, e.b.bin)
 		if err != nil {
 			return err
@@ -210,7 +229,7 @@ func back(since time.Time) func(fleetsim.Agent) bool {
 func (e *crowd) cost(ctx context.Context) error {
 	e.stop()
 	for i := range e.specs {
-		e.specs[i].Ramp *= float64(fleetReturn) / fleetRamp
+		e.specs[i].Ramp = fleetReturn * float64(len(e.specs[i].Rings)*ringNodes) / float64(e.agents)
 	}
 	if _, err := e.bounce(); err != nil {
 		return err

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"crypto/elliptic"
 	"fmt"
 	"net/http"
 	"path/filepath"
@@ -32,6 +33,10 @@ func (b *bench) growth(ctx context.Context) error {
 		return err
 	}
 	c := p.Controllers[0]
+	questions, err := ledgerQuestions(ctx, p)
+	if err != nil {
+		return err
+	}
 	var before []time.Duration
 	for from, to := 0, few; to <= 10*few; from, to = to, 10*to {
 		if err := c.Stop(ctx); err != nil {
@@ -49,7 +54,7 @@ func (b *bench) growth(ctx context.Context) error {
 		if err := p.Ready(ctx); err != nil {
 			return err
 		}
-		took, err := asked(ctx, p)
+		took, err := asked(ctx, p, questions)
 		if err != nil {
 			return err
 		}
@@ -57,28 +62,66 @@ func (b *bench) growth(ctx context.Context) error {
 			before = took
 			continue
 		}
-		load := fmt.Sprintf("pages of 100 over REST, median of %d, one controller", questionsAsked)
-		for i, q := range questions {
-			b.add(figure{Name: fmt.Sprintf("%s, of %d certificates", q.name, to), Value: ms(took[i]), Unit: "ms", Peer: fmt.Sprintf("of %d", few), PeerValue: num(ms(before[i])),
-				Goal: "<= 10 of peer", Holds: yes(took[i] <= 10*before[i]), Load: load})
-		}
+		b.grown(questions, before, took, few, to, "certificates")
 	}
 	return nil
 }
 
+// grown adds the times of questions about many things beside those about few.
+func (b *bench) grown(questions []question, before, took []time.Duration, few, many int, things string) {
+	factor := float64(many) / float64(few)
+	for i, q := range questions {
+		b.add(figure{Name: fmt.Sprintf("%s, with %d %s", q.name, many, things), Value: ms(took[i]), Unit: "ms", Peer: fmt.Sprintf("with %d", few), PeerValue: num(ms(before[i])),
+			Goal: fmt.Sprintf("<= %.3g of peer", factor), Holds: yes(ms(took[i]) <= factor*ms(before[i])), Load: fmt.Sprintf("REST, pages of 100, median of %d", questionsAsked)})
+	}
+}
+
 const questionsAsked = 15
 
-const allCertificates = "/v1/tenants/default/certificates"
+// question is a request that is timed. One with a body is posted.
+type question struct {
+	name, path string
+	body       any
+}
 
-var questions = []struct{ name, path string }{
-	{"newest certificates", allCertificates},
-	{"certificates that end next", allCertificates + "?orderBy=notAfter"},
-	{"newest certificates of a CA", allCertificates + "?filter=authority%3Dp384"},
-	{"certificates of a CA that end next", allCertificates + "?orderBy=notAfter&filter=authority%3Dp384"},
-	{"certificates of a cluster", allCertificates + "?filter=cluster%3Dc7"},
-	{"search by a fingerprint", allCertificates + ":search?query=0123456789abcdef"},
-	{"search by part of a name", allCertificates + ":search?query=app77.gro"},
-	{"search by a name that nobody has", allCertificates + ":search?query=nowhere.example"},
+func (q question) method() string {
+	if q.body != nil {
+		return http.MethodPost
+	}
+	return http.MethodGet
+}
+
+// ledgerQuestions issues the one certificate that is exported: those of fill are random bytes.
+func ledgerQuestions(ctx context.Context, p *plane.Plane) ([]question, error) {
+	const all = "/v1/tenants/default/certificates"
+	csrs, err := requests(elliptic.P384())
+	if err != nil {
+		return nil, err
+	}
+	var made struct{ Name, Issuer string }
+	err = p.API.Do(ctx, http.MethodPost, all+":issue", bodyFor(authorityID("P-384"), csrs[0]), &made)
+	return []question{
+		{"newest certificates", all, nil},
+		{"certificates that end next", all + "?orderBy=notAfter", nil},
+		{"newest certificates of a CA", all + "?filter=authority%3Dp384", nil},
+		{"certificates of a CA that end next", all + "?orderBy=notAfter&filter=authority%3Dp384", nil},
+		{"certificates of a cluster", all + "?filter=cluster%3Dc7", nil},
+		{"search by a fingerprint", all + ":search?query=0123456789abcdef", nil},
+		{"search by part of a name", all + ":search?query=app77.gro", nil},
+		{"search by an unused name", all + ":search?query=nowhere.example", nil},
+		{"export of a certificate", "/v1/" + made.Name + ":export", struct{}{}},
+		{"revocation lists of a CA built", "/v1/" + made.Issuer + "/crls:build", struct{}{}},
+	}, err
+}
+
+// fleetQuestions are about the whole fleet, and about one of its rings.
+var fleetQuestions = []question{
+	{"status", "/v1/system", nil},
+	{"clusters", "/v1/tenants/default/clusters", nil},
+	{"nodes of all clusters", "/v1/tenants/default/clusters/-/nodes", nil},
+	{"health of a ring", "/v1/tenants/default/clusters/ring1:checkHealth", nil},
+	{"readiness of a ring", "/v1/tenants/default/clusters/ring1:checkReadiness", nil},
+	{"plan of a rotation", "/v1/tenants/default/trustDomains/ring1/rotations:plan", map[string]string{"authority": nextAuthority}},
 }
 
 // name gives the certificates that fill has made DNS names, each to ten of them.
@@ -100,12 +143,12 @@ func name(ctx context.Context, stateDir string, first, rows int) error {
 }
 
 // asked gives the median time of each question.
-func asked(ctx context.Context, p *plane.Plane) (out []time.Duration, err error) {
+func asked(ctx context.Context, p *plane.Plane, questions []question) (out []time.Duration, err error) {
 	for _, q := range questions {
 		took := make([]time.Duration, questionsAsked)
 		for i := range took {
 			began := time.Now()
-			if err := p.API.Do(ctx, http.MethodGet, q.path, nil, nil); err != nil {
+			if err := p.API.Do(ctx, q.method(), q.path, q.body, nil); err != nil {
 				return nil, fmt.Errorf("%s: %w", q.name, err)
 			}
 			took[i] = time.Since(began)
