@@ -82,6 +82,9 @@ func (s *Server) ticketLoop(ctx context.Context) error {
 				retry = 5 * time.Second
 			}
 		}
+		if !s.dom.tickets.Shared() { // this controller may be elected in a moment, and has to make the first key then
+			retry = min(retry, 2*time.Second)
+		}
 		ok = wait(ctx, w.C(), retry)
 	}
 	return nil

@@ -52,12 +52,12 @@ type Reader = state.Viewer
 
 // Tickets are the keys as this controller knows them.
 type Tickets struct {
-	read  Reader
-	log   state.Log
-	ring  Keyring
-	clock clockwork.Clock
-	conf  atomic.Pointer[tls.Config]
-	asked atomic.Bool
+	read          Reader
+	log           state.Log
+	ring          Keyring
+	clock         clockwork.Clock
+	conf          atomic.Pointer[tls.Config]
+	asked, shared atomic.Bool
 }
 
 // New makes Tickets. Until Load has found a key, sessions are resumed at this process only.
@@ -101,6 +101,9 @@ func (t *Tickets) rows(ctx context.Context) (out []row, err error) {
 // Asked says whether Load has been called. Agents that come before it cannot resume: a controller that has just started lets them wait.
 func (t *Tickets) Asked() bool { return t.asked.Load() }
 
+// Shared says whether Load has found a key. Until then no other controller takes the tickets of this one, nor does it after a restart.
+func (t *Tickets) Shared() bool { return t.shared.Load() }
+
 // Load takes the keys of the state into use.
 func (t *Tickets) Load(ctx context.Context) error {
 	defer t.asked.Store(true)
@@ -124,6 +127,7 @@ func (t *Tickets) Load(ctx context.Context) error {
 	c := &tls.Config{Time: t.clock.Now}
 	c.SetSessionTicketKeys(keys)
 	t.conf.Store(c)
+	t.shared.Store(true)
 	return nil
 }
 

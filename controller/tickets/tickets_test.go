@@ -111,7 +111,7 @@ func (w *world) count() (n int) {
 func TestAllControllersOpenTheTicketsOfEachUntilTheirKeyIsGone(t *testing.T) {
 	w := newWorld(t)
 	ctx := t.Context()
-	if w.ticket["c1"].Asked() {
+	if w.ticket["c1"].Asked() || w.ticket["c1"].Shared() {
 		t.Error("agents are let in before the keys were looked for")
 	}
 	w.must(w.ticket["c2"].Turn(ctx)) // it is sealed still, and makes nothing
@@ -128,7 +128,7 @@ func TestAllControllersOpenTheTicketsOfEachUntilTheirKeyIsGone(t *testing.T) {
 
 	w.must(w.ticket["c1"].Turn(ctx))
 	w.load()
-	if !w.ticket["c1"].Asked() {
+	if !w.ticket["c1"].Asked() || !w.ticket["c1"].Shared() {
 		t.Error("agents wait although the keys are there")
 	}
 	first := w.seal("c1")

@@ -148,7 +148,9 @@ func (m MemberHealth) name() string {
 
 // fresh are the witnesses whose answer is what is asked for.
 func (m MemberHealth) fresh(need Need) []Witness {
-	stale := func(w Witness) bool { return w.Look < need.Look || w.Seen.Before(need.After) || w.Seen.IsZero() && need.any() }
+	stale := func(w Witness) bool {
+		return w.Look < need.Look || w.Seen.Before(need.After) || w.Seen.IsZero() && need.any()
+	}
 	if !slices.ContainsFunc(m.Witnesses, stale) {
 		return m.Witnesses
 	}
