@@ -14,6 +14,7 @@ func Module(asked ...Gates) state.Module {
 		Migrations: []state.Migration{
 			{Number: 500, SQL: schema},
 			{Number: 510, SQL: joinSchema},
+			{Number: 511, SQL: tokenAges, Opens: "indexes for fleets with thousands of join tokens"},
 			{Number: 530, SQL: ring.ViewsSchema},
 			{Number: 531, SQL: freezeSchema},
 			{Number: 532, SQL: removalsSchema},
@@ -236,6 +237,12 @@ CREATE TABLE fleet_alarms (
 	message TEXT NOT NULL,
 	time_ms INTEGER NOT NULL
 ) STRICT;
+`
+
+// tokenAges: each new token deletes a few old ones, which must be found without reading all.
+const tokenAges = `
+CREATE INDEX node_tokens_expiry ON node_tokens (expires_ms, name);
+CREATE INDEX node_token_uses_time ON node_token_uses (used_ms);
 `
 
 // freezeSchema: what the newest alarm of a freeze spoke of.
