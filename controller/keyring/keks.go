@@ -49,6 +49,7 @@ CREATE TABLE custodians (
 // KEKs is the collection of key encryption keys, and CustodiansName the resource of who opens them.
 const (
 	KEKs           = "system/keks/"
+	DEKs           = "system/deks/"
 	CustodiansName = "system/custodians"
 )
 

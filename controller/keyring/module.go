@@ -101,7 +101,7 @@ func insertDEK(a *state.Apply, id, zone string, canary []byte, wraps []*clusterv
 	return nil
 }
 
-func dekName(id string) string { return "system/deks/" + id }
+func dekName(id string) string { return DEKs + id }
 
 func insertWrap(a *state.Apply, w *clusterv1.DekWrap) error {
 	_, err := a.Exec(`INSERT OR REPLACE INTO dek_wraps (dek, recipient, recipient_public, wrapped, create_time) VALUES (?, ?, ?, ?, ?)`,

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/api/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/feature"
+	"github.com/cassandra-security-manager/csm/controller/keyring"
 	"github.com/cassandra-security-manager/csm/controller/tickets"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -20,6 +21,9 @@ import (
 func (s *Server) unsealLoop(ctx context.Context) error {
 	w := s.dom.store.Watch("system/")
 	defer w.Close()
+	// An open keyring is opened again only for other keys: each time costs a decryption of each, and every agent that joins changes "system/".
+	keys := s.dom.store.Watch(keyring.DEKs, keyring.KEKs, resource.Controller(""))
+	defer keys.Close()
 	reported := false
 	for {
 		retry := time.Minute
@@ -41,7 +45,11 @@ func (s *Server) unsealLoop(ctx context.Context) error {
 		if reported {
 			retry = time.Hour
 		}
-		if !wait(ctx, w.C(), retry) {
+		wake := w
+		if reported && err == nil {
+			wake = keys
+		}
+		if !wait(ctx, wake.C(), retry) {
 			return nil
 		}
 	}
