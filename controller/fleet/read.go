@@ -11,7 +11,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/region"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -109,7 +108,7 @@ func (f *Fleet) connected(ctx context.Context, q state.Querier, cluster string) 
 // GetNode reads one node with its stores, its open claim and why it is as it is.
 func (f *Fleet) GetNode(ctx context.Context, name string) (Node, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (Node, error) {
-		ns, err := f.nodes(ctx, q, `n.name = ?`, 1, name)
+		ns, err := f.nodes(ctx, q, (*nodeReading).complete, `n.name = ?`, 1, name)
 		if err != nil {
 			return Node{}, err
 		}
@@ -131,7 +130,7 @@ func (f *Fleet) ListNodes(ctx context.Context, cluster string, p Page) (list []N
 		}
 	}
 	list, err = state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]Node, error) {
-		return f.nodes(ctx, q, where+` AND n.name > ?2`, p.size()+1, arg, p.Token)
+		return f.nodes(ctx, q, (*nodeReading).complete, where+` AND n.name > ?2`, p.size()+1, arg, p.Token)
 	})
 	if len(list) > p.size() {
 		list = list[:p.size()]
@@ -140,16 +139,19 @@ func (f *Fleet) ListNodes(ctx context.Context, cluster string, p Page) (list []N
 	return list, next, err
 }
 
-func (f *Fleet) nodes(ctx context.Context, q state.Querier, where string, limit int, args ...any) ([]Node, error) {
+func (f *Fleet) nodes(ctx context.Context, q state.Querier, fill func(*nodeReading, context.Context, *Node) error, where string, limit int, args ...any) ([]Node, error) {
 	list, err := state.Collect(ctx, q, scanNodeView, `SELECT n.name, n.cluster, n.uid, n.incarnation, n.names, n.instance, n.created_ms, n.updated_ms, n.revision,
 		coalesce(g.state, 'pending'), coalesce(g.reason, ''), g.facts, coalesce(g.connected, 0), coalesce(g.controller, ''), coalesce(g.transition_ms, 0), coalesce(g.joined_ms, 0)
 		FROM nodes n LEFT JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE `+where+` ORDER BY n.name LIMIT `+strconv.Itoa(limit), args...)
 	if err != nil {
 		return nil, err
 	}
-	ahead := blockers{}
+	r, err := f.nodeReading(ctx, q)
+	if err != nil {
+		return nil, err
+	}
 	for i := range list {
-		if err := f.complete(ctx, q, &list[i], ahead); err != nil {
+		if err := fill(r, ctx, &list[i]); err != nil {
 			return nil, err
 		}
 	}
@@ -185,62 +187,6 @@ func scanNodeView(r state.Scanner) (n Node, err error) {
 		n.Instance.Findings = append(n.Instance.Findings, Finding{Code: x.Code, Severity: x.Severity, Message: x.Message, Remedy: x.Remedy})
 	}
 	return n, nil
-}
-
-// complete adds what stands in other tables, and the sentence that explains it.
-func (f *Fleet) complete(ctx context.Context, q state.Querier, n *Node, ahead blockers) (err error) {
-	now := f.clock.Now()
-	if n.Agent.Connected && !f.holds(n.Agent.Controller) {
-		n.Agent.Connected, n.Agent.orphaned = false, true
-	}
-	if n.Agent.Connected && n.Agent.chooses && f.regions != nil {
-		n.Agent.WhyController = region.Why(n.Agent.Controller, f.regions(n.Agent.Controller), n.Agent.Region, region.Source(n.Agent.RegionSource))
-	}
-	if n.Stores, err = storeViews(ctx, q, n.Name); err != nil {
-		return err
-	}
-	if err := f.markRevoked(ctx, q, n.Stores); err != nil {
-		return err
-	}
-	if n.Links != nil {
-		if n.Links.Wish, err = ring.WishOf(ctx, q, n.Name, n.Incarnation); err != nil {
-			return err
-		}
-	}
-	if n.Frozen, err = frozen(ctx, q, n.Name, now.UnixMilli()); err != nil {
-		return err
-	}
-	if n.Conditions, err = conditions(ctx, q, n.Name, n.Frozen, now); err != nil {
-		return err
-	}
-	if n.Generation, err = targetGeneration(ctx, q, n.Name); err != nil {
-		return err
-	}
-	newest, err := f.moves(ctx, q, `m.claim = (SELECT claim FROM moves WHERE node = ? ORDER BY opened DESC LIMIT 1) AND (m.state = 'open' OR m.outcome = ?)`, n.Name, int(agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED))
-	if err != nil {
-		return err
-	}
-	if len(newest) > 0 {
-		if m := &newest[0]; m.State == moveOpen && m.Expires.After(now) {
-			n.Claim = m
-		} else {
-			n.last = m
-		}
-	}
-	l, err := lifeOf(ctx, q, n.Cluster)
-	if err != nil {
-		return err
-	}
-	if l.released == 0 { // what was let go on purpose has no problems
-		n.Conditions = append(n.Conditions, judge(*n, now)...)
-	}
-	worstFirst(n.Conditions)
-	b, err := ahead.of(ctx, q, n.Name, n.Cluster, now.UnixMilli())
-	if err != nil {
-		return err
-	}
-	n.Why = why(*n, b, now)
-	return nil
 }
 
 func (f *Fleet) markRevoked(ctx context.Context, q state.Querier, stores []Store) error {

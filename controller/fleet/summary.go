@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/state"
 )
 
 // Trouble counts the nodes of a cluster with one condition.
@@ -52,10 +54,13 @@ func (f *Fleet) sums(ctx context.Context) ([]Trouble, map[string]int, error) {
 	if began.Before(f.summary.until) {
 		return f.summary.troubles, f.summary.versions, nil
 	}
+	ctx = context.WithoutCancel(ctx) // a caller that gives up finds the summary when it asks again; each page has its own time limit
 	var all []Node
 	versions := map[string]int{}
-	for token := ""; ; {
-		page, next, err := f.ListNodes(ctx, "tenants/-/clusters/-", Page{Size: summaryPage, Token: token})
+	for after := ""; ; {
+		page, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]Node, error) {
+			return f.nodes(ctx, q, (*nodeReading).assess, `n.name > ?`, summaryPage, after)
+		})
 		if err != nil {
 			return nil, nil, err
 		}
@@ -67,9 +72,10 @@ func (f *Fleet) sums(ctx context.Context) ([]Trouble, map[string]int, error) {
 				all = append(all, n)
 			}
 		}
-		if token = next; next == "" {
+		if len(page) < summaryPage {
 			break
 		}
+		after = page[len(page)-1].Name
 	}
 	f.summary.troubles, f.summary.versions = sumUp(all), versions
 	took := time.Since(began)

@@ -7,6 +7,7 @@ import (
 	"crypto/elliptic"
 	"fmt"
 	"net/http"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -148,12 +149,15 @@ func asked(ctx context.Context, p *plane.Plane, questions []question) (out []tim
 		took := make([]time.Duration, questionsAsked)
 		for i := range took {
 			began := time.Now()
-			if err := p.API.Do(ctx, q.method(), q.path, q.body, nil); err != nil {
+			if err := p.API.On(ctx, p.Controllers[0].Address(9640), q.method(), q.path, q.body, nil); err != nil {
 				return nil, fmt.Errorf("%s: %w", q.name, err)
 			}
 			took[i] = time.Since(began)
 		}
 		slices.Sort(took)
+		if longest := took[len(took)-1]; longest > time.Second { // the status sums up the nodes once, and keeps that
+			fmt.Fprintf(os.Stderr, "  %s took %s at most\n", q.name, longest.Round(time.Millisecond))
+		}
 		out = append(out, took[len(took)/2])
 	}
 	return out, nil

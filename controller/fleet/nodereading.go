@@ -1,0 +1,91 @@
+package fleet
+
+import (
+	"context"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/region"
+)
+
+// nodeReading fills in the nodes of one read transaction. It reads once what they have in common.
+type nodeReading struct {
+	f        *Fleet
+	q        state.Querier
+	now      time.Time
+	freezes  Freezes
+	lives    map[string]life
+	blockers blockers
+}
+
+func (f *Fleet) nodeReading(ctx context.Context, q state.Querier) (r *nodeReading, err error) {
+	r = &nodeReading{f: f, q: q, now: f.clock.Now(), lives: map[string]life{}, blockers: blockers{}}
+	r.freezes, err = FreezesAt(ctx, q, r.now)
+	return r, err
+}
+
+// assess adds the conditions of a node, and what they are judged by.
+func (r *nodeReading) assess(ctx context.Context, n *Node) (err error) {
+	if n.Agent.Connected && !r.f.holds(n.Agent.Controller) {
+		n.Agent.Connected, n.Agent.orphaned = false, true
+	}
+	if n.Stores, err = storeViews(ctx, r.q, n.Name); err != nil {
+		return err
+	}
+	if err := r.f.markRevoked(ctx, r.q, n.Stores); err != nil {
+		return err
+	}
+	n.Frozen = r.freezes.On(n.Name)
+	if n.Conditions, err = conditions(ctx, r.q, n.Name, n.Frozen, r.now); err != nil {
+		return err
+	}
+	newest, err := r.f.moves(ctx, r.q, `m.claim = (SELECT claim FROM moves WHERE node = ? ORDER BY opened DESC LIMIT 1) AND (m.state = 'open' OR m.outcome = ?)`, n.Name, int(agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED))
+	if err != nil {
+		return err
+	}
+	if len(newest) > 0 {
+		if m := &newest[0]; m.State == moveOpen && m.Expires.After(r.now) {
+			n.Claim = m
+		} else {
+			n.last = m
+		}
+	}
+	l, known := r.lives[n.Cluster]
+	if !known {
+		if l, err = lifeOf(ctx, r.q, n.Cluster); err != nil {
+			return err
+		}
+		r.lives[n.Cluster] = l
+	}
+	if l.released == 0 { // what was let go on purpose has no problems
+		n.Conditions = append(n.Conditions, judge(*n, r.now)...)
+	}
+	worstFirst(n.Conditions)
+	return nil
+}
+
+// complete adds all that the API shows of a node.
+func (r *nodeReading) complete(ctx context.Context, n *Node) (err error) {
+	if err := r.assess(ctx, n); err != nil {
+		return err
+	}
+	if n.Agent.Connected && n.Agent.chooses && r.f.regions != nil {
+		n.Agent.WhyController = region.Why(n.Agent.Controller, r.f.regions(n.Agent.Controller), n.Agent.Region, region.Source(n.Agent.RegionSource))
+	}
+	if n.Links != nil {
+		if n.Links.Wish, err = ring.WishOf(ctx, r.q, n.Name, n.Incarnation); err != nil {
+			return err
+		}
+	}
+	if n.Generation, err = targetGeneration(ctx, r.q, n.Name); err != nil {
+		return err
+	}
+	b, err := r.blockers.of(ctx, r.q, n.Name, n.Cluster, r.now.UnixMilli())
+	if err != nil {
+		return err
+	}
+	n.Why = why(*n, b, r.now)
+	return nil
+}
