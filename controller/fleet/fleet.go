@@ -53,6 +53,9 @@ type Fleet struct {
 	regions func(controller string) string
 	revoked func(ctx context.Context, q state.Querier, sha256 []byte) (bool, error)
 
+	// targets holds a place for each target that is being read.
+	targets chan struct{}
+
 	mu      sync.Mutex
 	bundles map[string]bundle
 	summary summary
@@ -65,7 +68,7 @@ type bundle struct {
 
 // New makes a Fleet. anchors is asked when a cluster is created and when its trust is to grow.
 func New(read Reader, log state.Log, clock clockwork.Clock, anchors Anchors) *Fleet {
-	return &Fleet{read: read, log: log, clock: clock, rand: rand.Reader, anchors: anchors, bundles: map[string]bundle{}}
+	return &Fleet{read: read, log: log, clock: clock, rand: rand.Reader, anchors: anchors, targets: make(chan struct{}, targetsAtOnce), bundles: map[string]bundle{}}
 }
 
 // Holders sets who knows whether a controller answers. A stream that is held by one that does not counts as lost: a

@@ -9,14 +9,25 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // TemplateNode is the template of a node's certificate.
 const TemplateNode = "node"
 
+// targetsAtOnce is half of the state's readers. A freeze wakes thousands of streams at once; they wait here, so that other reads do not
+// wait behind them and run into their time limit.
+const targetsAtOnce = 4
+
 // Target reads what a node should have. recheck is when it changes by time alone (a freeze that ends), zero if never.
 // The anchors are shared between the targets of a cluster: they are not to be changed.
 func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, recheck time.Time, err error) {
+	select {
+	case f.targets <- struct{}{}:
+		defer func() { <-f.targets }()
+	case <-ctx.Done():
+		return nil, recheck, fault.From(ctx.Err())
+	}
 	t, err = state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (*agentv1.Target, error) {
 		t := &agentv1.Target{Node: node}
 		var names, cluster string
