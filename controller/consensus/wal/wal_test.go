@@ -186,3 +186,25 @@ func FuzzDecodeNeverPanicsAndOnlyTakesWhatEncodeWrote(f *testing.F) {
 		}
 	})
 }
+
+// A full disk lets the next segment be created, but not grow.
+func TestALogOpensWhoseLastSegmentIsEmpty(t *testing.T) {
+	dir := t.TempDir()
+	l := open(t, dir)
+	if err := errors.Join(l.StoreLogs(entries(1, 5)), l.DeleteRange(5, 5), l.Close()); err != nil {
+		t.Fatal(err)
+	}
+	segments, err := filepath.Glob(filepath.Join(dir, "*.wal"))
+	if err != nil || len(segments) != 2 {
+		t.Fatal(segments, err)
+	}
+	if err := os.Truncate(segments[1], 0); err != nil {
+		t.Fatal(err)
+	}
+	for next := uint64(5); next <= 6; next++ {
+		l = open(t, dir)
+		if err := errors.Join(l.GetLog(next-1, &raft.Log{}), l.StoreLogs(entries(next, next)), l.Close()); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

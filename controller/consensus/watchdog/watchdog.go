@@ -5,10 +5,12 @@ package watchdog
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/hashicorp/raft-wal/types"
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -119,7 +121,25 @@ func (l Log) StoreLog(e *raft.Log) error { return l.StoreLogs([]*raft.Log{e}) }
 // StoreLogs appends, watched.
 func (l Log) StoreLogs(es []*raft.Log) error {
 	defer l.Dog.Begin("writing the raft log")()
-	return l.LogStore.StoreLogs(es)
+	err := l.LogStore.StoreLogs(es)
+	if errors.Is(err, types.ErrSealed) {
+		l.stuck(err)
+	}
+	return err
+}
+
+// DeleteRange implements raft.LogStore.
+func (l Log) DeleteRange(first, last uint64) error {
+	err := l.LogStore.DeleteRange(first, last)
+	if err != nil && !errors.Is(err, types.ErrClosed) {
+		l.stuck(err)
+	}
+	return err
+}
+
+// stuck ends the process. raft-wal seals a segment before it makes the next one; when that fails, it takes no entry until it is opened again.
+func (l Log) stuck(err error) {
+	l.Dog.bite(fault.Wrap(err, fault.Unavailable, "log-failed", "the raft log cannot change its segments").Do("free space in data_dir or repair its disk, then start the controller again"))
 }
 
 // IsMonotonic says that the log takes no gaps; raft then empties it after it took in a snapshot.
