@@ -31,6 +31,8 @@ type load struct {
 	names   map[string]string
 	history *History
 	csr     string
+	// clocks jump in this run.
+	clocks bool
 
 	mu sync.Mutex
 	// issued are the certificates of which clients know, revoked those of which a revocation was acknowledged.
@@ -212,6 +214,9 @@ func (l *load) read(ctx context.Context, host, key, query string) (State, error)
 	var p *plane.Problem
 	if errors.As(err, &p) && p.Status == http.StatusNotFound {
 		return State{}, nil
+	}
+	if v.State == "expired" && l.clocks { // not stored: a controller says it of an active certificate, by its own clock
+		v.State = active
 	}
 	if v.State != "" {
 		return State{Value: v.State}, err

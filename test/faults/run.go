@@ -38,6 +38,7 @@ func (e *estate) run(ctx context.Context, s Schedule, bin string) (r Result, err
 	if err != nil {
 		return r, err
 	}
+	l.clocks = s.Clocks()
 	working, stop := context.WithCancel(ctx)
 	var busy, keeping sync.WaitGroup
 	kept, release := context.WithCancel(ctx)
