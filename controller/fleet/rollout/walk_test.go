@@ -16,6 +16,8 @@ import (
 
 // walk is a random life of a ring under rollouts: whatever agents, people, gossip and time do in whatever order, the gates hold.
 type walk struct {
+	// renewals are the generations that a person asked for. An abort gives such a wish back to its store.
+	renewals map[uint64]bool
 	*world
 	claims map[*member]string
 	width  int
@@ -116,7 +118,9 @@ func (k *walk) people(t *rapid.T) {
 		k.frozen = false
 	case "renew":
 		_, err := k.fleet.RequestRenewal(ctx, k.pick(t).name, "", "asked", ann)
-		k.sane(t, err)
+		if k.sane(t, err) {
+			k.renewals[k.log.Store.Applied()] = true
+		}
 	default:
 		if k.name != "" {
 			k.sane(t, k.rollouts.Set(ctx, k.name, what, "a walk", ann))
@@ -176,7 +180,7 @@ func (k *walk) check(t *rapid.T) {
 		if s.Installed > s.Generation {
 			t.Fatalf("%s has installed generation %d of %d", m.name, s.Installed, s.Generation)
 		}
-		if r.State == rollout.Aborted && s.Installed < s.Generation && s.Reason != "asked" && n.Claim == nil && s.State != "failed" && !s.Unproved {
+		if r.State == rollout.Aborted && s.Installed < s.Generation && s.Reason != "asked" && !k.renewals[s.Generation] && n.Claim == nil && s.State != "failed" && !s.Unproved {
 			t.Fatalf("an aborted rollout left the wish of %s behind: %+v", m.name, s)
 		}
 	}
@@ -186,7 +190,7 @@ func TestNoOrderOfEventsOpensAWaveTooEarlyOrTooWide(t *testing.T) {
 	// Each walk has a state machine of its own.
 	statetest.Walks(t, 15, 0)
 	rapid.Check(t, func(r *rapid.T) {
-		k := &walk{world: newWorld(t, "r1", "r1", "r2"), claims: map[*member]string{}}
+		k := &walk{world: newWorld(t, "r1", "r1", "r2"), claims: map[*member]string{}, renewals: map[uint64]bool{}}
 		defer k.log.Close()
 		r.Repeat(map[string]func(*rapid.T){
 			"start": k.start, "claim": k.claim, "claim more": k.claim, "finish": k.finish, "finish more": k.finish, "people": k.people, "neighbours": k.neighbours, "advance": k.advance,
