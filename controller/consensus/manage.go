@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
+	"slices"
 	"strings"
 	"time"
 
@@ -92,11 +93,15 @@ func (n *Node) ReportUnsealed(ctx context.Context) error {
 
 // Remove implements Quorum. It refuses what would leave the rest without a majority that answers.
 func (n *Node) Remove(ctx context.Context, name, actor, reason string) error {
-	m, ok := n.dir.find(func(m Member) bool { return m.Name == name })
-	if !ok {
+	all, err := n.Members(ctx) // not the directory, which follows the state a moment later
+	if err != nil {
+		return err
+	}
+	at := slices.IndexFunc(all, func(m Member) bool { return m.Name == name })
+	if at < 0 {
 		return fault.New(fault.NotFound, "no-such-controller", "there is no controller %q", name).Do("list them: `csm system controllers`")
 	}
-	if err := n.wouldLoseQuorum(m); err != nil {
+	if err := n.wouldLoseQuorum(all[at]); err != nil {
 		return err
 	}
 	if n.Leader() == name {
@@ -107,7 +112,7 @@ func (n *Node) Remove(ctx context.Context, name, actor, reason string) error {
 			return err
 		}
 	}
-	_, err := n.Propose(ctx, state.Proposal{Actor: actor, Reason: reason, Command: &clusterv1.RemoveMember{Name: name}})
+	_, err = n.Propose(ctx, state.Proposal{Actor: actor, Reason: reason, Command: &clusterv1.RemoveMember{Name: name}})
 	return err
 }
 
