@@ -6,6 +6,7 @@ import (
 	"crypto/x509/pkix"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -111,4 +112,17 @@ func (s *Authorities) Rekey(ctx context.Context, issuer, actor, reason string) (
 		return nil, err
 	}
 	return young, s.SetState(ctx, old.Name, Retired, actor, "it was given a new key: "+resource.Last(young.Name))
+}
+
+// Successor is the issuing CA that Renew or Rekey made for this one, at a time of the state clock.
+func (s *Authorities) Successor(ctx context.Context, issuer string, made time.Time) (*Issuer, error) {
+	a, err := s.Get(ctx, resource.Parent(issuer))
+	if err != nil {
+		return nil, err
+	}
+	old, err := s.Issuer(ctx, issuer)
+	if err != nil {
+		return nil, err
+	}
+	return a.created("", old.Region, state.Result{Repeated: true, Time: made})
 }

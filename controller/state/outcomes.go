@@ -66,6 +66,15 @@ func (b *batch) outcome(e *clusterv1.Envelope, query string) (*clusterv1.Outcome
 	return out, nil, nil
 }
 
+// KeptAt is when a kind of command ran under the id of an idempotency key, for the request of this SHA-256. Zero if it did not.
+func (s *Store) KeptAt(ctx context.Context, id, kind string, request []byte) (time.Time, error) {
+	return Read(ctx, s, func(ctx context.Context, q Querier) (time.Time, error) {
+		var at int64
+		err := q.QueryRowContext(ctx, `SELECT coalesce(max(time), 0) FROM kept_outcomes WHERE id = ? AND kind = ? AND request = ?`, id, kind, request).Scan(&at)
+		return Time(at), err
+	})
+}
+
 // quota bounds what one actor can make every controller keep.
 func (b *batch) quota(e *clusterv1.Envelope) (*fault.Error, error) {
 	var n int

@@ -12,7 +12,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -115,14 +114,11 @@ func (l *load) some(r *rand.Rand) string {
 	return l.issued[len(l.issued)-1-r.IntN(min(len(l.issued), 8))]
 }
 
-// certain says that a request which failed so was not done, and will not be.
+// certain says that a request which failed so was not done, and will not be. A failed dial is not certain: Go's client repeats a request
+// with an idempotency key by itself when its connection breaks.
 func certain(err error) bool {
 	var p *plane.Problem
-	if errors.As(err, &p) {
-		return p.Status != http.StatusGatewayTimeout && p.Status != http.StatusInternalServerError
-	}
-	var dial *net.OpError
-	return errors.As(err, &dial) && dial.Op == "dial"
+	return errors.As(err, &p) && p.Status != http.StatusGatewayTimeout && p.Status != http.StatusInternalServerError
 }
 
 // passing says that another controller, or the same one later, may answer. No fault excuses an internal error.

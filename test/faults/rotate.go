@@ -5,14 +5,11 @@ package main
 import (
 	"context"
 	cryptorand "crypto/rand"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
 	"slices"
 	"time"
-
-	"github.com/cassandra-security-manager/csm/test/plane"
 )
 
 type issuer struct{ Name, Kind, State string }
@@ -53,19 +50,16 @@ func (l *load) operator(ctx context.Context, r *rand.Rand) {
 func (l *load) rotate(r *rand.Rand, old string) {
 	id := cryptorand.Text()
 	var young issuer
-	_, maybe, err := l.ask(r, "rekey", func(ctx context.Context, host string) error {
+	_, _, err := l.ask(r, "rekey", func(ctx context.Context, host string) error {
 		return l.api.Once(ctx, host, "/v1/"+old+":rekey", id, struct{}{}, &young)
 	})
-	var p *plane.Problem
-	switch {
-	case err == nil:
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		l.rotations = append(l.rotations, rotation{old, young.Name, time.Now()})
-	case maybe && errors.As(err, &p) && p.Reason == "issuer-not-active": // by the try whose answer was lost
-	default:
+	if err != nil {
 		l.refused("rekey "+old, err)
+		return
 	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.rotations = append(l.rotations, rotation{old, young.Name, time.Now()})
 }
 
 // rotated checks acknowledged rotations against the issuing CAs of one controller, and against the certificates that followed them. Pure.

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/go-chi/chi/v5"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -212,8 +213,7 @@ func (l requestLog) Propose(ctx context.Context, p state.Proposal) (state.Result
 	n := q.proposals.Add(1)
 	// A certificate's request id does the same with more knowledge: it sees that the key is another.
 	if _, certificate := p.Command.(*clusterv1.RecordCertificate); p.ID == "" && q.Idempotency != "" && !certificate {
-		sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%d", q.Idempotency, n))
-		p.ID, p.Request = hex.EncodeToString(sum[:16]), q.body[:]
+		p.ID, p.Request = q.commandID(n), q.body[:]
 	}
 	res, err := l.inner.Propose(ctx, p)
 	if err != nil {
@@ -226,6 +226,22 @@ func (l requestLog) Propose(ctx context.Context, p state.Proposal) (state.Result
 		q.Repeated.Store(true)
 	}
 	return res, nil
+}
+
+// commandID is the envelope id of the nth command of a request with an idempotency key.
+func (q *Request) commandID(n int64) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%d", q.Idempotency, n))
+	return hex.EncodeToString(sum[:16])
+}
+
+// RanAt is when an earlier try of this request ran such a command, as one of its first eight. Zero if none did. It serves requests whose
+// own effect refuses their repeat before the first command.
+func (s *API) RanAt(ctx context.Context, command proto.Message) (at time.Time, err error) {
+	q := RequestOf(ctx)
+	for n := int64(1); n <= 8 && q.Idempotency != "" && at.IsZero() && err == nil; n++ {
+		at, err = s.State.KeptAt(ctx, q.commandID(n), state.Kind(command), q.body[:])
+	}
+	return at, err
 }
 
 // Effect is the error of a change; one that was only tried and would be done has none.

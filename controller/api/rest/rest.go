@@ -36,12 +36,13 @@ type Quorum interface {
 	Age() time.Duration
 }
 
-// State is what watches and the audit list need; *state.Store is one.
+// State is what watches, repeats and the audit list need; *state.Store is one.
 type State interface {
 	Applied() uint64
 	WaitApplied(ctx context.Context, index uint64) error
 	Watch(names ...string) *state.Watch
 	Changes(ctx context.Context, prefix string, since uint64, limit int) (changes []state.Change, oldest uint64, err error)
+	KeptAt(ctx context.Context, id, kind string, request []byte) (time.Time, error)
 	Audit(ctx context.Context, f state.AuditFilter, p state.AuditPage) (entries []state.AuditEntry, next string, err error)
 }
 

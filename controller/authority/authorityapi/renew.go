@@ -10,6 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/api/rest"
 	"github.com/cassandra-security-manager/csm/controller/authority"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -34,6 +36,9 @@ func (s *api) renewals(base string, tags []string) {
 					return &rest.One[Issuer]{}, s.Authorities.CheckRenew(ctx, name)
 				}
 				i, err := v.do(ctx, name, rest.Actor(ctx), cmp.Or(in.Body.Reason, v.reason))
+				if fault.HasReason(err, "issuer-not-active") {
+					i, err = s.firstAnswer(ctx, name, err)
+				}
 				if err != nil {
 					return nil, err
 				}
@@ -41,4 +46,13 @@ func (s *api) renewals(base string, tags []string) {
 				return &rest.One[Issuer]{ETag: out.ETag, Body: out}, nil
 			})
 	}
+}
+
+// firstAnswer is the issuing CA that an earlier try of this request made in place of a retired one. Without such a try the refusal stands.
+func (s *api) firstAnswer(ctx context.Context, retired string, refusal error) (*authority.Issuer, error) {
+	made, err := s.RanAt(ctx, &clusterv1.CreateIssuer{})
+	if err != nil || made.IsZero() {
+		return nil, cmp.Or(err, refusal)
+	}
+	return s.Authorities.Successor(ctx, retired, made)
 }

@@ -48,6 +48,14 @@ func TestARequestForAnIssuingCAIsCompletedByItsRepeat(t *testing.T) {
 				w.LoseAnswer(lost)
 				ask(http.MethodPost, issuers+path, body, false)
 				made := ask(http.MethodPost, issuers+path, body, true)
+				if again := ask(http.MethodPost, issuers+path, body, true); again.Name != made.Name {
+					t.Errorf("%s was made, and the repeat of the finished request answers %s", made.Name, again.Name)
+				}
+				if path != "" {
+					if other := ask(http.MethodPost, issuers+path, `{"reason":"another request"}`, false); !strings.Contains(other.Detail, "is retired") {
+						t.Errorf("another request for the retired CA: %s", other.Detail)
+					}
+				}
 				if all := ask(http.MethodGet, issuers, "", true).Items; len(all) != 3 {
 					t.Errorf("want the root and two issuing CAs: %v", all)
 				}
