@@ -1,5 +1,5 @@
 // Package ownkey verifies what the keys of our own CAs have just signed. Such a key signs again and again, so multiples of its public key are
-// computed once: a P-384 signature is then verified in a quarter of the time that crypto/ecdsa takes.
+// computed once: a P-384 signature is then verified in less than a third of the time that crypto/ecdsa takes. P-256, which has assembly there, gains nothing.
 //
 // It accepts exactly what crypto/ecdsa accepts; a test compares them. Other kinds of keys go to package algorithm, and so does every key in
 // FIPS 140-3 mode, because the arithmetic is outside of the module. Nothing here is secret, so nothing takes constant time.
@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
-// mostKeys is how many keys have a table, each of 240 kB. With more of them all begin anew.
+// mostKeys is how many keys have a table, each of 420 kB. With more of them all begin anew.
 const mostKeys = 64
 
 var tables struct {

@@ -3,6 +3,7 @@ package ownkey
 import (
 	"crypto/elliptic"
 	"math/big"
+	"sync"
 
 	"filippo.io/nistec"
 	"golang.org/x/crypto/cryptobyte"
@@ -12,27 +13,50 @@ import (
 // size of a coordinate and of a scalar of P-384, in bytes.
 const size = 48
 
-// table holds 1 to 15 times the public key for each hexadecimal digit of a scalar, the highest first: multiplying is then adding one entry
+// Bits in a digit of a scalar. One more doubles a table, and all keys share that of the generator.
+const keyDigit, generatorDigit = 5, 8
+
+// table holds a multiple of one point for each value of each digit of a scalar, the lowest first: multiplying is then adding one entry
 // for each digit.
-type table [2 * size][15]*nistec.P384Point
+type table struct {
+	bits      int
+	multiples [][]*nistec.P384Point
+}
+
+var generator = sync.OnceValue(func() *table { return multiplesOf(nistec.NewP384Point().SetGenerator(), generatorDigit) })
 
 func newTable(public []byte) *table {
 	p, err := nistec.NewP384Point().SetBytes(public)
 	if err != nil {
 		return nil
 	}
-	t := &table{}
-	for digit := len(t) - 1; digit >= 0; digit-- {
-		multiples := &t[digit]
-		multiples[0] = nistec.NewP384Point().Set(p)
-		for i := 1; i < len(multiples); i++ {
-			multiples[i] = nistec.NewP384Point().Add(multiples[i-1], p)
+	return multiplesOf(p, keyDigit)
+}
+
+func multiplesOf(p *nistec.P384Point, bits int) *table {
+	t := &table{bits: bits}
+	for done := 0; done < 8*size; done += bits {
+		multiples := make([]*nistec.P384Point, 1<<bits-1)
+		for i := range multiples {
+			multiples[i] = p
+			p = nistec.NewP384Point().Add(p, multiples[0])
 		}
-		for range 4 {
-			p.Double(p)
-		}
+		t.multiples = append(t.multiples, multiples)
 	}
 	return t
+}
+
+// add adds k times its point to sum.
+func (t *table) add(sum *nistec.P384Point, k *big.Int) {
+	for place, multiples := range t.multiples {
+		var digit uint
+		for i := range t.bits {
+			digit |= k.Bit(place*t.bits+i) << i
+		}
+		if digit > 0 {
+			sum.Add(sum, multiples[digit-1])
+		}
+	}
 }
 
 var order = elliptic.P384().Params().N
@@ -45,18 +69,9 @@ func (t *table) verify(digest, sig []byte) bool {
 	}
 	e := new(big.Int).SetBytes(digest[:min(len(digest), size)])
 	w := new(big.Int).ModInverse(s, order)
-	point, err := nistec.NewP384Point().ScalarBaseMult(scalar(e, w))
-	if err != nil {
-		return false
-	}
-	for i, b := range scalar(r, w) {
-		if high := b >> 4; high > 0 {
-			point.Add(point, t[2*i][high-1])
-		}
-		if low := b & 15; low > 0 {
-			point.Add(point, t[2*i+1][low-1])
-		}
-	}
+	point := nistec.NewP384Point()
+	generator().add(point, scalar(e, w))
+	t.add(point, scalar(r, w))
 	x, err := point.BytesX()
 	if err != nil { // the point at infinity
 		return false
@@ -66,9 +81,9 @@ func (t *table) verify(digest, sig []byte) bool {
 }
 
 // scalar is a*b modulo the order of the curve.
-func scalar(a, b *big.Int) []byte {
+func scalar(a, b *big.Int) *big.Int {
 	p := new(big.Int).Mul(a, b)
-	return p.Mod(p, order).FillBytes(make([]byte, size))
+	return p.Mod(p, order)
 }
 
 func parse(sig []byte) (r, s *big.Int, ok bool) {
