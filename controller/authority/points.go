@@ -66,14 +66,19 @@ func (i *Issuer) Shard(serial *big.Int) int {
 	return int(new(big.Int).Mod(serial, big.NewInt(int64(i.Shards))).Int64())
 }
 
-// Point writes the URLs of the revocation list, of the issuer's certificate and, where the issuer names it, of the OCSP responder into the
+// PointLeaf writes the URLs of the revocation list, of the issuer's certificate and, where the issuer names it, of the OCSP responder into the
 // template of a certificate that the issuer signs (RFC 5280, 4.2.1.13 and 4.2.2.1).
-func (i *Issuer) Point(tmpl *x509.Certificate) {
+func (i *Issuer) PointLeaf(tmpl *x509.Certificate) {
 	tmpl.CRLDistributionPoints = i.CRLURLs(i.Shard(tmpl.SerialNumber))
 	tmpl.IssuingCertificateURL = i.CertificateURLs()
 	if i.Responder {
 		tmpl.OCSPServer = i.ResponderURLs()
 	}
+}
+
+// Point is PointLeaf for a template that crypto/x509 will encode.
+func (i *Issuer) Point(tmpl *x509.Certificate) {
+	i.PointLeaf(tmpl)
 	if len(tmpl.CRLDistributionPoints) > 1 {
 		tmpl.ExtraExtensions = append(tmpl.ExtraExtensions, onePoint(oidCRLPoints, tmpl.CRLDistributionPoints))
 	}

@@ -1,51 +1,86 @@
 package consensus
 
 import (
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
 )
 
 const (
-	// gatherEach is how long a leader under load lets writes gather before it syncs its log, for each write that waits, and
-	// gatherMost is the longest: where a sync takes no longer than a write, every write would else be synced, sent and committed
-	// alone, three times over. The more wait, the more CPU a batch saves, and the longer each waits for its turn at the CPU anyway.
-	gatherEach = 150 * time.Microsecond
-	gatherMost = 5 * time.Millisecond
-	// gatherFrom so many writes that wait beside those at hand it does: one client alone never waits.
-	gatherFrom = 8
+	// gatherMost is the longest that a write waits for others.
+	gatherMost = 20 * time.Millisecond
+	// crowdFor is how long a number of writes at once is expected again.
+	crowdFor = 100 * time.Millisecond
 )
 
-// gatherFor says how long logs that are at hand wait for more while so many writes wait in all.
-func gatherFor(logs int, waiting int64) time.Duration {
-	if waiting < int64(logs+gatherFrom) {
-		return 0
-	}
-	return min(time.Duration(waiting)*gatherEach, gatherMost)
+// write is an entry on its way into the log. done is called once, with its outcome.
+type write struct {
+	data     []byte
+	deadline time.Time
+	done     func(response any, err error)
 }
 
-// gather delays what a busy leader stores (as PostgreSQL's commit_delay and commit_siblings): raft takes all that has
-// gathered meanwhile as the next batch, and so do the followers and the state machines.
+// gather hands writes to raft in batches. To sync, send and commit a batch costs the controllers about as much as two certificates,
+// whatever its size. A batch is full with half of the writers that were lately there at once: the other half prepares the next one meanwhile.
+// One writer alone never waits.
 type gather struct {
-	raft.LogStore
-	// waiting counts the writes that this controller has appended as leader and not yet answered.
-	waiting *atomic.Int64
+	apply func(data []byte, timeout time.Duration) raft.ApplyFuture
+
+	mu    sync.Mutex
+	batch []write
+	late  *time.Timer
+	// open writes have no outcome yet. crowd is the most of them in the span that began at since, and before in the span before it.
+	open, crowd, before int
+	since               time.Time
 }
 
-// StoreLogs stores, a moment later under load.
-func (g gather) StoreLogs(logs []*raft.Log) error {
-	if d := gatherFor(len(logs), g.waiting.Load()); d > 0 {
-		time.Sleep(d)
+// add does not block.
+func (g *gather) add(w write) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.open++
+	if passed := time.Since(g.since); passed > 2*crowdFor {
+		g.before, g.crowd, g.since = 0, 0, time.Now()
+	} else if passed > crowdFor {
+		g.before, g.crowd, g.since = g.crowd, 0, time.Now()
 	}
-	return g.LogStore.StoreLogs(logs)
+	g.crowd = max(g.crowd, g.open)
+	g.batch = append(g.batch, w)
+	if len(g.batch) >= max(g.crowd, g.before)/2 {
+		g.release()
+	} else if g.late == nil {
+		g.late = time.AfterFunc(gatherMost, func() {
+			g.mu.Lock()
+			defer g.mu.Unlock()
+			g.release()
+		})
+	}
 }
 
-// StoreLog is StoreLogs of one.
-func (g gather) StoreLog(l *raft.Log) error { return g.StoreLogs([]*raft.Log{l}) }
+// release ends a batch, under mu.
+func (g *gather) release() {
+	if g.late != nil {
+		g.late.Stop()
+	}
+	go g.send(g.batch)
+	g.batch, g.late = nil, nil
+}
 
-// IsMonotonic says that the log takes no gaps; raft then empties it after it took in a snapshot.
-func (g gather) IsMonotonic() bool {
-	m, ok := g.LogStore.(raft.MonotonicLogStore)
-	return ok && m.IsMonotonic()
+func (g *gather) send(batch []write) {
+	futures := make([]raft.ApplyFuture, len(batch))
+	for i, w := range batch {
+		futures[i] = g.apply(w.data, max(time.Until(w.deadline), time.Millisecond))
+	}
+	for i, f := range futures {
+		var response any
+		err := f.Error()
+		if err == nil {
+			response = f.Response()
+		}
+		g.mu.Lock()
+		g.open--
+		g.mu.Unlock()
+		batch[i].done(response, err)
+	}
 }

@@ -1,21 +1,71 @@
 package consensus
 
 import (
+	"errors"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/hashicorp/raft"
 )
 
-func TestWritesGatherOnlyBehindOthersAndNeverLong(t *testing.T) {
-	for _, c := range []struct {
-		logs    int
-		waiting int64
-		want    time.Duration
-	}{
-		{1, 1, 0}, {1, 8, 0}, {8, 8, 0}, {8, 15, 0},
-		{1, 9, 9 * gatherEach}, {8, 16, 16 * gatherEach}, {1, 33, 33 * gatherEach}, {1, 34, gatherMost}, {64, 4096, gatherMost},
-	} {
-		if got := gatherFor(c.logs, c.waiting); got != c.want {
-			t.Errorf("%d at hand, %d waiting: %s, want %s", c.logs, c.waiting, got, c.want)
-		}
+const commitTakes = time.Millisecond
+
+// echo answers an entry with its data, and fails an empty one.
+type echo struct {
+	raft.ApplyFuture
+	data []byte
+	at   time.Time
+}
+
+func (e echo) Response() any { return e.data[0] }
+
+func (e echo) Error() error {
+	time.Sleep(time.Until(e.at))
+	if len(e.data) == 0 {
+		return raft.ErrNotLeader
 	}
+	return nil
+}
+
+func TestWritesGatherOnlyBehindOthersAndNeverLong(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := gather{apply: func(data []byte, _ time.Duration) raft.ApplyFuture {
+			return echo{data: data, at: time.Now().Add(commitTakes)}
+		}}
+		waited := func(writers byte) time.Duration {
+			began := time.Now()
+			var all sync.WaitGroup
+			for n := range writers {
+				all.Add(1)
+				data := []byte{n}[:min(n, 1)]
+				g.add(write{data: data, done: func(response any, err error) {
+					defer all.Done()
+					if n == 0 && !errors.Is(err, raft.ErrNotLeader) || n > 0 && response != n {
+						t.Errorf("write %d is answered with %v, %v", n, response, err)
+					}
+				}})
+			}
+			all.Wait()
+			return time.Since(began) - commitTakes
+		}
+		expect := func(what string, writers byte, want time.Duration) {
+			if got := waited(writers); got != want {
+				t.Errorf("%s waited %s, want %s", what, got, want)
+			}
+		}
+		expect("one writer", 1, 0)
+		expect("three writers", 3, 0)
+		waited(16)
+		expect("half of the crowd", 8, 0)
+		expect("fewer than half", 7, gatherMost)
+		for range 3 * crowdFor / gatherMost {
+			waited(1)
+		}
+		expect("the one who stayed", 1, 0)
+		waited(16)
+		time.Sleep(3 * crowdFor)
+		expect("one after a pause", 1, 0)
+	})
 }

@@ -46,8 +46,8 @@ type Node struct {
 
 	// proposing bounds the bytes of proposals that wait here, appending those in our own log.
 	proposing, appending *semaphore.Weighted
-	// waiting counts what is appended here as the leader and not yet answered.
-	waiting atomic.Int64
+	// gather takes what is appended here as the leader.
+	gather gather
 	// owed is the newest index of what was acknowledged through this controller before it could be read here.
 	owed atomic.Uint64
 	// vain is up to where a reader has waited for that in vain.
@@ -169,13 +169,16 @@ func (n *Node) checkPrepared(snaps raft.SnapshotStore) error {
 	return startup.LostTail(d)
 }
 
+// batchesInFlight may be on their way to a follower. With raft's own 2, a write to another region waits for the round trip before it.
+const batchesInFlight = 16
+
 func (n *Node) startRaft(snaps raft.SnapshotStore, bootstrap bool) error {
 	dog := watchdog.New(n.ctx, n.cfg.tuning.stall, n.cfg.Fatal)
 	var logs raft.LogStore = n.log
 	if n.cfg.tuning.wrapLog != nil {
 		logs = n.cfg.tuning.wrapLog(logs)
 	}
-	cached, err := raft.NewLogCache(512, gather{LogStore: watchdog.Log{LogStore: logs, Dog: dog}, waiting: &n.waiting})
+	cached, err := raft.NewLogCache(512, watchdog.Log{LogStore: logs, Dog: dog})
 	if err != nil {
 		return err
 	}
@@ -183,7 +186,7 @@ func (n *Node) startRaft(snaps raft.SnapshotStore, bootstrap bool) error {
 	if n.cfg.Profile == WAN {
 		timeout = 10 * time.Second
 	}
-	n.net = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{Stream: n.trans.StreamLayer(), MaxPool: 3, Timeout: timeout,
+	n.net = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{Stream: n.trans.StreamLayer(), MaxPool: 3, MaxRPCsInFlight: batchesInFlight, Timeout: timeout,
 		Logger: hclogger(n.cfg.Logger, "raft-net"), ServerAddressProvider: n, MsgpackUseNewTimeFormat: true})
 	conf := n.cfg.raftConfig(n.leaders.notify)
 	stable := watchdog.Stable{StableStore: n.log, Dog: dog}
@@ -200,6 +203,7 @@ func (n *Node) startRaft(snaps raft.SnapshotStore, bootstrap bool) error {
 	if n.raft, err = raft.NewRaft(conf, watchdog.FSM{Stepping: n.store, Dog: dog}, cached, stable, snaps, transport.Replication{NetworkTransport: n.net}); err != nil {
 		return fault.Wrap(err, fault.Internal, "raft", "raft cannot start")
 	}
+	n.gather.apply = n.raft.Apply
 	n.leaders.observe(n.ctx, n.raft)
 	n.pilot = n.newAutopilot()
 	return nil

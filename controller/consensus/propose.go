@@ -179,30 +179,31 @@ func (n *Node) append(ctx context.Context, e *clusterv1.Envelope) attempt {
 		n.appending.Release(size)
 		return attempt{class: refused, why: fault.Wrap(err, fault.Invalid, "bad-envelope", "the command cannot be encoded")}
 	}
-	n.waiting.Add(1)
-	f := n.raft.Apply(data, max(time.Until(deadline), time.Millisecond))
-	done := make(chan error, 1)
-	go func() {
-		err := f.Error()
-		n.waiting.Add(-1)
+	done := make(chan attempt, 1)
+	n.gather.add(write{data, deadline, func(response any, err error) {
 		n.appending.Release(size)
-		done <- err
-	}()
+		done <- attemptOf(response, err)
+	}})
 	select {
-	case err := <-done:
-		if err != nil {
-			return classify(err)
-		}
-		if o, ok := f.Response().(*clusterv1.Outcome); ok && o != nil {
-			if o.GetFault().GetCode() == uint32(fault.Unknown) {
-				return attempt{class: unknown, why: state.DecodeFault(o.Fault)}
-			}
-			return attempt{class: decided, outcome: o}
-		}
-		return missed(unknown, "no-outcome", "the state machine gave no outcome (%T)", f.Response())
+	case a := <-done:
+		return a
 	case <-ctx.Done():
 		return missed(unknown, "timeout", "the log did not take it in time")
 	}
+}
+
+// attemptOf is what raft's answer to an entry means.
+func attemptOf(response any, err error) attempt {
+	o, _ := response.(*clusterv1.Outcome)
+	switch {
+	case err != nil:
+		return classify(err)
+	case o == nil:
+		return missed(unknown, "no-outcome", "the state machine gave no outcome (%T)", response)
+	case o.GetFault().GetCode() == uint32(fault.Unknown):
+		return attempt{class: unknown, why: state.DecodeFault(o.Fault)}
+	}
+	return attempt{class: decided, outcome: o}
 }
 
 func later(a, b time.Time) time.Time {

@@ -362,7 +362,7 @@ func (s *Issuance) make(ctx context.Context, o order, i *authority.Issuer, now, 
 	if tmpl.IPAddresses, tmpl.URIs, err = o.names.X509(); err != nil {
 		return made{}, err
 	}
-	i.Point(tmpl)
+	i.PointLeaf(tmpl)
 	der, err := s.sign(ctx, o.unreached[i.Name], tmpl, i, expected{template: o.template, names: o.names, spki: o.wish.spki, now: now,
 		issuer: i.Certificate, signature: sig, added: o.extensions, pointed: len(i.BaseURLs) > 0, above: o.above})
 	return made{der, serial.Bytes()}, err

@@ -122,6 +122,7 @@ func EncodePEM(cs ...*x509.Certificate) []byte { return EncodeDER(Raw(cs)...) }
 func EncodeDER(ders ...[]byte) []byte {
 	var b bytes.Buffer
 	for _, der := range ders {
+		b.Grow(len(der) * 3 / 2)
 		_ = pem.Encode(&b, &pem.Block{Type: "CERTIFICATE", Bytes: der})
 	}
 	return b.Bytes()

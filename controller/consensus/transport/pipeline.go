@@ -2,6 +2,7 @@ package transport
 
 import (
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -28,6 +29,22 @@ type pipeline struct {
 	answers chan raft.AppendFuture
 	closed  chan struct{}
 	once    sync.Once
+	// told is the commit index that the follower was last given, at toldAt.
+	told   uint64
+	toldAt time.Time
+}
+
+// commitEvery is how often a follower is told what is committed while entries keep coming. It applies all of that in one transaction.
+// Without entries raft tells it after 50 to 100 ms.
+const commitEvery = 50 * time.Millisecond
+
+// AppendEntries is called by one goroutine.
+func (p *pipeline) AppendEntries(r *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	if r.LeaderCommitIndex > p.told && (len(r.Entries) == 0 || time.Since(p.toldAt) >= commitEvery) {
+		p.told, p.toldAt = r.LeaderCommitIndex, time.Now()
+	}
+	r.LeaderCommitIndex = p.told
+	return p.AppendPipeline.AppendEntries(r, answer)
 }
 
 func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.answers }

@@ -10,16 +10,17 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/consensus/transport"
 )
 
-func TestARefusedEntryDoesNotLeaveTheLeaderWaiting(t *testing.T) {
-	listen := func() *raft.NetworkTransport {
-		n, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, time.Minute, io.Discard)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { n.Close() })
-		return n
+func plainTransport(t *testing.T) *raft.NetworkTransport {
+	n, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, time.Minute, io.Discard)
+	if err != nil {
+		t.Fatal(err)
 	}
-	leader, follower := transport.Replication{NetworkTransport: listen()}, listen()
+	t.Cleanup(func() { n.Close() })
+	return n
+}
+
+func TestARefusedEntryDoesNotLeaveTheLeaderWaiting(t *testing.T) {
+	leader, follower := transport.Replication{NetworkTransport: plainTransport(t)}, plainTransport(t)
 	if _, ok := any(leader).(raft.WithPreVote); !ok {
 		t.Error("raft would run without pre-votes")
 	}
@@ -54,5 +55,40 @@ func TestARefusedEntryDoesNotLeaveTheLeaderWaiting(t *testing.T) {
 	case <-ended:
 	case <-time.After(30 * time.Second):
 		t.Fatal("the sender still waits")
+	}
+}
+
+func TestABusyFollowerIsToldOfCommitsInSteps(t *testing.T) {
+	follower := plainTransport(t)
+	p, err := transport.Replication{NetworkTransport: plainTransport(t)}.AppendEntriesPipeline("follower", follower.LocalAddr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	tell := func(committed uint64, entries ...*raft.Log) uint64 {
+		if _, err := p.AppendEntries(&raft.AppendEntriesRequest{PrevLogEntry: 1, Entries: entries, LeaderCommitIndex: committed}, &raft.AppendEntriesResponse{}); err != nil {
+			t.Fatal(err)
+		}
+		rpc := <-follower.Consumer()
+		rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil)
+		<-p.Consumer()
+		return rpc.Command.(*raft.AppendEntriesRequest).LeaderCommitIndex
+	}
+	began := time.Now()
+	var committed uint64
+	for steps := 0; steps < 3; {
+		committed++
+		switch told := tell(committed, &raft.Log{}); {
+		case told > committed, time.Since(began) > time.Minute:
+			t.Fatalf("%d is committed, and the follower is told %d", committed, told)
+		case told == committed:
+			steps++
+		}
+	}
+	if took := time.Since(began); took < 100*time.Millisecond {
+		t.Errorf("three steps within %s", took)
+	}
+	if told := tell(committed + 1); told != committed+1 {
+		t.Errorf("without entries it is told %d of %d", told, committed+1)
 	}
 }
