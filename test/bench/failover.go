@@ -6,9 +6,10 @@ import (
 	"context"
 	"crypto/elliptic"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"net/http"
-	"sort"
+	"slices"
 	"sync"
 	"time"
 
@@ -51,23 +52,33 @@ func (b *bench) losses(ctx context.Context, p *plane.Plane, times int, lose func
 	}
 	var mu sync.Mutex
 	var acked []string
+	ask := func(ctx context.Context, host string, i int) error {
+		var made struct{ Name string }
+		err := p.API.On(ctx, host, http.MethodPost, "/v1/tenants/default/certificates:issue", issueBody("P-384", csrs[i%len(csrs)]), &made)
+		if err == nil {
+			mu.Lock()
+			defer mu.Unlock()
+			acked = append(acked, made.Name)
+		}
+		return err
+	}
 	for k := range times {
 		leader, err := p.Leader(ctx)
 		if err != nil {
 			return nil, 0, 0, err
 		}
+		// The leader is lost with writes on their way: those that it acknowledged last are the ones at risk.
+		busy, stop := context.WithCancel(ctx)
+		var load sync.WaitGroup
+		load.Go(func() {
+			_, _ = drive(busy, 8, time.Minute, func(ctx context.Context, _, i int) error { return ask(ctx, leader.Address(9640), i) })
+		})
+		time.Sleep(200 * time.Millisecond)
 		died := time.Now()
 		lose(leader)
-		gap, err := b.firstAfter(ctx, p.Controllers, leader.Name, func(ctx context.Context, host string, i int) error {
-			var made struct{ Name string }
-			err := p.API.On(ctx, host, http.MethodPost, "/v1/tenants/default/certificates:issue", issueBody("P-384", csrs[(k*7+i)%len(csrs)]), &made)
-			if err == nil {
-				mu.Lock()
-				acked = append(acked, made.Name)
-				mu.Unlock()
-			}
-			return err
-		}, died)
+		gap, err := b.firstAfter(ctx, p.Controllers, leader.Name, ask, died)
+		stop()
+		load.Wait()
 		if err != nil {
 			return nil, 0, 0, fmt.Errorf("loss %d: %w\n%s", k+1, err, p.Tails(5))
 		}
@@ -79,15 +90,26 @@ func (b *bench) losses(ctx context.Context, p *plane.Plane, times int, lose func
 			return nil, 0, 0, err
 		}
 	}
-	for _, name := range acked {
-		for _, c := range p.Controllers {
-			if err := p.API.On(ctx, c.Address(9640), http.MethodGet, "/v1/"+name, nil, nil); err != nil {
-				lost++
+	slices.Sort(gaps)
+	lost, err = missing(ctx, p, acked)
+	return gaps, len(acked), lost, err
+}
+
+// missing counts the certificates that a controller does not have. One that was just cut off may not have caught up, so its first read is linearizable.
+func missing(ctx context.Context, p *plane.Plane, names []string) (n int, err error) {
+	for _, c := range p.Controllers {
+		query := "?consistency=linearizable"
+		for _, name := range names {
+			err := p.API.On(ctx, c.Address(9640), http.MethodGet, "/v1/"+name+query, nil, nil)
+			if problem, ok := errors.AsType[*plane.Problem](err); ok && problem.Status == http.StatusNotFound {
+				n++
+			} else if err != nil {
+				return 0, err
 			}
+			query = ""
 		}
 	}
-	sort.Slice(gaps, func(i, j int) bool { return gaps[i] < gaps[j] })
-	return gaps, len(acked), lost, nil
+	return n, nil
 }
 
 // firstAfter has 8 clients ask the controllers that live until one request that began after the kill is answered.

@@ -46,7 +46,7 @@ func (b *bench) growth(ctx context.Context) error {
 		if _, err := fill(ctx, filepath.Join(c.Data(), "state"), from, to); err != nil {
 			return err
 		}
-		if err := name(ctx, filepath.Join(c.Data(), "state"), from, to); err != nil {
+		if err := nameAndRevoke(ctx, filepath.Join(c.Data(), "state"), from, to); err != nil {
 			return err
 		}
 		if err := c.Start(); err != nil {
@@ -125,8 +125,8 @@ var fleetQuestions = []question{
 	{"plan of a rotation", "/v1/tenants/default/trustDomains/ring1/rotations:plan", map[string]string{"authority": nextAuthority}},
 }
 
-// name gives the certificates that fill has made DNS names, each to ten of them.
-func name(ctx context.Context, stateDir string, first, rows int) error {
+// nameAndRevoke gives the certificates that fill has made DNS names, each to ten of them, and puts one in a hundred on the revocation lists.
+func nameAndRevoke(ctx context.Context, stateDir string, first, rows int) error {
 	db, err := openState(stateDir)
 	if err != nil {
 		return err
@@ -135,6 +135,8 @@ func name(ctx context.Context, stateDir string, first, rows int) error {
 	for _, q := range []string{
 		`WITH RECURSIVE n(i) AS (SELECT ?1 UNION ALL SELECT i + 10 FROM n WHERE i + 10 < ?2) INSERT INTO certificate_names (id, kind, value) SELECT 1000000 + i / 10, 'dns', 'app' || (i / 10) || '.growth.example' FROM n`,
 		`INSERT INTO certificate_name_uses (name, seq) SELECT 1000000 + (-1 - seq) / 10, seq FROM certificates WHERE seq <= -1 - ?1 AND seq > -1 - ?2`,
+		`INSERT INTO revocations (issuer, serial, serial_low, revoke_time, reason, not_after, revision)
+			SELECT issuer, serial, -seq / 100, create_time, 4, unixepoch('now', '+1 day') * 1000, 1 FROM certificates WHERE seq <= -1 - ?1 AND seq > -1 - ?2 AND seq % 100 = 0`,
 	} {
 		if _, err := db.ExecContext(ctx, q, first, rows); err != nil {
 			return err

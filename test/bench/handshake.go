@@ -61,7 +61,7 @@ func (b *bench) handshakes(ctx context.Context) error {
 		if err := r.Start(ctx); err != nil {
 			return err
 		}
-		turns = append(turns, turn{who: signatures, best: &results[i], call: func(ctx context.Context, _, _ int) error { return greet(ctx, n, conf) }})
+		turns = append(turns, turn{who: signatures, sum: &results[i], call: func(ctx context.Context, _, _ int) error { return greet(ctx, n, conf) }})
 	}
 	for round := range 5 {
 		for _, t := range turns {
@@ -71,7 +71,7 @@ func (b *bench) handshakes(ctx context.Context) error {
 			}
 			fmt.Fprintf(os.Stderr, "  turn %d, %s: %.1f/s\n", round, t.who, r.rate)
 			if round > 0 { // the first one warms up the JVM
-				*t.best = better(*t.best, r)
+				t.sum.add(r)
 			}
 		}
 	}

@@ -113,8 +113,8 @@ func (b *bench) hsmSigning(ctx context.Context) error {
 		var ours, bare, verified result
 		for range hsmTurns {
 			for _, t := range []struct {
-				best *result
-				run  func() (result, error)
+				sum *result
+				run func() (result, error)
 			}{
 				{&bare, func() (result, error) { return b.raw(ctx, raw, token, workers) }},
 				{&ours, func() (result, error) {
@@ -129,7 +129,7 @@ func (b *bench) hsmSigning(ctx context.Context) error {
 				if err != nil {
 					return err
 				}
-				*t.best = better(*t.best, r)
+				t.sum.add(r)
 			}
 		}
 		b.besideRaw(workers, ours, bare, verified)

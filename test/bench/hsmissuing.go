@@ -48,12 +48,12 @@ func (b *bench) hsmIssuing(ctx context.Context) error {
 	}
 	var software, hardware result
 	for range 4 {
-		for _, t := range []turn{{who: "any", best: &software}, {who: "hsm", best: &hardware}} {
+		for _, t := range []turn{{who: "any", sum: &software}, {who: "hsm", sum: &hardware}} {
 			r, err := drive(ctx, most, b.phase(), issueBy(p, t.who, csrs))
 			if err != nil {
 				return fmt.Errorf("%s: %w", t.who, err)
 			}
-			*t.best = better(*t.best, r)
+			t.sum.add(r)
 		}
 	}
 	load := fmt.Sprintf("%d clients over REST, three fsynced voters, each with a SoftHSM token, and all clients on this machine, P-384", most)

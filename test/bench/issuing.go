@@ -65,7 +65,7 @@ func (b *bench) phase() time.Duration {
 // most is how many clients the goals are about.
 const most = 64
 
-// compare takes turns: three voters, one voter, the peer, and again, and keeps the best turn of each.
+// compare takes turns: three voters, one voter, the peer, and again.
 func (b *bench) compare(ctx context.Context, alg string, curve elliptic.Curve, three, one *plane.Plane, peer *stepCA, csrs [][]byte) error {
 	for _, clients := range []int{1, 16, most} {
 		var ours, alone, theirs, twice result
@@ -83,23 +83,23 @@ func (b *bench) compare(ctx context.Context, alg string, curve elliptic.Curve, t
 			turns = append(turns, turn{"step-ca", &theirs, peer.sign(csrs), peer.process.Usage})
 		}
 		limit, rounds := 0.0, 2
-		if clients == most { // what the goals are about is measured in more turns: a machine is not equally quiet in each
-			rounds = 4
+		if clients == most || clients > 1 && alg == "P-256" { // what the goals are about is measured in more turns: a machine is not equally quiet in each
+			rounds = 8
 		}
 		for range rounds {
 			for _, t := range turns {
-				r, err := t.drive(ctx, clients, b.phase())
+				r, err := t.drive(ctx, clients, b.phase()/2)
 				if err != nil {
 					return fmt.Errorf("%s: %w", t.who, err)
 				}
-				*t.best = better(*t.best, r)
+				t.sum.add(r)
 			}
 			if alg != "P-256" && clients == most {
-				r, err := ceiling(ctx, curve, b.phase())
+				r, err := ceiling(ctx, curve, b.phase()/2)
 				if err != nil {
 					return err
 				}
-				limit = max(limit, r)
+				limit += r / float64(rounds)
 			}
 		}
 		load := fmt.Sprintf("%d clients over REST, three fsynced voters and all clients on this machine, %s", clients, alg)
@@ -109,7 +109,7 @@ func (b *bench) compare(ctx context.Context, alg string, curve elliptic.Curve, t
 			f.Peer, f.PeerValue = "step-ca, one instance, badger", num(theirs.rate)
 			switch clients {
 			case 16:
-				f.Goal, f.Holds = ">= 1.1 of peer", yes(ours.rate >= 1.1*theirs.rate)
+				f.Goal, f.Holds = ">= 1.1 of peer, p99 not above its", yes(ours.rate >= 1.1*theirs.rate && ours.p99 <= theirs.p99)
 			case most:
 				f.Goal, f.Holds = ">= 1.3 of peer", yes(ours.rate >= 1.3*theirs.rate)
 			}
@@ -119,7 +119,7 @@ func (b *bench) compare(ctx context.Context, alg string, curve elliptic.Curve, t
 		}
 		b.add(f)
 		b.latency(alg, clients, "", ours, load)
-		cost := figure{Name: fmt.Sprintf("CPU for a certificate, %s, %d clients", alg, clients), Value: ms(ours.cpu), Unit: "ms", Load: load + ", lowest turn"}
+		cost := figure{Name: fmt.Sprintf("CPU for a certificate, %s, %d clients", alg, clients), Value: ms(ours.cpu), Unit: "ms", Load: load}
 		if alg == "P-256" {
 			b.latency(alg, clients, ", step-ca", theirs, load)
 			cost.Peer, cost.PeerValue = "step-ca", num(ms(theirs.cpu))
@@ -143,7 +143,7 @@ func (b *bench) compare(ctx context.Context, alg string, curve elliptic.Curve, t
 
 type turn struct {
 	who  string
-	best *result
+	sum  *result
 	call func(context.Context, int, int) error
 	// usage is that of the servers; only its CPU counts.
 	usage func() (process.Usage, error)
@@ -188,19 +188,6 @@ func (t turn) drive(ctx context.Context, clients int, d time.Duration) (result, 
 func (b *bench) latency(alg string, clients int, whose string, r result, load string) {
 	b.add(figure{Name: fmt.Sprintf("p50, %s, %d clients%s", alg, clients, whose), Value: ms(r.p50), Unit: "ms", Load: load})
 	b.add(figure{Name: fmt.Sprintf("p99, %s, %d clients%s", alg, clients, whose), Value: ms(r.p99), Unit: "ms", Load: load})
-}
-
-// better takes the faster turn, and the lowest cost of both.
-func better(a, b result) result {
-	cpu := b.cpu
-	if a.done > 0 {
-		cpu = min(a.cpu, b.cpu)
-	}
-	if a.rate > b.rate {
-		b = a
-	}
-	b.cpu = cpu
-	return b
 }
 
 func ms(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }

@@ -26,6 +26,16 @@ type result struct {
 	done          int
 	// cpu is what one call took of the processors, in the servers and in the clients.
 	cpu time.Duration
+	// took is the time of each call, within that of all.
+	took   []time.Duration
+	within time.Duration
+}
+
+// add counts another turn in. On a machine whose speed changes from second to second, the best turn would be a matter of luck.
+func (r *result) add(turn result) {
+	cpu := r.cpu*time.Duration(r.done) + turn.cpu*time.Duration(turn.done)
+	*r, _ = summary(append(r.took, turn.took...), r.within+turn.within) // a turn has calls
+	r.cpu = cpu / time.Duration(r.done)
 }
 
 // drive has n clients call one after the other for d; the first error ends it.
@@ -65,7 +75,7 @@ func summary(all []time.Duration, within time.Duration) (result, error) {
 		return result{}, fmt.Errorf("nothing was done in %s", within)
 	}
 	slices.Sort(all)
-	return result{rate: float64(len(all)) / within.Seconds(), p50: all[len(all)/2], p95: all[len(all)*95/100], p99: all[len(all)*99/100], done: len(all)}, nil
+	return result{rate: float64(len(all)) / within.Seconds(), p50: all[len(all)/2], p95: all[len(all)*95/100], p99: all[len(all)*99/100], done: len(all), took: all, within: within}, nil
 }
 
 // request makes a PKCS#10 request for a name; one key serves all, as making keys is not what is measured.

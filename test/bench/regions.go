@@ -52,32 +52,32 @@ func (b *bench) regions(ctx context.Context) error {
 	return nil
 }
 
-// distances measures issuing at several round trips between the regions, turn by turn, and keeps the best turn of each.
+// distances measures issuing at several round trips between the regions, turn by turn.
 func (b *bench) distances(ctx context.Context, p *plane.Plane, apart func(time.Duration)) error {
 	csrs, err := requests(elliptic.P384())
 	if err != nil {
 		return err
 	}
 	trips := []time.Duration{0, 20 * time.Millisecond, 50 * time.Millisecond, 100 * time.Millisecond}
-	best := make([]result, len(trips))
-	for range 3 {
+	sum := make([]result, len(trips))
+	for range 6 {
 		for k, trip := range trips {
 			apart(trip)
-			r, err := drive(ctx, most, b.phase(), issue(p, "P-384", csrs))
+			r, err := drive(ctx, most, b.phase()/2, issue(p, "P-384", csrs))
 			if err != nil {
 				return fmt.Errorf("%s apart: %w", trip, err)
 			}
-			best[k] = better(best[k], r)
+			sum[k].add(r)
 		}
 	}
 	for k, trip := range trips {
-		f := figure{Name: fmt.Sprintf("certificates/s, regions %s apart, %d clients", trip, most), Value: best[k].rate, Unit: "1/s",
+		f := figure{Name: fmt.Sprintf("certificates/s, regions %s apart, %d clients", trip, most), Value: sum[k].rate, Unit: "1/s",
 			Load: fmt.Sprintf("%d clients over REST, three fsynced voters, the network between them and all clients on this machine, P-384", most)}
 		if k > 0 {
-			f.Peer, f.PeerValue = "regions 0s apart", num(best[0].rate)
+			f.Peer, f.PeerValue = "regions 0s apart", num(sum[0].rate)
 		}
 		if trip == 50*time.Millisecond {
-			f.Goal, f.Holds = ">= 80% of peer", yes(best[k].rate >= 0.8*best[0].rate)
+			f.Goal, f.Holds = ">= 80% of peer", yes(sum[k].rate >= 0.8*sum[0].rate)
 		}
 		b.add(f)
 	}
