@@ -310,6 +310,10 @@ func (e *crowd) restart(ctx context.Context) error {
 	if err := e.until(ctx, 10*time.Minute, back(at)); err != nil {
 		return err
 	}
+	spent, err := e.usage()
+	if err != nil {
+		return err
+	}
 	all, err := e.all(ctx)
 	if err != nil {
 		return err
@@ -324,6 +328,7 @@ func (e *crowd) restart(ctx context.Context) error {
 	e.b.add(figure{Name: "restart of all controllers to agents healthy, p50", Value: took[len(took)/2], Unit: "s", Load: load})
 	e.b.add(figure{Name: "restart of all controllers to agents healthy, p99", Value: p99, Unit: "s", Goal: "< 30 s", Holds: yes(p99 < 30), Load: load})
 	e.b.add(figure{Name: "restart of all controllers to agents healthy, last", Value: took[len(took)-1], Unit: "s", Load: load})
+	e.b.add(figure{Name: "restart of all controllers to agents healthy, CPU of the controllers", Value: spent.CPU.Seconds(), Unit: "s", Load: load})
 	return nil
 }
 
