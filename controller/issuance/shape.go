@@ -4,23 +4,25 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"crypto/x509"
+	"encoding/asn1"
 	"encoding/binary"
 	"sync"
 
 	"golang.org/x/crypto/cryptobyte"
 	cbasn1 "golang.org/x/crypto/cryptobyte/asn1"
-
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
 // shape stands for everything in a leaf but the values that are new in each renewal: serial number, the revocation list that it belongs to,
-// validity, public key and its identifier. Their encoding and length count all the same. What the lints ask of such a value, expected asks too,
-// and of every leaf.
+// validity, public key and its identifier, the second signature. Their encoding and length count all the same. What the lints ask of such a value,
+// expected asks too, and of every leaf.
 type shape [sha256.Size]byte
 
-// shapeOf gives none to what never comes again, as the second signature of a hybrid certificate.
+// oidSecondSignature is altSignatureValue (X.509 of 2019, 9.8.4).
+var oidSecondSignature = asn1.ObjectIdentifier{2, 5, 29, 74}
+
+// shapeOf gives none to what is not built like our leaves.
 func shapeOf(c *x509.Certificate) (s shape, ok bool) {
-	if certificate.Hybrid(c.Extensions) || len(c.SubjectKeyId) == 0 {
+	if len(c.SubjectKeyId) == 0 {
 		return s, false
 	}
 	var in, version, serial, signature, issuer, validity, subject, key, keyAlgorithm cryptobyte.String
@@ -37,6 +39,9 @@ func shapeOf(c *x509.Certificate) (s shape, ok bool) {
 		if !validity.ReadAnyASN1(&dates[i], &tags[i]) {
 			return s, false
 		}
+	}
+	if last := c.Extensions[len(c.Extensions)-1]; last.Id.Equal(oidSecondSignature) {
+		in = bytes.TrimSuffix(in, last.Value)
 	}
 	extensions := bytes.ReplaceAll(in, c.SubjectKeyId, nil)
 	for _, url := range c.CRLDistributionPoints {

@@ -62,7 +62,16 @@ func TestARenewalHasTheShapeOfWhatItReplaces(t *testing.T) {
 			t.Fatal("a renewal has another shape")
 		}
 	}
+	hybrid := func(signature string) shape {
+		return of(algorithm.P384, begin, func(c *x509.Certificate) {
+			c.ExtraExtensions = []pkix.Extension{{Id: oidSecondSignature, Value: []byte(signature)}}
+		})
+	}
+	if hybrid("one") != hybrid("two") || hybrid("one") == hybrid("longer") {
+		t.Error("of a second signature only the length counts")
+	}
 	for what, other := range map[string]shape{
+		"a second signature":     hybrid("one"),
 		"another kind of key":    of(algorithm.P521, begin, same),
 		"another form of a date": of(algorithm.P384, begin.AddDate(24, 0, 0), same),
 		"another name":           of(algorithm.P384, begin, func(c *x509.Certificate) { c.DNSNames = []string{"n2.example"} }),
