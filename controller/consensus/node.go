@@ -200,7 +200,8 @@ func (n *Node) startRaft(snaps raft.SnapshotStore, bootstrap bool) error {
 			return err
 		}
 	}
-	if n.raft, err = raft.NewRaft(conf, watchdog.FSM{Stepping: n.store, Dog: dog}, cached, stable, snaps, transport.Replication{NetworkTransport: n.net}); err != nil {
+	replication := transport.Replication{NetworkTransport: n.net, AskAgain: conf.ElectionTimeout * 2 / 3} // by then the next voter has had its try, see silence
+	if n.raft, err = raft.NewRaft(conf, watchdog.FSM{Stepping: n.store, Dog: dog}, cached, stable, snaps, replication); err != nil {
 		return fault.Wrap(err, fault.Internal, "raft", "raft cannot start")
 	}
 	n.gather.apply = n.raft.Apply

@@ -11,7 +11,11 @@ import (
 //
 // hashicorp/raft 1.8 stops reading a pipeline's answers at that point. If two more requests were sent meanwhile, the sender waits for the
 // reader for ever: heartbeats go on, and the follower gets no entry until another leader is elected.
-type Replication struct{ *raft.NetworkTransport }
+type Replication struct {
+	*raft.NetworkTransport
+	// AskAgain is how long after a refused pre-vote it is requested once more; less than the election timeout.
+	AskAgain time.Duration
+}
 
 // AppendEntriesPipeline implements raft.Transport.
 func (t Replication) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
