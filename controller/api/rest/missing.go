@@ -9,7 +9,7 @@ import (
 // missing says what it means that something was not found: err, or that this controller does not know yet. behind is what it had acknowledged
 // before the request and not applied.
 //
-// A change must not fail because another controller made its object a moment ago: when the state has moved on since, it is to be tried again.
+// A change must not fail because another controller made its object a moment ago: when the state has moved on since the request began, it is to be tried again.
 func (s *API) missing(ctx context.Context, change bool, behind, err error) (again bool, reason error) {
 	q := RequestOf(ctx)
 	switch {
@@ -21,9 +21,8 @@ func (s *API) missing(ctx context.Context, change bool, behind, err error) (agai
 	case !change || q == nil || q.proposals.Load() > 0:
 		return false, err
 	}
-	before := s.State.Applied()
 	if late := s.linearize(ctx); late != nil {
 		return false, late
 	}
-	return s.State.Applied() > before, err
+	return s.State.Applied() > q.saw, err
 }

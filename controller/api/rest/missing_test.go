@@ -39,6 +39,7 @@ func TestWhatALaggingControllerDoesNotKnowIsNotSaidToBeMissing(t *testing.T) {
 		{"a read while acknowledged writes are not applied", false, false, 0, behind, lagging{}, false, fault.Unavailable},
 		{"a change of what is nowhere", true, false, 0, nil, lagging{}, false, fault.NotFound},
 		{"a change of what another controller made a moment ago", true, false, 0, nil, lagging{lag: 1}, true, fault.NotFound},
+		{"a change of what arrived while it was looked for", true, false, 0, nil, lagging{applied: 1}, true, fault.NotFound},
 		{"a change without a quorum", true, false, 0, nil, lagging{err: behind}, false, fault.Unavailable},
 		{"a change that was half done", true, false, 1, nil, lagging{lag: 1}, false, fault.NotFound},
 		{"a change that was done and is not applied here", true, true, 1, nil, lagging{}, false, fault.Unknown},

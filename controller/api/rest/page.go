@@ -202,14 +202,14 @@ func Handle[I, O any](s *API, op huma.Operation, permission string, fn func(cont
 			}
 		}
 		out, err := fn(ctx, in)
-		if errors.Is(err, state.ErrTried) {
-			return new(O), nil
-		}
 		if fault.Is(err, fault.NotFound) || fault.HasReason(err, "no-issuer") {
 			again, reason := s.missing(ctx, op.Method != http.MethodGet, behind, err)
 			if err = reason; again {
 				out, err = fn(ctx, in)
 			}
+		}
+		if errors.Is(err, state.ErrTried) {
+			return new(O), nil
 		}
 		if err != nil {
 			p := problemOf(ctx, err)

@@ -49,6 +49,8 @@ type Request struct {
 	// applied is what this controller has applied. late says that it had not applied a command of this request when that was answered.
 	applied func() uint64
 	late    atomic.Bool
+	// saw is what it had applied when the request began.
+	saw uint64
 	// Repeated is set when a command was answered from the recorded outcome.
 	Repeated atomic.Bool
 	// Leave gives the place in the room to the next; more than once does nothing. nil where there is no room to be in.
@@ -84,7 +86,7 @@ var plainID = regexp.MustCompile(`^[A-Za-z0-9._:-]{1,128}$`)
 // begin gives the request its ids and its answer the headers that every answer has.
 func (s *API) begin(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		q := &Request{id: rand.Text(), path: r.URL.Path, start: s.Clock.Now(), applied: s.State.Applied}
+		q := &Request{id: rand.Text(), path: r.URL.Path, start: s.Clock.Now(), applied: s.State.Applied, saw: s.State.Applied()}
 		q.correlation = q.id
 		if c := r.Header.Get(HeaderCorrelationID); plainID.MatchString(c) {
 			q.correlation = c
