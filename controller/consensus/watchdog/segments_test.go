@@ -2,6 +2,7 @@ package watchdog_test
 
 import (
 	"errors"
+	"os"
 	"syscall"
 	"testing"
 	"time"
@@ -20,14 +21,14 @@ type failingLog struct {
 func (l failingLog) StoreLogs([]*raft.Log) error   { return l.err }
 func (l failingLog) DeleteRange(_, _ uint64) error { return l.err }
 
-func TestOnlyALogWithoutAnOpenSegmentEndsTheProcess(t *testing.T) {
+func TestOnlyALogThatTakesNoMoreEntriesEndsTheProcess(t *testing.T) {
 	store := func(l watchdog.Log) error { return l.StoreLog(&raft.Log{}) }
 	cut := func(l watchdog.Log) error { return l.DeleteRange(1, 2) }
 	for i, c := range []struct {
 		do   func(watchdog.Log) error
 		err  error
 		ends bool
-	}{{store, nil, false}, {store, syscall.ENOSPC, false}, {store, types.ErrSealed, true}, {cut, nil, false}, {cut, types.ErrClosed, false}, {cut, syscall.ENOSPC, true}} {
+	}{{store, nil, false}, {store, types.ErrClosed, false}, {store, &os.PathError{Err: syscall.ENOSPC}, true}, {store, types.ErrSealed, true}, {cut, nil, false}, {cut, types.ErrClosed, false}, {cut, syscall.ENOSPC, true}} {
 		ended := false
 		err := c.do(watchdog.Log{LogStore: failingLog{err: c.err}, Dog: watchdog.New(t.Context(), time.Hour, func(error) { ended = true })})
 		if !errors.Is(err, c.err) || ended != c.ends {

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -122,7 +123,7 @@ func (l Log) StoreLog(e *raft.Log) error { return l.StoreLogs([]*raft.Log{e}) }
 func (l Log) StoreLogs(es []*raft.Log) error {
 	defer l.Dog.Begin("writing the raft log")()
 	err := l.LogStore.StoreLogs(es)
-	if errors.Is(err, types.ErrSealed) {
+	if errors.Is(err, types.ErrSealed) || errors.As(err, new(syscall.Errno)) {
 		l.stuck(err)
 	}
 	return err
@@ -137,9 +138,10 @@ func (l Log) DeleteRange(first, last uint64) error {
 	return err
 }
 
-// stuck ends the process. raft-wal seals a segment before it makes the next one; when that fails, it takes no entry until it is opened again.
+// stuck ends the process. raft-wal seals a segment before it makes the next one, and counts entries before it writes them. When the
+// second step fails, it takes no entry until it is opened again.
 func (l Log) stuck(err error) {
-	l.Dog.bite(fault.Wrap(err, fault.Unavailable, "log-failed", "the raft log cannot change its segments").Do("free space in data_dir or repair its disk, then start the controller again"))
+	l.Dog.bite(fault.Wrap(err, fault.Unavailable, "log-failed", "the raft log cannot be written").Do("free space in data_dir or repair its disk, then start the controller again"))
 }
 
 // IsMonotonic says that the log takes no gaps; raft then empties it after it took in a snapshot.
