@@ -61,7 +61,7 @@ func main() {
 	out := flag.String("out", "build/bench.json", "file for the figures")
 	flag.StringVar(&b.bin, "bin", "build/bin", "folder of the programs")
 	flag.BoolVar(&b.short, "short", false, "a tenth of the time: to see that it works, not to quote")
-	only := flag.String("only", "", "issue, failover, regions, agent, backup (or start: its first figures), report, observe, rotation, root, handshake, fleet, storm, upgrade, hsm, certificates, growth or faults, several with commas; all but start, root, storm, upgrade and faults when empty")
+	only := flag.String("only", "", "issue, failover, regions, agent, backup (or start: its first figures), report, observe, rotation, root, handshake, fleet, storm, upgrade, hsm, certificates, growth or faults, several with commas; all but start, root, storm and upgrade when empty")
 	flag.IntVar(&b.agents, "agents", 0, fmt.Sprintf("agents of the simulated fleet, in rings of %d (default %d), or of the ring whose root is replaced (%d)", ringNodes, fleetAgents, rootNodes))
 	bare := flag.String("bare", "", "be the server of bare streams that another of these measures, on this host:port")
 	flag.Parse()
@@ -104,7 +104,7 @@ func (b *bench) run(ctx context.Context, only, out string) (err error) {
 	}
 	var failed error
 	for _, p := range parts {
-		if slices.Contains(wanted, p.name) || only == "" && !slices.Contains([]string{"start", "root", "storm", "upgrade", "faults"}, p.name) {
+		if slices.Contains(wanted, p.name) || only == "" && !slices.Contains([]string{"start", "root", "storm", "upgrade"}, p.name) {
 			fmt.Fprintf(os.Stderr, "%s ...\n", p.name)
 			if err := p.run(ctx); err != nil {
 				failed = fmt.Errorf("%s: %w", p.name, err)
