@@ -84,10 +84,6 @@ func (b *bench) run(ctx context.Context, only, out string) (err error) {
 	if b.bin, err = filepath.Abs(b.bin); err != nil {
 		return err
 	}
-	if b.work, err = os.MkdirTemp("", "csm-bench-"); err != nil {
-		return err
-	}
-	defer os.RemoveAll(b.work)
 	type part struct {
 		name string
 		run  func(context.Context) error
@@ -106,7 +102,7 @@ func (b *bench) run(ctx context.Context, only, out string) (err error) {
 	for _, p := range parts {
 		if slices.Contains(wanted, p.name) || only == "" && !slices.Contains([]string{"start", "root", "storm", "upgrade"}, p.name) {
 			fmt.Fprintf(os.Stderr, "%s ...\n", p.name)
-			if err := p.run(ctx); err != nil {
+			if err := b.inOwnFolder(ctx, p.run); err != nil {
 				failed = fmt.Errorf("%s: %w", p.name, err)
 				break // what was measured before is told all the same
 			}
@@ -118,6 +114,15 @@ func (b *bench) run(ctx context.Context, only, out string) (err error) {
 		return err
 	}
 	return errors.Join(failed, os.WriteFile(out, append(j, '\n'), 0o644))
+}
+
+// inOwnFolder runs one part in an empty folder and removes it afterwards. Parts use the same file names, and some write gigabytes.
+func (b *bench) inOwnFolder(ctx context.Context, part func(context.Context) error) (err error) {
+	if b.work, err = os.MkdirTemp("", "csm-bench-"); err != nil {
+		return err
+	}
+	defer os.RemoveAll(b.work)
+	return part(ctx)
 }
 
 func (b *bench) print() {
