@@ -191,6 +191,9 @@ func (s *Tokens) signHere(ctx context.Context, public crypto.PublicKey, r wire.S
 	for {
 		t, h := s.choose(r.Key.Public, tried)
 		if t == nil {
+			if fault.HasReason(failed, "no-token") {
+				failed = s.none() // a token may have failed since the first look
+			}
 			return nil, failed
 		}
 		tried = append(tried, t)

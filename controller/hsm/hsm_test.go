@@ -234,3 +234,17 @@ func await(t *testing.T, s *hsm.Tokens, name string, want hsm.State) {
 	}
 	t.Fatalf("%s is not %s: %+v", name, want, s.Status())
 }
+
+func TestASignatureWaitsForATokenThatFailsWhileItIsChosen(t *testing.T) {
+	s := open(t, configOf(t, "a", rudehsm.NewToken(t, "ca", "1234")))
+	pub, _, err := s.Generate(t.Context(), "", algorithm.P384, []byte("1"), "ca")
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The token works at the first look, is lost at the next ones, and comes back.
+	looks := 0
+	s.Drill(func(string) bool { looks++; return looks > 1 && looks < 5 })
+	if _, err := s.Sign(t.Context(), pub, []byte("1"), digest[:], crypto.SHA384); err != nil {
+		t.Fatal(err)
+	}
+}
