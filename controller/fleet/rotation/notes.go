@@ -29,7 +29,10 @@ func (s *sight) notes(v View) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	var out []string
+	out, err := s.stillAside(v)
+	if err != nil {
+		return nil, err
+	}
 	if n := len(v.Members); n == 1 {
 		out = append(out, "a ring of one has no neighbour: the node proves itself, and nobody else sees what it serves")
 	}
@@ -50,6 +53,23 @@ func (s *sight) notes(v View) ([]string, error) {
 		out = append(out, pace(s.standings, p))
 	}
 	return out, nil
+}
+
+// stillAside warns of members that have not finished the rotation before. A new one gives them no certificate before its reissue.
+func (s *sight) stillAside(v View) (out []string, err error) {
+	ended, err := late(s.ctx, s.q)
+	i := slices.IndexFunc(ended, func(r row) bool { return r.cluster == s.r.cluster })
+	if err != nil || i < 0 {
+		return nil, err
+	}
+	asides, err := asidesOf(s.ctx, s.q, ended[i].name)
+	for _, m := range v.Members {
+		if slices.ContainsFunc(asides, func(x Aside) bool { return x.HostID == m.HostID }) {
+			out = append(out, fmt.Sprintf("%s was set aside in %s and has not caught up, so its peers may refuse its certificate: bring it back before this rotation starts, "+
+				"or set it aside again and keep its Cassandra stopped until phase reissue", m.Name, short(ended[i].name)))
+		}
+	}
+	return out, err
 }
 
 func firstOf(all []string, n int) []string {
