@@ -66,7 +66,7 @@ func (s *sight) stillAside(v View) (out []string, err error) {
 	for _, m := range v.Members {
 		if slices.ContainsFunc(asides, func(x Aside) bool { return x.HostID == m.HostID }) {
 			out = append(out, fmt.Sprintf("%s was set aside in %s and has not caught up, so its peers may refuse its certificate: bring it back before this rotation starts, "+
-				"or set it aside again and keep its Cassandra stopped until phase reissue", m.Name, short(ended[i].name)))
+				"or set it aside again and keep its Cassandra stopped until its agent has installed the new certificate in phase reissue", m.Name, short(ended[i].name)))
 		}
 	}
 	return out, err
