@@ -51,7 +51,6 @@ func (w world) backup(c *plane.Controller) backupView {
 func (w world) must(err error) {
 	w.t.Helper()
 	if err != nil {
-		w.t.Log(w.Tails(15))
 		w.t.Fatal(err)
 	}
 }

@@ -49,14 +49,8 @@ func startClocked(t *testing.T) *clocked {
 		t.Fatal(err)
 	}
 	t.Cleanup(r.Release)
-	p, err := plane.Start(t.Context(), plane.Options{Dir: dir, Bin: bin, Host: r.Host, Regions: []string{"eu-west", "us-east", "ap-south"}, Root: "lab",
+	p := startIn(t, plane.Options{Dir: dir, Bin: bin, Host: r.Host, Regions: []string{"eu-west", "us-east", "ap-south"}, Root: "lab",
 		Env: func(n int) []string { return []string{c.hands[fmt.Sprint("csm", n)].Entry()} }})
-	if p != nil {
-		t.Cleanup(p.Stop)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
 	c.world = world{p, t}
 	c.must(c.cluster("prod"))
 	c.node = c.hostOf(filepath.Join(bin, "csm-agent"), "n1", c.hands["agent"].Entry())

@@ -90,13 +90,7 @@ func under(t *testing.T, root string) (world, corporate) {
 		t.Fatal(err)
 	}
 	t.Cleanup(r.Release)
-	p, err := plane.Start(t.Context(), plane.Options{Dir: t.TempDir(), Bin: bin, Host: r.Host, Regions: []string{"eu-west"}, Root: root, Extra: rack(t, rudehsm.NewToken(t, "ca", "1234"))})
-	if p != nil {
-		t.Cleanup(p.Stop)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	p := startIn(t, plane.Options{Dir: t.TempDir(), Bin: bin, Host: r.Host, Regions: []string{"eu-west"}, Root: root, Extra: rack(t, rudehsm.NewToken(t, "ca", "1234"))})
 	w := world{p, t}
 	c := corporate{page.Shell{Dir: t.TempDir(), Bin: bin}, t}
 	c.run(signed)

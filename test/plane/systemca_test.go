@@ -66,9 +66,6 @@ func (w world) until(s succession, what string, want func(succession) bool) succ
 		}
 		return nil
 	})
-	if err != nil {
-		w.t.Logf("%s", w.Tails(8))
-	}
 	w.must(err)
 	return s
 }
