@@ -160,6 +160,7 @@ type Authorities struct {
 type remembered struct {
 	authority *Authority
 	watch     *state.Watch
+	version   uint64 // of the watch when authority was read
 }
 
 // JudgeClock makes the door ask before it dates a revocation list: a controller whose clock is wrong would leave out what it
@@ -219,12 +220,8 @@ func (s *Authorities) forSigning(ctx context.Context, name string) (*Authority, 
 	s.mu.RLock()
 	r, known := s.cached[name]
 	s.mu.RUnlock()
-	if known {
-		select {
-		case <-r.watch.C():
-		default:
-			return r.authority, nil
-		}
+	if known && r.version == r.watch.Version() {
+		return r.authority, nil
 	}
 	return s.remember(ctx, name)
 }
@@ -235,7 +232,10 @@ func (s *Authorities) remember(ctx context.Context, name string) (*Authority, er
 	r, known := s.cached[name]
 	if !known {
 		r.watch = s.store.Watch(name, name+"/")
+	} else if r.version == r.watch.Version() { // another caller was first
+		return r.authority, nil
 	}
+	r.version = r.watch.Version()
 	a, err := s.Get(ctx, name)
 	if err != nil {
 		r.watch.Close()

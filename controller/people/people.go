@@ -134,19 +134,15 @@ func (p *People) Admin(ctx context.Context, name string) (a Admin, err error) {
 	return a, err
 }
 
-// current is Admin from memory while nothing changed. The signal of a change is taken and the entry dropped under one lock,
-// and the state signals before it acknowledges: whoever asks after a revocation was answered here finds it.
+// current is Admin from memory while nothing changed. The state tells watches of a change before it acknowledges it:
+// whoever asks after a revocation was answered here finds it.
 func (p *People) current(ctx context.Context, name string) (Admin, error) {
 	p.mu.Lock()
 	k, ok := p.known[name]
-	if ok {
-		select {
-		case <-k.watch.C():
-			k.watch.Close()
-			delete(p.known, name)
-			ok = false
-		default:
-		}
+	if ok && k.watch.Version() > 0 {
+		k.watch.Close()
+		delete(p.known, name)
+		ok = false
 	}
 	p.mu.Unlock()
 	if ok {

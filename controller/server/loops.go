@@ -138,27 +138,32 @@ func wait(ctx context.Context, wake <-chan struct{}, d time.Duration) bool {
 	return true
 }
 
+// identityRetry is how soon a step is tried again that others wait for. No change of the state may come that wakes the loop.
+const identityRetry = 2 * time.Second
+
 // identityLoop renews this controller's certificate at two thirds of its life and follows the system bundle.
 func (s *Server) identityLoop(ctx context.Context) error {
 	w := s.dom.store.Watch("system/")
 	defer w.Close()
 	for {
-		if err := s.followBundle(ctx); err != nil {
-			s.log.Warn("failed to read the system bundle", "error", err)
-		}
 		next := 12 * time.Hour
+		if err := s.followBundle(ctx); err != nil {
+			s.log.Warn("failed to follow the system bundle; trying again", "error", err)
+			next = identityRetry
+		}
 		moves, err := s.hasTurn(ctx)
 		if err != nil {
-			s.log.Warn("failed to read which root signs identities", "error", err)
+			s.log.Warn("failed to read which root signs identities; trying again", "error", err)
+			next = identityRetry
 		}
 		if due := s.id.leaf().NotBefore.Add(identityRenewAt); moves || time.Now().After(due) {
 			if err := s.renewIdentity(ctx); err != nil {
 				s.log.Warn("failed to renew this controller's certificate; trying again", "not_after", s.id.leaf().NotAfter, "error", err)
-				next = time.Minute
+				next = min(next, time.Minute)
 				if moves || time.Now().After(s.id.leaf().NotAfter) {
 					// Agents and administrators do not trust an expired controller: after a long absence this is urgent. So is a turn
 					// for which the others wait.
-					next = 2 * time.Second
+					next = identityRetry
 				}
 			}
 		} else {

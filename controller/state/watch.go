@@ -3,8 +3,11 @@ package state
 import (
 	"container/heap"
 	"context"
+	"iter"
+	"maps"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -15,13 +18,18 @@ const Everything = "/"
 // Watch wakes when one of its names changed. Changes that come while nobody looks are one wake-up: read the state after
 // each. A restored snapshot wakes every watch.
 type Watch struct {
-	c     chan struct{}
-	names []string
-	owner *watches
+	c       chan struct{}
+	version atomic.Uint64
+	names   []string
+	owner   *watches
 }
 
 // C delivers after commit, at most one pending wake-up. It is never closed.
 func (w *Watch) C() <-chan struct{} { return w.c }
+
+// Version begins at 0 and grows with each change, before any watch is woken for that change. A cache must go by it and not by C,
+// or a loop that is woken first gets the old value. Take the version, then read the state.
+func (w *Watch) Version() uint64 { return w.version.Load() }
 
 // Close ends the watch; it may be called twice.
 func (w *Watch) Close() { w.owner.remove(w) }
@@ -94,18 +102,24 @@ func (ws *watches) notify(resources map[string]struct{}) {
 			names[r[:i]] = struct{}{}
 		}
 	}
-	for n := range names {
-		for w := range ws.byName[n] {
-			w.wake()
-		}
-	}
+	ws.tell(maps.Keys(names))
 }
 
 func (ws *watches) notifyAll() {
 	ws.mu.RLock()
 	defer ws.mu.RUnlock()
-	for _, group := range ws.byName {
-		for w := range group {
+	ws.tell(maps.Keys(ws.byName))
+}
+
+// tell raises the versions of all watches of these names, and only then wakes them. The lock is held.
+func (ws *watches) tell(names iter.Seq[string]) {
+	for n := range names {
+		for w := range ws.byName[n] {
+			w.version.Add(1)
+		}
+	}
+	for n := range names {
+		for w := range ws.byName[n] {
 			w.wake()
 		}
 	}

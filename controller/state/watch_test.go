@@ -3,6 +3,7 @@ package state_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -146,5 +147,30 @@ func TestTheAuditLogIsPagedAndFiltered(t *testing.T) {
 	}
 	if _, _, err := m.Audit(ctx, state.AuditFilter{}, state.AuditPage{Token: "x"}); !fault.Is(err, fault.Invalid) {
 		t.Error(err)
+	}
+}
+
+// A loop that is woken asks a cache, which has a watch of its own. If that one learnt of the change later, the loop would sleep on
+// with the old answer.
+func TestEveryWatchHasCountedAChangeBeforeAnyIsWoken(t *testing.T) {
+	m := open(t, t.TempDir())
+	caches := make([]*state.Watch, 100_000) // so many that the loop runs while they are told
+	for i := range caches {
+		caches[i] = m.Watch("tenants/default/boxes/")
+	}
+	loop, other := m.Watch("tenants/default/boxes/"), m.Watch("system/")
+	for round := range uint64(20) {
+		late := make(chan bool)
+		go func() {
+			<-loop.C()
+			late <- slices.ContainsFunc(caches, func(w *state.Watch) bool { return w.Version() <= round })
+		}()
+		m.mustDo(wrapperspb.String(fmt.Sprint("box", round)))
+		if <-late {
+			t.Fatalf("change %d: a watch was woken before another one had counted it", round)
+		}
+	}
+	if other.Version() != 0 {
+		t.Error("a watch of other names has counted a change")
 	}
 }

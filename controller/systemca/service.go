@@ -44,10 +44,11 @@ type Rotations struct {
 	roots Successions
 	machine
 
-	mu    sync.Mutex
-	watch *state.Watch
-	wish  *Wish
-	used  map[string]Sighting // by identity, since Used was asked last
+	mu      sync.Mutex
+	watch   *state.Watch
+	wish    *Wish
+	version uint64              // of the watch when wish was read
+	used    map[string]Sighting // by identity, since Used was asked last
 }
 
 // New makes Rotations.
@@ -367,17 +368,13 @@ func (r *Rotations) Wish(ctx context.Context) (Wish, error) {
 	if r.watch == nil {
 		r.watch = r.store.Watch(authority.SystemName, authority.SystemName+"/")
 	}
-	select {
-	case <-r.watch.C():
-		r.wish = nil
-	default:
-	}
-	if r.wish != nil {
+	version := r.watch.Version()
+	if r.wish != nil && r.version == version {
 		return *r.wish, nil
 	}
 	w, err := state.Read(ctx, r.store, wished)
 	if err == nil {
-		r.wish = &w
+		r.wish, r.version = &w, version
 	}
 	return w, err
 }

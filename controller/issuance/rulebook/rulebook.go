@@ -82,8 +82,9 @@ type Rulebooks struct {
 }
 
 type remembered struct {
-	book  *Book
-	watch *state.Watch
+	book    *Book
+	watch   *state.Watch
+	version uint64 // of the watch when book was read
 }
 
 // New reads the rules of a state. bases are the built-in templates.
@@ -96,7 +97,7 @@ func (r *Rulebooks) For(ctx context.Context, tenant string) (*Book, error) {
 	r.mu.RLock()
 	c, known := r.cached[tenant]
 	r.mu.RUnlock()
-	if known && len(c.watch.C()) == 0 {
+	if known && c.version == c.watch.Version() {
 		return c.book, nil
 	}
 	r.mu.Lock()
@@ -104,14 +105,10 @@ func (r *Rulebooks) For(ctx context.Context, tenant string) (*Book, error) {
 	if c, known = r.cached[tenant]; !known {
 		r.makeRoom()
 		c.watch = r.watch(tenant)
+	} else if c.version == c.watch.Version() { // another caller was first
+		return c.book, nil
 	}
-	select {
-	case <-c.watch.C(): // before the state is read, so that a later change wakes it again
-	default:
-		if known {
-			return c.book, nil
-		}
-	}
+	c.version = c.watch.Version()
 	book, err := r.read(ctx, tenant, c.book)
 	if err != nil {
 		c.watch.Close()
