@@ -1,6 +1,6 @@
 //go:build linux
 
-// Package drills runs drills on control planes of real csm-controller programs, by csm.
+// Package drills runs drills by csm on real csm-controller programs, each in a network namespace of its own.
 package drills
 
 import (
@@ -13,19 +13,21 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/test/lab"
 	"github.com/cassandra-security-manager/csm/test/plane"
-	"github.com/cassandra-security-manager/csm/test/process"
 	"github.com/cassandra-security-manager/csm/test/rudehsm"
 )
 
 var folder string
 
 func TestMain(m *testing.M) {
+	lab.Enter()
 	flag.Parse()
 	var err error
 	if folder, err = os.MkdirTemp("", "csm-drills-"); err != nil {
@@ -53,6 +55,9 @@ type world struct {
 
 var regions = []string{"eu-west", "us-east", "ap-south"}
 
+// oneWay makes a round trip of 20 ms between regions.
+const oneWay = 10 * time.Millisecond
+
 func start(t *testing.T, regions ...string) *world { return startWith(t, "", regions...) }
 
 // startWith adds something to every controller.yaml.
@@ -65,16 +70,19 @@ func startWith(t *testing.T, extra string, regions ...string) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := process.Claim(180, len(regions), 9640, 9641, 9642, 9643, 9644)
+	network, err := lab.New(slices.Concat(regions, []string{"office"})...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(r.Release)
+	t.Cleanup(network.Close)
+	hosts := network.Hosts(regions...)
+	network.Shape(hosts, hosts, lab.Link{Delay: oneWay})
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "backups"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	p, err := plane.Start(t.Context(), plane.Options{Dir: dir, Bin: bin, Host: r.Host, Regions: regions, Root: "lab", Extra: "backup: {to: \"file://" + filepath.Join(dir, "backups") + "\"}\n" + extra})
+	p, err := plane.Start(t.Context(), plane.Options{Dir: dir, Bin: bin, Place: network.Host, From: network.Hosts("office")[0], Regions: regions, Root: "lab",
+		Extra: "backup: {to: \"file://" + filepath.Join(dir, "backups") + "\"}\n" + extra})
 	if p != nil {
 		t.Cleanup(func() {
 			if t.Failed() {
@@ -92,7 +100,8 @@ func startWith(t *testing.T, extra string, regions ...string) *world {
 // csm runs the operator's command; code is its exit code.
 func (w *world) csm(args ...string) (out string, code int) {
 	w.t.Helper()
-	c := exec.CommandContext(w.t.Context(), filepath.Join(w.Bin, "csm"), args...)
+	line := slices.Concat(w.From.Enter(), []string{filepath.Join(w.Bin, "csm")}, args)
+	c := exec.CommandContext(w.t.Context(), line[0], line[1:]...)
 	var servers []string
 	for _, x := range w.Controllers {
 		servers = append(servers, "https://"+x.Address(9640))
