@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"slices"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -148,6 +149,14 @@ func Shrunk(ctx context.Context, q state.Querier, node, store string, since uint
 	var n int
 	err := q.QueryRowContext(ctx, `SELECT count(*) FROM moves WHERE node = ? AND store = ? AND kind = ? AND outcome IN (?,?) AND generation >= ?`, node, store,
 		int(agentv1.MoveKind_MOVE_KIND_SHRINK), int(agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN), int(agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN), since).Scan(&n)
+	return n > 0, err
+}
+
+// Renewed says whether a store has taken a new leaf after a time.
+func Renewed(ctx context.Context, q state.Querier, node, store string, after time.Time) (bool, error) {
+	var n int
+	err := q.QueryRowContext(ctx, `SELECT count(*) FROM moves WHERE node = ? AND store = ? AND outcome IN (?,?) AND after_sha256 = issued_sha256 AND closed_ms > ?`, node, store,
+		int(agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN), int(agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN), after.UnixMilli()).Scan(&n)
 	return n > 0, err
 }
 

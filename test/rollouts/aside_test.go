@@ -19,9 +19,9 @@ import (
 	"github.com/cassandra-security-manager/csm/test/ring"
 )
 
-// TestARotationGoesOnWithoutAHostThatIsSetAside takes one host of three away, agent and all, changes the root of the ring without it to the
-// end, and brings it back: its agent renews it before Cassandra starts, and it is a member like the others.
-func TestARotationGoesOnWithoutAHostThatIsSetAside(t *testing.T) {
+// rotatedWithout takes one host of three away, agent and all, and changes the root of the ring to the CA next without it, to the end.
+func rotatedWithout(t *testing.T) (*estate, *ring.Node) {
+	t.Helper()
 	if os.Getenv("CSM_TEST_FULL") == "" {
 		t.Skip("takes minutes; runs with make test-full")
 	}
@@ -31,9 +31,7 @@ func TestARotationGoesOnWithoutAHostThatIsSetAside(t *testing.T) {
 	load := e.load(e.root("root"), e.root("next"))
 	e.agents[away.Name].Process.Kill()
 	away.Kill()
-	var plan rotation.RotationPlan
-	e.must(json.Unmarshal([]byte(e.csm("rotation", "plan", "--to", "next", "-o", "json")), &plan))
-	e.csm("rotation", "start", "--to", "next", "--plan", plan.Hash, "--bake", "0s", "--reason", "a test")
+	e.rotateTo("next")
 	e.held("up", away.Name, false)
 	mark, began := load.Mark(), time.Now()
 	e.csm("rotation", "set-aside", "prod/"+away.Name, "--reason", "its board is broken", "--yes")
@@ -73,7 +71,20 @@ func TestARotationGoesOnWithoutAHostThatIsSetAside(t *testing.T) {
 		}
 		return nil
 	}))
+	return e, away
+}
 
+func (e *estate) rotateTo(ca string) {
+	e.t.Helper()
+	var plan rotation.RotationPlan
+	e.must(json.Unmarshal([]byte(e.csm("rotation", "plan", "--to", ca, "-o", "json")), &plan))
+	e.t.Log(strings.Join(plan.Notes, "\n"))
+	e.csm("rotation", "start", "--to", ca, "--plan", plan.Hash, "--bake", "0s", "--reason", "a test")
+}
+
+// The host comes back after the end: its agent renews it before Cassandra starts, and it is a member like the others.
+func TestARotationGoesOnWithoutAHostThatIsSetAside(t *testing.T) {
+	e, away := rotatedWithout(t)
 	back := time.Now()
 	e.must(e.agents[away.Name].Start())
 	old, next := e.root("root"), e.root("next")
@@ -94,6 +105,39 @@ func TestARotationGoesOnWithoutAHostThatIsSetAside(t *testing.T) {
 		e.must(renewed(n))
 	}
 	t.Logf("back after %s\n%s", time.Since(back).Round(time.Second), e.csm("node", "moves", "prod/"+away.Name))
+}
+
+// The host comes back while the next rotation waits for it, with a certificate of the withdrawn CA.
+func TestAHostThatMissedARotationReturnsDuringTheNext(t *testing.T) {
+	e, away := rotatedWithout(t)
+	e.csm("ca", "create", "third", "--region", "eu-west")
+	e.rotateTo("third")
+	e.held("up", away.Name, false)
+	before, err := os.ReadFile(away.Keystore)
+	e.must(err)
+	e.must(e.agents[away.Name].Start())
+	e.must(plane.Eventually(t.Context(), patience, func() error {
+		now, err := os.ReadFile(away.Keystore)
+		if err == nil && slices.Equal(now, before) {
+			err = errors.New("the keystore is not renewed")
+		}
+		return err
+	}))
+	e.csm("rotation", "pause", "--reason", "to see what is served")
+	e.must(away.Start())
+	e.must(away.WaitReady(t.Context()))
+	e.must(e.r.WaitUp(t.Context()))
+	e.until(away.Name, "proved", proved)
+	e.must(e.chainsTo(away, e.root("next")))
+	e.csm("rotation", "resume", "--reason", "it serves the right certificate", "--yes")
+	e.must(plane.Eventually(t.Context(), patience, func() error {
+		time.Sleep(time.Second)
+		if r := e.rotation(); r.Phase == phases.Distribute {
+			return fmt.Errorf("it waits for %+v", r.Reasons)
+		}
+		return nil
+	}))
+	t.Log(e.csm("node", "moves", "prod/"+away.Name))
 }
 
 func listed(t *testing.T, out string) []rotation.Rotation {

@@ -24,7 +24,11 @@ type Aside struct {
 }
 
 func asidesOf(ctx context.Context, q state.Querier, rotation string) ([]Aside, error) {
-	rows, err := q.QueryContext(ctx, `SELECT host_id, node, incarnation, reason, actor, time_ms FROM rotation_asides WHERE rotation = ? ORDER BY host_id`, rotation)
+	return asidesWhere(ctx, q, `rotation = ?`, rotation)
+}
+
+func asidesWhere(ctx context.Context, q state.Querier, where string, args ...any) ([]Aside, error) {
+	rows, err := q.QueryContext(ctx, `SELECT host_id, node, incarnation, reason, actor, time_ms FROM rotation_asides WHERE `+where+` ORDER BY host_id, rotation`, args...)
 	if err != nil {
 		return nil, err
 	}
@@ -195,6 +199,10 @@ func (r row) wish(m Member, s Store) fleet.MoveRequest {
 	leaves := r.phase == phases.Reissue || r.phase == phases.Reissued || (r.phase == phases.Retire || r.phase == phases.Done) && r.kind != Takeover
 	switch {
 	case m.Node == "" || !m.Active:
+	case s.Owed == trust.Move:
+		return trust
+	case s.catchesUp():
+		return leaf(r.signs())
 	case leaves && s.Lacks && (m.Up && !r.phase.Ended() || alone):
 		return trust
 	case leaves && (r.phase == phases.Reissued || r.phase == phases.Retire) && m.Up && s.Leaf == phases.Before:
@@ -214,14 +222,15 @@ func (r row) wish(m Member, s Store) fleet.MoveRequest {
 	return fleet.MoveRequest{}
 }
 
-// late are the rotations that have ended without a member that was set aside, each the last one of a ring that has none under way.
+// late are the last rotations of the rings that have none under way, and a member that is still set aside.
 func late(ctx context.Context, q state.Querier) ([]row, error) {
-	return many(ctx, q, `r WHERE ended_ms > 0 AND name IN (SELECT rotation FROM rotation_asides) AND NOT EXISTS (SELECT 1 FROM rotations n WHERE n.cluster = r.cluster AND (n.ended_ms = 0 OR n.ended_ms > r.ended_ms)) ORDER BY name`)
+	return many(ctx, q, `r WHERE ended_ms > 0 AND cluster IN (SELECT x.cluster FROM rotation_asides a JOIN rotations x ON x.name = a.rotation)
+		AND NOT EXISTS (SELECT 1 FROM rotations n WHERE n.cluster = r.cluster AND (n.ended_ms = 0 OR n.ended_ms > r.ended_ms)) ORDER BY name`)
 }
 
 // heard says whether the agent of a member that was set aside is connected: until then nothing is to be done for any.
 func (r row) heard(ctx context.Context, q state.Querier) (bool, error) {
-	asides, err := asidesOf(ctx, q, r.name)
+	asides, err := r.asides(ctx, q)
 	for _, x := range asides {
 		here, err := fleet.Connected(ctx, q, x.Node, x.Incarnation)
 		if err != nil || here {
@@ -256,6 +265,9 @@ func (m machine) finish(a *state.Apply, r row, v View) error {
 	}
 	for _, x := range r.arrived(v) {
 		if _, err := a.Exec(`DELETE FROM rotation_asides WHERE rotation = ? AND host_id = ?`, r.name, x.HostID); err != nil {
+			return err
+		}
+		if err := r.forgetMissed(a, x.HostID); err != nil {
 			return err
 		}
 		if err := event(a, r, x.Name+", which was set aside, is back and proved"); err != nil {

@@ -2,7 +2,6 @@ package rotation_test
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -133,41 +132,4 @@ func TestAWayBackGoesOnWithoutWhoWasSetAside(t *testing.T) {
 			})
 		}
 	}
-}
-
-func TestThePlanWarnsOfAMemberThatMissedTheRotationBeforeAndItsAdviceWorks(t *testing.T) {
-	missed := func(t *testing.T) (w *world, m *member, first string) {
-		w = newWorld(t, 4)
-		m, first = w.nodes[3], w.start(young).Name
-		w.stop(m)
-		w.setAside(first, m)
-		w.until(first, phases.Done)
-		return w, m, first
-	}
-	warns := func(w *world, want bool) {
-		w.t.Helper()
-		p, err := w.rotations.Plan(ctx, w.wanted(old))
-		w.must(err)
-		if got := strings.Contains(strings.Join(p.Notes, "\n"), "n4 was set aside"); got != want {
-			w.t.Errorf("warns of n4: %v, want %v: %q", got, want, p.Notes)
-		}
-	}
-	t.Run("it comes back first", func(t *testing.T) {
-		w, m, first := missed(t)
-		warns(w, true)
-		w.catchUp(m)
-		w.startCassandra(m)
-		w.ends(first, phases.Done, young, old)
-		warns(w, false)
-	})
-	t.Run("it is set aside again", func(t *testing.T) {
-		w, m, _ := missed(t)
-		second := w.start(old).Name
-		w.setAside(second, m)
-		w.until(second, phases.Reissue)
-		w.catchUp(m)
-		w.startCassandra(m)
-		w.unbroken("after its start")
-		w.ends(second, phases.Done, old, young)
-	})
 }

@@ -81,6 +81,8 @@ func stepOf(r row, s Store, kind agentv1.MoveKind) (step Step, early string) {
 		return "", "a leaf of another CA comes back only by a rollback of its take-over"
 	}
 	switch {
+	case s.catchesUp() && s.Signer == r.before && r.phase == phases.Distribute: // the leaf that all others serve
+		return "", ""
 	case r.kind == Takeover && r.phase.Undo(): // a leaf of ours again, where one is: it is trusted everywhere
 		return "", ""
 	case s.Files == phases.After && s.Signer == r.after: // a leaf of the same CA again, or the proof of the one that is there

@@ -108,10 +108,10 @@ func behind(v View) bool {
 // moves says whether a wave of the phase would take a member in: its agent may act, it was not set aside, and it lacks something.
 func moves(v View, m Member) bool { return m.Node != "" && m.Active && !m.left() && lacks(v, m) }
 
-// lacking says whether a store would gain by the waves of this phase. One that is on the move is waited for.
+// lacking says whether a store would gain by the waves of this phase. One that is on the move, or catches up, is waited for.
 func lacking(v View, s Store) bool {
 	switch {
-	case s.Moving:
+	case s.Moving, s.catchesUp():
 		return false
 	case v.Phase == phases.Reissue:
 		return s.Leaf != phases.After

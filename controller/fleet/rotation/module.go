@@ -67,9 +67,12 @@ func Guard() Asked { return Asked{All()} }
 
 func (m machine) module() state.Module {
 	return state.Module{
-		Name:        "rotation",
-		Migrations:  []state.Migration{{Number: 570, SQL: schema}},
-		Alterations: []state.Alteration{{Number: rackWide, Opens: "rotations that change several nodes of a rack at once"}},
+		Name:       "rotation",
+		Migrations: []state.Migration{{Number: 570, SQL: schema}},
+		Alterations: []state.Alteration{
+			{Number: rackWide, Opens: "rotations that change several nodes of a rack at once"},
+			{Number: catchingUp, Opens: "rotations that renew a node which missed an earlier one"},
+		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, m.applyStart)
 			state.Handle(r, m.applyAdvance)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -55,18 +56,25 @@ func (s *sight) notes(v View) ([]string, error) {
 	return out, nil
 }
 
-// stillAside warns of members that have not finished the rotation before. A new one gives them no certificate before its reissue.
+// stillAside warns of members that have not finished the rotation before.
 func (s *sight) stillAside(v View) (out []string, err error) {
 	ended, err := late(s.ctx, s.q)
 	i := slices.IndexFunc(ended, func(r row) bool { return r.cluster == s.r.cluster })
 	if err != nil || i < 0 {
 		return nil, err
 	}
-	asides, err := asidesOf(s.ctx, s.q, ended[i].name)
+	renews, err := state.InForce(s.ctx, s.q, catchingUp)
+	if err != nil {
+		return nil, err
+	}
+	advice := "let its agent install a new one before its Cassandra starts"
+	if !renews {
+		advice = "bring it back before this rotation starts, or run `csm system finalize-upgrade` first"
+	}
+	asides, err := ended[i].asides(s.ctx, s.q)
 	for _, m := range v.Members {
 		if slices.ContainsFunc(asides, func(x Aside) bool { return x.HostID == m.HostID }) {
-			out = append(out, fmt.Sprintf("%s was set aside in %s and has not caught up, so its peers may refuse its certificate: bring it back before this rotation starts, "+
-				"or set it aside again and keep its Cassandra stopped until its agent has installed the new certificate in phase reissue", m.Name, short(ended[i].name)))
+			out = append(out, fmt.Sprintf("%s was set aside in %s and has not caught up, so its peers may refuse its certificate: %s", m.Name, short(ended[i].name), advice))
 		}
 	}
 	return out, err

@@ -201,7 +201,7 @@ func describe(c setting, r row, v View) RotationPlan {
 func phasesOf(r row) []string {
 	switch r.kind {
 	case Rekey:
-		return []string{"distribute: nothing to do, the root stays", "reissue: leaves of the new issuer, rack by rack", "retire: by hand; no anchor goes"}
+		return []string{"distribute: the root stays; every truststore is brought up to date", "reissue: leaves of the new issuer, rack by rack", "retire: by hand; no anchor goes"}
 	case Takeover:
 		return []string{"distribute: every truststore takes our anchors beside those that are there, proved port by port",
 			"reissue: leaves of our CA, rack by rack", "retire: by hand; anchors of others stay where they are"}

@@ -105,6 +105,8 @@ type Store struct {
 	Signer string
 	// Move is what it was told to do and has not done; unspecified: nothing, or its agent decides.
 	Move agentv1.MoveKind
+	// Owed is its next move to finish an earlier rotation that it missed; unspecified: none.
+	Owed agentv1.MoveKind
 	// Behind: the files are older than what this phase asks for.
 	Behind bool
 	// Files is the side of the leaf in the files, proved or not.

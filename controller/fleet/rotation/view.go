@@ -88,8 +88,13 @@ func (s *sight) ringView(waves Waves) (View, error) {
 }
 
 func (s *sight) rollout(waves Waves) (Rollout, error) {
+	if s.r.kind == Rekey && s.r.phase == phases.Distribute { // the first release began these waves and did not follow them
+		if on, err := state.InForce(s.ctx, s.q, catchingUp); err != nil || !on {
+			return Rollout{State: rolloutDone}, err
+		}
+	}
 	switch {
-	case s.r.kind == Rekey && s.r.phase == phases.Distribute, s.r.idle():
+	case s.r.idle():
 		return Rollout{State: rolloutDone}, nil // nothing to move
 	case s.r.rollout == nothing:
 		return Rollout{State: rolloutDone}, nil
@@ -109,7 +114,7 @@ func (s *sight) members() ([]Member, []string, error) {
 	for _, d := range ring.Doubts {
 		doubts = append(doubts, d.Message)
 	}
-	asides, err := asidesOf(s.ctx, s.q, s.r.name)
+	asides, err := s.r.asides(s.ctx, s.q)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -159,6 +164,10 @@ func (s *sight) stores() (map[string][]Store, error) {
 	if err := s.signed(all); err != nil {
 		return nil, err
 	}
+	missed, err := s.r.missed(s.ctx, s.q)
+	if err != nil {
+		return nil, err
+	}
 	out := map[string][]Store{}
 	var back [][]byte // anchors that the leaves of before lead to
 	proven := map[string]fleet.Proven{}
@@ -173,6 +182,9 @@ func (s *sight) stores() (map[string][]Store, error) {
 			x := Store{Name: st.Store, Signer: st.Authority, Move: st.Move, Behind: !s.r.idle() && (st.Installed < st.Generation || st.Installed < s.r.generation), Moving: st.Unproved || n.Claim != nil && n.Claim.Store == st.Store}
 			p := all[resource.Store(n.Node, st.Store)]
 			if x.Leaf, err = s.side(p.Leaf); err != nil {
+				return nil, err
+			}
+			if x.Owed, err = s.owed(missed, p); err != nil {
 				return nil, err
 			}
 			x.Ports, x.Lacks = s.ports(p)

@@ -1,8 +1,6 @@
 package rotation_test
 
 import (
-	"cmp"
-	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -19,7 +17,7 @@ import (
 type walk struct {
 	*world
 	rotation string
-	behind   map[*member]string // the first rotation in which it was set aside, while it was not up since
+	behind   map[*member]bool // was set aside, in this rotation or one before, and was not up since
 }
 
 func (k *walk) pick(t *rapid.T) *member { return rapid.SampledFrom(k.nodes).Draw(t, "node") }
@@ -51,14 +49,8 @@ func (k *walk) power(t *rapid.T) {
 		k.stop(m)
 		return
 	}
-	// A known limit, of which the plan warns: a member that missed one rotation gets no leaf before the reissue of the next.
-	since, aside := k.behind[m]
-	if aside && since != k.rotation {
-		if p := k.get(k.rotation).Phase; !slices.Contains([]phases.Phase{phases.Reissue, phases.Reissued, phases.Retire, phases.Done}, p) {
-			return
-		}
-	}
 	// A member that was set aside is not let up before its agent has brought its files up to date, in the next rotation neither.
+	aside := k.behind[m]
 	if k.rotation != "" {
 		for _, a := range k.get(k.rotation).Asides {
 			aside = aside || a.Node == m.name
@@ -106,7 +98,7 @@ func (k *walk) people(t *rapid.T) {
 	case "aside":
 		m := k.pick(t)
 		if _, err := k.rotations.SetAside(ctx, k.rotation, m.name, m.incarnation, "walk", ann); err == nil {
-			k.behind[m] = cmp.Or(k.behind[m], k.rotation)
+			k.behind[m] = true
 		}
 	case "advance": // anybody may ask
 		_, _ = k.log.Propose(ctx, state.Proposal{Command: &clusterv1.AdvanceRotation{Name: k.rotation}, Actor: "mallory"})
@@ -122,8 +114,11 @@ func TestNoOrderOfEventsCutsTwoLiveMembers(t *testing.T) {
 		if rapid.Bool().Draw(r, "eager waves") {
 			waves = eager{}
 		}
-		k := &walk{world: newWorldWith(t, 3, "", waves), behind: map[*member]string{}}
+		k := &walk{world: newWorldWith(t, 3, "", waves), behind: map[*member]bool{}}
 		defer k.log.Close()
+		if rapid.Bool().Draw(r, "a member missed a rotation") { // few walks come so far by themselves
+			k.rotation, k.behind[k.nodes[2]] = k.rotateWithout(k.nodes[2]), true
+		}
 		r.Repeat(map[string]func(*rapid.T){
 			"act": k.act, "act more": k.act, "act again": k.act, "tick": func(*rapid.T) { k.tick() }, "tick more": func(*rapid.T) { k.tick() }, "power": k.power, "people": k.people,
 			"round": k.round, "round more": k.round,
