@@ -1,12 +1,15 @@
 package agenttest
 
 import (
+	"context"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
@@ -92,4 +95,33 @@ func TestAnAgentThatStopsWhileItWaitsGoesOnAfterItsStart(t *testing.T) {
 	h.cass.Poll()
 	w.leap(2 * install.Again)
 	h.await("proved", func(s fleet.Store) bool { return s.State == "proven" && s.Leaf == s.Proven && s.Leaf != before })
+}
+
+// The controllers learn of the new leaf only by the report of its move, and refuse that report after a newer claim.
+func TestAReportThatIsLateGoesBeforeTheNextClaim(t *testing.T) {
+	t.Parallel()
+	for name, refusal := range map[string]error{
+		"controller is busy": fault.New(fault.Unavailable, "busy", "not now").After(time.Second),
+		"too many calls":     fault.New(fault.Exhausted, "too-many-calls", "not now"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t)
+			h := polled(w)
+			before := h.store().Leaf
+			h.renewal()
+			must(t, h.end())
+			h.cass.Poll()
+			var refused atomic.Bool
+			spy := func(_ context.Context, method string, _ bool) error {
+				if method == "ReportMove" && refused.CompareAndSwap(false, true) {
+					return refusal
+				}
+				return nil
+			}
+			w.spy.Store(&spy)
+			h.start()
+			h.await("proved", func(s fleet.Store) bool { return s.State == "proven" && s.Leaf == s.Proven && s.Leaf != before })
+		})
+	}
 }

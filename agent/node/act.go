@@ -488,7 +488,7 @@ func (n *Node) send(ctx context.Context, r *agentv1.ReportMoveRequest, total tim
 				return aerr
 			}
 		}
-	case fault.Is(err, fault.Unavailable), fault.Is(err, fault.Unknown), fault.Is(err, fault.Internal), fault.Is(err, fault.Unauthenticated):
+	case fault.Is(err, fault.Unavailable), fault.Is(err, fault.Unknown), fault.Is(err, fault.Internal), fault.Is(err, fault.Unauthenticated), fault.HasReason(err, "too-many-calls"):
 		return err
 	default:
 		n.log.Warn("a report was refused; dropping it", "claim", r.Claim, "error", err)
@@ -504,6 +504,9 @@ func lacksProof(err error) bool {
 	return fault.HasReason(err, "not-proved") || fault.HasReason(err, "nothing-to-prove")
 }
 
+// flushPause is how long a report rests that was not accepted.
+const flushPause = 5 * time.Second
+
 // flush sends reports that were not acknowledged.
 func (n *Node) flush(ctx context.Context) {
 	n.reopened()
@@ -511,15 +514,15 @@ func (n *Node) flush(ctx context.Context) {
 	n.mu.Lock()
 	connected := n.online.Connected
 	n.mu.Unlock()
-	if !connected || now.Before(n.flushAt) {
+	if left := n.flushAt.Sub(now); !connected || left > 0 && left <= flushPause { // more is left only when the clock was set back
 		return
 	}
 	for _, r := range n.folder.Reports() {
 		if err := n.send(ctx, r, callFor); err != nil && !lacksProof(err) {
 			n.log.Warn("a report was not accepted", "claim", r.Claim, "error", err)
-			n.flushAt = now.Add(5 * time.Second)
+			n.flushAt, n.flushBroken = now.Add(flushPause), fault.From(err).Code == fault.Internal
 			return
 		}
 	}
-	n.flushAt = now.Add(time.Second)
+	n.flushAt, n.flushBroken = now.Add(time.Second), false
 }

@@ -28,6 +28,8 @@ type View struct {
 	// Connected says that a stream lives; Skew is controller's clock minus ours.
 	Connected bool
 	Skew      time.Duration
+	// Unreported: the outcome of an earlier move has yet to reach the controllers.
+	Unreported bool
 	// Running: something of Cassandra listens. Settled: everything that should listen does, or nothing does.
 	Running, Settled bool
 	// Store as it is, Target as it should be (nil when no controller ever said).
@@ -281,6 +283,10 @@ var gates = []gate{
 	},
 	func(v View, w Action) (string, string, time.Time, bool) {
 		return "clock-skew", fmt.Sprintf("this host's clock differs by %s from the controllers'", v.Skew.Abs().Round(time.Second)), v.Now.Add(5 * time.Minute), v.Skew.Abs() > MaxSkew && claimed(w)
+	},
+	func(v View, w Action) (string, string, time.Time, bool) {
+		// After a newer claim the controllers refuse that report, and would never learn which leaf is in place.
+		return "unreported", "the result of the last change has not reached the controllers yet", v.Now.Add(time.Second), v.Unreported && claimed(w)
 	},
 	func(v View, w Action) (string, string, time.Time, bool) {
 		return "node-not-normal", "only some of Cassandra's ports listen: it is starting, joining, leaving or draining", v.Now.Add(2 * time.Second), v.Running && !v.Settled && (claimed(w) || w.Do == Reprove)

@@ -112,6 +112,7 @@ func TestWhatComesNext(t *testing.T) {
 		{"an unmanageable store is observed", func(v *View) { newer(v); v.Store.Manageable, v.Store.Blocked = false, "bind mount" }, Wait, renew, "unmanageable"},
 		{"offline nothing new is applied", func(v *View) { newer(v); v.Connected = false }, Wait, renew, "offline"},
 		{"offline it proves itself", func(v *View) { v.NextProof = at; v.Connected = false }, Reprove, 0, "proof-due"},
+		{"a kept report goes before the next claim", func(v *View) { newer(v); v.Unreported = true }, Wait, renew, "unreported"},
 		{"a wrong clock claims nothing", func(v *View) { newer(v); v.Skew = -11 * time.Minute }, Wait, renew, "clock-skew"},
 		{"a joining node is left alone", func(v *View) { newer(v); v.Settled = false }, Wait, renew, "node-not-normal"},
 		{"a refused move rests", func(v *View) {

@@ -123,7 +123,9 @@ type Node struct {
 	sent       *agentv1.Report
 	inventory  inventory
 	flushAt    time.Time
-	renewAt    time.Time
+	// flushBroken: a kept report failed with an internal error, so waiting for it may never end.
+	flushBroken bool
+	renewAt     time.Time
 	// renewTries counts the renewals of the identity that brought nothing, since the last that did; renewSaid is what was logged of them.
 	renewTries int
 	renewSaid  string
@@ -533,7 +535,7 @@ func (n *Node) tell() {
 func (n *Node) view(s *cassandra.Store) View {
 	f := n.factsOf(s.Name)
 	v := View{Now: n.o.Clock.Now(), Mode: n.mode(), Copied: n.folder.Copied(), Running: !n.presence.Down(), Settled: n.presence.Normal() || n.presence.Down(),
-		Last: n.attempts[s.Name]}
+		Last: n.attempts[s.Name], Unreported: !n.flushBroken && len(n.folder.Reports()) > 0}
 	if why, held := install.Held(n.o.Config.HoldFile); held {
 		v.Hold = why
 	}
