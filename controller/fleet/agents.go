@@ -23,6 +23,8 @@ type Caller struct {
 	Cluster     string
 	State       string
 	Reason      string
+	// Ended is the agent's last stream if the state counts it as ended, else empty.
+	Ended string
 }
 
 // Allowed refuses an agent that may cause nothing: suspended, revoked or replaced.
@@ -45,7 +47,8 @@ func (f *Fleet) Caller(ctx context.Context, uid string, incarnation uint64) (Cal
 
 func caller(ctx context.Context, q state.Querier, uid string, incarnation uint64) (Caller, error) {
 	c := Caller{UID: uid, Incarnation: incarnation}
-	ok, err := state.Found(q.QueryRowContext(ctx, `SELECT node, state, reason FROM agents WHERE uid = ? AND incarnation = ?`, uid, incarnation).Scan(&c.Node, &c.State, &c.Reason))
+	ok, err := state.Found(q.QueryRowContext(ctx, `SELECT node, state, reason, iif(connected, '', stream) FROM agents WHERE uid = ? AND incarnation = ?`, uid, incarnation).
+		Scan(&c.Node, &c.State, &c.Reason, &c.Ended))
 	if err != nil {
 		return c, err
 	}

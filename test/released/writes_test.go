@@ -41,12 +41,14 @@ func (m *mixed) writes(n int) []write {
 		{here + ":freeze", why}, {here + ":unfreeze", why},
 		{tenant + "/trustDomains/" + cluster + "/anchors", map[string]any{"pem": m.stranger(), "owner": "others", "reason": "test",
 			"expireTime": m.now().Add(24 * time.Hour).UTC().Format(time.RFC3339)}},
-		{fresh + "/nodes/n00033:suspend", why}, {fresh + "/nodes/n00033:resume", why},
+		{fresh + "/nodes/n00033:suspend", why},
 		{tenant + ":freeze", why}, {tenant + ":unfreeze", why},
 		{"/v1/system:freeze", why}, {"/v1/system:unfreeze", why},
 		{"/v1/system:grace", map[string]any{"reason": "test", "until": m.now().Add(time.Hour).UTC().Format(time.RFC3339)}}, {"/v1/system:endGrace", why},
 		{"/v1/system/controllerJoinTokens", map[string]any{"ttl": "1h"}},
 		{here + ":release", why},
+		// Not at once: a controller of the release that misses the suspension keeps a stream that the state counts as ended.
+		{fresh + "/nodes/n00033:resume", why},
 	}
 }
 

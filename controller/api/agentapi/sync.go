@@ -373,6 +373,9 @@ func (p *pusher) agent(ctx context.Context) error {
 	if err := c.Allowed(); err != nil {
 		return p.s.dismiss(p.stream, c, err)
 	}
+	if c.Ended == p.x.stream { // suspended and resumed between two looks: only a new stream counts as connected
+		return fault.New(fault.Unavailable, "stream-ended", "the agent was suspended and resumed").Do("connect again")
+	}
 	return nil
 }
 
