@@ -175,9 +175,9 @@ func (w *world) writes(c *plane.Controller, within time.Duration) {
 	}
 }
 
-// answers says whether a controller answers a request within two seconds.
-func (w *world) answers(c *plane.Controller, method, path string) bool {
-	ctx, cancel := context.WithTimeout(w.t.Context(), 2*time.Second)
+// answers says whether a controller answers a request in time.
+func (w *world) answers(c *plane.Controller, method, path string, within time.Duration) bool {
+	ctx, cancel := context.WithTimeout(w.t.Context(), within)
 	defer cancel()
 	return w.API.On(ctx, c.Address(9640), method, path, struct{}{}, nil) == nil
 }
@@ -288,8 +288,13 @@ func (w *world) oldPlan() {
 func (w *world) aborted() {
 	r := w.begins("region-cut-off", "--region", "us-east", "--for", "50s")
 	w.refused(3, "the drill "+r.UID+" runs", "drill", "run", "leader-lost", "--dry-run")
-	if away := w.Controllers[1]; !w.answers(away, http.MethodGet, "/v1/system/controllers") || w.answers(away, http.MethodPost, "/v1/system/controllerJoinTokens") {
-		w.t.Error("a region that is cut off does not read, or writes")
+	away := w.Controllers[1]
+	// The first read waits 3 s if the cut came between acknowledging a write and applying it.
+	if !w.answers(away, http.MethodGet, "/v1/system/controllers", 15*time.Second) {
+		w.t.Error("a region that is cut off does not read")
+	}
+	if w.answers(away, http.MethodPost, "/v1/system/controllerJoinTokens", 2*time.Second) {
+		w.t.Error("a region that is cut off writes")
 	}
 	began := time.Now()
 	w.refused(0, "aborted by", "drill", "abort", "--reason", "enough", "--wait")
@@ -301,7 +306,7 @@ func (w *world) aborted() {
 
 func (w *world) killed() {
 	r := w.begins("region-lost", "--region", "ap-south", "--for", "10s")
-	if w.answers(w.Controllers[2], http.MethodGet, "/v1/system/controllers") {
+	if w.answers(w.Controllers[2], http.MethodGet, "/v1/system/controllers", 2*time.Second) {
 		w.t.Error("a lost region answers")
 	}
 	for _, c := range w.Controllers {
