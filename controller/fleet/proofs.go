@@ -457,7 +457,9 @@ func (f *Fleet) ProofCursor(ctx context.Context, node string) (uint64, error) {
 	})
 }
 
-// Results are the proofs of a node by others that were recorded after an index, oldest first, and the index of the last.
+// Results returns the answers to a node's proof tasks that were recorded after an index, oldest first, and the index of the
+// last. The only node of a ring is its own prober and waits for these answers too. Rows without a deadline are no tasks:
+// the node sent them with its report.
 func (f *Fleet) Results(ctx context.Context, node string, after uint64) ([]*agentv1.ProofResult, uint64, error) {
 	last := after
 	out, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]*agentv1.ProofResult, error) {
@@ -469,7 +471,7 @@ func (f *Fleet) Results(ctx context.Context, node string, after uint64) ([]*agen
 			p.Took, p.Time = durationpb.New(time.Duration(took)*time.Millisecond), timestamppb.New(state.Time(ms))
 			return t, err
 		}, `SELECT task, prober, kind, address, port, verdict, served_sha256, took_ms, detail, time_ms, recorded, authority, asks, issuer_sha256, anchor_sha256 FROM proof_tasks
-			WHERE node = ? AND prober <> node AND recorded > ? ORDER BY recorded, task LIMIT 64`, node, after)
+			WHERE node = ? AND deadline_ms > 0 AND recorded > ? ORDER BY recorded, task LIMIT 64`, node, after)
 	})
 	return out, last, err
 }

@@ -1,19 +1,31 @@
 package rotation_test
 
 import (
+	"slices"
+
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// prove has a neighbour look at each port: what it sees is what Cassandra has loaded.
+// prove has a neighbour look at each port: what it sees is what Cassandra has loaded. Like an agent, the node needs the
+// result of each task that it was promised.
 func (m *member) prove(claim string) {
 	m.w.t.Helper()
-	_, prober, err := m.w.fleet.RequestProofs(ctx, fleet.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
+	cursor, err := m.w.fleet.ProofCursor(ctx, m.name)
+	m.w.must(err)
+	tasks, prober, err := m.w.fleet.RequestProofs(ctx, fleet.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
 		&agentv1.RequestProofsRequest{Claim: claim, Store: "node", Ports: m.store.Ports, LeafSha256: m.store.LeafSha256}, m.w.present)
 	m.w.must(err)
 	for _, by := range m.w.nodes {
 		if by.name == prober {
 			by.answer()
+		}
+	}
+	results, _, err := m.w.fleet.Results(ctx, m.name, cursor)
+	m.w.must(err)
+	for _, task := range tasks {
+		if !slices.ContainsFunc(results, func(r *agentv1.ProofResult) bool { return r.Task == task }) {
+			m.w.t.Fatalf("%s never receives the answer of %s to task %s", m.name, prober, task)
 		}
 	}
 }
