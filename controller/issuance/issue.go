@@ -164,7 +164,14 @@ func (s *Issuance) order(ctx context.Context, r *Request) (order, error) {
 		subject: subject, actor: r.Actor, reason: r.Reason,
 		record: &clusterv1.RecordCertificate{RequestId: r.RequestID, Scope: scope, Tenant: r.Tenant, Zone: r.Zone, Node: r.Node,
 			Incarnation: r.Incarnation, Store: r.Store, Claim: r.Claim, Task: r.Task}}
-	err = s.rule(ctx, book, own, &o)
+	if r.FromCSR {
+		if err := s.addNodeIdentity(ctx, &o); err != nil {
+			return order{}, err
+		}
+	}
+	if err = s.rule(ctx, book, own, &o); err == nil {
+		err = s.checkIdentities(ctx, &o)
+	}
 	if r.Key != nil { // no usage of TLS goes with a key that only encrypts (RFC 5280, 4.2.1.12)
 		o.template.Usages = nil
 	}

@@ -39,9 +39,9 @@ func certificateIssue(a *cli.App) *cobra.Command {
 	var to keyTaking
 	var own ownKey
 	var validity cli.Span
-	var dns, ips []string
+	var dns, ips, uris []string
 	c := &cobra.Command{Use: "issue", Short: "Issue a certificate for an application from a CSR, or with a key that CSM makes", Args: cobra.NoArgs,
-		Long: "Only the request (CSR) is sent, never the key. The certificate gets the names in the request, unless --dns or --ip are given. A request with the usage serverAuth\n" +
+		Long: "Only the request (CSR) is sent, never the key. The certificate gets the names in the request, unless --dns, --ip or --uri are given. A request with the usage serverAuth\n" +
 			"gets the profile server (serverAuth and clientAuth), any other the profile application (clientAuth); --profile overrides this. The subject keeps CN, O, OU, C,\n" +
 			"ST and L. Differences between request and certificate are listed on stderr, and in the field changes of -o json.\n" +
 			"For software that cannot make a request, --server-key has CSM make the private key. CSM gives it out once: now with --out or --key-out, or later to\n" +
@@ -61,6 +61,7 @@ func certificateIssue(a *cli.App) *cobra.Command {
 	f.StringVar(&region, "region", "", "prefer the issuing CA of this region")
 	f.StringSliceVar(&dns, "dns", nil, "DNS names")
 	f.StringSliceVar(&ips, "ip", nil, "addresses")
+	f.StringArrayVar(&uris, "uri", nil, "URI, like a SPIFFE identity for Cassandra's MutualTlsAuthenticator")
 	f.StringVar(&subject, "subject", "", "common name")
 	f.StringVar(&profile, "profile", "", "application (client certificate) or server (server and client certificate); default from the request")
 	f.StringVar(&template, "template", "", "template of the tenant (see `csm template list`), in place of --profile")
@@ -80,7 +81,7 @@ func certificateIssue(a *cli.App) *cobra.Command {
 			}
 		}
 		body := map[string]any{"authority": s.AuthorityName(authority), "region": region,
-			"dns": dns, "ips": ips, "subject": subject, "validity": validity.String(), "renews": renews}
+			"dns": dns, "ips": ips, "uris": uris, "subject": subject, "validity": validity.String(), "renews": renews}
 		for field, v := range map[string]string{"profile": profile, "template": template, "storeAs": storeAs, "serverKey": serverKey} {
 			if v != "" { // controllers of the release before do not know these fields
 				body[field] = v
