@@ -25,8 +25,9 @@ func (r *reader) addresses(top *mapping) {
 			Message: "listen_address is a wildcard, which Cassandra refuses", Remedy: "set the address that peers connect to"})
 	}
 	i.Broadcast = r.address(top, "broadcast_address", "", func() (netip.Addr, error) { return r.broadcastUnset(top), nil })
-	i.RPC = r.address(top, "rpc_address", "rpc_interface", func() (netip.Addr, error) { return i.Listen, nil })
-	i.BroadcastRPC = r.address(top, "broadcast_rpc_address", "", func() (netip.Addr, error) {
+	rpcAddress, rpcInterface, rpcBroadcast := r.rpcOptions(top)
+	i.RPC = r.address(top, rpcAddress, rpcInterface, func() (netip.Addr, error) { return i.Listen, nil })
+	i.BroadcastRPC = r.address(top, rpcBroadcast, "", func() (netip.Addr, error) {
 		if publicBySnitch(top) != "" && !i.RPC.IsUnspecified() {
 			return i.Broadcast, nil
 		}

@@ -19,7 +19,7 @@ const (
 func (x *sectionReader) factory() {
 	s, m := x.s, x.m
 	s.format = ""
-	storeType := strings.ToUpper(x.string("store_type", "JKS"))
+	storeType := strings.ToUpper(x.string(x.storeTypeOption(), "JKS"))
 	if m.has("ssl_context_factory") {
 		class, f, ok := m.class("ssl_context_factory")
 		if !ok {
@@ -29,7 +29,8 @@ func (x *sectionReader) factory() {
 		s.Factory = strings.TrimPrefix(inPackage(class, securityPackage), securityPackage)
 		if s.Factory != FactoryDefault && s.Factory != FactoryPEM {
 			s.block("unknown-factory", m.at("ssl_context_factory"), fmt.Sprintf("the TLS context factory %q is not known, so what it loads is not either", class),
-				"use DefaultSslContextFactory or PEMBasedSslContextFactory; until then this store is only observed")
+				"write key and anchors to files that keystore and truststore name, set DefaultSslContextFactory or "+
+					"PEMBasedSslContextFactory, and restart Cassandra; until then this store is only observed")
 			return
 		}
 		x.parameters(f)
@@ -45,7 +46,8 @@ func (x *sectionReader) factory() {
 			s.block("jks-fips", m.at("store_type"), err.Message, err.Remedy)
 		}
 	default:
-		s.block("unknown-store-type", m.at("store_type"), "stores of type "+storeType+" are not known", "use PKCS12, JKS, or PEM files with PEMBasedSslContextFactory")
+		s.block("unknown-store-type", m.at("store_type"), "stores of type "+storeType+" are not known",
+			"convert both files to PKCS12 copies with `keytool -importkeystore`, name the copies with store_type: PKCS12, and restart Cassandra")
 	}
 }
 
@@ -74,7 +76,8 @@ func (x *sectionReader) parameters(f *mapping) {
 			if p.has(k) && !said {
 				said = true
 				x.s.block("pem-inline", p.at(k), "key or certificates stand in cassandra.yaml itself, which Cassandra never reloads",
-					"put them into files named by keystore and truststore")
+					"move key and chain to the file that keystore names and the anchors to that of truststore, "+
+						"remove these parameters, and restart Cassandra")
 			}
 		default:
 			x.s.block("unknown-option", p.at(k), "the parameter "+k+" of ssl_context_factory is not known", "remove it")

@@ -59,6 +59,8 @@ type Instance struct {
 	// ConfigPath is the absolute path of cassandra.yaml.
 	ConfigPath  string
 	ClusterName string
+	// Product is DSE or ScyllaDB, which CSM does not manage; empty for Apache Cassandra.
+	Product string
 	// WorkDir is the folder at which relative paths begin; empty where it is not known.
 	WorkDir string
 	// Listen is where internode connections come in; Broadcast what peers are told (equal to Listen unless set).
@@ -108,7 +110,7 @@ type Section struct {
 	EndpointVerification bool
 	// Factory is the short class name of ssl_context_factory.
 	Factory string
-	// Protocols are accepted_protocols as written; empty is the JVM's default.
+	// Protocols are accepted_protocols and protocol as Cassandra joins them; empty is the JVM's default.
 	Protocols []string
 	// Line of the section's key in cassandra.yaml, 0 when absent.
 	Line int

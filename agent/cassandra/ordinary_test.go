@@ -240,14 +240,6 @@ func TestASnitchMaySetTheAddressThatPeersKnow(t *testing.T) {
 	}
 }
 
-func TestPeersThatAreKnownByAnIdentityKeepTheirStore(t *testing.T) {
-	f := newFolder(t)
-	f.more = "internode_authenticator:\n  class_name: org.apache.cassandra.auth.MutualTlsInternodeAuthenticator\n"
-	if i, fs := f.read(f.yaml()); i.Stores[0].Manageable || !slices.Equal(blocking(fs), []string{"internode-identity"}) {
-		t.Errorf("%v", fs)
-	}
-}
-
 func TestJMXMayStandInCassandraYAML(t *testing.T) {
 	for text, want := range map[string]string{
 		"{remote: true, authenticate: false}":               "7199 remote",

@@ -14,22 +14,24 @@ func (x *sectionReader) paths() {
 	s.keystorePass = x.password("keystore_password")
 	s.truststorePw = x.password("truststore_password")
 	if s.Factory == FactoryPEM {
-		if len(s.keystorePass) > 0 {
+		if s.keystorePass != nil {
 			s.block("pem-encrypted-key", m.at("keystore_password"), "keystore_password makes Cassandra expect an encrypted PEM key, which is not written",
-				"remove keystore_password; the file's mode protects the key")
+				"copy the keystore with its key decrypted (`openssl pkey`) and mode 0600, name the copy, remove keystore_password, and restart Cassandra")
 		}
+		s.truststorePw = nil // Cassandra ignores it
 		return
 	}
 	if s.keystorePass == nil {
 		s.block("no-password", s.Line, "keystore_password is not set: up to 4.1.1 it was \"cassandra\", later releases refuse the keystore",
-			"set keystore_password (or keystore_password_file in 6.0)")
+			"set keystore_password to the password that the file has now; without a file, to any of six or more ASCII characters")
 	}
 	if s.truststorePw == nil {
 		why := "up to 4.1.1 it was \"cassandra\", later releases find no certificate in a PKCS12 truststore without it"
 		if s.format == keystore.JKS {
 			why = "Cassandra reads a JKS truststore without it, and the agent needs it to write one"
 		}
-		s.blockTrust("no-password", s.Line, "truststore_password is not set: "+why, "set truststore_password (or truststore_password_file in 6.0)")
+		s.blockTrust("no-password", s.Line, "truststore_password is not set: "+why,
+			"set truststore_password to the password that the file has now; without a file, to any of six or more ASCII characters")
 	}
 }
 
@@ -43,7 +45,9 @@ func (s *Section) blockTrust(code string, line int, message, remedy string) {
 func (x *sectionReader) password(key string) []byte {
 	if v, ok := x.m.scalar(key); ok {
 		if v == "cassandra" {
-			x.s.note(Warning, "default-password", x.m.at(key), "the password of the store is Cassandra's old default, known to everyone", "choose another one at the next planned restart")
+			x.s.note(Warning, "default-password", x.m.at(key), "the password of the store is Cassandra's old default, known to everyone",
+				"while Cassandra is stopped, change it in cassandra.yaml and in the files (`keytool -storepasswd`; for a JKS keystore "+
+					"also `-keypasswd`). docs/stores.md has the steps")
 		}
 		return []byte(v)
 	}

@@ -6,11 +6,14 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // Process is a running Cassandra as the process table shows it.
 type Process struct {
 	PID int
+	// Started is when it started; zero when that is not known.
+	Started time.Time
 	// WorkDir against which it resolves relative paths; empty when this user may not see it.
 	WorkDir string
 	// Version by the name of its jar; empty when that does not tell.
@@ -39,6 +42,7 @@ func findProcess(proc, config string) Process {
 		if !startedWith(args, p.WorkDir, config) {
 			continue
 		}
+		p.Started = startTime(dir)
 		p.Version = versionOf(args, p.WorkDir)
 		p.JMX = readJMX(args)
 		found = append(found, p)

@@ -30,6 +30,8 @@ type Options struct {
 	WorkDir string
 	// LastWorkDir is that of the process when it was last seen. It counts while none is seen.
 	LastWorkDir string
+	// Identity is the SPIFFE ID that CSM gives this node; empty before the agent has joined.
+	Identity string
 	// Resolve turns a host name into addresses; nil asks the system. Hostname is this host's name; nil asks the system.
 	Resolve  func(ctx context.Context, host string) ([]netip.Addr, error)
 	Hostname func() (string, error)
@@ -104,6 +106,8 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 		r.doubled(d)
 	}
 	r.inst.ClusterName = top.text("cluster_name", "Test Cluster") // Config.java
+	product, evidence, line := r.relative(top)
+	r.inst.Product = product
 	r.inst.JMX = r.jmx(top)
 	r.authenticators(top)
 	r.addresses(top)
@@ -113,6 +117,9 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 	r.stores()
 	r.peers(top)
 	r.weak(top)
+	if product != "" {
+		r.otherProduct(evidence, line)
+	}
 	r.finish()
 	return r.inst, r.inst.Findings, nil
 }
@@ -131,20 +138,6 @@ func (r *reader) authenticators(top *mapping) {
 		r.add(Finding{Code: "cql-newer-only", Severity: Info, Line: top.at("native_transport_allow_older_protocols"),
 			Message: "CQL protocols before version 5 are refused, so the agent does not read connected clients and ranges; proofs of the port work",
 			Remedy:  "nothing, if you can do without; else set native_transport_allow_older_protocols: true"})
-	}
-}
-
-// peers blocks stores whose certificate must carry what only the owner of the ring can say.
-func (r *reader) peers(top *mapping) {
-	if r.inst.InternodeAuthenticator != "MutualTlsInternodeAuthenticator" {
-		return
-	}
-	for _, s := range r.inst.Stores {
-		if s.Name != StoreClient {
-			r.block(s, "internode-identity", top.at("internode_authenticator"),
-				"MutualTlsInternodeAuthenticator lets in peers by a SPIFFE identity in their certificate, which CSM does not put into certificates of nodes",
-				"keep managing this store by hand, or use AllowAllInternodeAuthenticator with require_client_auth: true")
-		}
 	}
 }
 

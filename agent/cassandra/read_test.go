@@ -105,7 +105,7 @@ func TestASecuredNodeIsOneManageableStoreOnBothPorts(t *testing.T) {
 		t.Errorf("names %v, instance %+v", got, i)
 	}
 	for _, x := range fs {
-		if x.Severity != cassandra.Info {
+		if x.Severity != cassandra.Info && x.Code != "internode-accepts-applications" {
 			t.Errorf("unexpected finding %+v", x)
 		}
 	}

@@ -112,7 +112,8 @@ func (x *sectionReader) read() {
 	for _, k := range m.order {
 		switch {
 		case !slices.Contains(bothOptions, k) && !(x.server && slices.Contains(serverOptions, k)):
-			s.block("unknown-option", m.at(k), "the option "+k+" is not known", "remove it, or report it: it may belong to a newer release")
+			s.block("unknown-option", m.at(k), "the option "+k+" is not known",
+				"correct its spelling or remove it; if Cassandra runs with it, keep it and report it: it belongs to a newer release")
 		case m.empty(k) && slices.Contains(valued, k):
 			s.block("empty-option", m.at(k), k+" has no value, which Cassandra refuses", "write a value, or remove the line")
 		}
@@ -121,12 +122,22 @@ func (x *sectionReader) read() {
 	x.factory()
 	x.paths()
 	s.EndpointVerification = x.boolean("require_endpoint_verification", false)
-	var ok bool
-	if s.Protocols, ok = m.list("accepted_protocols"); !ok {
-		x.unclear("accepted_protocols")
-	}
+	x.protocols()
 	x.clientAuth()
 	x.computeOptional()
+}
+
+// protocols follows EncryptionOptions.acceptedProtocols: protocol is one more accepted version, unless it is "TLS".
+func (x *sectionReader) protocols() {
+	s := x.s
+	var ok bool
+	if s.Protocols, ok = x.m.list("accepted_protocols"); !ok {
+		x.unclear("accepted_protocols")
+	}
+	one := x.string("protocol", "TLS")
+	if !strings.EqualFold(one, "TLS") && !slices.ContainsFunc(s.Protocols, func(p string) bool { return strings.EqualFold(p, one) }) {
+		s.Protocols = append(s.Protocols, one)
+	}
 }
 
 // clientAuth takes a boolean up to 5.0. Since 6.0 it is text: true, false, optional, or the names of ClientAuth; yes and no are refused.
@@ -177,9 +188,11 @@ func (x *sectionReader) enabled() {
 		}
 	}
 	for _, k := range []string{"outbound_keystore", "outbound_keystore_password", "outbound_keystore_password_file"} {
-		if x.m.has(k) {
+		// The same value as for incoming links names the same file, as rings with MutualTlsInternodeAuthenticator often do.
+		if x.m.has(k) && x.m.text(k, "") != x.m.text(strings.TrimPrefix(k, "outbound_"), "") {
 			s.block("outbound-keystore", x.m.at(k), "a keystore of its own is used for outgoing links; what a node presents there cannot be probed",
-				"remove outbound_keystore and use one certificate with serverAuth and clientAuth, or keep managing this pair by hand")
+				"if the certificate in keystore has serverAuth and clientAuth and peers accept it, give outbound_keystore and its password "+
+					"the values of keystore and restart Cassandra; otherwise keep managing this pair by hand")
 			break
 		}
 	}
@@ -220,6 +233,6 @@ func (r *reader) implicitOptional(s *Section) bool {
 		return false
 	}
 	s.note(Warning, "implicit-optional", s.Line, "TLS is off, but the keystore "+p+" exists, so Cassandra accepts TLS beside plaintext and will not start if that store is broken",
-		"set optional explicitly, or move the file away")
+		"write optional: true if you are turning TLS on, otherwise optional: false")
 	return true
 }

@@ -48,7 +48,7 @@ func (r *reader) overlap(a, b *Store) {
 	for _, s := range []*Store{a, b} {
 		r.add(Finding{Code: "half-shared", Severity: Error, Blocks: true, Store: s.Name, Line: r.inst.Internode.Line,
 			Message: "the two TLS sections share one file but not the other, or give it different types or passwords",
-			Remedy:  "give both sections the same pair of files, or two pairs"})
+			Remedy:  "copy the shared file, name the copy in client_encryption_options, and restart Cassandra"})
 	}
 }
 
@@ -78,7 +78,8 @@ func (r *reader) store(name string, sections ...*Section) *Store {
 		s.TruststorePath = r.file(s, "truststore", first.truststore, first.Line)
 	}
 	if s.KeystorePath != "" && s.KeystorePath == s.TruststorePath {
-		r.block(s, "one-file", first.Line, "keystore and truststore are the same file", "give each a file of its own")
+		r.block(s, "one-file", first.Line, "keystore and truststore are the same file",
+			"copy the file, name the copy as truststore, and restart Cassandra")
 	}
 	if name != StoreClient {
 		r.add(Finding{Code: "both-usages", Severity: Info, Store: name,
@@ -95,15 +96,16 @@ func (r *reader) block(s *Store, code string, line int, message, remedy string) 
 // file resolves one store file to the path that a rename would replace: symbolic links are followed once, and never out of
 // the roots. It returns the path also where the file cannot be managed, so that it can be observed.
 func (r *reader) file(s *Store, what, configured string, line int) string {
-	if filepath.Base(configured) == ".keystore" || filepath.Base(configured) == ".truststore" {
-		r.block(s, "default-location", line, what+" lies at Cassandra's default place, where its mere presence changes what the node accepts",
-			"name a file in "+r.o.Roots[0]+" in cassandra.yaml at the next planned restart")
-	}
 	p := r.absolute(configured)
 	if p == "" {
 		r.block(s, "relative-path", line, "the paths of the store are relative, and the folder that Cassandra is started in is not known",
 			r.remedyForRelative())
 		return ""
+	}
+	// Replacing such a file changes nothing, but creating it makes each section without `optional` accept TLS.
+	if _, err := os.Stat(p); err != nil && filepath.Base(p) == ".keystore" {
+		r.block(s, "default-location", line, "there is no keystore at Cassandra's default place, and creating one changes what the node accepts",
+			"name a file in "+r.o.Roots[0]+" as keystore in cassandra.yaml; the agent creates it")
 	}
 	real, err := r.resolve(s, what, p, line)
 	if err != nil {
@@ -113,7 +115,8 @@ func (r *reader) file(s *Store, what, configured string, line int) string {
 	}
 	if !within(real, r.o.Roots) {
 		r.block(s, "outside-roots", line, real+" lies outside of the folders that the agent may write: "+strings.Join(r.o.Roots, ", "),
-			"add its folder to `store_roots` in agent.yaml, or name a file in "+r.o.Roots[0]+" in cassandra.yaml")
+			"add its folder to `store_roots` in agent.yaml and to ReadWritePaths= of the agent's unit, and restart the agent; or "+
+				"copy the file with `cp -p` to "+r.o.Roots[0]+", name the copy in cassandra.yaml, and restart Cassandra")
 	}
 	if mounted("/proc/self/mountinfo", real) {
 		r.block(s, "bind-mount", line, real+" is mounted as a single file, which cannot be replaced by a rename",
@@ -126,7 +129,7 @@ func (r *reader) file(s *Store, what, configured string, line int) string {
 		if what == "keystore" && runtime.GOOS != "windows" && st.Mode().Perm()&0o007 != 0 {
 			r.add(Finding{Code: "keystore-readable", Severity: Error, Store: s.Name, Line: line,
 				Message: fmt.Sprintf("every user of this host may read the private key in %s (mode %04o)", real, st.Mode().Perm()),
-				Remedy:  "chmod 0600 " + real})
+				Remedy:  "give the file to the user that runs Cassandra, then close it: chown cassandra " + real + " && chmod 0600 " + real})
 		}
 		r.overlooked(s, what, real, line)
 	}

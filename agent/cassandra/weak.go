@@ -13,13 +13,17 @@ func (r *reader) weak(top *mapping) {
 		r.add(Finding{Code: code, Severity: sev, Line: line, Message: message, Remedy: remedy})
 	}
 	if !server.Enabled && !server.Unknown {
-		say(Error, "internode-plaintext", server.Line, "links between nodes are not encrypted", "set internode_encryption: all (in two rolling restarts, the first with optional: true)")
+		say(Error, "internode-plaintext", server.Line, "links between nodes are not encrypted",
+			"restart node by node after each step: 1. name a keystore and a truststore, set optional: true, and wait until both files exist; "+
+				"2. set internode_encryption: all; 3. set optional: false")
 	}
 	if server.Mode == "dc" || server.Mode == "rack" {
-		say(Error, "internode-partly", server.Line, "internode_encryption: "+server.Mode+" leaves links inside unencrypted and lets every peer skip TLS", "set internode_encryption: all")
+		say(Error, "internode-partly", server.Line, "internode_encryption: "+server.Mode+" leaves links inside unencrypted and lets every peer skip TLS",
+			"restart node by node after each step: 1. set internode_encryption: all and optional: true; 2. set optional: false")
 	}
 	if i.NativeTransport && !client.Enabled && !client.Unknown {
-		say(Error, "cql-plaintext", client.Line, "CQL is not encrypted", "set client_encryption_options.enabled: true (first with optional: true, until all clients use TLS)")
+		say(Error, "cql-plaintext", client.Line, "CQL is not encrypted",
+			"in client_encryption_options, name a keystore and set enabled: true and optional: true; once the file exists, restart node by node")
 	}
 	for _, s := range []*Section{server, client} {
 		name := map[*Section]string{server: "server_encryption_options", client: "client_encryption_options"}[s]
@@ -27,14 +31,18 @@ func (r *reader) weak(top *mapping) {
 			continue
 		}
 		if s.Optional && s.Mode != "dc" && s.Mode != "rack" {
-			say(Error, "optional", s.Line, name+" accepts plaintext beside TLS", "set optional: false once everybody uses TLS")
+			say(Error, "optional", s.Line, name+" accepts plaintext beside TLS",
+				"once all peers and clients use TLS, set optional: false and restart node by node")
 		}
 		if s.ClientAuth != "true" {
-			say(Warning, "no-client-auth", s.Line, name+" lets anyone connect without a certificate", "set require_client_auth: true")
+			say(Warning, "no-client-auth", s.Line, name+" lets anyone connect without a certificate",
+				"once all who connect have a certificate with clientAuth, and the file that truststore names holds their CA, "+
+					"set require_client_auth: true and restart node by node")
 		}
 		for _, p := range s.Protocols {
 			if p == "TLSv1" || p == "TLSv1.1" || strings.HasPrefix(p, "SSL") {
-				say(Error, "old-protocol", s.Line, name+" accepts "+p, "accept TLSv1.2 and TLSv1.3 only")
+				say(Error, "old-protocol", s.Line, name+" accepts "+p,
+					"once all peers and clients accept TLSv1.2, remove protocol, set accepted_protocols: [TLSv1.2, TLSv1.3], and restart node by node")
 			}
 		}
 		r.ciphers(top, name)
@@ -48,7 +56,8 @@ func (r *reader) weak(top *mapping) {
 		say(Warning, "client-endpoint-verification", client.Line, "each CQL client's certificate must carry its own source address", "turn require_endpoint_verification off in client_encryption_options, unless that is meant")
 	}
 	if p, ok := top.scalar("native_transport_port_ssl"); ok {
-		say(Warning, "native-port-ssl", top.at("native_transport_port_ssl"), fmt.Sprintf("native_transport_port_ssl (%s) is deprecated, works only for one node, and is not watched", p), "use one port with TLS")
+		say(Warning, "native-port-ssl", top.at("native_transport_port_ssl"), fmt.Sprintf("native_transport_port_ssl (%s) is deprecated, works only for one node, and is not watched", p),
+			"set optional: true in client_encryption_options, move TLS clients to native_transport_port, and remove this option")
 	}
 }
 
@@ -62,7 +71,7 @@ func (r *reader) ciphers(top *mapping, name string) {
 		for _, bad := range []string{"_NULL_", "_RC4_", "_3DES_", "_DES_", "_anon_", "_EXPORT_", "TLS_RSA_", "_MD5"} {
 			if strings.Contains(c, bad) {
 				r.add(Finding{Code: "weak-cipher", Severity: Error, Line: m.at("cipher_suites"), Message: name + " accepts the cipher suite " + c,
-					Remedy: "keep suites with ECDHE and GCM or CHACHA20, or remove cipher_suites"})
+					Remedy: "once all peers and clients accept suites with ECDHE and GCM or CHACHA20, keep only those and restart node by node"})
 				break
 			}
 		}

@@ -182,6 +182,10 @@ func (d *doctor) instance(ctx context.Context, conf config.Config, in config.Ins
 		d.err(name+" cassandra.yaml", err)
 		return
 	}
+	if inst.Product != "" {
+		d.add(name+" product", "bad", findings[0].Remedy, "%s", findings[0].Message)
+		return
+	}
 	errs := 0
 	for _, f := range findings {
 		if f.Severity == cassandra.Error {
@@ -252,6 +256,9 @@ func (d *doctor) known(instance string, s node.Status) {
 			d.add(instance+" store "+st.Name, "bad", "csm-agent probe; then csm node renew", "could neither go forward nor back: %s", st.Detail)
 		case "contested":
 			d.add(instance+" store "+st.Name, "bad", "stop the other tool, then csm-agent release", "another tool writes its files: %s", st.Detail)
+		}
+		if st.Next.Reason == "restart-needed" {
+			d.add(instance+" store "+st.Name, "bad", "restart Cassandra", "Cassandra still uses the previous password of the store")
 		}
 		if st.Revoked {
 			d.add(instance+" revocation", "bad", "csm node renew "+orElse(s.Node, "NODE"), "the certificate of store %s was revoked", st.Name)

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -109,6 +110,11 @@ func ensureInstance(conf config.Config, in config.Instance, now time.Time) ([]en
 	for _, s := range inst.Stores {
 		site := install.Site{Instance: inst, Store: s}
 		found := advise(inst, s, installer.Facts(site), last, now)
+		if err := installer.PasswordFault(site); fault.HasReason(err, "store-password") {
+			f := fault.From(err)
+			found = slices.DeleteFunc(found, func(e ensured) bool { return e.Code == "store-changed" })
+			found = append(found, ensured{Code: f.Reason, Message: f.Message, Remedy: f.Remedy})
+		}
 		if err := installer.Torn(site); err != nil {
 			f := fault.From(err)
 			found = []ensured{{Fatal: true, Blocks: true, Code: f.Reason, Message: f.Message, Remedy: f.Remedy}}

@@ -51,25 +51,31 @@ func releaseCommand() *cobra.Command {
 				return err
 			}
 			g := cli.Of(cmd)
+			// The stores come first: once HOLD is gone, the agent restores what it has not been told to accept.
+			failed := releaseInstances(cmd, conf, args)
 			switch err := os.Remove(conf.HoldFile); {
 			case err == nil:
 				g.Say("changes are allowed again: %s", conf.HoldFile)
 			case !errors.Is(err, fs.ErrNotExist):
 				return fault.Wrap(err, fault.Internal, "hold", "%s could not be removed", conf.HoldFile).Do("run this as root")
 			}
-			list := conf.Cassandra
-			if len(args) > 0 {
-				if list, err = instances(conf, args); err != nil {
-					return err
-				}
-			}
-			for _, in := range list {
-				if err := releaseStores(cmd, g, conf, in); err != nil {
-					return err
-				}
-			}
-			return nil
+			return failed
 		}}
+}
+
+func releaseInstances(cmd *cobra.Command, conf config.Config, args []string) (err error) {
+	list := conf.Cassandra
+	if len(args) > 0 {
+		if list, err = instances(conf, args); err != nil {
+			return err
+		}
+	}
+	for _, in := range list {
+		if err := releaseStores(cmd, cli.Of(cmd), conf, in); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func releaseStores(cmd *cobra.Command, g *cli.Global, conf config.Config, in config.Instance) error {

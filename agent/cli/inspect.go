@@ -23,6 +23,7 @@ func itoa(n uint64) string { return strconv.FormatUint(n, 10) }
 
 type inspection struct {
 	Config      string              `json:"config"`
+	Product     string              `json:"product,omitempty"`
 	ClusterName string              `json:"clusterName"`
 	Listen      string              `json:"listenAddress"`
 	Broadcast   string              `json:"broadcastAddress"`
@@ -120,7 +121,7 @@ func (x inspection) wrong() (n int) {
 }
 
 func inspect(cmd *cobra.Command, i *cassandra.Instance, g *cli.Global) inspection {
-	x := inspection{Config: i.ConfigPath, ClusterName: i.ClusterName, Listen: i.Listen.String(), RPC: i.RPC.String(),
+	x := inspection{Config: i.ConfigPath, Product: i.Product, ClusterName: i.ClusterName, Listen: i.Listen.String(), RPC: i.RPC.String(),
 		StoragePort: i.StoragePort, NativePort: i.NativePort, Datacenter: i.Datacenter, Rack: i.Rack, Version: i.Process.Version,
 		Running: !node.Detect(cmd.Context(), i).Down(), Findings: i.Findings}
 	if i.Broadcast.IsValid() {
@@ -200,6 +201,7 @@ func (x inspection) write(b *strings.Builder) {
 		}
 	}
 	line("config", "%s", x.Config)
+	line("product", "%s", x.Product)
 	line("cluster", "%s", x.ClusterName)
 	line("place", "%s", strings.Trim(x.Datacenter+"/"+x.Rack, "/"))
 	line("cassandra", "%s", strings.TrimSpace(map[bool]string{true: "running ", false: "not running "}[x.Running]+x.Version))

@@ -25,6 +25,7 @@ func report(ctx context.Context, conf config.Config, in config.Instance, inst *c
 	for _, s := range inst.Stores {
 		n.Stores = append(n.Stores, installer.Facts(install.Site{Instance: inst, Store: s}))
 	}
+	n.Instance.Findings = append(n.Instance.Findings, node.PasswordFindings(installer, inst)...)
 	found, err := scan.Files(ctx, node.ScanRoots(conf, in, inst), node.ScanOptions(conf, inst, now))
 	if err != nil {
 		return readiness.NodeReport{}, err

@@ -102,6 +102,10 @@ func (c *Conn) login(o Options) error {
 	var b body
 	b.texts([2]string{"CQL_VERSION", "3.0.0"}, [2]string{"DRIVER_NAME", DriverName}, [2]string{"DRIVER_VERSION", cli.Version})
 	op, answer, err := c.call(opStartup, b)
+	var e *Error
+	if errors.As(err, &e) && e.Code == codeBadCredentials { // 6.0 checks the certificate at STARTUP (CASSANDRA-18857)
+		return fault.Wrap(err, fault.Refused, "cql-login-refused", "Cassandra refuses the client certificate as a login")
+	}
 	if err != nil {
 		return unspoken(err)
 	}
@@ -124,7 +128,6 @@ func (c *Conn) login(o Options) error {
 	b = body{}
 	b.bytes(plain(o.Username, o.Password))
 	op, _, err = c.call(opAuthResponse, b)
-	var e *Error
 	switch {
 	case errors.As(err, &e) && (e.Code == codeBadCredentials || e.Code == codeUnauthorized):
 		return fault.Wrap(err, fault.Refused, "cql-login-refused", "Cassandra refuses the login of role %.100q", o.Username).

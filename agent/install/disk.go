@@ -137,7 +137,22 @@ func (d disk) mkdir(dir string) error {
 	if err := d.gate("mkdir", dir); err != nil {
 		return err
 	}
-	return os.MkdirAll(dir, 0o700)
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	if m := stateMeta(dir); m.UID >= 0 {
+		return os.Lchown(dir, m.UID, m.GID)
+	}
+	return nil
+}
+
+// stateMeta is for a new entry of the state folder. Root runs `csm-agent release`, and the agent must still read what that writes.
+func stateMeta(path string) meta {
+	m := meta{Mode: 0o600, UID: -1, GID: -1}
+	if os.Geteuid() == 0 {
+		m.UID, m.GID = folderOwner(filepath.Dir(path))
+	}
+	return m
 }
 
 // remove deletes a file; one that is absent costs nothing.
@@ -167,7 +182,7 @@ func (d disk) replace(path string, data []byte) error {
 		return err
 	}
 	tmp := path + ".tmp"
-	if err := d.stage(tmp, data, meta{Mode: 0o600, UID: -1, GID: -1}); err != nil {
+	if err := d.stage(tmp, data, stateMeta(path)); err != nil {
 		return err
 	}
 	if err := d.gate("rename", path); err != nil {

@@ -36,7 +36,8 @@ func (i *Installer) Facts(site Site) *agentv1.StoreFacts {
 		names := site.Instance.RequiredNamesFor(s.Name)
 		f.Required = &agentv1.Names{Dns: names.DNS, Ips: names.IPStrings()}
 	}
-	t := &transaction{i: i, site: site}
+	folder := i.folder(site)
+	t := &transaction{i: i, site: site, f: folder}
 	disk, openErr := t.open()
 	if disk.keystore.exists {
 		f.KeystoreSha256 = unhex(disk.keystore.sum)
@@ -55,7 +56,6 @@ func (i *Installer) Facts(site Site) *agentv1.StoreFacts {
 		id := fingerprint(a)
 		f.Anchors = append(f.Anchors, id[:])
 	}
-	folder := i.folder(site)
 	folder.keptFacts(t, disk, f)
 	r, err := folder.record()
 	j, jerr := folder.journal()
@@ -63,6 +63,8 @@ func (i *Installer) Facts(site Site) *agentv1.StoreFacts {
 	switch {
 	case err != nil || jerr != nil:
 		f.State, f.Detail = agentv1.InstallState_INSTALL_STATE_FAILED, clip(firstError(err, jerr).Error())
+	case j == nil && t.isReencoded(r, disk) && !r.Contested:
+		f.State, f.Detail = r.State, DetailReencoded
 	case openErr != nil && f.Detail == "":
 		f.Detail = clip(openErr.Error())
 	}

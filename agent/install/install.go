@@ -11,6 +11,7 @@ import (
 	"crypto"
 	"crypto/x509"
 	"log/slog"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -107,6 +108,8 @@ type Plan struct {
 	GiveBack [32]byte
 	// Names that the target demands; the addresses of Instance.RequiredNamesFor are demanded besides.
 	Names certificate.Names
+	// Members are the addresses of the ring. Each must accept a certificate that changes the node's SPIFFE identity.
+	Members []netip.Addr
 	// MinRemaining life of the new leaf; 0 is 24 h.
 	MinRemaining time.Duration
 	// Given says that the controllers gave the leaf in place: anchors of the plan that lie beside it are ours, though no record

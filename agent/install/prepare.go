@@ -41,7 +41,7 @@ func (t *transaction) open() (pair, error) {
 	}
 	if p.truststore.exists {
 		p.anchors, err = keystore.DecodeTrustStore(s.Format, p.truststore.data, s.TruststorePassword)
-		if first == nil {
+		if first == nil && !s.TrustUnused { // a truststore that Cassandra does not load is written again by the next move
 			first = err
 		}
 	}
@@ -305,5 +305,5 @@ func (t *transaction) baseline(ctx context.Context) error {
 				Do("`csm-agent probe` shows each port; nothing was changed")
 		}
 	}
-	return nil
+	return t.identityAccepted(ctx)
 }

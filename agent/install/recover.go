@@ -73,6 +73,18 @@ func (i *Installer) Recover(ctx context.Context, site Site) (*Outcome, error) {
 	if err != nil {
 		return nil, err
 	}
+	if !t.opens(t.new) { // the password or the format in cassandra.yaml changed, so neither saved pair may come back
+		if c != alien || disk.key == nil || !t.opens(disk) {
+			return nil, t.unrestorable(disk, t.new)
+		}
+		t.exempt = true
+		o, err := t.adopt(disk, fault.New(fault.Conflict, "store-changed", "store %s got a new password during an install", site.Store.Name).
+			Do("restart Cassandra if it still runs with the previous password"))
+		return &o, err
+	}
+	if err := t.otherPassword(disk); err != nil && c == alien {
+		return nil, err
+	}
 	p := i.o.Detect(ctx, site.Instance)
 	t.running = !p.Down()
 	o, err := t.resume(context.WithoutCancel(ctx), c, disk, p.Normal())

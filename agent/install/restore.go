@@ -54,6 +54,13 @@ func (t *transaction) restore(ctx context.Context) (*Outcome, error) {
 	}
 	t.exempt = true
 	if ours, err := t.fromKept(t.rec.current()); err == nil {
+		if t.reencoded(t.rec, disk, ours) {
+			return nil, t.acceptReencoded(disk)
+		}
+		if err := t.unrestorable(disk, ours); err != nil {
+			o := t.outcome(agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED, err)
+			return &o, err
+		}
 		if grown, err := t.grown(disk, ours); grown || err != nil {
 			return nil, err
 		}
@@ -184,8 +191,9 @@ func (i *Installer) Release(ctx context.Context, site Site) error {
 	if err != nil {
 		return err
 	}
+	t.exempt = true // HOLD still stands, so that the agent does not restore the files first
 	t.rec.Contested, t.rec.Foreign = false, nil
-	if t.rec.current().same(disk.snapshot(0)) {
+	if t.rec.current().same(disk.snapshot(0)) || t.isReencoded(t.rec, disk) {
 		t.rec.State = agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN
 		return t.f.saveRecord(t.rec)
 	}

@@ -21,8 +21,8 @@ func (t *transaction) rollback(ctx context.Context, cause error) (Outcome, error
 			Do("look into Cassandra's log; the new pair stays"), true)
 	}
 	// A good file that somebody else put there meanwhile is left to the watch; one that cannot be loaded is not worth keeping.
-	_, broken := t.open()
-	return t.back(ctx, cause, broken != nil)
+	disk, broken := t.open()
+	return t.back(ctx, cause, broken != nil && t.otherPassword(disk) == nil)
 }
 
 // back is the way back itself. force also replaces files that are neither old nor new.

@@ -61,6 +61,8 @@ type record struct {
 	// Theirs says that the pair in place is somebody else's: adopted, or put back after a first install failed. It is
 	// never restored over a newer one of theirs.
 	Theirs bool `json:"theirs,omitempty"`
+	// Stale is the Cassandra that ran while the password of the files was changed.
+	Stale *staleProcess `json:"stale,omitempty"`
 	// Last is how the last move ended, for a report that was lost with the process.
 	Last *Outcome `json:"last,omitempty"`
 }

@@ -35,7 +35,7 @@ func (i *Installer) Torn(site Site) error {
 		return nil
 	}
 	for _, c := range copies {
-		if _, err := t.fromKept(c); err == nil && !c.absent() {
+		if saved, err := t.fromKept(c); err == nil && !c.absent() && t.opens(saved) {
 			return nil // the agent puts this one back
 		}
 	}

@@ -272,7 +272,7 @@ func (n *Node) plan(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTar
 	if f.GetNotAfter() != nil {
 		p.NoWayBack = noWayBack(n.o.Config.Folder(n.o.Instance), f.NotAfter.AsTime(), n.now())
 	}
-	p.Neighbour = n.neighbour(claim, s.Name)
+	p.Neighbour, p.Members = n.neighbour(claim, s.Name), n.memberAddresses()
 	var err error
 	if p.Anchors, err = n.anchors(); err != nil {
 		return p, err

@@ -59,6 +59,8 @@ type StoreView struct {
 	Anchors    [][]byte
 	// Changed: the files are not as CSM left them. Unsettled: an install was interrupted and must be settled first.
 	Changed, Unsettled bool
+	// Password is set while a person has to finish a change of the store's password or format.
+	Password *agentv1.Finding
 	// Acknowledged is the leaf that the controllers hold for proven.
 	Acknowledged []byte
 }
@@ -124,6 +126,8 @@ func need(v View) Action {
 	}
 	const none = agentv1.MoveKind_MOVE_KIND_UNSPECIFIED
 	switch {
+	case s.Password != nil && v.Released == "":
+		return act(Wait, none, s.Password.Code, "%s; %s", s.Password.Message, s.Password.Remedy)
 	case s.Unsettled:
 		return act(Settle, none, "interrupted-install", "an interrupted install is brought to its end")
 	case v.Released != "":

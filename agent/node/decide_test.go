@@ -73,6 +73,9 @@ func TestWhatComesNext(t *testing.T) {
 			v.Store.State, v.Store.Acknowledged, v.Running = agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN, nil, false
 		}, Rest, 0, "cassandra-down"},
 		{"a proof falls due", func(v *View) { v.NextProof = at }, Reprove, 0, "proof-due"},
+		{"an unfinished password change waits for a person", func(v *View) {
+			v.Store.Changed, v.Store.Password = true, &agentv1.Finding{Code: "store-password"}
+		}, Wait, 0, "store-password"},
 		{"changed files are restored", func(v *View) { v.Store.Changed = true }, Restore, 0, "store-changed"},
 		{"changed files are restored without any controller", func(v *View) { v.Store.Changed, v.Connected, v.Target = true, false, nil }, Restore, 0, "store-changed"},
 		{"contested files are left alone", func(v *View) { v.Store.Changed, v.Store.State = true, agentv1.InstallState_INSTALL_STATE_CONTESTED }, Rest, 0, "store-contested"},

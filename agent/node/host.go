@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/install"
@@ -38,6 +39,10 @@ func RestartFinding(s *cassandra.Store) *agentv1.Finding {
 
 // hostFindings are those of the last looks. A store is opened once more only where its facts say that something is wrong with it.
 func (n *Node) hostFindings() (out []*agentv1.Finding) {
+	if n.inst.Product != "" {
+		return nil
+	}
+	out = slices.Clone(n.passwords)
 	for i, s := range n.inst.Stores {
 		if i < len(n.stores) && n.stores[i].Detail != "" {
 			if f := RestartFinding(s); f != nil {

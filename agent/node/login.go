@@ -49,6 +49,8 @@ func (n *Node) openCQL(ctx context.Context, inst *cassandra.Instance) (*cql.Conn
 		return nil, err
 	}
 	switch {
+	case logsInByCertificate(inst):
+		return openByCertificate(ctx, inst, o)
 	case n.lent != nil && asks:
 		return n.openLent(ctx, o)
 	case conf.Username != "":
@@ -58,6 +60,32 @@ func (n *Node) openCQL(ctx context.Context, inst *cassandra.Instance) (*cql.Conn
 		defer clear(o.Password)
 	}
 	return n.logIn(ctx, o)
+}
+
+// logsInByCertificate reports whether Cassandra takes the node's certificate as the agent's login. A client that presents
+// a certificate is never asked for a password, not even by MutualTlsWithPasswordFallbackAuthenticator.
+func logsInByCertificate(inst *cassandra.Instance) bool {
+	return inst.Client.Active() && (inst.Authenticator == "MutualTlsAuthenticator" ||
+		inst.Authenticator == "MutualTlsWithPasswordFallbackAuthenticator" && inst.Client.ClientAuth == "true")
+}
+
+// openByCertificate logs in with the node's certificate. A refusal locks no role, so the next look tries again.
+func openByCertificate(ctx context.Context, inst *cassandra.Instance, o cql.Options) (*cql.Conn, error) {
+	o.Username = ""
+	c, err := cql.Open(ctx, o)
+	if !fault.HasReason(err, "cql-login-refused") {
+		return c, err
+	}
+	id := ""
+	if own, err := install.Certificate(storeFor(inst, agentv1.PortKind_PORT_KIND_CQL)); err == nil {
+		id = cassandra.PeerIdentity(own.Leaf)
+	}
+	if id == "" {
+		return nil, fault.New(fault.Refused, "cql-login-refused", "Cassandra logs clients in by a SPIFFE identity, and the node's certificate has none").
+			Do("let CSM manage the store of the CQL port: its certificates carry one (docs/authenticators.md)")
+	}
+	return nil, fault.New(fault.Refused, "cql-login-refused", "Cassandra refuses the node's identity %.300s as the agent's login", id).
+		Do("as a superuser, create the role csm_agent (docs/authenticators.md) and run: ADD IDENTITY '%.300s' TO ROLE 'csm_agent'", id)
 }
 
 // logIn tries a login, unless Cassandra refused it within the hour.
@@ -106,7 +134,8 @@ func (n *Node) cqlTLS(inst *cassandra.Instance) (*tls.Config, error) {
 	}
 	anchors := install.Trusted(store)
 	now := n.o.Clock.Now()
-	if s.ClientAuth == "true" {
+	present := s.ClientAuth == "true" || logsInByCertificate(inst)
+	if present {
 		if why := wouldRefuse(own, anchors, now); why != "" {
 			return nil, fault.New(fault.Refused, "cql-no-certificate", "the CQL port requires a client certificate and would refuse the node's own: %s", why)
 		}
@@ -119,7 +148,7 @@ func (n *Node) cqlTLS(inst *cassandra.Instance) (*tls.Config, error) {
 		InsecureSkipVerify: true,
 		VerifyConnection:   func(cs tls.ConnectionState) error { return itself(cs.PeerCertificates, own, anchors, address, now) },
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			if s.ClientAuth == "true" {
+			if present {
 				return own, nil
 			}
 			return &tls.Certificate{}, nil

@@ -110,6 +110,7 @@ type Node struct {
 	instErr    error
 	presence   cassandra.Presence
 	stores     []*agentv1.StoreFacts
+	passwords  []*agentv1.Finding   // stores whose password change is not finished
 	births     map[string]time.Time // hex leaf -> notBefore
 	outcomes   uint32               // of moves that were reported since the start
 	attempts   map[string]*Attempt
@@ -181,9 +182,6 @@ func Open(o Options) (*Node, error) {
 	if o.Detect == nil {
 		o.Detect = Detect
 	}
-	if o.Read == nil {
-		o.Read = reader(o.Config, o.Instance)
-	}
 	if o.Probe == nil {
 		o.Probe = probe.Probe
 	}
@@ -194,6 +192,9 @@ func Open(o Options) (*Node, error) {
 	f, err := state.Open(o.Config.Folder(o.Instance), o.Machine())
 	if err != nil {
 		return nil, err
+	}
+	if o.Read == nil {
+		o.Read = reader(o.Config, o.Instance, f.Identity)
 	}
 	n := &Node{o: o, folder: f, log: o.Logger.With("instance", o.Instance.StateName()), wake: make(chan struct{}, 1), tasks: make(chan *agentv1.ProofTask, 32),
 		births: map[string]time.Time{}, attempts: map[string]*Attempt{}, unanswered: unansweredClaims{}, failures: map[string]int{}, rest: map[string]time.Time{}, actions: map[string]Action{},
@@ -254,6 +255,7 @@ func (n *Node) Run(ctx context.Context) error {
 		if err := n.join(ctx); err != nil {
 			return err
 		}
+		n.look(ctx, true) // findings depend on the node's identity
 	}
 	n.client = connection.New(connection.Options{Controllers: n.o.Config.Controllers, TLS: connection.IdentityTLS(n.folder.Identity, n.now),
 		Handler: n, Clock: n.o.Clock, Dialer: n.o.Dialer, Jitter: n.o.Jitter, Logger: n.log, Hopeless: n.expired,
@@ -314,7 +316,8 @@ func (n *Node) join(ctx context.Context) error {
 
 // step looks, decides and does at most one thing for each store. It returns when to come again.
 func (n *Node) step(ctx context.Context) time.Time {
-	n.look(ctx, n.changed() || n.o.Clock.Since(n.looked) >= fullLook)
+	// A restart of Cassandra ends a password change, and only a full look sees the new process.
+	n.look(ctx, n.changed() || len(n.passwords) > 0 || n.o.Clock.Since(n.looked) >= fullLook)
 	n.flush(ctx)
 	n.adoptRoots()
 	n.renewIdentity(ctx)
@@ -408,6 +411,7 @@ func (n *Node) look(ctx context.Context, full bool) {
 			n.stores = append(n.stores, n.facts(s))
 			watched = append(watched, s.KeystorePath, s.TruststorePath, n.installer.Record(n.site(s)))
 		}
+		n.passwords = PasswordFindings(n.installer, n.inst)
 		n.watch.Set(watched...)
 		for _, p := range watched {
 			n.stamps[p] = stamp(p)
@@ -542,6 +546,7 @@ func (n *Node) view(s *cassandra.Store) View {
 	v.Store = StoreView{Name: s.Name, Manageable: s.Manageable, Blocked: blockedBy(n.inst, s), State: f.State, Generation: f.Generation, Leaf: f.LeafSha256,
 		NotAfter: f.GetNotAfter().AsTime(), NotBefore: n.births[string(f.LeafSha256)], Anchors: f.Anchors,
 		Changed: storeChanged(f), Unsettled: f.State == agentv1.InstallState_INSTALL_STATE_MOVING, Acknowledged: n.folder.Acknowledged(s.Name)}
+	v.Store.Password = n.passwordFinding(s.Name)
 	if at, err := n.installer.NextProof(n.site(s)); err == nil {
 		v.NextProof = at
 		if r := n.rest[s.Name]; !at.IsZero() && r.After(at) {

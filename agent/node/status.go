@@ -44,6 +44,8 @@ type Status struct {
 	Running     bool             `json:"running"`
 	Problem     string           `json:"problem,omitempty"`
 	Findings    int              `json:"findings"`
+	// NodeIdentity is the SPIFFE ID in the certificates of Cassandra; empty before joining.
+	NodeIdentity string `json:"nodeIdentity,omitempty"`
 	// WorkDir is the folder that Cassandra was last seen to run in: relative paths of cassandra.yaml begin there.
 	WorkDir string        `json:"workDir,omitempty"`
 	Stores  []StoreStatus `json:"stores"`
@@ -106,6 +108,7 @@ func (n *Node) status() Status {
 		Running: !n.presence.Down(), Unreported: len(n.folder.Reports())}
 	if id := n.folder.Identity(); id != nil {
 		s.Node, s.UID, s.Incarnation, s.IdentityNotAfter = id.Node, id.UID, id.Incarnation, id.Chain[0].NotAfter
+		s.NodeIdentity = nodeIdentity(id)
 	}
 	if why, held := install.Held(n.o.Config.HoldFile); held {
 		s.Hold = why

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/agent/install"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -21,7 +22,8 @@ func itoa(n int64) string { return strconv.FormatInt(n, 10) }
 
 // storeChanged says whether the installer found other files than it left.
 func storeChanged(f *agentv1.StoreFacts) bool {
-	return f.State == agentv1.InstallState_INSTALL_STATE_FAILED && strings.HasPrefix(f.Detail, "store-changed")
+	return f.State == agentv1.InstallState_INSTALL_STATE_FAILED && strings.HasPrefix(f.Detail, "store-changed") ||
+		f.Detail == install.DetailReencoded
 }
 
 // The methods below are sync.Handler: they only keep what came and wake the deciding goroutine.

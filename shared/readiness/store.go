@@ -191,6 +191,9 @@ func (j *judge) trust(s *agentv1.StoreFacts, leaf *Found) {
 	}
 }
 
+// removeAnchor names the commands, because the agent restores an anchor that disappears from a truststore of CSM.
+const removeAnchor = "remove it between `csm-agent hold REASON` and `csm-agent release`"
+
 // anchors judges what the truststore holds.
 func (j *judge) anchors(s *agentv1.StoreFacts) {
 	for _, sum := range s.Anchors {
@@ -205,13 +208,13 @@ func (j *judge) anchors(s *agentv1.StoreFacts) {
 		shown := fmt.Sprintf("%s (sha256 %s) in %s", certificate.Subject(p.X), hex.EncodeToString(p.SHA256[:8]), s.TruststorePath)
 		switch {
 		case j.now.After(p.X.NotAfter):
-			j.add(Concern{Severity: Warning, Code: "anchor-expired", Store: s.Store, Message: "a trust anchor expired on " + p.X.NotAfter.UTC().Format(time.DateOnly), Evidence: shown, Remedy: "remove it once nothing chains to it"})
+			j.add(Concern{Severity: Warning, Code: "anchor-expired", Store: s.Store, Message: "a trust anchor expired on " + p.X.NotAfter.UTC().Format(time.DateOnly), Evidence: shown, Remedy: "once nothing chains to it, " + removeAnchor})
 		case !j.ring.used[p.SHA256]:
 			sev := Warning
 			if s.Store == "client" {
 				sev = Info
 			}
-			j.add(Concern{Severity: sev, Code: "anchor-unused", Store: s.Store, Message: "no certificate seen on any node chains to this trust anchor; whoever holds a certificate of it is let in", Evidence: shown, Remedy: "find out whose it is (clients may use it), else remove it"})
+			j.add(Concern{Severity: sev, Code: "anchor-unused", Store: s.Store, Message: "no certificate seen on any node chains to this trust anchor; whoever holds a certificate of it is let in", Evidence: shown, Remedy: "clients may use it; if none does, " + removeAnchor})
 		}
 		if !p.X.IsCA && p.X.BasicConstraintsValid {
 			j.add(Concern{Severity: Info, Code: "anchor-not-ca", Store: s.Store, Message: "a leaf is trusted by itself instead of by its CA", Evidence: shown, Remedy: "a common CA saves touching each truststore at each renewal"})

@@ -17,6 +17,7 @@ import (
 	"encoding/pem"
 	"math/big"
 	"net"
+	"net/url"
 	"os"
 	"testing"
 	"time"
@@ -33,6 +34,8 @@ type CA struct {
 	t    testing.TB
 	key  crypto.Signer
 	cert *x509.Certificate
+	// URIs are named by each leaf from now on.
+	URIs []*url.URL
 }
 
 // New makes a root.
@@ -73,7 +76,7 @@ func (a *CA) Root() *x509.Certificate { return a.cert }
 // Leaf makes a key and a certificate for both directions of TLS.
 func (a *CA) Leaf(name string, ips ...net.IP) (crypto.Signer, *x509.Certificate) {
 	return a.sign(&x509.Certificate{
-		Subject: pkix.Name{CommonName: name}, IPAddresses: ips, KeyUsage: x509.KeyUsageDigitalSignature,
+		Subject: pkix.Name{CommonName: name}, IPAddresses: ips, URIs: a.URIs, KeyUsage: x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	})
 }
