@@ -48,6 +48,17 @@ func TestARolloutGoesWaveByWave(t *testing.T) {
 	}
 }
 
+func TestARolloutRenewsRingsOfOneAndTwo(t *testing.T) {
+	for _, racks := range [][]string{{"r1"}, {"r1", "r1"}} {
+		w := newWorld(t, racks...)
+		name := w.start(w.spec())
+		for _, m := range w.nodes {
+			m.move()
+		}
+		w.want(name, rollout.Done, []string{"proved", "proved"}[:len(racks)]...)
+	}
+}
+
 func TestAPlanThatTheStateLeftBehindIsStale(t *testing.T) {
 	w := newWorld(t, "r1", "r1")
 	p, err := w.rollouts.Plan(ctx, w.spec())

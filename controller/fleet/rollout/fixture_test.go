@@ -220,7 +220,13 @@ func (m *member) report(claim string, outcome agentv1.MoveOutcome) error {
 }
 
 func (m *member) reportBecause(claim string, outcome agentv1.MoveOutcome, detail string) error {
-	return m.w.fleet.Complete(ctx, m.uid, m.incarnation, &agentv1.ReportMoveRequest{Claim: claim, Outcome: outcome, Store: m.store, AfterSha256: m.store.LeafSha256, Detail: detail})
+	r := &agentv1.ReportMoveRequest{Claim: claim, Outcome: outcome, Store: m.store, AfterSha256: m.store.LeafSha256, Detail: detail}
+	if outcome == proven { // the only node of a ring needs its own handshakes too
+		for _, p := range m.store.Ports {
+			r.Proofs = append(r.Proofs, &agentv1.Proof{Port: p, Verdict: agentv1.Verdict_VERDICT_ACCEPTED, ServedSha256: m.store.LeafSha256})
+		}
+	}
+	return m.w.fleet.Complete(ctx, m.uid, m.incarnation, r)
 }
 
 func (m *member) prove(claim string) {

@@ -190,7 +190,8 @@ func TestNoOrderOfEventsOpensAWaveTooEarlyOrTooWide(t *testing.T) {
 	// Each walk has a state machine of its own.
 	statetest.Walks(t, 15, 0)
 	rapid.Check(t, func(r *rapid.T) {
-		k := &walk{world: newWorld(t, "r1", "r1", "r2"), claims: map[*member]string{}, renewals: map[uint64]bool{}}
+		racks := []string{"r1", "r1", "r2"}[:rapid.SampledFrom([]int{3, 3, 2, 1}).Draw(r, "members")]
+		k := &walk{world: newWorld(t, racks...), claims: map[*member]string{}, renewals: map[uint64]bool{}}
 		defer k.log.Close()
 		r.Repeat(map[string]func(*rapid.T){
 			"start": k.start, "claim": k.claim, "claim more": k.claim, "finish": k.finish, "finish more": k.finish, "people": k.people, "neighbours": k.neighbours, "advance": k.advance,

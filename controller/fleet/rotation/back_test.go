@@ -54,7 +54,12 @@ func (w *world) theirMember(node string, id int) *member {
 // adopted is a ring that lives by another CA and trusts ours beside it.
 func adopted(t *testing.T, size int, without string) *world {
 	t.Helper()
-	w := newWorldWith(t, 0, without, eager{})
+	return adoptedWith(t, size, without, eager{})
+}
+
+func adoptedWith(t *testing.T, size int, without string, waves rotation.Waves) *world {
+	t.Helper()
+	w := newWorldWith(t, 0, without, waves)
 	for i := range size {
 		w.nodes = append(w.nodes, w.theirMember("n"+string(rune('1'+i)), i+1))
 	}

@@ -114,9 +114,10 @@ func TestNoOrderOfEventsCutsTwoLiveMembers(t *testing.T) {
 		if rapid.Bool().Draw(r, "eager waves") {
 			waves = eager{}
 		}
-		k := &walk{world: newWorldWith(t, 3, "", waves), behind: map[*member]bool{}}
+		size := rapid.SampledFrom([]int{3, 3, 2, 1}).Draw(r, "members")
+		k := &walk{world: newWorldWith(t, size, "", waves), behind: map[*member]bool{}}
 		defer k.log.Close()
-		if rapid.Bool().Draw(r, "a member missed a rotation") { // few walks come so far by themselves
+		if size == 3 && rapid.Bool().Draw(r, "a member missed a rotation") { // few walks come so far by themselves
 			k.rotation, k.behind[k.nodes[2]] = k.rotateWithout(k.nodes[2]), true
 		}
 		r.Repeat(map[string]func(*rapid.T){
