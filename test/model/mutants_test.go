@@ -28,7 +28,7 @@ var mutantOnly = os.Getenv("CSM_TEST_MUTANTS") // "all", or a part of a file's p
 // wanted says whether the k-th mutant of its file is to be run.
 func wanted(t *testing.T, file string, k int) bool {
 	part, bounds, some := strings.Cut(mutantOnly, ":")
-	if mutantOnly == "" || mutantOnly != "all" && !strings.Contains(file, part) {
+	if mutantOnly != "all" && !strings.Contains(file, part) {
 		return false
 	}
 	if !some {
@@ -41,9 +41,12 @@ func wanted(t *testing.T, file string, k int) bool {
 	return first <= k && k <= last
 }
 
-// Every mutant can still be made: its text is there exactly once, and what comes out is Go. `make mutants` runs the tests of
-// the package on each of them, through an overlay: nothing in the tree changes. One that no test notices is a failure.
+// TestMutants runs the tests of a package on each of its mutants, through an overlay: nothing in the tree changes. A mutant
+// that no test notices is a failure, and so is one whose text is no longer in its file.
 func TestMutants(t *testing.T) {
+	if mutantOnly == "" {
+		t.Skip("runs with make mutants")
+	}
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
@@ -74,9 +77,7 @@ func TestMutants(t *testing.T) {
 			})
 		}
 	})
-	if mutantOnly != "" {
-		t.Logf("%d of %d mutants killed", killed.Load(), ran.Load())
-	}
+	t.Logf("%d of %d mutants killed", killed.Load(), ran.Load())
 }
 
 func (m mutant) source(t *testing.T, root string) []byte {
