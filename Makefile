@@ -124,6 +124,9 @@ lint: ## gofmt, vet, staticcheck, buf lint, freshness of generated code
 	@$(MAKE) proto-fresh
 	cd protocol && ../build/tools/buf lint
 
+vuln: ## known vulnerabilities of the dependencies (VULNDB=https://vuln.go.dev for today's reports)
+	@go run ./test/vuln -db "$(VULNDB)"
+
 proto: ## generate code from protocol/**.proto
 	@mkdir -p build/tools && cd test/tools && go build -o ../../build/tools/ google.golang.org/protobuf/cmd/protoc-gen-go google.golang.org/grpc/cmd/protoc-gen-go-grpc github.com/bufbuild/buf/cmd/buf
 	cd protocol && PATH="$(CURDIR)/build/tools:$$PATH" buf generate
