@@ -4,9 +4,10 @@ package main
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/programs"
 )
 
 // TestTheWholePath runs the demonstration with the programs as they are built: controllers, agents, a real ring under
@@ -29,14 +30,7 @@ func TestARootIsChangedUnderLoad(t *testing.T) {
 // demonstrate tells a story, with one scenario or with all when only is empty, and fails for each proof that did not hold.
 func demonstrate(t *testing.T, name, only string) {
 	t.Helper()
-	bin := t.TempDir()
-	for _, p := range []string{"controller/cmd/csm-controller", "controller/cmd/csm", "agent/cmd/csm-agent"} {
-		c := exec.Command("go", "build", "-o", filepath.Join(bin, filepath.Base(p)), "./"+p)
-		c.Dir, c.Env = "../..", append(os.Environ(), "CGO_ENABLED=0")
-		if out, err := c.CombinedOutput(); err != nil {
-			t.Fatalf("%s: %v\n%s", p, err, out)
-		}
-	}
+	bin := programs.Dir(t)
 	cache, err := filepath.Abs("../../build/cassandra")
 	if err != nil {
 		t.Fatal(err)

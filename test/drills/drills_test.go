@@ -6,7 +6,6 @@ package drills
 import (
 	"context"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"net/http"
 	"os"
@@ -15,37 +14,19 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/lab"
 	"github.com/cassandra-security-manager/csm/test/plane"
+	"github.com/cassandra-security-manager/csm/test/programs"
 	"github.com/cassandra-security-manager/csm/test/rudehsm"
 )
 
-var folder string
-
 func TestMain(m *testing.M) {
 	lab.Enter()
-	flag.Parse()
-	var err error
-	if folder, err = os.MkdirTemp("", "csm-drills-"); err != nil {
-		panic(err)
-	}
-	code := m.Run()
-	os.RemoveAll(folder)
-	os.Exit(code)
+	os.Exit(m.Run())
 }
-
-var program = sync.OnceValues(func() (string, error) {
-	c := exec.Command("go", "build", "-o", folder+"/", "./controller/cmd/csm-controller", "./controller/cmd/csm")
-	c.Dir, c.Env = "../..", append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := c.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%w: %s", err, out)
-	}
-	return folder, nil
-})
 
 // world is a control plane, and an operator with csm.
 type world struct {
@@ -66,10 +47,7 @@ func startWith(t *testing.T, extra string, regions ...string) *world {
 	if testing.Short() {
 		t.Skip("real programs are left out of -short runs")
 	}
-	bin, err := program()
-	if err != nil {
-		t.Fatal(err)
-	}
+	bin := programs.Dir(t)
 	network, err := lab.New(slices.Concat(regions, []string{"office"})...)
 	if err != nil {
 		t.Fatal(err)

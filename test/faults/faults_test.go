@@ -4,10 +4,11 @@ package main
 
 import (
 	"os"
-	"os/exec"
 	"testing"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/cassandra-security-manager/csm/test/programs"
 )
 
 func TestMain(m *testing.M) {
@@ -24,12 +25,7 @@ func TestWhatWasAcknowledgedOutlivesEverySchedule(t *testing.T) {
 	if testing.Short() {
 		t.Skip("real programs are left out of -short runs")
 	}
-	bin := t.TempDir()
-	c := exec.Command("go", "build", "-o", bin+"/", "./controller/cmd/csm-controller")
-	c.Dir, c.Env = "../..", append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := c.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	bin := programs.Dir(t)
 	r, err := newRunner(bin, "../../build/faults")
 	if err != nil {
 		t.Fatal(err)

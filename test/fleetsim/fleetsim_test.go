@@ -19,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/fleetsim"
 	"github.com/cassandra-security-manager/csm/test/plane"
 	"github.com/cassandra-security-manager/csm/test/process"
+	"github.com/cassandra-security-manager/csm/test/programs"
 )
 
 // patience bounds a wait that fails.
@@ -83,12 +84,7 @@ func begin(t *testing.T, r fleetsim.Ring, pace fleetsim.Pace) *estate {
 // found runs a controller in each region, and makes a cluster.
 func found(t *testing.T, r fleetsim.Ring, regions []string) *estate {
 	t.Helper()
-	e := &estate{t: t, bin: t.TempDir(), dir: t.TempDir()}
-	build := exec.Command("go", "build", "-o", e.bin+"/", "./controller/cmd/csm-controller", "./controller/cmd/csm", "./test/fleetsim/cmd/fleetsim")
-	build.Dir, build.Env = "../..", append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	e := &estate{t: t, bin: programs.Dir(t), dir: t.TempDir()}
 	hosts, err := process.Claim(150, 3, 9640, 9641, 9642, 9643, 9644)
 	e.must(err)
 	t.Cleanup(hosts.Release)

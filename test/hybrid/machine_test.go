@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/test/page"
 	"github.com/cassandra-security-manager/csm/test/process"
+	"github.com/cassandra-security-manager/csm/test/programs"
 	"github.com/cassandra-security-manager/csm/test/ring"
 )
 
@@ -39,11 +39,7 @@ func machine(t *testing.T) page.Shell {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	s := page.Shell{Dir: t.TempDir(), Bin: t.TempDir(), Words: map[string]string{}}
-	build := exec.CommandContext(ctx, "go", "build", "-o", s.Bin+"/", "./controller/cmd/csm-controller", "./controller/cmd/csm", "./agent/cmd/csm-agent")
-	build.Dir, build.Env = "../..", append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	programs.CopyTo(t, s.Bin)
 	etc := cassandra(t, ctx, s.Bin)
 	script, err := filepath.Abs("testdata/machine.sh")
 	must(t, err)

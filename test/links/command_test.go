@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/test/plane"
 	"github.com/cassandra-security-manager/csm/test/process"
+	"github.com/cassandra-security-manager/csm/test/programs"
 	"github.com/cassandra-security-manager/csm/test/ring"
 )
 
@@ -84,11 +85,7 @@ func proved(v fleet.Node) bool {
 // controllers run on addresses of the bridge.
 func (e *estate) controllers() {
 	e.t.Helper()
-	build := exec.Command("go", "build", "-o", e.bin+"/", "./controller/cmd/csm-controller", "./controller/cmd/csm", "./agent/cmd/csm-agent")
-	build.Dir, build.Env = "../..", append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath")
-	if out, err := build.CombinedOutput(); err != nil {
-		e.t.Fatalf("%v: %s", err, out)
-	}
+	programs.CopyTo(e.t, e.bin)
 	address := func(n int) netip.Addr { return netip.AddrFrom4([4]byte{10, 77, 0, byte(100 + n)}) }
 	for n := 1; n <= 3; n++ {
 		e.must(ip(fmt.Sprintf("addr add %s/24 dev br0", address(n))))

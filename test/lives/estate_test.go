@@ -22,6 +22,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/test/plane"
 	"github.com/cassandra-security-manager/csm/test/process"
+	"github.com/cassandra-security-manager/csm/test/programs"
 	"github.com/cassandra-security-manager/csm/test/ring"
 )
 
@@ -62,12 +63,7 @@ func (e *estate) must(err error) {
 // begin runs three controllers and a ring of three whose stores CSM wrote before the first start.
 func begin(t *testing.T) *estate {
 	t.Helper()
-	e := &estate{t: t, root: t, bin: t.TempDir(), dir: t.TempDir(), agents: map[string]*plane.Agent{}}
-	build := exec.Command("go", "build", "-o", e.bin+"/", "./controller/cmd/csm-controller", "./controller/cmd/csm", "./agent/cmd/csm-agent")
-	build.Dir, build.Env = "../..", append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	e := &estate{t: t, root: t, bin: programs.Dir(t), dir: t.TempDir(), agents: map[string]*plane.Agent{}}
 	dist, err := ring.Prepare(t.Context(), "../../build/cassandra/"+ring.Version, false, func(s string) { t.Log(s) })
 	if err != nil {
 		t.Fatal(err)

@@ -10,7 +10,6 @@ import (
 	"maps"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -20,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/vault/vaulttest"
 	"github.com/cassandra-security-manager/csm/test/plane"
 	"github.com/cassandra-security-manager/csm/test/process"
+	"github.com/cassandra-security-manager/csm/test/programs"
 	"github.com/cassandra-security-manager/csm/test/ring"
 )
 
@@ -57,11 +57,7 @@ func (w *world) eventually(what string, ask func() error) {
 // controllers starts Vault, and a controller that logs in to it by the policy of docs/vault.md alone.
 func (w *world) controllers() {
 	w.t.Helper()
-	c := exec.CommandContext(w.t.Context(), "go", "build", "-o", w.dir+"/", "./controller/cmd/csm-controller", "./agent/cmd/csm-agent")
-	c.Dir, c.Env = "../..", append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := c.CombinedOutput(); err != nil {
-		w.t.Fatalf("%v: %s", err, out)
-	}
+	programs.CopyTo(w.t, w.dir)
 	hosts, err := process.Claim(120, 1, 9640, 9641, 9642, 9643, 9644)
 	w.must(err)
 	w.t.Cleanup(hosts.Release)

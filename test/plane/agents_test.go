@@ -6,27 +6,16 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/plane"
 	"github.com/cassandra-security-manager/csm/test/port"
 	"github.com/cassandra-security-manager/csm/test/process"
+	"github.com/cassandra-security-manager/csm/test/programs"
 )
-
-var agentProgram = sync.OnceValues(func() (string, error) {
-	path := filepath.Join(folder, "csm-agent")
-	c := exec.Command("go", "build", "-o", path, "./agent/cmd/csm-agent")
-	c.Dir, c.Env = "../..", append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := c.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%w: %s", err, out)
-	}
-	return path, nil
-})
 
 // host is a real csm-agent beside a Cassandra that does not run: its stores are installed for its next start.
 type host struct {
@@ -49,9 +38,7 @@ type nodeView struct {
 
 func (w world) host(name string) *host {
 	w.t.Helper()
-	program, err := agentProgram()
-	w.must(err)
-	return w.hostOf(program, name)
+	return w.hostOf(filepath.Join(programs.Dir(w.t), "csm-agent"), name)
 }
 
 // hostOf is a host whose agent is of another build, with an environment of its own.

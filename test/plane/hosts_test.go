@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/test/lab"
 	"github.com/cassandra-security-manager/csm/test/plane"
+	"github.com/cassandra-security-manager/csm/test/programs"
 )
 
 // TestControllersInHostsOfTheirOwnOutliveALostRegion: three regions 20 ms apart; the one of the leader is cut off, refuses writes, and catches up
@@ -19,10 +20,7 @@ func TestControllersInHostsOfTheirOwnOutliveALostRegion(t *testing.T) {
 	if testing.Short() {
 		t.Skip("real programs are left out of -short runs")
 	}
-	bin, err := program()
-	if err != nil {
-		t.Fatal(err)
-	}
+	bin := programs.Dir(t)
 	regions := []string{"eu-west", "us-east", "ap-south"}
 	l, err := lab.New(append(regions, "office")...)
 	if err != nil {

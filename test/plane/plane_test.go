@@ -11,11 +11,9 @@ import (
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"errors"
-	"flag"
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"sync"
 	"testing"
@@ -23,39 +21,13 @@ import (
 
 	"github.com/cassandra-security-manager/csm/test/plane"
 	"github.com/cassandra-security-manager/csm/test/process"
+	"github.com/cassandra-security-manager/csm/test/programs"
 )
 
 // world is a control plane of three real programs.
 type world struct {
 	*plane.Plane
 	t *testing.T
-}
-
-// program builds csm-controller and csm once for all tests; TestMain takes them away.
-var program = sync.OnceValues(func() (string, error) {
-	c := exec.Command("go", "build", "-o", folder+"/", "./controller/cmd/csm-controller", "./controller/cmd/csm")
-	c.Dir, c.Env = "../..", append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := c.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%w: %s", err, out)
-	}
-	return folder, nil
-})
-
-var folder string
-
-// TestMain lets more tests run at once than there are processors: controllers wait for each other for most of a test.
-func TestMain(m *testing.M) {
-	flag.Parse()
-	err := flag.Set("test.parallel", "4")
-	if err != nil {
-		panic(err)
-	}
-	if folder, err = os.MkdirTemp("", "csm-plane-"); err != nil {
-		panic(err)
-	}
-	code := m.Run()
-	os.RemoveAll(folder)
-	os.Exit(code)
 }
 
 func start(t *testing.T) world {
@@ -69,10 +41,7 @@ func startWith(t *testing.T, extra string) world {
 	if testing.Short() {
 		t.Skip("real programs are left out of -short runs")
 	}
-	bin, err := program()
-	if err != nil {
-		t.Fatal(err)
-	}
+	bin := programs.Dir(t)
 	r, err := process.Claim(170, 3, 9640, 9641, 9642, 9643, 9644)
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/page"
 	"github.com/cassandra-security-manager/csm/test/plane"
 	"github.com/cassandra-security-manager/csm/test/process"
+	"github.com/cassandra-security-manager/csm/test/programs"
 	"github.com/cassandra-security-manager/csm/test/rudehsm"
 )
 
@@ -81,10 +82,7 @@ func under(t *testing.T, root string) (world, corporate) {
 	if testing.Short() {
 		t.Skip("real programs are left out of -short runs")
 	}
-	bin, err := program()
-	if err != nil {
-		t.Fatal(err)
-	}
+	bin := programs.Dir(t)
 	r, err := process.Claim(170, 1, 9640, 9641, 9642, 9643, 9644)
 	if err != nil {
 		t.Fatal(err)

@@ -19,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/workload"
+	"github.com/cassandra-security-manager/csm/test/plane"
 	"github.com/cassandra-security-manager/csm/test/ring"
 )
 
@@ -123,7 +124,13 @@ func TestARingOfTheKnownRecipeIsAdoptedRenewedAndRotatedUnderLoad(t *testing.T) 
 	if os.Getenv("CSM_TEST_FULL") == "" {
 		t.Skip("takes minutes; runs with make test-full")
 	}
-	e := lay(t, "JKS")
+	for _, size := range []int{1, 2, 3} {
+		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) { adoptRenewAndRotate(t, size) })
+	}
+}
+
+func adoptRenewAndRotate(t *testing.T, size int) {
+	e := layRing(t, size, plane.Options{}, "JKS")
 	r := e.recipe()
 	for _, n := range e.r.Nodes {
 		e.withoutNames(n)

@@ -30,6 +30,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/workload"
 	"github.com/cassandra-security-manager/csm/test/plane"
 	"github.com/cassandra-security-manager/csm/test/process"
+	"github.com/cassandra-security-manager/csm/test/programs"
 	"github.com/cassandra-security-manager/csm/test/ring"
 )
 
@@ -71,12 +72,13 @@ func lay(t *testing.T, formats ...string) *estate {
 // layUnder is lay with more options for the controllers.
 func layUnder(t *testing.T, o plane.Options, formats ...string) *estate {
 	t.Helper()
-	e := &estate{t: t, bin: t.TempDir(), dir: t.TempDir(), agents: map[string]*plane.Agent{}}
-	build := exec.Command("go", "build", "-o", e.bin+"/", "./controller/cmd/csm-controller", "./controller/cmd/csm", "./agent/cmd/csm-agent")
-	build.Dir, build.Env = "../..", append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	return layRing(t, 3, o, formats...)
+}
+
+// layRing is layUnder for a ring of up to three nodes.
+func layRing(t *testing.T, size int, o plane.Options, formats ...string) *estate {
+	t.Helper()
+	e := &estate{t: t, bin: programs.Dir(t), dir: t.TempDir(), agents: map[string]*plane.Agent{}}
 	dist, err := ring.Prepare(t.Context(), "../../build/cassandra/"+ring.Version, false, func(s string) { t.Log(s) })
 	if err != nil {
 		t.Fatal(err)
@@ -91,7 +93,7 @@ func layUnder(t *testing.T, o plane.Options, formats ...string) *estate {
 		t.Fatal(err)
 	}
 	t.Cleanup(controllers.Release)
-	if e.r, err = ring.New(dist, ring.Options{Dir: filepath.Join(e.dir, "ring"), Cluster: "rollouts", Formats: formats, Addresses: []netip.Addr{hosts.Host(1), hosts.Host(2), hosts.Host(3)}}); err != nil {
+	if e.r, err = ring.New(dist, ring.Options{Dir: filepath.Join(e.dir, "ring"), Cluster: "rollouts", Formats: formats, Addresses: []netip.Addr{hosts.Host(1), hosts.Host(2), hosts.Host(3)}[:size]}); err != nil {
 		t.Fatal(err)
 	}
 	o.Dir, o.Bin, o.Host, o.Regions, o.Root = e.dir, e.bin, controllers.Host, []string{"eu-west", "us-east", "ap-south"}, "lab"

@@ -140,7 +140,7 @@ func (e *estate) takeOver(bake string) {
 	e.t.Helper()
 	var plan rotation.RotationPlan
 	e.must(json.Unmarshal([]byte(e.csm("rotation", "plan", "--to", "root", "-o", "json")), &plan))
-	if plan.Kind != rotation.Takeover || len(plan.Members) != 3 || len(plan.Blockers) > 0 {
+	if plan.Kind != rotation.Takeover || len(plan.Members) != len(e.r.Nodes) || len(plan.Blockers) > 0 {
 		e.t.Fatalf("plan: %+v", plan)
 	}
 	e.csm("rotation", "start", "--to", "root", "--plan", plan.Hash, "--bake", bake, "--reason", "a test")

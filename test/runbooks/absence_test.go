@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/clock"
 	"github.com/cassandra-security-manager/csm/test/plane"
 	"github.com/cassandra-security-manager/csm/test/process"
+	"github.com/cassandra-security-manager/csm/test/programs"
 	"github.com/cassandra-security-manager/csm/test/ring"
 )
 
@@ -114,7 +115,7 @@ func TestASystemThatWasOffFor400DaysComesBack(t *testing.T) {
 	if os.Getenv("CSM_TEST_FULL") == "" {
 		t.Skip("programs with another clock are compiled anew, with all that they import: `make test-full` does it")
 	}
-	today, past, dir := must[string](t)(shipped()), must[string](t)(shifted()), t.TempDir()
+	today, past, dir := programs.Dir(t), must[string](t)(shifted()), t.TempDir()
 	x := made400DaysAgo(t, dir, past)
 	x.agent.Process.Kill()
 	x.p.Stop()

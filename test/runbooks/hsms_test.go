@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/test/plane"
+	"github.com/cassandra-security-manager/csm/test/programs"
 	"github.com/cassandra-security-manager/csm/test/rudehsm"
 )
 
@@ -40,7 +41,7 @@ func TestTheRunbooksOfHSMs(t *testing.T) {
 		t.Skip("real programs are left out of -short runs")
 	}
 	rudehsm.UseHelper(t)
-	bin, dir := must[string](t)(shipped()), t.TempDir()
+	bin, dir := programs.Dir(t), t.TempDir()
 	o := operator{t, found(t, plane.Options{Dir: dir, Bin: bin, Extra: "backup: {to: \"file://" + t.TempDir() + "\"}\n"}), bin, nil, t}
 	o.context()
 	o.expect("csm backup create --wait", 0, "ready")

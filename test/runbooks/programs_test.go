@@ -3,9 +3,7 @@
 package runbooks
 
 import (
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"sync"
 	"testing"
@@ -28,24 +26,11 @@ func TestMain(m *testing.M) {
 
 const module = "github.com/cassandra-security-manager/csm/"
 
-var programs = []string{module + "controller/cmd/csm-controller", module + "controller/cmd/csm", module + "agent/cmd/csm-agent"}
-
-// shipped are the programs as they are shipped, built once; shifted are those whose clock clock.Shift sets.
-var (
-	shipped = sync.OnceValues(func() (string, error) {
-		bin := filepath.Join(folder, "shipped")
-		c := exec.Command("go", append([]string{"build", "-o", bin + "/"}, programs...)...)
-		c.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath")
-		if out, err := c.CombinedOutput(); err != nil {
-			return "", fmt.Errorf("%w: %s", err, out)
-		}
-		return bin, nil
-	})
-	shifted = sync.OnceValues(func() (string, error) {
-		bin := filepath.Join(folder, "shifted")
-		return bin, clock.Build(bin, programs...)
-	})
-)
+// shifted builds programs whose clock clock.Shift sets.
+var shifted = sync.OnceValues(func() (string, error) {
+	bin := filepath.Join(folder, "shifted")
+	return bin, clock.Build(bin, module+"controller/cmd/csm-controller", module+"controller/cmd/csm", module+"agent/cmd/csm-agent")
+})
 
 func must[T any](t *testing.T) func(T, error) T {
 	t.Helper()

@@ -19,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/page"
 	"github.com/cassandra-security-manager/csm/test/plane"
 	"github.com/cassandra-security-manager/csm/test/process"
+	"github.com/cassandra-security-manager/csm/test/programs"
 	"github.com/cassandra-security-manager/csm/test/ring"
 )
 
@@ -79,7 +80,7 @@ func begin(t *testing.T) operator {
 	if testing.Short() {
 		t.Skip("real programs are left out of -short runs")
 	}
-	bin, dir := must[string](t)(shipped()), t.TempDir()
+	bin, dir := programs.Dir(t), t.TempDir()
 	mount(t, filepath.Join(dir, "csm2", "data"), smallDisk)
 	o := operator{t, found(t, plane.Options{Dir: dir, Bin: bin, Extra: "backup: {to: \"file://" + filepath.Join(dir, "backups") + "\", keep: 3}\n"}), bin, nil, t}
 	o.context()

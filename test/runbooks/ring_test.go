@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/handmade"
 	"github.com/cassandra-security-manager/csm/test/plane"
 	"github.com/cassandra-security-manager/csm/test/process"
+	"github.com/cassandra-security-manager/csm/test/programs"
 	"github.com/cassandra-security-manager/csm/test/ring"
 )
 
@@ -61,7 +62,7 @@ func madeLongAgo(t *testing.T) *estate {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	t.Cleanup(cancel)
 	dist := must[*ring.Distribution](t)(ring.Prepare(ctx, "../../build/cassandra/"+ring.Version, false, func(s string) { t.Log(s) }))
-	today, past, dir := must[string](t)(shipped()), must[string](t)(shifted()), t.TempDir()
+	today, past, dir := programs.Dir(t), must[string](t)(shifted()), t.TempDir()
 	name, value, _ := strings.Cut(clock.Shift(-old), "=")
 	t.Setenv(name, value)
 	p := found(t, plane.Options{Dir: dir, Bin: past, Now: func() time.Time { return time.Now().Add(-old) }})

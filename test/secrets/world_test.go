@@ -25,6 +25,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/plane"
 	"github.com/cassandra-security-manager/csm/test/port"
 	"github.com/cassandra-security-manager/csm/test/process"
+	"github.com/cassandra-security-manager/csm/test/programs"
 )
 
 // world is three controllers, each with another seal, an agent beside a Cassandra that does not run, and all secrets of them.
@@ -49,11 +50,7 @@ func start(t *testing.T) *world {
 	t.Helper()
 	dir := t.TempDir()
 	w := &world{t: t, secrets: map[string][][]byte{}, agent: filepath.Join(dir, "n1")}
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", t.TempDir()+"/", "./controller/cmd/csm-controller", "./controller/cmd/csm", "./agent/cmd/csm-agent")
-	build.Dir, build.Env = "../..", append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	bin := programs.Dir(t)
 	r, err := process.Claim(220, 3, 9640, 9641, 9642, 9643, 9644)
 	w.must(err)
 	t.Cleanup(r.Release)
@@ -65,7 +62,7 @@ func start(t *testing.T) *world {
 	w.write(w.seals[0].Path, phrase+"\n")
 	w.write(filepath.Join(dir, "credentials", credential), w.random("credential of csm3"))
 	w.must(os.Mkdir(filepath.Join(dir, "backups"), 0o700))
-	w.Plane, err = plane.New(plane.Options{Dir: dir, Bin: build.Args[3], Host: r.Host, Regions: []string{"eu", "us", "ap"}, Root: "lab",
+	w.Plane, err = plane.New(plane.Options{Dir: dir, Bin: bin, Host: r.Host, Regions: []string{"eu", "us", "ap"}, Root: "lab",
 		// Go does not clear memory that it frees. In this mode it overwrites it, and what is found is held by the program.
 		Env:   func(int) []string { return []string{"GODEBUG=clobberfree=1", "GOGC=20"} },
 		Extra: "log: {level: debug}\nbackup: {to: \"file://" + dir + "/backups\"}\n"})
