@@ -31,7 +31,7 @@ func (b *bench) upgrade(ctx context.Context) error {
 	if b.short {
 		rows = 20_000
 	}
-	old, err := released.Programs(ctx, ".")
+	old, err := released.First.Programs(ctx, ".")
 	if err != nil {
 		return err
 	}

@@ -1,21 +1,26 @@
+//go:build linux
+
 package contract_test
 
 import (
 	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/test/contract"
+	"github.com/cassandra-security-manager/csm/test/programs"
+	"github.com/cassandra-security-manager/csm/test/released"
 )
 
 const root = "../.."
 
-// TestThePromisesOfTheReleaseAreKept fails when a script or program written against the release would stop working.
-func TestThePromisesOfTheReleaseAreKept(t *testing.T) {
-	dependOnSources(t)
+// TestThePromisesOfEachReleaseAreKept fails when a script or program written against a release would stop working.
+func TestThePromisesOfEachReleaseAreKept(t *testing.T) {
+	if err := programs.DependOnSources(root); err != nil {
+		t.Fatal(err)
+	}
 	tree, err := filepath.Abs(root)
 	if err != nil {
 		t.Fatal(err)
@@ -24,23 +29,30 @@ func TestThePromisesOfTheReleaseAreKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	allowed, err := contract.ParseCorrections(read(t, "corrections.txt"))
+	for _, release := range released.All {
+		t.Run(release.Name(), func(t *testing.T) { compare(t, release, now) })
+	}
+}
+
+func compare(t *testing.T, release released.Release, now map[string]string) {
+	corrections := filepath.Join("releases", release.Name(), "corrections.txt")
+	allowed, err := contract.ParseCorrections(read(t, corrections))
 	if err != nil {
-		t.Fatal("corrections.txt:", err)
+		t.Fatal(corrections, err)
 	}
 	for _, s := range contract.Surfaces {
 		var found []contract.Finding
-		found, allowed = contract.Correct(s.Compare(release(t, s), parse(t, now[s.File])), allowed)
+		found, allowed = contract.Correct(s.Compare(promises(t, release, s), parse(t, now[s.File])), allowed)
 		if len(found) == 0 {
 			continue
 		}
-		t.Errorf(`release/%s promises this, and the code no longer keeps it:%s
+		t.Errorf(`%s promises this, and the code no longer keeps it:%s
 %s
 Scripts and programs written for the release would stop working. Only if the release was wrong: copy the line into
-test/contract/corrections.txt, with " # " and the reason behind it.`, s.File, listed(found), s.Advice)
+test/contract/%s, with " # " and the reason behind it.`, s.File, listed(found), s.Advice, corrections)
 	}
 	for _, c := range allowed {
-		t.Errorf("corrections.txt allows %q, which does not happen: remove the line", c.Finding)
+		t.Errorf("%s allows %q, which does not happen: remove the line", corrections, c.Finding)
 	}
 }
 
@@ -55,31 +67,10 @@ func listed(found []contract.Finding) string {
 	return out.String()
 }
 
-// dependOnSources looks at every source folder, so that `go test` runs this test again when a file changed: it sees what this
-// process opens, not what the compiler that it starts reads.
-func dependOnSources(t *testing.T) {
-	t.Helper()
-	for _, folder := range []string{"agent", "controller", "shared", "protocol", "test/contract"} {
-		err := filepath.WalkDir(filepath.Join(root, folder), func(path string, d fs.DirEntry, err error) error {
-			if err != nil || !d.IsDir() {
-				return err
-			}
-			f, err := os.Open(path)
-			if err != nil {
-				return err
-			}
-			return f.Close()
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
 // A stricter check of a configuration is seen only by a file that it refuses.
 func TestEachConfigurationKeyStandsInAnExample(t *testing.T) {
 	folders := map[string]string{"agent.yaml": "agent", "controller.yaml": "controller", "config.yaml of csm": "csm"}
-	for _, b := range release(t, contract.Surfaces[2]) {
+	for _, b := range promises(t, released.Latest, contract.Surfaces[2]) {
 		if f, isExamples := strings.CutPrefix(b.Name, "examples of "); isExamples {
 			for _, m := range b.Members {
 				if why, refused := m.Get("refused"); refused {
@@ -88,20 +79,27 @@ func TestEachConfigurationKeyStandsInAnExample(t *testing.T) {
 			}
 			continue
 		}
-		text := read(t, filepath.Join("release/examples", folders[b.Name], "every-key.yaml"))
+		files, err := filepath.Glob(filepath.Join("examples", folders[b.Name], "*.yaml"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var text string
+		for _, file := range files {
+			text += read(t, file)
+		}
 		for _, m := range b.Members {
 			for key := range strings.SplitSeq(strings.ReplaceAll(m.Name, "[]", ""), ".") {
 				if !strings.Contains(text, key+":") {
-					t.Errorf("%s: %s is missing in the example every-key.yaml", b.Name, m.Name)
+					t.Errorf("%s: %s is in no example", b.Name, m.Name)
 				}
 			}
 		}
 	}
 }
 
-func release(t *testing.T, s contract.Surface) []contract.Block {
+func promises(t *testing.T, release released.Release, s contract.Surface) []contract.Block {
 	t.Helper()
-	return parse(t, read(t, filepath.Join("release", s.File)))
+	return parse(t, read(t, filepath.Join("releases", release.Name(), s.File)))
 }
 
 func parse(t *testing.T, text string) []contract.Block {

@@ -29,7 +29,7 @@ func Describe(tool, dir string) (map[string]string, error) {
 		return nil, err
 	}
 	var said bytes.Buffer
-	run := exec.Command("go", "run", "-tags", "contract", "-overlay", overlay, "./"+controller, scratch, dir, filepath.Join(tool, folder, "release", "examples"))
+	run := exec.Command("go", "run", "-tags", "contract", "-overlay", overlay, "./"+controller, scratch, dir, filepath.Join(tool, folder, "examples"))
 	run.Dir, run.Stdout, run.Stderr = dir, &said, &said
 	run.Env = append(os.Environ(), "GOFLAGS=-trimpath", "CGO_ENABLED=0") // as the Makefile builds, so that little is compiled anew
 	if err := run.Run(); err != nil {

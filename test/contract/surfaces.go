@@ -2,7 +2,7 @@ package contract
 
 // Surface is one kind of promise, kept in a file of its own.
 type Surface struct {
-	// File under release/.
+	// File in the folder of a release.
 	File string
 	// Covers says what a reader finds in the file.
 	Covers string

@@ -1,5 +1,5 @@
 // Package contract holds what a release promised to the programs and scripts written against it, and finds what later
-// code takes back. The promises are text files under release/, one line each, made from the code of the release.
+// code takes back. The promises are text files under releases/, one line each, made from the code of the release.
 //
 // It refuses a promise that is gone and one that became stricter. Additions are always free.
 package contract

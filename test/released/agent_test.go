@@ -20,6 +20,10 @@ import (
 // today's starts with the same configuration and state folder.
 func TestAnAgentIsReplacedOnItsFolder(t *testing.T) {
 	t.Parallel()
+	withReleasedPrograms(t, replaceAgent)
+}
+
+func replaceAgent(t *testing.T, release released.Release) {
 	if testing.Short() {
 		t.Skip("real programs are left out of -short runs")
 	}
@@ -37,7 +41,7 @@ func TestAnAgentIsReplacedOnItsFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := stopped(t, filepath.Join(dir, "n1"), hosts.Host(2))
-	was := plane.NewAgent(filepath.Join(dir, "agent"), old(t), n)
+	was := plane.NewAgent(filepath.Join(dir, "agent"), old(t, release), n)
 	if err := was.Write(p.Fleet("real"), "manage"); err != nil {
 		t.Fatal(err)
 	}

@@ -55,6 +55,16 @@ func Request(name string) (string, error) {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der})), err
 }
 
+// RequestFile writes such a request into the folder of the system and returns its path.
+func (s *System) RequestFile(name string) (string, error) {
+	request, err := Request(name)
+	if err != nil {
+		return "", err
+	}
+	path := filepath.Join(s.Dir, name+".csr")
+	return path, os.WriteFile(path, []byte(request), 0o600)
+}
+
 // history is what a system still has to tell years later, whoever is connected to it.
 var history = []string{
 	"/v1/system/auditEntries?pageSize=500",

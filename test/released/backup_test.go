@@ -6,12 +6,18 @@ import (
 	"net/http"
 	"path/filepath"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/released"
 )
 
 // TestABackupOfTheReleaseIsRestored is the worst day after an upgrade: nothing is left but a file of the release and the recovery share.
 func TestABackupOfTheReleaseIsRestored(t *testing.T) {
 	t.Parallel()
-	e := unpack(t, today(t))
+	forEachRelease(t, restoreBackup)
+}
+
+func restoreBackup(t *testing.T, release released.Release) {
+	e := unpack(t, release, today(t))
 	files, err := filepath.Glob(filepath.Join(e.Dir, "backups", "*"))
 	if err != nil || len(files) != 1 {
 		t.Fatalf("backups %v, %v", files, err)

@@ -168,8 +168,8 @@ func (c *client) work(ctx context.Context, by http.RoundTripper, name string) er
 // finalizes the upgrade, while clients and agents go through HAProxy.
 func TestAnUpgradeBehindABalancerIsNotNoticed(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("real programs are left out of -short runs")
+	if os.Getenv("CSM_TEST_FULL") == "" {
+		t.Skip("builds the first release; runs with make test-full")
 	}
 	hosts, err := process.Claim(230, 6, 9640, 9641, 9642, 9643, 9644)
 	if err != nil {
@@ -177,7 +177,7 @@ func TestAnUpgradeBehindABalancerIsNotNoticed(t *testing.T) {
 	}
 	t.Cleanup(hosts.Release)
 	dir := t.TempDir()
-	p, err := plane.Start(t.Context(), plane.Options{Dir: dir, Bin: old(t), Host: hosts.Host, Regions: []string{"eu-west", "us-east", "ap-south"}, Root: "lab",
+	p, err := plane.Start(t.Context(), plane.Options{Dir: dir, Bin: old(t, released.First), Host: hosts.Host, Regions: []string{"eu-west", "us-east", "ap-south"}, Root: "lab",
 		Extra: "backup: {to: \"file://" + t.TempDir() + "\"}\n"})
 	if p != nil {
 		t.Cleanup(p.Stop)
@@ -205,7 +205,7 @@ func TestAnUpgradeBehindABalancerIsNotNoticed(t *testing.T) {
 	agents()
 	c.now("today's is replaced by the release")
 	for _, x := range p.Controllers {
-		m.replace(x, old(t))
+		m.replace(x, old(t, released.First))
 	}
 	agents()
 	c.now("the release is replaced again")
@@ -243,7 +243,7 @@ func (m *mixed) joinedAt(hosts *process.Range, address string) (renew func()) {
 	m.must(m.API.Do(m.t.Context(), http.MethodPost, "/v1/tenants/default/clusters", map[string]any{"id": "real", "authority": "root", "cassandraName": "ring"}, nil))
 	fleet, names := m.Fleet("real"), []string{"n1", "n2"}
 	fleet.Controllers = []string{address}
-	for i, bin := range []string{old(m.t), today(m.t)} {
+	for i, bin := range []string{old(m.t, released.First), today(m.t)} {
 		dir := m.t.TempDir()
 		n := stopped(m.t, filepath.Join(dir, "node"), hosts.Host(5+i))
 		a := plane.NewAgent(filepath.Join(dir, "agent"), bin, n)

@@ -3,9 +3,7 @@
 package released_test
 
 import (
-	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"net/http"
 	"os"
@@ -17,62 +15,59 @@ import (
 
 	"github.com/cassandra-security-manager/csm/test/fleetsim"
 	"github.com/cassandra-security-manager/csm/test/plane"
+	"github.com/cassandra-security-manager/csm/test/programs"
 	"github.com/cassandra-security-manager/csm/test/released"
 )
 
 const (
-	root    = "../.."
-	fixture = "testdata/system.tar.gz"
+	root = "../.."
 	// patience bounds a wait that fails.
 	patience = 2 * time.Minute
-)
-
-var built string
-
-// TestMain takes the programs away that today builds. More tests run at once than there are processors: those with the fixture wait for
-// each other.
-func TestMain(m *testing.M) {
-	flag.Parse()
-	err := flag.Set("test.parallel", "4")
-	if err != nil {
-		panic(err)
-	}
-	if built, err = os.MkdirTemp("", "csm-today-"); err != nil {
-		panic(err)
-	}
-	code := m.Run()
-	os.RemoveAll(built)
-	os.Exit(code)
-}
-
-var (
-	build    = sync.OnceValue(func() error { return released.Build(context.Background(), root, built) })
-	buildOld = sync.OnceValues(func() (string, error) { return released.Programs(context.Background(), root) })
 )
 
 // today is the folder with the programs of this source.
 func today(t *testing.T) string {
 	t.Helper()
-	if err := build(); err != nil {
-		t.Fatal(err)
-	}
-	return built
+	return programs.Dir(t)
 }
 
-// old is the folder with the programs of the release.
-func old(t *testing.T) string {
+// building keeps two tests from building the same release.
+var building sync.Mutex
+
+// old is the folder with the programs of a release.
+func old(t *testing.T, release released.Release) string {
 	t.Helper()
-	bin, err := buildOld()
+	building.Lock()
+	defer building.Unlock()
+	bin, err := release.Programs(t.Context(), root)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return bin
 }
 
+// forEachRelease runs a test that needs only what the release stored.
+func forEachRelease(t *testing.T, test func(*testing.T, released.Release)) {
+	for _, release := range released.All {
+		t.Run(release.Name(), func(t *testing.T) { test(t, release) })
+	}
+}
+
+// withReleasedPrograms runs a test that builds the programs of a release: for the latest, and in `make test-full` for all.
+func withReleasedPrograms(t *testing.T, test func(*testing.T, released.Release)) {
+	forEachRelease(t, func(t *testing.T, release released.Release) {
+		if release != released.Latest && os.Getenv("CSM_TEST_FULL") == "" {
+			t.Skip("builds an older release; runs with make test-full")
+		}
+		test(t, release)
+	})
+}
+
 // estate is the system of the fixture in a folder of this test.
 type estate struct {
 	*released.System
-	t *testing.T
+	t       *testing.T
+	release released.Release
 	// late is how far the clock of the programs is ahead.
 	late time.Duration
 }
@@ -87,7 +82,7 @@ func (e *estate) must(err error) {
 }
 
 // unpack lays the fixture out for the controllers of folder bin; nothing runs yet. It waits until no other test uses it: its addresses are fixed.
-func unpack(t *testing.T, bin string) *estate {
+func unpack(t *testing.T, release released.Release, bin string) *estate {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("real programs are left out of -short runs")
@@ -97,10 +92,10 @@ func unpack(t *testing.T, bin string) *estate {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.Close)
-	if err := released.Unpack(fixture, s.Dir); err != nil {
+	if err := released.Unpack(filepath.Join("testdata", release.Name()+".tar.gz"), s.Dir); err != nil {
 		t.Fatal(err)
 	}
-	return &estate{System: s, t: t}
+	return &estate{System: s, t: t, release: release}
 }
 
 // start starts the three controllers and gives the administrator a new certificate, as after every long absence.

@@ -1,3 +1,5 @@
+//go:build linux
+
 package released
 
 import (
@@ -8,18 +10,29 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"github.com/cassandra-security-manager/csm/test/programs"
 )
 
-// Commit is the release.
-const Commit = "92579f9a68a0f3275188752342f3aef2f3e1ab10"
+// Release is a released commit.
+type Release string
 
-// Packages are the programs that the tests run, of the release and of today.
-var Packages = []string{"./controller/cmd/csm-controller", "./controller/cmd/csm", "./agent/cmd/csm-agent", "./test/fleetsim/cmd/fleetsim"}
+const (
+	First  Release = "92579f9a68a0f3275188752342f3aef2f3e1ab10"
+	Second Release = "0e8e2e3043163fb191a2e62b586cdf70f14133b8"
+	Latest         = Second
+)
+
+// All lists the releases, oldest first.
+var All = []Release{First, Second}
+
+// Name is the short form of the commit.
+func (r Release) Name() string { return string(r[:7]) }
 
 // Programs gives the folder with the programs of the release. The first call builds them out of the history of the repository at
 // root; they stay in its build folder, named by the commit.
-func Programs(ctx context.Context, root string) (string, error) {
-	bin, err := filepath.Abs(filepath.Join(root, "build", "released", Commit[:12]))
+func (r Release) Programs(ctx context.Context, root string) (string, error) {
+	bin, err := filepath.Abs(filepath.Join(root, "build", "released", r.Name()))
 	if err != nil {
 		return "", err
 	}
@@ -31,7 +44,7 @@ func Programs(ctx context.Context, root string) (string, error) {
 		return "", err
 	}
 	defer os.RemoveAll(source)
-	if err := Source(ctx, root, source); err != nil {
+	if err := r.Source(ctx, root, source); err != nil {
 		return "", err
 	}
 	// Built beside and renamed, so that a folder of this name is always whole.
@@ -43,8 +56,8 @@ func Programs(ctx context.Context, root string) (string, error) {
 		return "", err
 	}
 	defer os.RemoveAll(half)
-	if err := Build(ctx, source, half); err != nil {
-		return "", fmt.Errorf("building the release %s: %w", Commit, err)
+	if err := programs.Build(ctx, source, half); err != nil {
+		return "", fmt.Errorf("building the release %s: %w", r.Name(), err)
 	}
 	if err := os.Rename(half, bin); err != nil && !os.IsExist(err) {
 		return "", err
@@ -52,24 +65,14 @@ func Programs(ctx context.Context, root string) (string, error) {
 	return bin, nil
 }
 
-// Build builds the programs of a source folder into bin.
-func Build(ctx context.Context, source, bin string) error {
-	c := exec.CommandContext(ctx, "go", append([]string{"build", "-buildvcs=false", "-ldflags=-s -w", "-o", bin + "/"}, Packages...)...)
-	c.Dir, c.Env = source, append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath")
-	if out, err := c.CombinedOutput(); err != nil {
-		return fmt.Errorf("%w: %s", err, out)
-	}
-	return nil
-}
-
 // Source writes the release's source, as the history of the repository at root has it, into a folder.
-func Source(ctx context.Context, root, dir string) error {
-	archive := exec.CommandContext(ctx, "git", "-C", root, "archive", "--format=tar", Commit)
+func (r Release) Source(ctx context.Context, root, dir string) error {
+	archive := exec.CommandContext(ctx, "git", "-C", root, "archive", "--format=tar", string(r))
 	var said bytes.Buffer
 	archive.Stderr = &said
 	tar, err := archive.Output()
 	if err != nil {
-		return missing(ctx, root, strings.TrimSpace(said.String()))
+		return r.missing(ctx, root, strings.TrimSpace(said.String()))
 	}
 	unpack := exec.CommandContext(ctx, "tar", "x", "-C", dir)
 	unpack.Stdin = bytes.NewReader(tar)
@@ -80,7 +83,7 @@ func Source(ctx context.Context, root, dir string) error {
 }
 
 // missing says how to get a commit that this clone does not have.
-func missing(ctx context.Context, root, said string) error {
+func (r Release) missing(ctx context.Context, root, said string) error {
 	get := "clone the repository with its history: these tests build the release from its commit"
 	switch out, err := exec.CommandContext(ctx, "git", "-C", root, "rev-parse", "--is-shallow-repository").Output(); {
 	case err == nil && strings.TrimSpace(string(out)) == "true":
@@ -88,5 +91,5 @@ func missing(ctx context.Context, root, said string) error {
 	case err == nil:
 		get = "get the history of the main branch: git fetch origin"
 	}
-	return fmt.Errorf("the released commit %s is not in this repository: %s (git said: %s)", Commit, get, said)
+	return fmt.Errorf("the released commit %s is not in this repository: %s (git said: %s)", r.Name(), get, said)
 }

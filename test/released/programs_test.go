@@ -32,7 +32,7 @@ func TestACloneWithoutTheReleaseIsToldHowToGetIt(t *testing.T) {
 				t.Fatalf("%s: git %v: %v\n%s", name, args, err, out)
 			}
 		}
-		if err := released.Source(t.Context(), dir, t.TempDir()); err == nil || !strings.Contains(err.Error(), c.want) {
+		if err := released.Latest.Source(t.Context(), dir, t.TempDir()); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

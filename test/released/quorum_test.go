@@ -30,8 +30,12 @@ type mixed struct {
 // work before, in between and after.
 func TestControllersAreReplacedOneByOne(t *testing.T) {
 	t.Parallel()
-	before, after := old(t), today(t)
-	m := &mixed{estate: unpack(t, before), of: map[string]string{}}
+	withReleasedPrograms(t, replaceControllers)
+}
+
+func replaceControllers(t *testing.T, release released.Release) {
+	before, after := old(t, release), today(t)
+	m := &mixed{estate: unpack(t, release, before), of: map[string]string{}}
 	m.start()
 	m.issuers()
 	for _, c := range m.Controllers {

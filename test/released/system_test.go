@@ -11,13 +11,14 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/clock"
+	"github.com/cassandra-security-manager/csm/test/programs"
 	"github.com/cassandra-security-manager/csm/test/released"
 )
 
 // TestTodayGoesOnWithWhatTheReleaseStored starts today's programs on the folders of the release: controllers, agents, contexts of csm.
 func TestTodayGoesOnWithWhatTheReleaseStored(t *testing.T) {
 	t.Parallel()
-	unpack(t, today(t)).goesOn()
+	forEachRelease(t, func(t *testing.T, release released.Release) { unpack(t, release, today(t)).goesOn() })
 }
 
 // TestTheFixtureOpensInYears is the same in a thousand days, when the issuing CAs of the fixture have ended too.
@@ -28,7 +29,7 @@ func TestTheFixtureOpensInYears(t *testing.T) {
 	const late = 1000 * 24 * time.Hour
 	bin := t.TempDir()
 	var packages []string
-	for _, p := range released.Packages {
+	for _, p := range programs.Packages {
 		packages = append(packages, strings.Replace(p, ".", "github.com/cassandra-security-manager/csm", 1))
 	}
 	if err := clock.Build(bin, packages...); err != nil {
@@ -36,9 +37,11 @@ func TestTheFixtureOpensInYears(t *testing.T) {
 	}
 	name, value, _ := strings.Cut(clock.Shift(late), "=")
 	t.Setenv(name, value)
-	e := unpack(t, bin)
-	e.late = late
-	e.goesOn()
+	forEachRelease(t, func(t *testing.T, release released.Release) {
+		e := unpack(t, release, bin)
+		e.late = late
+		e.goesOn()
+	})
 }
 
 // goesOn opens everything in the fixture and changes something in each part.
@@ -53,6 +56,10 @@ func (e *estate) goesOn() {
 	}
 	e.csm("certificate", "revoke", strings.TrimSpace(e.csm("certificate", "search", "shop.example", "-o", "name")), "--reason", "the CA of the release signs one more list")
 	e.copied()
+	if e.release != released.First {
+		e.appliesRules()
+		e.continuesCeremony()
+	}
 	e.wake(e.Bin)
 	e.csm("rollout", "abort", "-c", released.Paused.Cluster, "--reason", "today")
 	e.consistent()
@@ -79,4 +86,28 @@ func (e *estate) copied() {
 		e.t.Fatalf("%d backups are known", len(list.Items))
 	}
 	e.csm("backup", "verify", filepath.Base(list.Items[0].Name), "--wait")
+}
+
+// appliesRules issues by the template of the release, and is refused by its policy.
+func (e *estate) appliesRules() {
+	e.t.Helper()
+	issue := func(name string) (string, error) {
+		csr, err := e.RequestFile(name)
+		e.must(err)
+		return e.Run(e.t.Context(), "certificate", "issue", "--csr", csr, "--ca", "next", "--template", "billing", "-o", "json")
+	}
+	out, err := issue("billing.example")
+	e.must(err)
+	if !strings.Contains(out, "OU=Billing") {
+		e.t.Errorf("the certificate lacks the subject of its template: %s", out)
+	}
+	if _, err := issue("billing.test"); err == nil || !strings.Contains(err.Error(), "must end in .example") {
+		e.t.Errorf("a name that the policy forbids: got %v", err)
+	}
+}
+
+// continuesCeremony verifies the ceremony folder of the release and signs with its shares.
+func (e *estate) continuesCeremony() {
+	e.t.Helper()
+	e.must(e.SignCeremonyCRL(e.t.Context(), 2, e.now()))
 }

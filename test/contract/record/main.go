@@ -1,4 +1,4 @@
-// Command record writes what a commit promises into test/contract/release. Run it when that commit is released:
+// Command record writes what a commit promises into test/contract/releases/NAME. Run it when that commit is released:
 //
 //	go run ./test/contract/record v1.2.0
 package main
@@ -29,7 +29,7 @@ func record(commit string) error {
 	if err != nil {
 		return err
 	}
-	name, err := git("describe", "--tags", "--always", commit)
+	name, err := git("describe", "--tags", "--always", "--abbrev=7", commit)
 	if err != nil {
 		return err
 	}
@@ -45,9 +45,13 @@ func record(commit string) error {
 	if err != nil {
 		return err
 	}
+	dir := filepath.Join(tool, "test/contract/releases", name)
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
 	for _, s := range contract.Surfaces {
 		head := fmt.Sprintf("# The contract of release %s: %s.\n# Written by `go run ./test/contract/record %s`; do not edit it.\n", name, s.Covers, name)
-		if err := os.WriteFile(filepath.Join(tool, "test/contract/release", s.File), []byte(head+texts[s.File]), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, s.File), []byte(head+texts[s.File]), 0o644); err != nil {
 			return err
 		}
 	}

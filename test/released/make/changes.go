@@ -5,7 +5,6 @@ package main
 import (
 	"fmt"
 	"net/http"
-	"os"
 	"path/filepath"
 
 	"github.com/cassandra-security-manager/csm/test/plane"
@@ -90,14 +89,11 @@ func (m *maker) pause() error {
 
 func (m *maker) applications() error {
 	for _, name := range []string{"shop", "stolen"} {
-		request, err := released.Request(name + ".example")
+		csr, err := m.RequestFile(name + ".example")
 		if err != nil {
 			return err
 		}
-		csr, out := filepath.Join(m.Dir, name+".csr"), filepath.Join(m.Dir, name+".pem")
-		if err := os.WriteFile(csr, []byte(request), 0o600); err != nil {
-			return err
-		}
+		out := filepath.Join(m.Dir, name+".pem")
 		if err := m.run([]string{"certificate", "issue", "--csr", csr, "--ca", "next", "--out", out}); err != nil {
 			return err
 		}

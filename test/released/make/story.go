@@ -24,18 +24,20 @@ var rings = []fleetsim.Ring{released.Rotated, released.Paused}
 // maker is the system while its story is told.
 type maker struct {
 	*released.System
-	ctx   context.Context
-	fleet *fleetsim.Fleet
+	ctx     context.Context
+	fleet   *fleetsim.Fleet
+	release released.Release
+	age     time.Duration
 }
 
 // tell makes a system, lets it live a little, and stops it.
-func tell(ctx context.Context, dir, bin string, age time.Duration) error {
+func tell(ctx context.Context, release released.Release, dir, bin string, age time.Duration) error {
 	s, err := released.New(ctx, dir, bin, func() time.Time { return time.Now().Add(-age) })
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	m := &maker{System: s, ctx: ctx}
+	m := &maker{System: s, ctx: ctx, release: release, age: age}
 	for _, step := range []struct {
 		name string
 		do   func() error
@@ -46,6 +48,7 @@ func tell(ctx context.Context, dir, bin string, age time.Duration) error {
 		{"a rotation to its end", m.rotate},
 		{"a rollout that stands in the middle", m.pause},
 		{"certificates of applications, one of them revoked", m.applications},
+		{"a template, a policy and a ceremony", m.rulesAndCeremony},
 		{"what is pending and what is frozen", m.pending},
 		{"a backup, and what it does not hold", m.backup},
 		{"the agents stop", m.stopAgents},
