@@ -9,6 +9,8 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -92,10 +94,12 @@ func (h *harness) restartRing() {
 func (h *harness) planned(plan []string, command ...string) {
 	h.t.Helper()
 	h.eventually(func() error {
-		out, err := h.try(filepath.Join(h.bin, "csm"), append(plan, "-o", "json")...)
-		hash := regexp.MustCompile(`"(?:hash|plan|planHash)": *"([0-9a-f]{16,})"`).FindStringSubmatch(out)
+		c := exec.CommandContext(h.t.Context(), filepath.Join(h.bin, "csm"), plan...)
+		c.Env = append(os.Environ(), "HOME="+h.dir)
+		out, err := c.CombinedOutput()
+		hash := regexp.MustCompile(`plan:? +([0-9a-f]{16,})`).FindStringSubmatch(string(out))
 		if hash == nil {
-			return errors.Join(errors.New("no plan: "+out), err)
+			return errors.Join(errors.New("no plan: "+string(out)), err)
 		}
 		_, err = h.try(filepath.Join(h.bin, "csm"), append(command, "--plan", hash[1])...)
 		return err
@@ -177,7 +181,9 @@ func TestBothAuthenticatorsWorkAsDocumented(t *testing.T) {
 	h.execute(n, apps["dba"], append(statements(1), h.documented("agent.md", `GRANT SELECT ON \S+ TO csm_agent`)...)...)
 	h.askAgents()
 	h.findsNo(n, "cql-login-refused")
-	var clients struct{ Looks []struct{ Reason, Unseen string } }
+	var clients struct {
+		Looks []struct{ Reason, Unseen string }
+	}
 	h.must(h.plane.API.Do(t.Context(), http.MethodGet, "/v1/tenants/default/clusters/prod/clients", nil, &clients))
 	if len(clients.Looks) != 1 || clients.Looks[0].Reason != "" {
 		t.Errorf("the agent does not read the clients: %+v", clients)
