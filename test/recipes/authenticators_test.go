@@ -129,7 +129,9 @@ func TestARingWithAnInternodeAuthenticatorIsTakenOver(t *testing.T) {
 
 	onboard := []string{"cluster", "onboard", "prod", "--reason", "test"}
 	h.planned(append(slices.Clip(onboard), "--dry-run"), onboard...)
-	h.planned([]string{"rotation", "plan", "-c", "prod", "--to", "root"}, "rotation", "start", "-c", "prod", "--to", "root", "--reason", "test")
+	h.planned([]string{"rotation", "plan", "-c", "prod", "--to", "root"},
+		"rotation", "start", "-c", "prod", "--to", "root", "--bake", "0s", "--reason", "test",
+		"--except", "unseen") // these agents have no CQL login, so they cannot list clients
 	for _, n := range h.ring.Nodes {
 		h.until(n, "the take-over", proven)
 	}
