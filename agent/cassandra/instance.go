@@ -86,6 +86,8 @@ type Instance struct {
 	// Process is the running Cassandra where it could be recognised in the process table; zero otherwise. Its absence
 	// proves nothing: Detect asks the ports.
 	Process Process
+	// LinkSources are the local addresses of the internode links that Cassandra has opened. Read leaves them to its caller.
+	LinkSources []netip.Addr
 }
 
 // Section is one TLS section after Cassandra's own computation of defaults.
@@ -121,6 +123,7 @@ type Section struct {
 	inline, inlineTrust bool
 	format              keystore.Format
 	blocks              []Finding
+	rsaOnly             bool
 }
 
 // Active says whether a port of the section speaks TLS at all: it is enabled, or accepts TLS beside plaintext, or may do so.
@@ -155,6 +158,7 @@ type Store struct {
 	Manageable bool
 
 	sections []*Section
+	needsRSA bool
 }
 
 // Port is one TLS port of the instance, with the address a probe on this host connects to.
@@ -228,6 +232,9 @@ func (i *Instance) Facts(running bool) *agentv1.InstanceFacts {
 		Datacenter: i.Datacenter, Rack: i.Rack, Running: running, CassandraVersion: i.Process.Version,
 		Internode: i.Internode.proto(), Client: i.Client.proto(), Jmx: i.JMX.proto(), Authenticator: clip(i.Authenticator, 128), BroadcastRpcAddress: text(i.BroadcastRPC),
 	}
+	for _, a := range i.LinkSources {
+		f.LinkSources = append(f.LinkSources, a.String())
+	}
 	for n, x := range i.Findings {
 		if n == 100 { // the wire's bound
 			break
@@ -249,7 +256,8 @@ func (s *Section) proto() *agentv1.TLSSection {
 	if s.Unknown {
 		return nil
 	}
-	return &agentv1.TLSSection{Enabled: s.Enabled, Optional: s.Optional, Mode: s.Mode, ClientAuth: s.ClientAuth, EndpointVerification: s.EndpointVerification, Factory: clip(s.Factory, 256)}
+	return &agentv1.TLSSection{Enabled: s.Enabled, Optional: s.Optional, Mode: s.Mode, ClientAuth: s.ClientAuth, EndpointVerification: s.EndpointVerification, Factory: clip(s.Factory, 256),
+		RsaOnly: s.rsaOnly}
 }
 
 func clip(s string, n int) string {

@@ -16,10 +16,14 @@ type JMX struct {
 	seen                           bool
 	// agent says that the JVM's own management agent listens, which Cassandra leaves alone.
 	agent bool
+	// keystoreOf and truststoreOf name the stores of the node whose files JMX uses.
+	keystoreOf, truststoreOf string
+	truststoreChanged        bool
 }
 
 func (j JMX) proto() *agentv1.JMXFacts {
-	return &agentv1.JMXFacts{Seen: j.seen, Remote: j.Remote, Port: uint32(j.Port), Tls: j.TLS, ClientAuth: j.ClientAuth, Authenticated: j.Login}
+	return &agentv1.JMXFacts{Seen: j.seen, Remote: j.Remote, Port: uint32(j.Port), Tls: j.TLS, ClientAuth: j.ClientAuth, Authenticated: j.Login,
+		KeystoreOf: j.keystoreOf, TruststoreOf: j.truststoreOf, TruststoreChanged: j.truststoreChanged}
 }
 
 // jvm begins the properties of the JVM's own management agent. Cassandra's server reads some of them too.

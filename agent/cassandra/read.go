@@ -113,6 +113,8 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 	r.stores()
 	r.peers(top)
 	r.weak(top)
+	r.suites(top)
+	r.readers(top)
 	r.finish()
 	return r.inst, r.inst.Findings, nil
 }

@@ -156,7 +156,11 @@ func (t *transaction) preflightNew(context.Context) error {
 			return err
 		}
 	}
-	need, err := union(p.Names, t.site.Instance.RequiredNamesFor(s.Name))
+	required := t.site.Instance.RequiredNamesFor(s.Name)
+	if t.old.key != nil {
+		required.IPs = append(required.IPs, t.site.Instance.VerifiedSources(s, t.old.key.Leaf()).IPs...)
+	}
+	need, err := union(p.Names, required)
 	if err != nil {
 		return err
 	}

@@ -77,7 +77,7 @@ func (t *transaction) prove(ctx context.Context, p pair) error {
 		}
 		first = fault.New(fault.Unavailable, reason, "%s:%d is not proved: %s", port.Address, port.Port, detail).Do("look into Cassandra's log for SSLFactory")
 	}
-	return first
+	return t.blameReload(first)
 }
 
 func proofOf(port cassandra.Port, r probe.Result, now time.Time) *agentv1.Proof {
@@ -107,14 +107,11 @@ func (t *transaction) doReload(ctx context.Context, p pair) error {
 	}
 	out, err := t.i.o.Reloader.Reload(ctx)
 	t.reload = &out
-	switch {
-	case err != nil:
-		t.note = clip("reload: " + err.Error())
-	case out.ExitCode != 0:
-		t.note = clip(fmt.Sprintf("reload: exit %d: %s %s", out.ExitCode, out.Stderr, out.Stdout))
-		err = fault.New(fault.Unavailable, "reload-failed", "the reload command ended with %d", out.ExitCode).Do("%s", t.note)
+	if err == nil && out.ExitCode != 0 {
+		err = reloadFailed(out)
 	}
-	if err != nil {
+	if t.reloadErr = err; err != nil {
+		t.note = clip("reload: " + err.Error())
 		t.i.o.Logger.Warn("the reload command failed; verifying anyway", "store", t.site.Store.Name, "error", err)
 	}
 	return err

@@ -73,6 +73,8 @@ type transaction struct {
 	proofs   []*agentv1.Proof
 	reload   *reload.Output
 	note     string
+	// reloadErr is the error of the last reload command.
+	reloadErr error
 }
 
 func (i *Installer) begin(site Site) (*transaction, func(), error) {

@@ -298,7 +298,7 @@ func (n *Node) plan(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTar
 
 // issue makes the key of a plan, and has its certificate signed.
 func (n *Node) issue(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTarget, p *install.Plan) error {
-	key, err := algorithm.Generate(algorithm.Key(t.KeyAlgorithm), rand.Reader)
+	key, err := algorithm.Generate(s.KeyAlgorithm(algorithm.Key(t.KeyAlgorithm)), rand.Reader)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"path/filepath"
 	"time"
 
@@ -28,6 +29,8 @@ type linkWork struct {
 	asked      time.Time
 	// clients are the connections of applications.
 	clients *links.Book
+	// sources are the local addresses of outgoing links, as last seen.
+	sources []netip.Addr
 }
 
 func (n *Node) openLinks() {

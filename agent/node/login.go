@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cql"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/lease"
+	"github.com/cassandra-security-manager/csm/agent/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -113,8 +114,9 @@ func (n *Node) cqlTLS(inst *cassandra.Instance) (*tls.Config, error) {
 	}
 	address := inst.CQLPort().Address.String()
 	return &tls.Config{
-		MinVersion: tls.VersionTLS12, // Cassandra's side decides; 4.0 on Java 8 speaks no more
-		ServerName: address,
+		MinVersion:   tls.VersionTLS12, // Cassandra's side decides; 4.0 on Java 8 speaks no more
+		CipherSuites: probe.CipherSuites(),
+		ServerName:   address,
 		// The name is checked below, where the certificate is not the one in the node's own store.
 		InsecureSkipVerify: true,
 		VerifyConnection:   func(cs tls.ConnectionState) error { return itself(cs.PeerCertificates, own, anchors, address, now) },

@@ -382,7 +382,8 @@ func (n *Node) look(ctx context.Context, full bool) {
 		if err != nil {
 			n.log.Warn("failed to read cassandra.yaml", "error", err)
 			n.inst, n.stores = nil, nil
-		} else if len(findings) > 0 {
+		} else {
+			inst.LinkSources = n.linkSources(inst)
 			n.log.Debug("cassandra.yaml read", "findings", len(findings))
 		}
 		n.looked = n.o.Clock.Now()
@@ -394,6 +395,9 @@ func (n *Node) look(ctx context.Context, full bool) {
 	was := n.presence
 	n.presence = n.o.Detect(ctx, n.inst)
 	if was != n.presence {
+		if !full {
+			n.looked = time.Time{} // Cassandra came or went: read its command line at the next look
+		}
 		n.pace = firstTick
 		n.ringMoved()
 		n.healthSoon()
@@ -409,6 +413,10 @@ func (n *Node) look(ctx context.Context, full bool) {
 			watched = append(watched, s.KeystorePath, s.TruststorePath, n.installer.Record(n.site(s)))
 		}
 		n.watch.Set(watched...)
+		if pid := n.inst.Process.PID; pid != 0 { // a restart may change what the command line says
+			watched = append(watched, "/proc/"+itoa(int64(pid)))
+		}
+		clear(n.stamps)
 		for _, p := range watched {
 			n.stamps[p] = stamp(p)
 		}

@@ -151,6 +151,7 @@ func (q Request) config(r *Result) *tls.Config {
 	name := q.Address
 	return &tls.Config{
 		MinVersion:         tls.VersionTLS12, // Cassandra's side decides; 4.0 on Java 8 speaks no more
+		CipherSuites:       CipherSuites(),
 		ServerName:         name,
 		InsecureSkipVerify: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {

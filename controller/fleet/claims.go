@@ -166,16 +166,20 @@ func requestFits(n nodeRow, s storeRow, r *agentv1.ClaimMoveRequest) error {
 // budget stops a store that fails again and again at the same wish. A move refused before anything was written is no
 // failure of the node's: the cap on certificates bounds those.
 func budget(a *state.Apply, n nodeRow, s storeRow) error {
-	var failed int
-	if err := a.QueryRow(`SELECT count(*) FROM moves WHERE node = ? AND store = ? AND generation = ? AND state = ? AND outcome IN (?,?) AND closed_ms > ?`,
-		n.name, s.store, s.generation, moveClosed, agentv1.MoveOutcome_MOVE_OUTCOME_ROLLED_BACK, agentv1.MoveOutcome_MOVE_OUTCOME_FAILED, a.Now.Add(-failureWindow).UnixMilli()).Scan(&failed); err != nil {
+	failed, err := countFailures(a.Context(), a.Querier(), n.name, s.store, s.generation, a.Now)
+	if err != nil || failed < maxFailures {
 		return err
-	}
-	if failed < maxFailures {
-		return nil
 	}
 	return fault.New(fault.Exhausted, "gave-up", "store %s of %s failed %d times in a day at generation %d", s.store, resource.Short(n.name), failed, s.generation).
 		Do("see why with `csm node get %s`, put it right, then `csm node renew %s`", resource.Short(n.name), resource.Short(n.name))
+}
+
+func countFailures(ctx context.Context, q state.Querier, node, store string, generation uint64, now time.Time) (failed int, err error) {
+	err = q.QueryRowContext(ctx, `SELECT count(*) FROM moves
+		WHERE node = ? AND store = ? AND generation = ? AND state = ? AND outcome IN (?,?) AND closed_ms > ?`,
+		node, store, generation, moveClosed, agentv1.MoveOutcome_MOVE_OUTCOME_ROLLED_BACK, agentv1.MoveOutcome_MOVE_OUTCOME_FAILED,
+		now.Add(-failureWindow).UnixMilli()).Scan(&failed)
+	return failed, err
 }
 
 // ownClaim ends a claim that the agent can no longer know of, because it has started again or the claim expired, and

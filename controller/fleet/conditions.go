@@ -12,7 +12,7 @@ import (
 // Condition is something about a cluster or a node that a person should know, as long as it is so.
 type Condition struct {
 	// Type is a stable kebab-case word.
-	Type     string `json:"type" doc:"agent-away, agent-suspended, held, not-managed, store-failed, store-contested, store-rolled-back, leaf-expires, leaf-revoked, expires-frozen, removal-proposed, copied-state, or the code of a finding"`
+	Type     string `json:"type" doc:"agent-away, agent-suspended, held, not-managed, store-failed, store-contested, store-rolled-back, leaf-expires, leaf-revoked, expires-frozen, removal-proposed, copied-state, the code of an obstacle, or the code of a finding"`
 	Severity string `json:"severity" enum:"error,warning,info"`
 	// Resource that it is about.
 	Resource string    `json:"resource"`

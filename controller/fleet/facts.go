@@ -16,6 +16,9 @@ type NodeFacts struct {
 	Name, State, StateReason string
 	Connected                bool
 	Transition               time.Time
+	// Names are those that its next certificate carries, and Authority is that of its cluster.
+	Names     Names
+	Authority string
 	// Agent and Instance are nil before the first join.
 	Agent    *agentv1.AgentFacts
 	Instance *agentv1.InstanceFacts
@@ -26,13 +29,14 @@ type NodeFacts struct {
 // not exist is an error.
 func (f *Fleet) Facts(ctx context.Context, cluster string) ([]NodeFacts, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]NodeFacts, error) {
-		if cs, err := f.clusters(ctx, q, `c.name = ?`, 1, cluster); err != nil || len(cs) == 0 {
+		cs, err := f.clusters(ctx, q, `c.name = ?`, 1, cluster)
+		if err != nil || len(cs) == 0 {
 			if err == nil {
 				err = NoCluster(cluster)
 			}
 			return nil, err
 		}
-		list, err := state.Collect(ctx, q, scanFacts, `SELECT n.name, n.instance, coalesce(g.state, 'pending'), coalesce(g.reason, ''), g.facts,
+		list, err := state.Collect(ctx, q, scanFacts, `SELECT n.name, n.names, n.instance, coalesce(g.state, 'pending'), coalesce(g.reason, ''), g.facts,
 			coalesce(g.connected, 0), coalesce(g.transition_ms, 0)
 			FROM nodes n LEFT JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE n.cluster = ? ORDER BY n.name`, cluster)
 		if err != nil {
@@ -40,7 +44,7 @@ func (f *Fleet) Facts(ctx context.Context, cluster string) ([]NodeFacts, error) 
 		}
 		at := map[string]int{}
 		for i := range list {
-			at[list[i].Name] = i
+			at[list[i].Name], list[i].Authority = i, cs[0].Authority
 		}
 		_, err = state.Collect(ctx, q, func(r state.Scanner) (struct{}, error) {
 			var node string
@@ -61,8 +65,12 @@ func (f *Fleet) Facts(ctx context.Context, cluster string) ([]NodeFacts, error) 
 
 func scanFacts(r state.Scanner) (n NodeFacts, err error) {
 	var agent, instance []byte
+	var names string
 	var transition int64
-	if err := r.Scan(&n.Name, &instance, &n.State, &n.StateReason, &agent, &n.Connected, &transition); err != nil {
+	if err := r.Scan(&n.Name, &names, &instance, &n.State, &n.StateReason, &agent, &n.Connected, &transition); err != nil {
+		return n, err
+	}
+	if n.Names, err = NamesFromColumn(names); err != nil {
 		return n, err
 	}
 	n.Transition = state.Time(transition)

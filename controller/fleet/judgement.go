@@ -22,7 +22,7 @@ const (
 // judgement finds one kind of problem. Pure.
 type judgement func(n Node, now time.Time) []Condition
 
-var judgements = []judgement{judgeIdentity, judgeAgent, judgeMode, judgeStore, judgeLeaf, judgeFinding}
+var judgements = []judgement{judgeIdentity, judgeAgent, judgeMode, judgeStore, judgeLeaf, judgeObstacles, judgeFinding}
 
 // judge lists what is wrong with a node, the worst first. A node that was removed on purpose has no problems.
 func judge(n Node, now time.Time) (out []Condition) {
@@ -90,13 +90,14 @@ func judgeMode(n Node, _ time.Time) []Condition {
 func judgeStore(n Node, _ time.Time) (out []Condition) {
 	for _, s := range n.Stores {
 		store := resource.Last(s.Name)
-		switch s.State {
-		case "failed":
+		switch detail, rolledBack := n.rolledBack(s); {
+		case s.State == "failed":
 			out = append(out, n.condition("store-failed", "error", "run `csm-agent doctor` on the node, then `csm node renew "+resource.Short(n.Name)+"`", "the agent could neither install nor restore store %s: %s", store, s.Detail))
-		case "contested":
+		case s.State == "contested":
 			out = append(out, n.condition("store-contested", "error", "stop the other tool, then run `csm-agent release` on the node", "another tool writes store %s: %s", store, s.Detail))
-		case "rolled-back":
-			out = append(out, n.condition("store-rolled-back", "warning", "`csm why "+resource.Short(n.Name)+"` shows the cause; the agent tries again by itself", "the last install of store %s was rolled back: %s", store, s.Detail))
+		case rolledBack:
+			out = append(out, n.condition("store-rolled-back", "warning", "`csm why "+resource.Short(n.Name)+"` shows the cause and what follows",
+				"the last install of store %s was rolled back: %s", store, detail))
 		}
 		if s.Revoked {
 			out = append(out, n.condition("leaf-revoked", "error", "`csm node renew "+resource.Short(n.Name)+"` replaces it", "store %s still holds a certificate that was revoked", store))
@@ -130,6 +131,9 @@ func judgeLeaf(n Node, now time.Time) (out []Condition) {
 // judgeFinding are the errors that the agent found on its host: in cassandra.yaml, in the stores, on the disk, in agent.yaml.
 func judgeFinding(n Node, _ time.Time) (out []Condition) {
 	for _, f := range n.Instance.Findings {
+		if f.Blocks && n.Agent.Mode == "manage" {
+			f.Severity, f.Message = "error", f.Message+"; the agent renews nothing in that store until this is corrected"
+		}
 		if f.Severity == "error" {
 			out = append(out, Condition{Type: f.Code, Severity: "warning", Resource: n.Name, Message: f.Message, Remedy: f.Remedy})
 		}

@@ -20,10 +20,39 @@ type nodeReading struct {
 	blockers blockers
 }
 
-func (f *Fleet) nodeReading(ctx context.Context, q state.Querier) (r *nodeReading, err error) {
-	r = &nodeReading{f: f, q: q, now: f.clock.Now(), lives: map[string]life{}, blockers: blockers{}}
+func newNodeReading(ctx context.Context, q state.Querier, now time.Time) (r *nodeReading, err error) {
+	r = &nodeReading{q: q, now: now, lives: map[string]life{}, blockers: blockers{}}
 	r.freezes, err = FreezesAt(ctx, q, r.now)
 	return r, err
+}
+
+// load adds what the state alone says of a node: stores, freeze, newest move, and the life of its cluster.
+func (r *nodeReading) load(ctx context.Context, n *Node) (err error) {
+	if n.Stores, err = storeViews(ctx, r.q, n.Name); err != nil {
+		return err
+	}
+	n.Frozen = r.freezes.On(n.Name)
+	var known bool
+	if n.life, known = r.lives[n.Cluster]; !known {
+		if n.life, err = lifeOf(ctx, r.q, n.Cluster); err != nil {
+			return err
+		}
+		r.lives[n.Cluster] = n.life
+	}
+	newest, err := readMoves(ctx, r.q, r.now, `m.claim = (SELECT claim FROM moves WHERE node = ? ORDER BY opened DESC LIMIT 1)
+		AND (m.state = 'open' OR m.outcome IN (?,?,?))`, n.Name, int(agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED),
+		int(agentv1.MoveOutcome_MOVE_OUTCOME_ROLLED_BACK), int(agentv1.MoveOutcome_MOVE_OUTCOME_FAILED))
+	if err != nil || len(newest) == 0 {
+		return err
+	}
+	m := &newest[0]
+	if m.State == moveOpen && m.Expires.After(r.now) {
+		n.Claim = m
+		return nil
+	}
+	n.last = m
+	n.failures, err = countFailures(ctx, r.q, n.Name, m.Store, m.Generation, r.now)
+	return err
 }
 
 // assess adds the conditions of a node, and what they are judged by.
@@ -31,35 +60,16 @@ func (r *nodeReading) assess(ctx context.Context, n *Node) (err error) {
 	if n.Agent.Connected && !r.f.holds(n.Agent.Controller) {
 		n.Agent.Connected, n.Agent.orphaned = false, true
 	}
-	if n.Stores, err = storeViews(ctx, r.q, n.Name); err != nil {
+	if err := r.load(ctx, n); err != nil {
 		return err
 	}
 	if err := r.f.markRevoked(ctx, r.q, n.Stores); err != nil {
 		return err
 	}
-	n.Frozen = r.freezes.On(n.Name)
 	if n.Conditions, err = conditions(ctx, r.q, n.Name, n.Frozen, r.now); err != nil {
 		return err
 	}
-	newest, err := r.f.moves(ctx, r.q, `m.claim = (SELECT claim FROM moves WHERE node = ? ORDER BY opened DESC LIMIT 1) AND (m.state = 'open' OR m.outcome = ?)`, n.Name, int(agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED))
-	if err != nil {
-		return err
-	}
-	if len(newest) > 0 {
-		if m := &newest[0]; m.State == moveOpen && m.Expires.After(r.now) {
-			n.Claim = m
-		} else {
-			n.last = m
-		}
-	}
-	l, known := r.lives[n.Cluster]
-	if !known {
-		if l, err = lifeOf(ctx, r.q, n.Cluster); err != nil {
-			return err
-		}
-		r.lives[n.Cluster] = l
-	}
-	if l.released == 0 { // what was let go on purpose has no problems
+	if n.life.released == 0 { // what was let go on purpose has no problems
 		n.Conditions = append(n.Conditions, judge(*n, r.now)...)
 	}
 	worstFirst(n.Conditions)
@@ -85,6 +95,9 @@ func (r *nodeReading) complete(ctx context.Context, n *Node) (err error) {
 	b, err := r.blockers.of(ctx, r.q, n.Name, n.Cluster, r.now.UnixMilli())
 	if err != nil {
 		return err
+	}
+	if all := obstacles(*n); len(all) > 0 {
+		n.Obstacle = &all[0]
 	}
 	n.Why = why(*n, b, r.now)
 	return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/hex"
 	"strconv"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -140,16 +141,15 @@ func (f *Fleet) ListNodes(ctx context.Context, cluster string, p Page) (list []N
 }
 
 func (f *Fleet) nodes(ctx context.Context, q state.Querier, fill func(*nodeReading, context.Context, *Node) error, where string, limit int, args ...any) ([]Node, error) {
-	list, err := state.Collect(ctx, q, scanNodeView, `SELECT n.name, n.cluster, n.uid, n.incarnation, n.names, n.instance, n.created_ms, n.updated_ms, n.revision,
-		coalesce(g.state, 'pending'), coalesce(g.reason, ''), g.facts, coalesce(g.connected, 0), coalesce(g.controller, ''), coalesce(g.transition_ms, 0), coalesce(g.joined_ms, 0)
-		FROM nodes n LEFT JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE `+where+` ORDER BY n.name LIMIT `+strconv.Itoa(limit), args...)
+	list, err := state.Collect(ctx, q, scanNodeView, nodeViewColumns+` WHERE `+where+` ORDER BY n.name LIMIT `+strconv.Itoa(limit), args...)
 	if err != nil {
 		return nil, err
 	}
-	r, err := f.nodeReading(ctx, q)
+	r, err := newNodeReading(ctx, q, f.clock.Now())
 	if err != nil {
 		return nil, err
 	}
+	r.f = f
 	for i := range list {
 		if err := fill(r, ctx, &list[i]); err != nil {
 			return nil, err
@@ -157,6 +157,11 @@ func (f *Fleet) nodes(ctx context.Context, q state.Querier, fill func(*nodeReadi
 	}
 	return list, nil
 }
+
+const nodeViewColumns = `SELECT n.name, n.cluster, n.uid, n.incarnation, n.names, n.instance, n.created_ms, n.updated_ms, n.revision,
+	coalesce(g.state, 'pending'), coalesce(g.reason, ''), g.facts, coalesce(g.connected, 0), coalesce(g.controller, ''),
+	coalesce(g.transition_ms, 0), coalesce(g.joined_ms, 0)
+	FROM nodes n LEFT JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation`
 
 func scanNodeView(r state.Scanner) (n Node, err error) {
 	var names string
@@ -184,7 +189,8 @@ func scanNodeView(r state.Scanner) (n Node, err error) {
 		RPCAddress: c.RpcAddress, StoragePort: c.StoragePort, NativePort: c.NativePort, Datacenter: c.Datacenter, Rack: c.Rack, Version: c.CassandraVersion, Running: c.Running}
 	n.Links, n.Instance.Reload = ring.LinksFrom(n.Name, c.Links), reloadOf(&c)
 	for _, x := range c.Findings {
-		n.Instance.Findings = append(n.Instance.Findings, Finding{Code: x.Code, Severity: x.Severity, Message: x.Message, Remedy: x.Remedy})
+		n.Instance.Findings = append(n.Instance.Findings,
+			Finding{Code: x.Code, Severity: x.Severity, Message: x.Message, Remedy: x.Remedy, Store: x.Store, Blocks: x.Blocks})
 	}
 	return n, nil
 }
@@ -214,7 +220,8 @@ func storeViews(ctx context.Context, q state.Querier, node string) ([]Store, err
 		var st agentv1.InstallState
 		var ks, ts, wanted, leaf, proven, facts []byte
 		var notAfter, renewAt int64
-		if err := r.Scan(&s.Name, &s.Generation, &s.Installed, &s.Reason, &st, &ks, &ts, &wanted, &leaf, &proven, &notAfter, &renewAt, &s.Unproved, &facts); err != nil {
+		if err := r.Scan(&s.Name, &s.Generation, &s.Installed, &s.Reason, &st, &ks, &ts, &wanted, &leaf, &proven, &notAfter, &renewAt, &s.Unproved, &facts,
+			&s.rotating, &s.planned, &s.foreign); err != nil {
 			return s, err
 		}
 		s.State, s.KeystoreHash, s.TruststoreHash, s.Wanted, s.Leaf, s.Proven = stateName(st), hexOf(ks), hexOf(ts), hexOf(wanted), hexOf(leaf), hexOf(proven)
@@ -224,12 +231,15 @@ func storeViews(ctx context.Context, q state.Querier, node string) ([]Store, err
 			return s, fault.Wrap(err, fault.Internal, "bad-row", "facts of %s cannot be read", s.Name)
 		}
 		s.Format, s.KeystorePath, s.TruststorePath, s.Detail = formatName(x.Format), x.KeystorePath, x.TruststorePath, x.Detail
+		s.required = x.GetRequired().GetIps()
 		for _, p := range x.Ports {
 			s.Ports = append(s.Ports, Port{Kind: portName(p.Kind), Address: p.Address, Port: p.Port})
 		}
 		return s, nil
-	}, `SELECT name, generation, installed, reason, state, keystore_sha256, truststore_sha256, wanted_sha256, leaf_sha256, proven_sha256, not_after_ms, renew_at_ms, unproved, facts
-		FROM stores WHERE node = ? ORDER BY store`, node)
+	}, `SELECT name, generation, installed, reason, state, keystore_sha256, truststore_sha256, wanted_sha256, leaf_sha256, proven_sha256, not_after_ms, renew_at_ms, unproved, facts,
+		wish_authority <> '', plan_hash IS NOT NULL,
+		CASE WHEN state = ? AND (leaf_sha256 IS NULL OR leaf_sha256 IS NOT wanted_sha256) THEN NOT `+givenLeaf+` ELSE 0 END
+		FROM stores WHERE node = ? ORDER BY store`, int(agentv1.InstallState_INSTALL_STATE_FOREIGN), node)
 }
 
 // ListMoves reads the newest moves of a node or of a whole cluster, with their proofs. before is the name of the
@@ -240,7 +250,7 @@ func (f *Fleet) ListMoves(ctx context.Context, parent string, p Page) (list []Mo
 		column = "m.node"
 	}
 	list, err = state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]Move, error) {
-		return f.moves(ctx, q, column+` = ? AND (? = '' OR m.opened < (SELECT opened FROM moves WHERE claim = ?)) ORDER BY m.opened DESC LIMIT ?`, parent, p.Token, p.Token, p.size()+1)
+		return readMoves(ctx, q, f.clock.Now(), column+` = ? AND (? = '' OR m.opened < (SELECT opened FROM moves WHERE claim = ?)) ORDER BY m.opened DESC LIMIT ?`, parent, p.Token, p.Token, p.size()+1)
 	})
 	if len(list) > p.size() {
 		list = list[:p.size()]
@@ -252,7 +262,7 @@ func (f *Fleet) ListMoves(ctx context.Context, parent string, p Page) (list []Mo
 // GetMove reads one move by its claim.
 func (f *Fleet) GetMove(ctx context.Context, claim string) (Move, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (Move, error) {
-		ms, err := f.moves(ctx, q, `m.claim = ?`, claim)
+		ms, err := readMoves(ctx, q, f.clock.Now(), `m.claim = ?`, claim)
 		if err == nil && len(ms) == 0 {
 			err = fault.New(fault.NotFound, "no-move", "there is no move %.64q", claim)
 		}
@@ -263,8 +273,7 @@ func (f *Fleet) GetMove(ctx context.Context, claim string) (Move, error) {
 	})
 }
 
-func (f *Fleet) moves(ctx context.Context, q state.Querier, rest string, args ...any) ([]Move, error) {
-	now := f.clock.Now().UnixMilli()
+func readMoves(ctx context.Context, q state.Querier, now time.Time, rest string, args ...any) ([]Move, error) {
 	list, err := state.Collect(ctx, q, func(r state.Scanner) (m Move, err error) {
 		var kind agentv1.MoveKind
 		var outcome agentv1.MoveOutcome
@@ -275,7 +284,7 @@ func (f *Fleet) moves(ctx context.Context, q state.Querier, rest string, args ..
 		}
 		m.Kind, m.Outcome, m.Before, m.After, m.Seconds = kindName(kind), outcomeName(outcome), hexOf(before), hexOf(after), float64(took)/1000
 		m.Opened, m.Expires, m.Closed = state.Time(opened), state.Time(expires), state.Time(closed)
-		if m.State == moveOpen && expires <= now {
+		if m.State == moveOpen && expires <= now.UnixMilli() {
 			m.State = moveLapsed
 		}
 		if len(issued) > 0 {

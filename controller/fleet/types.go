@@ -68,13 +68,17 @@ type Node struct {
 	Claim      *Move           `json:"claim,omitempty" doc:"the open claim, if there is one"`
 	Frozen     *Freeze         `json:"frozen,omitempty"`
 	Conditions []Condition     `json:"conditions,omitempty"`
+	Obstacle   *Obstacle       `json:"obstacle,omitempty" doc:"the first thing that an operator must do before its certificates can change"`
 	// Why says in a sentence what the node is waiting for, or that it is as it should be.
 	Why        string    `json:"why"`
 	CreateTime time.Time `json:"createTime"`
 	UpdateTime time.Time `json:"updateTime"`
 	Revision   uint64    `json:"revision"`
 
-	last *Move // the newest, where its agent refused it
+	life life
+	// last is the newest move if it has ended without success; failures counts those that the budget of its store counts.
+	last     *Move
+	failures int
 }
 
 // States of an agent's identity.
@@ -129,6 +133,8 @@ type Finding struct {
 	Severity string `json:"severity"`
 	Message  string `json:"message"`
 	Remedy   string `json:"remedy,omitempty"`
+	Store    string `json:"store,omitempty" doc:"store that it concerns; empty: the whole node"`
+	Blocks   bool   `json:"blocks,omitempty" doc:"the agent does not write the store because of it"`
 }
 
 // Store is the wish for one keystore and truststore pair, and what is there.
@@ -156,6 +162,11 @@ type Store struct {
 	Revoked bool `json:"revoked,omitempty" doc:"the certificate in place was revoked"`
 	// Unproved: a renewal was handed out and its proof is outstanding; other nodes of the cluster wait for it.
 	Unproved bool `json:"unproved,omitempty"`
+
+	foreign  bool     // the files hold no leaf that CSM issued for this store
+	rotating bool     // a rotation has named the authority of its next leaf
+	planned  bool     // a rollout asked for its newest generation, and decides whether a failed move is retried
+	required []string // addresses without which the agent refuses a certificate
 }
 
 // Port is a TLS port of a node.

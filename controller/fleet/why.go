@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -15,22 +13,19 @@ type policy func(n Node, b *blocking, now time.Time) string
 
 // why explains where a node stands, in one sentence. Pure.
 func why(n Node, b *blocking, now time.Time) string {
-	for _, p := range []policy{whyGone, whyAgent, whyBroken, whyMoving, whyTurnedBack, whyNothing, whyHeld, whyWave, whyRefused, whyUnproved} {
+	said := "the agent is about to claim its move"
+	for _, p := range []policy{whyGone, whyMembership, whyAgent, whyFailed, whyMoving, whyObstacle, whyTurnedBack, whyForeign, whyNothing,
+		whyHeld, whyWave, whyRefused, whyUnproved} {
 		if s := p(n, b, now); s != "" {
-			return s + stopped(n, s)
+			said = s
+			break
 		}
 	}
-	return "the agent is about to claim its move"
-}
-
-// stopped adds a freeze or a HOLD file to an answer that does not speak of it: whoever looks at a node sees it.
-func stopped(n Node, said string) string {
-	switch held := whyHeld(n, nil, time.Time{}); {
-	case held == said, n.Frozen == nil && n.Agent.Hold == "":
-		return ""
-	default:
-		return "; " + held
+	// A freeze or a HOLD file is shown beside any other answer.
+	if held := whyHeld(n, b, now); held != said && (n.Frozen != nil || n.Agent.Hold != "") {
+		said += "; " + held
 	}
+	return said
 }
 
 // whyGone tells of a node whose peers no longer see it; its agent may well be there.
@@ -43,12 +38,15 @@ func whyGone(n Node, _ *blocking, _ time.Time) string {
 	return ""
 }
 
+func whyMembership(n Node, _ *blocking, _ time.Time) string {
+	if o := membershipObstacle(n); o != nil {
+		return o.sentence()
+	}
+	return ""
+}
+
 func whyAgent(n Node, _ *blocking, _ time.Time) string {
 	switch {
-	case n.State == Pending:
-		return "no agent has joined yet: start it with a join token"
-	case n.State != Active:
-		return fmt.Sprintf("the agent is %s: %s", n.State, n.StateReason)
 	case n.Claim == nil && !n.Agent.Connected && n.Agent.Transition.IsZero():
 		return "the agent has joined and has not connected yet"
 	case n.Claim == nil && n.Agent.orphaned:
@@ -61,18 +59,27 @@ func whyAgent(n Node, _ *blocking, _ time.Time) string {
 	return ""
 }
 
-func whyBroken(n Node, _ *blocking, _ time.Time) string {
+func whyFailed(n Node, _ *blocking, _ time.Time) string {
 	for _, s := range n.Stores {
-		switch s.State {
-		case "failed":
-			return fmt.Sprintf("store %s could neither go forward nor back: a person is needed: %s", resource.Last(s.Name), s.Detail)
-		case "contested":
-			return "another tool writes the files: stop it, then restart the agent"
-		case "foreign":
-			if s.Installed > 0 && s.Wanted == "" { // CSM never gave this store a leaf
-				return "trusts our CA beside its own; its certificate is that of another CA"
-			}
-			return "the files were not written by CSM and are left alone"
+		if s.State == "failed" {
+			return fmt.Sprintf("store %s could neither go forward nor back: %s; run `csm-agent doctor` on the node", resource.Last(s.Name), s.Detail)
+		}
+	}
+	return ""
+}
+
+func whyObstacle(n Node, _ *blocking, _ time.Time) string {
+	if all := storeObstacles(n); len(all) > 0 {
+		return all[0].sentence()
+	}
+	return ""
+}
+
+// whyForeign describes a store that has taken our anchors and waits for its turn in the take-over.
+func whyForeign(n Node, _ *blocking, _ time.Time) string {
+	for _, s := range n.Stores {
+		if s.foreign && s.Installed >= s.Generation {
+			return trustsBoth
 		}
 	}
 	return ""
@@ -89,13 +96,27 @@ func whyMoving(n Node, _ *blocking, _ time.Time) string {
 	return words
 }
 
-func whyTurnedBack(n Node, _ *blocking, _ time.Time) string {
+func whyTurnedBack(n Node, b *blocking, now time.Time) string {
 	for _, s := range n.Stores {
-		if s.State == "rolled-back" {
-			return fmt.Sprintf("the last install of store %s was rolled back: %s; the agent tries again after a pause that doubles", resource.Last(s.Name), s.Detail)
+		detail, rolledBack := n.rolledBack(s)
+		if !rolledBack {
+			continue
 		}
+		said := fmt.Sprintf("the last install of store %s was rolled back: %s", resource.Last(s.Name), detail)
+		if whyHeld(n, b, now) == "" && !s.planned {
+			said += "; the agent tries again after a pause that doubles"
+		}
+		return said
 	}
 	return ""
+}
+
+// rolledBack says why the last install of a store was rolled back. A store with another CA's leaf keeps the state foreign.
+func (n Node) rolledBack(s Store) (detail string, is bool) {
+	if m := n.lastMoveOf(s); m != nil && m.Outcome == "rolled-back" && s.State == "foreign" {
+		return m.Detail, true
+	}
+	return s.Detail, s.State == "rolled-back"
 }
 
 // moves tells whether a store of the node is due for a new certificate.
@@ -135,17 +156,11 @@ func worst(n Node, or string) string {
 }
 
 func whyHeld(n Node, _ *blocking, _ time.Time) string {
-	switch {
-	case n.Frozen != nil:
-		until := ""
-		if !n.Frozen.Until.IsZero() {
-			until = " until " + n.Frozen.Until.Format(time.RFC3339)
-		}
-		return fmt.Sprintf("frozen (%s)%s by %s: %s", n.Frozen.Scope, until, n.Frozen.Actor, n.Frozen.Reason)
-	case n.Agent.Hold != "":
-		return "held by a HOLD file on the node: " + n.Agent.Hold
-	case n.Agent.Mode != "manage":
-		return "the agent only does what mode " + n.Agent.Mode + " allows: set mode: manage in its agent.yaml"
+	if z := n.Frozen; z != nil && !z.Until.IsZero() {
+		return fmt.Sprintf("frozen (%s) until %s by %s: %s", z.Scope, z.Until.Format(time.RFC3339), z.Actor, z.Reason)
+	}
+	if o := stopObstacle(n); o != nil {
+		return o.sentence()
 	}
 	return ""
 }
@@ -162,13 +177,9 @@ func whyWave(_ Node, b *blocking, _ time.Time) string {
 
 // whyRefused tells what the agent itself holds against what it is told, as it said when it last tried.
 func whyRefused(n Node, _ *blocking, _ time.Time) string {
-	m := n.last
-	if m == nil || m.Outcome != outcomeName(agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED) {
-		return ""
-	}
 	for _, s := range n.Stores {
-		if resource.Last(s.Name) == m.Store && s.Generation == m.Generation {
-			return fmt.Sprintf("its agent refused the move of store %s at %s, and tries again by itself: %s", m.Store, m.Closed.Format(time.RFC3339), m.Detail)
+		if m := n.lastMoveOf(s); m != nil && m.Outcome == "refused" {
+			return fmt.Sprintf("its agent refused the move of store %s at %s, and will retry: %s", m.Store, m.Closed.Format(time.RFC3339), m.Detail)
 		}
 	}
 	return ""

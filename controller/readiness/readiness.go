@@ -3,12 +3,16 @@
 package readiness
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/issuance/rulebook"
+	"github.com/cassandra-security-manager/csm/controller/issuance/template"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -23,24 +27,43 @@ type Inventory interface {
 	Found(ctx context.Context, f ledger.FoundFilter, p ledger.Page) ([]ledger.Found, string, error)
 }
 
+// Sources are what the report is made from. Rules may be nil.
+type Sources struct {
+	Fleet  Facts
+	Ledger Inventory
+	Rules  *rulebook.Rulebooks
+}
+
 // pageSize of the inventory; a page of certificates is all that is in memory beside what is kept of them.
 const pageSize = 1000
 
 // Cluster reports on a cluster by its full name, as of now. The certificate of a CA that lies on each node is read once.
-func Cluster(ctx context.Context, facts Facts, inventory Inventory, cluster string, now time.Time) (readiness.Report, error) {
-	all, err := facts.Facts(ctx, cluster)
+func (s Sources) Cluster(ctx context.Context, cluster string, now time.Time) (readiness.Report, error) {
+	return s.report(ctx, cluster, "", now)
+}
+
+// report assumes that authority signs the next certificates; empty is the cluster's own.
+func (s Sources) report(ctx context.Context, cluster, authority string, now time.Time) (readiness.Report, error) {
+	all, err := s.Fleet.Facts(ctx, cluster)
 	if err != nil {
 		return readiness.Report{}, err
+	}
+	var keys []algorithm.Key
+	if len(all) > 0 {
+		if keys, err = s.allowedKeys(ctx, cluster, cmp.Or(authority, all[0].Authority)); err != nil {
+			return readiness.Report{}, err
+		}
 	}
 	nodes := make([]readiness.Node, len(all))
 	at := map[string]*readiness.Node{}
 	for i, n := range all {
 		nodes[i] = readiness.Node{Name: n.Name, State: n.State, StateReason: n.StateReason, Connected: n.Connected, Since: n.Transition, Agent: n.Agent, Instance: n.Instance, Stores: n.Stores}
+		nodes[i].Names, nodes[i].AllowedKeys = &readiness.HostNames{DNS: n.Names.DNS, IPs: n.Names.IPs}, keys
 		at[n.Name] = &nodes[i]
 	}
 	parsed := map[string]*readiness.Parsed{}
 	for token := ""; ; {
-		page, next, err := inventory.Found(ctx, ledger.FoundFilter{Tenant: resource.Segment(cluster, "tenants"), Cluster: cluster}, ledger.Page{Size: pageSize, Token: token})
+		page, next, err := s.Ledger.Found(ctx, ledger.FoundFilter{Tenant: resource.Segment(cluster, "tenants"), Cluster: cluster}, ledger.Page{Size: pageSize, Token: token})
 		if err != nil {
 			return readiness.Report{}, err
 		}
@@ -64,4 +87,19 @@ func Cluster(ctx context.Context, facts Facts, inventory Inventory, cluster stri
 		}
 	}
 	return readiness.Judge(nodes, now), nil
+}
+
+// allowedKeys are those of the template for the nodes of a cluster; nil when it does not limit them.
+func (s Sources) allowedKeys(ctx context.Context, cluster, authority string) ([]algorithm.Key, error) {
+	if s.Rules == nil {
+		return nil, nil
+	}
+	book, err := s.Rules.For(ctx, resource.Segment(cluster, "tenants"))
+	if err != nil {
+		return nil, err
+	}
+	if t := template.Choose(book.Templates, fleet.TemplateNode, resource.Last(cluster), resource.Last(authority)); t != nil {
+		return t.Algorithms, nil
+	}
+	return nil, nil
 }

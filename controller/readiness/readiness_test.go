@@ -70,7 +70,7 @@ func TestAllPagesOfTheInventoryAreJudgedWithTheirNode(t *testing.T) {
 		inv.all = append(inv.all, ledger.Found{Node: name, Path: "/k", SHA256: hex.EncodeToString(sum[:]), DER: der, HasPrivateKey: true})
 	}
 	inv.all = append(inv.all, ledger.Found{Node: "tenants/t/clusters/c/nodes/gone", SHA256: hex.EncodeToString(sum[:]), DER: der})
-	r, err := readiness.Cluster(context.Background(), f, inv, "tenants/t/clusters/c", now)
+	r, err := readiness.Sources{Fleet: f, Ledger: inv}.Cluster(context.Background(), "tenants/t/clusters/c", now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,10 +87,10 @@ func TestAllPagesOfTheInventoryAreJudgedWithTheirNode(t *testing.T) {
 		t.Errorf("%d nodes, %d pages", r.Total, inv.pages)
 	}
 	inv.fails = true
-	if _, err := readiness.Cluster(context.Background(), f, inv, "tenants/t/clusters/c", now); !fault.Is(err, fault.Unavailable) {
+	if _, err := (readiness.Sources{Fleet: f, Ledger: inv}).Cluster(context.Background(), "tenants/t/clusters/c", now); !fault.Is(err, fault.Unavailable) {
 		t.Errorf("half an inventory is judged as a whole one: %v", err)
 	}
-	if _, err := readiness.Cluster(context.Background(), facts(nil), inv, "tenants/t/clusters/c", now); !fault.Is(err, fault.NotFound) {
+	if _, err := (readiness.Sources{Fleet: facts(nil), Ledger: inv}).Cluster(context.Background(), "tenants/t/clusters/c", now); !fault.Is(err, fault.NotFound) {
 		t.Errorf("a cluster that is not there: %v", err)
 	}
 }

@@ -36,6 +36,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/people"
 	"github.com/cassandra-security-manager/csm/controller/people/peopleapi"
+	"github.com/cassandra-security-manager/csm/controller/readiness"
 	"github.com/cassandra-security-manager/csm/controller/state"
 	"github.com/cassandra-security-manager/csm/controller/system/systemapi"
 	"github.com/cassandra-security-manager/csm/controller/systemca"
@@ -145,15 +146,20 @@ func (s Services) rules() feature.Feature {
 }
 
 func (s Services) fleet() feature.Feature {
-	return fleetapi.Feature(fleetapi.Deps{Fleet: s.Fleet, Joining: s.Joining, Rollouts: s.Rollouts, Rotations: s.Rotations, Authorities: s.Authorities, Ledger: s.Ledger})
+	return fleetapi.Feature(fleetapi.Deps{Fleet: s.Fleet, Joining: s.Joining, Rollouts: s.Rollouts, Rotations: s.Rotations, Authorities: s.Authorities,
+		Readiness: s.readiness()})
 }
 
 func (s Services) rollout() feature.Feature {
-	return rolloutapi.Feature(rolloutapi.Deps{Rollouts: s.Rollouts, Fleet: s.Fleet})
+	return rolloutapi.Feature(rolloutapi.Deps{Rollouts: s.Rollouts, Fleet: s.Fleet, Readiness: s.readiness()})
 }
 
 func (s Services) rotation() feature.Feature {
-	return rotationapi.Feature(rotationapi.Deps{Rotations: s.Rotations})
+	return rotationapi.Feature(rotationapi.Deps{Rotations: s.Rotations, Readiness: s.readiness()})
+}
+
+func (s Services) readiness() readiness.Sources {
+	return readiness.Sources{Fleet: s.Fleet, Ledger: s.Ledger, Rules: s.Rules}
 }
 
 func (s Services) people() feature.Feature {

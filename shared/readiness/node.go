@@ -64,28 +64,6 @@ func (j *judge) configuration() {
 	}
 }
 
-// jmx says whether somebody can listen to, or command, the node over JMX. Cassandra never reads JMX's stores again.
-func (j *judge) jmx() {
-	x := j.node.Instance.GetJmx()
-	if x == nil || !x.Seen {
-		j.unseen("JMX", "the command line of the running Cassandra cannot be seen by the agent", "start Cassandra, and run the agent as its user")
-		return
-	}
-	where := fmt.Sprintf("port %d", x.Port)
-	if !x.Remote {
-		return // bound to loopback: who is on the host is in already
-	}
-	if !x.Authenticated {
-		j.add(Concern{Severity: Error, Code: "jmx-open", Message: "anyone who reaches the JMX port commands the node", Evidence: where, Remedy: "in cassandra-env.sh set LOCAL_JMX=yes, or com.sun.management.jmxremote.authenticate=true (a password file alone asks for no password); where cassandra.yaml has jmx_server_options (6.0), set remote: false or authenticate: true there"})
-	}
-	if !x.Tls {
-		j.add(Concern{Severity: Error, Code: "jmx-plaintext", Message: "remote JMX is not encrypted: passwords cross the network in clear", Evidence: where, Remedy: "in cassandra-env.sh set com.sun.management.jmxremote.ssl=true, or LOCAL_JMX=yes without TLS; in jmx_server_options (6.0) enable jmx_encryption_options, or set remote: false"})
-		return
-	}
-	j.add(Concern{Severity: Warning, Code: "jmx-not-reloaded", Message: "the certificate of JMX is read once: a renewed one needs a restart of Cassandra", Evidence: where,
-		Remedy: "plan it with the next rolling restart, or keep JMX on loopback"})
-}
-
 // clients reports who speaks plaintext CQL.
 func (j *judge) clients() {
 	i := j.node.Instance

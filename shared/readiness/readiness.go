@@ -13,6 +13,7 @@ import (
 	"time"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
@@ -73,6 +74,10 @@ type Node struct {
 	Instance *agentv1.InstanceFacts
 	Stores   []*agentv1.StoreFacts
 	Found    []Found
+	// Names are those that the node's next certificate carries; nil where they are not known.
+	Names *HostNames
+	// AllowedKeys are the kinds of key that its template allows; empty allows all.
+	AllowedKeys []algorithm.Key
 }
 
 // Concern is one thing to know, with what shows it and what to do.
@@ -112,6 +117,8 @@ type NodeReport struct {
 	Findings  []Concern `json:"findings"`
 	Expires   []Expiry  `json:"expires,omitempty" doc:"the nearest first"`
 	Unseen    []Unseen  `json:"unseen,omitempty"`
+	// MissingNames is nil when nothing is missing.
+	MissingNames *HostNames `json:"missingNames,omitempty" doc:"names that the node has or needs today and that its next certificate would lack"`
 }
 
 // Report is how a cluster stands.
@@ -174,7 +181,8 @@ type judge struct {
 type check func(*judge)
 
 // checks in the order in which findings of one severity are told.
-var checks = []check{(*judge).membership, (*judge).configuration, (*judge).version, (*judge).jmx, (*judge).clients, (*judge).stores, (*judge).otherFiles}
+var checks = []check{(*judge).membership, (*judge).configuration, (*judge).version, (*judge).jmx, (*judge).clients, (*judge).stores,
+	(*judge).nextNames, (*judge).nextKey, (*judge).otherFiles}
 
 func (j *judge) add(f Concern) { j.report.Findings = append(j.report.Findings, f) }
 

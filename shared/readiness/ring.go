@@ -9,6 +9,7 @@ import (
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // leaf of a store that links between nodes use, with the anchors that it chains to.
@@ -26,6 +27,10 @@ type ring struct {
 	leaves []*leaf
 	// used are the anchors that some certificate chains to.
 	used map[[sha256.Size]byte]bool
+	// addresses are those that some node needs in its own certificate.
+	addresses map[string]bool
+	// rsaOnly are the nodes that can open links only to peers with an RSA key.
+	rsaOnly []string
 
 	subjects map[string][]*Parsed // CAs and self-signed certificates by subject
 	chains   map[[sha256.Size]byte]map[[sha256.Size]byte]bool
@@ -33,7 +38,7 @@ type ring struct {
 
 func newRing(nodes []Node) *ring {
 	r := &ring{certificates: map[[sha256.Size]byte]*Parsed{}, keys: map[[sha256.Size]byte][]*Node{}, used: map[[sha256.Size]byte]bool{},
-		subjects: map[string][]*Parsed{}, chains: map[[sha256.Size]byte]map[[sha256.Size]byte]bool{}}
+		addresses: map[string]bool{}, subjects: map[string][]*Parsed{}, chains: map[[sha256.Size]byte]map[[sha256.Size]byte]bool{}}
 	for i := range nodes {
 		n := &nodes[i]
 		for _, f := range n.Found {
@@ -48,7 +53,13 @@ func newRing(nodes []Node) *ring {
 	}
 	for i := range nodes {
 		n := &nodes[i]
+		if s := n.Instance.GetInternode(); s.GetEnabled() && s.GetRsaOnly() {
+			r.rsaOnly = append(r.rsaOnly, resource.Last(n.Name))
+		}
 		for _, s := range n.Stores {
+			for _, ip := range s.GetRequired().GetIps() {
+				r.addresses[ip] = true
+			}
 			if l := n.leaf(s); l != nil && s.Store != "client" {
 				r.leaves = append(r.leaves, &leaf{node: n, store: s.Store, anchors: r.chain(l.Parsed)})
 			}

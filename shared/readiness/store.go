@@ -72,6 +72,9 @@ func first(a, b string) string {
 func (j *judge) certificates(s *agentv1.StoreFacts) {
 	leaf := j.node.leaf(s)
 	if leaf == nil {
+		if len(s.LeafSha256) > 0 {
+			j.unseen("certificates", "the agent's inventory does not have the certificate of store "+s.Store+" yet", "wait for its next scan")
+		}
 		return
 	}
 	j.expires(s, "leaf", leaf.Parsed, s.KeystorePath)
@@ -128,7 +131,7 @@ func (j *judge) names(s *agentv1.StoreFacts, leaf *Found) {
 		return
 	}
 	f := Concern{Severity: Warning, Code: "names-missing", Store: s.Store, Message: "the certificate lacks " + have.Missing(want).String() + ": require_endpoint_verification, and drivers that verify names, would refuse this node",
-		Evidence: "it carries " + first(have.String(), "no names"), Remedy: "a certificate of CSM carries them; keep endpoint verification off until then"}
+		Evidence: "it carries " + first(have.String(), "no names"), Remedy: "CSM installs only certificates that carry them; keep endpoint verification off until then"}
 	if i := j.node.Instance; s.Store != "client" && i.GetInternode().GetEndpointVerification() {
 		f.Severity, f.Message = Blocker, "endpoint verification is on and the certificate lacks "+have.Missing(want).String()+": links to this node fail when they reconnect"
 		f.Remedy = "renew the certificate with these names before any restart"

@@ -90,6 +90,16 @@ type Node struct {
 	Claim      *Move
 	Frozen     *Freeze
 	Conditions []Condition
+	Obstacle   *Obstacle
+}
+
+// Obstacle is a state of a node that only an operator can end.
+type Obstacle struct{ Code, Store, Message, Remedy string }
+
+// Risk is what the new certificates of a plan would break.
+type Risk struct {
+	Severity, Code, Message, Remedy string
+	Nodes                           []string
 }
 
 // Links is the internode connections of a node that use an old certificate.

@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
-	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/controller/readiness"
 )
 
 // Deps are the packages behind the routes.
@@ -21,7 +21,7 @@ type Deps struct {
 	Rollouts    *rollout.Rollouts
 	Rotations   *rotation.Rotations
 	Authorities *authority.Authorities
-	Ledger      ledger.Ledger
+	Readiness   readiness.Sources
 }
 
 type api struct {

@@ -258,7 +258,13 @@ func (s *api) underWay(ctx context.Context, n *Node) (err error) {
 	if p := n.Rollout; p != nil {
 		n.Why += "; rollout " + resource.Last(p.Rollout) + " (" + p.State + "), wave " + p.Wave + ": " + p.Phase
 		for _, r := range p.Awaits {
-			n.Why += "; " + r.Message
+			switch {
+			case r.Obstacle != "" && r.Node == n.Name: // the node has said it
+			case r.Obstacle != "" || r.Code == rollout.Halted || r.Code == rollout.Paused:
+				n.Why += "; " + r.Message + "; " + r.Remedy
+			default:
+				n.Why += "; " + r.Message
+			}
 		}
 	}
 	if n.Rotation, err = s.Rotations.PartOf(ctx, n.Cluster, n.Name); err != nil || n.Rotation == nil {

@@ -7,7 +7,6 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/api/rest"
-	controller "github.com/cassandra-security-manager/csm/controller/readiness"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
 )
 
@@ -25,7 +24,7 @@ func (s *api) readiness() {
 			rest.ClusterPath
 			rest.Read
 		}) (*rest.Body[Readiness], error) {
-			r, err := controller.Cluster(ctx, s.Fleet, s.Ledger, in.Name(), s.Clock.Now().UTC())
+			r, err := s.Readiness.Cluster(ctx, in.Name(), s.Clock.Now().UTC())
 			return &rest.Body[Readiness]{Body: Readiness{Name: in.Name(), Report: r}}, err
 		})
 }

@@ -1,6 +1,7 @@
 package fleetcli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -248,7 +249,8 @@ func nodeRenew(a *cli.App) *cobra.Command {
 	var store string
 	c := &cobra.Command{Use: "renew NODE", Short: "Renew the certificates of a node", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
 		Long: "The node creates a new key, gets a certificate, installs and reloads it, and a neighbour verifies it. With --wait the command shows progress:\n" +
-			"exit code 0 when the certificate is verified, 1 when it was rolled back or failed, 3 when the node refused it, 9 when --timeout ended first.",
+			"exit code 0 when the certificate is verified, 1 when it was rolled back or failed, 3 when the node refused it, 9 when --timeout ended first\n" +
+			"or an operator must act.",
 		Example: "  csm node renew prod-eu/n7 --wait --timeout 5m\n  csm node renew prod-eu/n7 --store client --reason 'key rotation'"}
 	c.Flags().StringVar(&store, "store", "", "only this keystore (default all)")
 	return a.Run(c, func(s *cli.Session, args []string) error {
@@ -286,6 +288,10 @@ func waitForNode(s *cli.Session, name, store string, n view.Node, generation uin
 	moved := false
 	var raw json.RawMessage
 	line.Show("%s: %s", cli.Short(name), n.Why)
+	if err := stuck(n, store); err != nil {
+		line.Done()
+		return n, nil, err
+	}
 	err := s.WatchFrom(ctx, resource.Parent(name)+"/nodes", generation, func(e cli.Event) error {
 		if e.Type != "BOOKMARK" {
 			var seen view.Node
@@ -303,16 +309,42 @@ func waitForNode(s *cli.Session, name, store string, n view.Node, generation uin
 		if err == nil && n.Claim == nil {
 			err = refusedMove(s, name, store, generation)
 		}
-		return err
+		return cmp.Or(err, stuck(n, store))
 	})
 	line.Done()
 	if err != nil && s.Cmd.Context().Err() == nil && ctx.Err() != nil {
-		return n, raw, fault.New(fault.Running, "still-running", "%s has not finished: %s", cli.Short(name), n.Why).Do("it continues by itself; see `csm why %s`", cli.Short(name))
+		return n, raw, timedOut(n)
 	}
 	if err == nil && raw == nil {
 		n, raw, err = cli.Read[view.Node](s, name, nil)
 	}
 	return n, raw, err
+}
+
+// stuck is the error for a node whose renewal is not worth waiting for, or nil.
+func stuck(n view.Node, store string) error {
+	switch o := n.Obstacle; {
+	case o == nil, n.Claim != nil, !cli.EndsWait(o.Code), store != "" && o.Store != "" && o.Store != store:
+		return nil
+	case o.Code == "store-contested": // outcome has an exit code for it
+		return nil
+	}
+	return cli.NeedsOperator(n.Name, n.Obstacle.Message, n.Obstacle.Remedy)
+}
+
+// timedOut is the error when --timeout ends before the renewal.
+func timedOut(n view.Node) error {
+	name := cli.Short(n.Name)
+	err := fault.New(fault.Running, "still-running", "%s has not finished: %s", name, n.Why)
+	switch {
+	case n.Claim != nil:
+		return err.Do("it continues by itself; see `csm why %s`", name)
+	case n.Obstacle != nil:
+		return cli.NeedsOperator(n.Name, n.Obstacle.Message, n.Obstacle.Remedy)
+	case !n.Agent.Connected:
+		return err.Do("it continues when the agent connects; run `csm-agent doctor` on the node")
+	}
+	return err.Do("the request stays; see `csm why %s`", name)
 }
 
 // refusedMove finds a move of this generation that the node itself refused: nothing was written, and what it says has to

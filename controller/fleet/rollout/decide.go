@@ -18,6 +18,8 @@ type Reason struct {
 	Message string `json:"message"`
 	// Remedy is what to do about it, if anything.
 	Remedy string `json:"remedy,omitempty"`
+	// Obstacle is set for readers only, never in Apply.
+	Obstacle string `json:"obstacle,omitempty" doc:"set when only an operator can end it: the code of the node's obstacle"`
 	// Since when this node stands so; Until when it ends by time alone.
 	Since time.Time `json:"since,omitzero"`
 	Until time.Time `json:"until,omitzero"`

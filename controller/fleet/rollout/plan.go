@@ -59,8 +59,9 @@ type Member struct {
 
 // Left is a node that does not take part.
 type Left struct {
-	Node string `json:"node"`
-	Why  string `json:"why"`
+	Node   string `json:"node"`
+	Why    string `json:"why"`
+	Remedy string `json:"remedy,omitempty" doc:"what an operator must do so that it can take part"`
 }
 
 // planned makes the plan of the state.
@@ -121,7 +122,7 @@ func Make(s Spec, nodes []fleet.Standing, now time.Time, pace Pace) (Plan, error
 		}
 		delete(wanted, resource.Last(n.Node))
 		if why := leftOut(s, n); why != "" {
-			p.Left = append(p.Left, Left{n.Node, why})
+			p.Left = append(p.Left, Left{Node: n.Node, Why: why})
 			continue
 		}
 		m := Member{Node: n.Node, Incarnation: n.Incarnation, Datacenter: n.Datacenter, Rack: n.Rack}

@@ -185,7 +185,7 @@ func shortAll(names []string) string {
 func (r *Rollouts) Get(ctx context.Context, name string) (out Rollout, err error) {
 	err = r.read.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		now := r.clock.Now()
-		if out, err = Get(ctx, q, name, now); err != nil || out.State != Running && out.State != RollingBack {
+		if out, err = Explain(ctx, q, name, now); err != nil || out.State != Running && out.State != RollingBack {
 			return err
 		}
 		pace, err := paceOf(ctx, q, out.Spec)
@@ -249,7 +249,7 @@ func (r *Rollouts) PartOf(ctx context.Context, cluster, node string) (part *Part
 		if err != nil || x == nil {
 			return err
 		}
-		v, err := viewOf(ctx, q, *x, r.clock.Now())
+		v, err := Explain(ctx, q, x.name, r.clock.Now())
 		if err != nil {
 			return err
 		}

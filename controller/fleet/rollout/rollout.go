@@ -173,7 +173,9 @@ func (r *Rollouts) propose(ctx context.Context, cluster, actor, reason string, c
 func (r *Rollouts) Plan(ctx context.Context, s Spec) (Plan, error) {
 	var p Plan
 	err := r.read.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		p, err = planned(ctx, q, s, r.clock.Now())
+		now := r.clock.Now()
+		p, err = planned(ctx, q, s, now)
+		p, err = explainPlan(ctx, q, now, p, err)
 		return err
 	})
 	return p, err

@@ -103,6 +103,11 @@ type TimelineEntry struct {
 func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (RotationPlan, error) {
 		p, _, err := look(ctx, q, r.clock.Now(), row{cluster: w.Cluster}).plan(w, r.gates)
+		if err != nil {
+			return p, err
+		}
+		obstacles, err := planObstacles(ctx, q, r.clock.Now(), p)
+		p.Holds = append(obstacles, p.Holds...)
 		return p, err
 	})
 }
@@ -395,7 +400,7 @@ func (r *Rotations) whole(ctx context.Context, q state.Querier, x row) (Rotation
 	for _, m := range v.Members {
 		out.Members = append(out.Members, m.shown())
 	}
-	return out, nil
+	return out, explainWaves(ctx, q, r.clock.Now(), &out)
 }
 
 func (m Member) shown() MemberState {

@@ -663,7 +663,9 @@ type InstanceFacts struct {
 	// How this Cassandra finds its ring, and what it is busy with; absent until it was looked at.
 	Health *HealthFacts `protobuf:"bytes,110,opt,name=health,proto3" json:"health,omitempty"`
 	// How this Cassandra is made to read its stores again; absent from agents that do not tell.
-	Reload        *ReloadFacts `protobuf:"bytes,150,opt,name=reload,proto3" json:"reload,omitempty"`
+	Reload *ReloadFacts `protobuf:"bytes,150,opt,name=reload,proto3" json:"reload,omitempty"`
+	// Local addresses of the internode connections that this Cassandra has opened, sorted; empty while none was seen.
+	LinkSources   []string `protobuf:"bytes,45,rep,name=link_sources,json=linkSources,proto3" json:"link_sources,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -855,6 +857,13 @@ func (x *InstanceFacts) GetHealth() *HealthFacts {
 func (x *InstanceFacts) GetReload() *ReloadFacts {
 	if x != nil {
 		return x.Reload
+	}
+	return nil
+}
+
+func (x *InstanceFacts) GetLinkSources() []string {
+	if x != nil {
+		return x.LinkSources
 	}
 	return nil
 }
@@ -1221,7 +1230,9 @@ type TLSSection struct {
 	ClientAuth           string `protobuf:"bytes,4,opt,name=client_auth,json=clientAuth,proto3" json:"client_auth,omitempty"`
 	EndpointVerification bool   `protobuf:"varint,5,opt,name=endpoint_verification,json=endpointVerification,proto3" json:"endpoint_verification,omitempty"`
 	// Class of ssl_context_factory, without Cassandra's own package.
-	Factory       string `protobuf:"bytes,6,opt,name=factory,proto3" json:"factory,omitempty"`
+	Factory string `protobuf:"bytes,6,opt,name=factory,proto3" json:"factory,omitempty"`
+	// Its cipher_suites work only with a server that has an RSA key. Links that a node opens use the same list.
+	RsaOnly       bool `protobuf:"varint,45,opt,name=rsa_only,json=rsaOnly,proto3" json:"rsa_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1298,6 +1309,13 @@ func (x *TLSSection) GetFactory() string {
 	return ""
 }
 
+func (x *TLSSection) GetRsaOnly() bool {
+	if x != nil {
+		return x.RsaOnly
+	}
+	return false
+}
+
 // JMXFacts is what the command line of the running Cassandra says of JMX. None is seen where the process is not.
 type JMXFacts struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1308,8 +1326,13 @@ type JMXFacts struct {
 	Tls           bool   `protobuf:"varint,4,opt,name=tls,proto3" json:"tls,omitempty"`
 	ClientAuth    bool   `protobuf:"varint,5,opt,name=client_auth,json=clientAuth,proto3" json:"client_auth,omitempty"`
 	Authenticated bool   `protobuf:"varint,6,opt,name=authenticated,proto3" json:"authenticated,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The store whose keystore JMX serves, and the store whose truststore it verifies clients with. Empty where JMX has other files.
+	KeystoreOf   string `protobuf:"bytes,45,opt,name=keystore_of,json=keystoreOf,proto3" json:"keystore_of,omitempty"`
+	TruststoreOf string `protobuf:"bytes,46,opt,name=truststore_of,json=truststoreOf,proto3" json:"truststore_of,omitempty"`
+	// That truststore was written after Cassandra started. JMX reads it only at start.
+	TruststoreChanged bool `protobuf:"varint,47,opt,name=truststore_changed,json=truststoreChanged,proto3" json:"truststore_changed,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *JMXFacts) Reset() {
@@ -1380,6 +1403,27 @@ func (x *JMXFacts) GetClientAuth() bool {
 func (x *JMXFacts) GetAuthenticated() bool {
 	if x != nil {
 		return x.Authenticated
+	}
+	return false
+}
+
+func (x *JMXFacts) GetKeystoreOf() string {
+	if x != nil {
+		return x.KeystoreOf
+	}
+	return ""
+}
+
+func (x *JMXFacts) GetTruststoreOf() string {
+	if x != nil {
+		return x.TruststoreOf
+	}
+	return ""
+}
+
+func (x *JMXFacts) GetTruststoreChanged() bool {
+	if x != nil {
+		return x.TruststoreChanged
 	}
 	return false
 }
@@ -3392,7 +3436,7 @@ type StoreTarget struct {
 	RenewAt *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=renew_at,json=renewAt,proto3" json:"renew_at,omitempty"`
 	// SHA-256 of the leaf that should be in place; empty before the first one.
 	LeafSha256 []byte `protobuf:"bytes,6,opt,name=leaf_sha256,json=leafSha256,proto3" json:"leaf_sha256,omitempty"`
-	// "P-384" unless asked otherwise.
+	// "P-384" unless asked otherwise. The agent makes an RSA-4096 key instead where cipher_suites needs one.
 	KeyAlgorithm string `protobuf:"bytes,7,opt,name=key_algorithm,json=keyAlgorithm,proto3" json:"key_algorithm,omitempty"`
 	// Why the newest generation was made, for people.
 	Reason string `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
@@ -4921,7 +4965,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x04mode\x18\a \x01(\x0e2\x12.csm.agent.v1.ModeR\x04mode\x120\n" +
 	"\x05clock\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\x05clock\x12\x1b\n" +
 	"\x04hold\x18\t \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x04hold\x127\n" +
-	"\x06choice\x18\x8c\x06 \x01(\v2\x1e.csm.agent.v1.ControllerChoiceR\x06choice\"\xa1\b\n" +
+	"\x06choice\x18\x8c\x06 \x01(\v2\x1e.csm.agent.v1.ControllerChoiceR\x06choice\"\xce\b\n" +
 	"\rInstanceFacts\x12*\n" +
 	"\fcluster_name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\vclusterName\x12\x1f\n" +
 	"\ahost_id\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x06hostId\x12(\n" +
@@ -4951,7 +4995,8 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x04ring\x18< \x01(\v2\x16.csm.agent.v1.RingViewR\x04ring\x12-\n" +
 	"\x05links\x18d \x01(\v2\x17.csm.agent.v1.LinkFactsR\x05links\x121\n" +
 	"\x06health\x18n \x01(\v2\x19.csm.agent.v1.HealthFactsR\x06health\x122\n" +
-	"\x06reload\x18\x96\x01 \x01(\v2\x19.csm.agent.v1.ReloadFactsR\x06reload\"\xaa\x01\n" +
+	"\x06reload\x18\x96\x01 \x01(\v2\x19.csm.agent.v1.ReloadFactsR\x06reload\x12+\n" +
+	"\flink_sources\x18- \x03(\tB\b\xea\xe0\x18\x04\b@\x10\x10R\vlinkSources\"\xaa\x01\n" +
 	"\vReloadFacts\x12\x18\n" +
 	"\x03way\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x03way\x121\n" +
 	"\x06within\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x06within\x12\x1c\n" +
@@ -4982,7 +5027,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\ahost_id\x18\x01 \x01(\fB\x06\xea\xe0\x18\x02\b\x10R\x06hostId\x12 \n" +
 	"\aaddress\x18\x02 \x01(\fB\x06\xea\xe0\x18\x02\b\x10R\aaddress\x12\x0e\n" +
 	"\x02up\x18\x03 \x01(\bR\x02up\x12-\n" +
-	"\x05state\x18\x04 \x01(\x0e2\x17.csm.agent.v1.RingStateR\x05state\"\xdf\x01\n" +
+	"\x05state\x18\x04 \x01(\x0e2\x17.csm.agent.v1.RingStateR\x05state\"\xfa\x01\n" +
 	"\n" +
 	"TLSSection\x12\x18\n" +
 	"\aenabled\x18\x01 \x01(\bR\aenabled\x12\x1a\n" +
@@ -4991,7 +5036,8 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\vclient_auth\x18\x04 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\n" +
 	"clientAuth\x123\n" +
 	"\x15endpoint_verification\x18\x05 \x01(\bR\x14endpointVerification\x12!\n" +
-	"\afactory\x18\x06 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\afactory\"\xa3\x01\n" +
+	"\afactory\x18\x06 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\afactory\x12\x19\n" +
+	"\brsa_only\x18- \x01(\bR\arsaOnly\"\xa8\x02\n" +
 	"\bJMXFacts\x12\x12\n" +
 	"\x04seen\x18\x01 \x01(\bR\x04seen\x12\x16\n" +
 	"\x06remote\x18\x02 \x01(\bR\x06remote\x12\x12\n" +
@@ -4999,7 +5045,11 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x03tls\x18\x04 \x01(\bR\x03tls\x12\x1f\n" +
 	"\vclient_auth\x18\x05 \x01(\bR\n" +
 	"clientAuth\x12$\n" +
-	"\rauthenticated\x18\x06 \x01(\bR\rauthenticated\"\xb8\x03\n" +
+	"\rauthenticated\x18\x06 \x01(\bR\rauthenticated\x12'\n" +
+	"\vkeystore_of\x18- \x01(\tB\x06\xea\xe0\x18\x02\b?R\n" +
+	"keystoreOf\x12+\n" +
+	"\rtruststore_of\x18. \x01(\tB\x06\xea\xe0\x18\x02\b?R\ftruststoreOf\x12-\n" +
+	"\x12truststore_changed\x18/ \x01(\bR\x11truststoreChanged\"\xb8\x03\n" +
 	"\vClientFacts\x12\x1f\n" +
 	"\x06unseen\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06unseen\x12\x1c\n" +
 	"\tencrypted\x18\x02 \x01(\rR\tencrypted\x12\x1c\n" +

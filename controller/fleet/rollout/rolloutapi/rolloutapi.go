@@ -9,12 +9,14 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/readiness"
 )
 
 // Deps are the packages behind the routes.
 type Deps struct {
-	Rollouts *rollout.Rollouts
-	Fleet    *fleet.Fleet
+	Rollouts  *rollout.Rollouts
+	Fleet     *fleet.Fleet
+	Readiness readiness.Sources
 }
 
 type api struct {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/api/rest"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/readiness"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -112,7 +113,7 @@ func (s *api) rollouts() {
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath
 			Body RolloutBody
-		}) (*rest.Body[rollout.Plan], error) {
+		}) (*rest.Body[Plan], error) {
 			spec, err := in.Body.spec(in.Name())
 			if err != nil {
 				return nil, err
@@ -121,7 +122,10 @@ func (s *api) rollouts() {
 				return nil, err
 			}
 			p, err := s.Rollouts.Plan(ctx, spec)
-			return &rest.Body[rollout.Plan]{Body: p}, err
+			if err != nil {
+				return nil, err
+			}
+			return &rest.Body[Plan]{Body: Plan{p, s.risks(ctx, p)}}, nil
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "startRollout", Method: http.MethodPost, Path: base + ":start", Tags: tags, DefaultStatus: http.StatusCreated,
 		Summary: "Start a planned rollout; refused as stale when the plan is outdated"}, "rollout:start",
@@ -136,6 +140,25 @@ func (s *api) rollouts() {
 	s.rolloutVerb(rollout.Resume, "Let a paused or halted rollout go on; what failed is tried again")
 	s.rolloutVerb(rollout.AbortIt, "End a rollout: what has not begun is taken back, what moved stays")
 	s.rolloutVerb(rollout.Rollback, "Take a rollout back: the nodes that moved move again, in reverse order, to a leaf of the authority that signed for them before")
+}
+
+// Plan is a plan with its risks, which are no part of its hash.
+type Plan struct {
+	rollout.Plan
+	Risks []readiness.Risk `json:"risks,omitempty" doc:"what the new certificates would break; the rollout fails on a node with a blocker"`
+}
+
+func (s *api) risks(ctx context.Context, p rollout.Plan) []readiness.Risk {
+	if p.Kind != rollout.Renew && p.Kind != rollout.Leaf {
+		return nil
+	}
+	change := readiness.Change{Cluster: p.Cluster}
+	for _, w := range p.Waves {
+		for _, m := range w.Nodes {
+			change.Nodes = append(change.Nodes, m.Node)
+		}
+	}
+	return s.Readiness.Risks(ctx, change, s.Clock.Now())
 }
 
 // Explanation is what a rollout waits for.

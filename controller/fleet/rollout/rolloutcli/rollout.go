@@ -13,6 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/cli"
 	"github.com/cassandra-security-manager/csm/controller/cli/ringview"
+	"github.com/cassandra-security-manager/csm/controller/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -98,7 +99,8 @@ type planView struct {
 	EndTime                 time.Time
 	Width, FailureBudget    int
 	Waves                   []waveView
-	Left                    []struct{ Node, Why string }
+	Left                    []struct{ Node, Why, Remedy string }
+	Risks                   []view.Risk
 	Now                     []awaitView
 }
 
@@ -115,8 +117,8 @@ type RolloutNodeView struct {
 }
 
 type awaitView struct {
-	Code, Node, Message, Remedy string
-	Since, Until                time.Time
+	Code, Node, Message, Remedy, Obstacle string
+	Since, Until                          time.Time
 }
 
 // RolloutView is a rollout as REST tells it.
@@ -183,6 +185,9 @@ func planText(p planView, now time.Time, start string) string {
 	}
 	for _, l := range p.Left {
 		fmt.Fprintf(&b, "not:    %s: %s\n", cli.Short(l.Node), l.Why)
+		if l.Remedy != "" {
+			fmt.Fprintf(&b, "  do:   %s\n", l.Remedy)
+		}
 	}
 	for i, r := range p.Now {
 		if i == shownReasons {
@@ -190,7 +195,11 @@ func planText(p planView, now time.Time, start string) string {
 			break
 		}
 		fmt.Fprintf(&b, "now:    it would wait: %s\n", r.Message)
+		if r.Obstacle != "" {
+			fmt.Fprintf(&b, "  do:   %s\n", r.Remedy)
+		}
 	}
+	b.WriteString(cli.RiskLines(p.Risks))
 	fmt.Fprintf(&b, "plan %s\nto do it: %s\n", p.PlanHash[:16], start)
 	return b.String()
 }
@@ -199,8 +208,8 @@ func rolloutStart(a *cli.App) *cobra.Command {
 	f := &rolloutFlags{}
 	c := &cobra.Command{Use: "start", Short: "Start a planned rollout", Args: cobra.NoArgs,
 		Long: "Use the same flags as for `csm rollout plan`, and the plan's hash. Exit code 6 when the plan is outdated, 3 when another rollout runs in this ring.\n" +
-			"With --wait the command shows the rollout until it ends: 0 done, 1 stopped, aborted or rolled back, 8 done except for failed nodes, 9 paused or\n" +
-			"--timeout ended first. The rollout continues when csm exits.",
+			"With --wait the command shows the rollout until it ends: 0 done, 1 stopped, aborted or rolled back, 8 done except for failed nodes, 9 paused,\n" +
+			"waiting for an operator, or --timeout ended first. The rollout continues when csm exits.",
 		Example: "  csm rollout start -c prod-eu --plan 8c1f0e5a99d0b3c7 --reason 'yearly renewal' --wait"}
 	f.add(c)
 	return a.Run(c, func(s *cli.Session, _ []string) error {

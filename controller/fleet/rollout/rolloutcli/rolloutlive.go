@@ -3,6 +3,7 @@ package rolloutcli
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,7 +30,7 @@ func followRollout(s *cli.Session, r RolloutView, raw json.RawMessage, want stri
 		View: func(time.Time) ringview.View { return r.picture() },
 		Over: func() bool { return r.over() },
 		Running: func() error {
-			return fault.New(fault.Running, "still-running", "%s is %s%s", cli.Short(name), r.State, firstAwait(r)).Do("it continues by itself; see `%s`", again)
+			return fault.New(fault.Running, "still-running", "%s is %s%s", cli.Short(name), r.State, firstAwait(r)).Do("%s; see `%s`", r.Outlook(), again)
 		}})
 	if err != nil {
 		return err
@@ -52,7 +53,24 @@ func firstAwait(r RolloutView) string {
 
 // over: nothing more happens without a person.
 func (r RolloutView) over() bool {
-	return r.Name != "" && (!r.EndTime.IsZero() || r.State == "halted" || r.State == "paused")
+	return r.Name != "" && (!r.EndTime.IsZero() || r.State == "halted" || r.State == "paused" || r.stuck())
+}
+
+// stuck reports whether it waits for an obstacle that ends --wait. The controller lists obstacles first.
+func (r RolloutView) stuck() bool { return len(r.Awaits) > 0 && cli.EndsWait(r.Awaits[0].Obstacle) }
+
+// Outlook says whether the rollout continues by itself, or else what it needs.
+func (r RolloutView) Outlook() string {
+	for _, w := range r.Awaits {
+		passes := !w.Until.IsZero() || slices.Contains([]string{"told", "moving", "other-moves", "aborting"}, w.Code)
+		switch {
+		case w.Obstacle != "":
+			return "it waits for an operator: " + w.Remedy
+		case !passes:
+			return strings.TrimSuffix("it continues when this has ended ("+w.Message+"): "+w.Remedy, ": ")
+		}
+	}
+	return "it continues by itself"
 }
 
 // ended is how a command ends that waited for it to come to a state.
@@ -63,6 +81,8 @@ func (r RolloutView) ended(want string) error {
 			return fault.New(fault.Partial, "partly-done", "%s is %s: %s", cli.Short(r.Name), r.State, r.Note).Do("see which with `csm rollout status %s`", cli.Short(r.Name))
 		}
 		return nil
+	case r.State != "paused" && r.State != "halted" && r.stuck():
+		return cli.NeedsOperator(r.Name, r.Awaits[0].Message, r.Awaits[0].Remedy)
 	case r.State == "paused":
 		return fault.New(fault.Running, "paused", "%s is paused: %s", cli.Short(r.Name), r.Note).Do("`csm rollout resume %s`", cli.Short(r.Name))
 	}

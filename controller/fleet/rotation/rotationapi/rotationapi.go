@@ -7,11 +7,13 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/api/rest"
 	"github.com/cassandra-security-manager/csm/controller/feature"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/readiness"
 )
 
 // Deps are the packages behind the routes.
 type Deps struct {
 	Rotations *rotation.Rotations
+	Readiness readiness.Sources
 }
 
 type api struct {

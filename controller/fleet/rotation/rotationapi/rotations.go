@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/api/rest"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/readiness"
 	"github.com/cassandra-security-manager/csm/controller/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -25,6 +26,12 @@ type Rotation struct {
 
 func rotationOf(r rotation.Rotation) Rotation {
 	return Rotation{Rotation: r, ETag: rest.Etag(r.Revision)}
+}
+
+// RotationPlan is a plan with its risks, which are no part of its hash.
+type RotationPlan struct {
+	rotation.RotationPlan
+	Risks []readiness.Risk `json:"risks,omitempty" doc:"what the new certificates would break; the rotation fails on a node with a blocker"`
 }
 
 // RotationPath is the path of a rotation.
@@ -104,9 +111,16 @@ func (s *api) rotations() {
 		func(ctx context.Context, in *struct {
 			fleetapi.TrustDomainPath
 			Body RotationBody
-		}) (*rest.Body[rotation.RotationPlan], error) {
+		}) (*rest.Body[RotationPlan], error) {
 			p, err := s.Rotations.Plan(ctx, in.Body.wanted(in.TrustDomainPath))
-			return &rest.Body[rotation.RotationPlan]{Body: p}, err
+			if err != nil {
+				return nil, err
+			}
+			change := readiness.Change{Cluster: p.Cluster, Authority: p.After, NewCA: p.Kind != rotation.Rekey}
+			for _, m := range p.Members {
+				change.Nodes = append(change.Nodes, m.Node)
+			}
+			return &rest.Body[RotationPlan]{Body: RotationPlan{p, s.Readiness.Risks(ctx, change, s.Clock.Now())}}, nil
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "startRotation", Method: http.MethodPost, Path: base, Tags: tags, DefaultStatus: http.StatusCreated,
 		Summary: "Start a planned rotation; refused as stale when the plan is outdated"}, "rotation:start",

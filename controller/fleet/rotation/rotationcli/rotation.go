@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/cli"
+	"github.com/cassandra-security-manager/csm/controller/cli/view"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -35,8 +36,8 @@ func Command(a *cli.App) *cobra.Command {
 }
 
 type rotationReason struct {
-	Code, Node, Message, Remedy string
-	Since                       time.Time
+	Code, Node, Message, Remedy, Obstacle string
+	Since                                 time.Time
 	// atLeast: it held already at that time.
 	atLeast bool
 }
@@ -52,6 +53,7 @@ type rotationPlanView struct {
 	Members         []rotationMember
 	Clients         []rotationClient
 	Holds, Blockers []rotationReason
+	Risks           []view.Risk
 }
 
 type rotationMember struct {
@@ -215,6 +217,10 @@ func rotationTo(a *cli.App, c *cobra.Command, q *rotationAsk) {
 func (p rotationPlanView) text(q rotationAsk) string {
 	out := p.about() + fmt.Sprintf("plan %s\n", p.Hash[:16])
 	if len(p.Blockers) == 0 {
+		if slices.ContainsFunc(p.Risks, func(r view.Risk) bool { return r.Severity == "blocker" }) ||
+			slices.ContainsFunc(p.Holds, func(r rotationReason) bool { return r.Obstacle != "" }) {
+			out += "it cannot finish until you have done what the lines above say\n"
+		}
 		out += fmt.Sprintf("to do it: csm rotation start -c %s %s --reason '…' --plan %s\n", resource.Last(p.Cluster), q.words(), p.Hash[:16])
 	}
 	return out
@@ -247,6 +253,7 @@ func (p rotationPlanView) about() string {
 	for _, x := range p.Clients {
 		fmt.Fprintf(&b, "client:  %s: %s\n", x.Name, x.Detail)
 	}
+	b.WriteString(cli.RiskLines(p.Risks))
 	b.WriteString(reasonLines("holds", p.Holds))
 	b.WriteString(reasonLines("refused", p.Blockers))
 	return b.String()
@@ -284,7 +291,7 @@ func rotationStart(a *cli.App) *cobra.Command {
 	var except []string
 	c := &cobra.Command{Use: "start", Short: "Start a planned rotation", Args: cobra.NoArgs,
 		Long: "Exit code 6 when the plan is outdated, 3 when the rotation is refused. With --wait the command shows progress until the rotation ends or needs you: 0 ready to retire,\n" +
-			"or done; 1 stopped or rolled back; 9 paused or --timeout ended first. The rotation continues when csm exits.",
+			"or done; 1 stopped or rolled back; 9 paused, waiting for an operator, or --timeout ended first.\nThe rotation continues when csm exits.",
 		Example: "  csm rotation start -c prod-eu --to root-2027 --plan 8c1f0e5a99d0b3c7 --reason 'yearly' --wait --timeout 4h\n" +
 			"  csm rotation start -c prod-eu --to root-2027 --emergency --keep by-hand --plan 51bb20d1c6a7e904 --reason 'INC-4711' --wait"}
 	rotationTo(a, c, &q)

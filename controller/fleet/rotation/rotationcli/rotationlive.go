@@ -38,7 +38,8 @@ func followRotation(s *cli.Session, r rotationView, raw json.RawMessage, want st
 		View: func(time.Time) ringview.View { return r.picture(waves) },
 		Over: func() bool { return r.over() },
 		Running: func() error {
-			return fault.New(fault.Running, "still-running", "%s is in phase %s%s", cli.Short(name), r.Phase, r.firstReason()).Do("it continues by itself; see `%s`", again)
+			return fault.New(fault.Running, "still-running", "%s is in phase %s%s", cli.Short(name), r.Phase, r.firstReason()).
+				Do("%s; see `%s`", r.outlook(waves), again)
 		}})
 	if err != nil {
 		return err
@@ -96,7 +97,21 @@ func (r rotationReason) sentence() string { return strings.TrimSpace(r.Node + " 
 
 // over: a person is needed, or it has ended.
 func (r rotationView) over() bool {
-	return !r.EndTime.IsZero() || r.State == "halted" || r.State == "paused" || r.needsAPerson()
+	return !r.EndTime.IsZero() || r.State == "halted" || r.State == "paused" || r.needsAPerson() || r.stuck()
+}
+
+// stuck reports whether its waves wait for an obstacle that ends --wait.
+func (r rotationView) stuck() bool { return len(r.Reasons) > 0 && cli.EndsWait(r.Reasons[0].Obstacle) }
+
+// outlook says whether the rotation continues by itself, or else what it needs.
+func (r rotationView) outlook(waves *rolloutcli.RolloutView) string {
+	switch {
+	case len(r.Reasons) == 0:
+		return "it continues by itself"
+	case r.Reasons[0].Code == "waves" && waves != nil:
+		return waves.Outlook()
+	}
+	return strings.TrimSuffix("it continues when that has ended: "+r.Reasons[0].Remedy, ": ")
 }
 
 // ended is how a command ends that waited for it to come to a phase.
@@ -107,6 +122,8 @@ func (r rotationView) ended(want string) error {
 		return fault.New(fault.Running, "paused", "%s is paused in phase %s", name, r.Phase).Do("`%s`", cli.Hand("", "rotation", "resume", r.Name, cli.ReasonFlag).Command)
 	case r.State == "halted":
 		return fault.New(fault.Internal, "rotation-halted", "%s is halted%s", name, r.firstReason()).Do("see `csm rotation explain`, then `csm rotation resume` or `csm rotation rollback`")
+	case r.stuck():
+		return cli.NeedsOperator(r.Name, r.Reasons[0].Message, r.Reasons[0].Remedy)
 	case r.Phase == "rolled-back" && want != r.Phase:
 		return fault.New(fault.Internal, "rolled-back", "%s was rolled back", name).Do("see why: `%s`", cli.Hand("", "rotation", "explain", r.Name, "").Command)
 	}

@@ -1,0 +1,124 @@
+package cassandra
+
+import (
+	"crypto/tls"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/agent/probe"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+)
+
+// KeyAlgorithm is the kind of key to make for this store when the controller asks for wanted.
+func (s *Store) KeyAlgorithm(wanted algorithm.Key) algorithm.Key {
+	if s.needsRSA {
+		return algorithm.RSA4096
+	}
+	return wanted
+}
+
+// tlsSettings are the protocols and cipher suites of one section.
+type tlsSettings struct {
+	section      string
+	line         int
+	tls12, tls13 bool
+	suites       []string // empty: the provider's defaults, which fit every key
+}
+
+// suites chooses the kind of key for each store, and blocks a store whose ports the agent could not verify with that key.
+func (r *reader) suites(top *mapping) {
+	for _, s := range r.inst.Stores {
+		var all []tlsSettings
+		for _, section := range s.sections {
+			t := readTLSSettings(top, section)
+			section.rsaOnly = t.needsRSA() && !t.verifiable(false)
+			all = append(all, t)
+		}
+		rsa := slices.IndexFunc(all, tlsSettings.needsRSA)
+		s.needsRSA = rsa >= 0
+		key := s.KeyAlgorithm(algorithm.Default)
+		switch bad := slices.IndexFunc(all, func(t tlsSettings) bool { return !t.verifiable(s.needsRSA) }); {
+		case bad >= 0 && !all[bad].tls12 && !all[bad].tls13:
+			r.block(s, "protocols-unusable", all[bad].line,
+				all[bad].section+" accepts neither TLSv1.2 nor TLSv1.3, so the agent cannot verify a new certificate",
+				"add TLSv1.2 to accepted_protocols and restart Cassandra on one node at a time")
+		case bad >= 0:
+			r.block(s, "suites-unusable", all[bad].line,
+				"cipher_suites of "+all[bad].section+" has no suite that the agent can verify with its protocols and a key of kind "+string(key),
+				"add "+all[bad].suiteToAdd(s.needsRSA)+" to cipher_suites and restart Cassandra on one node at a time")
+		case s.needsRSA:
+			r.add(Finding{Code: "rsa-only-suites", Severity: Warning, Store: s.Name, Line: all[rsa].line,
+				Message: "cipher_suites of " + all[rsa].section + " has no TLS 1.2 suite for a " + string(algorithm.Default) +
+					" key, so the agent makes " + string(key) + " keys for this store",
+				Remedy: "nothing; for faster handshakes add TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384 once all clients support it"})
+		}
+	}
+}
+
+// readTLSSettings follows EncryptionOptions.acceptedProtocols: `protocol` is added to `accepted_protocols`, and "TLS" stands
+// for the defaults of the JVM.
+func readTLSSettings(top *mapping, s *Section) tlsSettings {
+	t := tlsSettings{section: "client_encryption_options", line: s.Line}
+	if s.server {
+		t.section = "server_encryption_options"
+	}
+	m := asMapping(top.get(t.section))
+	protocols, _ := m.list("accepted_protocols")
+	if p, ok := m.scalar("protocol"); ok {
+		protocols = append(protocols, p)
+	}
+	accepts := func(version string) bool {
+		return len(protocols) == 0 || slices.ContainsFunc(protocols, func(p string) bool {
+			return strings.EqualFold(p, version) || strings.EqualFold(p, "TLS")
+		})
+	}
+	t.tls12, t.tls13 = accepts("TLSv1.2"), accepts("TLSv1.3")
+	if t.suites, _ = m.list("cipher_suites"); len(t.suites) > 0 {
+		t.line = m.at("cipher_suites")
+	}
+	return t
+}
+
+// needsRSA is also true beside TLS 1.3 suites, which fit every key: clients that speak only TLS 1.2 would be cut off.
+func (t tlsSettings) needsRSA() bool {
+	return t.tls12 && !t.lists(isECDSA) && slices.ContainsFunc(t.suites, isRSA)
+}
+
+// verifiable reports whether the agent can complete a handshake with a port that serves such a key.
+func (t tlsSettings) verifiable(rsa bool) bool {
+	if len(t.suites) == 0 {
+		return t.tls12 || t.tls13
+	}
+	fits := isECDSA
+	if rsa {
+		fits = isRSA
+	}
+	return t.tls13 && t.lists(isTLS13) || t.tls12 && t.lists(fits)
+}
+
+// lists reports whether the section has a suite of a kind that the agent speaks.
+func (t tlsSettings) lists(kind func(string) bool) bool {
+	return slices.ContainsFunc(probe.CipherSuites(), func(id uint16) bool {
+		name := tls.CipherSuiteName(id)
+		// Netty takes each name with the prefix SSL_ too.
+		return kind(name) && (slices.Contains(t.suites, name) || slices.Contains(t.suites, "SSL"+strings.TrimPrefix(name, "TLS")))
+	})
+}
+
+func (t tlsSettings) suiteToAdd(rsa bool) string {
+	switch {
+	case !t.tls12:
+		return "TLS_AES_256_GCM_SHA384"
+	case rsa:
+		return "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384"
+	}
+	return "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"
+}
+
+func isTLS13(suite string) bool { return !strings.Contains(suite, "_WITH_") }
+func isRSA(suite string) bool   { return strings.Contains(suite, "_RSA_") }
+
+// isECDSA leaves out CBC with SHA-256, which BoringSSL, Cassandra's default provider, does not have.
+func isECDSA(suite string) bool {
+	return strings.Contains(suite, "_ECDSA_") && !strings.HasSuffix(suite, "_CBC_SHA256")
+}

@@ -1,0 +1,104 @@
+package rollout
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// The functions of this file are for readers. Apply stores and returns the words of decide, which every release must share.
+
+// Explain is Get, with the true cause in each reason that only an operator can end. Those reasons come first.
+func Explain(ctx context.Context, q state.Querier, name string, now time.Time) (Rollout, error) {
+	r, err := Get(ctx, q, name, now)
+	if err != nil {
+		return r, err
+	}
+	var waiting []string
+	for _, x := range r.Awaits {
+		if waitsForAgent(x) {
+			waiting = append(waiting, x.Node)
+		}
+	}
+	var obstacles map[string][]fleet.Obstacle
+	if len(waiting) > 0 {
+		if obstacles, err = fleet.Obstacles(ctx, q, now, r.Spec.Cluster, waiting...); err != nil {
+			return r, err
+		}
+	}
+	r.Awaits = withObstacles(r.Awaits, r.Spec.Kind, obstacles)
+	return r, nil
+}
+
+func waitsForAgent(r Reason) bool {
+	return r.Node != "" && slices.Contains([]string{"told", "agent", "frozen", "unproved", "other-unproved"}, r.Code)
+}
+
+// withObstacles keeps the codes of the reasons, which scripts and alerts match. Pure.
+func withObstacles(reasons []Reason, kind string, obstacles map[string][]fleet.Obstacle) []Reason {
+	var first, rest []Reason
+	for _, r := range reasons {
+		if o := obstacleTo(kind, obstacles[r.Node]); o != nil && waitsForAgent(r) {
+			r.Obstacle, r.Message, r.Remedy = o.Code, resource.Short(r.Node)+" cannot move: "+o.Message, o.Remedy
+		} else if r.Code == "frozen" && r.Node == "" && r.Until.IsZero() {
+			r.Obstacle = "frozen"
+		}
+		if r.Obstacle != "" {
+			first = append(first, r)
+		} else {
+			rest = append(rest, r)
+		}
+	}
+	return append(first, rest...)
+}
+
+// obstacleTo returns the first obstacle that stops a move of this kind, or nil.
+func obstacleTo(kind string, all []fleet.Obstacle) *fleet.Obstacle {
+	for _, o := range all {
+		switch {
+		case o.Code == fleet.NotTakenOver && kind != Renew:
+		case o.Code == fleet.NamesRequired && kind != Renew && kind != Leaf:
+		default:
+			return &o
+		}
+	}
+	return nil
+}
+
+// explainPlan adds the obstacles of the nodes to the result of planned.
+func explainPlan(ctx context.Context, q state.Querier, now time.Time, p Plan, refused error) (Plan, error) {
+	if refused != nil && len(p.Left) == 0 {
+		return p, refused
+	}
+	obstacles, err := fleet.Obstacles(ctx, q, now, p.Cluster)
+	if err != nil {
+		return p, err
+	}
+	for i, l := range p.Left {
+		if o := obstacleTo(p.Kind, obstacles[l.Node]); o != nil {
+			p.Left[i].Remedy = o.Remedy
+		}
+	}
+	if refused != nil {
+		if remedy := p.Left[0].Remedy; remedy != "" {
+			return p, fault.From(refused).Do("%s", remedy)
+		}
+		return p, refused
+	}
+	for _, w := range p.Waves {
+		for _, m := range w.Nodes {
+			if o := obstacleTo(p.Kind, obstacles[m.Node]); o != nil && (o.Code != "frozen" || !slices.ContainsFunc(p.Now, isFreeze)) {
+				p.Now = append(p.Now, Reason{Code: "agent", Node: m.Node})
+			}
+		}
+	}
+	p.Now = withObstacles(p.Now, p.Kind, obstacles)
+	return p, nil
+}
+
+func isFreeze(r Reason) bool { return r.Code == "frozen" }

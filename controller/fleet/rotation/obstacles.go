@@ -1,0 +1,54 @@
+package rotation
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/state"
+)
+
+// The functions of this file are for readers. They change neither what Apply decides nor the hash of a plan.
+
+// planObstacles lists what would hold a rotation until an operator acts.
+func planObstacles(ctx context.Context, q state.Querier, now time.Time, p RotationPlan) (out []Reason, err error) {
+	obstacles, err := fleet.Obstacles(ctx, q, now, p.Cluster)
+	for _, node := range slices.Sorted(maps.Keys(obstacles)) {
+		if !slices.ContainsFunc(p.Members, func(m PlanMember) bool { return m.Node == node }) {
+			continue
+		}
+		for _, o := range obstacles[node] {
+			r := Reason{Code: o.Code, Obstacle: o.Code, Node: short(node), Message: "cannot move: " + o.Message, Remedy: o.Remedy}
+			switch {
+			case o.Code == fleet.NotTakenOver, o.Code == fleet.NamesRequired: // the rotation ends the one, and its risks list the other
+				continue
+			case slices.ContainsFunc(p.Holds, func(h Reason) bool { return h.Code == o.Code }): // a freeze of the cluster
+				continue
+			case o.Code == fleet.NotOnboarded:
+				r.Node, r.Message = "", "the cluster is not onboarded, so no agent changes a truststore that CSM did not write"
+			}
+			if !slices.Contains(out, r) {
+				out = append(out, r)
+			}
+		}
+	}
+	return out, err
+}
+
+// explainWaves replaces "the waves are under way" when those waves wait for an operator.
+func explainWaves(ctx context.Context, q state.Querier, now time.Time, r *Rotation) error {
+	i := slices.IndexFunc(r.Reasons, func(x Reason) bool { return x.Code == "waves" })
+	if i < 0 || r.State != "running" || r.Rollout == "" {
+		return nil
+	}
+	waves, err := rollout.Explain(ctx, q, r.Rollout, now)
+	if err != nil || len(waves.Awaits) == 0 || waves.Awaits[0].Obstacle == "" {
+		return err
+	}
+	cause := waves.Awaits[0]
+	r.Reasons[i] = Reason{Code: "waves", Obstacle: cause.Obstacle, Message: cause.Message, Remedy: cause.Remedy}
+	return nil
+}
