@@ -1007,7 +1007,7 @@ components:
           format: date-time
           type: string
         type:
-          description: agent-away, agent-suspended, held, not-managed, store-failed, store-contested, store-rolled-back, leaf-expires, leaf-revoked, expires-frozen, removal-proposed, copied-state, or the code of a finding
+          description: agent-away, agent-suspended, held, not-managed, store-failed, store-contested, store-rolled-back, leaf-expires, leaf-revoked, expires-frozen, removal-proposed, copied-state, the code of an obstacle, or the code of a finding
           type: string
       required:
         - type
@@ -1748,6 +1748,9 @@ components:
     Finding:
       additionalProperties: false
       properties:
+        blocks:
+          description: the agent does not write the store because of it
+          type: boolean
         code:
           type: string
         message:
@@ -1755,6 +1758,9 @@ components:
         remedy:
           type: string
         severity:
+          type: string
+        store:
+          description: "store that it concerns; empty: the whole node"
           type: string
       required:
         - code
@@ -1909,6 +1915,24 @@ components:
       required:
         - node
         - reasons
+      type: object
+    HostNames:
+      additionalProperties: false
+      properties:
+        dns:
+          description: DNS names
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        ips:
+          description: IP addresses
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       type: object
     Identity:
       additionalProperties: false
@@ -2741,6 +2765,9 @@ components:
       properties:
         node:
           type: string
+        remedy:
+          description: what an operator must do so that it can take part
+          type: string
         why:
           type: string
       required:
@@ -3065,6 +3092,9 @@ components:
         names:
           $ref: "#/components/schemas/Names"
           description: what its certificates carry
+        obstacle:
+          $ref: "#/components/schemas/Obstacle"
+          description: the first thing that an operator must do before its certificates can change
         revision:
           format: int64
           minimum: 0
@@ -3185,6 +3215,9 @@ components:
             - "no"
             - unknown
           type: string
+        missingNames:
+          $ref: "#/components/schemas/HostNames"
+          description: names that the node has or needs today and that its next certificate would lack
         mode:
           type: string
         node:
@@ -3235,6 +3268,25 @@ components:
         - node
         - phase
         - since
+      type: object
+    Obstacle:
+      additionalProperties: false
+      properties:
+        code:
+          description: stable word, such as not-onboarded, not-taken-over, store-blocked, gave-up, mode, held or frozen
+          type: string
+        message:
+          type: string
+        remedy:
+          description: what the operator must do
+          type: string
+        store:
+          description: "store that it concerns; empty: the whole node"
+          type: string
+      required:
+        - code
+        - message
+        - remedy
       type: object
     OperationListBody:
       additionalProperties: false
@@ -3950,6 +4002,13 @@ components:
           type: string
         planHash:
           type: string
+        risks:
+          description: what the new certificates would break; the rollout fails on a node with a blocker
+          items:
+            $ref: "#/components/schemas/Risk"
+          type:
+            - array
+            - "null"
         seconds:
           format: double
           type: number
@@ -4232,6 +4291,9 @@ components:
         message:
           type: string
         node:
+          type: string
+        obstacle:
+          description: "set when only an operator can end it: the code of the node's obstacle"
           type: string
         remedy:
           type: string
@@ -4728,6 +4790,41 @@ components:
         - cluster
         - look
         - members
+      type: object
+    Risk:
+      additionalProperties: false
+      properties:
+        code:
+          description: stable word
+          type: string
+        evidence:
+          description: what shows it
+          type: string
+        message:
+          type: string
+        nodes:
+          description: full names
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        remedy:
+          type: string
+        severity:
+          enum:
+            - blocker
+            - error
+            - warning
+            - info
+          type: string
+        store:
+          description: "store it concerns; empty: the whole node"
+          type: string
+      required:
+        - severity
+        - code
+        - message
       type: object
     RollbackRolloutRequest:
       additionalProperties: false
@@ -5304,6 +5401,13 @@ components:
           description: what an emergency gives up, and what may break by it
           items:
             $ref: "#/components/schemas/Relaxation"
+          type:
+            - array
+            - "null"
+        risks:
+          description: what the new certificates would break; the rotation fails on a node with a blocker
+          items:
+            $ref: "#/components/schemas/Risk"
           type:
             - array
             - "null"

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -127,6 +128,8 @@ func (j *judge) names(s *agentv1.StoreFacts, leaf *Found) {
 		return
 	}
 	have := certificate.OfCertificate(leaf.X)
+	// A wildcard has no normal form, and would make every address count as missing.
+	have.DNS = slices.DeleteFunc(have.DNS, func(name string) bool { return strings.Contains(name, "*") })
 	if have.Contains(want) {
 		return
 	}

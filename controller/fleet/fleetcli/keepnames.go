@@ -40,7 +40,7 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 				added[n.Node] = n.MissingNames
 			}
 		}
-		effects := KeepNamesEffects(r.Nodes)
+		effects := keepNamesEffects(r.Nodes)
 		if len(effects) == 0 {
 			return s.Print(ui.View{Object: added, Text: cli.Short(name) + ": no name is missing\n"})
 		}
@@ -48,20 +48,15 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 		if err := s.Confirm(cli.Change{Verb: "keep-names", Name: name, Etag: text, Effects: effects}); err != nil {
 			return err
 		}
-		if err := KeepNames(s, r.Nodes); err != nil || s.DryRun {
+		if err := keepNames(s, r.Nodes); err != nil || s.DryRun {
 			return err
 		}
 		return s.Print(ui.View{Object: added, Text: text})
 	})
 }
 
-// EndsByKeepingNames reports whether KeepNames removes the readiness finding with this code.
-func EndsByKeepingNames(code string) bool {
-	return slices.Contains([]string{"names-lost", "names-required", "link-address-lost", "link-address-missing"}, code)
-}
-
-// KeepNamesEffects describes what KeepNames would change, one line for each node.
-func KeepNamesEffects(nodes []readiness.NodeReport) (out []string) {
+// keepNamesEffects describes what keepNames would change, one line for each node.
+func keepNamesEffects(nodes []readiness.NodeReport) (out []string) {
 	for _, n := range nodes {
 		if n.MissingNames != nil {
 			out = append(out, fmt.Sprintf("%s: its next certificate also carries %s", cli.Short(n.Node), n.MissingNames))
@@ -70,8 +65,8 @@ func KeepNamesEffects(nodes []readiness.NodeReport) (out []string) {
 	return out
 }
 
-// KeepNames adds the missing names of each node to the names that it has. It is safe to repeat after an error.
-func KeepNames(s *cli.Session, nodes []readiness.NodeReport) error {
+// keepNames adds the missing names of each node to the names that it has. It is safe to repeat after an error.
+func keepNames(s *cli.Session, nodes []readiness.NodeReport) error {
 	for _, r := range nodes {
 		if r.MissingNames == nil {
 			continue

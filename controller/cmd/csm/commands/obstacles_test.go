@@ -46,7 +46,7 @@ func (u user) foreignRing() []*resttest.Agent {
 	})
 }
 
-func (u user) says(r result, want ...string) {
+func (u user) explains(r result, want ...string) {
 	u.t.Helper()
 	all := strings.Join(strings.Fields(r.out+r.err), " ")
 	for _, w := range want {
@@ -63,13 +63,13 @@ func TestThePlanListsLostNamesUntilTheyAreKept(t *testing.T) {
 	u := newUser(t)
 	u.foreignRing()
 	plan := func() result { return u.ok(u.run("rotation", "plan", "-c", "prod", "--to", "internal")) }
-	u.says(plan(), "risk: n1,n2: ", "cql.example [names-lost]", "`csm cluster keep-names prod`")
+	u.explains(plan(), "risk: n1,n2: ", "cql.example [names-lost]", "`csm cluster keep-names prod`")
 	u.exits(3, u.run("cluster", "keep-names", "prod"))
-	u.says(u.ok(u.run("cluster", "keep-names", "prod", "--dry-run")), "prod/n2: its next certificate also carries cql.example")
-	u.says(plan(), "[names-lost]")
+	u.explains(u.ok(u.run("cluster", "keep-names", "prod", "--dry-run")), "prod/n2: its next certificate also carries cql.example")
+	u.explains(plan(), "[names-lost]")
 	u.ok(u.run("cluster", "keep-names", "prod", "--yes"))
-	u.says(u.ok(u.run("node", "get", "prod/n2")), "cql.example", "n2.example", "10.0.0.1")
-	u.says(u.ok(u.run("cluster", "keep-names", "prod")), "no name is missing")
+	u.explains(u.ok(u.run("node", "get", "prod/n2")), "cql.example", "n2.example", "10.0.0.1")
+	u.explains(u.ok(u.run("cluster", "keep-names", "prod")), "no name is missing")
 	if out := plan().out; strings.Contains(out, "cql.example") {
 		t.Errorf("the name is kept, and the plan says:\n%s", out)
 	}
@@ -79,10 +79,10 @@ func TestEachViewOfATakeOverBeforeOnboardingNamesTheCommand(t *testing.T) {
 	const command = "`csm cluster onboard prod`"
 	u := newUser(t)
 	u.foreignRing()
-	u.says(u.run("doctor"), command)
-	u.says(u.exits(9, u.run("node", "renew", "prod/n1", "--wait")), command)
-	u.says(u.exits(3, u.run("rollout", "plan", "-c", "prod")), command)
-	u.says(u.ok(u.run("rotation", "plan", "-c", "prod", "--to", "internal")), command, "it cannot finish until")
+	u.explains(u.run("doctor"), command)
+	u.explains(u.exits(9, u.run("node", "renew", "prod/n1", "--wait")), command)
+	u.explains(u.exits(3, u.run("rollout", "plan", "-c", "prod")), command)
+	u.explains(u.ok(u.run("rotation", "plan", "-c", "prod", "--to", "internal")), command, "it cannot finish until")
 	u.begun("rotation", "--to", "internal")
 	for range 2 { // the waves begin, then the first one opens
 		if err := u.w.Rotations.Watch(t.Context()); err != nil {
@@ -92,9 +92,9 @@ func TestEachViewOfATakeOverBeforeOnboardingNamesTheCommand(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	u.says(u.exits(9, u.run("rotation", "status", "-c", "prod", "--wait", "--timeout", "1m")), "waits for an operator", command)
+	u.explains(u.exits(9, u.run("rotation", "status", "-c", "prod", "--wait", "--timeout", "1m")), "waits for an operator", command)
 	for _, args := range [][]string{{"why", "prod/n2"}, {"rotation", "explain", "-c", "prod"}, {"rollout", "explain", "-c", "prod"}} {
-		u.says(u.ok(u.run(args...)), command)
+		u.explains(u.ok(u.run(args...)), command)
 	}
 }
 
@@ -105,11 +105,11 @@ func TestABlockedStoreIsNamedByThePlanAndEndsTheWait(t *testing.T) {
 		a.Install()
 		a.Instance.Findings = []*agentv1.Finding{{Code: "outside-roots", Severity: "error", Message: "outside", Remedy: remedy, Blocks: true}}
 	})
-	u.says(u.run("doctor"), remedy, "renews nothing")
-	u.says(u.exits(9, u.run("node", "renew", "prod/n1", "--wait")), "waits for an operator", remedy)
-	u.says(u.ok(u.run("rollout", "plan", "-c", "prod")), "prod/n2 cannot move", remedy)
+	u.explains(u.run("doctor"), remedy, "renews nothing")
+	u.explains(u.exits(9, u.run("node", "renew", "prod/n1", "--wait")), "waits for an operator", remedy)
+	u.explains(u.ok(u.run("rollout", "plan", "-c", "prod")), "prod/n2 cannot move", remedy)
 	u.begun("rollout")
-	u.says(u.exits(9, u.run("rollout", "status", "-c", "prod", "--wait", "--timeout", "1m")), "waits for an operator", remedy)
+	u.explains(u.exits(9, u.run("rollout", "status", "-c", "prod", "--wait", "--timeout", "1m")), "waits for an operator", remedy)
 }
 
 func TestAWaitBehindAHoldFileSaysWhatEndsIt(t *testing.T) {
@@ -118,7 +118,7 @@ func TestAWaitBehindAHoldFileSaysWhatEndsIt(t *testing.T) {
 		a.Install()
 		a.Agent.Hold = "new disk"
 	})
-	u.says(u.exits(9, u.run("node", "renew", "prod/n1", "--wait", "--timeout", "2s")), "waits for an operator", "`csm-agent release`")
+	u.explains(u.exits(9, u.run("node", "renew", "prod/n1", "--wait", "--timeout", "2s")), "waits for an operator", "`csm-agent release`")
 }
 
 func TestAPlanSaysThatTheTemplateForbidsTheKeyThatANodeNeeds(t *testing.T) {
@@ -127,12 +127,12 @@ func TestAPlanSaysThatTheTemplateForbidsTheKeyThatANodeNeeds(t *testing.T) {
 		a.Install()
 		a.Instance.Findings = []*agentv1.Finding{{Code: "rsa-only-suites", Severity: "warning", Store: "node", Message: "m", Remedy: "r"}}
 	})
-	u.says(u.ok(u.run("cluster", "readiness", "prod")), "2 of 2 nodes")
+	u.explains(u.ok(u.run("cluster", "readiness", "prod")), "2 of 2 nodes")
 	file := filepath.Join(t.TempDir(), "ec.yaml")
 	if err := os.WriteFile(file, []byte("base: node\nreplaces: {clusters: [prod]}\nkey: {algorithms: [P-384]}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	u.ok(u.run("template", "set", "ec", "-f", file, "--reason", "a test", "--yes"))
-	u.says(u.exits(10, u.run("cluster", "readiness", "prod")), "0 of 2 nodes")
-	u.says(u.ok(u.run("rollout", "plan", "-c", "prod")), "fails: n1,n2: ", "[key-not-allowed]")
+	u.explains(u.exits(10, u.run("cluster", "readiness", "prod")), "0 of 2 nodes")
+	u.explains(u.ok(u.run("rollout", "plan", "-c", "prod")), "fails: n1,n2: ", "[key-not-allowed]")
 }
