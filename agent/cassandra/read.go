@@ -117,6 +117,8 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 	r.stores()
 	r.peers(top)
 	r.weak(top)
+	r.suites(top)
+	r.readers(top)
 	if product != "" {
 		r.otherProduct(evidence, line)
 	}

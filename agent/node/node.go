@@ -385,7 +385,8 @@ func (n *Node) look(ctx context.Context, full bool) {
 		if err != nil {
 			n.log.Warn("failed to read cassandra.yaml", "error", err)
 			n.inst, n.stores = nil, nil
-		} else if len(findings) > 0 {
+		} else {
+			inst.LinkSources = n.linkSources(inst)
 			n.log.Debug("cassandra.yaml read", "findings", len(findings))
 		}
 		n.looked = n.o.Clock.Now()
@@ -397,6 +398,9 @@ func (n *Node) look(ctx context.Context, full bool) {
 	was := n.presence
 	n.presence = n.o.Detect(ctx, n.inst)
 	if was != n.presence {
+		if !full {
+			n.looked = time.Time{} // Cassandra came or went: read its command line at the next look
+		}
 		n.pace = firstTick
 		n.ringMoved()
 		n.healthSoon()
@@ -413,6 +417,10 @@ func (n *Node) look(ctx context.Context, full bool) {
 		}
 		n.passwords = PasswordFindings(n.installer, n.inst)
 		n.watch.Set(watched...)
+		if pid := n.inst.Process.PID; pid != 0 { // a restart may change what the command line says
+			watched = append(watched, "/proc/"+itoa(int64(pid)))
+		}
+		clear(n.stamps)
 		for _, p := range watched {
 			n.stamps[p] = stamp(p)
 		}
