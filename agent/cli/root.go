@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/agent/config"
+	"github.com/cassandra-security-manager/csm/agent/setup"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	shared "github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -26,16 +27,25 @@ func Root() *cobra.Command {
 			"  csm-agent run                     # join if need be, then look after the node\n"+
 			"  csm-agent status                  # how it stands, also when no controller can be reached\n"+
 			"  csm-agent hold 'switch swap'      # change nothing until `csm-agent release`")
-	r.PersistentFlags().String("config", config.DefaultPath, "configuration file")
+	r.PersistentFlags().String("config", config.DefaultPath,
+		"configuration file (CSM_AGENT_CONFIG); after a join without root, ~/.local/state/csm/agent.yaml")
 	r.AddCommand(runCommand(), joinCommand(), inspectCommand(), planCommand(), doctorCommand(), probeCommand(), statusCommand(), ensureCommand(), sealCommand(),
 		holdCommand(), releaseCommand(), helperCommand(), serviceCommand(), cli.ConfigCommand(config.Defaults, options))
-	r.AddCommand(renewCommand())
+	r.AddCommand(renewCommand(), modeCommand())
 	return r
 }
 
 func options(cmd *cobra.Command) shared.Options {
 	f := cmd.Flags().Lookup("config")
-	return shared.Options{Path: f.Value.String(), Optional: !f.Changed, Flags: cmd.Flags()}
+	return shared.Options{Path: configPath(cmd, false), Optional: !f.Changed, Flags: cmd.Flags()}
+}
+
+// configPath is the agent.yaml of this command. With create, it need not exist yet.
+func configPath(cmd *cobra.Command, create bool) string {
+	if f := cmd.Flags().Lookup("config"); f.Changed {
+		return f.Value.String()
+	}
+	return setup.ConfigPath(cli.Of(cmd).Env, create)
 }
 
 func load(cmd *cobra.Command) (config.Config, error) {

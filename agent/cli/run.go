@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"sync"
 
@@ -45,7 +46,7 @@ func runCommand() *cobra.Command {
 				return err
 			}
 			limitMemory()
-			path, _ := cmd.Flags().GetString("config")
+			path := options(cmd).Path
 			return run(cmd.Context(), conf, path, ceiling(cmd, conf, path), log)
 		}}
 	c.Flags().String("mode", "", "observe, stage or manage (overrides the file)")
@@ -66,6 +67,9 @@ func run(ctx context.Context, conf config.Config, path string, mode func() agent
 	self, err := os.Executable()
 	if err != nil {
 		return fault.Wrap(err, fault.Internal, "no-helper", "the agent does not know its own program")
+	}
+	if _, err := os.Stat(self); err != nil && runtime.GOOS == "linux" {
+		self = "/proc/self/exe" // root started us from a folder that the user of Cassandra cannot enter
 	}
 	var shared *reload.Helper
 	defer func() {
@@ -126,43 +130,6 @@ func run(ctx context.Context, conf config.Config, path string, mode func() agent
 		return errs[0]
 	}
 	return errors.Join(errs...)
-}
-
-func joinCommand() *cobra.Command {
-	return &cobra.Command{Use: "join [INSTANCE]", Short: "Join the system and exit", Args: cobra.MaximumNArgs(1),
-		Long:    "join gets the identity that `csm-agent run` needs, and exits. It changes nothing outside the state folder.",
-		Example: "  csm-agent join\n  csm-agent join --timeout 20s",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			conf, err := loadToRun(cmd)
-			if err != nil {
-				return err
-			}
-			list, err := instances(conf, args)
-			if err != nil {
-				return err
-			}
-			g := cli.Of(cmd)
-			ctx, cancel := g.Context(cmd.Context())
-			defer cancel()
-			t := &cli.Table{Columns: []cli.Column{{Name: "NODE"}, {Name: "UID"}, {Name: "INCARNATION", Right: true}, {Name: "UNTIL"}}}
-			var items []any
-			for _, in := range list {
-				n, err := node.Open(node.Options{Config: conf, Instance: in, Reloader: noReload{}, Clock: clockwork.NewRealClock(), Logger: slog.New(slog.DiscardHandler)})
-				if err != nil {
-					return err
-				}
-				id, err := n.Join(ctx)
-				n.Close()
-				if err != nil {
-					return err
-				}
-				until := id.Chain[0].NotAfter.UTC().Format("2006-01-02")
-				t.Add(id.Node, id.UID, itoa(id.Incarnation), until)
-				items = append(items, map[string]any{"name": id.Node, "uid": id.UID, "incarnation": id.Incarnation, "notAfter": id.Chain[0].NotAfter.UTC()})
-			}
-			return g.Print(cli.View{Object: items, Items: items, Table: t, Name: func(i any) string { return i.(map[string]any)["name"].(string) },
-				Note: "`csm-agent run` looks after the node from here"})
-		}}
 }
 
 // noReload is the reloader of commands that never install anything.

@@ -45,5 +45,5 @@ func (n *Node) hostFindings() (out []*agentv1.Finding) {
 			}
 		}
 	}
-	return append(out, SpaceFindings(n.inst)...)
+	return append(append(out, WritableFindings(n.inst)...), SpaceFindings(n.inst)...)
 }

@@ -1,0 +1,192 @@
+package cli
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/jonboulle/clockwork"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/config"
+	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/setup"
+	"github.com/cassandra-security-manager/csm/agent/state"
+	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+func joinCommand() *cobra.Command {
+	var r setup.Request
+	var start bool
+	c := &cobra.Command{Use: "join [INSTANCE]", Short: "Join the controllers; with flags, also write agent.yaml",
+		Args: cobra.MaximumNArgs(1),
+		Long: "With the flags that `csm cluster join-command` or `csm-controller dev` prints, join finds cassandra.yaml, the stores and\n" +
+			"the user of Cassandra, shows them, writes agent.yaml and joins. You can run it again at any time.\n" +
+			"As root it writes /etc/csm/agent.yaml; as the user of Cassandra, ~/.local/state/csm/agent.yaml.\n\n" +
+			"Without flags it uses the existing agent.yaml, gets the identity that `csm-agent run` needs, and exits.",
+		Example: "  csm-agent join --controllers csm1.example.net:9641 --pin sha256:… --cluster prod-eu --token csmt_… --start\n" +
+			"  csm-agent join --timeout 20s"}
+	f := pflag.NewFlagSet("setup", pflag.ContinueOnError)
+	f.StringSliceVar(&r.Controllers, "controllers", nil, "controllers, host:9641")
+	f.StringVar(&r.Pin, "pin", "", "fingerprint of the system CA, sha256:…")
+	f.StringVar(&r.Cluster, "cluster", "", "cluster to join")
+	f.StringVar(&r.Node, "node", "", "name of the node")
+	f.StringVar(&r.Method, "method", "token", "token, or possession (of the key that Cassandra uses today)")
+	f.StringVar(&r.Token, "token", "", "one-time token; - reads it from standard input")
+	f.StringVar(&r.Mode, "mode", "", "what the agent may do: observe, stage or manage (default: observe at the first join)")
+	f.StringVar(&r.Search.Named, "cassandra", "", "cassandra.yaml or its folder (default: found on this host)")
+	f.StringVar(&r.WorkDir, "work-dir", "", "folder that Cassandra starts in, if it is stopped and its store paths are relative")
+	f.StringVar(&r.User, "user", "", "user that runs Cassandra and the agent (default: found on this host)")
+	f.BoolVar(&r.Rejoin, "rejoin", false, "replace the identity that the agent has")
+	f.BoolVar(&start, "start", false, "start the agent: its systemd service if there is one, else in the foreground")
+	c.Flags().AddFlagSet(f)
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		withFlags := false
+		f.VisitAll(func(x *pflag.Flag) { withFlags = withFlags || x.Changed })
+		switch {
+		case withFlags && len(args) > 0:
+			return fault.New(fault.Invalid, "usage", "join takes flags or an instance, not both").
+				Do("check the command for a stray word; name cassandra.yaml with --cassandra FILE")
+		case withFlags:
+			return setUp(cmd, r, start)
+		}
+		conf, err := loadToRun(cmd)
+		if err != nil {
+			return err
+		}
+		list, err := instances(conf, args)
+		if err != nil {
+			return err
+		}
+		var ids []*state.Identity
+		for _, in := range list {
+			id, err := joinInstance(cmd, conf, in)
+			if err != nil {
+				return err
+			}
+			ids = append(ids, id)
+		}
+		return printIdentities(cli.Of(cmd), ids, "`csm-agent run` looks after the node from here")
+	}
+	return c
+}
+
+func joinInstance(cmd *cobra.Command, conf config.Config, in config.Instance) (*state.Identity, error) {
+	ctx, cancel := cli.Of(cmd).Context(cmd.Context())
+	defer cancel()
+	n, err := node.Open(node.Options{Config: conf, Instance: in, Reloader: noReload{}, Clock: clockwork.NewRealClock(),
+		Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		return nil, err
+	}
+	defer n.Close()
+	return n.Join(ctx)
+}
+
+func printIdentities(g *cli.Global, ids []*state.Identity, note string) error {
+	t := &cli.Table{Columns: []cli.Column{{Name: "NODE"}, {Name: "UID"}, {Name: "INCARNATION", Right: true}, {Name: "UNTIL"}}}
+	var items []any
+	for _, id := range ids {
+		until := id.Chain[0].NotAfter.UTC()
+		t.Add(id.Node, id.UID, itoa(id.Incarnation), until.Format("2006-01-02"))
+		items = append(items, map[string]any{"name": id.Node, "uid": id.UID, "incarnation": id.Incarnation, "notAfter": until})
+	}
+	name := func(i any) string { return i.(map[string]any)["name"].(string) }
+	return g.Print(cli.View{Object: items, Items: items, Table: t, Name: name, Note: note})
+}
+
+// setUp is join with flags.
+func setUp(cmd *cobra.Command, r setup.Request, start bool) error {
+	g := cli.Of(cmd)
+	if err := completeRequest(cmd, &r); err != nil {
+		return err
+	}
+	h, err := setup.Prepare(r)
+	if err != nil {
+		return err
+	}
+	if err := h.Account.Do(func() error { showHost(g, h); return nil }); err != nil {
+		return err
+	}
+	if err := h.Write(); err != nil {
+		return err
+	}
+	unit, managed := setup.FindUnit(cmd.Context(), r.Path)
+	if h.Identity != nil {
+		g.Say("the agent has already joined")
+	} else if err := joinHost(cmd, h, r.Rejoin, unit); err != nil {
+		// A service keeps asking by itself. In a terminal, an unreachable controller is more likely a typing error.
+		retried := fault.HasReason(err, "approval-pending") || unit.Loaded && fault.Is(err, fault.Unavailable)
+		if !start || !retried {
+			return err
+		}
+		g.Say("not joined yet: %s\nthe agent keeps trying", fault.From(err).Message)
+	}
+	if h.Identity != nil {
+		if err := printIdentities(g, []*state.Identity{h.Identity}, ""); err != nil {
+			return err
+		}
+		g.Say("next, where you run csm: csm cluster adopt %s", r.Cluster)
+	}
+	if !start {
+		g.Say("to start the agent, run this command again with --start")
+		return nil
+	}
+	return startAgent(cmd, h, unit, managed)
+}
+
+// completeRequest adds what comes from the caller's shell.
+func completeRequest(cmd *cobra.Command, r *setup.Request) (err error) {
+	g := cli.Of(cmd)
+	if r.Token == "-" {
+		text, err := io.ReadAll(io.LimitReader(g.In, 1024))
+		if err != nil {
+			return fault.Wrap(err, fault.Invalid, "no-token", "cannot read the token from standard input")
+		}
+		r.Token = strings.TrimSpace(string(text))
+	}
+	r.Search.Env, r.Search.Proc, r.Search.Folders = g.Env, "/proc", cassandra.UsualFolders
+	r.Search.Dir, _ = os.Getwd() // a deleted folder gives no hint
+	if r.Path, err = filepath.Abs(configPath(cmd, true)); err == nil && r.WorkDir != "" {
+		r.WorkDir, err = filepath.Abs(r.WorkDir)
+	}
+	if err != nil {
+		return fault.Wrap(err, fault.Invalid, "bad-path", "cannot resolve a relative path").Do("give absolute paths")
+	}
+	return nil
+}
+
+// joinHost gets the identity, as the agent's user. A service that runs with the previous identity is stopped meanwhile.
+func joinHost(cmd *cobra.Command, h *setup.Host, rejoin bool, unit setup.Unit) error {
+	if unit.Active {
+		if err := unit.Control(cmd.Context(), "stop"); err != nil {
+			return err
+		}
+	}
+	if state.InUse(h.StateFolder()) {
+		return fault.New(fault.Conflict, "state-in-use", "an agent is running with %s", h.Path()).
+			Do("stop it, then run this command again")
+	}
+	join := func() (err error) {
+		h.Identity, err = joinInstance(cmd, h.Config, h.Instance())
+		return err
+	}
+	err := h.Account.Do(func() error {
+		if rejoin {
+			return h.Rejoin(join)
+		}
+		return join()
+	})
+	if unit.Active {
+		if err := unit.Control(context.WithoutCancel(cmd.Context()), "start"); err != nil {
+			return err
+		}
+	}
+	return err
+}

@@ -1,0 +1,105 @@
+package cli
+
+import (
+	"context"
+	"reflect"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/agent/config"
+	"github.com/cassandra-security-manager/csm/agent/setup"
+	"github.com/cassandra-security-manager/csm/agent/state"
+	"github.com/cassandra-security-manager/csm/shared/cli"
+	shared "github.com/cassandra-security-manager/csm/shared/config"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// configPoll is how often an agent in the foreground reads agent.yaml.
+const configPoll = time.Second
+
+// startAgent starts the service if this caller manages one that fits, and else runs the agent until Ctrl-C.
+func startAgent(cmd *cobra.Command, h *setup.Host, unit setup.Unit, managed bool) error {
+	g, ctx := cli.Of(cmd), cmd.Context()
+	running := state.InUse(h.StateFolder())
+	switch {
+	case running && !(unit.Active && h.Changed()):
+		g.Say("the agent is already running")
+		return nil
+	case unit.Loaded && !h.Account.Is(unit.User):
+		g.Say("csm-agent.service is not used, because it does not run as %s (docs/packages.md shows how to change that)", h.Account.Name)
+	case managed:
+		verb := "start"
+		if running {
+			verb = "restart"
+		}
+		err := unit.AllowWrites(ctx, h.Instance().StoreRoots)
+		if err == nil {
+			err = unit.Control(ctx, verb)
+		}
+		if err == nil {
+			g.Say("started csm-agent.service; its log: journalctl -u csm-agent")
+		}
+		if err == nil || unit.Loaded {
+			return err
+		}
+	}
+	if err := h.Account.Become(); err != nil {
+		return err
+	}
+	g.Say("the agent runs in this terminal; Ctrl-C stops it, and the same command starts it again")
+	limitMemory()
+	for ctx.Err() == nil {
+		err := runUntilChanged(cmd, h.Path())
+		// `csm-agent mode` and `status` take the lock for an instant to see whether an agent runs.
+		if fault.HasReason(err, "state-in-use") && pause(ctx, configPoll) && !state.InUse(h.StateFolder()) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// runUntilChanged runs the agent until agent.yaml has another valid content. It stands in for the restart of a service.
+func runUntilChanged(cmd *cobra.Command, path string) error {
+	read := func() (config.Config, error) {
+		c, err := shared.Load(config.Defaults(), shared.Options{Path: path})
+		if err != nil {
+			return c, err
+		}
+		p := &shared.Problems{Path: path}
+		c.ForRun(p)
+		return c, p.Err()
+	}
+	conf, err := read()
+	if err != nil {
+		return err
+	}
+	log, err := logger(conf, cli.Of(cmd).Err)
+	if err != nil {
+		return err
+	}
+	ctx, stop := context.WithCancel(cmd.Context())
+	defer stop()
+	go func() {
+		for pause(ctx, configPoll) {
+			if now, err := read(); err == nil && !reflect.DeepEqual(now, conf) {
+				log.Info("agent.yaml changed; restarting")
+				stop()
+			}
+		}
+	}()
+	return run(ctx, conf, path, config.Ceiling(path, conf.AgentMode()), log)
+}
+
+// pause reports false if the context ended first.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}

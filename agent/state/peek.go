@@ -1,0 +1,20 @@
+package state
+
+import "path/filepath"
+
+// IdentityFile is the file that holds the identity of a state folder.
+func IdentityFile(dir string) string { return filepath.Join(dir, "identity.json") }
+
+// ReadIdentity returns the identity in a folder, or nil. Unlike Open it takes no lock and writes nothing.
+func ReadIdentity(dir string) (*Identity, error) {
+	var file identityFile
+	there, err := (&Folder{dir: dir}).read("identity.json", &file)
+	if err != nil || !there {
+		return nil, err
+	}
+	id, err := file.open()
+	if err != nil {
+		return nil, unreadable("identity.json", dir, err)
+	}
+	return id, nil
+}
