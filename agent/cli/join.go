@@ -19,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/state"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 func joinCommand() *cobra.Command {
@@ -28,7 +29,8 @@ func joinCommand() *cobra.Command {
 		Args: cobra.MaximumNArgs(1),
 		Long: "With the flags that `csm cluster join-command` or `csm-controller dev` prints, join finds cassandra.yaml, the stores and\n" +
 			"the user of Cassandra, shows them, writes agent.yaml and joins. You can run it again at any time.\n" +
-			"As root it writes /etc/csm/agent.yaml; as the user of Cassandra, ~/.local/state/csm/agent.yaml.\n\n" +
+			"As root it writes /etc/csm/agent.yaml; as the user of Cassandra, ~/.local/state/csm/agent.yaml.\n" +
+			"Later, `csm-agent join --start` alone starts the agent again.\n\n" +
 			"Without flags it uses the existing agent.yaml, gets the identity that `csm-agent run` needs, and exits.",
 		Example: "  csm-agent join --controllers csm1.example.net:9641 --pin sha256:… --cluster prod-eu --token csmt_… --start\n" +
 			"  csm-agent join --timeout 20s"}
@@ -132,7 +134,7 @@ func setUp(cmd *cobra.Command, r setup.Request, start bool) error {
 		if err := printIdentities(g, []*state.Identity{h.Identity}, ""); err != nil {
 			return err
 		}
-		g.Say("next, where you run csm: csm cluster adopt %s", r.Cluster)
+		g.Say("next, where you run csm: csm cluster adopt %s", resource.Short(resource.Parent(h.Identity.Node)))
 	}
 	if !start {
 		g.Say("to start the agent, run this command again with --start")

@@ -21,7 +21,9 @@ var modeMeanings = map[string]string{
 
 // showHost prints what join found, and what would keep the agent from managing this node.
 func showHost(g *cli.Global, h *setup.Host) {
-	line := func(key, format string, args ...any) { g.Say("%-15s %s", key, cli.OneLine(fmt.Sprintf(format, args...))) }
+	line := func(key, format string, args ...any) {
+		g.Say("%-15s %s", key, cli.OneLine(fmt.Sprintf(format, args...)))
+	}
 	i, in := h.Cassandra, h.Instance()
 	running := "no process found"
 	if h.Located.PID != 0 {

@@ -58,6 +58,16 @@ func (h *Host) setInstance() {
 // setJoin writes which controllers the agent joins, how, and what it may do.
 func (h *Host) setJoin() {
 	d, r := h.doc, h.request
+	switch {
+	case r.Rejoin && len(d.config.Controllers) > 0: // the mode belongs to the host that joins again
+	case r.Mode != "":
+		d.set(d.top(), "mode", r.Mode)
+	case h.Identity == nil && !r.fromFile:
+		d.set(d.top(), "mode", config.DefaultMode)
+	}
+	if r.fromFile {
+		return
+	}
 	d.set(d.top(), "controllers", r.Controllers)
 	d.set(d.top(), "pin", r.Pin)
 	d.set(d.top(), "cluster", r.Cluster)
@@ -69,13 +79,6 @@ func (h *Host) setJoin() {
 			join["node"] = r.Node
 		}
 		d.set(d.top(), "join", join)
-	}
-	switch {
-	case r.Rejoin && len(d.config.Controllers) > 0: // the mode belongs to the host that joins again
-	case r.Mode != "":
-		d.set(d.top(), "mode", r.Mode)
-	case h.Identity == nil:
-		d.set(d.top(), "mode", config.DefaultMode)
 	}
 }
 

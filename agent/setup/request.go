@@ -27,6 +27,14 @@ type Request struct {
 	// User and WorkDir override what the running Cassandra shows.
 	User, WorkDir string
 	Search        cassandra.Search
+
+	// fromFile is set if the command names no system, so agent.yaml says where and how to join.
+	fromFile bool
+}
+
+// namesNoSystem is true for a command like `csm-agent join --start`.
+func (r Request) namesNoSystem() bool {
+	return len(r.Controllers) == 0 && r.Pin == "" && r.Cluster == "" && r.Token == "" && !r.Rejoin
 }
 
 var tokenShape = regexp.MustCompile(`^csmt_[A-Za-z0-9_-]{43}$`)
@@ -36,6 +44,14 @@ func (r Request) check() error {
 	bad := func(format string, args ...any) error {
 		return fault.New(fault.Invalid, "usage", format, args...).
 			Do("copy the whole command that `csm cluster join-command` or `csm-controller dev` printed")
+	}
+	if r.Mode != "" {
+		if err := checkMode(r.Mode); err != nil {
+			return err
+		}
+	}
+	if r.fromFile {
+		return nil
 	}
 	if len(r.Controllers) == 0 || r.Pin == "" || r.Cluster == "" {
 		return bad("--controllers, --pin and --cluster are needed to write agent.yaml")
@@ -57,8 +73,6 @@ func (r Request) check() error {
 		return bad("--method possession takes no token")
 	case r.Method == "token" && !tokenShape.MatchString(r.Token):
 		return bad("--token is missing or incomplete: a join token starts with csmt_ and has 48 characters")
-	case r.Mode != "":
-		return checkMode(r.Mode)
 	}
 	return nil
 }

@@ -38,11 +38,12 @@ type Host struct {
 
 // Prepare inspects the host and composes agent.yaml.
 func Prepare(r Request) (*Host, error) {
-	if err := r.check(); err != nil {
-		return nil, err
-	}
 	doc, err := readDocument(r.Path)
 	if err != nil {
+		return nil, err
+	}
+	r.fromFile = r.namesNoSystem() && len(doc.config.Controllers) > 0
+	if err := r.check(); err != nil {
 		return nil, err
 	}
 	if n := len(doc.config.Cassandra); n > 1 {
@@ -119,7 +120,7 @@ func (h *Host) readIdentity() error {
 	}
 	otherCassandra := h.knownInstance().Config != "" && !sameFile(h.knownInstance().Config, h.Located.Config)
 	if otherCassandra || r.Node != "" && r.Node != resource.Last(id.Node) ||
-		resource.Last(r.Cluster) != resource.Segment(id.Node, "clusters") {
+		!r.fromFile && resource.Last(r.Cluster) != resource.Segment(id.Node, "clusters") {
 		return fault.New(fault.Conflict, "joined-as-other", "the agent of %s has already joined as %s, for %s",
 			r.Path, resource.Short(id.Node), cmp.Or(h.knownInstance().Config, h.Located.Config)).
 			Do("for a second Cassandra on this host add --config OTHER.yaml --cassandra FILE; %s", startOver)
@@ -127,13 +128,20 @@ func (h *Host) readIdentity() error {
 	if r.Rejoin && !h.joinedWithThisToken() {
 		return nil
 	}
-	pin, _ := identity.ParsePin(r.Pin) // checked with the request
-	if _, err := identity.PinnedRoot(id.Bundle, pin); err != nil {
+	if !r.fromFile && !trusts(id, r.Pin) {
 		return fault.New(fault.Conflict, "joined-elsewhere", "the agent of %s has already joined a system with another pin", r.Path).
 			Do("check --pin; %s", startOver)
 	}
 	h.Identity = id
 	return nil
+}
+
+func trusts(id *state.Identity, pin string) bool {
+	sum, err := identity.ParsePin(pin)
+	if err == nil {
+		_, err = identity.PinnedRoot(id.Bundle, sum)
+	}
+	return err == nil
 }
 
 const startOver = "to start over, stop the agent and run `csm-agent seal-image --yes`, " +

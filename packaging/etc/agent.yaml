@@ -1,4 +1,4 @@
-# csm-agent. `csm cluster join-command NODE` prints what belongs here; `csm-agent config check` says what is wrong.
+# csm-agent. `csm cluster join-command NODE` prints the command that fills this file; `csm-agent config check` says what is wrong.
 # The agent's user must be able to read this file; only root should be able to write it: mode is the ceiling of what the
 # agent may do, and no controller can raise it.
 #

@@ -101,7 +101,7 @@ func (s site) system() {
 	s.do("csm cluster create prod-eu --ca root --cassandra-name 'Prod EU' --region eu-west")
 }
 
-// join writes what `csm cluster join-command` prints, and joins.
+// join writes what `csm cluster join-command --script` prints, and joins.
 func (s site) join() {
 	s.t.Helper()
 	s.configure("")
@@ -110,7 +110,7 @@ func (s site) join() {
 
 func (s site) configure(flags string) {
 	s.t.Helper()
-	lines := s.do("csm cluster join-command n1 --ip 127.0.0.1 --dns n1.example.net --mode manage " + flags + " 2>/dev/null")
+	lines := s.do("csm cluster join-command n1 --ip 127.0.0.1 --dns n1.example.net --mode manage --script " + flags + " 2>/dev/null")
 	_, yaml, _ := strings.Cut(lines, "agent.yaml <<'EOF'\n")
 	yaml, rest, _ := strings.Cut(yaml, "EOF\n")
 	token := rest[strings.Index(rest, "csmt_"):]

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/dev"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
@@ -21,11 +22,12 @@ func root() *cobra.Command {
 	r := cli.Root("csm-controller", "A member of the control plane of Cassandra Security Manager",
 		"csm-controller holds the certificate authorities and the state of the fleet, together with the other controllers:\n"+
 			"they form one Raft quorum, and every one of them serves every request.",
-		"  csm-controller init --config /etc/csm/controller.yaml     # the first controller of a new system\n"+
+		"  csm-controller dev                                        # try CSM on this machine\n"+
+			"  csm-controller init --config /etc/csm/controller.yaml     # the first controller of a new system\n"+
 			"  csm-controller join --token-file token --pin sha256:…     # every further one\n"+
 			"  csm-controller run                                        # serve until stopped")
 	r.PersistentFlags().String("config", defaultConfig, "configuration file")
-	r.AddCommand(initCommand(), joinCommand(), runCommand(), adminCommand(), unsealCommand(), snapshotCommand(), recoverCommand(), resetCommand(), offlineCommand(),
+	r.AddCommand(dev.Command(), initCommand(), joinCommand(), runCommand(), adminCommand(), unsealCommand(), snapshotCommand(), recoverCommand(), resetCommand(), offlineCommand(),
 		cli.ConfigCommand(server.DefaultConfig, options))
 	return r
 }

@@ -3,14 +3,12 @@ package fleetcli
 import (
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/cli"
 	"github.com/cassandra-security-manager/csm/controller/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 func nodeResume(a *cli.App) *cobra.Command {
@@ -50,21 +48,6 @@ func nodeResume(a *cli.App) *cobra.Command {
 	})
 }
 
-// paste are the flags of commands that print lines for a node.
-type paste struct {
-	controllers []string
-	ttl         time.Duration
-	mode, conf  string
-}
-
-func (p *paste) flags(c *cobra.Command) {
-	f := c.Flags()
-	f.StringSliceVar(&p.controllers, "controllers", nil, "controllers under addresses that the node can reach, host:9641 (default: all controllers)")
-	f.DurationVar(&p.ttl, "ttl", time.Hour, "token lifetime")
-	f.StringVar(&p.mode, "mode", "observe", "what the agent may do: observe, stage or manage")
-	f.StringVar(&p.conf, "config", "/etc/cassandra/cassandra.yaml", "cassandra.yaml on the node")
-}
-
 func nodeReplace(a *cli.App) *cobra.Command {
 	var p paste
 	var dns, ips []string
@@ -101,7 +84,7 @@ func nodeReplace(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return printToken(s, ans.Body, resource.Parent(name), p.controllers, p.mode, p.conf, p.ttl, false)
+		return printToken(s, ans.Body, name, p, false)
 	})
 }
 
@@ -121,6 +104,6 @@ func nodeRejoin(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return printToken(s, ans.Body, resource.Parent(name), p.controllers, p.mode, p.conf, p.ttl, true)
+		return printToken(s, ans.Body, name, p, true)
 	})
 }

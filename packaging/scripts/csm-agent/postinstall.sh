@@ -27,5 +27,5 @@ elif [ "${1:-}" = configure ] || [ "$first" = yes ]; then
   if systemctl --quiet is-enabled csm-agent.service; then do_unit start csm-agent.service || :; fi
 fi
 if [ "$first" = yes ] && ! ls /var/lib/csm-agent/*/identity.json >/dev/null 2>&1; then
-  echo "csm-agent: not started, for it has not joined. Fill /etc/csm/agent.yaml, then: runuser -u cassandra -- csm-agent join && systemctl start csm-agent"
+  echo "csm-agent: not started, for it has not joined. Run the command that 'csm cluster join-command NODE' prints."
 fi

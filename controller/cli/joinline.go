@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"regexp"
+	"strings"
+)
+
+// AgentJoin is the command that sets up and starts the agent of one node.
+type AgentJoin struct {
+	// Program is csm-agent or its path.
+	Program            string
+	Controllers        []string
+	Pin, Cluster, Node string
+	// Token is empty for a join by possession, and "-" if it comes on standard input.
+	Token string
+	// Mode and Cassandra are left to the agent when they are empty.
+	Mode, Cassandra string
+	Rejoin          bool
+}
+
+// String is the command for a POSIX shell.
+func (j AgentJoin) String() string {
+	words := []string{j.Program, "join", "--start", "--controllers", strings.Join(j.Controllers, ","), "--pin", j.Pin,
+		"--cluster", j.Cluster, "--node", j.Node}
+	if j.Cassandra != "" {
+		words = append(words, "--cassandra", j.Cassandra)
+	}
+	if j.Mode != "" {
+		words = append(words, "--mode", j.Mode)
+	}
+	if j.Rejoin {
+		words = append(words, "--rejoin")
+	}
+	if j.Token == "" {
+		return ShellWords(append(words, "--method", "possession")...)
+	}
+	return ShellWords(append(words, "--token", j.Token)...)
+}
+
+var plainWord = regexp.MustCompile(`^[A-Za-z0-9_./:,@+-]+$`)
+
+// ShellWords joins words to a command, and quotes those that a POSIX shell would change.
+func ShellWords(words ...string) string {
+	quoted := make([]string, len(words))
+	for i, w := range words {
+		if quoted[i] = w; !plainWord.MatchString(w) {
+			quoted[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
+		}
+	}
+	return strings.Join(quoted, " ")
+}

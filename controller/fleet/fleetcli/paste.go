@@ -1,0 +1,112 @@
+package fleetcli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/cli"
+	"github.com/cassandra-security-manager/csm/controller/cli/view"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// paste are the flags of commands that print lines for a node.
+type paste struct {
+	controllers []string
+	ttl         time.Duration
+	mode, conf  string
+	script      bool
+}
+
+func (p *paste) flags(c *cobra.Command) {
+	f := c.Flags()
+	f.StringSliceVar(&p.controllers, "controllers", nil, "controllers under addresses that the node can reach, host:9641 (default: all controllers)")
+	f.DurationVar(&p.ttl, "ttl", time.Hour, "token lifetime")
+	f.StringVar(&p.mode, "mode", "observe", "what the agent may do: observe, stage or manage")
+	f.StringVar(&p.conf, "config", "/etc/cassandra/cassandra.yaml", "cassandra.yaml on the node; without this flag the agent finds it")
+	f.BoolVar(&p.script, "script", false, "print a shell script instead, for an agent whose join command has no flags")
+	c.PreRunE = func(*cobra.Command, []string) error {
+		if !slices.Contains([]string{"observe", "stage", "manage"}, p.mode) {
+			return fault.New(fault.Invalid, "bad-mode", "%.40q is not a mode", p.mode).Do("use --mode observe, stage or manage")
+		}
+		return nil
+	}
+}
+
+// lines returns what to run on the node. An empty token means a join by possession.
+func (p paste) lines(s *cli.Session, node, token string, again bool) (string, error) {
+	st, _, err := cli.Read[view.Status](s, "system", nil)
+	if err != nil {
+		return "", err
+	}
+	j := cli.AgentJoin{Program: "csm-agent", Controllers: p.controllers, Pin: st.CAPin, Cluster: resource.Parent(node),
+		Node: resource.Last(node), Rejoin: again}
+	if len(j.Controllers) == 0 {
+		j.Controllers = agentAddresses(st)
+	}
+	if p.script {
+		return p.shellScript(j, token), nil
+	}
+	// Without --mode, running the command again does not lower a mode that was raised since.
+	if p.mode != "observe" {
+		j.Mode = p.mode
+	}
+	if s.Cmd.Flags().Changed("config") {
+		j.Cassandra = p.conf
+	}
+	const intro = "# on the node, as root or as the user of Cassandra:\n"
+	if token == "" {
+		return intro + j.String() + "\n", nil
+	}
+	j.Token = "-" // arguments are visible to other users, and sudo logs them
+	return intro + j.String() + " <<'EOF'\n" + token + "\nEOF\n", nil
+}
+
+func (p paste) shellScript(j cli.AgentJoin, token string) string {
+	join, evidence := "{method: possession, node: "+j.Node+"}", ""
+	if token != "" {
+		join, evidence = "{method: token, file: /etc/csm/join.token}", tokenLines(token)
+	}
+	lines := pasteLines(j.Controllers, j.Pin, j.Cluster, join, p.mode, p.conf, evidence)
+	if j.Rejoin {
+		return keepConfiguration(lines)
+	}
+	return lines
+}
+
+// pasteLines begin as root, who alone may make the folders, and go on as the user of Cassandra, whom the agent runs as.
+// agent.yaml stays root's, for its mode is the ceiling of what the agent may do. Where a package brought a unit, that starts it.
+func pasteLines(controllers []string, pin, cluster, join, mode, conf, evidence string) string {
+	return fmt.Sprintf(`# on the node, as root; AS is the user that Cassandra runs as:
+AS=cassandra
+install -d -m 0755 /etc/csm
+install -d -m 0700 -o $AS /var/lib/csm-agent
+install -m 0644 /dev/stdin /etc/csm/agent.yaml <<'EOF'
+controllers: [%s]
+pin: %s
+cluster: %s
+join: %s
+mode: %s
+cassandra: [{config: %s}]
+EOF
+%s# exit code 5: a person must approve the node first, or no controller answers; the agent then goes on by itself
+{ runuser -u $AS -- csm-agent join || [ $? = 5 ]; } && { systemctl start csm-agent 2>/dev/null || runuser -u $AS -- csm-agent run; }
+`, strings.Join(controllers, ", "), pin, cluster, join, mode, conf, evidence)
+}
+
+// keepConfiguration changes the lines for a host that has joined before: agent.yaml with its mode, store roots and logins is written only
+// where it is lost, and an agent that still runs with the old identity is stopped first.
+func keepConfiguration(lines string) string {
+	lines = strings.Replace(lines, "install -m 0644 /dev/stdin /etc/csm/agent.yaml", "grep -qs '^controllers:' /etc/csm/agent.yaml || install -m 0644 /dev/stdin /etc/csm/agent.yaml", 1)
+	return strings.Replace(lines, "# exit code 5",
+		"# an agent.yaml that is there stays; if it joins another way, set in it: join: {method: token, file: /etc/csm/join.token}\nsystemctl stop csm-agent 2>/dev/null\n# exit code 5", 1)
+}
+
+// tokenLines put the token where agent.yaml names it.
+func tokenLines(token string) string {
+	return "install -m 0600 -o $AS /dev/stdin /etc/csm/join.token <<'EOF'\n" + token + "\nEOF\n"
+}
