@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ceremony/ceremonycli"
 	"github.com/cassandra-security-manager/csm/controller/cli"
 	"github.com/cassandra-security-manager/csm/controller/drill/drillcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/adoptcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationcli"
@@ -31,7 +32,7 @@ func Root() *cobra.Command {
 		systemcli.Events,
 		systemcli.Audit,
 		fleetcli.Tenant,
-		fleetcli.Cluster,
+		adoptcli.Cluster,
 		fleetcli.Node,
 		fleetcli.Why,
 		fleetcli.Trust,

@@ -1,0 +1,137 @@
+package adoptcli
+
+import (
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/cli"
+	"github.com/cassandra-security-manager/csm/shared/readiness"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// restartFinding blocks the take-over but not the step before it: the restart must load the truststore with both CAs.
+const restartFinding = "jmx-restart-needed"
+
+// riskFindings are the warnings that adoption itself makes true. The others stay in `csm cluster readiness`.
+var riskFindings = []string{"names-not-keepable", "rsa-only-suites", "store-read-at-start", "jmx-node-keystore",
+	"jmx-node-truststore", restartFinding}
+
+// missingFacts lists what agents report within seconds of their start. A plan without it would be incomplete.
+func missingFacts(r ring) (out []reason) {
+	for _, n := range r.Nodes {
+		if n.State == "active" && !n.Agent.Connected {
+			out = append(out, reason{"agent-away", resource.Last(n.Name), "its agent is not connected",
+				"on the node: `csm-agent join --start`; `csm-agent status` shows why an agent cannot connect"})
+		}
+	}
+	for _, n := range r.Report.Nodes {
+		if len(out) == 0 && slices.ContainsFunc(n.Unseen, func(u readiness.Unseen) bool { return u.What == "certificates" }) {
+			out = append(out, reason{"no-inventory", resource.Last(n.Node), "its agent has not reported its certificates",
+				"see the agent's log"})
+		}
+	}
+	if len(out) > 0 || !r.takeover() || !slices.ContainsFunc(r.Nodes, func(n node) bool { return n.Instance.Running }) {
+		return out
+	}
+	for _, x := range slices.Concat(r.Plan.Holds, r.Plan.Blockers) {
+		if x.Code == "ring-known" && !slices.Contains(out, x) {
+			out = append(out, x)
+		}
+	}
+	return out
+}
+
+// blockers lists what an operator must correct before adopt changes anything.
+func blockers(r ring) []reason {
+	id := cli.Short(r.Cluster.Name)
+	switch {
+	case r.Cluster.State == "released":
+		return []reason{{Code: "released", Message: "the cluster was released", Remedy: "create a cluster with another name"}}
+	case len(r.Nodes) == 0:
+		return []reason{{Code: "no-nodes", Message: "the cluster has no nodes",
+			Remedy: "for each node: `csm cluster join-command " + id + "/NODE --ip ADDRESS`"}}
+	}
+	out := findings(r, func(f readiness.Concern) bool {
+		return f.Severity == readiness.Blocker && f.Code != "not-joined" && !endsDuringAdoption(f.Code)
+	})
+	for _, n := range r.Nodes {
+		if x := nodeBlocker(r, n); x.Code != "" {
+			x.Node = resource.Last(n.Name)
+			out = append(out, x)
+		}
+	}
+	if len(out) == 0 && r.takeover() {
+		out = takeoverBlockers(r)
+	}
+	if len(out) == 0 {
+		return missingFacts(r)
+	}
+	return out
+}
+
+func endsDuringAdoption(code string) bool {
+	return code == restartFinding || slices.Contains(nameFindings, code)
+}
+
+func nodeBlocker(r ring, n node) reason {
+	switch {
+	case n.State == "pending":
+		return reason{Code: "not-joined", Message: "no agent has joined",
+			Remedy: "run its join command on the node; `csm cluster join-command " + cli.Short(n.Name) + "` prints a new one"}
+	case !n.Agent.Connected:
+		return reason{} // its facts may be old; missingFacts reports it
+	case len(n.Stores) == 0:
+		return reason{Code: "no-tls", Message: "its cassandra.yaml names no keystore in use, and CSM does not edit that file",
+			Remedy: "stop Cassandra, turn on TLS as docs/configuration.md shows, and run this command again; it creates the stores"}
+	case r.takeover() && n.has(store.absent):
+		return reason{Code: "mixed-stores", Message: "it has no stores, so it would not trust the CA that the other nodes use",
+			Remedy: "give it stores like those of its peers, or remove it (`csm node remove`) and add it after the adoption"}
+	case r.takeover() && !n.Instance.Running:
+		return reason{Code: "not-running", Message: "Cassandra is not running, so no change of its stores can be proved",
+			Remedy: "start Cassandra"}
+	}
+	return reason{}
+}
+
+func takeoverBlockers(r ring) (out []reason) {
+	for _, m := range r.Plan.Members {
+		switch {
+		case m.Node == "":
+			out = append(out, reason{"enrolled", m.Name, "this member of the ring has no agent",
+				"`csm cluster join-command " + cli.Short(r.Cluster.Name) + "/NODE --ip ADDRESS`"})
+		case !m.Up:
+			out = append(out, reason{"up", m.Name, "the ring reports it as down", "start it, or remove it from the ring"})
+		}
+	}
+	for _, x := range r.Plan.Blockers {
+		if x.Code != "ring-known" && !endsDuringAdoption(x.Code) { // missingFacts has ring-known
+			out = append(out, x)
+		}
+	}
+	return out
+}
+
+// findings returns the chosen readiness findings.
+func findings(r ring, choose func(readiness.Concern) bool) (out []reason) {
+	for _, n := range r.Report.Nodes {
+		for _, f := range n.Findings {
+			x := reason{f.Code, resource.Last(n.Node), f.Message, f.Remedy}
+			if choose(f) && !slices.Contains(out, x) {
+				out = append(out, x)
+			}
+		}
+	}
+	return out
+}
+
+// risks lists what the operator should weigh before confirming.
+func risks(r ring) []reason {
+	out := findings(r, func(f readiness.Concern) bool { return slices.Contains(riskFindings, f.Code) })
+	for _, n := range r.Nodes {
+		if n.Instance.Running && n.has(store.absent) {
+			out = append(out, reason{"running-without-stores", resource.Last(n.Name),
+				"Cassandra runs although its stores do not exist; if it started without TLS, the install is rolled back",
+				"stop Cassandra, and start it when this command tells you to"})
+		}
+	}
+	return out
+}

@@ -1,0 +1,181 @@
+package adoptcli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// raiseMode is what an operator runs on a node. No controller can do it.
+const raiseMode = "csm-agent mode manage"
+
+// plan is what adopt would do from the present state on.
+type plan struct {
+	Cluster   string `json:"cluster"`
+	Authority string `json:"authority"`
+	Nodes     int    `json:"nodes"`
+	Takeover  bool   `json:"takeover"`
+	// Steps is empty if the ring is managed.
+	Steps []step `json:"steps"`
+	// Names has one line for each node whose certificates get more names.
+	Names    []string `json:"names,omitempty"`
+	Clients  []string `json:"clients,omitempty"`
+	Risks    []reason `json:"risks,omitempty"`
+	Blockers []reason `json:"blockers,omitempty"`
+	Hash     string   `json:"hash"`
+
+	change cli.Change
+}
+
+type step struct {
+	Text string `json:"text"`
+	// ByOperator marks a step that adopt waits for and cannot do.
+	ByOperator bool `json:"byOperator,omitempty"`
+}
+
+func makePlan(r ring) plan {
+	p := plan{Cluster: r.Cluster.Name, Authority: r.Cluster.Authority, Nodes: len(r.Nodes), Takeover: r.takeover(),
+		Names: nameChanges(r), Risks: risks(r), Blockers: blockers(r), Steps: []step{},
+		change: cli.Change{Verb: "adopt", Name: r.Cluster.Name, Etag: consent(r), Grave: true}}
+	p.Hash = p.change.Hash()
+	add := func(byOperator bool, format string, args ...any) {
+		p.Steps = append(p.Steps, step{fmt.Sprintf(format, args...), byOperator})
+	}
+	ca := resource.Last(p.Authority)
+	if len(p.Names) > 0 {
+		add(false, "Keep the names that the nodes have or need today.")
+	}
+	if who := nodeList(r, func(n node) bool { return n.Agent.Mode != "manage" }); who != "" {
+		add(true, "When this command asks for it, run `%s` on %s.", raiseMode, who)
+	}
+	if p.Takeover {
+		if r.Cluster.OnboardTime.IsZero() || nodeList(r, lacksTrust) != "" {
+			add(false, "Add the CA %s to each truststore, one node at a time. The present trust anchors stay.", ca)
+		}
+		if len(restarts(r)) > 0 {
+			add(true, "When this command asks for it, restart Cassandra, one node at a time.")
+		}
+		add(false, "Replace the key and certificate of %s, reload, and prove each port. A node that fails is rolled back.",
+			nodeList(r, func(n node) bool { return n.has(store.foreign) }))
+		for _, c := range r.Plan.Clients {
+			p.Clients = append(p.Clients, c.Detail)
+		}
+		return p
+	}
+	if who := nodeList(r, func(n node) bool { return n.has(store.absent) }); who != "" {
+		add(false, "Create a key on %s, and write the stores with a certificate of the CA %s.", who, ca)
+	}
+	if who := nodeList(r, func(n node) bool { return !n.Instance.Running && lacksProof(n) }); who != "" {
+		add(true, "When this command asks for it, start Cassandra on %s.", who)
+	}
+	if nodeList(r, lacksProof) != "" {
+		add(false, "Prove each certificate with a handshake on each port.")
+	}
+	return p
+}
+
+// needsConsent reports whether adopt itself changes anything. Otherwise it only shows what the agents do.
+func (p plan) needsConsent() bool { return p.Takeover || len(p.Names) > 0 }
+
+// consent is what the operator agrees to: which hosts get which names from which CA.
+// Progress is left out, so the same --plan resumes an interrupted run.
+func consent(r ring) string {
+	lines := []string{r.Cluster.UID, r.Cluster.Authority, fmt.Sprint(r.takeover())}
+	wanted := wantedNames(r)
+	for _, n := range r.Nodes {
+		lines = append(lines, fmt.Sprintln(n.Name, n.Incarnation, wanted[n.Name].list()))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// nodeList names the chosen nodes, or is empty.
+func nodeList(r ring, choose func(node) bool) string {
+	var names []string
+	for _, n := range r.Nodes {
+		if choose(n) {
+			names = append(names, resource.Last(n.Name))
+		}
+	}
+	return shorten(names)
+}
+
+func shorten(names []string) string {
+	const most = 8
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}
+
+// text is the plan for people. csm turns the words of a command into one that works in the caller's shell.
+func (p plan) text(csm func(words string) string) string {
+	var b strings.Builder
+	line := func(format string, args ...any) { b.WriteString(ui.OneLine(fmt.Sprintf(format, args...)) + "\n") }
+	id, ca := cli.Short(p.Cluster), resource.Last(p.Authority)
+	if len(p.Blockers) > 0 {
+		line("%s cannot be adopted yet.", id)
+		writeReasons(line, "blocker", p.Blockers)
+		return b.String()
+	}
+	line("Plan for %s (nodes: %d)", id, p.Nodes)
+	for i, s := range p.Steps {
+		who := "CSM:"
+		if s.ByOperator {
+			who = "You:"
+		}
+		line("  %d. %s %s", i+1, who, s.Text)
+		if i == 0 {
+			for _, names := range p.Names {
+				line("          %s", names)
+			}
+		}
+	}
+	writeReasons(line, "risk", p.Risks)
+	if p.Takeover {
+		line("")
+		line("Before you go on: a client that verifies the nodes must also trust the CA %s, or its next connection fails.", ca)
+		line("  %s", csm("ca export "+ca+" --out csm-root.pem"))
+		for _, c := range p.Clients {
+			line("  client: %s", c)
+		}
+		line("Each agent saves the keystore that it replaces, so you can go back with `csm rotation rollback`.")
+	}
+	line("Other findings: %s", csm("cluster readiness "+id))
+	return b.String()
+}
+
+func writeReasons(line func(string, ...any), label string, all []reason) {
+	for _, x := range group(all) {
+		line("%-8s %s  [%s]", label+":", x.sentence(), x.Code)
+		if x.Remedy != "" {
+			line("  do:    %s", x.Remedy)
+		}
+	}
+}
+
+// group merges reasons that differ only in their node.
+func group(all []reason) (out []reason) {
+	nodes := map[reason][]string{}
+	for _, x := range all {
+		name := x.Node
+		if x.Node = ""; nodes[x] == nil {
+			out = append(out, x)
+		}
+		nodes[x] = append(nodes[x], name)
+	}
+	for i, x := range out {
+		out[i].Node = shorten(slices.Compact(nodes[x]))
+	}
+	return out
+}
+
+func (x reason) sentence() string {
+	if x.Node == "" {
+		return x.Message
+	}
+	return x.Node + ": " + x.Message
+}

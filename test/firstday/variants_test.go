@@ -1,0 +1,93 @@
+//go:build linux
+
+package firstday
+
+import (
+	"crypto/x509"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func fullOnly(t *testing.T) {
+	t.Helper()
+	if os.Getenv("CSM_TEST_FULL") == "" {
+		t.Skip("starts a real Cassandra: set CSM_TEST_FULL=1")
+	}
+}
+
+func TestACassandraWithoutStoresGetsThemBeforeItsFirstStart(t *testing.T) {
+	fullOnly(t)
+	m := newMachine(t, 1)
+	n := m.ring.Nodes[0]
+	controller := m.open("csm-controller dev")
+	join := controller.await(printedJoin)
+	first := m.open(join)
+	first.await(`again with --work-dir FOLDER`)
+	first.await(agentRuns)
+	m.open("csm cluster adopt dev").exits(3)
+	m.open(join + " --work-dir .").exits(0)
+	first.await(`agent.yaml changed(?s:.*)msg=started`)
+
+	adopting := m.open("csm cluster adopt dev")
+	adopting.await(question)
+	adopting.press("dev\n")
+	adopting.await(`start Cassandra there now`)
+	m.startCassandra()
+	adopting.exits(0)
+	roots := m.exportCA("csm ca export root --out root.pem", x509.NewCertPool())
+	if served, proved := m.served(n, roots, n.Address.String()), m.proved(n); served != proved {
+		t.Errorf("serves %s, proved %s", served, proved)
+	}
+}
+
+func TestTwoNodesAreAdoptedAcrossInterruptionsAndRolledBack(t *testing.T) {
+	fullOnly(t)
+	m := newMachine(t, 2)
+	n1, n2 := m.ring.Nodes[0], m.ring.Nodes[1]
+	trusted := m.makeStores("cql.shop.example")
+	m.startCassandra()
+	original := readStores(t, n1.Keystore, n2.Keystore)
+	controller, _ := m.startTrial()
+	if out := m.open("csm cluster adopt dev").exits(3); !strings.Contains(out, "has no agent") {
+		t.Fatalf("the member without an agent is not named:\n%s", out)
+	}
+
+	// The second agent starts in mode observe, and has its own agent.yaml because it shares the host.
+	address := controller.await(`--controllers (\S+)`)
+	printed := m.open("csm cluster join-command dev/n2 --ip " + n2.Address.String() + " --controllers " + address)
+	config := " --config " + filepath.Join(m.home, "n2.yaml")
+	join := strings.Replace(printed.await(`^(csm-agent join (?s:.*)\nEOF\n)`), " --start", config+" --start", 1)
+	m.openAt(n2, join).await(agentRuns)
+
+	const adopt = "csm cluster adopt dev --bake 0s"
+	plan := m.open(adopt + " --dry-run")
+	confirmed := adopt + " --plan " + plan.await(`--plan (\w+)\n`)
+	load := m.startLoad(m.exportCA(plan.await(printedExport), trusted))
+	adopting := m.open(confirmed)
+	adopting.await("n2: the agent is in mode observe; run `csm-agent mode manage`")
+	adopting.press(ctrlC)
+	adopting.exits(130)
+
+	adopting = m.open(confirmed)
+	adopting.await("phase mode")
+	m.open("csm-agent mode manage" + config).exits(0)
+	adopting.await("phase (distribute|reissue)")
+	adopting.press(ctrlC)
+	adopting.exits(130)
+
+	rollback := m.open(adopt).await(`go back: +(.*)\n`)
+	roots := m.trust(x509.NewCertPool(), filepath.Join(n1.Dir, "csm-root.pem"))
+	for _, n := range m.ring.Nodes {
+		if served, proved := m.served(n, roots, "cql.shop.example"), m.proved(n); served != proved {
+			t.Errorf("%s serves %s, proved %s", n.Name, served, proved)
+		}
+	}
+	m.open("csm node renew dev/n1 --wait").exits(0)
+	m.open(rollback + " --yes").exits(0)
+	if readStores(t, n1.Keystore, n2.Keystore) != original {
+		t.Error("the rollback did not restore the keystores of keytool")
+	}
+	m.noQueryFailed(load)
+}
