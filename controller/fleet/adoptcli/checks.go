@@ -23,8 +23,10 @@ func missingFacts(r ring) (out []reason) {
 				"on the node: `csm-agent join --start`; `csm-agent status` shows why an agent cannot connect"})
 		}
 	}
+	// An empty inventory looks like a missing one, so only a ring with certificates to take over waits for it.
+	noInventory := func(u readiness.Unseen) bool { return u.What == "certificates" }
 	for _, n := range r.Report.Nodes {
-		if len(out) == 0 && slices.ContainsFunc(n.Unseen, func(u readiness.Unseen) bool { return u.What == "certificates" }) {
+		if len(out) == 0 && r.takeover() && slices.ContainsFunc(n.Unseen, noInventory) && !anyAbsent(r) {
 			out = append(out, reason{"no-inventory", resource.Last(n.Node), "its agent has not reported its certificates",
 				"see the agent's log"})
 		}
@@ -38,6 +40,10 @@ func missingFacts(r ring) (out []reason) {
 		}
 	}
 	return out
+}
+
+func anyAbsent(r ring) bool {
+	return slices.ContainsFunc(r.Nodes, func(n node) bool { return n.has(store.absent) })
 }
 
 // blockers lists what an operator must correct before adopt changes anything.
