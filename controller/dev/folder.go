@@ -103,7 +103,7 @@ func (f folder) claim(port int) error {
 		return err
 	}
 	text := marker + fmt.Sprintf("name: dev\nregion: local\nadvertise: 127.0.0.1\ndata_dir: %q\n"+
-		"listen: {api: %q, agents: %q, cluster: %q, pki: %q}\nmetrics: %q\nlog: {level: warn, format: text}\n",
+		"listen: {api: %q, agents: %q, cluster: %q, pki: %q}\nmetrics: %q\nlog: {level: error, format: text}\n",
 		f.file("data"), address(port), address(port+1), address(port+2), address(port+3), address(port+4))
 	if err := os.MkdirAll(string(f), 0o700); err != nil {
 		return f.unwritable(err)

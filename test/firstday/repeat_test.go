@@ -23,7 +23,7 @@ func TestCommandsCanBeMistypedAndRepeated(t *testing.T) {
 	controller := m.open("csm-controller dev")
 	controller.await(printedJoin)
 	second := m.open("csm-controller dev")
-	join := second.await(printedJoin) + " --work-dir ."
+	join := second.await(printedJoin) + " --cassandra . --work-dir ." // other tests may run a Cassandra
 	second.exits(0)
 	refused(3, "csm cluster adopt dev", "no agent has joined")
 	refused(4, "csm cluster adopt dve", "dve")

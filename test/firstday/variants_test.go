@@ -22,7 +22,7 @@ func TestACassandraWithoutStoresGetsThemBeforeItsFirstStart(t *testing.T) {
 	m := newMachine(t, 1)
 	n := m.ring.Nodes[0]
 	controller := m.open("csm-controller dev")
-	join := controller.await(printedJoin)
+	join := controller.await(printedJoin) + " --cassandra ." // other tests may run a Cassandra
 	first := m.open(join)
 	first.await(`again with --work-dir FOLDER`)
 	first.await(agentRuns)
