@@ -2,6 +2,7 @@ package adoptcli
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/cli"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
@@ -99,6 +100,15 @@ func nodeBlocker(r ring, n node) reason {
 }
 
 func takeoverBlockers(r ring) (out []reason) {
+	// The rotation would wait forever: on such a port only a new certificate of the other CA could prove the truststore.
+	if len(r.Plan.Members) > 1 {
+		for _, x := range findings(r, func(f readiness.Concern) bool {
+			return f.Code == "no-client-auth" && strings.Contains(f.Message, "server_encryption_options")
+		}) {
+			out = append(out, reason{x.Code, x.Node, "its internode port asks for no certificate, so its trust in CSM's CA cannot be proved",
+				"set require_client_auth: true in server_encryption_options, and restart Cassandra node by node"})
+		}
+	}
 	for _, m := range r.Plan.Members {
 		switch {
 		case m.Node == "":

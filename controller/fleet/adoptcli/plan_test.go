@@ -46,6 +46,9 @@ func TestWhatWouldFailBlocksThePlan(t *testing.T) {
 		{"", func(r *ring) { finding(r, readiness.Blocker, restartFinding) }},
 		{"", func(r *ring) { finding(r, readiness.Error, "shared-key") }},
 		{"expired", func(r *ring) { finding(r, readiness.Blocker, "expired") }},
+		{"no-client-auth", func(r *ring) {
+			r.Report.Nodes[0].Findings = []readiness.Concern{{Code: "no-client-auth", Message: "server_encryption_options lets anyone"}}
+		}},
 		{"released", func(r *ring) { r.Cluster.State = "released" }},
 		{"no-nodes", func(r *ring) { r.Nodes = nil }},
 		{"not-joined", func(r *ring) { r.Nodes[0].State = "pending"; finding(r, readiness.Blocker, "not-joined") }},

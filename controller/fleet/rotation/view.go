@@ -66,6 +66,9 @@ func (s *sight) ringView(waves Waves) (View, error) {
 	if v.Members, v.Doubts, err = s.members(); err != nil {
 		return v, err
 	}
+	if err := s.exemptSingleNode(v.Members); err != nil {
+		return v, err
+	}
 	v.Wide = wide(s.standings)
 	if v.Signer, err = s.signer(); err != nil {
 		return v, err
