@@ -40,8 +40,8 @@ func readMode(path string) (agentv1.Mode, bool) {
 		return 0, false
 	}
 	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, config.MaxFile))
-	if err != nil || len(data) == 0 {
+	data, err := io.ReadAll(io.LimitReader(f, config.MaxFile+1))
+	if err != nil || len(data) == 0 || len(data) > config.MaxFile {
 		return 0, false
 	}
 	c := Config{Mode: DefaultMode}

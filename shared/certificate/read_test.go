@@ -130,7 +130,7 @@ func TestAFileThatIsNoChainNamesItsCause(t *testing.T) {
 		"half of the second": {[]byte(pem + pem[:len(pem)/2]), "bad-pem", "line "},
 		"a changed letter":   {[]byte(pem + strings.Replace(pem, "MII", "M*I", 1)), "bad-pem", "damaged"},
 		"rubbish in a block": {[]byte("-----BEGIN CERTIFICATE-----\nMAMCAQE=\n-----END CERTIFICATE-----\n"), "bad-certificate", "certificate 1 of the file"},
-		"too much":           {bytes.Repeat([]byte("x"), 2<<20), "pem-too-large", "larger"},
+		"too much":           {make([]byte, certificate.MaxPiecesFile+1), "pem-too-large", "larger"},
 	} {
 		cs, err := certificate.ReadCertificates(x.data)
 		if !fault.HasReason(err, x.reason) || !strings.Contains(err.Error(), x.word) {

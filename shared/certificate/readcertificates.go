@@ -14,7 +14,10 @@ import (
 // ReadCertificates reads the certificates of a file as CAs deliver it: PEM with or without text around it, DER, PKCS#7 (.p7b)
 // in either, or base64 of them. Their order is that of the file. DecodePEM reads only what Java reads too.
 func ReadCertificates(data []byte) ([]*x509.Certificate, error) {
-	in, err := readInput(data)
+	if len(data) > MaxPiecesFile {
+		return nil, fault.New(fault.Invalid, "pem-too-large", "the file is larger than %d MiB", MaxPiecesFile>>20).Do("split it")
+	}
+	in, err := readAnyInput(data)
 	if fault.HasReason(err, "unknown-format") {
 		return nil, fault.New(fault.Invalid, "no-certificate", "the file holds no certificate: %s", fault.From(err).Message).Do("send the certificates as PEM")
 	}

@@ -1,9 +1,9 @@
-// Package config loads the configuration of the three programs: defaults, then a YAML file, then CSM_* environment
-// variables, then flags, each over the one before, into one typed struct.
+// Package config reads the YAML files that people type. Load reads the configuration of a program: defaults, then a file, then
+// CSM_* environment variables, then flags, each over the one before. Text reads any other document, such as a policy.
 //
-// It owns how a configuration is read and how what is wrong with it is told: every problem names the file and line, the
-// key, and what to do. It refuses unknown and double keys (a typing error must not become a default in silence) and
-// secrets written into the file: a secret is a Reference. All problems are told at once, not one by one.
+// A file means what was typed, or it is refused: text that looks like a number stays text, and nothing that YAML would drop is
+// dropped in silence. Every problem names the file, the line, the key and what to do, and all problems are reported at once.
+// A configuration holds no secret, only a Reference to it.
 //
 // Fields carry the tag `yaml:"key"`. The environment variable of the key listen.api is CSM_LISTEN_API; a list is
 // comma-separated there.
@@ -11,17 +11,13 @@ package config
 
 import (
 	"errors"
+	"io"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 
-	"github.com/go-viper/mapstructure/v2"
-	"github.com/knadh/koanf/providers/confmap"
-	"github.com/knadh/koanf/providers/env/v2"
-	"github.com/knadh/koanf/providers/posflag"
-	"github.com/knadh/koanf/v2"
 	"github.com/spf13/pflag"
-	"gopkg.in/yaml.v3"
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -50,35 +46,20 @@ type Options struct {
 type Checker interface{ Check(*Problems) }
 
 // Load reads a configuration over defaults, which is the value that untouched keys keep. T is a struct. The error is a
-// fault of code Invalid whose message lists every problem, one per line.
+// fault of code Invalid whose message lists the problems, one per line.
 func Load[T any](defaults T, o Options) (T, error) {
-	p := &Problems{Path: o.Path, lines: map[string]int{}}
-	t := reflect.TypeFor[T]()
-	k := koanf.New(".")
-	file, err := readFile(o, t, p)
+	text, err := o.readFile()
 	if err != nil {
 		return defaults, err
 	}
-	if err := k.Load(confmap.Provider(file, ""), nil); err != nil {
-		return defaults, fault.Wrap(err, fault.Internal, "bad-config", "%s", o.Path)
-	}
-	keys := Keys(t)
-	if err := k.Load(env.Provider(".", env.Opt{Prefix: EnvPrefix, EnvironFunc: o.environ, TransformFunc: envKey(keys, p)}), nil); err != nil {
-		return defaults, fault.Wrap(err, fault.Internal, "bad-config", "read the environment")
-	}
-	if o.Flags != nil {
-		flags := posflag.ProviderWithFlag(o.Flags, ".", k, func(f *pflag.Flag) (string, any) { return o.flagKey(keys, f) })
-		if err := k.Load(flags, nil); err != nil {
-			return defaults, fault.Wrap(err, fault.Internal, "bad-config", "read the flags")
-		}
-	}
+	p := &Problems{Path: o.Path, lines: map[string]int{}}
+	out := defaults
+	v := reflect.ValueOf(&out).Elem()
+	decode(text, v, p)
+	o.applyEnvironment(v, p)
+	o.applyFlags(v, p)
 	if err := p.Err(); err != nil {
 		return defaults, err
-	}
-	out := defaults
-	if err := decode(k.Raw(), &out); err != nil {
-		p.Add("", err.Error(), "correct the value")
-		return defaults, p.Err()
 	}
 	if c, ok := any(&out).(Checker); ok {
 		c.Check(p)
@@ -86,123 +67,109 @@ func Load[T any](defaults T, o Options) (T, error) {
 	return out, p.Err()
 }
 
-func (o Options) environ() []string {
-	if o.Environ != nil {
-		return o.Environ
-	}
-	return os.Environ()
-}
-
-func decode(raw map[string]any, out any) error {
-	d, err := mapstructure.NewDecoder(&mapstructure.DecoderConfig{
-		TagName: tag, Result: out, WeaklyTypedInput: true, ZeroFields: true,
-		DecodeHook: mapstructure.ComposeDecodeHookFunc(
-			mapstructure.StringToTimeDurationHookFunc(),
-			mapstructure.TextUnmarshallerHookFunc(),
-			mapstructure.StringToSliceHookFunc(",")),
-	})
-	if err != nil {
-		return err
-	}
-	return d.Decode(raw)
-}
-
-func readFile(o Options, t reflect.Type, p *Problems) (map[string]any, error) {
+func (o Options) readFile() ([]byte, error) {
 	if o.Path == "" {
-		return map[string]any{}, nil
+		return nil, nil
 	}
-	info, err := os.Stat(o.Path)
-	if errors.Is(err, os.ErrNotExist) {
-		if o.Optional {
-			return map[string]any{}, nil
-		}
+	text, err := readAtMost(o.Path, MaxFile)
+	switch {
+	case errors.Is(err, os.ErrNotExist) && o.Optional:
+		return nil, nil
+	case errors.Is(err, os.ErrNotExist):
 		return nil, fault.New(fault.Invalid, "no-config", "there is no configuration file %s", o.Path).
 			Do("write it (the README shows one), or name another with --config")
+	case errors.Is(err, errTooLarge):
+		return nil, fault.New(fault.Invalid, "bad-config", "%s is larger than %d bytes", o.Path, MaxFile).
+			Do("name the configuration file, not another")
+	case err != nil:
+		return nil, fault.Wrap(err, fault.Invalid, "no-config", "the configuration file %s cannot be read", o.Path).
+			Do("check its owner and mode")
 	}
+	return text, nil
+}
+
+var errTooLarge = errors.New("the file is too large")
+
+// readAtMost counts what it reads, because pipes and devices report no size.
+func readAtMost(path string, limit int64) ([]byte, error) {
+	f, err := os.Open(path)
 	if err != nil {
-		return nil, fault.Wrap(err, fault.Invalid, "no-config", "the configuration file %s cannot be read", o.Path).Do("check its owner and mode")
+		return nil, err
 	}
-	if info.Size() > MaxFile {
-		return nil, fault.New(fault.Invalid, "bad-config", "%s is larger than %d bytes", o.Path, MaxFile).Do("name the configuration file, not another")
+	defer f.Close()
+	b, err := io.ReadAll(io.LimitReader(f, limit+1))
+	if int64(len(b)) > limit {
+		return nil, errTooLarge
 	}
-	b, err := os.ReadFile(o.Path)
-	if err != nil {
-		return nil, fault.Wrap(err, fault.Invalid, "no-config", "the configuration file %s cannot be read", o.Path).Do("check its owner and mode")
-	}
-	return parse(b, t, p), nil
+	return b, err
 }
 
-// parse checks a document against the type and gives its values; what is wrong goes to p.
-func parse(b []byte, t reflect.Type, p *Problems) map[string]any {
-	var doc yaml.Node
-	if err := yaml.Unmarshal(b, &doc); err != nil {
-		line, message, remedy := Unparsed(b, err)
-		p.add(Problem{File: p.Path, Line: line, Message: message, Remedy: remedy})
-		return map[string]any{}
+// applyEnvironment finds variables by the keys that exist, because a key may hold underscores itself.
+func (o Options) applyEnvironment(v reflect.Value, p *Problems) {
+	environ := o.Environ
+	if environ == nil {
+		environ = os.Environ()
 	}
-	if len(doc.Content) == 0 {
-		return map[string]any{}
+	values := map[string]string{}
+	for _, e := range environ {
+		name, value, _ := strings.Cut(e, "=")
+		values[name] = value
 	}
-	root := doc.Content[0]
-	if root.Kind != yaml.MappingNode {
-		p.addLine(root.Line, "", "the file is not a list of 'key: value'", "begin with keys in the first column")
-		return map[string]any{}
-	}
-	walk(root, t, "", p, 0)
-	out := map[string]any{}
-	if len(p.list) > 0 {
-		return out
-	}
-	if err := root.Decode(&out); err != nil {
-		p.addLine(yamlLine(err), "", strings.TrimPrefix(err.Error(), "yaml: "), "correct the YAML")
-	}
-	return out
-}
-
-// envKey maps CSM_LISTEN_API to listen.api by the keys that exist, because a key may hold underscores itself.
-func envKey(keys []Key, p *Problems) func(k, v string) (string, any) {
-	byName := map[string]Key{}
-	for _, k := range keys {
-		byName[k.Env()] = k
-	}
-	return func(name, v string) (string, any) {
-		k, ok := byName[name]
-		if !ok || v == "" {
-			return "", nil
+	for _, k := range Keys(v.Type()) {
+		if text := values[k.Env()]; text != "" {
+			if m := setKey(valueAt(v, k.Path), text); m != nil {
+				p.add(Problem{Key: k.Env(), Message: m.message, Remedy: m.remedy + ", or unset this environment variable"})
+			}
 		}
-		if err := checkScalar(v, k.Type); err != "" {
-			p.add(Problem{Key: name, Message: err, Remedy: remedyFor(k.Type) + ", or unset this environment variable"})
-			return "", nil
-		}
-		if k.Type.Kind() == reflect.Slice {
-			return k.Path, splitList(v)
-		}
-		return k.Path, v
 	}
 }
 
-func splitList(v string) []string {
-	var out []string
-	for s := range strings.SplitSeq(v, ",") {
+func (o Options) applyFlags(v reflect.Value, p *Problems) {
+	if o.Flags == nil {
+		return
+	}
+	keys := Keys(v.Type())
+	o.Flags.VisitAll(func(f *pflag.Flag) {
+		path, ok := o.FlagKeys[f.Name]
+		if !ok {
+			path = strings.ReplaceAll(f.Name, "-", "_")
+		}
+		if !f.Changed || !slices.ContainsFunc(keys, func(k Key) bool { return k.Path == path }) {
+			return
+		}
+		var m *mistake
+		target := valueAt(v, path)
+		if list, ok := f.Value.(pflag.SliceValue); ok && !isScalar(target.Type()) {
+			m = setList(target, list.GetSlice())
+		} else {
+			m = setKey(target, f.Value.String())
+		}
+		if m != nil {
+			p.add(Problem{Key: "--" + f.Name, Message: m.message, Remedy: m.remedy})
+		}
+	})
+}
+
+// setKey sets a scalar, or a list from comma-separated text.
+func setKey(v reflect.Value, text string) *mistake {
+	if isScalar(v.Type()) {
+		return setScalar(v, text)
+	}
+	var items []string
+	for s := range strings.SplitSeq(text, ",") {
 		if s = strings.TrimSpace(s); s != "" {
-			out = append(out, s)
+			items = append(items, s)
 		}
 	}
-	return out
+	return setList(v, items)
 }
 
-func (o Options) flagKey(keys []Key, f *pflag.Flag) (string, any) {
-	if !f.Changed {
-		return "", nil
-	}
-	key, ok := o.FlagKeys[f.Name]
-	if !ok {
-		key = strings.ReplaceAll(f.Name, "-", "_")
-	}
-	for _, k := range keys {
-		if k.Path == key {
-			return key, posflag.FlagVal(o.Flags, f)
+func setList(v reflect.Value, items []string) *mistake {
+	v.Set(reflect.MakeSlice(v.Type(), len(items), len(items)))
+	for i, item := range items {
+		if m := setScalar(writable(v.Index(i)), item); m != nil {
+			return m
 		}
 	}
-	return "", nil
+	return nil
 }

@@ -93,7 +93,7 @@ func TestWhatIsWrongNamesLineKeyAndRemedy(t *testing.T) {
 		"bad bool":            {"listen:\n  on: perhaps\n", "neither true nor false", "correct", 2},
 		"scalar for group":    {"listen: here\n", "a group of keys is wanted", "indented", 1},
 		"group for scalar":    {"name: {a: b}\n", "one value is wanted", "name: value", 1},
-		"scalar for list":     {"join_peers: a\n", "a list is wanted", "[a, b]", 1},
+		"scalar for list":     {"join_peers: a, b\n", "a list is wanted", "[a, b]", 1},
 		"not YAML":            {"name: a\n\tx: 1\n", "indented with a tab", "with spaces", 2},
 		"no mapping":          {"- a\n", "not a list of", "first column", 1},
 		"refused by the type": {"name: a\nlisten:\n  api: bad\n", "listen.api: not an address", ":9640", 3},

@@ -4,8 +4,12 @@ import (
 	"bytes"
 	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // NotUTF8 is the first line, from 1, that is not UTF-8; 0 where there is none. Text in UTF-16 that begins with a byte-order mark is good:
@@ -24,10 +28,30 @@ func NotUTF8(text []byte) int {
 	return line
 }
 
+// toUTF8 removes a byte-order mark, and converts text in UTF-16 that has one.
+func toUTF8(text []byte) []byte {
+	out, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), text)
+	if err != nil {
+		return text
+	}
+	return out
+}
+
+const quoteIt = "put the whole value into single quotes"
+
 // invisible are characters that look like a space or like nothing, and are letters to YAML.
-var invisible = map[rune]string{'\u00a0': "a no-break space", '\u2007': "a figure space", '\u202f': "a narrow no-break space", '\u3000': "an ideographic space", '\u200b': "a zero-width space"}
+var invisible = map[rune]string{
+	'\u00a0': "a no-break space", '\u2007': "a figure space", '\u202f': "a narrow no-break space", '\u3000': "an ideographic space",
+	'\u200b': "a zero-width space", '\u2060': "a word joiner", '\u200e': "a left-to-right mark", '\u00ad': "a soft hyphen",
+}
 
 var star = regexp.MustCompile(`(^|[:\[{,-])\s*\*`)
+
+// unquoted finds a value, usually an expression, whose start YAML takes for syntax: !, or a quoted text or list that more follows.
+var unquoted = regexp.MustCompile(`^[\s-]*([\w.]+):\s+(!|("[^"\\]*"|'[^']*'|\[[^\[\]]*\]|\{[^{}]*\})\s*[^\s#,'}\]])`)
+
+// innerColon finds a value without quotes that holds a colon and a space.
+var innerColon = regexp.MustCompile(`^[\s-]*([\w.]+):\s+[^\s"'\[{#][^#]*:(\s|$)`)
 
 var position = regexp.MustCompile(`line \d+: `)
 
@@ -36,6 +60,10 @@ var position = regexp.MustCompile(`line \d+: `)
 func Unparsed(text []byte, err error) (line int, message, remedy string) {
 	if line := NotUTF8(text); line > 0 {
 		return line, "the file is not UTF-8: this line holds a character in another encoding", "save the file as UTF-8, for example: iconv -f ISO-8859-1 -t UTF-8"
+	}
+	text = toUTF8(text)
+	if bytes.IndexByte(text, 0) >= 0 {
+		return 1, "the file is not UTF-8 text: it holds zero bytes", "save the file as UTF-8"
 	}
 	for l := range strings.Lines(string(text)) {
 		line++
@@ -51,6 +79,12 @@ func Unparsed(text []byte, err error) (line int, message, remedy string) {
 		if strings.HasPrefix(l, "```") {
 			return line, "this line is of Markdown, not of YAML", "remove it"
 		}
+		if m := unquoted.FindStringSubmatch(l); m != nil && line >= yamlLine(err) {
+			return line, fmt.Sprintf("the value of %.60s begins with a character that YAML takes for syntax", m[1]), quoteIt
+		}
+		if m := innerColon.FindStringSubmatch(l); m != nil && line == max(yamlLine(err), 1) {
+			return line, fmt.Sprintf("the value of %.60s holds a colon that YAML takes for the end of a key", m[1]), quoteIt
+		}
 		if strings.Contains(err.Error(), "unknown anchor") && star.MatchString(code) {
 			// The parser would repeat the value, which may be a password.
 			return line, "the value begins with *, which YAML takes for a reference", "put the value into quotes"
@@ -63,4 +97,15 @@ func Unparsed(text []byte, err error) (line int, message, remedy string) {
 		return yamlLine(err), "a value begins with a character that YAML keeps for itself", "put the value into quotes"
 	}
 	return yamlLine(err), position.ReplaceAllString(strings.TrimPrefix(err.Error(), "yaml: "), ""), "correct the YAML: spaces not tabs, 'key: value', lists with '- '"
+}
+
+var lineOf = regexp.MustCompile(`line (\d+)`)
+
+func yamlLine(err error) int {
+	m := lineOf.FindStringSubmatch(err.Error())
+	if m == nil {
+		return 0
+	}
+	n, _ := strconv.Atoi(m[1])
+	return n
 }

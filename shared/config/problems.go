@@ -3,8 +3,6 @@ package config
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -45,7 +43,13 @@ type Problems struct {
 	list  []Problem
 	// text says that this is not the configuration of a program.
 	text bool
+	// stored says that a release has accepted the text before.
+	stored bool
 }
+
+// Stored reports whether the text is read by the function Stored. A Checker then skips every rule that is newer than the
+// first release of its format.
+func (p *Problems) Stored() bool { return p.stored }
 
 // Add tells a problem of a key ("listen.api", "cassandra[0].config"); its line is found by the key, or by the nearest
 // key above it that the file holds.
@@ -70,39 +74,51 @@ func (p *Problems) add(pr Problem) { p.list = append(p.list, pr) }
 // List is what was told, in order.
 func (p *Problems) List() []Problem { return slices.Clone(p.list) }
 
-// Err is nil when nothing was told, else a fault that lists every problem; Of takes it apart again.
+// Err is nil when nothing was told, else a fault that lists the first problems; Of returns them all.
 func (p *Problems) Err() error {
 	if len(p.list) == 0 {
 		return nil
 	}
-	lines := make([]string, len(p.list))
-	for i, pr := range p.list {
-		lines[i] = pr.String()
-		if i > 0 && pr.Remedy != "" {
-			lines[i] += " (" + pr.Remedy + ")"
-		}
-	}
-	if len(lines) > 1 && p.list[0].Remedy != "" {
-		lines[0] += " (" + p.list[0].Remedy + ")"
-	}
 	f := fault.Wrap(&problemsError{p.List()}, fault.Invalid, "bad-config", "")
-	f.Message = strings.Join(lines, "\n")
-	if len(lines) == 1 {
+	if len(p.list) == 1 {
+		f.Message = p.list[0].String()
 		return f.Do("%s", p.list[0].Remedy)
 	}
-	if p.text {
-		return f.Do("correct these %d problems", len(lines))
+	var lines []string
+	for _, pr := range p.list[:min(len(p.list), maxShown)] {
+		line := pr.String()
+		if pr.Remedy != "" {
+			line += " (" + pr.Remedy + ")"
+		}
+		lines = append(lines, line)
 	}
-	return f.Do("correct these %d problems; `config check` looks again", len(lines))
+	if more := len(p.list) - maxShown; more > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", more))
+	}
+	f.Message = strings.Join(lines, "\n")
+	if p.text {
+		return f.Do("correct these %d problems", len(p.list))
+	}
+	return f.Do("correct these %d problems; `config check` looks again", len(p.list))
 }
+
+// maxShown is the most problems that the message of an error lists.
+const maxShown = 10
 
 type problemsError struct{ list []Problem }
 
 func (e *problemsError) Error() string { return fmt.Sprintf("%d problems", len(e.list)) }
 
 // suggest names the nearest known key.
-func suggest(key string, known map[string]reflect.Type) string {
-	names := slices.Sorted(maps.Keys(known))
+func suggest(key string, known []field) string {
+	var names []string
+	for _, f := range known {
+		names = append(names, f.Name)
+	}
+	slices.Sort(names)
+	if name, _, glued := strings.Cut(key, ":"); glued && slices.Contains(names, name) {
+		return "put a space after the colon"
+	}
 	if best := Nearest(key, names); best != "" {
 		return fmt.Sprintf("did you mean %q?", best)
 	}
@@ -113,7 +129,7 @@ func suggest(key string, known map[string]reflect.Type) string {
 func Nearest(word string, names []string) string {
 	best, at := "", 1<<30
 	for _, n := range names {
-		if d := distance(strings.ToLower(word), n); d < at {
+		if d := distance(strings.ToLower(word), strings.ToLower(n)); d < at {
 			best, at = n, d
 		}
 	}

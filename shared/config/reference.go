@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -65,16 +66,12 @@ func (r Reference) Resolve() ([]byte, error) {
 }
 
 func readSecret(path string) ([]byte, error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil, fault.Wrap(err, fault.Invalid, "no-secret", "the secret cannot be read").Do("check that the file exists and belongs to the user of this program")
-	}
-	if info.Size() > maxSecret {
+	b, err := readAtMost(path, maxSecret)
+	if errors.Is(err, errTooLarge) {
 		return nil, fault.New(fault.Invalid, "no-secret", "%s is larger than %d bytes", path, maxSecret).Do("name a file that contains only the secret")
 	}
-	b, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fault.Wrap(err, fault.Invalid, "no-secret", "the secret cannot be read").Do("check that the file belongs to the user of this program")
+		return nil, fault.Wrap(err, fault.Invalid, "no-secret", "the secret cannot be read").Do("check that the file exists and belongs to the user of this program")
 	}
 	if n := len(b); n > 0 && b[n-1] == '\n' {
 		b = b[:n-1]

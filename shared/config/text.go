@@ -6,21 +6,27 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Text reads one YAML document that is not the configuration of a program: the same strictness, and no environment or flags. name stands
-// before the line of each problem. The error is a fault of code Invalid.
+// Text reads one YAML document that is not the configuration of a program: no environment or flags apply, and an empty document
+// is refused. name stands before the line of each problem. The error is a fault of code Invalid.
 func Text[T any](name string, text []byte) (T, error) {
+	return read[T](text, &Problems{Path: name, lines: map[string]int{}, text: true})
+}
+
+// Stored reads a document that a release has accepted and CSM has kept, such as a policy in the state or a plan in a transcript.
+// It returns the same as Text for all that Text accepts. Where Text refuses because YAML would drop or change something, Stored
+// follows YAML as the first releases did: an upgrade must not make a kept document unreadable.
+func Stored[T any](name string, text []byte) (T, error) {
+	return read[T](text, &Problems{Path: name, lines: map[string]int{}, text: true, stored: true})
+}
+
+func read[T any](text []byte, p *Problems) (T, error) {
 	var out T
-	p := &Problems{Path: name, lines: map[string]int{}, text: true}
 	if len(text) > MaxFile {
-		return out, fault.New(fault.Invalid, "bad-config", "%s is larger than %d bytes", name, MaxFile)
+		return out, fault.New(fault.Invalid, "bad-config", "%s is larger than %d bytes", p.Path, MaxFile)
 	}
-	raw := parse(text, reflect.TypeFor[T](), p)
+	decode(text, reflect.ValueOf(&out).Elem(), p)
 	if err := p.Err(); err != nil {
 		return out, err
-	}
-	if err := decode(raw, &out); err != nil {
-		p.Add("", err.Error(), "correct the value")
-		return out, p.Err()
 	}
 	if c, ok := any(&out).(Checker); ok {
 		c.Check(p)
