@@ -9,10 +9,13 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/cassandra-security-manager/csm/controller/custody"
 	"github.com/cassandra-security-manager/csm/controller/hsm/profile"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -32,7 +35,12 @@ var seconds = []algorithm.Key{algorithm.MLDSA87, algorithm.MLDSA65, algorithm.SL
 // hashBased says whether the second key signs with SLH-DSA.
 func hashBased(k algorithm.Key) bool { return strings.HasPrefix(string(k), "SLH-") }
 
-func (p *Plan) check(out *config.Problems) {
+// Check implements config.Checker. It also fills in the defaults.
+func (p *Plan) Check(out *config.Problems) {
+	p.fill()
+	if out.Stored() {
+		return
+	}
 	p.Root.check(out)
 	p.Keep.check(out)
 	p.Witnesses.check(out)
@@ -42,15 +50,22 @@ func (p *Plan) check(out *config.Problems) {
 			p.Root.SecondAlgorithm, signatureSize[p.Root.SecondAlgorithm]>>10),
 			"use second_algorithm: ML-DSA-87; or let this root sign only the cross-certificate of an ML-DSA root, which nodes trust and never send")
 	}
+	if out.Err() == nil {
+		apart := *out // knows the lines, and does not fail the plan
+		p.Root.checkNew(&apart)
+		p.notForNewRoot = withReason(apart.Err(), "bad-plan")
+	}
 }
 
 // signatureSize in bytes (FIPS 205, table 2).
 var signatureSize = map[algorithm.Key]int{algorithm.SLHDSASHA2192s: 16224, algorithm.SLHDSASHA2256s: 29792}
 
 func (r Root) check(out *config.Problems) {
-	if r.CommonName == "" || len(r.CommonName) > 64 || len(r.Organization) > 64 { // RFC 5280, appendix A.1
-		out.Add("root.common_name", "a common name of 1 to 64 characters is needed, and an organization has at most 64", "name the root for what it is and its year")
+	if r.CommonName == "" {
+		out.Add("root.common_name", "a root needs a common name", "name the root for what it is and its year")
 	}
+	checkAttribute(out, "root.common_name", r.CommonName)
+	checkAttribute(out, "root.organization", r.Organization)
 	if strings.Contains(strings.ToUpper(r.CommonName), rehearsalMark) {
 		out.Add("root.common_name", "only a rehearsal has this word in its name", "leave it out, and use --rehearsal")
 	}
@@ -72,6 +87,30 @@ func (r Root) check(out *config.Problems) {
 		out.Add("root.second_algorithm", fmt.Sprintf("%.60q is no second key of a root", r.SecondAlgorithm), fmt.Sprintf("use one of %v", seconds))
 	}
 }
+
+// maxAttribute is the most characters of a common name or an organization (RFC 5280, A.1).
+const maxAttribute = 64
+
+func checkAttribute(out *config.Problems, key, text string) {
+	if n := utf8.RuneCountInString(text); n > maxAttribute {
+		out.Add(key, fmt.Sprintf("the name has %d characters, and at most %d fit into a certificate", n, maxAttribute), "shorten it")
+	}
+}
+
+// checkNew holds the rules that apply only before the root exists: afterwards, its section of the plan cannot be corrected.
+func (r Root) checkNew(out *config.Problems) {
+	for _, a := range [][2]string{{"root.common_name", r.CommonName}, {"root.organization", r.Organization}} {
+		if strings.ContainsFunc(a[1], unicode.IsControl) || strings.TrimSpace(a[1]) != a[1] {
+			out.Add(a[0], fmt.Sprintf("%q holds a control character, or begins or ends with a space", a[1]), "write the name on one line")
+		}
+	}
+	if strings.ContainsFunc(r.Country, func(c rune) bool { return c < 'A' || c > 'Z' }) {
+		out.Add("root.country", "is not a country code of two capital letters", "for example DE")
+	}
+}
+
+// CheckNewRoot refuses a plan from which no new root may be made. A root that an earlier release made from it can still sign.
+func (p *Plan) CheckNewRoot() error { return p.notForNewRoot }
 
 func (k Keep) check(out *config.Problems) {
 	if (k.File == nil) == (k.Token == nil) {
@@ -106,7 +145,17 @@ func (w Witnesses) check(out *config.Problems) {
 	if w.Need < 1 || w.Need > len(w.Keys) || len(w.Keys) > maxRules {
 		out.Add("witnesses", fmt.Sprintf("%d of %d witnesses cannot be", w.Need, len(w.Keys)), "make a key for each witness with `csm ceremony witness NAME`, and copy the line that it prints below witnesses.keys")
 	}
+	names := w.names()
 	checkPeople(out, "witnesses.keys", append(w.names(), byRoot))
+	for i, name := range names[:min(len(names), maxRules)] {
+		key := w.Keys[name].PublicKey
+		same := func(other string) bool {
+			return w.Keys[other].PublicKey != nil && certificate.SameKey(key, w.Keys[other].PublicKey)
+		}
+		if key == nil || slices.ContainsFunc(names[:i], same) {
+			out.Add("witnesses.keys."+name, "each witness needs a key of their own", "copy the line that `csm ceremony witness` printed")
+		}
+	}
 }
 
 func (s Signs) check(out *config.Problems, r Root) {
@@ -143,18 +192,38 @@ func (s Signs) check(out *config.Problems, r Root) {
 			out.Add(key+"path_length", "is not 0 to 4", "1 is right for a root with issuing CAs")
 		}
 	}
-	for _, u := range []struct{ key, text string }{{"signs.crl_url", s.CRLURL}, {"signs.root_url", s.RootURL}} {
-		if v, err := url.Parse(u.text); u.text != "" && (err != nil || v.Scheme != "http" || v.Host == "" || len(u.text) > 256) {
-			out.Add(u.key, fmt.Sprintf("%.100q is no address with http://", u.text), "use plain HTTP: what is there is signed, and a client that checks a certificate cannot use another one for it (RFC 5280, 8)")
-		}
+	checkURL(out, "signs.crl_url", s.CRLURL)
+	checkURL(out, "signs.root_url", s.RootURL)
+}
+
+// maxURL bounds an address that stands in certificates.
+const maxURL = 256
+
+func checkURL(out *config.Problems, key, text string) {
+	u, err := url.Parse(text)
+	switch {
+	case text == "":
+	case strings.ContainsFunc(text, func(c rune) bool { return c <= ' ' || c > '~' }):
+		out.Add(key, "an address in a certificate holds no spaces and only ASCII (RFC 5280, 4.2.1.6)",
+			"write %20 for a space, percent-encode other characters of the path, and write the host in its xn-- form")
+	case err != nil || u.Scheme != "http" || u.Hostname() == "":
+		out.Add(key, fmt.Sprintf("%.100q is no address with http://", text),
+			"use plain HTTP: what is there is signed, and a client that checks a certificate cannot use another one for it (RFC 5280, 8)")
+	case len(text) > maxURL:
+		out.Add(key, fmt.Sprintf("the address has more than %d characters", maxURL), "use a shorter one")
+	case certificate.HiddenFromJava(text) != "":
+		out.Add(key, "Java cannot read this address: "+certificate.HiddenFromJava(text), "correct the address")
+	case u.User != nil:
+		out.Add(key, "the address holds a user or password, and every certificate would show it", "publish the file without a login")
 	}
 }
 
 // plainHash removes what openssl and people put between the digits of a fingerprint.
 func plainHash(s string) string {
+	s = strings.ToLower(s)
 	_, after, found := strings.Cut(s, "=")
 	if !found {
 		after = s
 	}
-	return strings.ToLower(strings.NewReplacer(":", "", " ", "", "sha256:", "").Replace(after))
+	return strings.NewReplacer(":", "", " ", "", "sha256:", "").Replace(after)
 }

@@ -1,15 +1,12 @@
 package ceremony
 
 import (
-	"bytes"
 	"crypto/x509"
 	"errors"
 	"math/big"
 	"slices"
 	"strings"
 	"time"
-
-	"gopkg.in/yaml.v3"
 
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/config"
@@ -35,21 +32,25 @@ type RevokedCA struct {
 	Reason string `yaml:"reason"`
 }
 
-// reasons that a CA can be revoked for, with their numbers.
-var reasons = map[string]int{"": 0, "unspecified": 0, "cACompromise": 2, "affiliationChanged": 3, "superseded": 4, "cessationOfOperation": 5, "privilegeWithdrawn": 9}
+// reasons that a CA can be revoked for, in lower case, with their numbers.
+var reasons = map[string]int{
+	"": 0, "unspecified": 0, "cacompromise": 2, "affiliationchanged": 3, "superseded": 4, "cessationofoperation": 5, "privilegewithdrawn": 9,
+}
 
 // freshList is how old a request may be: what was revoked since would be missing.
 const freshList = 30 * day
 
-// listTemplate judges a request: before is the list before, nil for the first; issued are the certificates that the root signed.
-func (p *Plan) listTemplate(text []byte, before *x509.RevocationList, issued []*x509.Certificate, at time.Time) (*x509.RevocationList, error) {
-	var r ListRequest
-	d := yaml.NewDecoder(bytes.NewReader(text))
-	d.KnownFields(true)
-	if err := d.Decode(&r); err != nil {
-		_, message, remedy := config.Unparsed(text, err)
-		return nil, fault.New(fault.Invalid, "bad-crl-request", "the request of a revocation list cannot be read: %s", message).Do("%s", remedy)
+// orderedList reads the request of an order, and judges it.
+func (s *Session) orderedList(o Order, before *x509.RevocationList) (*x509.RevocationList, error) {
+	r, err := config.Text[ListRequest](o.Name, o.input)
+	if err != nil {
+		return nil, withReason(err, "bad-crl-request")
 	}
+	return s.Plan.listTemplate(r, before, s.f.issued, s.now())
+}
+
+// listTemplate judges a request: before is the list before, nil for the first; issued are the certificates that the root signed.
+func (p *Plan) listTemplate(r ListRequest, before *x509.RevocationList, issued []*x509.Certificate, at time.Time) (*x509.RevocationList, error) {
 	last := big.NewInt(0)
 	if before != nil {
 		last = before.Number
@@ -88,7 +89,7 @@ func (c RevokedCA) entry(issued []*x509.Certificate, at time.Time) (e x509.Revoc
 	if !ok || !slices.ContainsFunc(issued, func(i *x509.Certificate) bool { return i.SerialNumber.Cmp(serial) == 0 }) {
 		return e, fault.New(fault.Invalid, "unknown-serial", "this root signed no certificate with the serial number %.60q", c.Serial).Do("copy it from the output of `csm ceremony verify`, in quotes")
 	}
-	reason, ok := reasons[c.Reason]
+	reason, ok := reasons[strings.ToLower(c.Reason)]
 	if !ok || c.Date.IsZero() || c.Date.After(at) {
 		return e, fault.New(fault.Invalid, "bad-crl-request", "the entry of %s has no date that has passed, or the unknown reason %.60q", c.Serial, c.Reason).
 			Do("use cACompromise, affiliationChanged, superseded, cessationOfOperation, privilegeWithdrawn, or none")

@@ -1,16 +1,11 @@
 package ceremony
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
-	"io"
 	"reflect"
 	"strings"
 	"time"
-
-	"gopkg.in/yaml.v3"
 
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/config"
@@ -27,8 +22,9 @@ type Plan struct {
 	Witnesses Witnesses `yaml:"witnesses"`
 	Signs     Signs     `yaml:"signs"`
 
-	text      []byte
-	rehearsal bool
+	text          []byte
+	rehearsal     bool
+	notForNewRoot error
 }
 
 // Root describes the certificate of the root.
@@ -116,45 +112,52 @@ type CrossRule struct {
 // Date is a day, from its beginning in UTC.
 type Date struct{ time.Time }
 
-// UnmarshalYAML reads 2026-03-14.
-func (d *Date) UnmarshalYAML(n *yaml.Node) (err error) {
-	if d.Time, err = time.Parse(time.DateOnly, n.Value); err != nil {
-		return errors.New("a date is written as 2026-03-14")
+// dateLayouts leave no doubt which number is the month.
+var dateLayouts = []string{
+	"2006-1-2", "2006/1/2", "2006.1.2", "2 January 2006", "2 Jan 2006", "2-Jan-2006", "January 2, 2006", "Jan 2, 2006",
+	time.RFC3339, time.DateTime, "2006-01-02T15:04:05",
+}
+
+// UnmarshalText reads 2026-03-14, and other spellings of a day. A time of day must be midnight in UTC.
+func (d *Date) UnmarshalText(text []byte) error {
+	for _, layout := range dateLayouts {
+		if t, err := time.Parse(layout, string(text)); err == nil && t.Equal(t.Truncate(day)) {
+			d.Time = t.UTC()
+			return nil
+		}
 	}
-	return nil
+	return fault.New(fault.Invalid, "bad-date", "%.40q is not a day, or its day and month could be swapped", text).
+		Do("write year, month and day, like 2026-03-14")
 }
 
 // ReadPlan reads a plan and refuses one that cannot be carried out. A rehearsal of a plan has another hash and another root than the real thing.
 func ReadPlan(name string, text []byte, rehearsal bool) (*Plan, error) {
-	p, err := decodePlan(name, text, rehearsal)
-	if err != nil {
-		return nil, err
-	}
-	problems := &config.Problems{Path: name}
-	p.check(problems)
-	return p, problems.Err()
-}
-
-// decodePlan is ReadPlan without the rules that a later release may tighten: the plans in a transcript are read for as long as the root lives.
-func decodePlan(name string, text []byte, rehearsal bool) (*Plan, error) {
-	p := &Plan{text: text, rehearsal: rehearsal}
 	if len(text) > MaxPlan {
 		return nil, fault.New(fault.Invalid, "bad-plan", "%s is larger than %d bytes", name, MaxPlan).Do("name the plan of the ceremony, not another file")
 	}
-	d := yaml.NewDecoder(bytes.NewReader(text))
-	d.KnownFields(true)
-	if err := d.Decode(p); err != nil {
-		if errors.Is(err, io.EOF) {
-			err = errors.New("the file is empty")
-		}
-		line, message, remedy := config.Unparsed(text, err)
-		return nil, fault.New(fault.Invalid, "bad-plan", "%s", config.Problem{File: name, Line: line, Message: message}).Do("%s", remedy)
-	}
-	p.fill()
-	return p, nil
+	p, err := config.Text[Plan](name, text)
+	p.text, p.rehearsal = text, rehearsal
+	return &p, withReason(err, "bad-plan")
 }
 
-// fill sets what was left out. These defaults never change, for the same reason.
+// storedPlan is ReadPlan without the rules that a later release may tighten: the plans in a transcript are read for as long as the root lives.
+func storedPlan(text []byte, rehearsal bool) (*Plan, error) {
+	p, err := config.Stored[Plan]("the plan", text)
+	p.text, p.rehearsal = text, rehearsal
+	return &p, withReason(err, "bad-plan")
+}
+
+// withReason names the format in an error of package config.
+func withReason(err error, reason string) error {
+	if err == nil {
+		return nil
+	}
+	f := *fault.From(err)
+	f.Reason = reason
+	return &f
+}
+
+// fill sets what was left out. These defaults never change, because stored plans depend on them.
 func (p *Plan) fill() {
 	r := &p.Root
 	if r.Algorithm == "" {

@@ -1,6 +1,7 @@
 package ceremony
 
 import (
+	"fmt"
 	"os"
 	"regexp"
 	"strings"
@@ -99,4 +100,66 @@ func TestTheScriptQuotesMessagesThatExist(t *testing.T) {
 			t.Errorf("nothing says %q", m[1])
 		}
 	}
+}
+
+func TestAMistakeInAPlanNamesLineAndKey(t *testing.T) {
+	m := newMeeting(t, keepFile)
+	dora := regexp.MustCompile(`dora: \S+`).FindString(m.plan)
+	for _, c := range []struct{ from, to, key string }{
+		{"not_after: 2046-03-01", "not_after: 01.03.2046", "root.not_after"},
+		{"not_after: 2046-03-01", "not_after: 2046-03-01T12:00:00Z", "root.not_after"},
+		{"Root 2026", "Root #2", "root.common_name"},
+		{"Root 2026", strings.Repeat("я", 57), "root.common_name"},
+		{"days: 1095", "days: 0365", "signs.cas[0].days"},
+		{"days: 1095", "days: 1.095", "signs.cas[0].days"},
+		{"days: 1095", "days: 99999", "signs.cas[0].days"},
+		{".crl", " 2.crl", "signs.crl_url"},
+		{".crl", "ä.crl", "signs.crl_url"},
+		{".crl", "{1}.crl", "signs.crl_url"},
+		{"http://", "http://user:pw@", "signs.crl_url"},
+		{dora, dora + "\n    " + strings.Replace(dora, "dora", "erik", 1), "witnesses.keys.erik"},
+	} {
+		text := strings.Replace(m.plan, c.from, c.to, 1)
+		line := 1 + strings.Count(text[:strings.Index(text, c.to)+len(c.to)], "\n")
+		_, err := ReadPlan("root.yaml", []byte(text), false)
+		if !fault.HasReason(err, "bad-plan") || !strings.HasPrefix(err.Error(), fmt.Sprintf("root.yaml:%d: %s: ", line, c.key)) {
+			t.Errorf("%q: %v", c.to, err)
+		}
+	}
+}
+
+func TestOrdinarySpellingsMakeTheSamePlan(t *testing.T) {
+	m := newMeeting(t, keepFile)
+	want := m.read(false)
+	for _, c := range [][2]string{
+		{"1095", "1095d"}, {"2046-03-01", "1 March 2046"}, {"2046-03-01", "2046/3/1"}, {"2046-03-01", "2046-03-01T00:00:00Z"},
+	} {
+		text := []byte(strings.Replace(m.plan, c[0], c[1], 1))
+		got, err := ReadPlan("root.yaml", text, false)
+		must(t, err)
+		stored, err := storedPlan(text, false)
+		must(t, err)
+		if !got.sameRoot(want) || !stored.sameRoot(want) || got.Signs.CAs[0].Days != 1095 || stored.Signs.CAs[0].Days != 1095 {
+			t.Errorf("%s: %+v, stored %+v", c[1], got, stored)
+		}
+	}
+	_, err := ReadPlan("root.yaml", []byte(strings.Replace(m.plan, "Root 2026", strings.Repeat("я", 56), 1)), false)
+	must(t, err)
+}
+
+func TestAPlanInATranscriptKeepsItsMeaning(t *testing.T) {
+	m := newMeeting(t, keepFile)
+	text := strings.NewReplacer("1095", "0365", "Root 2026", "Root #2", ".crl", " 2.crl").Replace(m.plan) + "---\nmore: keys\n"
+	p, err := storedPlan([]byte(text), false)
+	must(t, err)
+	if p.Signs.CAs[0].Days != 0o365 || p.Root.CommonName != "Example Root" || p.Signs.CRLDays != 370 {
+		t.Errorf("%+v", p)
+	}
+}
+
+func TestNoNewRootGetsANameWithALineBreak(t *testing.T) {
+	m := newMeeting(t, keepFile)
+	m.plan = strings.Replace(m.plan, "Example Root 2026", "|\n    Example Root 2026", 1)
+	_, err := m.session(false).Run(t.Context())
+	wantReason(t, err, "bad-plan")
 }

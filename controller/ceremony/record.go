@@ -12,6 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/config"
 )
 
 // record is what a transcript says. Every command checks all of it first: each certificate against the plan of its session, each signature.
@@ -86,7 +87,7 @@ func (r *record) take(l Line) error {
 }
 
 func (r *record) takeBegan(b BeganLine) error {
-	p, err := decodePlan("the plan", []byte(b.Plan), b.Rehearsal)
+	p, err := storedPlan([]byte(b.Plan), b.Rehearsal)
 	if err != nil {
 		return err
 	}
@@ -141,7 +142,11 @@ func (r *record) takeResult(l Line) error {
 		return errors.New("its hash is wrong")
 	}
 	if l.Kind == ListSigned {
-		want, err := r.plan.listTemplate(l.Result.Input, r.list, r.issued, l.Time)
+		request, err := config.Stored[ListRequest]("the request", l.Result.Input)
+		if err != nil {
+			return err
+		}
+		want, err := r.plan.listTemplate(request, r.list, r.issued, l.Time)
 		if err != nil {
 			return err
 		}

@@ -170,6 +170,9 @@ func (s *Session) Run(ctx context.Context) (*Done, error) {
 	if s.f.root != nil && s.f.closed() {
 		return &Done{Before: true, Files: []string{s.f.rootFile()}}, s.f.restore()
 	}
+	if err := s.Plan.CheckNewRoot(); err != nil && s.f.plan == nil {
+		return nil, err
+	}
 	if err := s.begin(); err != nil {
 		return nil, err
 	}

@@ -73,7 +73,7 @@ func (s *Session) try(orders []Order) (out []Trial, err error) {
 		switch {
 		case s.f.signedBefore(o.Kind, o.input) != nil: // a session that broke off signed it
 		case o.Kind == ListSigned:
-			template, err := s.Plan.listTemplate(o.input, list, s.f.issued, s.now())
+			template, err := s.orderedList(o, list)
 			if err != nil {
 				return nil, err
 			}
@@ -152,7 +152,7 @@ func (s *Session) Sign(ctx context.Context, orders []Order) (*Done, error) {
 
 func (s *Session) sign(o Order) error {
 	if o.Kind == ListSigned {
-		template, err := s.Plan.listTemplate(o.input, s.f.list, s.f.issued, s.now())
+		template, err := s.orderedList(o, s.f.list)
 		if err != nil {
 			return err
 		}

@@ -5,11 +5,9 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"encoding/base64"
-	"errors"
 	"maps"
 	"slices"
-
-	"gopkg.in/yaml.v3"
+	"strings"
 
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -20,9 +18,9 @@ import (
 // WitnessKey is the public key of a witness, as base64 of its SubjectPublicKeyInfo.
 type WitnessKey struct{ crypto.PublicKey }
 
-// UnmarshalYAML reads it.
-func (k *WitnessKey) UnmarshalYAML(n *yaml.Node) error {
-	spki, err := base64.StdEncoding.DecodeString(n.Value)
+// UnmarshalText reads it, also when it is wrapped over several lines.
+func (k *WitnessKey) UnmarshalText(text []byte) error {
+	spki, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(string(text)), ""))
 	if err == nil {
 		k.PublicKey, err = certificate.ParsePublicKey(spki)
 	}
@@ -33,7 +31,7 @@ func (k *WitnessKey) UnmarshalYAML(n *yaml.Node) error {
 		err = algorithm.CheckFloor(k.PublicKey)
 	}
 	if err != nil {
-		return errors.New("this is no key of a witness: copy the line that `csm ceremony witness` printed")
+		return fault.New(fault.Invalid, "bad-plan", "this is no key of a witness").Do("copy the line that `csm ceremony witness` printed")
 	}
 	return nil
 }

@@ -91,31 +91,32 @@ func (s *Session) askBack(c Change) error {
 // ReadInput reads a file, or stdin for "-".
 func (s *Session) ReadInput(path string) ([]byte, error) { return ReadInput(s.In, path) }
 
-// ReadInput reads a file, or in for "-", up to 1 MiB.
-func ReadInput(in io.Reader, path string) ([]byte, error) { return readUpTo(in, path, 1<<20) }
+// ReadInput reads a file, or in for "-". It refuses more than 1 MiB.
+func ReadInput(in io.Reader, path string) ([]byte, error) { return ReadFile(in, path, 1<<20) }
 
-// ReadFile is ReadInput with another limit, beyond which it refuses the file.
+// ReadFile is ReadInput with another limit, in bytes. It never returns a part of a file.
 func ReadFile(in io.Reader, path string, limit int64) ([]byte, error) {
-	b, err := readUpTo(in, path, limit+1)
-	if int64(len(b)) > limit {
-		return nil, fault.New(fault.Invalid, "file-too-large", "%s is larger than %d MiB", path, limit>>20)
-	}
-	return b, err
-}
-
-func readUpTo(in io.Reader, path string, limit int64) ([]byte, error) {
-	r := in
 	if path != "-" {
 		f, err := os.Open(path)
 		if err != nil {
 			return nil, fault.Wrap(err, fault.Invalid, "no-file", "the file cannot be read").Do("check its name and mode")
 		}
 		defer f.Close()
-		r = f
+		in = f
+	} else if in == nil {
+		return nil, fault.New(fault.Invalid, "no-file", "this input cannot come from stdin").Do("name a file")
 	}
-	b, err := io.ReadAll(io.LimitReader(r, limit))
+	b, err := io.ReadAll(io.LimitReader(in, limit+1))
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Invalid, "no-file", "%s cannot be read", path)
+	}
+	if int64(len(b)) > limit {
+		size := fmt.Sprintf("%d MiB", limit>>20)
+		if limit < 1<<20 {
+			size = fmt.Sprintf("%d KiB", limit>>10)
+		}
+		return nil, fault.New(fault.Invalid, "file-too-large", "%s is larger than %s", path, size).
+			Do("check that it is the right file, or split it")
 	}
 	return b, nil
 }

@@ -1,9 +1,11 @@
 package issuance
 
 import (
+	"cmp"
 	"context"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/issuance/policy"
 	"github.com/cassandra-security-manager/csm/controller/issuance/rulebook"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -17,7 +19,7 @@ type Draft struct {
 	Name, Text string
 	// After is the newest version that the author knows, 0 for none.
 	After uint32
-	// Force sets it although nodes could not renew their certificates.
+	// Force sets it although nodes could not renew their certificates, or it names something that does not exist.
 	Force bool
 	Actor string
 }
@@ -31,8 +33,17 @@ const (
 
 // SetRules records a draft, which applies from then on. It refuses one by which a node that has a certificate now could not renew it.
 func (s *Issuance) SetRules(ctx context.Context, d Draft) (uint32, error) {
-	b, err := s.options.Rules.Draft(ctx, d.Tenant, d.Kind, d.Name, d.Text)
-	if err != nil {
+	var exists policy.Exists
+	var lookup error
+	if !d.Force {
+		exists = func(kind, name string) bool {
+			found, err := s.exists(ctx, d.Tenant, kind, name)
+			lookup = cmp.Or(lookup, err)
+			return found
+		}
+	}
+	b, err := s.options.Rules.Draft(ctx, d.Tenant, d.Kind, d.Name, d.Text, exists)
+	if err = cmp.Or(lookup, err); err != nil {
 		return 0, err
 	}
 	if !d.Force {
@@ -41,6 +52,25 @@ func (s *Issuance) SetRules(ctx context.Context, d Draft) (uint32, error) {
 		}
 	}
 	return s.options.Rules.Set(ctx, d.Tenant, d.Kind, d.Name, d.Text, d.After, d.Actor)
+}
+
+// exists looks for a resource that a template or policy names.
+func (s *Issuance) exists(ctx context.Context, tenant, kind, name string) (bool, error) {
+	switch kind {
+	case policy.ClusterKind:
+		return s.options.Facts.HasCluster(ctx, resource.Cluster(tenant, name))
+	case policy.AuthorityKind:
+		_, err := s.authorities.Get(ctx, resource.Authority(tenant, name))
+		if fault.Is(err, fault.NotFound) {
+			return false, nil
+		}
+		return err == nil, err
+	}
+	if _, err := templateOf(name); err == nil {
+		return true, nil
+	}
+	b, err := s.book(ctx, tenant)
+	return err == nil && b.Template(name) != nil, err
 }
 
 // nodesRenew compares a book with the one that applies: what that refuses too is not the draft's doing.

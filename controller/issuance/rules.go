@@ -26,6 +26,8 @@ type Facts struct {
 	Ledger *ledger.Replicated
 	// Node describes a node by its full name.
 	Node func(ctx context.Context, name string) (policy.Node, error)
+	// HasCluster says whether there is a cluster of this full name.
+	HasCluster func(ctx context.Context, name string) (bool, error)
 }
 
 // Bases gives the built-in templates that a tenant's own may stand on.
@@ -85,14 +87,19 @@ func (s *Issuance) decide(ctx context.Context, b *rulebook.Book, own *template.T
 		}
 		chain = append(chain, own.Check)
 	}
+	ctx, cancel := context.WithTimeout(ctx, policy.Timeout)
+	defer cancel()
 	for _, p := range b.Policies {
-		chain = append(chain, p.Check)
+		chain = append(chain, func(in *policy.Input) (policy.Verdict, bool) { return p.Check(ctx, in) })
 	}
 	in, err := s.input(ctx, b, o, base)
 	if err != nil {
 		return v, false, err
 	}
 	v, violated = policy.Decide(in, chain)
+	if err := ctx.Err(); err != nil { // an interrupted rule has decided nothing
+		return policy.Verdict{}, false, fault.From(err)
+	}
 	return v, violated, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -45,6 +46,9 @@ func (w *world) with(log state.Log, rules *rulebook.Rulebooks) *issuance.Issuanc
 	return issuance.New(w.authorities, log, w.log.Clock, rand.Reader, issuance.Options{HourlyCap: -1, Rules: rules, Facts: issuance.Facts{Ledger: w.ledger,
 		Node: func(context.Context, string) (policy.Node, error) {
 			return policy.Node{Name: "n1", Datacenter: "dc1"}, nil
+		},
+		HasCluster: func(_ context.Context, name string) (bool, error) {
+			return name == "tenants/default/clusters/prod", nil
 		}}})
 }
 
@@ -339,4 +343,32 @@ func BenchmarkRules(b *testing.B) {
 			}
 		})
 	}
+}
+
+func TestWhatDoesNotExistIsNamedOnlyByForce(t *testing.T) {
+	w, _ := ruled(t)
+	for text, kind := range map[string]rulebook.Kind{
+		"base: node\nreplaces: {clusters: [prdo]}":                          rulebook.Templates,
+		"base: server\nreplaces: {authorities: [mian]}":                     rulebook.Templates,
+		`rules: [{name: a, message: a, deny: 'template.name == "biling"'}]`: rulebook.Policies,
+	} {
+		wantReason(t, w.set(t, kind, "x", 0, text), "bad-"+string(kind))
+		forced := issuance.Draft{Tenant: "default", Kind: kind, Name: fmt.Sprint("n", len(text)), Text: text, Force: true, Actor: actor}
+		_, err := w.door.SetRules(t.Context(), forced)
+		must(t, err)
+	}
+	known := fmt.Sprintf(`rules: [{name: a, message: a, deny: 'template.name == "server" && authority == "%s"'}]`, path.Base(w.authority))
+	must(t, w.set(t, rulebook.Policies, "x", 0, known))
+}
+
+func TestAServerCannotNameAForeignHostInItsCommonName(t *testing.T) {
+	w, _ := ruled(t)
+	must(t, w.set(t, rulebook.Policies, "names", 0, onlyCorp))
+	r := w.app(t, "server")
+	r.Subject = "db.other.example"
+	_, err := w.door.Issue(t.Context(), r)
+	wantReason(t, err, policy.Refused)
+	r.Subject = "db.corp.example"
+	_, err = w.door.Issue(t.Context(), r)
+	must(t, err)
 }

@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -40,7 +41,8 @@ func ReportFound(ctx context.Context, r Reader, l state.Log, node, actor string,
 	same := false
 	err := r.View(ctx, func(ctx context.Context, q state.Querier) error {
 		var old []byte
-		err := q.QueryRowContext(ctx, `SELECT scan FROM found_scans WHERE node = ?`, node).Scan(&old)
+		err := q.QueryRowContext(ctx, `SELECT scan FROM found_scans s WHERE node = ?
+			AND NOT EXISTS (SELECT 1 FROM found_certificates f WHERE f.node = s.node AND f.scan <> s.scan)`, node).Scan(&old)
 		same = err == nil && string(old) == string(scan)
 		if errors.Is(err, sql.ErrNoRows) {
 			return nil
@@ -50,9 +52,41 @@ func ReportFound(ctx context.Context, r Reader, l state.Log, node, actor string,
 	if err != nil || same {
 		return len(records), err
 	}
+	return proposeFound(ctx, l, node, actor, scan, records, true)
+}
+
+// Part places one call of ReportPart in a set of any size.
+type Part struct {
+	// Batch is the same in each call for one set.
+	Batch string
+	// Before is how many certificates the earlier calls took.
+	Before int
+	Last   bool
+}
+
+// ReportPart is ReportFound for a set that comes in several calls. The last call removes the previous set. It is refused if
+// another report has removed earlier parts meanwhile.
+func ReportPart(ctx context.Context, r Reader, l state.Log, node, actor string, p Part, seen []Seen) (int, error) {
+	scan := sha256.Sum256([]byte("batch " + p.Batch))
+	if p.Last {
+		var held int
+		err := r.View(ctx, func(ctx context.Context, q state.Querier) error {
+			return q.QueryRowContext(ctx, `SELECT count(*) FROM found_certificates WHERE node = ? AND scan = ?`, node, scan[:]).Scan(&held)
+		})
+		if err != nil {
+			return 0, err
+		}
+		if held < p.Before {
+			return 0, fault.New(fault.Stale, "import-overtaken", "another import under this name ran meanwhile").Do("import the set again")
+		}
+	}
+	return proposeFound(ctx, l, node, actor, scan[:], foundRecords(seen), p.Last)
+}
+
+func proposeFound(ctx context.Context, l state.Log, node, actor string, scan []byte, records []*clusterv1.FoundRecord, last bool) (int, error) {
 	for part := range parts(records) {
 		_, err := l.Propose(ctx, state.Proposal{Actor: actor, Tenant: resource.Segment(node, "tenants"), Command: &clusterv1.UpsertFound{
-			Node: node, Tenant: resource.Segment(node, "tenants"), Scan: scan, Found: part.records, Last: part.last}})
+			Node: node, Tenant: resource.Segment(node, "tenants"), Scan: scan, Found: part.records, Last: last && part.last}})
 		if err != nil {
 			return 0, err
 		}

@@ -119,7 +119,7 @@ func assembleOn(cfg Config, ring *keyring.Keyring, store *state.Store, log state
 	d.turns = turns.New(turns.Options{Rate: cfg.Signer.RateLimit, Clock: clock, Observe: d.metrics.observeTurn})
 	d.rules = rulebook.New(store, log, clock, issuance.Bases)
 	d.issuance = issuance.New(d.authorities, log, clock, rand.Reader, issuance.Options{AllowBenchmark: benchmark, HourlyCap: hourlyCap, Observe: d.metrics.observeIssue, Turns: d.turns,
-		Rules: d.rules, Facts: issuance.Facts{Ledger: ledger.NewReplicated(store, clock), Node: NodeFacts(func() *fleet.Fleet { return d.fleet })}})
+		Rules: d.rules, Facts: RuleFacts(ledger.NewReplicated(store, clock), func() *fleet.Fleet { return d.fleet })})
 	d.handout = handout.New(store, log, d.keyring, clock)
 	d.fleet = fleet.New(store, log, clock, d.anchors)
 	d.fleet.Revocations(ledger.IsRevoked)
@@ -147,10 +147,15 @@ func raw(certs []*x509.Certificate) [][]byte {
 	return out
 }
 
-// NodeFacts tells policies about nodes.
-func NodeFacts(f func() *fleet.Fleet) func(context.Context, string) (policy.Node, error) {
-	return func(ctx context.Context, name string) (policy.Node, error) {
-		n, err := f().GetNode(ctx, name)
-		return policy.Node{Name: resource.Last(name), Datacenter: n.Instance.Datacenter, Rack: n.Instance.Rack, Cassandra: n.Instance.Version}, err
+// RuleFacts tells templates and policies about earlier certificates, nodes and clusters.
+func RuleFacts(l *ledger.Replicated, f func() *fleet.Fleet) issuance.Facts {
+	return issuance.Facts{
+		Ledger: l,
+		Node: func(ctx context.Context, name string) (policy.Node, error) {
+			n, err := f().GetNode(ctx, name)
+			i := n.Instance
+			return policy.Node{Name: resource.Last(name), Datacenter: i.Datacenter, Rack: i.Rack, Cassandra: i.Version}, err
+		},
+		HasCluster: func(ctx context.Context, name string) (bool, error) { return f().HasCluster(ctx, name) },
 	}
 }

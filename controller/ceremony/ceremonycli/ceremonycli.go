@@ -74,8 +74,12 @@ func plan() *cobra.Command {
 			return err
 		}
 		words := p.Words()
-		return g.Print(ui.View{Object: map[string]any{"planHash": p.Hash(), "rehearsal": rehearsal, "words": words},
+		err = g.Print(ui.View{Object: map[string]any{"planHash": p.Hash(), "rehearsal": rehearsal, "words": words},
 			Text: strings.Join(words, "\n") + "\n\nplan " + p.Hash() + "\n"})
+		if err != nil {
+			return err
+		}
+		return p.CheckNewRoot() // after the hash, which a root that exists needs to sign
 	}
 	return c
 }

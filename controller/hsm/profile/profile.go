@@ -3,19 +3,16 @@
 package profile
 
 import (
-	"bytes"
 	"cmp"
 	"embed"
-	"errors"
 	"fmt"
+	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
-
-	"gopkg.in/yaml.v3"
 
 	"github.com/cassandra-security-manager/csm/controller/hsm/wire"
 	"github.com/cassandra-security-manager/csm/shared/config"
@@ -74,14 +71,7 @@ var attributeNames = map[string]uint{"CKA_TOKEN": 0x1, "CKA_PRIVATE": 0x2, "CKA_
 // any token.
 func Read(name string) (Profile, error) {
 	if filepath.IsAbs(name) {
-		info, err := os.Stat(name)
-		if err == nil && info.Size() > config.MaxFile {
-			err = errors.New("it is too large")
-		}
-		var text []byte
-		if err == nil {
-			text, err = os.ReadFile(name)
-		}
+		text, err := readFile(name)
 		if err != nil {
 			return Profile{}, fault.Wrap(err, fault.Invalid, "no-profile", "the HSM profile %.200q cannot be read", name).Do("check its path and owner")
 		}
@@ -95,45 +85,67 @@ func Read(name string) (Profile, error) {
 	return parse(name, text)
 }
 
-func parse(name string, text []byte) (p Profile, err error) {
-	bad := func(line int, format string, args ...any) error {
-		at := name
-		if line > 0 {
-			at += ":" + strconv.Itoa(line)
-		}
-		return fault.New(fault.Invalid, "bad-profile", "%s: %s", at, fmt.Sprintf(format, args...)).Do("correct the profile, then check it with `csm hsm profile check FILE`")
+// readFile reads one byte more than a document may have, so that parse refuses a larger file.
+func readFile(path string) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
 	}
-	d := yaml.NewDecoder(bytes.NewReader(text))
-	d.KnownFields(true)
-	if err := d.Decode(&p); err != nil {
-		line, message, _ := config.Unparsed(text, err)
-		return p, bad(line, "%s", message)
-	}
-	if p.Sessions < 1 || p.Sessions > MaxSessions {
-		return p, bad(0, "sessions is %d, not 1 to %d", p.Sessions, MaxSessions)
-	}
-	if p.Timeout < 100*time.Millisecond || p.Timeout > time.Minute {
-		return p, bad(0, "timeout is %s, not 100ms to 1m", p.Timeout)
-	}
-	for _, code := range p.Throttled {
-		if _, known := wire.CodeOf(code); !known {
-			return p, bad(0, "throttled names %.60q, which is no error code of PKCS#11", code)
-		}
-	}
-	for _, attributes := range []map[string]string{p.PrivateKey, p.PublicKey} {
-		for a, v := range attributes {
-			if _, known := attributeNames[a]; !known {
-				return p, bad(0, "%.60q is no attribute that a profile can set", a)
-			}
-			if !slices.Contains([]string{"true", "false", "omit"}, v) {
-				return p, bad(0, "%s is %.20q, not true, false or omit", a, v)
-			}
-		}
-	}
-	if v := p.PrivateKey["CKA_EXTRACTABLE"]; v == "true" {
-		return p, bad(0, "CKA_EXTRACTABLE is true: keys of CAs never leave the token")
+	defer f.Close()
+	return io.ReadAll(io.LimitReader(f, config.MaxFile+1))
+}
+
+func parse(name string, text []byte) (Profile, error) {
+	p, err := config.Text[Profile](name, text)
+	if err != nil {
+		f := *fault.From(err)
+		f.Reason = "bad-profile"
+		return p, &f
 	}
 	return p, nil
+}
+
+// attributeValues maps what people write for an attribute to its value.
+var attributeValues = map[string]string{
+	"true": "true", "yes": "true", "ck_true": "true", "false": "false", "no": "false", "ck_false": "false", "omit": "omit",
+}
+
+// Check implements config.Checker.
+func (p *Profile) Check(out *config.Problems) {
+	if p.Sessions < 1 || p.Sessions > MaxSessions {
+		out.Add("sessions", fmt.Sprintf("sessions is %d, not 1 to %d", p.Sessions, MaxSessions), "write how many calls the token takes at once")
+	}
+	if p.Timeout < 100*time.Millisecond || p.Timeout > time.Minute {
+		out.Add("timeout", fmt.Sprintf("timeout is %s, not 100ms to 1m", p.Timeout), "write 'timeout: 10s'")
+	}
+	for i, code := range p.Throttled {
+		if _, known := wire.CodeOf(code); !known {
+			out.Add(fmt.Sprintf("throttled[%d]", i), fmt.Sprintf("%.60q is no error code of PKCS#11", code), "write it like CKR_FUNCTION_FAILED")
+		}
+	}
+	for i, e := range p.Environment {
+		if name, _, ok := strings.Cut(e, "="); !ok || name == "" || strings.Contains(name, " ") { // the value may be a secret
+			out.Add(fmt.Sprintf("environment[%d]", i), "this is no environment variable", "write NAME=value")
+		}
+	}
+	checkAttributes(out, "private_key.", p.PrivateKey)
+	checkAttributes(out, "public_key.", p.PublicKey)
+	if p.PrivateKey["CKA_EXTRACTABLE"] == "true" {
+		out.Add("private_key.CKA_EXTRACTABLE", "keys of CAs never leave the token", "write false or omit")
+	}
+}
+
+// checkAttributes also rewrites each value as true, false or omit.
+func checkAttributes(out *config.Problems, prefix string, attributes map[string]string) {
+	for _, name := range slices.Sorted(maps.Keys(attributes)) {
+		key, typed := fmt.Sprintf("%s%.60s", prefix, name), attributes[name]
+		attributes[name] = attributeValues[strings.ToLower(typed)]
+		if _, known := attributeNames[name]; !known {
+			out.Add(key, "a profile cannot set this attribute", "use one of "+strings.Join(slices.Sorted(maps.Keys(attributeNames)), ", "))
+		} else if attributes[name] == "" {
+			out.Add(key, fmt.Sprintf("%.20q is not true, false or omit", typed), "correct the value")
+		}
+	}
 }
 
 // Attributes are those of new keys, of the private or the public half, in a fixed order.

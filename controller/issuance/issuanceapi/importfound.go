@@ -15,6 +15,14 @@ import (
 type ImportFoundBody struct {
 	Source       string                `json:"source" minLength:"1" maxLength:"63" doc:"name of this set: importing it again replaces it, and without certificates removes it"`
 	Certificates []ImportedCertificate `json:"certificates,omitempty" maxItems:"2000"`
+	Part         *ImportPart           `json:"part,omitempty" doc:"for a set that needs several requests"`
+}
+
+// ImportPart places one request in an import of several. The previous set stays until the last one.
+type ImportPart struct {
+	Batch  string `json:"batch" minLength:"1" maxLength:"64" doc:"the same in each request of this import, and in no other import"`
+	Before int    `json:"before,omitempty" minimum:"0" doc:"sum of certificates in the earlier answers; the last request is refused if some are gone"`
+	Last   bool   `json:"last,omitempty"`
 }
 
 // ImportedCertificate is one of them, with where it was.
@@ -45,7 +53,7 @@ func (s *api) importing() {
 			for _, c := range in.Body.Certificates {
 				seen = append(seen, ledger.Seen{DER: c.DER, Path: c.Path, Entry: c.Entry, Format: c.Format, HasPrivateKey: c.HasPrivateKey})
 			}
-			n, err := s.Issuance.Know(ctx, s.Store, in.Tenant, in.Body.Source, seen, rest.Actor(ctx))
+			n, err := s.Issuance.Know(ctx, s.Store, in.Tenant, in.Body.Source, (*ledger.Part)(in.Body.Part), seen, rest.Actor(ctx))
 			if err != nil {
 				return nil, err
 			}

@@ -44,7 +44,7 @@ func certificateImport(a *cli.App) *cobra.Command {
 		if remove != "" {
 			return importForeign(s, remove, nil)
 		}
-		b, err := s.ReadInput(args[0])
+		b, err := cli.ReadFile(s.In, args[0], certificate.MaxPiecesFile)
 		if err != nil {
 			return err
 		}

@@ -6,9 +6,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"unicode/utf8"
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common"
+	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/cost"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/ext"
@@ -16,12 +18,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
-
-// MaxCost bounds a policy: what its rules together could cost for the largest request, in the units of CEL. That is about a millisecond.
-const MaxCost = 100_000
-
-// maxExpression bounds the text of an expression, in bytes.
-const maxExpression = 4 << 10
 
 // environment declares each variable with its type, so that a name that does not exist is a mistake of the policy and not of a request.
 var environment = sync.OnceValue(func() *cel.Env {
@@ -75,49 +71,98 @@ func (sizes) EstimateCallCost(string, string, *cost.AstNode, []cost.AstNode) *co
 	return nil
 }
 
+// limited is the environment in which programs run.
+var limited = sync.OnceValue(func() *cel.Env {
+	env, err := withLimits(environment())
+	if err != nil {
+		panic(err) // constants
+	}
+	return env
+})
+
 // compiler compiles the expressions of one policy.
 type compiler struct {
 	problems *config.Problems
 	policy   *Policy
+	exists   Exists
+	// regexSize is that of the expressions so far.
+	regexSize int
 }
 
-func (c compiler) compile(key, text string) cel.Program {
-	wrong := func(message, remedy string) cel.Program {
-		c.problems.Add(key, message, remedy)
+// expression is a compiled program, or the error that takes the place of each evaluation.
+type expression struct {
+	program cel.Program
+	err     error
+}
+
+func (c *compiler) compile(key, text string) *expression {
+	checked := c.typeCheck(key, text)
+	if checked == nil {
 		return nil
 	}
-	if len(text) > maxExpression {
-		return wrong(fmt.Sprintf("an expression has at most %d bytes", maxExpression), "write several rules")
-	}
-	ast, issues := environment().Compile(text)
-	if issues != nil && issues.Err() != nil {
-		e := issues.Errors()[0]
-		return wrong(fmt.Sprintf("%s, at %q", tidy(e.Message), at(text, e.Location)), "see docs/templates.md for what a rule can name")
-	}
-	if !ast.OutputType().IsExactType(types.BoolType) {
-		return wrong(fmt.Sprintf("the expression gives %s, not true or false", ast.OutputType()), "compare it with something")
-	}
-	estimate, err := environment().EstimateCost(ast, sizes{})
+	estimate, err := environment().EstimateCost(checked, sizes{})
 	if err != nil || estimate.Max > MaxCost {
-		return wrong(fmt.Sprintf("the expression could cost more than %d for a request with many names", MaxCost), "look at each name once, not at all names for each")
-	}
-	program, err := environment().Program(ast, cel.EvalOptions(cel.OptOptimize))
-	if err != nil {
-		return wrong(tidy(err.Error()), "correct the expression")
+		c.problems.Add(key, fmt.Sprintf("the expression could cost more than %d for a request with many names", MaxCost),
+			"look at each name once, not at all names for each")
+		return nil
 	}
 	c.policy.Cost += estimate.Max
-	for _, ref := range ast.NativeRep().ReferenceMap() {
+	for _, ref := range checked.NativeRep().ReferenceMap() {
 		if ref.Name != "" && !slices.Contains(c.policy.facts, ref.Name) {
 			c.policy.facts = append(c.policy.facts, ref.Name)
 		}
 	}
-	return program
+	if c.exists != nil {
+		c.checkReferences(key, ast.NavigateAST(checked.NativeRep()))
+	}
+	program, err := limited().Program(checked, append(programLimits(), cel.EvalOptions(cel.OptOptimize))...)
+	if err != nil && !c.problems.Stored() { // a stored rule above a limit refuses requests, and its policy can still be replaced
+		c.problems.Add(key, tidy(err.Error()), `correct the value: durations are like "720h", times like "2030-01-01T00:00:00Z"`)
+	}
+	return &expression{program, err}
 }
 
-// tidy leaves the first line of what CEL says, without the name of the container.
+// typeCheck returns nil after it has added a problem.
+func (c *compiler) typeCheck(key, text string) *cel.Ast {
+	wrong := func(message, remedy string) *cel.Ast {
+		c.problems.Add(key, message, remedy)
+		return nil
+	}
+	mistake := func(issues *cel.Issues) *cel.Ast {
+		e := issues.Errors()[0]
+		return wrong(fmt.Sprintf("%s, at %q", tidy(e.Message), at(text, e.Location)), "see docs/templates.md for what a rule can name")
+	}
+	if utf8.RuneCountInString(text) > maxExpression {
+		return wrong(fmt.Sprintf("an expression has at most %d characters", maxExpression), "write several rules")
+	}
+	parsed, issues := environment().Parse(text)
+	if issues.Err() != nil {
+		return mistake(issues)
+	}
+	if !c.problems.Stored() {
+		root := ast.NavigateAST(parsed.NativeRep())
+		if why := tooComplex(root); why != "" {
+			return wrong(why, "write several simpler rules")
+		}
+		if c.regexSize += regexSize(root); c.regexSize > maxRegex {
+			return wrong(fmt.Sprintf("the regular expressions of the policy have more than %d instructions", maxRegex),
+				"write + or * in place of counts like {1,1000}, and compare lengths with size()")
+		}
+	}
+	checked, issues := environment().Check(parsed)
+	if issues.Err() != nil {
+		return mistake(issues)
+	}
+	if !checked.OutputType().IsExactType(types.BoolType) {
+		return wrong(fmt.Sprintf("the expression gives %.100s, not true or false", checked.OutputType()), "compare it with something")
+	}
+	return checked
+}
+
+// tidy leaves the start of the first line of what CEL says, without the name of the container.
 func tidy(message string) string {
 	line, _, _ := strings.Cut(message, "\n")
-	return strings.ReplaceAll(line, " (in container '')", "")
+	return fmt.Sprintf("%.200s", strings.ReplaceAll(line, " (in container '')", ""))
 }
 
 // at is the text from the place of a mistake on.
@@ -129,17 +174,4 @@ func at(text string, l common.Location) string {
 	line := []rune(lines[l.Line()-1])
 	from := max(0, min(l.Column(), len(line)))
 	return string(line[from:min(len(line), from+40)])
-}
-
-// truth evaluates a program. Its cost was bounded when it was compiled.
-func truth(p cel.Program, in *Input) (bool, error) {
-	out, _, err := p.Eval(variables{in})
-	if err != nil {
-		return false, err
-	}
-	b, ok := out.Value().(bool)
-	if !ok {
-		return false, fmt.Errorf("it gave %s", out.Type().TypeName())
-	}
-	return b, nil
 }

@@ -1,6 +1,8 @@
 package policy
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -43,40 +45,65 @@ func (v Verdict) Err() error {
 	return f
 }
 
-// Check is the policy as a link of the chain.
-func (p *Policy) Check(in *Input) (Verdict, bool) {
-	for i := range p.rules {
-		if v, violated := p.ask(&p.rules[i], in); violated {
-			return v, true
+// Check asks the rules in order. When ctx ends, the rule at hand refuses; the caller must then report the error of ctx instead.
+//
+// A rule that looks at names must hold both without and with a common name that clients take for a host. One evaluation with
+// it would let the common name satisfy a rule that requires a DNS name.
+func (p *Policy) Check(ctx context.Context, in *Input) (Verdict, bool) {
+	var e evaluation
+	v, violated := p.firstViolated(ctx, &e, in, "")
+	if violated || !p.Uses("names") {
+		return v, violated
+	}
+	if host := in.withCommonName(); host != nil {
+		return p.firstViolated(ctx, &e, host, fmt.Sprintf("; clients take the common name %q for a host name", in.Subject.CommonName))
+	}
+	return v, false
+}
+
+func (p *Policy) firstViolated(ctx context.Context, e *evaluation, in *Input, note string) (Verdict, bool) {
+	for _, r := range p.rules {
+		violated, err := e.violates(ctx, r, in)
+		message := r.Message
+		if err != nil {
+			message = "the rule could not be evaluated: " + tidy(err.Error())
+		} else if !violated {
+			continue
 		}
+		return Verdict{Reason: Refused, Policy: p.Name, Version: p.Version, Rule: r.Name,
+			Message: fmt.Sprintf("%s (policy %s, rule %s)%s", message, p.Name, r.Name, note),
+			Remedy:  cmp.Or(r.Remedy, "see the rule with `csm policy get "+p.Name+"`")}, true
 	}
 	return Verdict{}, false
 }
 
-func (p *Policy) ask(r *rule, in *Input) (Verdict, bool) {
-	v := Verdict{Reason: Refused, Policy: p.Name, Version: p.Version, Rule: r.Name, Remedy: r.Remedy}
-	said := func(message string) (Verdict, bool) {
-		v.Message = fmt.Sprintf("%s (policy %s, rule %s)", message, p.Name, r.Name)
-		if v.Remedy == "" {
-			v.Remedy = "see the rule with `csm policy get " + p.Name + "`"
-		}
-		return v, true
-	}
+// evaluation counts what one policy costs for one request.
+type evaluation struct{ spent uint64 }
+
+func (e *evaluation) violates(ctx context.Context, r rule, in *Input) (bool, error) {
 	if r.when != nil {
-		applies, err := truth(r.when, in)
-		if err != nil {
-			return said("the rule could not be evaluated: " + err.Error())
-		}
-		if !applies {
-			return Verdict{}, false
+		if applies, err := e.truth(ctx, r.when, in); err != nil || !applies {
+			return false, err
 		}
 	}
-	got, err := truth(r.check, in)
+	got, err := e.truth(ctx, r.check, in)
+	return got == r.violated, err
+}
+
+func (e *evaluation) truth(ctx context.Context, x *expression, in *Input) (bool, error) {
+	if err := cmp.Or(x.err, ctx.Err()); err != nil {
+		return false, err
+	}
+	out, details, err := x.program.ContextEval(ctx, variables{in})
 	if err != nil {
-		return said("the rule could not be evaluated: " + err.Error())
+		return false, err
 	}
-	if got != r.violated {
-		return Verdict{}, false
+	if e.spent += *details.ActualCost(); e.spent > maxSpent {
+		return false, fmt.Errorf("the policy costs more than %d for this request", maxSpent)
 	}
-	return said(r.Message)
+	b, ok := out.Value().(bool)
+	if !ok {
+		return false, fmt.Errorf("it gave %s", out.Type().TypeName())
+	}
+	return b, nil
 }

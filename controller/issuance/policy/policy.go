@@ -3,15 +3,15 @@
 //
 // A policy is compiled once, and refused then when a rule has a mistake, names a fact that does not exist, gives no truth value or could cost too much.
 // Its invariant: a decision is a function of the policy and the Input alone, so that the signer, a dry run and a test say the same. A rule
-// that cannot be evaluated refuses.
+// that cannot be evaluated, or that exceeds a limit on cost or memory (limits.go), refuses.
 package policy
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
-
-	"cel.dev/cel-go/cel"
+	"unicode/utf8"
 
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -19,6 +19,9 @@ import (
 
 // MaxRules is the most rules of one policy.
 const MaxRules = 50
+
+// maxMessage bounds the message and the remedy of a rule, in characters.
+const maxMessage = 300
 
 // Document is a policy as people write it, in YAML.
 type Document struct {
@@ -50,42 +53,69 @@ type Policy struct {
 
 type rule struct {
 	Rule
-	when, check cel.Program
+	when, check *expression
 	// violated is what check gives when the rule refuses: false for require.
 	violated bool
 }
 
-// Compile reads a policy. The error is a fault of code Invalid that names the line of each mistake.
-func Compile(name string, version uint32, text string) (*Policy, error) {
-	d, err := config.Text[compiling](name, []byte(text))
+// Compile reads a policy that is about to be set. With exists it also refuses comparisons with values that do not exist.
+// The error is that of ctx, or a fault of code Invalid that names the line of each mistake.
+func Compile(ctx context.Context, name string, version uint32, text string, exists Exists) (*Policy, error) {
+	return compile(ctx, config.Text[located], name, version, text, exists)
+}
+
+// CompileStored reads a policy that a release has accepted. It leaves out the checks that are newer than policies themselves.
+func CompileStored(ctx context.Context, name string, version uint32, text string) (*Policy, error) {
+	return compile(ctx, config.Stored[located], name, version, text, nil)
+}
+
+// located is a document with the lines of its keys.
+type located struct {
+	Document `yaml:",inline"`
+	problems *config.Problems
+}
+
+// Check implements config.Checker.
+func (d *located) Check(p *config.Problems) { d.problems = p }
+
+type reader func(name string, text []byte) (located, error)
+
+func compile(ctx context.Context, read reader, name string, version uint32, text string, exists Exists) (*Policy, error) {
+	d, err := read(name, []byte(text))
+	out := &Policy{Name: name, Version: version, Description: d.Description}
+	if err == nil {
+		c := compiler{problems: d.problems, policy: out, exists: exists}
+		if err := c.compileRules(ctx, d.Rules); err != nil {
+			return nil, fault.From(err)
+		}
+		err = d.problems.Err()
+	}
 	if err != nil {
 		f := *fault.From(err)
 		f.Reason = "bad-policy"
 		return nil, &f
 	}
-	d.policy.Name, d.policy.Version, d.policy.Description = name, version, d.Description
-	return d.policy, nil
+	return out, nil
 }
 
-// compiling is a document that is compiled while it is checked, because the checker knows the lines.
-type compiling struct {
-	Document `yaml:",squash"`
-	policy   *Policy
-}
-
-// Check implements config.Checker.
-func (d *compiling) Check(p *config.Problems) {
-	d.policy = &Policy{}
-	if len(d.Rules) > MaxRules {
-		p.Add("rules", fmt.Sprintf("a policy has at most %d rules", MaxRules), "write a second policy")
-		return
+// compileRules adds mistakes to the problems. Its error is that of ctx.
+func (c *compiler) compileRules(ctx context.Context, rules []Rule) error {
+	p := c.problems
+	if rules == nil && !p.Stored() {
+		p.Add("rules", "the policy has no list of rules", "write the rules; to switch the policy off, write 'rules: []'")
 	}
-	for i, r := range d.Rules {
+	if len(rules) > MaxRules {
+		p.Add("rules", fmt.Sprintf("a policy has at most %d rules", MaxRules), "write a second policy")
+		return nil
+	}
+	for i, r := range rules {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
 		key := fmt.Sprintf("rules[%d]", i)
-		if !r.wellFormed(key, d.Rules[:i], p) {
+		if !r.wellFormed(key, rules[:i], p) {
 			continue
 		}
-		c := compiler{p, d.policy}
 		out := rule{Rule: r, violated: r.Deny != ""}
 		if r.When != "" {
 			out.when = c.compile(key+".when", r.When)
@@ -95,11 +125,12 @@ func (d *compiling) Check(p *config.Problems) {
 		} else {
 			out.check = c.compile(key+".require", r.Require)
 		}
-		d.policy.rules = append(d.policy.rules, out)
+		c.policy.rules = append(c.policy.rules, out)
 	}
-	if d.policy.Cost > MaxCost {
-		p.Add("rules", fmt.Sprintf("the rules together could cost %d, of at most %d", d.policy.Cost, MaxCost), "look at fewer names within one another")
+	if c.policy.Cost > MaxCost {
+		p.Add("rules", fmt.Sprintf("the rules together could cost %d, of at most %d", c.policy.Cost, MaxCost), "look at fewer names within one another")
 	}
+	return nil
 }
 
 func (r Rule) wellFormed(key string, before []Rule, p *config.Problems) bool {
@@ -108,8 +139,11 @@ func (r Rule) wellFormed(key string, before []Rule, p *config.Problems) bool {
 		p.Add(key+".name", "a rule needs a name of at most 63 lower-case letters, digits and dashes", "write 'name: corporate-names'")
 	case slices.ContainsFunc(before, func(b Rule) bool { return b.Name == r.Name }):
 		p.Add(key+".name", fmt.Sprintf("two rules have the name %s", r.Name), "rename one")
-	case r.Message == "" || len(r.Message) > 300 || len(r.Remedy) > 300:
-		p.Add(key+".message", "a rule needs a message of at most 300 bytes, for those whom it refuses", "write 'message: DNS names must end in .example'")
+	case r.Message == "" || utf8.RuneCountInString(r.Message) > maxMessage:
+		p.Add(key+".message", fmt.Sprintf("a rule needs a message of at most %d characters", maxMessage),
+			"write 'message: DNS names must end in .example'")
+	case utf8.RuneCountInString(r.Remedy) > maxMessage:
+		p.Add(key+".remedy", fmt.Sprintf("a remedy has at most %d characters", maxMessage), "shorten it")
 	case (r.Require == "") == (r.Deny == ""):
 		p.Add(key, "a rule has either 'require' or 'deny'", "'require' refuses when the expression is false, 'deny' when it is true")
 	default:

@@ -48,6 +48,8 @@ type Book struct {
 	Revision  uint64
 	Templates []*template.Template
 	Policies  []*policy.Policy
+	// warnings say, by full name, why a version that an older release accepted could not be set today.
+	warnings map[string]string
 }
 
 // Template finds one by its name; nil if there is none.
@@ -139,7 +141,7 @@ func (r *Rulebooks) watch(tenant string) *state.Watch {
 
 // read compiles the newest version of each rule. What an older book holds in the same version is taken from there.
 func (r *Rulebooks) read(ctx context.Context, tenant string, old *Book) (*Book, error) {
-	b := &Book{Tenant: tenant}
+	b := &Book{Tenant: tenant, warnings: map[string]string{}}
 	var rules []Rule
 	err := r.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		if _, err := state.Found(q.QueryRowContext(ctx, `SELECT revision FROM rulebooks WHERE tenant = ?`, tenant).Scan(&b.Revision)); err != nil || b.Revision == 0 {
@@ -160,7 +162,9 @@ func (r *Rulebooks) read(ctx context.Context, tenant string, old *Book) (*Book, 
 	for _, x := range rules {
 		if old.holds(x) {
 			b.take(old, x)
-		} else if err := b.add(x, r.bases); err != nil {
+		} else if err := b.addStored(ctx, x, r.bases); ctx.Err() != nil {
+			return nil, fault.From(ctx.Err())
+		} else if err != nil {
 			return nil, fault.Wrap(err, fault.Unavailable, "rules-unreadable", "this controller cannot read version %d of %s %s", x.Version, x.Kind, x.Name).Do("update this controller, or set the %s again", x.Kind)
 		}
 	}
@@ -189,6 +193,7 @@ func (b *Book) policy(name string) *policy.Policy {
 }
 
 func (b *Book) take(old *Book, x Rule) {
+	b.warnings[x.resource()] = old.warnings[x.resource()]
 	if x.Kind == Templates {
 		b.Templates = append(b.Templates, old.Template(x.Name))
 	} else {
@@ -196,19 +201,48 @@ func (b *Book) take(old *Book, x Rule) {
 	}
 }
 
-func (b *Book) add(x Rule, bases template.Bases) error {
+// add compiles a version that is about to be set.
+func (b *Book) add(ctx context.Context, x Rule, bases template.Bases, exists policy.Exists) error {
 	if x.Kind == Templates {
-		t, err := template.Compile(x.Name, x.Version, x.Text, bases)
-		if err == nil {
-			b.Templates = append(b.Templates, t)
-		}
-		return err
+		return b.keepTemplate(template.Compile(x.Name, x.Version, x.Text, bases, exists))
 	}
-	p, err := policy.Compile(x.Name, x.Version, x.Text)
+	return b.keepPolicy(policy.Compile(ctx, x.Name, x.Version, x.Text, exists))
+}
+
+// addStored compiles a version from the state. One that could not be set today still applies, and gets a warning.
+func (b *Book) addStored(ctx context.Context, x Rule, bases template.Bases) error {
+	err := b.add(ctx, x, bases, nil)
+	if err == nil {
+		return nil
+	}
+	b.warnings[x.resource()] = err.Error()
+	if x.Kind == Templates {
+		return b.keepTemplate(template.CompileStored(x.Name, x.Version, x.Text, bases))
+	}
+	return b.keepPolicy(policy.CompileStored(ctx, x.Name, x.Version, x.Text))
+}
+
+func (b *Book) keepTemplate(t *template.Template, err error) error {
+	if err == nil {
+		b.Templates = append(b.Templates, t)
+	}
+	return err
+}
+
+func (b *Book) keepPolicy(p *policy.Policy, err error) error {
 	if err == nil {
 		b.Policies = append(b.Policies, p)
 	}
 	return err
+}
+
+// Warning says why a version that applies could not be set today; "" if it could, or if it does not apply.
+func (r *Rulebooks) Warning(ctx context.Context, x Rule) string {
+	b, err := r.For(ctx, x.Tenant)
+	if err != nil || !b.holds(x) {
+		return ""
+	}
+	return b.warnings[x.resource()]
 }
 
 // catchUpFor is how long a signer waits for the rules by which Apply refused its certificate.

@@ -64,3 +64,41 @@ func TestApplyRefusesRulesThatCannotBe(t *testing.T) {
 		}
 	}
 }
+
+func TestWhatAnEarlierReleaseStoredStillApplies(t *testing.T) {
+	ctx, log := context.Background(), statetest.New(t, rulebook.Module())
+	r := rulebook.New(log.Store, log, log.Clock, issuance.Bases)
+	stored := []*clusterv1.SetRules{
+		{Kind: "policy", Name: "empty"},
+		{Kind: "policy", Name: "joined", Text: allow + "\n---\n" + allow},
+		{Kind: "policy", Name: "negated", Text: "rules:\n- name: a\n  message: no\n  deny: ! previous.exists"},
+		{Kind: "template", Name: "comma", Text: "base: server\nsubject: {organization: [Example, Inc.], country: ['12']}"},
+	}
+	for _, c := range stored {
+		c.Tenant = "default"
+		if _, err := log.Propose(ctx, state.Proposal{Actor: "ada", Command: c}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if b, err := r.For(ctx, "default"); err != nil || len(b.Policies) != 3 || len(b.Templates) != 1 {
+		t.Fatalf("%+v %v", b, err)
+	}
+	for _, c := range stored {
+		x, err := r.Get(ctx, "default", rulebook.Kind(c.Kind), c.Name, 0)
+		if err != nil || r.Warning(ctx, x) == "" {
+			t.Errorf("%s has no warning: %v", c.Name, err)
+		}
+		if _, err := r.With(ctx, x); err != nil {
+			t.Errorf("%s cannot be tested: %v", c.Name, err)
+		}
+		if _, err := r.Draft(ctx, "default", x.Kind, x.Name, x.Text, nil); !fault.Is(err, fault.Invalid) {
+			t.Errorf("%s can be set again: %v", c.Name, err)
+		}
+	}
+	if _, err := r.Set(ctx, "default", rulebook.Policies, "empty", allow, 1, "ada"); err != nil {
+		t.Fatal(err)
+	}
+	if x, err := r.Get(ctx, "default", rulebook.Policies, "empty", 0); err != nil || r.Warning(ctx, x) != "" {
+		t.Errorf("the corrected version has a warning: %v", err)
+	}
+}

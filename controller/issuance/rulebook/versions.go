@@ -26,6 +26,8 @@ type Rule struct {
 	Revision uint64
 }
 
+func (x Rule) resource() string { return x.Kind.Resource(x.Tenant, x.Name) }
+
 const columns = `SELECT tenant, kind, name, version, text, actor, reason, create_time, revision FROM rules `
 
 func scan(s state.Scanner) (x Rule, err error) {
@@ -80,31 +82,18 @@ func (r *Rulebooks) Versions(ctx context.Context, tenant string, k Kind, name st
 }
 
 // Draft is the book of a tenant as it would be with another text of one rule. The error names the mistakes of the text.
-func (r *Rulebooks) Draft(ctx context.Context, tenant string, k Kind, name, text string) (*Book, error) {
+// With exists, a reference to something that does not exist is one of them.
+func (r *Rulebooks) Draft(ctx context.Context, tenant string, k Kind, name, text string, exists policy.Exists) (*Book, error) {
 	if len(text) > MaxText {
 		return nil, fault.New(fault.Invalid, "too-large", "a %s has at most %d KiB", k, MaxText>>10).Do("split it")
 	}
-	b, err := r.For(ctx, tenant)
+	out, version, err := r.without(ctx, tenant, k, name)
 	if err != nil {
 		return nil, err
 	}
-	out := &Book{Tenant: tenant, Revision: b.Revision}
-	draft := Rule{Kind: k, Name: name, Text: text, Version: 1}
-	for _, t := range b.Templates {
-		if k == Templates && t.Name == name {
-			draft.Version = t.Version + 1
-		} else {
-			out.Templates = append(out.Templates, t)
-		}
-	}
-	for _, p := range b.Policies {
-		if k == Policies && p.Name == name {
-			draft.Version = p.Version + 1
-		} else {
-			out.Policies = append(out.Policies, p)
-		}
-	}
-	if err := out.add(draft, r.bases); err != nil {
+	ctx, cancel := context.WithTimeout(ctx, policy.Timeout)
+	defer cancel()
+	if err := out.add(ctx, Rule{Kind: k, Name: name, Text: text, Version: version + 1}, r.bases, exists); err != nil {
 		return nil, err
 	}
 	if k == Templates {
@@ -120,6 +109,39 @@ func (r *Rulebooks) Draft(ctx context.Context, tenant string, k Kind, name, text
 	return out, nil
 }
 
+// With is the book of a tenant as it would be if a stored version were the newest.
+func (r *Rulebooks) With(ctx context.Context, x Rule) (*Book, error) {
+	out, _, err := r.without(ctx, x.Tenant, x.Kind, x.Name)
+	if err != nil {
+		return nil, err
+	}
+	return out, out.addStored(ctx, x, r.bases)
+}
+
+// without copies the book of a tenant but for one rule, and returns the version that it leaves out; 0 if there is none.
+func (r *Rulebooks) without(ctx context.Context, tenant string, k Kind, name string) (out *Book, version uint32, err error) {
+	b, err := r.For(ctx, tenant)
+	if err != nil {
+		return nil, 0, err
+	}
+	out = &Book{Tenant: tenant, Revision: b.Revision, warnings: map[string]string{}}
+	for _, t := range b.Templates {
+		if k == Templates && t.Name == name {
+			version = t.Version
+		} else {
+			out.Templates = append(out.Templates, t)
+		}
+	}
+	for _, p := range b.Policies {
+		if k == Policies && p.Name == name {
+			version = p.Version
+		} else {
+			out.Policies = append(out.Policies, p)
+		}
+	}
+	return out, version, nil
+}
+
 // maxCost bounds what all policies of a tenant may cost for one certificate.
 const maxCost = 5 * policy.MaxCost
 
@@ -127,7 +149,7 @@ const maxCost = 5 * policy.MaxCost
 func (r *Rulebooks) Set(ctx context.Context, tenant string, k Kind, name, text string, after uint32, actor string) (uint32, error) {
 	var grants []string
 	if k == Templates {
-		t, err := template.Compile(name, after+1, text, r.bases)
+		t, err := template.Compile(name, after+1, text, r.bases, nil)
 		if err != nil {
 			return 0, err
 		}

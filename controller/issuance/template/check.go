@@ -4,19 +4,25 @@ import (
 	"crypto/x509"
 	"encoding/asn1"
 	"fmt"
+	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
+	"golang.org/x/net/idna"
+
+	"github.com/cassandra-security-manager/csm/controller/issuance/policy"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/config"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 const (
-	maxCommonName = 64 // ub-common-name, RFC 5280, A.1
 	// maxAdded bounds the names that a template adds: a request may carry many itself.
 	maxAdded = 8
 	// maxExtensions bounds the extensions, because the chain of a node must stay small.
@@ -55,21 +61,22 @@ func (t *Template) checkUsages(p *config.Problems) {
 }
 
 func (t *Template) checkValidity(p *config.Problems) {
-	if t.Document.Validity.Max > 0 {
-		t.Max = time.Duration(t.Document.Validity.Max)
+	if most := t.Document.Validity.Max; most != nil {
+		t.Max = *most
 	}
-	if t.Document.Validity.Default > 0 {
-		t.Validity = time.Duration(t.Document.Validity.Default)
-	} else {
-		t.Validity = min(t.Validity, t.Max)
+	t.Validity = min(t.Validity, t.Max)
+	if usual := t.Document.Validity.Default; usual != nil {
+		t.Validity = *usual
 	}
 	switch {
+	case t.Max < t.On.Min:
+		p.Add("validity.max", fmt.Sprintf("%s is below %s: renewal could not keep up with an outage", t.Max, t.On.Min), "use 7d or more")
 	case t.Validity < t.On.Min:
 		p.Add("validity.default", fmt.Sprintf("%s is below %s: renewal could not keep up with an outage", t.Validity, t.On.Min), "use 7d or more")
 	case t.Max > t.On.Max:
-		p.Add("validity.max", fmt.Sprintf("%s is above the %d days of %s", t.Max, t.On.Max/(24*time.Hour), t.Base), "use less")
+		p.Add("validity.max", fmt.Sprintf("%.4g days is above the %d days of %s", t.Max.Hours()/24, t.On.Max/(24*time.Hour), t.Base), "use less")
 	case t.Validity > t.Max:
-		p.Add("validity", "the default is above the maximum", "use a shorter default or a longer maximum")
+		p.Add("validity.default", fmt.Sprintf("the default is above the maximum of %.4g days", t.Max.Hours()/24), "use a shorter default or a longer maximum")
 	}
 }
 
@@ -113,6 +120,8 @@ func (t *Template) checkNames(p *config.Problems) {
 		}
 		if _, err := (certificate.Names{DNS: []string{sample.Expand(d)}}).Normalise(); err != nil {
 			p.Add(key, err.Error(), "write it like '{node}.{cluster}.db.example'")
+		} else if why := badIDN(d); why != "" && !p.Stored() {
+			p.Add(key, why, "copy the ASCII form of the name from its DNS zone")
 		}
 	}
 	for i, u := range t.Names.URIs {
@@ -125,11 +134,23 @@ func (t *Template) checkNames(p *config.Problems) {
 		}
 		if why := certificate.HiddenFromJava(sample.Expand(u)); why != "" {
 			p.Add(key, "Java would read none of the names: "+why, "write another URI")
+		} else if !p.Stored() && strings.ContainsFunc(u, func(c rune) bool { return c > unicode.MaxASCII }) {
+			p.Add(key, "a URI in a certificate holds only ASCII (RFC 5280, 7.4)", "percent-encode the other characters")
 		}
 		if strings.HasPrefix(strings.ToLower(u), "spiffe:") {
 			p.Add(key, "a certificate has one SPIFFE ID, which is the node's or the application's own", "use another scheme")
 		}
 	}
+}
+
+// badIDN says why a label that begins with xn-- is no internationalised name; the signer would refuse each certificate with it.
+func badIDN(name string) string {
+	for label := range strings.SplitSeq(strings.ToLower(name), ".") {
+		if _, err := idna.Lookup.ToUnicode(label); err != nil && strings.HasPrefix(label, "xn--") {
+			return fmt.Sprintf("%.63q is not a valid internationalised label", label)
+		}
+	}
+	return ""
 }
 
 // pattern checks variables, length and characters.
@@ -144,32 +165,12 @@ func (t *Template) pattern(p *config.Problems, key, text string, most int) bool 
 		}
 		p.Add(key, fmt.Sprintf("there is no variable %.40s here", v), "use "+known)
 	case size(text) > most:
-		p.Add(key, fmt.Sprintf("the value could be longer than %d bytes", most), "use fewer variables or a shorter text")
+		p.Add(key, fmt.Sprintf("the value could be longer than %d characters", most),
+			"use a shorter text; a variable counts as 63 characters")
 	default:
 		return true
 	}
 	return false
-}
-
-func (t *Template) checkSubject(p *config.Problems) {
-	if t.Subject.CommonName != "" {
-		t.pattern(p, "subject.common_name", t.Subject.CommonName, 4*maxCommonName) // what is too long for a node is left out there
-	}
-	for _, a := range []struct {
-		key  string
-		list []string
-		most int
-	}{{"organization", t.Subject.Organization, 64}, {"organizational_unit", t.Subject.OrganizationalUnit, 64}, {"country", t.Subject.Country, 2}, {"state", t.Subject.State, 128}, {"locality", t.Subject.Locality, 128}} {
-		if len(a.list) > 3 {
-			p.Add("subject."+a.key, "an attribute has at most 3 values", "leave some out")
-		}
-		for i, text := range a.list {
-			key := fmt.Sprintf("subject.%s[%d]", a.key, i)
-			if t.pattern(p, key, text, a.most) && a.most == 2 && len(text) != 2 {
-				p.Add(key, "a country has two letters", "use the code of ISO 3166, like DE")
-			}
-		}
-	}
 }
 
 // own are the arcs whose extensions mean something to TLS libraries, or are written by CSM.
@@ -182,10 +183,10 @@ func (t *Template) checkExtensions(p *config.Problems) {
 	}
 	seen := map[string]bool{}
 	read := func(key, text string) asn1.ObjectIdentifier {
-		id, ok := parseOID(text)
+		id, err := parseOID(text, p.Stored())
 		switch {
-		case !ok:
-			p.Add(key, fmt.Sprintf("%.60q is not an object identifier", text), "write it like 1.3.6.1.4.1.32473.1")
+		case err != nil:
+			p.Add(key, err.Message, err.Remedy)
 		case seen[text]:
 			p.Add(key, text+" stands here twice", "keep one of the two")
 		}
@@ -206,31 +207,49 @@ func (t *Template) checkExtensions(p *config.Problems) {
 	}
 }
 
-// parseOID reads an identifier whose parts fit what Java and crypto/x509 read.
-func parseOID(text string) (asn1.ObjectIdentifier, bool) {
+var dotted = regexp.MustCompile(`^([01]\.[1-3]?\d|2\.(0|[1-9]\d*))(\.(0|[1-9]\d*))+$`)
+
+// maxArcs bounds the parts of an object identifier.
+const maxArcs = 20
+
+// parseOID reads an identifier whose parts fit what crypto/x509 reads.
+func parseOID(text string, stored bool) (asn1.ObjectIdentifier, *fault.Error) {
+	wrong := func(format string, args ...any) *fault.Error {
+		return fault.New(fault.Invalid, "bad-template", format, args...)
+	}
+	if !dotted.MatchString(text) {
+		return nil, wrong("%.60q is not an object identifier", text).Do("write it like 1.3.6.1.4.1.32473.1")
+	}
 	var id asn1.ObjectIdentifier
 	for part := range strings.SplitSeq(text, ".") {
 		n, err := strconv.ParseUint(part, 10, 31)
-		if err != nil || strconv.FormatUint(n, 10) != part {
-			return nil, false
+		// DER adds 80 to the second part below 2 (X.690, 8.19.4).
+		if err != nil || len(id) == 1 && n > math.MaxInt32-80 && !stored {
+			return nil, wrong("the part %.40s is too large: CSM and other programs in Go read parts of at most 31 bits", part).
+				Do("use an identifier below your enterprise number, 1.3.6.1.4.1.NUMBER, in place of one from a UUID")
 		}
 		id = append(id, int(n))
 	}
-	valid := len(id) >= 3 && len(id) <= 20 && id[0] <= 2 && (id[0] == 2 || id[1] < 40)
-	return id, valid
+	if len(id) > maxArcs {
+		return nil, wrong("the object identifier has more than %d parts", maxArcs).Do("use a shorter one")
+	}
+	return id, nil
 }
 
-func (t *Template) checkReplaces(p *config.Problems) {
+func (t *Template) checkReplaces(p *config.Problems, exists policy.Exists) {
 	if len(t.Replaces.Clusters) > 0 && !t.On.Node {
 		p.Add("replaces.clusters", "certificates of applications belong to no cluster", "write replaces.authorities")
 	}
 	for _, l := range []struct {
-		key  string
-		list []string
-	}{{"clusters", t.Replaces.Clusters}, {"authorities", t.Replaces.Authorities}} {
+		key, kind string
+		list      []string
+	}{{"clusters", policy.ClusterKind, t.Replaces.Clusters}, {"authorities", policy.AuthorityKind, t.Replaces.Authorities}} {
 		for i, name := range l.list {
+			key := fmt.Sprintf("replaces.%s[%d]", l.key, i)
 			if err := resource.CheckID("name", name); err != nil {
-				p.Add(fmt.Sprintf("replaces.%s[%d]", l.key, i), fmt.Sprintf("%.80q is not a name", name), "write the short name, like prod")
+				p.Add(key, fmt.Sprintf("%.80q is not a name", name), "write the short name, like prod")
+			} else {
+				exists.Require(p, key, l.kind, name)
 			}
 		}
 	}

@@ -7,9 +7,6 @@ package template
 
 import (
 	"crypto/x509"
-	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
@@ -38,12 +35,12 @@ type Replaces struct {
 
 // Subject replaces attributes of the subject; each may hold variables.
 type Subject struct {
-	CommonName         string   `yaml:"common_name"`
-	Organization       []string `yaml:"organization"`
-	OrganizationalUnit []string `yaml:"organizational_unit"`
-	Country            []string `yaml:"country"`
-	State              []string `yaml:"state"`
-	Locality           []string `yaml:"locality"`
+	CommonName         string `yaml:"common_name"`
+	Organization       Values `yaml:"organization"`
+	OrganizationalUnit Values `yaml:"organizational_unit"`
+	Country            Values `yaml:"country"`
+	State              Values `yaml:"state"`
+	Locality           Values `yaml:"locality"`
 }
 
 // Names adds names to those of the request, and leaves sorts of them out.
@@ -61,8 +58,8 @@ type Key struct {
 
 // Validity is the default, and the most that can be asked for.
 type Validity struct {
-	Default Span `yaml:"default"`
-	Max     Span `yaml:"max"`
+	Default *time.Duration `yaml:"default"`
+	Max     *time.Duration `yaml:"max"`
 }
 
 // Extensions are added; none is critical.
@@ -79,22 +76,12 @@ type Text struct {
 	Value string `yaml:"value"`
 }
 
-// Span is a length of time that also takes days: 720h or 30d.
-type Span time.Duration
+// Values are those of one attribute of the subject. A single value needs no brackets.
+type Values []string
 
 // UnmarshalText implements encoding.TextUnmarshaler.
-func (s *Span) UnmarshalText(b []byte) error {
-	text := string(b)
-	d, err := time.ParseDuration(text)
-	if days, ok := strings.CutSuffix(text, "d"); ok {
-		var n int
-		n, err = strconv.Atoi(days)
-		d = time.Duration(min(n, 36500)) * 24 * time.Hour
-	}
-	if err != nil || d <= 0 {
-		return fmt.Errorf("%.40q is not a time span (like 720h or 30d)", text)
-	}
-	*s = Span(d)
+func (v *Values) UnmarshalText(b []byte) error {
+	*v = Values{string(b)}
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -52,10 +53,10 @@ func unknown(pattern string, node bool) string {
 	return ""
 }
 
-// size is the most bytes that a pattern can give.
+// size is the most characters that a pattern can give.
 func size(pattern string) int {
 	rest := variable.ReplaceAllString(pattern, "")
-	return len(rest) + longest*len(variable.FindAllString(pattern, -1))
+	return utf8.RuneCountInString(rest) + longest*len(variable.FindAllString(pattern, -1))
 }
 
 // NamesOf gives the names of a certificate: those of the request without the sorts that are left out, and the template's own.

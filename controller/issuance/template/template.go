@@ -29,12 +29,25 @@ type Template struct {
 	texts    []asn1.ObjectIdentifier
 }
 
-// Compile reads a template. The error is a fault of code Invalid that names the line of each mistake.
-func Compile(name string, version uint32, text string, bases Bases) (*Template, error) {
-	t, err := config.Text[compiling](name, []byte(text))
+// Compile reads a template that is about to be set. With exists it also refuses clusters and authorities that do not exist.
+// The error is a fault of code Invalid that names the line of each mistake.
+func Compile(name string, version uint32, text string, bases Bases, exists policy.Exists) (*Template, error) {
+	return compile(config.Text[compiling], name, version, text, bases, exists)
+}
+
+// CompileStored reads a template that a release has accepted. It leaves out the checks that are newer than templates themselves.
+func CompileStored(name string, version uint32, text string, bases Bases) (*Template, error) {
+	return compile(config.Stored[compiling], name, version, text, bases, nil)
+}
+
+type reader func(name string, text []byte) (compiling, error)
+
+func compile(read reader, name string, version uint32, text string, bases Bases, exists policy.Exists) (*Template, error) {
+	t, err := read(name, []byte(text))
 	if err == nil {
+		t.respell()
 		out := &Template{Document: t.Document, Name: name, Version: version}
-		if err = out.compile(name, t.problems, bases); err == nil {
+		if err = out.compile(name, t.problems, bases, exists); err == nil {
 			return out, nil
 		}
 	}
@@ -52,14 +65,14 @@ type compiling struct {
 // Check implements config.Checker.
 func (d *compiling) Check(p *config.Problems) { d.problems = p }
 
-func (t *Template) compile(name string, p *config.Problems, bases Bases) error {
+func (t *Template) compile(name string, p *config.Problems, bases Bases, exists policy.Exists) error {
 	if _, builtIn := bases(name); builtIn || slices.Contains(reserved, name) {
 		p.Add("base", name+" is the name of a built-in template, which cannot be changed", "choose another name, and write 'base: "+name+"'")
 		return p.Err()
 	}
 	base, ok := bases(t.Base)
 	if !ok {
-		p.Add("base", "a template stands on a built-in one", "write 'base: application', 'base: server' or 'base: node'")
+		p.Add("base", fmt.Sprintf("a template stands on a built-in one, not on %.40q", t.Base), "write 'base: application', 'base: server' or 'base: node'")
 		return p.Err()
 	}
 	t.On, t.Usages, t.Validity, t.Max = base, base.Usages, base.Validity, base.Max
@@ -69,7 +82,7 @@ func (t *Template) compile(name string, p *config.Problems, bases Bases) error {
 	t.checkNames(p)
 	t.checkSubject(p)
 	t.checkExtensions(p)
-	t.checkReplaces(p)
+	t.checkReplaces(p, exists)
 	if s := t.Document.Signatures; s != "" && s != classical {
 		p.Add("signatures", fmt.Sprintf("a template cannot ask for %.40q: only its authority decides to sign twice", s), "write 'signatures: classical', or leave it out to sign as the authority does")
 	}
@@ -115,35 +128,6 @@ const classical = "classical"
 
 // Classical says that certificates carry the classical signature alone, also those of a hybrid authority.
 func (t *Template) Classical() bool { return t.Signatures == classical }
-
-// SubjectOf gives the subject of a certificate. Attributes that the template does not name stay.
-func (t *Template) SubjectOf(base pkix.Name, v Variables) pkix.Name {
-	s := t.Subject
-	out := base
-	if cn := v.Expand(s.CommonName); cn != "" && len(cn) <= maxCommonName { // a longer one would stop a node with a long name from renewing
-		out.CommonName = cn
-	}
-	replaced := map[string]bool{"2.5.4.3": out.CommonName != base.CommonName}
-	for _, a := range []struct {
-		id   string
-		from []string
-		to   *[]string
-	}{{"2.5.4.10", s.Organization, &out.Organization}, {"2.5.4.11", s.OrganizationalUnit, &out.OrganizationalUnit}, {"2.5.4.6", s.Country, &out.Country},
-		{"2.5.4.8", s.State, &out.Province}, {"2.5.4.7", s.Locality, &out.Locality}} {
-		if len(a.from) > 0 {
-			*a.to, replaced[a.id] = v.expandAll(a.from), true
-		}
-	}
-	if len(base.ExtraNames) > 0 { // the attributes of a request, in its order
-		out.ExtraNames = nil
-		for _, a := range base.ExtraNames {
-			if !replaced[a.Type.String()] {
-				out.ExtraNames = append(out.ExtraNames, a)
-			}
-		}
-	}
-	return out
-}
 
 // ExtensionsOf are what the template adds to a certificate.
 func (t *Template) ExtensionsOf(v Variables) ([]pkix.Extension, error) {

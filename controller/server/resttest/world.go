@@ -102,7 +102,7 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	w.Pin = identity.Pin(w.roots[0])
 	rules := rulebook.New(w.Log.Store, log, w.Log.Clock, issuance.Bases)
 	w.Issue = issuance.New(authorities, log, w.Log.Clock, rand.Reader, issuance.Options{Rules: rules,
-		Facts: issuance.Facts{Ledger: ledger.NewReplicated(w.Log.Store, w.Log.Clock), Node: server.NodeFacts(func() *fleet.Fleet { return w.Fleet })}})
+		Facts: server.RuleFacts(ledger.NewReplicated(w.Log.Store, w.Log.Clock), func() *fleet.Fleet { return w.Fleet })})
 	w.People = people.New(w.Log.Store, log)
 	w.Grace = grace.New(w.Log.Store, log, w.Log.Clock)
 	w.Joining = joining.New(w.Log.Store, log, w.Log.Clock)

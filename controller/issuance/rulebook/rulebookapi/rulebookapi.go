@@ -48,10 +48,12 @@ type RuleVersion struct {
 	Text       string    `json:"text" doc:"YAML, as in docs/templates.md"`
 	Actor      string    `json:"actor,omitempty" doc:"who set it"`
 	Reason     string    `json:"reason,omitempty"`
+	Warning    string    `json:"warning,omitempty" doc:"why this version, which applies, could not be set today"`
 }
 
-func ruleOf(x rulebook.Rule) RuleVersion {
-	return RuleVersion{Name: x.Kind.Resource(x.Tenant, x.Name), UID: x.Name, ETag: rest.Etag(x.Revision), Revision: x.Revision, CreateTime: x.CreateTime, Version: x.Version, Text: x.Text, Actor: x.Actor, Reason: x.Reason}
+func (s *api) ruleOf(ctx context.Context, x rulebook.Rule) RuleVersion {
+	return RuleVersion{Name: x.Kind.Resource(x.Tenant, x.Name), UID: x.Name, ETag: rest.Etag(x.Revision), Revision: x.Revision,
+		CreateTime: x.CreateTime, Version: x.Version, Text: x.Text, Actor: x.Actor, Reason: x.Reason, Warning: s.Rules.Warning(ctx, x)}
 }
 
 // RulePath is the path of a template or policy.
@@ -70,13 +72,13 @@ type VersionPath struct {
 type SetBody struct {
 	Text  string `json:"text" maxLength:"32768" doc:"YAML, as in docs/templates.md"`
 	After uint32 `json:"after" required:"false" doc:"the newest version that the author knows; refused when there is another. 0: there is none"`
-	Force bool   `json:"force,omitempty" doc:"set it although nodes could not renew their certificates"`
+	Force bool   `json:"force,omitempty" doc:"set it although nodes could not renew, or it names what does not exist"`
 }
 
 func (s *api) serve(k rulebook.Kind, title, noun string) {
 	s.Kind(k.Collection(), func(ctx context.Context, name string) (any, error) {
 		x, err := s.Rules.Get(ctx, resource.Segment(name, "tenants"), k, resource.Last(name), 0)
-		return ruleOf(x), err
+		return s.ruleOf(ctx, x), err
 	})
 	tags, plural := []string{"rules"}, map[rulebook.Kind]string{rulebook.Templates: "Templates", rulebook.Policies: "Policies"}[k]
 	base, permission := "/v1/tenants/{tenant}/"+k.Collection(), string(k)+":"
@@ -90,14 +92,15 @@ func (s *api) serve(k rulebook.Kind, title, noun string) {
 				return nil, err
 			}
 			all, err := s.Rules.List(ctx, in.Tenant, k)
-			return rest.Listed(ctx, s.API, in.List, all, err, ruleOf, name)
+			view := func(x rulebook.Rule) RuleVersion { return s.ruleOf(ctx, x) }
+			return rest.Listed(ctx, s.API, in.List, all, err, view, name)
 		})
 	get := func(ctx context.Context, p RulePath, version uint32) (*rest.One[RuleVersion], error) {
 		x, err := s.Rules.Get(ctx, p.Tenant, k, p.Rule, version)
 		if err != nil {
 			return nil, err
 		}
-		out := ruleOf(x)
+		out := s.ruleOf(ctx, x)
 		return &rest.One[RuleVersion]{ETag: out.ETag, Body: out}, nil
 	}
 	rest.Handle(s.API, huma.Operation{OperationID: "get" + title, Method: http.MethodGet, Path: base + "/{rule}", Tags: tags, Summary: "Get the newest version of a " + noun}, permission+"get",
@@ -115,7 +118,7 @@ func (s *api) serve(k rulebook.Kind, title, noun string) {
 			all, err := s.Rules.Versions(ctx, in.Tenant, k, in.Rule)
 			out := &Versions{}
 			for _, x := range all {
-				out.Body.Items = append(out.Body.Items, ruleOf(x))
+				out.Body.Items = append(out.Body.Items, s.ruleOf(ctx, x))
 			}
 			return out, err
 		})

@@ -40,11 +40,7 @@ type Tested struct {
 }
 
 func (s *api) testing(k rulebook.Kind, title, noun string) {
-	test := func(ctx context.Context, p RulePath, text string, limit int) (*rest.Body[Tested], error) {
-		b, err := s.Rules.Draft(ctx, p.Tenant, k, p.Rule, text)
-		if err != nil {
-			return nil, err
-		}
+	test := func(ctx context.Context, b *rulebook.Book, limit int) (*rest.Body[Tested], error) {
 		all, err := s.Issuance.ReplayAll(ctx, b, ledger.Filter{}, cmp.Or(limit, 100))
 		out := &rest.Body[Tested]{Body: Tested{Items: []Decision{}}}
 		for _, r := range all {
@@ -64,7 +60,11 @@ func (s *api) testing(k rulebook.Kind, title, noun string) {
 			RulePath
 			Body TestBody
 		}) (*rest.Body[Tested], error) {
-			return test(ctx, in.RulePath, in.Body.Text, in.Body.Limit)
+			b, err := s.Rules.Draft(ctx, in.Tenant, k, in.Rule, in.Body.Text, nil)
+			if err != nil {
+				return nil, err
+			}
+			return test(ctx, b, in.Body.Limit)
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "test" + title + "Version", Method: http.MethodPost, Path: base + "/versions/{version}:test", Tags: []string{"rules"}, Description: description,
 		Summary: "Test one version of a " + noun + " on recorded certificates"}, string(k)+":test",
@@ -78,7 +78,11 @@ func (s *api) testing(k rulebook.Kind, title, noun string) {
 			if err != nil {
 				return nil, err
 			}
-			return test(ctx, in.RulePath, x.Text, in.Body.Limit)
+			b, err := s.Rules.With(ctx, x)
+			if err != nil {
+				return nil, err
+			}
+			return test(ctx, b, in.Body.Limit)
 		})
 }
 

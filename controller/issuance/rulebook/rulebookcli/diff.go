@@ -28,11 +28,11 @@ func (k kind) diff(a *cli.App) *cobra.Command {
 		older, newName := ruleView{}, fmt.Sprintf("%s version %d", args[0], newer.Version)
 		switch {
 		case file != "":
-			text, err := s.ReadInput(file)
+			text, err := k.readText(s, file)
 			if err != nil {
 				return err
 			}
-			older, newer, newName = newer, ruleView{Text: string(text)}, file
+			older, newer, newName = newer, ruleView{Text: text}, file
 		case from == 0 && newer.Version == 1: // the first differs from nothing
 		default:
 			if from == 0 {

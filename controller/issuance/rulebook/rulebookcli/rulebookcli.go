@@ -19,9 +19,9 @@ import (
 type kind struct{ noun, collection, sample, about string }
 
 type ruleView struct {
-	Name, Text, Actor, Reason string
-	Version                   uint32
-	CreateTime                time.Time
+	Name, Text, Actor, Reason, Warning string
+	Version                            uint32
+	CreateTime                         time.Time
 }
 
 // Template is the noun template.
@@ -60,6 +60,7 @@ func (k kind) list(a *cli.App) *cobra.Command {
 		t := &ui.Table{Columns: []ui.Column{{Name: strings.ToUpper(k.noun)}, {Name: "VERSION", Right: true}, {Name: "SET"}, {Name: "BY"}, {Name: "REASON", Wide: true}}}
 		for _, r := range items {
 			t.Add(resource.Last(r.Name), fmt.Sprint(r.Version), s.Ago(r.CreateTime), cli.ActorName(r.Actor), r.Reason)
+			k.warn(s, r)
 		}
 		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
 	})
@@ -75,8 +76,15 @@ func (k kind) get(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		k.warn(s, v)
 		return s.Print(ui.View{Object: raw, Text: v.Text})
 	})
+}
+
+func (k kind) warn(s *cli.Session, v ruleView) {
+	if v.Warning != "" {
+		s.Say("warning: %s %s may not do what its text says; correct it and set it again:\n%s", k.noun, resource.Last(v.Name), v.Warning)
+	}
 }
 
 func (k kind) set(a *cli.App) *cobra.Command {
@@ -86,10 +94,10 @@ func (k kind) set(a *cli.App) *cobra.Command {
 		Long:    "Certificates that were issued keep the version that they were issued by. A version by which nodes could not renew their certificates is refused.",
 		Example: fmt.Sprintf("  csm %[1]s set %[2]s -f %[2]s.yaml --dry-run\n  csm %[1]s set %[2]s -f %[2]s.yaml --reason \"ticket 4711\"", k.noun, k.sample)}
 	c.Flags().StringVarP(&file, "file", "f", "", "file with the text, YAML; - for stdin")
-	c.Flags().BoolVar(&force, "force", false, "set it although nodes could not renew their certificates")
+	c.Flags().BoolVar(&force, "force", false, "set it although nodes could not renew, or it names what does not exist")
 	_ = c.MarkFlagRequired("file")
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		text, err := s.ReadInput(file)
+		text, err := k.readText(s, file)
 		if err != nil {
 			return err
 		}
@@ -97,9 +105,9 @@ func (k kind) set(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		ans, err := s.Post(k.path(s, args[0])+"/versions", map[string]any{"text": string(text), "after": now.Version, "force": force})
+		ans, err := s.Post(k.path(s, args[0])+"/versions", map[string]any{"text": text, "after": now.Version, "force": force})
 		if err != nil {
-			return err
+			return k.inFile(err, args[0], file)
 		}
 		var v ruleView
 		if err := cli.Decode(ans.Body, &v); err != nil {
@@ -137,15 +145,15 @@ func (k kind) test(a *cli.App) *cobra.Command {
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		path, body := fmt.Sprintf("%s/versions/%d:test", k.path(s, args[0]), version), map[string]any{"limit": limit}
 		if file != "" {
-			text, err := s.ReadInput(file)
+			text, err := k.readText(s, file)
 			if err != nil {
 				return err
 			}
-			path, body["text"] = k.path(s, args[0])+":test", string(text)
+			path, body["text"] = k.path(s, args[0])+":test", text
 		}
 		ans, err := s.Post(path, body)
 		if err != nil {
-			return err
+			return k.inFile(err, args[0], file)
 		}
 		var v tested
 		if err := cli.Decode(ans.Body, &v); err != nil {
