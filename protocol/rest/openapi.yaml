@@ -2000,6 +2000,9 @@ components:
           type:
             - array
             - "null"
+        part:
+          $ref: "#/components/schemas/ImportPart"
+          description: for a set that needs several requests
         source:
           description: "name of this set: importing it again replaces it, and without certificates removes it"
           maxLength: 63
@@ -2007,6 +2010,24 @@ components:
           type: string
       required:
         - source
+      type: object
+    ImportPart:
+      additionalProperties: false
+      properties:
+        batch:
+          description: the same in each request of this import, and in no other import
+          maxLength: 64
+          minLength: 1
+          type: string
+        before:
+          description: sum of certificates in the earlier answers; the last request is refused if some are gone
+          format: int64
+          minimum: 0
+          type: integer
+        last:
+          type: boolean
+      required:
+        - batch
       type: object
     ImportedCertificate:
       additionalProperties: false
@@ -5459,6 +5480,9 @@ components:
           format: int32
           minimum: 0
           type: integer
+        warning:
+          description: why this version, which applies, could not be set today
+          type: string
       required:
         - name
         - uid
@@ -5563,7 +5587,7 @@ components:
           minimum: 0
           type: integer
         force:
-          description: set it although nodes could not renew their certificates
+          description: set it although nodes could not renew, or it names what does not exist
           type: boolean
         text:
           description: YAML, as in docs/templates.md
