@@ -102,6 +102,8 @@ func (r Root) checkNew(out *config.Problems) {
 	for _, a := range [][2]string{{"root.common_name", r.CommonName}, {"root.organization", r.Organization}} {
 		if strings.ContainsFunc(a[1], unicode.IsControl) || strings.TrimSpace(a[1]) != a[1] {
 			out.Add(a[0], fmt.Sprintf("%q holds a control character, or begins or ends with a space", a[1]), "write the name on one line")
+		} else if strings.ContainsAny(a[1], "\u00a0\u00ad\u200b\u2060\ufeff") {
+			out.Add(a[0], fmt.Sprintf("%q holds a no-break space or an invisible character", a[1]), "type the name again")
 		}
 	}
 	if strings.ContainsFunc(r.Country, func(c rune) bool { return c < 'A' || c > 'Z' }) {

@@ -157,9 +157,11 @@ func TestAPlanInATranscriptKeepsItsMeaning(t *testing.T) {
 	}
 }
 
-func TestNoNewRootGetsANameWithALineBreak(t *testing.T) {
-	m := newMeeting(t, keepFile)
-	m.plan = strings.Replace(m.plan, "Example Root 2026", "|\n    Example Root 2026", 1)
-	_, err := m.session(false).Run(t.Context())
-	wantReason(t, err, "bad-plan")
+func TestNoNewRootGetsANameWithAnInvisibleCharacter(t *testing.T) {
+	for _, name := range []string{"|\n    Example Root 2026", "Example\u00a0Root"} {
+		m := newMeeting(t, keepFile)
+		m.plan = strings.Replace(m.plan, "Example Root 2026", name, 1)
+		_, err := m.session(false).Run(t.Context())
+		wantReason(t, err, "bad-plan")
+	}
 }

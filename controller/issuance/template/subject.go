@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/cassandra-security-manager/csm/shared/config"
@@ -25,7 +26,7 @@ var (
 func (t *Template) checkSubject(p *config.Problems) {
 	s := t.Subject
 	// A variable rarely has its full length, so only the text around the variables must fit.
-	if cn := s.CommonName; cn != "" && t.pattern(p, "subject.common_name", cn, 4*maxCommonName) && !p.Stored() {
+	if cn := s.CommonName; cn != "" && t.attribute(p, "subject.common_name", cn, 4*maxCommonName) && !p.Stored() {
 		if n := utf8.RuneCountInString(Variables{"t", "a", "c", "n"}.Expand(cn)); n > maxCommonName {
 			p.Add("subject.common_name", fmt.Sprintf("a common name has at most %d characters, and this has %d", maxCommonName, n),
 				"shorten it; a long host name belongs in names.dns")
@@ -49,10 +50,19 @@ func (t *Template) checkSubject(p *config.Problems) {
 			case a.key == "organization" && i > 0 && legalForm.MatchString(text) && !p.Stored():
 				p.Add(key, fmt.Sprintf("the comma makes %s an organization of its own", text), "put the whole name into quotes")
 			default:
-				t.pattern(p, key, text, a.most)
+				t.attribute(p, key, text, a.most)
 			}
 		}
 	}
+}
+
+// attribute also refuses the invisible characters of text from a web page: no rule that compares names would match them.
+func (t *Template) attribute(p *config.Problems, key, text string, most int) bool {
+	if strings.ContainsAny(text, "\u00a0\u00ad\u200b\u2060\ufeff") && !p.Stored() {
+		p.Add(key, fmt.Sprintf("%.80q holds a no-break space or an invisible character", text), "type the value again")
+		return false
+	}
+	return t.pattern(p, key, text, most)
 }
 
 // SubjectOf gives the subject of a certificate. Attributes that the template does not name stay.

@@ -43,6 +43,7 @@ func TestATemplateThatBreaksARingOrCannotBeIssuedIsRefusedWithItsLine(t *testing
 		"base: server\nnames: {uris: ['https://a.example/?ä']}":                  "only ASCII",
 		"base: server\nextensions: {policies: [2.25.1701411834604692317316873]}": "is too large",
 		"base: server\nextensions: {policies: [2.2147483647.1]}":                 "is too large",
+		"base: server\nsubject: {common_name: a\u00a0b}":                         "holds a no-break space",
 		"base: probe":               "stands on a built-in one",
 		"bse: node":                 `x:1: bse: unknown key; did you mean "base"?`,
 		"base: node\nnames: {node}": "x:2: names.node: unknown key",
