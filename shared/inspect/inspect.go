@@ -76,7 +76,7 @@ type Key struct {
 // State of a signature.
 type State string
 
-// The states. A signature is unchecked when the key that made it is not in the file.
+// The states. A signature is unchecked when the key that made it is not in the file, or its algorithm is not supported.
 const (
 	Verified  State = "verified"
 	Wrong     State = "wrong"
@@ -89,6 +89,8 @@ type Signature struct {
 	State     State  `json:"state"`
 	// By is the subject of the certificate whose key verified it.
 	By string `json:"by,omitempty"`
+	// Reason is why it is unchecked; empty if the certificate of its issuer is not in the file.
+	Reason string `json:"reason,omitempty"`
 }
 
 const ownKey = "itself"

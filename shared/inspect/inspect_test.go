@@ -216,3 +216,18 @@ func FuzzInspect(f *testing.F) {
 		}
 	})
 }
+
+func TestAnUncheckedSignatureNamesItsCause(t *testing.T) {
+	s := shell{t, t.TempDir()}
+	s.run(`
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:brainpoolP384r1 -nodes -keyout key -subj /CN=own -out curve.pem
+openssl req -new -newkey ed448 -nodes -keyout key -subj /CN=own -out curve.csr
+openssl req -x509 -newkey rsa:2048 -md5 -nodes -keyout key -subj /CN=own -out md5.pem
+openssl req -x509 -key key -sha3-256 -subj /CN=own -out sha3.pem`)
+	for file, want := range map[string]string{"curve.pem": "the key of its issuer is not supported", "curve.csr": "its key is not supported",
+		"md5.pem": "this algorithm is not supported", "sha3.pem": "this algorithm is not supported"} {
+		if got := s.items(file)[0].Signature; got.State != inspect.Unchecked || !strings.HasPrefix(got.Reason, want) {
+			t.Errorf("%s: %+v", file, got)
+		}
+	}
+}

@@ -33,12 +33,15 @@ func ofRequest(r *x509.CertificateRequest, unknown error) *Item {
 	i.Key = keyOf(r.PublicKey, r.RawSubjectPublicKeyInfo)
 	i.checkKey()
 	if unknown != nil {
+		i.Signature.Reason = "its key is not supported: " + i.Key.Algorithm
 		return i
 	}
 	switch err := certificate.ProveRequest(r); {
 	case err == nil:
 		i.Signature.State, i.Signature.By = Verified, ownKey
-	case !fault.HasReason(err, "not-fips"):
+	case fault.HasReason(err, "not-fips"):
+		i.Signature.Reason = notInFIPSMode
+	default:
 		i.Signature.State = Wrong
 		i.find("bad-csr-signature", failure, "the request is not signed by its own key, so that no CA should answer it")
 	}

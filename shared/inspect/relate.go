@@ -3,6 +3,7 @@ package inspect
 import (
 	"bytes"
 	"crypto/x509"
+	"errors"
 
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -54,20 +55,36 @@ func issuersOf(bySubject map[string][]*Item, name, keyID []byte) []*Item {
 	return all[:min(len(all), maxIssuers)]
 }
 
+// Reasons of a signature that is unchecked although its key is in the file.
+const (
+	unsupportedAlgorithm = "this algorithm is not supported"
+	notInFIPSMode        = "this algorithm is not available in FIPS mode"
+)
+
 func (i *Item) verify(signed []byte, by x509.SignatureAlgorithm, issuers []*Item) {
+	if i.Second != nil && len(issuers) > 0 {
+		i.Second.Reason = "the first signature is not verified"
+	}
 	for _, above := range issuers {
 		if above.public == nil {
+			i.Signature.Reason = "the key of its issuer is not supported: " + above.Key.Algorithm
 			continue
 		}
 		err := certificate.CheckSignature(i.raw, by, above.public)
-		if fault.HasReason(err, "not-fips") {
+		var insecure x509.InsecureAlgorithmError
+		switch {
+		case fault.HasReason(err, "not-fips"):
+			i.Signature.Reason = notInFIPSMode
+			return
+		case errors.Is(err, x509.ErrUnsupportedAlgorithm), errors.As(err, &insecure):
+			i.Signature.Reason = unsupportedAlgorithm
 			return
 		}
 		if err != nil {
-			i.Signature.State = Wrong
+			i.Signature.State, i.Signature.Reason = Wrong, ""
 			continue
 		}
-		i.Signature.State, i.Signature.By, i.above = Verified, above.Subject, above
+		i.Signature.State, i.Signature.By, i.Signature.Reason, i.above = Verified, above.Subject, "", above
 		if above == i {
 			i.Signature.By = ownKey
 		}
@@ -80,6 +97,9 @@ func (i *Item) verify(signed []byte, by x509.SignatureAlgorithm, issuers []*Item
 }
 
 func (i *Item) verifySecond(signed []byte, above *Item) {
+	if i.Second != nil {
+		i.Second.Reason = ""
+	}
 	key, _ := certificate.AlternativeKey(above.cert)
 	switch {
 	case key == nil && i.Second == nil:
@@ -100,6 +120,7 @@ func (i *Item) verifySecond(signed []byte, above *Item) {
 		i.Second.State = Wrong
 		i.find("bad-alternative", failure, "the post-quantum signature is wrong: do not trust it")
 	default:
+		i.Second.Reason = fault.From(err).Message
 		i.find("unchecked-alternative", info, "the post-quantum signature cannot be checked: "+fault.From(err).Message)
 	}
 }

@@ -84,6 +84,8 @@ func (s *Signature) text() string {
 		return s.Algorithm + ", verified with the key of " + s.By
 	case s.State == Wrong:
 		return s.Algorithm + ", WRONG"
+	case s.Reason != "":
+		return s.Algorithm + ", not checked: " + s.Reason
 	}
 	return s.Algorithm + ", not checked: its issuer is not in the file"
 }

@@ -169,6 +169,12 @@ func TestKeysAreReadInEachFormat(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	locked := func(args ...string) []byte {
+		return openssl(append(args, "-in", plain(ecKey), "-passout", "pass:changeit")...)
+	}
+	pfx := func(password string, more ...string) []byte {
+		return openssl(append([]string{"pkcs12", "-export", "-nocerts", "-inkey", plain(ecKey), "-passout", "pass:" + password}, more...)...)
+	}
 	for what, c := range map[string]struct {
 		data     []byte
 		password []byte
@@ -186,6 +192,15 @@ func TestKeysAreReadInEachFormat(t *testing.T) {
 		"encrypted by 3DES": {openssl("pkcs8", "-topk8", "-v1", "PBE-SHA1-3DES", "-in", plain(ecKey), "-passout", "pass:changeit"), password, ecKey},
 		"PKCS#12":           {store(keystore.PKCS12), password, ecKey},
 		"JKS":               {store(keystore.JKS), password, ecKey},
+
+		"PBES2 with 3DES":            {locked("pkcs8", "-topk8", "-v2", "des3"), password, ecKey},
+		"PBES2 with AES-192":         {locked("pkcs8", "-topk8", "-v2", "aes-192-cbc"), password, ecKey},
+		"traditional with AES":       {locked("ec", "-aes256"), password, ecKey},
+		"traditional with 3DES":      {locked("ec", "-des3"), password, ecKey},
+		"PFX of a machine store":     {pfx("changeit", "-LMK"), password, ecKey},
+		"PFX with PBES2 and 3DES":    {pfx("changeit", "-keypbe", "DES-EDE3-CBC"), password, ecKey},
+		"PFX with a plain key":       {pfx("changeit", "-keypbe", "NONE"), password, ecKey},
+		"PFX with a German password": {pfx("größer"), []byte("größer"), ecKey},
 	} {
 		keys, err := keystore.ReadKeys(c.data, c.password)
 		if err != nil || len(keys) != 1 || c.want != nil && !certificate.SameKey(keys[0].Public(), c.want.Public()) {
@@ -209,7 +224,7 @@ func TestKeysAreReadInEachFormat(t *testing.T) {
 	}
 	old := pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Headers: map[string]string{"Proc-Type": "4,ENCRYPTED", "DEK-Info": "AES-256-CBC,00"}, Bytes: []byte{1}})
 	for reason, data := range map[string][]byte{"no-key": certificate.EncodePEM(p.root), "bad-key": old} {
-		if _, err := keystore.ReadKeys(data, nil); !fault.HasReason(err, reason) {
+		if _, err := keystore.ReadKeys(data, password); !fault.HasReason(err, reason) {
 			t.Errorf("%s: %v", reason, err)
 		}
 	}

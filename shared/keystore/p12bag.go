@@ -47,8 +47,10 @@ func (r *p12) bag(i int, e element) error {
 	switch kind {
 	case oidKeyBag:
 		r.plainKeys++
+		r.rawKeys = append(r.rawKeys, value.full)
 	case oidShroudedKey:
 		r.keyCount++
+		r.rawKeys = append(r.rawKeys, value.full)
 		if x.keyID == nil {
 			if r.keyCount > 1 {
 				return nil
@@ -116,6 +118,9 @@ func (x *Entry) attributes(set element) (trusted, named bool, err error) {
 		kind, err := kv[0].oid()
 		if err != nil {
 			return false, false, err
+		}
+		if kind != oidFriendlyName && kind != oidLocalKeyID && kind != oidTrusted {
+			continue // it may have no value: so Windows marks a key of the machine store
 		}
 		values, err := kv[1].children(17, 1)
 		if err != nil {

@@ -26,6 +26,7 @@ type p12 struct {
 	unnamed     int
 	all         []*x509.Certificate // each certificate, trusted or not
 	loose       []*Entry            // certificates without a mark: those of keys, and others
+	rawKeys     [][]byte            // each key in PKCS#8, encrypted or not, also those that a JVM does not see
 }
 
 // readP12 reads a store. A nil password is none: then a JVM checks no MAC and passes over what is encrypted.

@@ -35,6 +35,8 @@ func (u unsupported) Error() string { return "a JVM does not know the algorithm 
 type opener struct {
 	password []byte // UTF-8
 	rounds   int
+	// beyondJVM accepts what OpenSSL writes and a JVM does not read. It is for files that CSM reads for itself.
+	beyondJVM bool
 }
 
 func (o *opener) spend(rounds int) error {
@@ -82,10 +84,15 @@ func (o *opener) decryptWhole(algorithm element, data, password []byte) ([]byte,
 	if err != nil {
 		return nil, err
 	}
-	if e, rest, err := firstElement(out); err != nil || !e.is(tagSequence) || len(rest) != 0 {
+	if !isOneSequence(out) {
 		return nil, errPassword
 	}
 	return out, nil
+}
+
+func isOneSequence(der []byte) bool {
+	e, rest, err := firstElement(der)
+	return err == nil && e.is(tagSequence) && len(rest) == 0
 }
 
 func (o *opener) decryptWith(algorithm element, data, password []byte) ([]byte, error) {
@@ -157,7 +164,19 @@ func (o *opener) md5DES(salt []byte, rounds int, data []byte) ([]byte, error) {
 	return unpad(b, k[8:], data)
 }
 
-// pbes2 is PBKDF2 with AES-128 or AES-256 (RFC 8018, 6.2): of this scheme JVMs know no other cipher.
+// pbes2Ciphers are the CBC ciphers of PBES2 with the bytes of their keys, and whether JVMs know them.
+var pbes2Ciphers = map[string]struct {
+	key    int
+	cipher func(key []byte) (cipher.Block, error)
+	jvm    bool
+}{
+	"2.16.840.1.101.3.4.1.2":  {16, aes.NewCipher, true},
+	"2.16.840.1.101.3.4.1.22": {24, aes.NewCipher, false},
+	"2.16.840.1.101.3.4.1.42": {32, aes.NewCipher, true},
+	"1.2.840.113549.3.7":      {24, des.NewTripleDESCipher, false}, // the default of openssl req before 3.5
+}
+
+// pbes2 is PBKDF2 with one of pbes2Ciphers (RFC 8018, 6.2).
 func (o *opener) pbes2(params element, data []byte) ([]byte, error) {
 	p, err := params.children(tagSequence, 2)
 	if err != nil {
@@ -171,9 +190,9 @@ func (o *opener) pbes2(params element, data []byte) ([]byte, error) {
 	if id, err := kdf[0].oid(); err != nil || id != "1.2.840.113549.1.5.12" {
 		return nil, unsupported("PBES2 without PBKDF2")
 	}
-	size := map[string]int{"2.16.840.1.101.3.4.1.2": 16, "2.16.840.1.101.3.4.1.42": 32}
 	cipherID, _ := enc[0].oid()
-	if size[cipherID] == 0 {
+	scheme, known := pbes2Ciphers[cipherID]
+	if !known || !scheme.jvm && !o.beyondJVM {
 		return nil, unsupported("PBES2 with cipher " + cipherID)
 	}
 	salt, rounds, err := saltAndRounds(kdf[1])
@@ -187,11 +206,11 @@ func (o *opener) pbes2(params element, data []byte) ([]byte, error) {
 	if err := o.spend(rounds); err != nil {
 		return nil, err
 	}
-	key, err := pbkdf2.Key(prf, string(o.password), salt, rounds, size[cipherID])
+	key, err := pbkdf2.Key(prf, string(o.password), salt, rounds, scheme.key)
 	if err != nil {
 		return nil, err
 	}
-	b, err := aes.NewCipher(key)
+	b, err := scheme.cipher(key)
 	if err != nil {
 		return nil, err
 	}

@@ -52,7 +52,7 @@ type Certificate struct {
 	constraints    *constraints
 	keyID          []byte
 	issuerKeyID    []byte
-	issuerNamed    [2]bool // authorityCertIssuer, authorityCertSerialNumber are there
+	issuerNamed    certificateRef
 	points         []distributionPoint
 }
 

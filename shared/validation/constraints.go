@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"net/netip"
+	"regexp"
 	"strings"
 
 	"golang.org/x/crypto/cryptobyte"
@@ -58,6 +59,11 @@ func readBase(tree *cryptobyte.String) (generalName, error) {
 		host := base.text[strings.LastIndexByte(base.text, '@')+1:]
 		if _, err := hostName(strings.TrimPrefix(host, ".")); err != nil && base.text != "" || host != base.text && base.kind != rfc822Name {
 			return base, fmt.Errorf("the constraint %q on %ss is no host or domain, and would hold for none", base.text, base.kind)
+		}
+	}
+	if base.kind == rfc822Name && strings.Count(base.text, "@") > 1 {
+		if _, _, err := splitMailbox(base.text); err != nil {
+			return base, fmt.Errorf("the constraint %q would hold for no address: %v", base.text, err)
 		}
 	}
 	if base.kind != ipAddress {
@@ -225,18 +231,33 @@ func hostName(s string) (string, error) {
 // mailInside compares a mailbox with a constraint: a mailbox, all mailboxes of a host, or with a leading dot all below a domain. Only the
 // host is compared without regard to letter case.
 func mailInside(mail, base string) (bool, error) {
-	at := strings.LastIndexByte(mail, '@')
-	if at <= 0 {
-		return false, fmt.Errorf("it is no mailbox")
-	}
-	local, host := mail[:at], mail[at+1:]
-	if _, err := hostName(host); err != nil {
-		return false, fmt.Errorf("its part behind the @ is no host name")
+	local, host, err := splitMailbox(mail)
+	if err != nil {
+		return false, err
 	}
 	if at := strings.LastIndexByte(base, '@'); at >= 0 {
 		return local == base[:at] && strings.EqualFold(host, base[at+1:]), nil
 	}
 	return hostOrDomain(host, base), nil
+}
+
+// quotedString is the only form in which the local part of a mailbox may contain an @ (RFC 5321, 4.1.2).
+var quotedString = regexp.MustCompile(`^"([^"\\]|\\.)*"$`)
+
+// splitMailbox refuses an address about whose host programs disagree.
+func splitMailbox(mail string) (local, host string, _ error) {
+	at := strings.LastIndexByte(mail, '@')
+	if at <= 0 {
+		return "", "", fmt.Errorf("it is no mailbox")
+	}
+	local, host = mail[:at], mail[at+1:]
+	if strings.Contains(local, "@") && !quotedString.MatchString(local) {
+		return "", "", fmt.Errorf("it is no mailbox: it has more than one unquoted @")
+	}
+	if _, err := hostName(host); err != nil {
+		return "", "", fmt.Errorf("its part behind the @ is no host name")
+	}
+	return local, host, nil
 }
 
 // uriHost is the host of a URI. RFC 5280 refuses a URI that has none, or an address there, as soon as URIs are constrained.
@@ -247,6 +268,9 @@ func uriHost(s string) (string, error) {
 	}
 	if end := strings.IndexAny(rest, "/?#\\"); end >= 0 {
 		rest = rest[:end]
+	}
+	if strings.Count(rest, "@") > 1 { // RFC 3986, 3.2.1; programs disagree about the host
+		return "", fmt.Errorf("it has more than one @ before its path")
 	}
 	rest = rest[strings.LastIndexByte(rest, '@')+1:]
 	if colon := strings.LastIndexByte(rest, ':'); colon >= 0 && !strings.HasSuffix(rest, "]") {

@@ -95,11 +95,31 @@ func (c *Certificate) readAuthorityKeyID(in cryptobyte.String) (err error) {
 	return err
 }
 
-func readAuthorityKey(in cryptobyte.String) (id []byte, named [2]bool, err error) {
-	var body, key, skipped cryptobyte.String
-	var present bool
-	if !in.ReadASN1(&body, cbasn1.SEQUENCE) || !in.Empty() || !body.ReadOptionalASN1(&key, &present, cbasn1.Tag(0).ContextSpecific()) ||
-		!body.ReadOptionalASN1(&skipped, &named[0], cbasn1.Tag(1).ContextSpecific().Constructed()) || !body.ReadOptionalASN1(&skipped, &named[1], cbasn1.Tag(2).ContextSpecific()) || !body.Empty() {
+// certificateRef is authorityCertIssuer and authorityCertSerialNumber of an authorityKeyIdentifier; each is nil when absent.
+type certificateRef struct{ issuer, serial cryptobyte.String }
+
+// matches compares as OpenSSL's X509_check_akid does: the serial number, and the first directory name.
+func (r certificateRef) matches(c *Certificate) bool {
+	if r.serial != nil && string(r.serial) != c.serial {
+		return false
+	}
+	for rest := r.issuer; !rest.Empty(); {
+		n, err := readGeneralName(&rest)
+		if err != nil {
+			break
+		}
+		if n.kind == directoryName {
+			return n.dir.equal(c.Issuer)
+		}
+	}
+	return true
+}
+
+func readAuthorityKey(in cryptobyte.String) (id []byte, named certificateRef, err error) {
+	var body, key cryptobyte.String
+	if !in.ReadASN1(&body, cbasn1.SEQUENCE) || !in.Empty() || !body.ReadOptionalASN1(&key, nil, cbasn1.Tag(0).ContextSpecific()) ||
+		!body.ReadOptionalASN1(&named.issuer, nil, cbasn1.Tag(1).ContextSpecific().Constructed()) ||
+		!body.ReadOptionalASN1(&named.serial, nil, cbasn1.Tag(2).ContextSpecific()) || !body.Empty() {
 		return nil, named, errEncoding
 	}
 	return key, named, nil

@@ -95,6 +95,8 @@ func TestNameConstraints(t *testing.T) {
 		{"IPv6", "IP:fd00::/8", "IP:fd12::1", "IP:fe80::1 IP:10.0.0.1"},
 		{"a host's mailboxes", "mail:example.org", "mail:ada@example.org mail:ada@EXAMPLE.org mail8:ädä@example.org", "mail:ada@a.example.org mail:ada mail:@example.org mail8:ada@example.com"},
 		{"a domain's mailboxes", "mail:.example.org", "mail:ada@a.example.org", "mail:ada@example.org"},
+		{"two @", "mail:example.org", `mail:"a@b"@example.org`, `mail:a@b@example.org mail:"a"@"b"@example.org mail8:ä@b@example.org`},
+		{"two @ in a URI", "URI:example.org", "URI:https://a@example.org/@", "URI:https://a@b@example.org/"},
 		{"one mailbox", "mail:ada@example.org", "mail:ada@Example.org", "mail:Ada@example.org mail:bob@example.org"},
 		{"a host's URIs", "URI:example.org", "URI:spiffe://example.org/node URI:https://u:p@example.org:99/x?y#z", "URI:https://a.example.org URI:https://10.0.0.1/ URI:https://[::1]:8/ URI:urn:a:b URI:https://x.com/@example.org URI:https://x.com\\@example.org"},
 		{"a domain's URIs", "URI:.example.org", "URI:https://a.example.org/", "URI:https://example.org/ URI:https:///example.org"},

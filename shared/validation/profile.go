@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 )
 
@@ -42,7 +43,7 @@ var profile = []rule{
 		return ok && c.issuerKeyID == nil && c.selfIssued()
 	}},
 	{"4.2.1.1", "authorityKeyIdentifier is critical", critical(oidAuthorityKeyID)},
-	{"4.2.1.1", "authorityKeyIdentifier names the issuer without a serial number, or the other way round", func(c *Certificate) bool { return c.issuerNamed[0] != c.issuerNamed[1] }},
+	{"4.2.1.1", "authorityKeyIdentifier names the issuer without a serial number, or the other way round", func(c *Certificate) bool { return (c.issuerNamed.issuer == nil) != (c.issuerNamed.serial == nil) }},
 	{"4.2.1.2", "it is a CA without subjectKeyIdentifier", func(c *Certificate) bool { return isCA(c) && c.keyID == nil }},
 	{"4.2.1.2", "subjectKeyIdentifier is critical", critical(oidSubjectKeyID)},
 	{"4.2.1.3", "it is a CA without keyUsage", func(c *Certificate) bool { return isCA(c) && !c.hasUsage }},
@@ -61,6 +62,12 @@ var profile = []rule{
 			}
 		}
 		return false
+	}},
+	{"4.2.1.6", "an e-mail address is not written as one", func(c *Certificate) bool {
+		return slices.ContainsFunc(c.names, func(n generalName) bool {
+			_, _, err := splitMailbox(n.text)
+			return n.kind == rfc822Name && err != nil
+		})
 	}},
 	{"4.2.1.9", "it is a CA, and basicConstraints is not critical", func(c *Certificate) bool { return isCA(c) && notCritical(oidBasicConstraints)(c) }},
 	{"4.2.1.9", "it is not a CA, and keyUsage has keyCertSign", func(c *Certificate) bool { return !isCA(c) && c.usage&keyCertSign != 0 }},
@@ -102,6 +109,11 @@ func (s *search) checkProfile(r *report, c *Certificate, at int, path []*Certifi
 	}
 	if at+1 < len(path) && c.issuerKeyID != nil && path[at+1].keyID != nil && !bytes.Equal(c.issuerKeyID, path[at+1].keyID) {
 		r.add(outcome, at, "profile", "RFC 5280, 4.2.1.1", fmt.Sprintf("%s names another key of its issuer than the one that signed it", c), remedy)
+	}
+	if at+1 < len(path) && !c.issuerNamed.matches(path[at+1]) { // RFC 5280 lets the path pass, so Strict does too
+		r.add(Warning, at, "profile", "RFC 5280, 4.2.1.1", fmt.Sprintf("authorityKeyIdentifier of %s names another certificate of %s "+
+			"by issuer and serial number: OpenSSL refuses this path", c, path[at+1]),
+			"have it issued again with only the key identifier in authorityKeyIdentifier, or trust the certificate that it names")
 	}
 }
 

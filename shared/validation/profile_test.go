@@ -7,6 +7,7 @@ import (
 	"encoding/asn1"
 	"math/big"
 	"testing"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/shared/validation"
 )
@@ -83,4 +84,24 @@ func TestDamagedCertificatesAreNeverValid(t *testing.T) {
 			t.Errorf("%s: %s", what, r.Failed()[0].Section)
 		}
 	}
+}
+
+func TestACertificateIsValidThroughItsLastSecond(t *testing.T) {
+	root := newRoot(t, "Root")
+	leaf := root.leaf()
+	q := query(t, leaf, nil, root.cert)
+	q.At = leaf.NotAfter.Add(time.Second - 1)
+	mustPass(t, "within the last second", q)
+	q.At = leaf.NotAfter.Add(time.Second)
+	mustFail(t, "after it", q, "validity", "expired")
+	q.At = leaf.NotBefore.Add(-1)
+	mustFail(t, "before the first second", q, "validity", "valid only from")
+}
+
+func TestAnAddressWithTwoAtSignsBreaksTheProfile(t *testing.T) {
+	root := newRoot(t, "Root")
+	q := query(t, root.leaf(func(c *x509.Certificate) { c.EmailAddresses = []string{"bob@a.example@b.example"} }), nil, root.cert)
+	mustPass(t, "without constraints", q)
+	q.Strict = true
+	mustFail(t, "strictly", q, "profile", "e-mail address")
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // maxPath bounds the certificates of a path. OpenSSL follows 100, Java 5.
@@ -85,6 +86,7 @@ type attempt struct {
 func (a *attempt) valid() bool { return a.finished && a.failures == 0 }
 
 func newSearch(ctx context.Context, q Query) *search {
+	q.At = q.At.Truncate(time.Second) // validity counts whole seconds and includes the last one (RFC 5280, 4.1.2.5)
 	s := &search{query: q, meter: newMeter(ctx, q.Limits), cas: newDirectory(q.Chain, q.Anchors...), anchors: newDirectory(q.Anchors),
 		usable: map[place]bool{}, signed: map[step]error{}, lists: map[*CRL]bool{}, signedLists: map[signedList]error{}, found: map[lookup]finding{}, seconds: map[second]secondResult{}}
 	for _, p := range q.Policies {
