@@ -129,6 +129,10 @@ type Options struct {
 	CRLShards int
 	// CRLValidity is nextUpdate minus thisUpdate, DefaultCRLValidity when zero. A list is built again after half of it.
 	CRLValidity time.Duration
+	// MaxStateAge is how old the state may be when a list or an OCSP response is signed; DefaultMaxStateAge when zero.
+	MaxStateAge time.Duration
+	// RestoredAt, if set, reads the revision at which the state was last restored or recovered; 0 if it never was.
+	RestoredAt func(context.Context, state.Querier) (uint64, error)
 	// NameResponder has certificates of issuers made from now on name the OCSP responder at BaseURLs.
 	NameResponder bool
 	// KeepIssuers has Upkeep leave issuing CAs as they are.
@@ -148,6 +152,9 @@ type Authorities struct {
 
 	// clockDoubt says why lists must not be dated now.
 	clockDoubt func() error
+	replica    Replica
+	aliases    aliasIndex
+	folder     *listFolder
 
 	mu     sync.RWMutex
 	cached map[string]remembered
@@ -175,12 +182,13 @@ func New(store Store, log state.Log, keys Keys, clock clockwork.Clock, rand io.R
 	if o.CRLValidity == 0 {
 		o.CRLValidity = DefaultCRLValidity
 	}
+	o.MaxStateAge = cmp.Or(o.MaxStateAge, DefaultMaxStateAge)
 	if o.AllowBenchmark {
 		algorithm.AllowBenchmark()
 	}
 	s := &Authorities{clockDoubt: func() error { return nil }, store: store, log: log, keys: keys, clock: clock, rand: rand, options: o,
-		cached: map[string]remembered{}, crls: newCRLCache()}
-	s.responder = ocsp.New(s.answerable, func() error { return s.clockDoubt() }, clock, rand)
+		cached: map[string]remembered{}, crls: newCRLCache(), replica: onlyReplica{}}
+	s.responder = ocsp.New(s.answerable, s.maySignStatus, clock, rand)
 	return s
 }
 

@@ -61,6 +61,11 @@ func options() authority.Options {
 func newWorldAt(t testing.TB, start time.Time, o authority.Options, more ...state.Module) *world {
 	t.Helper()
 	l := statetest.NewAt(t, start, append([]state.Module{keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{})}, more...)...)
+	return newWorldOn(t, l, o)
+}
+
+func newWorldOn(t testing.TB, l *statetest.Log, o authority.Options) *world {
+	t.Helper()
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: t.TempDir() + "/master"})
 	must(t, err)
 	ring := keyring.New(l.Store, l, kek, "c1")

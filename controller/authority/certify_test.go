@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -274,5 +275,28 @@ func TestWhatMayNotBeSignedIsRefused(t *testing.T) {
 	for _, s := range []string{"corp.example", "DNS:.corp.example", "DNS:*.corp.example", "IP:10.0.0.0/33", "URI:https://corp.example/", "email:corp.example"} {
 		_, err := authority.ParseConstraints([]string{s})
 		wantReason(t, err, "bad-constraint")
+	}
+}
+
+func TestCrossSigningAndVerifyingWarnWhereOpenSSLRefusesTheCrossCertificate(t *testing.T) {
+	w := today(t)
+	a := w.root(t)
+	for keyID, refused := range map[string]bool{"keyid:always": false, "keyid:always,issuer:always": true} {
+		extension := "authorityKeyIdentifier=" + keyID + "\n"
+		c := newCorporate(t, "0").newRoot(isCA + "subjectKeyIdentifier=hash\n" + extension)
+		c.file("leaf.ext", extension)
+		c.openssl("x509", "-req", "-in", "mid.csr", "-CA", "root.pem", "-CAkey", "root.key", "-extfile", "leaf.ext", "-out", "leaf.pem")
+		certs := c.taken(nil, "leaf.pem", "root.pem").Chain
+		cross, err := w.Certify(ctx, a.Name, authority.Certification{Cross: certs[1], Actor: "test"})
+		must(t, err)
+		c.file("cross.pem", string(certificate.EncodePEM(cross.Chain[0])))
+		c.file("anchor.pem", string(certificate.EncodePEM(cross.Chain[1])))
+		out, err := openssl(t, "verify", "-CAfile", c.dir+"/anchor.pem", "-untrusted", c.dir+"/cross.pem", c.dir+"/leaf.pem")
+		result := validation.Verify(ctx, validation.Query{Target: parsed(t, certs[0])[0], Chain: parsed(t, cross.Chain[0]),
+			Anchors: parsed(t, cross.Chain[1]), At: w.log.Clock.Now()})
+		warned := slices.ContainsFunc(result.Checks, func(c validation.Check) bool { return strings.Contains(c.Message, "OpenSSL refuses") })
+		if warnings := authority.CrossWarnings(certs[1]); (err != nil) != refused || warned != refused || (warnings != nil) != refused {
+			t.Errorf("%s: openssl: %s; verify warns: %t; cross-sign: %v", keyID, out, warned, warnings)
+		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -72,7 +73,11 @@ func checkCA(c *x509.Certificate, root bool, now time.Time) error {
 	if !oldRoot && (!c.IsCA || !c.BasicConstraintsValid) || c.KeyUsage != 0 && c.KeyUsage&x509.KeyUsageCertSign == 0 { // no keyUsage: anything
 		return badChain("not-a-ca", "%s is not a CA certificate", name).Do("ask for basicConstraints CA:TRUE and keyUsage keyCertSign, cRLSign")
 	}
-	if now.Before(c.NotBefore) || c.NotAfter.Sub(now) < minInstalled {
+	if now.Before(c.NotBefore) {
+		return badChain("expired-chain", "%s is not yet valid: it begins at %s, in %s", name, c.NotBefore.UTC().Format(time.RFC3339),
+			cli.Span(c.NotBefore.Sub(now))).Do("run the command again then; if that time is wrong, check the clock of the CA that signed it")
+	}
+	if c.NotAfter.Sub(now) < minInstalled {
 		return badChain("expired-chain", "%s is valid from %s to %s", name, c.NotBefore.Format(time.DateOnly), c.NotAfter.Format(time.DateOnly)).
 			Do("install a chain that is valid now and for another 30 days")
 	}

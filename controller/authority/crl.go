@@ -8,6 +8,7 @@ import (
 	"encoding/asn1"
 	"encoding/hex"
 	"math/big"
+	"slices"
 	"sync"
 	"time"
 
@@ -26,17 +27,25 @@ type crlCache struct {
 }
 
 type crlKey struct {
-	issuer string
-	shard  int
-	delta  bool
+	// issuerID is the public id.
+	issuerID string
+	shard    int
+	delta    bool
 }
 
 type crlEntry struct {
-	mu sync.Mutex
-	// revision of the newest revocation in the list.
-	revision uint64
-	list     List
+	mu   sync.Mutex
+	list List
+	// issuers is how many issuers shared the revocations of the list. A new alias may bring revocations of older revisions.
+	issuers int
+	// loaded says that the folder was searched for this list.
+	loaded bool
+	// saveAt is when to write the list into the folder; zero once it is there.
+	saveAt time.Time
 }
+
+// saveRetry keeps requests from writing to a full disk again and again.
+const saveRetry = time.Minute
 
 func newCRLCache() *crlCache { return &crlCache{entries: map[crlKey]*crlEntry{}} }
 
@@ -64,117 +73,166 @@ type List struct {
 	Entries int
 }
 
-// CRL gives the complete list of an issuer (its public id) and shard: from memory until something is revoked or half of its
-// validity is over. Without the issuer's key (a sealed controller) a list that is still valid is given as it is.
+func (l List) validAt(now time.Time) bool {
+	return !now.Before(l.ThisUpdate) && now.Before(l.NextUpdate)
+}
+
+// due reports whether half of the list's validity is over. A list dated in the future is due too: it was signed before the
+// clock was set back, and omits what that clock took for expired.
+func (l List) due(now time.Time) bool {
+	return now.Before(l.ThisUpdate) || !now.Before(l.ThisUpdate.Add(l.NextUpdate.Sub(l.ThisUpdate)/2))
+}
+
+// holds reports whether the list contains every revocation up to a mark. Its number tells that.
+func (l List) holds(m mark) bool {
+	m.time = l.ThisUpdate
+	return l.DER != nil && l.Number.Cmp(m.number()) >= 0
+}
+
+func listETag(der []byte) string {
+	sum := sha256.Sum256(der)
+	return `"` + hex.EncodeToString(sum[:12]) + `"`
+}
+
+// CRL returns the complete list of an issuer (its public id) and shard. It signs a new one after a revocation and after half
+// of the validity. If it cannot, it returns the previous list while that is valid and lacks no known revocation.
 func (s *Authorities) CRL(ctx context.Context, issuerID string, shard int) (List, error) {
-	return s.listOf(ctx, issuerID, shard, false, false)
+	return s.listOf(ctx, crlKey{issuerID, shard, false}, false)
 }
 
-// DeltaCRL gives the delta list (RFC 5280, 5.2.4) in the same way. It holds what changed since the oldest complete list that is still valid.
+// DeltaCRL returns the delta list (RFC 5280, 5.2.4) in the same way. It holds what changed since the oldest complete list
+// that is still valid.
 func (s *Authorities) DeltaCRL(ctx context.Context, issuerID string, shard int) (List, error) {
-	return s.listOf(ctx, issuerID, shard, true, false)
+	return s.listOf(ctx, crlKey{issuerID, shard, true}, false)
 }
 
-// BuildCRL makes a complete or delta list anew, whatever there is.
+// BuildCRL signs a complete or delta list that is dated now, even if none is due.
 func (s *Authorities) BuildCRL(ctx context.Context, issuerID string, shard int, delta bool) (List, error) {
-	return s.listOf(ctx, issuerID, shard, delta, true)
+	return s.listOf(ctx, crlKey{issuerID, shard, delta}, true)
 }
 
-func (s *Authorities) listOf(ctx context.Context, issuerID string, shard int, delta, anew bool) (List, error) {
-	i, err := s.ByPublicID(ctx, issuerID)
+func (s *Authorities) listOf(ctx context.Context, k crlKey, force bool) (List, error) {
+	i, err := s.ByPublicID(ctx, k.issuerID)
 	if err != nil {
 		return List{}, err
 	}
-	return s.list(ctx, i, shard, delta, anew)
+	return s.list(ctx, i, k.shard, k.delta, force)
 }
 
-func (s *Authorities) list(ctx context.Context, i *Issuer, shard int, delta, anew bool) (_ List, err error) {
-	if shard < 0 || shard >= i.Shards {
+func (s *Authorities) list(ctx context.Context, i *Issuer, shard int, delta, force bool) (List, error) {
+	if shard < 0 || shard >= i.Shards || i.external() {
 		return List{}, fault.New(fault.NotFound, "no-crl", "issuer %s has no list %d", i.PublicID, shard)
 	}
-	shards := i.Shards
-	if i.whole() {
-		shard, shards = 0, 1
+	if err := s.replica.Removed(); err != nil { // not even an old list: the client must move on to the next address
+		return List{}, err
 	}
-	e := s.crls.entry(crlKey{i.Name, shard, delta})
+	k := crlKey{i.PublicID, shard % i.Lists(), delta}
+	e := s.crls.entry(k)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := s.clock.Now()
-	var (
-		last    mark
-		next    edition
-		revoked []ledger.Revocation
-		current bool
-	)
-	err = s.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		held := ledger.Entries{Issuer: i.Name, Shard: shard, Shards: shards}
-		if last, err = newest(ctx, q, i, held, all); err != nil {
+	var next *edition
+	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		scope, err := s.readScope(ctx, q, i, k.shard)
+		if err != nil {
 			return err
 		}
-		if current = !anew && e.fresh(last.revision, now); current {
-			return nil
+		if !e.list.holds(scope.newest) || e.issuers != len(scope.entries.Issuers) {
+			e.list = List{}
 		}
-		next = newEdition(last, now, s.options.CRLValidity, delta, anew)
-		held.Since = next.since
-		if delta {
-			base, err := baseOf(ctx, q, i, held, next.time.Add(-s.options.CRLValidity))
-			if err != nil {
-				return err
-			}
-			next.base, held.After = &base, base.revision
+		e.issuers = len(scope.entries.Issuers)
+		if force || e.list.due(now) {
+			next, err = scope.readEdition(ctx, q, now, s.options.CRLValidity, delta, force)
 		}
-		revoked, err = ledger.Revocations(ctx, q, held)
 		return err
 	})
 	if err != nil {
 		return List{}, err
 	}
-	if current {
-		return e.list, nil
+	if next != nil {
+		if err := s.replaceList(ctx, i, k, e, next, force); err != nil && (force || !e.list.validAt(now)) {
+			return List{}, err
+		}
 	}
-	if err = s.clockDoubt(); err == nil {
-		err = s.buildCRL(ctx, i, shard, e, next, revoked)
-	}
-	if err != nil && (anew || e.list.DER == nil || e.revision != last.revision || now.After(e.list.NextUpdate)) {
-		return List{}, err
+	if !e.saveAt.IsZero() && !now.Before(e.saveAt) {
+		e.saveAt = time.Time{}
+		if !s.folder.save(k, e.list) {
+			e.saveAt = now.Add(saveRetry)
+		}
 	}
 	return e.list, nil
 }
 
-// fresh: a list of the future was made by a clock that was set back since, and leaves out what it took for expired.
-func (e *crlEntry) fresh(revision uint64, now time.Time) bool {
-	l := e.list
-	return l.DER != nil && e.revision == revision && !l.ThisUpdate.After(now) && now.Before(l.ThisUpdate.Add(l.NextUpdate.Sub(l.ThisUpdate)/2))
-}
-
-func (s *Authorities) buildCRL(ctx context.Context, i *Issuer, shard int, e *crlEntry, next edition, revoked []ledger.Revocation) error {
-	signer, err := s.keys.Signer(ctx, i.Key)
+// replaceList puts the next edition into an entry: the saved list after a restart, or else a newly signed one.
+func (s *Authorities) replaceList(ctx context.Context, i *Issuer, k crlKey, e *crlEntry, next *edition, force bool) error {
+	if !e.loaded {
+		e.loaded, e.list = true, s.savedList(i, k, next)
+		if !force && !e.list.due(s.clock.Now()) {
+			return nil
+		}
+	}
+	if e.list.DER == nil {
+		s.folder.remove(k) // SavedListsHandler cannot see that it lacks a revocation
+	}
+	if err := s.maySignStatus(); err != nil {
+		return err
+	}
+	signed, err := s.signEdition(ctx, i, k.shard, next)
 	if err != nil {
 		return err
+	}
+	e.list, e.saveAt = signed, signed.ThisUpdate
+	return nil
+}
+
+// savedList returns the list in the folder if the issuer signed it and it has all revocations of an edition.
+func (s *Authorities) savedList(i *Issuer, k crlKey, next *edition) List {
+	saved := s.folder.load(k)
+	if saved == nil || certificate.CheckSignature(saved.Raw, saved.SignatureAlgorithm, certificate.KeyOf(i.Certificate)) != nil {
+		return List{}
+	}
+	l := describeList(saved)
+	if !l.holds(next.mark) || k.delta != (l.Base != nil) {
+		return List{}
+	}
+	listed := make(map[string]bool, l.Entries)
+	for _, e := range saved.RevokedCertificateEntries {
+		listed[string(e.SerialNumber.Bytes())] = true
+	}
+	if slices.ContainsFunc(next.revoked, func(r ledger.Revocation) bool { return !listed[string(r.Serial.Bytes())] }) {
+		return List{}
+	}
+	return l
+}
+
+func (s *Authorities) signEdition(ctx context.Context, i *Issuer, shard int, next *edition) (List, error) {
+	signer, err := s.keys.Signer(ctx, i.Key)
+	if err != nil {
+		return List{}, err
 	}
 	other, err := s.Second(ctx, i)
 	if err != nil {
-		return err
+		return List{}, err
 	}
 	tmpl := &x509.RevocationList{Number: next.number(), ThisUpdate: next.time, NextUpdate: next.nextUpdate}
 	if tmpl.ExtraExtensions, err = i.listExtensions(shard, next.base); err != nil {
-		return err
+		return List{}, err
 	}
-	tmpl.RevokedCertificateEntries = make([]x509.RevocationListEntry, len(revoked))
-	for k, r := range revoked {
-		tmpl.RevokedCertificateEntries[k] = x509.RevocationListEntry{SerialNumber: r.Serial, RevocationTime: r.Time.Truncate(time.Second), ReasonCode: int(r.Reason)}
+	tmpl.RevokedCertificateEntries = make([]x509.RevocationListEntry, len(next.revoked))
+	for k, r := range next.revoked {
+		tmpl.RevokedCertificateEntries[k] = x509.RevocationListEntry{
+			SerialNumber: r.Serial, RevocationTime: r.Time.Truncate(time.Second), ReasonCode: int(r.Reason)}
 	}
 	der, err := signList(tmpl, i.Certificate, certificate.Signing{Key: keyring.Prompt(ctx, signer), Alternative: keyring.Prompt(ctx, other)})
 	if err != nil {
-		return fault.Wrap(err, fault.From(err).Code, "crl", "the revocation list of %s could not be signed", i.Name)
+		return List{}, fault.Wrap(err, fault.From(err).Code, "crl", "the revocation list of %s could not be signed", i.Name)
 	}
-	sum := sha256.Sum256(der)
-	e.revision = next.revision
-	e.list = List{DER: der, ETag: `"` + hex.EncodeToString(sum[:12]) + `"`, ThisUpdate: next.time, NextUpdate: next.nextUpdate, Number: tmpl.Number, Entries: len(revoked)}
+	l := List{DER: der, ETag: listETag(der), ThisUpdate: next.time, NextUpdate: next.nextUpdate, Number: tmpl.Number,
+		Entries: len(next.revoked)}
 	if next.base != nil {
-		e.list.Base = next.base.number()
+		l.Base = next.base.number()
 	}
-	return nil
+	return l, nil
 }
 
 var oidDeltaIndicator = asn1.ObjectIdentifier{2, 5, 29, 27}

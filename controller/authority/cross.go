@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/x509"
+	"encoding/asn1"
 	"encoding/hex"
 	"time"
 
@@ -89,6 +90,29 @@ func (a *Authority) checkCross(chain []*x509.Certificate, now time.Time) error {
 	}
 	if free, by := levelsBelow(chain); free == 0 && ours.MaxPathLen > 0 {
 		return badChain("path-length", "no CA may stand below the cross-certificate: the path length of %s ends there", certificate.Subject(by)).Do("have it signed with a longer path length")
+	}
+	return nil
+}
+
+var oidAuthorityKeyID = asn1.ObjectIdentifier{2, 5, 29, 35}
+
+// CrossWarnings says why a cross-certificate for a CA may be of no use. A CA whose own certificate names its issuer by
+// serial number, as easy-rsa writes it, usually does the same in the certificates that it signs.
+func CrossWarnings(ca *x509.Certificate) []string {
+	for _, e := range ca.Extensions {
+		var id struct {
+			Key    []byte        `asn1:"optional,tag:0"`
+			Issuer asn1.RawValue `asn1:"optional,tag:1"`
+			Serial asn1.RawValue `asn1:"optional,tag:2"`
+		}
+		if !e.Id.Equal(oidAuthorityKeyID) {
+			continue
+		}
+		if _, err := asn1.Unmarshal(e.Value, &id); err == nil && len(id.Serial.Bytes) > 0 {
+			return []string{certificate.Subject(ca) + " has an issuer and a serial number in authorityKeyIdentifier. " +
+				"If the certificates that it signs have them too, OpenSSL refuses them under any cross-certificate. " +
+				"Check one with `csm certificate verify`, and have that CA write authorityKeyIdentifier=keyid."}
+		}
 	}
 	return nil
 }

@@ -13,8 +13,13 @@ import (
 // deltaLives is how many delta lists, one after the other, a complete list outlives.
 const deltaLives = 7
 
+// timeBits is the part of a list's number that holds its date.
+const timeBits = 40
+
 // mark is a place in the sequence of an issuer's lists: the newest revocation that a list holds, and the date of the list.
 type mark struct {
+	// floor is the number of the last list that an imported CA signed elsewhere; else 0.
+	floor    *big.Int
 	revision uint64
 	time     time.Time
 }
@@ -23,17 +28,16 @@ type mark struct {
 // revocations has the higher number, whatever their clocks say (RFC 5280, 5.2.3).
 func (m mark) number() *big.Int {
 	n := new(big.Int).SetUint64(m.revision)
-	return n.Lsh(n, 40).Add(n, big.NewInt(m.time.Unix()))
+	return n.Lsh(n, timeBits).Add(n, big.NewInt(m.time.Unix())).Add(n, m.floor)
 }
 
-// edition is what a list is to be, decided before it is read and signed.
+// edition is a list before it is signed.
 type edition struct {
 	mark
 	nextUpdate time.Time
 	// base is the list that a delta list continues; nil for a complete one.
-	base *mark
-	// since is when the certificates that it may leave out have ended.
-	since time.Time
+	base    *mark
+	revoked []ledger.Revocation
 }
 
 // dated is the date of a list that is valid for a time: when the newest revocation was made, and again after each half of its validity. So
@@ -45,41 +49,77 @@ func dated(change, now time.Time, validity time.Duration) time.Time {
 	return change.Add(now.Sub(change).Truncate(validity / 2)).Truncate(time.Second)
 }
 
-// newEdition decides on the next list of an issuer, whose complete lists are valid for a time. anew dates it now.
-func newEdition(newest mark, now time.Time, validity time.Duration, delta, anew bool) edition {
+// listScope is what one list covers, in one state.
+type listScope struct {
+	entries ledger.Entries
+	// start is the mark of a list without revocations.
+	start mark
+	// restored is the revision of the last restore or recovery; 0 without one.
+	restored uint64
+	newest   mark
+}
+
+func (s *Authorities) readScope(ctx context.Context, q state.Querier, i *Issuer, shard int) (scope listScope, err error) {
+	if scope.entries, err = s.sharedEntries(ctx, q, i); err != nil {
+		return scope, err
+	}
+	scope.entries.Shard, scope.entries.Shards = shard, i.Lists()
+	scope.start.time = i.CreateTime
+	if scope.start.floor, err = floorOf(ctx, q, scope.entries.Issuers...); err != nil {
+		return scope, err
+	}
+	if s.options.RestoredAt != nil {
+		if scope.restored, err = s.options.RestoredAt(ctx, q); err != nil {
+			return scope, err
+		}
+	}
+	scope.newest, err = scope.lastChange(ctx, q, math.MaxInt64)
+	return scope, err
+}
+
+// lastChange returns the mark of the last revocation up to a revision. A restore counts as a change too: it loses the newest
+// revocations, and its revision is above theirs, so numbers do not go back.
+func (c listScope) lastChange(ctx context.Context, q state.Querier, limit uint64) (mark, error) {
+	revision, err := ledger.RevocationRevision(ctx, q, c.entries, limit)
+	if c.restored <= limit {
+		revision = max(revision, c.restored)
+	}
+	if err != nil || revision == 0 {
+		return c.start, err
+	}
+	at, err := state.AppliedAt(ctx, q, revision)
+	return mark{c.start.floor, revision, at}, err
+}
+
+// readEdition decides on the next list and reads its entries. validity is that of complete lists; force dates the list now.
+func (c listScope) readEdition(
+	ctx context.Context, q state.Querier, now time.Time, validity time.Duration, delta, force bool,
+) (_ *edition, err error) {
 	lives := validity
 	if delta {
 		lives /= deltaLives
 	}
-	e := edition{mark: mark{newest.revision, dated(newest.time, now, lives)}}
-	if anew {
+	e := &edition{mark: c.newest}
+	if e.time = dated(c.newest.time, now, lives); force {
 		e.time = now.UTC().Truncate(time.Second)
 	}
 	e.nextUpdate = e.time.Add(lives)
+	entries := c.entries
 	// RFC 5280, 3.3: an entry stays until one list was issued after the certificate has expired.
-	e.since = e.time.Add(-validity / 2)
-	return e
-}
-
-// newest is the last revocation of a shard, of those up to a revision; the beginning of the issuer when it has none.
-func newest(ctx context.Context, q state.Querier, i *Issuer, of ledger.Entries, limit uint64) (mark, error) {
-	revision, err := ledger.RevocationRevision(ctx, q, of, limit)
-	if err != nil || revision == 0 {
-		return mark{0, i.CreateTime}, err
+	entries.Since = e.time.Add(-validity / 2)
+	if delta {
+		// The base is older than every complete list that is still valid, so a client may combine the delta list with any
+		// of them, whichever controller it came from.
+		limit, err := state.RevisionAt(ctx, q, e.time.Add(-validity))
+		if err != nil {
+			return nil, err
+		}
+		base, err := c.lastChange(ctx, q, limit)
+		if err != nil {
+			return nil, err
+		}
+		e.base, entries.After = &base, base.revision
 	}
-	at, err := state.AppliedAt(ctx, q, revision)
-	return mark{revision, at}, err
+	e.revoked, err = ledger.Revocations(ctx, q, entries)
+	return e, err
 }
-
-// baseOf is the list that a delta list continues. It is older than every complete list that is still valid at a time, so a client may combine
-// the delta list with any of them, whichever controller it came from.
-func baseOf(ctx context.Context, q state.Querier, i *Issuer, of ledger.Entries, oldest time.Time) (mark, error) {
-	limit, err := state.RevisionAt(ctx, q, oldest)
-	if err != nil {
-		return mark{}, err
-	}
-	return newest(ctx, q, i, of, limit)
-}
-
-// all is the limit that leaves out no revision.
-const all = math.MaxInt64

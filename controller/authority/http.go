@@ -1,11 +1,14 @@
 package authority
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -17,7 +20,7 @@ import (
 func (s *Authorities) PKIHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /ca/{file}", s.serveCertificate)
-	mux.HandleFunc("GET /crl/{issuer}/{file}", s.serveCRL)
+	mux.Handle(crlRoute, listHandler(func(ctx context.Context, k crlKey) (List, error) { return s.listOf(ctx, k, false) }, s.clock))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, responderPath) { // ServeMux would take double slashes out of base64
 			s.serveResponder(w, r)
@@ -53,27 +56,32 @@ const (
 	deltaSuffix = "-delta.crl"
 )
 
-func (s *Authorities) serveCRL(w http.ResponseWriter, r *http.Request) {
-	list, longest := s.CRL, maxCRLAge
-	num, ok := strings.CutSuffix(r.PathValue("file"), deltaSuffix)
-	if ok {
-		list, longest = s.DeltaCRL, maxDeltaAge
-	} else {
-		num, ok = strings.CutSuffix(num, listSuffix)
+const crlRoute = "GET /crl/{issuer}/{file}"
+
+// listHandler serves crlRoute.
+func listHandler(list func(context.Context, crlKey) (List, error), clock clockwork.Clock) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		longest := maxDeltaAge
+		num, delta := strings.CutSuffix(r.PathValue("file"), deltaSuffix)
+		ok := delta
+		if !delta {
+			longest = maxCRLAge
+			num, ok = strings.CutSuffix(num, listSuffix)
+		}
+		shard, err := strconv.Atoi(num)
+		if !ok || err != nil || strconv.Itoa(shard) != num {
+			http.NotFound(w, r)
+			return
+		}
+		l, err := list(r.Context(), crlKey{r.PathValue("issuer"), shard, delta})
+		if err != nil {
+			refuse(w, r, err)
+			return
+		}
+		age := max(0, min(longest, l.NextUpdate.Sub(clock.Now())))
+		w.Header().Set("Expires", l.NextUpdate.UTC().Format(http.TimeFormat))
+		send(w, r, "application/pkix-crl", l.DER, l.ETag, l.ThisUpdate, age)
 	}
-	shard, err := strconv.Atoi(num)
-	if !ok || err != nil || strconv.Itoa(shard) != num {
-		http.NotFound(w, r)
-		return
-	}
-	l, err := list(r.Context(), r.PathValue("issuer"), shard)
-	if err != nil {
-		refuse(w, r, err)
-		return
-	}
-	age := max(0, min(longest, l.NextUpdate.Sub(s.clock.Now())))
-	w.Header().Set("Expires", l.NextUpdate.UTC().Format(http.TimeFormat))
-	send(w, r, "application/pkix-crl", l.DER, l.ETag, l.ThisUpdate, age)
 }
 
 // send answers conditional requests too (RFC 9110, 13).

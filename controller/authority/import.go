@@ -69,8 +69,7 @@ func (s *Authorities) Import(ctx context.Context, name string, in Import) (*Issu
 		}
 	}
 	if in.Revoked != nil { // before the CA signs its first list here
-		entry := state.Proposal{Actor: in.Actor, Tenant: resource.Segment(name, "tenants"), Reason: "revocations of an imported CA"}
-		if err := ledger.Inherit(ctx, s.log, p.issuer, p.chain[0], in.Revoked, entry); err != nil {
+		if err := s.inherit(ctx, p, in); err != nil {
 			return nil, err
 		}
 	}
@@ -90,6 +89,18 @@ func (s *Authorities) Import(ctx context.Context, name string, in Import) (*Issu
 		return a.issuer(p.issuer), nil
 	}
 	return s.CreateIssuer(ctx, name, in.Region, in.Actor)
+}
+
+// inherit takes over the number and the entries of the CA's last list.
+func (s *Authorities) inherit(ctx context.Context, p *installation, in Import) error {
+	entry := state.Proposal{Actor: in.Actor, Tenant: resource.Segment(p.authority, "tenants"), Reason: "revocations of an imported CA"}
+	if needsFloor(in.Revoked) {
+		entry.Command = &clusterv1.RaiseCRLNumber{Issuer: p.issuer, Number: in.Revoked.Number.Bytes()}
+		if _, err := s.log.Propose(ctx, entry); err != nil {
+			return err
+		}
+	}
+	return ledger.Inherit(ctx, s.log, p.issuer, p.chain[0], in.Revoked, entry)
 }
 
 func (s *Authorities) importRoot(ctx context.Context, p *installation, actor string) error {
@@ -138,7 +149,26 @@ func (s *Authorities) planImport(ctx context.Context, name string, in Import) (*
 		}
 		p.issuer = resource.Issuer(name, fmt.Sprintf("%s-%d", in.Region, 1+a.issuing(in.Region)))
 	}
-	return p, a.takes(p)
+	if err := a.takes(p); err != nil || p.present || len(chain) == 1 {
+		return p, err
+	}
+	return p, s.checkNewKey(ctx, p)
+}
+
+// checkNewKey refuses an issuing CA whose key another issuing CA has. Apply would refuse it too, but only after its key and its
+// revocations were stored.
+func (s *Authorities) checkNewKey(ctx context.Context, p *installation) error {
+	other, err := s.ByPublicID(ctx, s.record(p.issuer, "", p.chain[0], Issuing, "").PublicId)
+	switch {
+	case fault.Is(err, fault.NotFound):
+		return nil
+	case err != nil:
+		return err
+	case other.Authority == p.authority:
+		return fault.New(fault.Conflict, "issuer-exists", "%s has this key already, with another certificate", other.Name).
+			Do("install the renewed certificate with `csm ca install %s --chain FILE`", resource.Last(p.authority))
+	}
+	return fault.New(fault.Conflict, "issuer-exists", "another authority has an issuing CA with this key").Do("use that authority")
 }
 
 // takes says whether an authority, which need not exist yet, can have an imported CA. It completes the plan for one that is there already.
@@ -176,7 +206,10 @@ func (s *Authorities) checkRevoked(ctx context.Context, ca *x509.Certificate, li
 	if err == nil && !known {
 		err = fault.New(fault.Unavailable, "older-controller", "revocations can be taken over when the upgrade is finalized").Do(state.NotFinalized + "; then import the CA")
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return s.checkListNumber(ctx, list)
 }
 
 // checkImported judges a CA by the rules for those that other companies sign, and a root that comes with its key by the same.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/authority"
 	"github.com/cassandra-security-manager/csm/controller/keyring"
@@ -219,5 +220,13 @@ func TestAnInstallationThatBrokeOffIsCompletedByTheNextOne(t *testing.T) {
 		if len(active) != 1 || active[0] != done.Name || !done.Certificate.Equal(chain[0]) {
 			t.Errorf("active: %v, installed %s", active, done.Name)
 		}
+	}
+}
+
+func TestAChainThatBeginsInMinutesIsRefusedWithThatTime(t *testing.T) {
+	chain := newCorporate(t, "0").intermediate().Chain
+	err := authority.CheckInstalled(chain, chain[0].NotBefore.Add(-5*time.Minute))
+	if want := "not yet valid: it begins at " + chain[0].NotBefore.Format(time.RFC3339) + ", in 5m"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("%v, want %s", err, want)
 	}
 }

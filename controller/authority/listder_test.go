@@ -37,7 +37,7 @@ func TestAListIsEncodedAsTheStandardLibraryDoes(t *testing.T) {
 	}
 	for name, l := range map[string]*x509.RevocationList{
 		"empty": {Number: big.NewInt(0), ThisUpdate: day, NextUpdate: day.AddDate(0, 0, 7)},
-		"full": {Number: mark{1 << 40, day}.number(), ThisUpdate: day, NextUpdate: day.AddDate(30, 0, 0), RevokedCertificateEntries: entries,
+		"full": {Number: mark{new(big.Int), 1 << 40, day}.number(), ThisUpdate: day, NextUpdate: day.AddDate(30, 0, 0), RevokedCertificateEntries: entries,
 			ExtraExtensions: []pkix.Extension{onePoint(oidFreshestCRL, []string{"http://a", "http://b"}), {Id: oidDeltaIndicator, Critical: true, Value: []byte{2, 1, 5}}}},
 	} {
 		l.SignatureAlgorithm = x509.ECDSAWithSHA384

@@ -29,6 +29,7 @@ func Module() state.Module {
 			{Number: 300, SQL: schema},
 			{Number: NamedResponders, SQL: namedResponders, Opens: "the OCSP responder in certificates (`pki_ocsp`)"},
 			{Number: CrossCertificates, SQL: crossCertificates, Opens: "cross-certificates that other CAs signed"},
+			{Number: schemaCRLFloors, SQL: crlFloors, Opens: "import of a CA whose revocation lists have large numbers"},
 		},
 		Alterations: []state.Alteration{
 			{Number: Hybrid, Opens: "hybrid CAs, with a post-quantum key beside the classical one"},
@@ -42,6 +43,7 @@ func Module() state.Module {
 			state.HandleSince(r, Certified, certifyCA)
 			state.HandleSince(r, CrossCertificates, addCross)
 			state.HandleSince(r, CrossCertificates, removeCross)
+			state.HandleSince(r, schemaCRLFloors, raiseCRLNumber)
 		},
 	}
 }

@@ -47,8 +47,8 @@ func (i *Issuer) ResponderURLs() []string {
 // whole says that each list of this issuer holds all of its revocations. Those who check a whole chain (OpenSSL's
 // -crl_check_all, so nginx and HAProxy) look for the root in the root's own list. A root names no list, so a list that is
 // restricted to a distribution point is "of a different scope" for it. A root revokes little: it needs no shards. So do the certificates that an
-// imported CA signed before: they name another list, or none.
-func (i *Issuer) whole() bool { return i.Kind == Root || i.imported() }
+// imported CA signed before: they name another list, or none. Without addresses a list cannot name its shard, so it must hold everything.
+func (i *Issuer) whole() bool { return i.Kind == Root || i.imported() || len(i.BaseURLs) == 0 }
 
 // Lists is how many different lists an issuer has; none for the CA of another company.
 func (i *Issuer) Lists() int {

@@ -1,7 +1,6 @@
 package authority
 
 import (
-	"bytes"
 	"context"
 	"crypto"
 	"encoding/base64"
@@ -15,7 +14,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/state"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -41,21 +39,18 @@ func (s *Authorities) answerable(ctx context.Context, id string) (*ocsp.CA, erro
 	}, nil
 }
 
-// status looks at all issuers of one name and key: a request cannot tell the certificate that was renewed from the one before.
+// status looks at all aliases of the issuer: a request names a CA by name and key alone. A removed controller gives no status,
+// not even one that it signed before.
 func (s *Authorities) status(ctx context.Context, i *Issuer, serial *big.Int) (out ocsp.Status, err error) {
-	a, err := s.forSigning(ctx, i.Authority)
-	if err != nil {
+	if err := s.replica.Removed(); err != nil {
 		return out, err
-	}
-	var names []string
-	for _, other := range a.Issuers {
-		if bytes.Equal(other.Certificate.RawSubject, i.Certificate.RawSubject) && certificate.SameKey(other.Certificate.PublicKey, i.Certificate.PublicKey) {
-			names = append(names, other.Name)
-		}
 	}
 	var known ledger.Standing
 	err = s.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		known, err = ledger.StandingOf(ctx, q, names, serial)
+		shared, err := s.sharedEntries(ctx, q, i)
+		if err == nil {
+			known, err = ledger.StandingOf(ctx, q, shared.Issuers, serial)
+		}
 		return err
 	})
 	out.Issued = known.Issued
@@ -80,7 +75,9 @@ func (s *Authorities) serveResponder(w http.ResponseWriter, r *http.Request) {
 	switch r.Method {
 	case http.MethodGet, http.MethodHead:
 		// Some clients do not escape a plus, and some proxies make a space of it. What is no base64 is answered as malformed.
-		request, _ = base64.RawStdEncoding.DecodeString(strings.TrimRight(strings.ReplaceAll(encoded, " ", "+"), "="))
+		// A request begins with "M", so leading slashes belong to an address that was typed with a slash at its end.
+		encoded = strings.TrimLeft(strings.ReplaceAll(encoded, " ", "+"), "/")
+		request, _ = base64.RawStdEncoding.DecodeString(strings.TrimRight(encoded, "="))
 	case http.MethodPost:
 		if request, err = io.ReadAll(http.MaxBytesReader(w, r.Body, ocsp.MaxRequest)); err != nil {
 			http.Error(w, "the request cannot be read, or is longer than 16 KiB", http.StatusRequestEntityTooLarge)

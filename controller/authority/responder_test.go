@@ -111,6 +111,9 @@ func TestAResponseIsSignedOnceUntilItsCertificateIsRevoked(t *testing.T) {
 	if again, _ := get(first.Header.Get("ETag")); again.StatusCode != http.StatusNotModified {
 		t.Errorf("asked again: %s", again.Status)
 	}
+	if r := fetch(p.PKIHandler(), strings.Replace(path, p.issuer.PublicID, p.issuer.PublicID+"/", 1)); !bytes.Equal(r.Body.Bytes(), body) {
+		t.Error("an address with a slash at its end has another response")
+	}
 	if !bytes.Equal(p.ask(t, request), body) {
 		t.Error("POST has another response than GET")
 	}

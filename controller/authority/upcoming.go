@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -19,6 +20,8 @@ type End struct {
 	// Lists and Deltas are for the complete and the delta list that ends first, Signer is for the certificate of the OCSP signer. They are
 	// missing for the CA of another company.
 	Lists, Deltas, Signer Due
+	// Refusal is why this controller signs neither, whatever its keys can do: it was removed, its state is old, or its clock is wrong.
+	Refusal error
 }
 
 // Due is when something that an issuer signs must be replaced.
@@ -55,6 +58,7 @@ func (s *Authorities) Ends(ctx context.Context) ([]End, error) {
 			if !i.external() {
 				e.Lists, e.Deltas = dueOf(s.firstUpdate(ctx, i, false)), dueOf(s.firstUpdate(ctx, i, true))
 				e.Signer = dueOf(s.SignerEnd(ctx, i.PublicID))
+				e.Refusal = s.maySignStatus()
 			}
 			out = append(out, e)
 		}
@@ -76,6 +80,15 @@ func (s *Authorities) Active(ctx context.Context) (out []Issuer, err error) {
 		return err
 	})
 	return out, err
+}
+
+// UnblockedKeys counts the keys that were revoked as compromised and still get certificates, because the upgrade is not finalized.
+func (s *Authorities) UnblockedKeys(ctx context.Context) (n int, err error) {
+	err = s.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		n, err = ledger.UnblockedKeys(ctx, q)
+		return err
+	})
+	return n, err
 }
 
 // firstUpdate is when the first list of an issuer must be replaced.

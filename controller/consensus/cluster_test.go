@@ -287,6 +287,12 @@ func TestARemovedControllerIsCutOffAndCannotComeBack(t *testing.T) {
 		s, err := l.node.Status(context.Background())
 		return err == nil && len(s.Problems) == 1 && l.node.noQuorum().Reason == "shut-out"
 	})
+	if removed, member := l.node.Removed(), other.node.Removed(); removed == nil || member != nil {
+		t.Errorf("Removed is %v on the removed controller and %v on a member", removed, member)
+	}
+	if age := l.node.StateAge(); age == 0 || age == AgeUnknown {
+		t.Errorf("without a leader the age of the state must come from its last command: %s", age)
+	}
 	token, _, err := other.node.CreateJoinToken(context.Background(), TokenSpec{}, "tester")
 	if err != nil {
 		t.Fatal(err)

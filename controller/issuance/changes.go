@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"golang.org/x/crypto/cryptobyte"
 	cbasn1 "golang.org/x/crypto/cryptobyte/asn1"
@@ -86,7 +87,7 @@ func subjectChanges(asked []pkix.AttributeTypeAndValue, subject pkix.Name) (out 
 		}
 		if text, ok := a.Value.(string); ok && a.Type.Equal(oidCommonName) {
 			c.Reason = "another common name was given"
-			if len(text) > maxCommonName {
+			if utf8.RuneCountInString(text) > maxCommonName {
 				c.Reason = fmt.Sprintf("a common name has at most %d characters; the name is among the DNS names, where it counts", maxCommonName)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"crypto"
 	"crypto/x509"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/cassandra-security-manager/csm/controller/issuance/challenge"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
@@ -108,8 +109,9 @@ func (r *Request) check(t Template) error {
 	if (t.Name == probeTemplate.Name) != (r.Task != "") {
 		return fault.New(fault.Invalid, "no-task", "a probe is for a task, and nothing else is").Do("ask through the agents' protocol")
 	}
-	if len(r.Subject) > maxCommonName || strings.ContainsFunc(r.Subject, func(c rune) bool { return c < ' ' || c == 0x7f || c == 0xFFFD }) {
-		return fault.New(fault.Invalid, "bad-subject", "the common name is longer than %d bytes or holds control characters", maxCommonName).Do("use a shorter one; names belong among the DNS names")
+	if utf8.RuneCountInString(r.Subject) > maxCommonName ||
+		strings.ContainsFunc(r.Subject, func(c rune) bool { return c < ' ' || c == 0x7f || c == 0xFFFD }) {
+		return fault.New(fault.Invalid, "bad-subject", "the common name is longer than %d characters or holds control characters", maxCommonName).Do("use a shorter one; names belong among the DNS names")
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"context"
 	"database/sql"
 	"errors"
 	"time"
@@ -24,19 +25,31 @@ const BlockedKeys = 411
 const blockKeys = `
 INSERT INTO compromised_keys (key_sha256, time)
   SELECT key_sha256, min(revoke_time) FROM certificates
-  WHERE state = 'revoked' AND state <> 'active' AND key_sha256 <> x'' AND (reason = 1 OR reason = 2 AND template IN ('root', 'issuer'))
+  WHERE ` + revokedAsCompromised + `
   GROUP BY key_sha256 ORDER BY key_sha256
 `
 
-// compromises says whether a certificate that was revoked for this reason had a compromised key. cACompromise means the key of
+const revokedAsCompromised = `state = 'revoked' AND state <> 'active' AND key_sha256 <> x'' AND ` +
+	`(reason = 1 OR reason = 2 AND template IN ('root', 'issuer'))`
+
+// UnblockedKeys counts the compromised keys that can still get certificates because BlockedKeys is not in force.
+func UnblockedKeys(ctx context.Context, q state.Querier) (n int, err error) {
+	if blocked, err := state.InForce(ctx, q, BlockedKeys); err != nil || blocked {
+		return 0, err
+	}
+	err = q.QueryRowContext(ctx, `SELECT count(DISTINCT key_sha256) FROM certificates WHERE `+revokedAsCompromised).Scan(&n)
+	return n, err
+}
+
+// Compromises says whether a certificate that was revoked for this reason had a compromised key. cACompromise means the key of
 // the CA: on a leaf it says nothing against the leaf's own key.
-func (r Reason) compromises(template string) bool {
+func (r Reason) Compromises(template string) bool {
 	return r == KeyCompromise || r == CACompromise && (template == "root" || template == "issuer")
 }
 
 // settle ends a revocation: it blocks a compromised key, and tells those who watch.
 func (r revocable) settle(a *state.Apply, name string, why Reason) error {
-	if a.InForce(BlockedKeys) && why.compromises(r.template) && len(r.key) > 0 {
+	if a.InForce(BlockedKeys) && why.Compromises(r.template) && len(r.key) > 0 {
 		if _, err := a.Exec(`INSERT INTO compromised_keys (key_sha256, time) VALUES (?, ?) ON CONFLICT DO NOTHING`, r.key, a.Now.UnixMilli()); err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/state"
@@ -16,8 +17,11 @@ import (
 // maxAddresses bounds the URLs in each certificate: every one makes every handshake longer by some 130 bytes.
 const maxAddresses = 3
 
-// checkPKI looks at pki_url: one address, or several with commas between them.
+// checkPKI looks at pki_url: one address, or several with commas between them; and at pki_max_state_age.
 func (c *Config) checkPKI(p *config.Problems) {
+	if c.PKIMaxStateAge < time.Minute {
+		p.Add("pki_max_state_age", fmt.Sprintf("%s is too short", c.PKIMaxStateAge), "use 1m or more, so that an election does not stop OCSP")
+	}
 	all := c.pkiURLs()
 	if len(all) > maxAddresses {
 		p.Add("pki_url", fmt.Sprintf("holds %d addresses", len(all)), fmt.Sprintf("use at most %d: they stand in every certificate", maxAddresses))

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/authority"
 	"github.com/cassandra-security-manager/csm/controller/backup"
 	"github.com/cassandra-security-manager/csm/controller/hsm"
 	"github.com/cassandra-security-manager/csm/controller/vault"
@@ -46,6 +47,8 @@ type Config struct {
 	PKIURL string `yaml:"pki_url"`
 	// Issuers made from now on also name the OCSP responder in certificates, at the same addresses. See docs/revocation.md before you set it.
 	PKIOCSP bool `yaml:"pki_ocsp"`
+	// A controller that has been cut off from the quorum for this long signs no new revocation lists and OCSP responses. At least 1m.
+	PKIMaxStateAge time.Duration `yaml:"pki_max_state_age"`
 	// The leader replaces issuing CAs before they cut the lifetime of certificates short. `false` on every controller leaves that to you.
 	CARenewal bool `yaml:"ca_renewal"`
 	// Backups that this controller writes.
@@ -99,6 +102,8 @@ func DefaultConfig() Config {
 		Backup:    backup.Config{Keep: 30},
 		Vault:     vault.DefaultConfig(),
 		Log:       cli.Log{Level: "info", Format: "json"},
+
+		PKIMaxStateAge: authority.DefaultMaxStateAge,
 	}
 }
 

@@ -23,6 +23,7 @@ import (
 //	kek/         the key-encryption key, sealed
 //	identity/    the controller's key and certificate, the system bundle, and what leads between its roots while there are two
 //	raft/ snapshots/ state/   see controller/consensus and controller/state
+//	crls/        the newest signed revocation lists; a cache
 //	admin.sock   commands of the local administrator (csm-controller admin …)
 type dataDir string
 

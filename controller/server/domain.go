@@ -99,6 +99,7 @@ func assemble(cfg Config, in installation, kek *keyring.KEK, store *state.Store,
 	d.fleet.Holders(node.Answers)
 	d.fleet.Regions(node.RegionOf)
 	d.authorities.JudgeClock(d.judgeClock)
+	d.authorities.JudgeState(node)
 	return d
 }
 
@@ -114,7 +115,8 @@ func (d *domain) judgeClock() error {
 func assembleOn(cfg Config, ring *keyring.Keyring, store *state.Store, log state.Log, m *metrics) *domain {
 	clock := clockwork.NewRealClock()
 	d := &domain{store: store, keyring: ring, metrics: m}
-	d.authorities = authority.New(store, log, d.keyring, clock, rand.Reader, authority.Options{Addresses: cfg.addressesIn(store), NameResponder: cfg.PKIOCSP, KeepIssuers: !cfg.CARenewal, AllowBenchmark: benchmark})
+	d.authorities = authority.New(store, log, d.keyring, clock, rand.Reader, authority.Options{Addresses: cfg.addressesIn(store), NameResponder: cfg.PKIOCSP, KeepIssuers: !cfg.CARenewal, AllowBenchmark: benchmark,
+		MaxStateAge: cfg.PKIMaxStateAge, RestoredAt: restoredAt})
 	d.ledger = ledger.NewReplicated(store, clock)
 	d.turns = turns.New(turns.Options{Rate: cfg.Signer.RateLimit, Clock: clock, Observe: d.metrics.observeTurn})
 	d.rules = rulebook.New(store, log, clock, issuance.Bases)

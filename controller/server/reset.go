@@ -36,7 +36,7 @@ func Reset(cfg Config, now time.Time, dryRun bool) (ResetPlan, error) {
 		return p, fault.New(fault.Refused, "still-running", "the controller of %s runs", d).Do("stop it first: systemctl stop csm-controller")
 	}
 	// node.json goes first: without it the rest is no installation, wherever a crash stops.
-	for _, name := range []string{"node.json", joiningFile, restoringFile, "identity", "kek", "raft", "snapshots", "snapshots-bad", "state", "rebirth"} {
+	for _, name := range []string{"node.json", joiningFile, restoringFile, "identity", "kek", "raft", "snapshots", "snapshots-bad", "state", "rebirth", crlDir} {
 		if _, err := os.Lstat(d.path(name)); err == nil {
 			p.Moves = append(p.Moves, name)
 		} else if !errors.Is(err, fs.ErrNotExist) {

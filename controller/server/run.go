@@ -88,7 +88,9 @@ func Run(ctx context.Context, cfg Config, log *slog.Logger, ready func()) error 
 	if s.vault, err = useVault(cfg, s.log); err != nil {
 		return err
 	}
+	stopLists := s.serveSavedLists()
 	kek, err := awaitKEK(ctx, d, cfg, s.vault, s.log)
+	stopLists()
 	if err != nil {
 		return err
 	}
@@ -139,6 +141,7 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 	}
 	defer node.Close()
 	s.dom = assemble(s.cfg, s.in, kek, store, node)
+	s.dom.authorities.SaveLists(dataDir(s.cfg.DataDir).path(crlDir), s.log)
 	s.dom.issuance.Report(s.log)
 	s.dom.keyring.Use(keyring.HSM, s.tokens)
 	if s.vault != nil {

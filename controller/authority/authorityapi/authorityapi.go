@@ -24,7 +24,10 @@ type api struct {
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
-		Loops: []feature.Loop{{Name: "replace issuing CAs in time", Leader: true, Every: 10 * time.Minute, Run: d.Authorities.Upkeep}}}
+		Loops: []feature.Loop{
+			{Name: "replace issuing CAs in time", Leader: true, Every: 10 * time.Minute, Run: d.Authorities.Upkeep},
+			{Name: "refresh revocation lists", Every: 5 * time.Minute, Run: d.Authorities.RefreshLists},
+		}}
 }
 
 func (d Deps) routes(a *rest.API) {

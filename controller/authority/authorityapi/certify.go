@@ -80,6 +80,7 @@ type CertifiedCA struct {
 	CRL        []string  `json:"crl,omitempty" doc:"where its revocation would be published"`
 	PEM        string    `json:"pem,omitempty"`
 	Chain      string    `json:"chain,omitempty" doc:"PEM: the certificate, what is above it, and the root last, as :install takes it"`
+	Warnings   []string  `json:"warnings,omitempty" doc:"why some programs may not accept it"`
 }
 
 func certifiedOf(c *x509.Certificate) CertifiedCA {
@@ -155,6 +156,9 @@ func (s *api) certify(ctx context.Context, name string, c authority.Certificatio
 	}
 	v := certifiedOf(signed.Chain[0])
 	v.Issuer = signed.Issuer.Name
+	if c.Cross != nil {
+		v.Warnings = authority.CrossWarnings(c.Cross)
+	}
 	if !check {
 		d := certificate.Describe(signed.Chain[0])
 		v.Name, v.Serial, v.SHA256 = signed.Name, d.Serial, d.SHA256

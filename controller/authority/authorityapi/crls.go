@@ -59,7 +59,7 @@ type IssuerPath struct {
 func (p IssuerPath) name() string { return resource.Issuer(p.AuthorityPath.name(), p.Issuer) }
 
 // lists gives every list of an issuer, each delta list behind the complete one.
-func (s *api) lists(ctx context.Context, name string, get func(i *authority.Issuer, shard int, delta bool) (authority.List, error)) (*rest.Body[CRLs], error) {
+func (s *api) lists(ctx context.Context, name string, deltas bool, get func(i *authority.Issuer, shard int, delta bool) (authority.List, error)) (*rest.Body[CRLs], error) {
 	i, err := s.Authorities.Issuer(ctx, name)
 	if err != nil {
 		return nil, err
@@ -67,6 +67,9 @@ func (s *api) lists(ctx context.Context, name string, get func(i *authority.Issu
 	out := CRLs{Items: []CRL{}}
 	for shard := range i.Lists() {
 		for _, delta := range []bool{false, true} {
+			if delta && !deltas {
+				continue
+			}
 			l, err := get(i, shard, delta)
 			if err != nil {
 				return nil, err
@@ -99,8 +102,9 @@ func (s *api) crls(base string, tags []string) {
 		func(ctx context.Context, in *struct {
 			IssuerPath
 			rest.Read
+			CompleteOnly bool `query:"completeOnly" doc:"omit the delta lists, which expire first while a key is unreachable"`
 		}) (*rest.Body[CRLs], error) {
-			return s.lists(ctx, in.name(), s.published(ctx))
+			return s.lists(ctx, in.name(), !in.CompleteOnly, s.published(ctx))
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "buildCRLs", Method: http.MethodPost, Path: base + ":build", Tags: tags, Summary: "Build the revocation lists of an issuer anew",
 		Description: "Lists are built by themselves when something was revoked and when half of their validity is over. This builds those of the controller that answers now, whatever there is."}, "crl:build",
@@ -109,9 +113,9 @@ func (s *api) crls(base string, tags []string) {
 			rest.Created
 		}) (*rest.Body[CRLs], error) {
 			if in.ValidateOnly {
-				return s.lists(ctx, in.name(), s.published(ctx))
+				return s.lists(ctx, in.name(), true, s.published(ctx))
 			}
-			return s.lists(ctx, in.name(), func(i *authority.Issuer, shard int, delta bool) (authority.List, error) {
+			return s.lists(ctx, in.name(), true, func(i *authority.Issuer, shard int, delta bool) (authority.List, error) {
 				return s.Authorities.BuildCRL(ctx, i.PublicID, shard, delta)
 			})
 		})

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -44,7 +45,7 @@ func caCRL(a *cli.App) *cobra.Command {
 		var all []crl
 		raws := []any{}
 		for _, name := range issuers {
-			lists, items, err := crlsOf(s, name, build)
+			lists, items, err := crlsOf(s, name, build, asPEM && !deltas)
 			if err != nil {
 				return err
 			}
@@ -86,13 +87,19 @@ func listing(s *cli.Session, arg string) (names []string, err error) {
 	return names, err
 }
 
-func crlsOf(s *cli.Session, issuer string, build bool) (lists []crl, raws []any, err error) {
+func crlsOf(s *cli.Session, issuer string, build, completeOnly bool) (lists []crl, raws []any, err error) {
 	path := issuer + "/crls"
 	ask := func() (*cli.Answer, error) { return s.Get(path, nil) }
 	if build {
 		ask = func() (*cli.Answer, error) { return s.Post(path+":build", nil) }
 	}
 	ans, err := ask()
+	if fault.Is(err, fault.Unavailable) && completeOnly && !build {
+		// Perhaps only a delta list is missing. This is the second try because older controllers refuse the parameter.
+		if complete, again := s.Get(path, url.Values{"completeOnly": {"true"}}); again == nil {
+			ans, err = complete, nil
+		}
+	}
 	if err != nil {
 		return nil, nil, err
 	}

@@ -102,7 +102,11 @@ func readCRL(s *cli.Session, path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if block, _ := pem.Decode(b); block != nil {
+	if block, rest := pem.Decode(b); block != nil {
+		if more, _ := pem.Decode(rest); more != nil && more.Type == block.Type {
+			return nil, fault.New(fault.Invalid, "bad-crl", "%s holds several revocation lists", path).
+				Do("give one list of this CA; repeat the command for each further one")
+		}
 		b = block.Bytes
 	}
 	if _, err := x509.ParseRevocationList(b); err != nil {

@@ -108,9 +108,13 @@ func certify(s *cli.Session, path string, body map[string]any) error {
 		NotBefore, NotAfter                                 time.Time
 		PathLength                                          *int
 		Permitted, Excluded, Usages, Policies, CRL          []string
+		Warnings                                            []string
 	}
 	if err := cli.Decode(ans.Body, &v); err != nil {
 		return err
+	}
+	for _, w := range v.Warnings {
+		s.Say("WARNING: %s", w)
 	}
 	if !s.DryRun {
 		return s.Print(ui.View{Object: ans.Body, Text: v.Chain, Note: "recorded as " + v.Name})

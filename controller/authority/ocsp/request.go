@@ -123,7 +123,8 @@ func readExtensions(from *cryptobyte.String, tag cbasn1.Tag, known func(id []int
 		var id asn1.ObjectIdentifier
 		var critical bool
 		var value []byte
-		if !list.ReadASN1(&one, cbasn1.SEQUENCE) || !one.ReadASN1ObjectIdentifier(&id) || !one.ReadOptionalASN1Boolean(&critical, cbasn1.BOOLEAN, false) ||
+		if !list.ReadASN1(&one, cbasn1.SEQUENCE) || !one.ReadASN1ObjectIdentifier(&id) ||
+			one.PeekASN1Tag(cbasn1.BOOLEAN) && !one.ReadASN1Boolean(&critical) ||
 			!one.ReadASN1Bytes(&value, cbasn1.OCTET_STRING) || !one.Empty() {
 			return errMalformed
 		}

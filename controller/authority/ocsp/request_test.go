@@ -84,6 +84,7 @@ func TestRequestsAreReadWithinTheirBounds(t *testing.T) {
 		"too many":                   {ask(t, MaxCertificates+1, none), 0, false},
 		"none":                       {ask(t, 0, none), 0, false},
 		"a nonce":                    {ask(t, 1, extension(oidNonce, false, octets(32))), 1, true},
+		"a critical nonce":           {ask(t, 1, extension(oidNonce, true, octets(32))), 1, true},
 		"the longest nonce":          {ask(t, 1, extension(oidNonce, false, octets(MaxNonce))), 1, true},
 		"a nonce that is too long":   {ask(t, 1, extension(oidNonce, false, octets(MaxNonce+1))), 0, false},
 		"an empty nonce":             {ask(t, 1, extension(oidNonce, false, octets(0))), 0, false},

@@ -44,7 +44,7 @@ type CA struct {
 type Responder struct {
 	// find gives the issuer with an id; a NotFound fault without one.
 	find func(ctx context.Context, id string) (*CA, error)
-	// doubt says why this clock must not date responses.
+	// doubt says why this controller must not sign responses now.
 	doubt  func() error
 	clock  clockwork.Clock
 	rand   io.Reader
@@ -56,7 +56,7 @@ type Responder struct {
 	desks map[string]*desk
 }
 
-// New makes a responder. An issuer with an id never changes. doubt says why this clock must not date responses; nil when it may.
+// New makes a responder. An issuer with an id never changes. doubt says why this controller must not sign responses now; nil when it may.
 func New(find func(ctx context.Context, id string) (*CA, error), doubt func() error, clock clockwork.Clock, rand io.Reader) *Responder {
 	return &Responder{find: find, doubt: doubt, clock: clock, rand: rand, forced: rate.NewLimiter(forcedPerSecond, forcedAtOnce), desks: map[string]*desk{}}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/api/rest"
 	"github.com/cassandra-security-manager/csm/controller/issuance"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/controller/state"
 )
 
 // RevokeBody asks for a revocation.
@@ -23,6 +24,14 @@ type Revocation struct {
 	Certificate Certificate `json:"certificate"`
 	Already     bool        `json:"already,omitempty" doc:"it was revoked before: the time stays, and the graver reason counts"`
 	Notice      string      `json:"notice" doc:"what a revocation does not do"`
+}
+
+// unblockedKeyWarning tells that a compromised key can still get certificates; it is empty if the key is blocked.
+func (s *api) unblockedKeyWarning(reason ledger.Reason, template string) string {
+	if !reason.Compromises(template) || s.Store.InForce(ledger.BlockedKeys) {
+		return ""
+	}
+	return "WARNING: the compromised key can get new certificates until the upgrade is finalized: " + state.NotFinalized + ". "
 }
 
 func (s *api) revoking() {
@@ -52,6 +61,7 @@ func (s *api) revoking() {
 				return nil, err
 			}
 			out.Certificate = c.Body
+			out.Notice = s.unblockedKeyWarning(reason, c.Body.Template) + out.Notice
 			return &rest.Body[Revocation]{Body: out}, nil
 		})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/api/rest"
 	"github.com/cassandra-security-manager/csm/controller/issuance"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/controller/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -42,6 +43,10 @@ func (s *api) revokingMany() {
 			f, err := s.revocable(ctx, in.Tenant, in.Body)
 			if err != nil {
 				return nil, err
+			}
+			if !s.Store.InForce(ledger.BlockedKeys) {
+				return nil, fault.New(fault.Unavailable, "not-upgraded", "bulk revocation works when the upgrade is finalized; nothing was revoked").
+					Do("revoke each certificate by its fingerprint now (`csm certificate list`), or " + state.NotFinalized)
 			}
 			out := RevokedMany{Notice: issuance.RevocationNote}
 			if in.ValidateOnly {

@@ -49,7 +49,7 @@ func (b *book) wantRevoked(name string, reason ledger.Reason, at time.Time) {
 	}
 	var listed []ledger.Revocation
 	check(b.t, b.Reader.View(b.ctx, func(ctx context.Context, q state.Querier) (err error) {
-		listed, err = ledger.Revocations(ctx, q, ledger.Entries{Issuer: c.Issuer, Shards: 1, Since: at})
+		listed, err = ledger.Revocations(ctx, q, ledger.Entries{Issuers: []string{c.Issuer}, Shards: 1, Since: at})
 		return err
 	}))
 	for _, r := range listed {

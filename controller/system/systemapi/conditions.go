@@ -98,6 +98,11 @@ func (s *api) conditions(ctx context.Context) (system []fleet.Condition, nodes [
 		}
 		system = append(system, revocationConditions(ends, s.Clock.Now())...)
 		system = append(system, endConditions(ends, s.Clock.Now())...)
+		keys, err := s.Authorities.UnblockedKeys(ctx)
+		if err != nil {
+			return nil, nil, err
+		}
+		system = append(system, unblockedKeyConditions(keys)...)
 	}
 	nodes, err = s.Fleet.Troubles(ctx)
 	return system, nodes, err

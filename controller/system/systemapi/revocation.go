@@ -6,7 +6,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/authority"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/state"
 	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // What tells clients of revocations is renewed after half of its life. Below these rests it is late: nobody could sign it for a day, or for some
@@ -43,7 +45,20 @@ func revocationConditions(ends []authority.End, now time.Time) (out []fleet.Cond
 			c.Message = fmt.Sprintf("the %s of %s could not be renewed by this controller and ends in %s", what, e.Issuer, cli.Span(due.At.Sub(now)))
 		}
 		c.Remedy = "make the issuer's key reachable (`csm hsm list`), then run `csm ca crl` with the name of the issuer"
+		if e.Refusal != nil {
+			cause := fault.From(e.Refusal)
+			c.Message, c.Remedy = c.Message+" ("+cause.Message+")", cause.Remedy
+		}
 		out = append(out, c)
 	}
 	return out
+}
+
+// unblockedKeyConditions warn of compromised keys that are blocked only when the upgrade is finalized.
+func unblockedKeyConditions(keys int) []fleet.Condition {
+	if keys == 0 {
+		return nil
+	}
+	return []fleet.Condition{{Type: "keys-not-blocked", Severity: "warning", Resource: "system", Remedy: state.NotFinalized,
+		Message: fmt.Sprintf("keys that were revoked as compromised (%d) can get new certificates until the upgrade is finalized", keys)}}
 }

@@ -1,12 +1,18 @@
 package commands_test
 
 import (
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
 	"encoding/json"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
 // issued makes a certificate of an application and gives the file with it and what csm says of it.
@@ -109,5 +115,22 @@ func TestALongListIsPrintedPageByPage(t *testing.T) {
 	}
 	if r := u.run("certificate", "list", "--limit", "0", "-o", "jsonl", "--timeout", "1ns"); r.code != 5 || r.out != "" {
 		t.Errorf("%+v", r)
+	}
+}
+
+func TestTheLengthOfACommonNameIsCountedInCharacters(t *testing.T) {
+	u := newUser(t)
+	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	name := strings.Repeat("я", 64)
+	der, err := x509.CreateCertificateRequest(rand.Reader,
+		&x509.CertificateRequest{Subject: pkix.Name{CommonName: name}, DNSNames: []string{"pay.example"}}, key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, c := u.issued(string(certificate.EncodeRequest(der))); !strings.Contains(c["subject"].(string), name) {
+		t.Errorf("subject %s", c["subject"])
 	}
 }

@@ -1,0 +1,48 @@
+package server
+
+import (
+	"context"
+	"net"
+	"time"
+
+	"github.com/jonboulle/clockwork"
+
+	"github.com/cassandra-security-manager/csm/controller/authority"
+	"github.com/cassandra-security-manager/csm/controller/consensus/members"
+	"github.com/cassandra-security-manager/csm/controller/state"
+)
+
+// crlDir is the folder of the saved revocation lists, in data_dir.
+const crlDir = "crls"
+
+// sealGrace is how long a start may take to open the seal before the saved lists are served. An ordinary start is quicker,
+// and opens its ports only when it can answer every request.
+const sealGrace = time.Second
+
+// serveSavedLists publishes the saved revocation lists while the controller waits for the HSM or Vault of its seal.
+// The port is free again when stop returns.
+func (s *Server) serveSavedLists() (stop func()) {
+	server := s.httpServer(authority.SavedListsHandler(dataDir(s.cfg.DataDir).path(crlDir), clockwork.NewRealClock(), s.log))
+	done := make(chan struct{})
+	timer := time.AfterFunc(sealGrace, func() {
+		defer close(done)
+		l, err := net.Listen("tcp", s.cfg.Listen.PKI)
+		if err != nil {
+			s.log.Warn("failed to serve the saved revocation lists while waiting for the seal", "error", err)
+			return
+		}
+		_ = server.Serve(l) // returns when stop closes the server, and closes l
+	})
+	return func() {
+		if !timer.Stop() {
+			_ = server.Close()
+			<-done
+		}
+	}
+}
+
+// restoredAt implements authority.Options.RestoredAt.
+func restoredAt(ctx context.Context, q state.Querier) (uint64, error) {
+	era, err := members.LastEra(ctx, q)
+	return era.Index, err
+}
