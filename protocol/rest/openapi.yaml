@@ -722,6 +722,13 @@ components:
           type:
             - array
             - "null"
+        warnings:
+          description: why some programs may not accept it
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - issuer
         - subject
@@ -14351,6 +14358,13 @@ paths:
               - stale
               - linearizable
             type: string
+        - description: omit the delta lists, which expire first while a key is unreachable
+          explode: false
+          in: query
+          name: completeOnly
+          schema:
+            description: omit the delta lists, which expire first while a key is unreachable
+            type: boolean
       responses:
         "200":
           content:
