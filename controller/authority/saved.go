@@ -54,9 +54,6 @@ func (f *listFolder) save(k crlKey, l List) bool {
 	if err == nil {
 		err = atomicfile.Replace(filepath.Join(f.dir, k.fileName()), l.DER, 0o600)
 	}
-	if err != nil {
-		f.remove(k) // the previous list may lack a revocation
-	}
 	if wasFailing := f.failing.Swap(err != nil); err != nil && !wasFailing {
 		f.log.Warn("failed to save a revocation list; serving it from memory and will retry", "error", err)
 	}
