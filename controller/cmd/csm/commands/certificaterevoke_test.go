@@ -11,6 +11,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/api/rest"
+	"github.com/cassandra-security-manager/csm/controller/authority"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/resttest"
+	"github.com/cassandra-security-manager/csm/controller/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
@@ -132,5 +138,24 @@ func TestTheLengthOfACommonNameIsCountedInCharacters(t *testing.T) {
 	}
 	if _, c := u.issued(string(certificate.EncodeRequest(der))); !strings.Contains(c["subject"].(string), name) {
 		t.Errorf("subject %s", c["subject"])
+	}
+}
+
+func TestRevokingACompromisedKeyWarnsWhileTheUpgradeIsNotFinalized(t *testing.T) {
+	// The routes ask this store which schema is in force.
+	unfinalized := statetest.Released(t, ledger.Module(authority.Issuers{})).Store
+	w := resttest.New(t, func(_ *rest.Deps, s *server.Services) { s.Store = unfinalized })
+	old := user{t, w, map[string]string{"HOME": t.TempDir()}}
+	old.ok(old.run("context", "set", "test", "--server", w.Server.URL, "--ca-pin", w.Pin, "--cert", w.AdaCert, "--key", w.AdaKey))
+	for _, c := range []struct {
+		u     user
+		why   string
+		warns bool
+	}{{old, "keyCompromise", true}, {old, "superseded", false}, {newUser(t), "keyCompromise", false}} {
+		_, issued := c.u.issued(c.u.w.CSR("app.example"))
+		r := c.u.ok(c.u.run("certificate", "revoke", issued["name"].(string), "--why", c.why, "--yes"))
+		if strings.Contains(r.err, "finalize-upgrade") != c.warns {
+			t.Errorf("%s, want a warning: %t\n%s", c.why, c.warns, r.err)
+		}
 	}
 }
