@@ -96,17 +96,6 @@ func (a *App) Resolve(env func(string) string) (Context, error) {
 	return c, nil
 }
 
-// TakeKey gives the value of --key when it is one of these words, for commands that make keys: csm ca create prod --key hsm. Any other value is
-// the file of the client's key, as everywhere.
-func (a *App) TakeKey(words ...string) string {
-	if !slices.Contains(words, a.key) {
-		return ""
-	}
-	word := a.key
-	a.key = ""
-	return word
-}
-
 func (a *App) contextNames(cmd *cobra.Command) []string {
 	all, err := loadContexts(configPath(ui.Of(cmd).Env))
 	if err != nil {

@@ -43,7 +43,7 @@ func Root(nouns ...func(*App) *cobra.Command) *cobra.Command {
 	f.StringSliceVar(&a.servers, "server", nil, "controllers to ask, https://host:9640 (CSM_SERVER)")
 	f.StringVar(&a.pin, "ca-pin", "", "pin of the system CA, sha256:… (CSM_CA_PIN)")
 	f.StringVar(&a.cert, "cert", "", "file of your client certificate, PEM (CSM_CERT)")
-	f.StringVar(&a.key, "key", "", "file of its key, PEM (CSM_KEY)")
+	f.StringVar(&a.key, "key", "", "file with the key of your client certificate, PEM (CSM_KEY)")
 	f.BoolVar(&a.Wait, "wait", false, "wait until the command has finished, and show progress")
 	f.BoolVar(&a.DryRun, "dry-run", false, "check and show what would happen; change nothing")
 	f.StringVar(&a.Plan, "plan", "", "hash of the plan that --dry-run printed")

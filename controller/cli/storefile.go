@@ -57,7 +57,7 @@ func (f *StoreFile) Prepare(s *Session, withKey bool) (err error) {
 		return fault.New(fault.Invalid, "key-not-taken", "a file of format %s holds no private key", f.format).Do("choose pem, pkcs12 or jks")
 	case !withKey && f.format.NeedsKey():
 		return fault.New(fault.Invalid, "no-key", "a file of format %s needs the private key", f.format).
-			Do("name the file of the private key with --key, or choose pkcs7, truststore or truststore-jks for certificates alone")
+			Do("name the file of the private key with --key-file, or choose pkcs7, truststore or truststore-jks for certificates alone")
 	case f.Out == "" && withKey:
 		return fault.New(fault.Invalid, "no-out", "a private key is written to a file only").Do("add --out FILE")
 	case f.Out == "" && !f.format.Text() && ui.Terminal(s.Out):

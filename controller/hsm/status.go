@@ -130,7 +130,7 @@ func (s *Tokens) Test(ctx context.Context, name string, workers int, last time.D
 		}
 	}
 	if public == nil {
-		return out, fault.New(fault.NotFound, "no-key", "token %s holds no key that CSM could use", name).Do("create an authority in it: `csm ca create NAME --key hsm`")
+		return out, fault.New(fault.NotFound, "no-key", "token %s holds no key that CSM could use", name).Do("create an authority in it: `csm ca create NAME --key-protection hsm`")
 	}
 	began := time.Now()
 	var mu sync.Mutex

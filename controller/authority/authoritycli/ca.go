@@ -93,12 +93,12 @@ func caCreate(a *cli.App) *cobra.Command {
 	var levels int
 	var regions []string
 	c := &cobra.Command{Use: "create CA", Short: "Create an authority: its root, and an issuing CA for each region", Args: cobra.ExactArgs(1), Long: keyHelp,
-		Example: "  csm ca create main --region eu-west,us-east,ap-south\n  csm ca create prod --region eu-west --key hsm\n" +
+		Example: "  csm ca create main --region eu-west,us-east,ap-south\n  csm ca create prod --region eu-west --key-protection hsm\n" +
 			"  csm ca create corp --levels 2\n  csm ca create prod --region eu-west --parent ca:corp"}
 	f := c.Flags()
 	f.StringVar(&display, "display-name", "", "display name")
 	f.StringVar(&algorithm, "algorithm", "P-384", "P-384, P-521 or RSA-4096")
-	wantKey(a, c, &key)
+	keyProtectionFlag(a, c, &key)
 	f.StringVar(&signatures, "signatures", "", signaturesHelp)
 	f.StringVar(&parent, "parent", "", "who signs the issuing CAs: ca:CA, another authority, or vault:MOUNT, a PKI engine of Vault (default a root made here)")
 	f.IntVar(&levels, "levels", 0, "levels of CAs that may stand below the root (default 1: its issuing CAs)")
@@ -134,14 +134,6 @@ func caCreate(a *cli.App) *cobra.Command {
 }
 
 const signaturesHelp = "hybrid (a post-quantum key signs beside the classical one) or classical (default hybrid where possible)"
-
-const keyHelp = "With `--key hsm` every key of the authority is made in an HSM and never leaves it; with `--key vault` in the transit engine of Vault.\n" +
-	"The authority then accepts no other key."
-
-// wantKey reads where the keys of an authority are to be: --key hsm.
-func wantKey(a *cli.App, c *cobra.Command, key *string) {
-	c.PreRun = func(*cobra.Command, []string) { *key = a.TakeKey("hsm", "vault", "any") }
-}
 
 func caIssuer(a *cli.App) *cobra.Command {
 	var region, parent string

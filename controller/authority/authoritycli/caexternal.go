@@ -11,13 +11,13 @@ import (
 func caCSR(a *cli.App) *cobra.Command {
 	var region, algorithm, key, signatures string
 	c := &cobra.Command{Use: "csr CA", Short: "Create a key for an issuing CA, and a request (CSR) for your own CA to sign", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
-		Long:    "The key stays encrypted in the system. Sign the request with CA:TRUE, pathlen:0, keyCertSign and cRLSign, then run `csm ca install`.\n" + keyHelp,
+		Long:    "The key is not sent to you. Sign the request with CA:TRUE, pathlen:0, keyCertSign and cRLSign, then run `csm ca install`.\n" + keyHelp,
 		Example: "  csm ca csr root --region eu-west > issuer.csr"}
 	c.Flags().StringVar(&region, "region", "", "region of the issuing CA")
 	c.Flags().StringVar(&algorithm, "algorithm", "", "P-384 (default), P-521 or RSA-4096")
 	c.Flags().StringVar(&signatures, "signatures", "", "hybrid when your CA is, and copies the extension 2.5.29.72; else classical (default that of the root)")
 	_ = c.MarkFlagRequired("region")
-	wantKey(a, c, &key)
+	keyProtectionFlag(a, c, &key)
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		body := map[string]any{"region": region, "algorithm": algorithm}
 		if key != "" {

@@ -23,19 +23,22 @@ func caImport(a *cli.App) *cobra.Command {
 			"Without the key of the CA:\n" +
 			"  csm trust anchor-add   trusts the CA of a running ring while its nodes join, until a rotation replaces it\n" +
 			"  csm ca csr, install    make an issuing CA under the root of your company, which stays outside",
-		Example: "  csm ca import ring --key ca.key --chain ca.pem --region eu-west --crl ca.crl\n" +
-			"  csm ca import ring --key ca.p12 --key-password-file ca.pass --chain ca.pem --region eu-west --dry-run"}
+		Example: "  csm ca import ring --key-file ca.key --chain ca.pem --region eu-west --crl ca.crl\n" +
+			"  csm ca import ring --key-file ca.p12 --key-password-file ca.pass --chain ca.pem --region eu-west --dry-run"}
 	f := c.Flags()
-	f.StringVar(&key, "key", "", "file with the private key: PEM, DER, PKCS#12 or JKS")
+	f.StringVar(&key, "key-file", "", "file with the private key: PEM, DER, PKCS#12 or JKS")
 	f.StringVar(&password, "key-password-file", "", "file with the password of the key")
 	f.StringArrayVar(&chain, "chain", nil, "file with the certificate of the CA and those above it; repeat for each file")
 	f.StringVar(&region, "region", "", "region for which it signs; under a root, an issuing CA is made for it")
 	f.StringVar(&crl, "crl", "", "file with the newest revocation list of the CA, PEM or DER; the lists of CSM keep its entries")
-	_ = c.MarkFlagRequired("key")
+	a.KeyAlias(c, "key-file", func(string, []string) bool { return !a.KeyMatchesCert() })
 	_ = c.MarkFlagRequired("chain")
 	return a.Run(c, func(s *cli.Session, args []string) error {
+		if key == "" {
+			return fault.New(fault.Invalid, "usage", "the command needs the private key of the CA").Do("name its file with --key-file")
+		}
 		if slices.Contains([]string{key, password}, "-") {
-			return fault.New(fault.Invalid, "no-file", "keys and passwords are read from files only").Do("name the file with --key or --key-password-file")
+			return fault.New(fault.Invalid, "no-file", "keys and passwords are read from files only").Do("name the file with --key-file or --key-password-file")
 		}
 		text, err := CertificateFiles(s, chain...)
 		if err != nil {

@@ -19,21 +19,25 @@ func certificateExport(a *cli.App) *cobra.Command {
 	var root bool
 	c := &cobra.Command{Use: "export CERTIFICATE", Short: "Write a certificate in the format that other software reads", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.CertificateNames),
 		Long: "pem and pkcs7 hold the certificate and the CAs above it, der the certificate alone. pkcs12 and jks are keystores: csm builds them here, from the private key in\n" +
-			"--key, which is not sent. truststore (PKCS#12) and truststore-jks hold what a program must trust to accept the certificate.\n" +
+			"--key-file, which is not sent. truststore (PKCS#12) and truststore-jks hold what a program must trust to accept the certificate.\n" +
 			"pkcs12 is read by Java 8u301, 11.0.12 and newer and by OpenSSL. pkcs12-legacy is for older Java, Windows Server 2016 and the keychain of macOS.",
 		Example: "  csm certificate export 9f2c01ab --format pkcs7 --out app.p7b\n" +
-			"  csm certificate export 9f2c01ab --format pkcs12 --key app.key --alias app --out app.p12\n" +
+			"  csm certificate export 9f2c01ab --format pkcs12 --key-file app.key --alias app --out app.p12\n" +
 			"  csm certificate export 9f2c01ab --format truststore --password-file store.pass --out trust.p12"}
 	file.Flags(c, keystore.FileFormats()...)
 	f := c.Flags()
-	f.StringVar(&key, "key", "", "file with the private key of the certificate: PEM, DER, PKCS#12 or JKS")
-	f.StringVar(&keyPassword, "key-password-file", "", "file with the password that opens --key")
+	f.StringVar(&key, "key-file", "", "file with the private key of the certificate: PEM, DER, PKCS#12 or JKS")
+	f.StringVar(&keyPassword, "key-password-file", "", "file with the password that opens --key-file")
 	f.StringVar(&file.KeyForm, "key-format", "", "what a PEM file holds of an ML-DSA or ML-KEM key: seed (default), expanded (for Java 25) or both")
 	_ = c.RegisterFlagCompletionFunc("key-format", cobra.FixedCompletions([]string{string(certificate.SeedForm), string(certificate.ExpandedForm), string(certificate.BothForms)}, cobra.ShellCompDirectiveNoFileComp))
 	f.BoolVar(&root, "root", false, "add the root to the chain")
+	a.KeyAlias(c, "key-file", func(string, []string) bool {
+		format, _ := keystore.ParseFileFormat(file.Format) // Prepare reports a wrong format
+		return !a.KeyMatchesCert() || format.NeedsKey()
+	})
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if file.KeyForm != "" && key == "" {
-			return fault.New(fault.Invalid, "usage", "--key-format is about the private key in --key").Do("add --key FILE, or leave --key-format out")
+			return fault.New(fault.Invalid, "usage", "--key-format is about the private key in --key-file").Do("add --key-file FILE, or leave --key-format out")
 		}
 		if err := file.Prepare(s, key != ""); err != nil {
 			return err

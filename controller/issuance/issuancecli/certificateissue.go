@@ -46,17 +46,17 @@ func certificateIssue(a *cli.App) *cobra.Command {
 			"ST and L. Differences between request and certificate are listed on stderr, and in the field changes of -o json.\n" +
 			"For software that cannot make a request, --server-key has CSM make the private key. CSM gives it out once: now with --out or --key-out, or later to\n" +
 			"`csm certificate take-key`.\n" +
-			"A key of ML-KEM encrypts and cannot sign a request: name the file of the private key with --key. It is not sent; a challenge proves that you have it.",
+			"A key of ML-KEM encrypts and cannot sign a request: name the file of the private key with --key-file. It is not sent; a challenge proves that you have it.",
 		Example: "  openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-384 -nodes -keyout app.key -out app.csr -subj /CN=app -addext subjectAltName=DNS:app.example\n" +
 			"  csm certificate issue --csr app.csr --ca main --out app.pem\n" +
 			"  csm certificate issue --csr web.csr --ca main --profile server --validity 30d --out web.pem\n" +
 			"  csm certificate issue --server-key RSA-4096 --dns web.example --ca main --profile server --format pkcs12 --out web.p12\n" +
-			"  csm certificate issue --key kem.key --subject inbox --ca main --out inbox.pem"}
+			"  csm certificate issue --key-file kem.key --subject inbox --ca main --out inbox.pem"}
 	f := c.Flags()
 	f.StringVar(&csr, "csr", "", "file with the request, PEM or DER; - for stdin")
 	f.StringVar(&serverKey, "server-key", "", "instead of --csr: CSM makes the private key, P-384, P-521 or RSA-4096")
-	f.StringVar(&own.file, "key", "", "instead of --csr: file with a private key of ML-KEM, which stays here")
-	f.StringVar(&own.passwordFile, "key-password-file", "", "file with the password of --key")
+	f.StringVar(&own.file, "key-file", "", "instead of --csr: file with a private key of ML-KEM, which stays here")
+	f.StringVar(&own.passwordFile, "key-password-file", "", "file with the password of --key-file")
 	f.StringVar(&authority, "ca", "", "authority that signs")
 	f.StringVar(&region, "region", "", "prefer the issuing CA of this region")
 	f.StringSliceVar(&dns, "dns", nil, "DNS names")
@@ -69,6 +69,7 @@ func certificateIssue(a *cli.App) *cobra.Command {
 	to.flags(c)
 	f.StringVar(&storeAs, "store-as", "", "also store the certificate in Vault under this name")
 	_ = c.MarkFlagRequired("ca")
+	a.KeyAlias(c, "key-file", func(string, []string) bool { return csr == "" && serverKey == "" && !a.KeyMatchesCert() })
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		if err := to.fits(s, csr, serverKey, own.file); err != nil {
 			return err
@@ -161,7 +162,7 @@ func (t *keyTaking) fits(s *cli.Session, csr, serverKey, own string) error {
 	sources := slices.DeleteFunc([]string{csr, serverKey, own}, func(v string) bool { return v == "" })
 	switch {
 	case len(sources) != 1:
-		return fault.New(fault.Invalid, "usage", "the command needs one of --csr, --server-key and --key").Do("make a request and name it with --csr, or let CSM make the key: --server-key P-384")
+		return fault.New(fault.Invalid, "usage", "the command needs one of --csr, --server-key and --key-file").Do("make a request and name it with --csr, or let CSM make the key: --server-key P-384")
 	case serverKey == "" && (t.keyOut != "" || t.recipientFile != ""):
 		return fault.New(fault.Invalid, "usage", "--key-out and --recipient are for keys that CSM makes").Do("the key of this request is where the request was made")
 	case serverKey == "":

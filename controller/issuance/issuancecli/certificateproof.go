@@ -57,7 +57,7 @@ func (k ownKey) read(s *cli.Session) (*algorithm.PrivateKey, error) {
 	}
 	key, ok := keys[0].(*algorithm.PrivateKey)
 	if len(keys) > 1 || !ok || key.Algorithm().Signs() {
-		return nil, fault.New(fault.Invalid, "needs-request", "--key is for one key of ML-KEM, and %s holds a key that can sign a request", k.file).
+		return nil, fault.New(fault.Invalid, "needs-request", "--key-file is for one key of ML-KEM, and %s holds a key that can sign a request", k.file).
 			Do("make a request with it (openssl req -new -key FILE -out app.csr), and send that with --csr")
 	}
 	return key, nil

@@ -44,7 +44,7 @@ func TestACertificateIsRevokedBySerialThenForAGraverReason(t *testing.T) {
 	}
 	u.exits(4, u.run("certificate", "revoke", "0x0102030405", "--yes"))
 	u.exits(2, u.run("certificate", "revoke", "--yes"))
-	u.exits(2, u.run("certificate", "revoke", serial, "--key", serial, "--yes"))
+	u.exits(2, u.run("certificate", "revoke", serial, "--public-key", serial, "--yes"))
 }
 
 func TestEveryCertificateOfAKeyIsRevoked(t *testing.T) {
@@ -59,7 +59,7 @@ func TestEveryCertificateOfAKeyIsRevoked(t *testing.T) {
 	if u.reason(one) != "keyCompromise" || u.reason(two) != "keyCompromise" || u.reason(other) != nil {
 		t.Errorf("%v, %v, %v", u.reason(one), u.reason(two), u.reason(other))
 	}
-	u.exits(4, u.run("certificate", "revoke", "--key", one["keySha256"].(string), "--why", "keyCompromise", "--yes"))
+	u.exits(4, u.run("certificate", "revoke", "--public-key", one["keySha256"].(string), "--why", "keyCompromise", "--yes"))
 	private := filepath.Join(t.TempDir(), "key.pem")
 	if err := os.WriteFile(private, []byte("-----BEGIN PRIVATE KEY-----\nMAA=\n-----END PRIVATE KEY-----\n"), 0o600); err != nil {
 		t.Fatal(err)
