@@ -107,6 +107,7 @@ type Keys interface {
 	Signer(ctx context.Context, name string) (keyring.Signer, error)
 	CopyKey(ctx context.Context, from, name, actor string) (keyring.KeyInfo, error)
 	ImportKey(ctx context.Context, name string, key crypto.Signer, actor string) (keyring.KeyInfo, error)
+	FindKey(ctx context.Context, authority, uri string, among []crypto.PublicKey, actor string) (crypto.Signer, error)
 }
 
 // Store is what authorities need of the state machine.

@@ -60,7 +60,7 @@ func (s *Authorities) Certify(ctx context.Context, authority string, c Certifica
 	if err != nil {
 		return nil, err
 	}
-	signing, err := s.signing(ctx, p.signer)
+	signing, err := s.signing(ctx, p.signer, p.template, c.Actor)
 	if err != nil {
 		return nil, err
 	}

@@ -132,7 +132,7 @@ func (s *Authorities) createRoot(ctx context.Context, name, tenant, td string, s
 		}
 		tmpl.ExtraExtensions = append(tmpl.ExtraExtensions, named)
 	}
-	signing, err := s.signing(ctx, &Issuer{Key: rec.Key, Certificate: &x509.Certificate{Extensions: tmpl.ExtraExtensions}})
+	signing, err := s.signing(ctx, &Issuer{Key: rec.Key, Certificate: &x509.Certificate{Extensions: tmpl.ExtraExtensions}}, tmpl, o.Actor)
 	if err != nil {
 		return nil, err
 	}
@@ -204,7 +204,7 @@ func (s *Authorities) createIssuer(ctx context.Context, a *Authority, root *Issu
 		}
 		tmpl.ExtraExtensions = append(tmpl.ExtraExtensions, named)
 	}
-	signing, err := s.signing(ctx, root)
+	signing, err := s.signing(ctx, root, tmpl, actor)
 	if err != nil {
 		return nil, err
 	}

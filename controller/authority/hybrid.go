@@ -68,14 +68,16 @@ func (s *Authorities) Second(ctx context.Context, i *Issuer) (keyring.Signer, er
 	return s.keys.Signer(ctx, secondKey(i.Key))
 }
 
-// signing are the keys of an issuer.
-func (s *Authorities) signing(ctx context.Context, i *Issuer) (certificate.Signing, error) {
+// signing are the keys of an issuer, for signing one certificate. An HSM or Vault has its use recorded before it answers.
+func (s *Authorities) signing(ctx context.Context, i *Issuer, tmpl *x509.Certificate, actor string) (certificate.Signing, error) {
 	key, err := s.keys.Signer(ctx, i.Key)
 	if err != nil {
 		return certificate.Signing{}, err
 	}
 	other, err := s.Second(ctx, i)
-	return certificate.Signing{Key: key, Alternative: other}, err
+	p := keyring.CertificatePurpose(actor, tmpl)
+	// The second key signs first, so the record of the first one takes both along.
+	return certificate.Signing{Key: keyring.Recorded(ctx, keyring.For(key, p)), Alternative: keyring.For(other, p)}, err
 }
 
 // newSecondKey makes the second key of a new issuer. It gives the extension that names it.

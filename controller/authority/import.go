@@ -27,6 +27,7 @@ func (i *Issuer) imported() bool { return strings.HasPrefix(resource.Last(i.Key)
 
 // Import is a CA that signed elsewhere until now.
 type Import struct {
+	// Key is a key in memory, or one in an HSM that FindKey gave.
 	Key crypto.Signer
 	// Chain has the certificate of the CA and all above it, in any order.
 	Chain []*x509.Certificate
@@ -59,7 +60,7 @@ func (s *Authorities) Import(ctx context.Context, name string, in Import) (*Issu
 	p.reason = in.Reason
 	if !p.present {
 		sum := certificate.Fingerprint(p.chain[0].Raw)
-		p.key = keyring.KeyInfo{Name: p.issuer + "/keys/" + importedKey + hex.EncodeToString(sum[:4])}
+		p.key.Name = p.issuer + "/keys/" + importedKey + hex.EncodeToString(sum[:4])
 		// The name says which certificate it is for: there is one already when an import broke off behind this line.
 		if _, err := s.keys.ImportKey(ctx, p.key.Name, in.Key, in.Actor); err != nil && !fault.HasReason(err, "key-exists") {
 			return nil, err
@@ -97,7 +98,8 @@ func (s *Authorities) importRoot(ctx context.Context, p *installation, actor str
 	rec.BaseUrls, rec.CrlShards = s.baseURLs(ctx), uint32(s.options.CRLShards)
 	tenant := resource.Segment(p.authority, "tenants")
 	return s.propose(ctx, state.Proposal{Actor: actor, Tenant: tenant, Reason: p.reason,
-		Command: &clusterv1.CreateAuthority{Name: p.authority, Tenant: tenant, Algorithm: string(p.key.Algorithm), Root: rec}})
+		Command: &clusterv1.CreateAuthority{Name: p.authority, Tenant: tenant, Algorithm: string(p.key.Algorithm), Root: rec,
+			KeyProtection: string(p.key.Protection())}})
 }
 
 // planImport decides everything before anything is written.
@@ -132,6 +134,7 @@ func (s *Authorities) planImport(ctx context.Context, name string, in Import) (*
 		return nil, err
 	}
 	p := &installation{authority: name, chain: chain, region: in.Region, issuer: resource.Issuer(name, "root")}
+	p.key.Kind = keyring.KindOf(in.Key)
 	if len(chain) > 1 {
 		if in.Region == "" {
 			return nil, fault.New(fault.Invalid, "no-region", "an issuing CA signs for a region").Do("name it with --region")
@@ -152,7 +155,7 @@ func (a *Authority) takes(p *installation) error {
 		return exists(a.Name)
 	case len(a.Issuers) > 0 && a.holding(p.chain[len(p.chain)-1]) == nil:
 		return fault.New(fault.Refused, "another-root", "%s is anchored in another root", a.Name).Do("import the CA as an authority of its own")
-	case a.KeyProtection != "":
+	case a.KeyProtection != "" && a.KeyProtection != p.key.Protection():
 		return fault.New(fault.Refused, "key-protection", "%s uses only keys with the protection %s, and an imported key was outside", a.Name, string(a.KeyProtection)).
 			Do("import the CA as an authority of its own, or make a new issuing CA with `csm ca csr`")
 	}

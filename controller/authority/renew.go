@@ -57,7 +57,7 @@ func (s *Authorities) Renew(ctx context.Context, issuer, actor, reason string) (
 	if err != nil {
 		return nil, err
 	}
-	c, err := s.signAgain(ctx, i, root)
+	c, err := s.signAgain(ctx, i, root, actor)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func (s *Authorities) Renew(ctx context.Context, issuer, actor, reason string) (
 }
 
 // signAgain makes a certificate for the name and keys of an issuing CA, as long as a new one's.
-func (s *Authorities) signAgain(ctx context.Context, i, root *Issuer) (*x509.Certificate, error) {
+func (s *Authorities) signAgain(ctx context.Context, i, root *Issuer, actor string) (*x509.Certificate, error) {
 	validity := min(IssuerValidity, root.Certificate.NotAfter.Sub(s.clock.Now()))
 	tmpl, err := s.caTemplate(i.Certificate.Subject, i.Certificate.PublicKey, validity)
 	if err != nil {
@@ -90,7 +90,7 @@ func (s *Authorities) signAgain(ctx context.Context, i, root *Issuer) (*x509.Cer
 		tmpl.ExtraExtensions = []pkix.Extension{named}
 	}
 	root.Point(tmpl)
-	signing, err := s.signing(ctx, root)
+	signing, err := s.signing(ctx, root, tmpl, actor)
 	if err != nil {
 		return nil, err
 	}

@@ -35,7 +35,7 @@ func (s *Authorities) answerable(ctx context.Context, id string) (*ocsp.CA, erro
 			if err != nil {
 				return nil, err
 			}
-			return keyring.Prompt(ctx, k), nil
+			return keyring.Prompt(ctx, keyring.For(k, keyring.Purpose{Object: keyring.OCSPSigner})), nil
 		},
 		Status: func(ctx context.Context, serial *big.Int) (ocsp.Status, error) { return s.status(ctx, i, serial) },
 	}, nil

@@ -55,7 +55,7 @@ type upkeep struct {
 // upkeep decides by the state alone: pure.
 func (a *Authority) upkeep(now time.Time) (u upkeep) {
 	root := newestRoot(a)
-	if root == nil || root.external() || a.State != Active || a.Name == SystemName {
+	if root == nil || root.external() || root.Shredded() || a.State != Active || a.Name == SystemName {
 		return u
 	}
 	until := now.Add(IssuerValidity)

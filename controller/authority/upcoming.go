@@ -35,8 +35,8 @@ func dueOf(at time.Time, err error) Due {
 	return Due{At: at}
 }
 
-// Ends lists the active issuers of every authority, the system's too. It makes the lists and signers that are due, as a
-// client that asks would.
+// Ends lists the active issuers of every authority, the system's too, except those that were shredded. It makes the
+// lists and signers that are due, as a client that asks would.
 func (s *Authorities) Ends(ctx context.Context) ([]End, error) {
 	var authorities []Authority
 	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
@@ -47,7 +47,7 @@ func (s *Authorities) Ends(ctx context.Context) ([]End, error) {
 	for _, a := range authorities {
 		for k := range a.Issuers {
 			i := &a.Issuers[k]
-			if i.State != Active {
+			if i.State != Active || i.Shredded() {
 				continue
 			}
 			e := End{Authority: a.Name, Issuer: i.Name, Kind: i.Kind, Region: i.Region, NotAfter: i.Certificate.NotAfter,
@@ -68,7 +68,7 @@ func (s *Authorities) Active(ctx context.Context) (out []Issuer, err error) {
 		all, err := read(ctx, q, `1 = 1`)
 		for _, a := range all {
 			for _, i := range a.Issuers {
-				if i.State == Active && !i.external() {
+				if i.State == Active && !i.external() && !i.Shredded() {
 					out = append(out, i)
 				}
 			}

@@ -66,8 +66,7 @@ func openToken(ctx context.Context, t Token, pin []byte, log io.Writer) (*token,
 		_ = errors.Join(c.Process.Kill(), first.Close(), second.Close()) // it has nothing left to do
 		_ = c.Wait()
 	}}
-	r := wire.OpenRequest{Version: wire.Version, Module: t.Module, Label: t.Label, Serial: t.Serial, PIN: pin, Sessions: 1,
-		Private: profile.Attributes(p.PrivateKey), Public: profile.Attributes(p.PublicKey), KeyWrap: p.KeyWrap}
+	r := p.Request(wire.OpenRequest{Module: t.Module, Label: t.Label, Serial: t.Serial, PIN: pin, Sessions: 1})
 	if err := out.call("Open", r, &out.info, &out.info.Problem, openTimeout); err != nil {
 		out.end()
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/custody"
+	"github.com/cassandra-security-manager/csm/controller/keyring"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -28,7 +29,7 @@ func (s *Tokens) HandIn(_ context.Context, name, actor, line string) (have, need
 	if err != nil {
 		return 0, 0, err
 	}
-	s.use(Use{Token: name, Operation: fmt.Sprintf("share %d", have), Actor: actor})
+	s.use(Use{Token: name, Operation: fmt.Sprintf("share %d", have), Purpose: keyring.Purpose{Actor: actor}})
 	if pin != nil {
 		select {
 		case t.activate <- pin:

@@ -29,6 +29,8 @@ type helper struct {
 	gone chan struct{}
 	once sync.Once
 	why  error
+	// held are the public keys, as strings, that this process has made or signed with.
+	held sync.Map
 }
 
 // helperProgram is csm-pkcs11 beside this program, where packages put it, or on the path.
@@ -81,8 +83,7 @@ func start(cfg TokenConfig, pin []byte, p profile.Profile, log *slog.Logger) (*h
 		err := h.cmd.Wait()
 		h.end(fault.New(fault.Unavailable, "hsm-helper-ended", "csm-pkcs11 ended: %v", err).Do("its log may say more; it is started again"))
 	}()
-	r := wire.OpenRequest{Version: wire.Version, Module: cfg.Module, Label: cfg.Label, Serial: cfg.Serial, PIN: pin, Sessions: cfg.Sessions,
-		Private: profile.Attributes(p.PrivateKey), Public: profile.Attributes(p.PublicKey), KeyWrap: p.KeyWrap}
+	r := p.Request(wire.OpenRequest{Module: cfg.Module, Label: cfg.Label, Serial: cfg.Serial, PIN: pin, Sessions: cfg.Sessions})
 	if err := h.ask(h.lines[0], "Open", r, &h.info, openTimeout); err != nil {
 		h.end(err)
 		return nil, err

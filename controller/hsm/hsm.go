@@ -10,9 +10,11 @@ import (
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/rsa"
-	"errors"
+	"crypto/sha256"
+	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -32,6 +34,8 @@ type Tokens struct {
 	peers  Peers
 	// lost says whether a token is to be taken for lost in a drill.
 	lost func(token string) bool
+	// ownKeys lists the keys that CSM has in tokens.
+	ownKeys func(context.Context) ([]keyring.HeldKey, error)
 	// observers hear of each operation.
 	observers []func(Use)
 	// encoded has what encode made of ECDSA keys, by their pointers: the keyring keeps one for each key.
@@ -51,6 +55,8 @@ type Peers interface {
 	// Generate has another controller make a key in one of its tokens, one of a region unless that is empty. It fails with reason "no-token" when
 	// there is none.
 	Generate(ctx context.Context, region string, r wire.GenerateRequest) (wire.Generated, error)
+	// Find has other controllers look for a key in their own tokens. It fails with reason "no-such-key" when none has it.
+	Find(ctx context.Context, uri string, publics [][]byte) (wire.Key, error)
 }
 
 // New makes the tokens of a configuration that was checked. They open when Run runs.
@@ -68,6 +74,16 @@ func New(c Config, log *slog.Logger) (*Tokens, error) {
 
 // Reach sets the way to the other controllers, before the tokens are used.
 func (s *Tokens) Reach(p Peers) { s.peers = p }
+
+// RememberPINs names the folder in which a refused PIN is remembered across restarts, before the tokens are used.
+func (s *Tokens) RememberPINs(dir string) {
+	for _, t := range s.tokens {
+		t.pins = newPINGuard(dir, t.cfg)
+	}
+}
+
+// KnowKeys says where Test learns which keys are CSM's, before the tokens are used.
+func (s *Tokens) KnowKeys(list func(context.Context) ([]keyring.HeldKey, error)) { s.ownKeys = list }
 
 // Drill lets a drill take tokens for lost (controller/drill/simulate), before they are used.
 func (s *Tokens) Drill(lost func(token string) bool) { s.lost = lost }
@@ -126,7 +142,7 @@ func (s *Tokens) SignNow(ctx context.Context, public crypto.PublicKey, reference
 		switch {
 		case elsewhere == nil && verify(public, r, other):
 			sig, err = other, nil
-		case elsewhere != nil && fault.HasReason(err, "no-token"): // the other controllers may say more
+		case elsewhere != nil && fault.HasReason(err, "no-token") && !fault.HasReason(elsewhere, "no-token"): // they say more
 			err = elsewhere
 		}
 	}
@@ -169,10 +185,6 @@ func wait(ctx context.Context, change <-chan struct{}) bool {
 
 // mayHeal says whether waiting is of use: a token failed just now, or is opened anew, here or elsewhere.
 func mayHeal(err error) bool {
-	p := (*wire.Problem)(nil)
-	if errors.As(err, &p) && p.Class == wire.Refused {
-		return false
-	}
 	return !fault.HasReason(err, "no-token") && !fault.HasReason(err, "hsm-refused")
 }
 
@@ -186,49 +198,59 @@ func (s *Tokens) SignHere(ctx context.Context, r wire.SignRequest) ([]byte, erro
 }
 
 func (s *Tokens) signHere(ctx context.Context, public crypto.PublicKey, r wire.SignRequest) ([]byte, error) {
-	failed := s.none()
+	purpose := keyring.PurposeOf(ctx)
+	healing := s.healing()
+	var failed error
 	var tried []*token
-	for {
+	for ctx.Err() == nil || len(tried) == 0 {
 		t, h := s.choose(r.Key.Public, tried)
 		if t == nil {
-			if fault.HasReason(failed, "no-token") {
-				failed = s.none() // a token may have failed since the first look
-			}
-			return nil, failed
+			break
 		}
 		tried = append(tried, t)
 		began := time.Now()
-		var out wire.Signature
-		err := t.call(ctx, h, "Sign", r, &out, t.cfg.Timeout)
+		signature, err := t.sign(ctx, h, public, r)
+		s.use(Use{Token: t.cfg.Name, Operation: "sign", Purpose: purpose, Public: r.Key.Public, Sealed: len(r.Key.Sealed) > 0,
+			Took: time.Since(began), Err: err})
 		if err == nil {
-			if out.Problem == nil && !verify(public, r, out.Bytes) {
-				out.Problem = &wire.Problem{Function: "C_Sign", Code: wire.GeneralError, Text: "the signature is wrong"}
-			}
-			err = t.judge(h, r.Key.Public, out.Problem)
+			return signature, nil
 		}
-		s.use(Use{Token: t.cfg.Name, Operation: "sign", Public: r.Key.Public, Sealed: len(r.Key.Sealed) > 0, Took: time.Since(began), Err: err})
-		if err == nil {
-			return out.Bytes, nil
-		}
-		if p := (*wire.Problem)(nil); !errors.As(err, &p) || p.Class != wire.Missing {
-			failed = err
-		}
-		if ctx.Err() != nil {
-			return nil, failed
+		if !isClass(err, wire.Missing) {
+			failed = signFailed(t.cfg.Name, keyText(purpose, r.Key.Public), err)
 		}
 	}
-}
-
-func noToken() error {
-	return fault.New(fault.Unavailable, "no-token", "no token that can be reached holds this key").Do("see `csm hsm list`: bring a token with this key back, or restore the key from the HSM's backup")
-}
-
-// none says why no token of this controller could be asked: one may come back.
-func (s *Tokens) none() error {
-	if s.healing() {
-		return fault.New(fault.Unavailable, "token-failing", "a token that may hold this key is out of use").Do("see `csm hsm list`")
+	if failed != nil {
+		return nil, failed
 	}
-	return noToken()
+	key := keyText(purpose, r.Key.Public)
+	if healing || s.healing() { // a token may have failed or come back since the first look
+		return nil, fault.New(fault.Unavailable, "token-failing", "a token that may hold the key %s is out of use%s", key, s.states()).
+			Do("see `csm hsm list`")
+	}
+	return nil, fault.New(fault.Unavailable, "no-token", "no token that can be reached holds the key %s%s", key, s.states()).
+		Do("see `csm hsm list`: bring a token with this key back, or restore the key from the HSM's backup")
+}
+
+func signFailed(token, key string, err error) error {
+	if isClass(err, wire.Refused) {
+		return fault.Wrap(err, fault.Refused, "hsm-refused", "token %s refused to sign with the key %s", token, key).
+			Do("check the attributes of the key and the policy of the token with the vendor's tools")
+	}
+	return fault.Wrap(err, fault.Unavailable, "hsm-failed", "token %s failed to sign with the key %s", token, key)
+}
+
+// keyText names a key as `csm hsm keys` shows it: by its name, and by the SHA-256 of its public half.
+func keyText(p keyring.Purpose, spki []byte) string {
+	sum := sha256.Sum256(spki)
+	return strings.TrimSpace(fmt.Sprintf("%s (SHA-256 %x)", strings.TrimPrefix(p.Key, "tenants/"), sum[:8]))
+}
+
+// states lists the tokens of this controller, for the end of a message.
+func (s *Tokens) states() (text string) {
+	for _, v := range s.Status() {
+		text += fmt.Sprintf("; token %s is %s", v.Name, v.State)
+	}
+	return text
 }
 
 // healing says whether a token of this controller is opened anew.
@@ -294,7 +316,7 @@ const generateTimeout = 2 * time.Minute
 func (s *Tokens) Generate(ctx context.Context, region string, k algorithm.Key, id []byte, label string) (public crypto.PublicKey, sealed []byte, err error) {
 	r := wire.GenerateRequest{ID: id, Label: label, Algorithm: string(k)}
 	var made wire.Generated
-	err = noToken()
+	err = fault.New(fault.Unavailable, "no-token", "no token was asked")
 	if region != "" && s.peers != nil {
 		made, err = s.peers.Generate(ctx, region, r)
 	}
@@ -330,9 +352,9 @@ func (s *Tokens) GenerateHere(ctx context.Context, r wire.GenerateRequest) (out 
 	began := time.Now()
 	err = t.call(ctx, h, "Generate", r, &out, generateTimeout)
 	if err == nil {
-		err = t.judge(h, nil, out.Problem)
+		err = t.judge(h, out.Public, out.Problem)
 	}
-	s.use(Use{Token: t.cfg.Name, Operation: "generate", Public: out.Public, Sealed: len(out.Sealed) > 0, Took: time.Since(began), Err: err})
+	s.use(Use{Token: t.cfg.Name, Operation: "generate", Purpose: keyring.PurposeOf(ctx), Public: out.Public, Sealed: len(out.Sealed) > 0, Took: time.Since(began), Err: err})
 	if err != nil {
 		return out, fault.Wrap(err, fault.Unavailable, "hsm-generate", "token %s made no key", t.cfg.Name).Do("see the error; an orphan it may have left has the label %s", r.Label)
 	}
@@ -342,8 +364,7 @@ func (s *Tokens) GenerateHere(ctx context.Context, r wire.GenerateRequest) (out 
 // Use is one operation of a token, for metrics and the record. It holds no data.
 type Use struct {
 	Token, Operation string
-	// Actor is set where a person did it.
-	Actor  string
+	keyring.Purpose
 	Public []byte
 	// Sealed: the token had only encrypted the key, which signed beside it.
 	Sealed bool

@@ -211,11 +211,18 @@ func write(t *testing.T, path, text string) {
 
 func open(t *testing.T, tokens ...hsm.TokenConfig) *hsm.Tokens {
 	t.Helper()
+	return openIn(t, "", tokens...)
+}
+
+// openIn remembers refused PINs in a folder.
+func openIn(t *testing.T, dir string, tokens ...hsm.TokenConfig) *hsm.Tokens {
+	t.Helper()
 	rudehsm.UseHelper(t)
 	s, err := hsm.New(hsm.Config{Tokens: tokens}, slog.New(slog.NewTextHandler(t.Output(), nil)))
 	if err != nil {
 		t.Fatal(err)
 	}
+	s.RememberPINs(dir)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() { defer close(done); _ = s.Run(ctx) }()

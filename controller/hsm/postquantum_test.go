@@ -174,6 +174,9 @@ func TestATokenHoldsPostQuantumKeys(t *testing.T) {
 			t.Errorf("%+v", k)
 		}
 	}
+	public, err := certificate.ParsePublicKey(keys[0].Public)
+	must(t, err)
+	knows(s, keyring.HeldKey{Public: public, Reference: keys[0].ID})
 	if m, err := s.Test(t.Context(), "a", 2, time.Second); err != nil || m.Failed > 0 {
 		t.Errorf("%+v, %v", m, err)
 	}

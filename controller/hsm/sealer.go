@@ -13,7 +13,9 @@ import (
 // Sealer seals the key-encryption key of a controller by an AES key that never leaves a token (keyring.Sealer).
 type Sealer struct {
 	Token TokenConfig
-	Log   *slog.Logger
+	// Dir is where a refused PIN is remembered, as by Tokens.RememberPINs.
+	Dir string
+	Log *slog.Logger
 }
 
 var _ keyring.Sealer = Sealer{}
@@ -45,30 +47,55 @@ func (s Sealer) ask(method string, r wire.SealRequest) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	pins := newPINGuard(s.Dir, s.Token)
+	if err := pins.check(pin); err != nil {
+		return nil, s.explain(method, err, pins)
+	}
+	data, err := s.call(pin, p, method, r)
+	if unsaved := pins.note(pin, err); unsaved != nil && err != nil {
+		// Exit code 2 keeps the unit from a restart, which would repeat the PIN.
+		return nil, fault.Wrap(errors.Join(err, unsaved), fault.Invalid, "seal-token", "the token %s refused its PIN", s.Token.Name).
+			Do("correct the PIN before you start again: tokens lock themselves after a few wrong ones")
+	}
+	if err != nil {
+		return nil, s.explain(method, err, pins)
+	}
+	return data, nil
+}
+
+func (s Sealer) call(pin []byte, p profile.Profile, method string, r wire.SealRequest) ([]byte, error) {
 	cfg := s.Token
 	cfg.Sessions = 1
 	h, err := start(cfg, pin, p, s.Log)
 	if err != nil {
-		return nil, s.explain(err)
+		return nil, err
 	}
 	defer h.end(errors.New("the token is not needed any more"))
 	var out wire.Sealed
 	if err := h.ask(h.lines[0], method, r, &out, p.Timeout); err != nil {
-		return nil, s.explain(err)
+		return nil, err
 	}
 	if out.Problem != nil {
-		return nil, s.explain(out.Problem)
+		return nil, out.Problem
 	}
 	return out.Data, nil
 }
 
-func (s Sealer) explain(err error) error {
-	p := (*wire.Problem)(nil)
-	switch {
-	case !errors.As(err, &p) || p.Class == wire.Failover:
-		return fault.Wrap(err, fault.Unavailable, "seal-token", "the token %s that seals the key-encryption key cannot be used", s.Token.Name).Do("bring it back; the controller waits for it")
+func (s Sealer) explain(method string, err error, pins *pinGuard) error {
+	switch p := problemOf(err); {
+	case p == nil || p.Class == wire.Failover || p.Class == wire.Busy:
+		return fault.Wrap(err, fault.Unavailable, "seal-token", "the token %s that seals the key-encryption key cannot be used", s.Token.Name).
+			Do("bring it back; the controller waits for it")
 	case p.Class == wire.Locked:
-		return fault.Wrap(err, fault.Refused, "seal-token", "the token %s refused its PIN", s.Token.Name).Do("correct the PIN, then start again: tokens lock themselves after a few wrong ones")
+		remedy := "correct the PIN in " + string(s.Token.PIN) + ", then start again"
+		if pins.path != "" {
+			remedy += "; to try the same PIN once more, delete " + pins.path
+		}
+		return fault.Wrap(err, fault.Refused, "seal-token", "the token %s refused its PIN", s.Token.Name).Do("%s", remedy)
+	case method == "Seal":
+		return fault.Wrap(err, fault.Refused, "seal-token", "the token %s refused to encrypt the key-encryption key", s.Token.Name).
+			Do("check that its profile fits this kind of HSM: `csm hsm profile list`")
 	}
-	return fault.Wrap(err, fault.Refused, "wrong-kek-seal", "the key-encryption key does not open by the token %s", s.Token.Name).Do("use the token that sealed it")
+	return fault.Wrap(err, fault.Refused, "wrong-kek-seal", "the key-encryption key does not open by the token %s", s.Token.Name).
+		Do("use the token that sealed it")
 }

@@ -1,12 +1,11 @@
 package hsm
 
 import (
-	"bytes"
 	"cmp"
 	"context"
+	"crypto"
 	"errors"
 	"log/slog"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,8 +36,8 @@ type token struct {
 	changed func()
 	// load counts calls that run or wait.
 	load atomic.Int64
-	// refused is the PIN that the token refused; it is never given twice.
-	refused []byte
+	// pins is used by run alone.
+	pins *pinGuard
 	// activate wakes a locked token, with a PIN or without.
 	activate chan []byte
 	// given is the PIN that custodians gave, for as long as the controller runs, and used the one that opened the token last.
@@ -63,6 +62,7 @@ type counts struct{ done, failed, reopened uint64 }
 func newToken(cfg TokenConfig, p profile.Profile, log *slog.Logger, changed func()) *token {
 	cfg.Sessions, cfg.Timeout = cmp.Or(cfg.Sessions, p.Sessions), cmp.Or(cfg.Timeout, p.Timeout)
 	return &token{cfg: cfg, profile: p, log: log.With("token", cfg.Name), changed: changed, activate: make(chan []byte, 1),
+		pins:  newPINGuard("", cfg),
 		state: Opening, since: time.Now(), missing: map[string]time.Time{}}
 }
 
@@ -90,9 +90,9 @@ func (t *token) run(ctx context.Context) {
 				return
 			}
 		}
-		if p := (*wire.Problem)(nil); errors.As(err, &p) && p.Class == wire.Locked {
+		if isClass(err, wire.Locked) {
 			if h != nil { // it was open, and refused the same PIN when it was to log in again
-				t.refused, t.given = t.used, nil
+				t.noteLogin(t.used, err)
 			}
 			t.set(Locked, err, nil)
 			given = t.wait(ctx)
@@ -118,27 +118,35 @@ func (t *token) open(pin []byte) (*helper, error) {
 		if err != nil {
 			return nil, err
 		}
-		if bytes.Equal(pin, t.refused) {
-			return nil, &wire.Problem{Class: wire.Locked, Text: "the token refused this PIN; it is not tried again, because tokens lock themselves"}
+		if err := t.pins.check(pin); err != nil {
+			return nil, err
 		}
 	}
 	h, err := start(t.cfg, pin, t.profile, t.log)
-	if p := (*wire.Problem)(nil); errors.As(err, &p) && p.Class == wire.Locked {
-		t.refused, t.given = pin, nil
-	}
+	t.noteLogin(pin, err)
 	if err != nil {
 		return nil, err
 	}
-	t.refused, t.used = nil, pin
+	t.used = pin
 	if t.cfg.Custodians {
 		t.given = pin
 	}
 	if err := t.check(h); err != nil {
 		h.end(err)
+		t.noteLogin(pin, err)
 		return nil, err
 	}
 	t.set(Ready, nil, h)
 	return h, nil
+}
+
+func (t *token) noteLogin(pin []byte, outcome error) {
+	if isClass(outcome, wire.Locked) {
+		t.given = nil
+	}
+	if err := t.pins.note(pin, outcome); err != nil {
+		t.log.Error("failed to update the file that remembers a refused PIN", "error", err)
+	}
 }
 
 // wait returns when there is a PIN that was not refused.
@@ -147,13 +155,13 @@ func (t *token) wait(ctx context.Context) []byte {
 		select {
 		case pin := <-t.activate:
 			if len(pin) == 0 {
-				t.refused = nil // the administrator says that the PIN is right now
+				t.noteLogin(nil, nil) // the administrator says that the PIN is right now
 			}
 			return pin
 		case <-ctx.Done():
 			return nil
 		case <-time.After(checkEvery):
-			if pin, err := t.cfg.pin(); err == nil && !bytes.Equal(pin, t.refused) {
+			if pin, err := t.cfg.pin(); err == nil && !isClass(t.pins.check(pin), wire.Locked) {
 				return nil
 			}
 		}
@@ -181,7 +189,7 @@ func (t *token) check(h *helper) error {
 	if err := t.call(context.Background(), h, "Check", wire.CheckRequest{}, &out, t.cfg.Timeout); err != nil {
 		return err
 	}
-	if out.Problem != nil {
+	if out.Problem != nil && out.Problem.Class != wire.Busy {
 		return out.Problem
 	}
 	return nil
@@ -245,23 +253,58 @@ func (t *token) usable(public []byte) *helper {
 	return t.helper
 }
 
-// judge draws the consequences of an answer for the token, and gives it as an error.
+// judge draws the consequences of an answer for the token, and gives it as an error. public is the key that the call was about.
 func (t *token) judge(h *helper, public []byte, p *wire.Problem) error {
-	t.mu.Lock()
-	if p == nil {
-		t.counts.done++
-		t.mu.Unlock()
-		return nil
+	if p != nil && p.Class == wire.Missing {
+		// A library that lost its token for a moment may not see the keys again before it is loaded again.
+		if _, held := h.held.Load(string(public)); held {
+			p = &wire.Problem{Class: wire.Failover, Text: "the token no longer shows a key that it held"}
+		}
 	}
-	if p.Class == wire.Missing {
-		t.missing[string(public)] = time.Now()
-	} else {
+	t.mu.Lock()
+	switch {
+	case p == nil:
+		t.counts.done++
+	case p.Class != wire.Missing:
 		t.counts.failed++
+	case public != nil:
+		t.missing[string(public)] = time.Now()
 	}
 	t.mu.Unlock()
-	busy := slices.Contains(t.profile.Throttled, wire.Name(p.Code))
-	if (p.Class == wire.Failover || p.Class == wire.Locked) && !busy {
+	if p == nil {
+		if public != nil {
+			h.held.Store(string(public), true)
+		}
+		return nil
+	}
+	if p.Class == wire.Failover || p.Class == wire.Locked {
 		h.end(p)
 	}
 	return p
+}
+
+// sign has the token sign, and verifies the signature.
+func (t *token) sign(ctx context.Context, h *helper, public crypto.PublicKey, r wire.SignRequest) ([]byte, error) {
+	var out wire.Signature
+	if err := t.call(ctx, h, "Sign", r, &out, t.cfg.Timeout); err != nil {
+		return nil, err
+	}
+	if out.Problem == nil && !verify(public, r, out.Bytes) {
+		out.Problem = &wire.Problem{Function: "C_Sign", Code: wire.GeneralError, Text: "the signature is wrong"}
+	}
+	if err := t.judge(h, r.Key.Public, out.Problem); err != nil {
+		return nil, err
+	}
+	return out.Bytes, nil
+}
+
+// problemOf is what the token said, if the error came from it.
+func problemOf(err error) (p *wire.Problem) {
+	errors.As(err, &p)
+	return p
+}
+
+func isClass(err error, c wire.Class) bool {
+	p := problemOf(err)
+	return p != nil && p.Class == c
 }

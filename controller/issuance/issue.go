@@ -268,6 +268,9 @@ func (s *Issuance) attempt(ctx context.Context, o order) (*Issued, error) {
 		return nil, err
 	}
 	done() // recording it is not the signer's work
+	if err := s.awaitRecord(ctx, issuer); err != nil {
+		return nil, err
+	}
 	renew, err := drawRenewal(s.rand, now, end)
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Internal, "randomness", "no random bytes for a renewal time")
@@ -364,7 +367,7 @@ func (s *Issuance) make(ctx context.Context, o order, i *authority.Issuer, now, 
 	}
 	i.PointLeaf(tmpl)
 	der, err := s.sign(ctx, o.unreached[i.Name], tmpl, i, expected{template: o.template, names: o.names, spki: o.wish.spki, now: now,
-		issuer: i.Certificate, signature: sig, added: o.extensions, pointed: len(i.BaseURLs) > 0, above: o.above})
+		issuer: i.Certificate, signature: sig, added: o.extensions, pointed: len(i.BaseURLs) > 0, above: o.above, actor: o.actor})
 	return made{der, serial.Bytes()}, err
 }
 

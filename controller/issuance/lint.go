@@ -106,6 +106,8 @@ func linted(rule, why string) error {
 
 // expected is what a leaf must look like, stated a second time and apart from the code that builds it.
 type expected struct {
+	// actor asked for the certificate.
+	actor     string
 	template  Template
 	names     certificate.Names
 	spki      []byte

@@ -39,6 +39,7 @@ var unfit = sync.OnceValue(func() []byte {
 //
 // With wait, a key in an HSM that is out of reach gets some seconds to come back.
 func (s *Issuance) sign(ctx context.Context, wait bool, tmpl *x509.Certificate, i *authority.Issuer, e expected) ([]byte, error) {
+	purpose := keyring.CertificatePurpose(e.actor, tmpl)
 	how, ok := certificate.SchemeOf(tmpl.SignatureAlgorithm)
 	if !ok {
 		return nil, unmade(fmt.Errorf("nothing is signed by %s", tmpl.SignatureAlgorithm), i)
@@ -48,7 +49,7 @@ func (s *Issuance) sign(ctx context.Context, wait bool, tmpl *x509.Certificate, 
 		return nil, unmade(err, i)
 	}
 	if !e.template.Classical {
-		if tbs, err = s.signSecond(ctx, wait, tbs, i); err != nil {
+		if tbs, err = s.signSecond(ctx, wait, tbs, i, purpose); err != nil {
 			return nil, err
 		}
 	}
@@ -66,6 +67,7 @@ func (s *Issuance) sign(ctx context.Context, wait bool, tmpl *x509.Certificate, 
 	if !certificate.SameKey(key.Public(), i.Certificate.PublicKey) {
 		return nil, otherKey(i)
 	}
+	key = keyring.For(key, purpose)
 	h := how.Hash.New()
 	h.Write(tbs)
 	digest := h.Sum(nil)
@@ -90,7 +92,7 @@ func (s *Issuance) sign(ctx context.Context, wait bool, tmpl *x509.Certificate, 
 }
 
 // signSecond adds the post-quantum signature of a hybrid issuer, verified, to what another issuer signs as it is.
-func (s *Issuance) signSecond(ctx context.Context, wait bool, tbs []byte, i *authority.Issuer) ([]byte, error) {
+func (s *Issuance) signSecond(ctx context.Context, wait bool, tbs []byte, i *authority.Issuer, p keyring.Purpose) ([]byte, error) {
 	key, err := s.authorities.Second(ctx, i)
 	if err != nil || key == nil {
 		return tbs, err
@@ -98,6 +100,7 @@ func (s *Issuance) signSecond(ctx context.Context, wait bool, tbs []byte, i *aut
 	if named, err := certificate.AlternativeKey(i.Certificate); err != nil || !certificate.SameKey(key.Public(), named) {
 		return nil, otherKey(i)
 	}
+	key = keyring.For(key, p)
 	signer := crypto.Signer(key)
 	if !wait {
 		signer = keyring.Prompt(ctx, key)
@@ -106,6 +109,15 @@ func (s *Issuance) signSecond(ctx context.Context, wait bool, tbs []byte, i *aut
 		return nil, fault.Wrap(err, fault.Unavailable, "signer", "the post-quantum key of %s could not sign", i.Name).Do("try again; with a token, check that it is there and open")
 	}
 	return tbs, nil
+}
+
+// awaitRecord returns when the record of what an HSM or Vault signed for this issuer is committed.
+func (s *Issuance) awaitRecord(ctx context.Context, i *authority.Issuer) error {
+	key, err := s.authorities.Signer(ctx, i)
+	if err != nil {
+		return err
+	}
+	return keyring.AwaitRecord(ctx, key)
 }
 
 func otherKey(i *authority.Issuer) error {

@@ -61,7 +61,11 @@ func (k *Keyring) holder(kind string) (Holder, error) {
 	if kind == kinds[Vault] {
 		return nil, fault.New(fault.Unavailable, "no-vault", "this controller has no Vault").Do("set vault.address in controller.yaml")
 	}
-	return nil, fault.New(fault.Unavailable, "no-token", "this controller has no HSM").Do("name its tokens in hsm.tokens of controller.yaml")
+	return nil, noHSM()
+}
+
+func noHSM() error {
+	return fault.New(fault.Unavailable, "no-token", "this controller has no HSM").Do("name its tokens in hsm.tokens of controller.yaml")
 }
 
 // Remote is a signer whose key is elsewhere, so that it may be out of reach. What it signs is verified already.
@@ -95,6 +99,13 @@ type held struct {
 	public     crypto.PublicKey
 	reference  []byte
 	Holder
+	uses UseLog
+	// purpose is set by For.
+	purpose Purpose
+}
+
+func (k *Keyring) newHeld(name, kind string, public crypto.PublicKey, reference []byte) *held {
+	return &held{name: name, kind: kind, public: public, reference: reference, Holder: k.holders[kind], uses: k.uses}
 }
 
 var _ Remote = (*held)(nil)
@@ -104,11 +115,11 @@ func (h *held) Public() crypto.PublicKey { return h.public }
 func (h *held) Reached() bool            { return h.Holder.Reached(h.public) }
 
 func (h *held) Sign(_ io.Reader, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
-	return h.Holder.Sign(context.Background(), h.public, h.reference, digest, opts) // it bounds its time itself
+	return h.Holder.Sign(h.describe(context.Background()), h.public, h.reference, digest, opts) // it bounds its time itself
 }
 
 func (h *held) SignNow(ctx context.Context, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
-	return h.Holder.SignNow(ctx, h.public, h.reference, digest, opts)
+	return h.Holder.SignNow(h.describe(ctx), h.public, h.reference, digest, opts)
 }
 
 // CreateHeldKey makes a key that never leaves an HSM or Vault, near a region, under a name that was never used. A post-quantum key that the holder
@@ -130,11 +141,11 @@ func (k *Keyring) CreateHeldKey(ctx context.Context, p Protection, name string, 
 	}
 	id := make([]byte, idSize)
 	_, _ = rand.Read(id) // never fails (crypto/rand, Go 1.24)
-	public, sealed, err := holder.Generate(ctx, region, alg, id, "csm "+strings.TrimPrefix(name, "tenants/"))
+	public, sealed, err := holder.Generate(WithPurpose(ctx, Purpose{Actor: actor, Key: name}), region, alg, id, "csm "+strings.TrimPrefix(name, "tenants/"))
 	if err != nil {
 		return KeyInfo{}, err
 	}
-	return k.hold(ctx, &held{name: name, kind: kind, public: public, reference: append(id, sealed...), Holder: holder}, actor, "new signing key, held by "+kind)
+	return k.hold(ctx, k.newHeld(name, kind, public, append(id, sealed...)), actor, "new signing key, held by "+kind)
 }
 
 // protecting refuses while a controller of a release runs that knows no HSM.
@@ -158,6 +169,9 @@ func (k *Keyring) hold(ctx context.Context, h *held, actor, reason string) (KeyI
 	if err != nil {
 		return KeyInfo{}, err
 	}
+	if err := AwaitRecord(ctx, h); err != nil {
+		return KeyInfo{}, err
+	}
 	tenant := resource.Segment(h.name, "tenants")
 	if err := k.propose(ctx, state.Proposal{Actor: actor, Tenant: tenant, Reason: reason,
 		Command: &clusterv1.HoldKey{Name: h.name, Kind: h.kind, Algorithm: string(alg), Public: public, Reference: h.reference, Tenant: tenant}}); err != nil {
@@ -170,15 +184,14 @@ func (k *Keyring) hold(ctx context.Context, h *held, actor, reason string) (KeyI
 }
 
 func (k *Keyring) openHeld(name, kind string, reference, public []byte) (Signer, error) {
-	holder, err := k.holder(kind)
-	if err != nil {
+	if _, err := k.holder(kind); err != nil {
 		return nil, err
 	}
 	pub, err := certificate.ParsePublicKey(public)
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Internal, "bad-key", "the public half of %s cannot be read", name)
 	}
-	return &held{name: name, kind: kind, public: pub, reference: reference, Holder: holder}, nil
+	return k.newHeld(name, kind, pub, reference), nil
 }
 
 // Protections is the migration since which keys may be in HSMs, and an authority may insist on it.
@@ -199,13 +212,16 @@ type KeyPlace struct {
 	Holder Protection
 	// Sealed: the holder has only the key by which this one is encrypted.
 	Sealed bool
+	// Shredded: the key was sealed in the state, and its tenant was shredded.
+	Shredded bool
 }
 
 // PlaceOf a key by its name; sql.ErrNoRows without one.
 func PlaceOf(ctx context.Context, q state.Querier, name string) (p KeyPlace, err error) {
 	var kind, alg string
 	var size int
-	err = q.QueryRowContext(ctx, `SELECT kind, algorithm, length(sealed) FROM keys WHERE name = ?`, name).Scan(&kind, &alg, &size)
+	err = q.QueryRowContext(ctx, `SELECT kind, algorithm, length(sealed), dek IN (SELECT id FROM deks WHERE state = 'shredded')
+		FROM keys WHERE name = ?`, name).Scan(&kind, &alg, &size, &p.Shredded)
 	p.Algorithm, p.Holder = algorithm.Key(alg), KeyInfo{Kind: kind}.Protection()
 	p.Sealed = p.Holder != "" && size > idSize
 	return p, err

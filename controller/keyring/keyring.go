@@ -59,6 +59,8 @@ type Keyring struct {
 	recipient string
 	// holders of keys that are not in the state, by kind.
 	holders map[string]Holder
+	// uses is nil where nothing can be recorded: offline, and in a trial restore.
+	uses UseLog
 	// unsealing keeps an older look at the state from replacing a newer one.
 	unsealing sync.Mutex
 
@@ -248,6 +250,9 @@ func (k *Keyring) dek(ctx context.Context, id string) (dek, error) {
 	if ok {
 		return d, nil
 	}
+	if err := k.checkShredded(ctx, id); err != nil {
+		return dek{}, err
+	}
 	if err := k.Unseal(ctx); err != nil {
 		return dek{}, err
 	}
@@ -283,8 +288,11 @@ func (k *Keyring) CreateKey(ctx context.Context, name string, alg algorithm.Key,
 	return k.keep(ctx, name, key, actor, "new signing key")
 }
 
-// ImportKey takes in a software key that was made elsewhere, under a name that was never used.
+// ImportKey takes in a key that was made elsewhere, under a name that was never used: a software key, or one from FindKey.
 func (k *Keyring) ImportKey(ctx context.Context, name string, key crypto.Signer, actor string) (KeyInfo, error) {
+	if h, ok := key.(*held); ok {
+		return k.hold(ctx, k.newHeld(name, h.kind, h.public, h.reference), actor, "signing key of an imported CA, held by "+h.kind)
+	}
 	return k.keep(ctx, name, key, actor, "signing key of an imported CA")
 }
 
@@ -300,7 +308,7 @@ func (k *Keyring) CopyKey(ctx context.Context, from, name, actor string) (KeyInf
 	case *software:
 		return k.keep(ctx, name, key.Signer, actor, reason)
 	case *held:
-		return k.hold(ctx, &held{name: name, kind: key.kind, public: key.public, reference: key.reference, Holder: key.Holder}, actor, reason)
+		return k.hold(ctx, k.newHeld(name, key.kind, key.public, key.reference), actor, reason)
 	}
 	return KeyInfo{}, fault.New(fault.Internal, "key-kind", "key %s is of a kind that cannot be recorded again", from)
 }
@@ -386,7 +394,7 @@ func (k *Keyring) Signer(ctx context.Context, name string) (Signer, error) {
 	if kind == kindSoftware {
 		id, _, err := split(blob)
 		if _, stays := k.deks[id]; err != nil || !stays { // shredded while it was opened
-			return nil, unsealable(name)
+			return nil, wasShredded(scopeOf(name))
 		}
 	}
 	k.signers[name] = s

@@ -25,6 +25,22 @@ func scopeOf(name string) string {
 
 const shredded = "shredded"
 
+func wasShredded(scope string) error {
+	return fault.New(fault.Refused, "shredded", "the data encryption key of %s was shredded, so the keys that it encrypted are destroyed", scope).
+		Do("use another tenant; `csm audit search` shows who shredded it, and why")
+}
+
+// checkShredded tells a data encryption key that was destroyed on purpose from one that is damaged.
+func (k *Keyring) checkShredded(ctx context.Context, id string) error {
+	return k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		scopes, err := state.Collect(ctx, q, state.Text, `SELECT zone FROM deks WHERE id = ? AND state = 'shredded'`, id)
+		if err != nil || len(scopes) == 0 {
+			return err
+		}
+		return wasShredded(scopes[0])
+	})
+}
+
 // DataKey is one data encryption key.
 type DataKey struct {
 	ID string
@@ -86,7 +102,7 @@ func (k *Keyring) activeFor(ctx context.Context, scope string) (string, dek, err
 	case last == "active":
 		return k.active(ctx, scope)
 	case last == shredded:
-		return "", dek{}, fault.New(fault.Refused, "shredded", "the data encryption key of %s was shredded", scope).Do("use another tenant")
+		return "", dek{}, wasShredded(scope)
 	case !known:
 		return k.active(ctx, "")
 	}

@@ -50,6 +50,8 @@ type Server struct {
 	// tokens are the HSMs of this controller, and peers the way to those of others.
 	tokens *hsm.Tokens
 	peers  *hsmapi.Peers
+	// uses records what the tokens and Vault do.
+	uses *uses.Recorder
 	// vault is nil without one.
 	vault *vault.Client
 	// ring is the keyring once there is one, and keeper looks after the key that opens it: other controllers may ask before.
@@ -121,11 +123,13 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 	if s.tokens, err = hsm.New(s.cfg.HSM, s.log); err != nil {
 		return err
 	}
+	s.tokens.RememberPINs(s.cfg.DataDir)
+	s.tokens.KnowKeys(func(ctx context.Context) ([]keyring.HeldKey, error) { return keyring.HeldKeys(ctx, store, keyring.HSM) })
 	s.drill = &drill.Member{Name: s.in.Name, Store: store, Simulator: &simulate.Simulator{}}
 	s.tokens.Drill(s.drill.Simulator.TokenLost)
 	ccfg.Drill, ccfg.Clock = s.drill.Simulator, s.drill.Simulator.Clock()
 	ccfg.Services = func(r grpc.ServiceRegistrar) {
-		clusterv1.RegisterHSMServiceServer(r, hsmapi.Service{Tokens: s.tokens, Open: s.unsealed})
+		clusterv1.RegisterHSMServiceServer(r, hsmapi.Service{Tokens: s.tokens, Open: s.unsealed, Uses: func() keyring.UseLog { return s.uses }})
 		clusterv1.RegisterUnsealServiceServer(r, keyringapi.Service{Keeper: s.keeper.Load})
 		clusterv1.RegisterDrillServiceServer(r, s.drill)
 	}
@@ -140,9 +144,12 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 	defer node.Close()
 	s.dom = assemble(s.cfg, s.in, kek, store, node)
 	s.dom.issuance.Report(s.log)
+	s.uses = uses.NewRecorder(s.in.Name, node, clockwork.NewRealClock())
+	s.tokens.Observe(s.uses.Note)
+	s.dom.keyring.LogUses(s.uses)
 	s.dom.keyring.Use(keyring.HSM, s.tokens)
 	if s.vault != nil {
-		s.dom.keyring.Use(keyring.Vault, newVaultKeys(s.vault))
+		s.dom.keyring.Use(keyring.Vault, s.uses.VaultKeys(newVaultKeys(s.vault)))
 	}
 	s.peers = hsmapi.NewPeers(s.in.Name, s.cfg.Region, node)
 	s.tokens.Reach(s.peers)
@@ -295,7 +302,7 @@ func (s *Server) restDeps() rest.Deps {
 func (s *Server) services() Services {
 	return Services{Drills: s.drills(), Vault: s.vault, Region: s.cfg.Region, Store: s.dom.store, Members: quorum{s.dom.node, s}, Authorities: s.dom.authorities, Ledger: s.dom.ledger, Issuance: s.dom.issuance, Rules: s.dom.rules, Handout: s.dom.handout,
 		Fleet: s.dom.fleet, Joining: s.dom.joining, Rollouts: s.dom.rollouts, Rotations: s.dom.rotations, SystemCA: s.dom.systemCA, People: s.dom.people, Grace: s.dom.grace, Backups: s.copies,
-		Keyring: s.dom.keyring, Keeper: s.keeper.Load(), Dialer: s.dom.node, Tokens: s.tokens, Peers: s.peers, Uses: uses.NewRecorder(s.in.Name, s.dom.node, clockwork.NewRealClock()),
+		Keyring: s.dom.keyring, Keeper: s.keeper.Load(), Dialer: s.dom.node, Tokens: s.tokens, Peers: s.peers, Uses: s.uses,
 		Unsealed: s.dom.keyring.Unsealed, Stopping: s.drain.stopping, AfterApprove: s.approved, Logger: s.log}
 }
 

@@ -103,7 +103,7 @@ func (c *Config) sealer(s FurtherSeal, v *vault.Client) (keyring.Sealer, error) 
 	case keyring.KindCustodians:
 		return &keyring.CustodianSealer{}, nil
 	case "pkcs11":
-		return hsm.Sealer{Token: *c.sealToken(s.Name), Log: slog.New(slog.DiscardHandler)}, nil // its faults say all
+		return hsm.Sealer{Token: *c.sealToken(s.Name), Dir: c.DataDir, Log: slog.New(slog.DiscardHandler)}, nil // its faults say all
 	}
 	return keyring.NewSealer(keyring.SealConfig{Type: s.Type, Path: s.Path, Name: s.Name})
 }

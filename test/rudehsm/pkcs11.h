@@ -10,8 +10,22 @@ typedef void (*callback)(void);
 enum {
 	CKR_OK = 0x00,
 	CKR_ARGUMENTS_BAD = 0x07,
+	CKR_MECHANISM_PARAM_INVALID = 0x71,
 	CKR_SESSION_COUNT = 0xB1,
 	CKR_LIBRARY_LOAD_FAILED = 0x1B7,
+};
+
+enum { CKM_AES_GCM = 0x1087 };
+
+// CK_MECHANISM, and the beginning of CK_GCM_PARAMS.
+struct mechanism {
+	word type;
+	void *parameter;
+	word parameter_length;
+};
+struct gcm {
+	unsigned char *iv;
+	word iv_length;
 };
 
 // All functions in the order of CK_FUNCTION_LIST, with their parameters and the arguments that pass them on.
@@ -46,7 +60,7 @@ enum {
 	SESSION(C_FindObjectsInit, (word session, void *a, word b), (session, a, b)) \
 	SESSION(C_FindObjects, (word session, void *a, word b, void *c), (session, a, b, c)) \
 	SESSION(C_FindObjectsFinal, (word session), (session)) \
-	SESSION(C_EncryptInit, (word session, void *a, word b), (session, a, b)) \
+	OWN(C_EncryptInit, (word session, void *a, word b), (session, a, b)) \
 	SESSION(C_Encrypt, (word session, void *a, word b, void *c, void *d), (session, a, b, c, d)) \
 	SESSION(C_EncryptUpdate, (word session, void *a, word b, void *c, void *d), (session, a, b, c, d)) \
 	SESSION(C_EncryptFinal, (word session, void *a, void *b), (session, a, b)) \

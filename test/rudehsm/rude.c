@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 #include <time.h>
 
 // real is set once, before the client knows any function that reads it.
@@ -103,6 +104,28 @@ word C_Sign(word session, void *data, word data_length, void *signature, void *l
 	word answer = v.answered ? v.answer : real->C_Sign(session, data, data_length, signature, length);
 	if (v.garble && answer == CKR_OK && *(word *)length > 0)
 		((unsigned char *)signature)[*(word *)length - 1] ^= 1;
+	sessions_end(session);
+	return answer;
+}
+
+// choose_iv does what AWS CloudHSM documents for AES-GCM: it takes only an IV of zeros, and overwrites it.
+static word choose_iv(struct mechanism *m)
+{
+	if (m->type != CKM_AES_GCM)
+		return CKR_OK;
+	struct gcm *p = m->parameter;
+	for (word i = 0; i < p->iv_length; i++)
+		if (p->iv[i] != 0)
+			return CKR_MECHANISM_PARAM_INVALID;
+	return getrandom(p->iv, p->iv_length, 0) < 0 ? CKR_ARGUMENTS_BAD : CKR_OK;
+}
+
+word C_EncryptInit(word session, void *mechanism, word key)
+{
+	struct verdict v = begin(F_C_EncryptInit, session, false);
+	word answer = v.answered ? v.answer : v.own_iv ? choose_iv(mechanism) : CKR_OK;
+	if (!v.answered && answer == CKR_OK)
+		answer = real->C_EncryptInit(session, mechanism, key);
 	sessions_end(session);
 	return answer;
 }

@@ -11,9 +11,9 @@
 #define MOST_RULES 64
 #define BLANKS " \t\r\n"
 
-enum action { RETURN, DELAY, HANG, CRASH, GARBLE, LOGOUT, ACTIONS };
+enum action { RETURN, DELAY, HANG, CRASH, GARBLE, OWN_IV, LOGOUT, ACTIONS };
 
-static const char *const actions[ACTIONS] = {"return", "delay", "hang", "crash", "garble", "logout"};
+static const char *const actions[ACTIONS] = {"return", "delay", "hang", "crash", "garble", "own-iv", "logout"};
 
 static const char *const functions[FUNCTIONS] = {
 #define NAME(name, parameters, arguments) #name,
@@ -103,7 +103,7 @@ static bool takes_session(unsigned f)
 // possible tells whether an action makes sense for a function.
 static bool possible(enum action a, unsigned f)
 {
-	return (a != GARBLE || f == F_C_Sign) && (a != LOGOUT || takes_session(f));
+	return (a != GARBLE || f == F_C_Sign) && (a != OWN_IV || f == F_C_EncryptInit) && (a != LOGOUT || takes_session(f));
 }
 
 static bool concerns(const struct rule *r, unsigned f)
@@ -207,6 +207,7 @@ struct verdict rules_judge(enum function f, bool gives_signature)
 		v.hang |= r->action == HANG;
 		v.crash |= r->action == CRASH;
 		v.logout |= r->action == LOGOUT;
+		v.own_iv |= r->action == OWN_IV;
 		v.garble |= r->action == GARBLE;
 		if (r->action == RETURN && !v.answered) {
 			v.answered = true;

@@ -10,7 +10,7 @@
 // What the rules say about one call.
 struct verdict {
 	word delay; // milliseconds
-	bool hang, crash, logout, garble;
+	bool hang, crash, logout, garble, own_iv;
 	bool answered; // the real module is not called
 	word answer;
 	word sessions; // most open sessions of a token, or UNLIMITED

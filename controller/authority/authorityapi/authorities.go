@@ -67,6 +67,7 @@ type Issuer struct {
 type Key struct {
 	Algorithm string `json:"algorithm"`
 	Place     string `json:"place" enum:"hsm,vault,sealed-by-hsm,sealed-by-vault,state" doc:"hsm, vault: the key never leaves them; sealed-by-…: it stands in the state, encrypted by a key that never leaves them; state: encrypted by the keys of the controllers"`
+	Shredded  bool   `json:"shredded,omitempty" doc:"the key was destroyed when its tenant was shredded"`
 }
 
 func keysOf(i authority.Issuer) []Key {
@@ -76,7 +77,7 @@ func keysOf(i authority.Issuer) []Key {
 		if p.Sealed {
 			place = "sealed-by-" + place
 		}
-		out = append(out, Key{Algorithm: string(p.Algorithm), Place: place})
+		out = append(out, Key{Algorithm: string(p.Algorithm), Place: place, Shredded: p.Shredded})
 	}
 	return out
 }

@@ -44,6 +44,9 @@ func caList(a *cli.App) *cobra.Command {
 					regions = append(regions, is.Region)
 				}
 			}
+			if i.Shredded() {
+				i.State = "shredded"
+			}
 			t.Add(resource.Last(i.Name), i.State, signing(i), i.KeyProtection, strings.Join(regions, ","), s.Ago(root.NotAfter), root.SHA256, s.Ago(i.CreateTime))
 		}
 		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
@@ -71,6 +74,9 @@ func issuerTable(s *cli.Session, is []view.Issuer) *ui.Table {
 func keysOf(i view.Issuer) string {
 	var out []string
 	for _, k := range i.Keys {
+		if k.Shredded {
+			k.Place = "shredded"
+		}
 		out = append(out, k.Algorithm+" ("+k.Place+")")
 	}
 	return strings.Join(out, ", ")

@@ -165,7 +165,27 @@ type Issuer struct {
 	NotAfter, CreateTime                                            time.Time
 	Shards                                                          int
 	BaseURLs                                                        []string
-	Keys                                                            []struct{ Algorithm, Place string }
+	Keys                                                            []IssuerKey
+}
+
+// IssuerKey is a private key of an issuer.
+type IssuerKey struct {
+	Algorithm, Place string
+	Shredded         bool
+}
+
+// Shredded reports whether the issuer's keys were destroyed.
+func (i Issuer) Shredded() bool { return len(i.Keys) > 0 && i.Keys[0].Shredded }
+
+// Shredded reports whether keys of the authority were destroyed, and none is left.
+func (a Authority) Shredded() (shredded bool) {
+	for _, i := range a.Issuers {
+		if len(i.Keys) > 0 && !i.Shredded() {
+			return false
+		}
+		shredded = shredded || i.Shredded()
+	}
+	return shredded
 }
 
 // WorstStore sums the stores of a node up: the state that needs most care, and the nearest end.

@@ -28,8 +28,7 @@ func Feature(d Deps) feature.Feature {
 	f := feature.Feature{Routes: d.routes}
 	if d.Tokens != nil { // the OpenAPI document is made without
 		f.Metrics = []feature.Metrics{d.metrics()}
-		d.Tokens.Observe(d.Recorder.Note)
-		f.Loops = []feature.Loop{{Name: "keep the HSM tokens open", Run: d.Tokens.Run}, {Name: "record the operations of HSMs", Run: d.Recorder.Run}}
+		f.Loops = []feature.Loop{{Name: "keep the HSM tokens open", Run: d.Tokens.Run}, {Name: "record the operations of HSMs and Vault", Run: d.Recorder.Run}}
 	}
 	return f
 }

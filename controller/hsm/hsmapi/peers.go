@@ -42,6 +42,9 @@ func NewPeers(self, region string, m Members) *Peers {
 // askTimeout bounds the answer of one controller; the next one is asked then.
 const askTimeout = 3 * time.Second
 
+// findTimeout bounds a search by one controller, which takes several signatures.
+const findTimeout = 10 * time.Second
+
 // others are the other controllers, first the one that used the key last, then those of this region.
 func (p *Peers) others(ctx context.Context, public []byte) ([]consensus.Member, error) {
 	all, err := p.members.Members(ctx)
@@ -80,6 +83,7 @@ func (p *Peers) Sign(ctx context.Context, r wire.SignRequest) ([]byte, error) {
 		return nil, err
 	}
 	err = fault.New(fault.Unavailable, "no-token", "no other controller")
+	var byToken error // what a token said tells more than that the last controller has none
 	for _, m := range all {
 		c, cerr := p.client(ctx, m.Name)
 		if cerr != nil {
@@ -87,7 +91,8 @@ func (p *Peers) Sign(ctx context.Context, r wire.SignRequest) ([]byte, error) {
 			continue
 		}
 		soon, cancel := context.WithTimeout(ctx, askTimeout)
-		out, cerr := c.HSMSign(soon, &clusterv1.HSMSignRequest{Public: r.Key.Public, Id: r.Key.ID, Digest: r.Digest, Hash: uint32(r.Hash), Pss: r.PSS, Sealed: r.Key.Sealed})
+		out, cerr := c.HSMSign(soon, &clusterv1.HSMSignRequest{Public: r.Key.Public, Id: r.Key.ID, Digest: r.Digest, Hash: uint32(r.Hash), Pss: r.PSS,
+			Sealed: r.Key.Sealed, Purpose: purposeOf(ctx)})
 		cancel()
 		if cerr == nil {
 			p.mu.Lock()
@@ -95,11 +100,47 @@ func (p *Peers) Sign(ctx context.Context, r wire.SignRequest) ([]byte, error) {
 			p.mu.Unlock()
 			return out.GetSignature(), nil
 		}
-		if err = fault.FromGRPC(cerr); ctx.Err() != nil {
+		err = on(m.Name, cerr)
+		if slices.Contains([]string{"hsm-failed", "hsm-refused", "token-failing"}, fault.From(err).Reason) {
+			byToken = err
+		}
+		if ctx.Err() != nil {
 			break
 		}
 	}
-	return nil, err
+	return nil, cmp.Or(byToken, err)
+}
+
+// on names the controller that gave an error.
+func on(controller string, err error) error {
+	f := *fault.From(fault.FromGRPC(err))
+	f.Message = "controller " + controller + ": " + f.Message
+	return &f
+}
+
+// Find implements hsm.Peers. A controller that cannot be asked, like one of an older release, has no such key.
+func (p *Peers) Find(ctx context.Context, uri string, publics [][]byte) (wire.Key, error) {
+	all, err := p.others(ctx, nil)
+	if err != nil {
+		return wire.Key{}, err
+	}
+	var failed error = fault.New(fault.NotFound, "no-such-key", "no other controller has this key")
+	for _, m := range all {
+		c, err := p.client(ctx, m.Name)
+		if err != nil {
+			continue
+		}
+		soon, cancel := context.WithTimeout(ctx, findTimeout)
+		out, err := c.HSMFind(soon, &clusterv1.HSMFindRequest{Uri: uri, Publics: publics, Purpose: purposeOf(ctx)})
+		cancel()
+		if err == nil {
+			return wire.Key{Public: out.GetPublic(), ID: out.GetId()}, nil
+		}
+		if err = on(m.Name, err); fault.HasReason(err, "key-mismatch") || fault.HasReason(err, "hsm-failed") {
+			failed = err
+		}
+	}
+	return wire.Key{}, failed
 }
 
 // Generate implements hsm.Peers.
@@ -120,7 +161,7 @@ func (p *Peers) Generate(ctx context.Context, region string, r wire.GenerateRequ
 		if err != nil {
 			continue
 		}
-		out, err := c.HSMGenerate(ctx, &clusterv1.HSMGenerateRequest{Id: r.ID, Label: r.Label, Algorithm: r.Algorithm})
+		out, err := c.HSMGenerate(ctx, &clusterv1.HSMGenerateRequest{Id: r.ID, Label: r.Label, Algorithm: r.Algorithm, Purpose: purposeOf(ctx)})
 		if err == nil {
 			return wire.Generated{Public: out.GetPublic(), Sealed: out.GetSealed()}, nil
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/hsm"
 	"github.com/cassandra-security-manager/csm/controller/hsm/wire"
+	"github.com/cassandra-security-manager/csm/controller/keyring"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -18,6 +19,8 @@ type Service struct {
 	clusterv1.UnimplementedHSMServiceServer
 	Tokens *hsm.Tokens
 	Open   func() bool
+	// Uses is the record of this controller's tokens. It is called only while Open is true.
+	Uses func() keyring.UseLog
 }
 
 func (s Service) open() error {
@@ -30,7 +33,7 @@ func (s Service) open() error {
 // elsewhere gives a fault that the asking controller understands: what the token said goes along as text.
 func elsewhere(err error) error {
 	p := (*wire.Problem)(nil)
-	if errors.As(err, &p) {
+	if f := (*fault.Error)(nil); !errors.As(err, &f) && errors.As(err, &p) {
 		if p.Class == wire.Refused {
 			return fault.New(fault.Refused, "hsm-refused", "%v", p)
 		}
@@ -44,8 +47,25 @@ func (s Service) HSMSign(ctx context.Context, r *clusterv1.HSMSignRequest) (*clu
 	if err := s.open(); err != nil {
 		return nil, err
 	}
-	sig, err := s.Tokens.SignHere(ctx, wire.SignRequest{Key: wire.Key{Public: r.GetPublic(), ID: r.GetId(), Sealed: r.GetSealed()}, Digest: r.GetDigest(), Hash: uint(r.GetHash()), PSS: r.GetPss()})
-	return &clusterv1.HSMSignResponse{Signature: sig}, elsewhere(err)
+	key := wire.Key{Public: r.GetPublic(), ID: r.GetId(), Sealed: r.GetSealed()}
+	sig, err := s.Tokens.SignHere(withPurpose(ctx, r.GetPurpose()),
+		wire.SignRequest{Key: key, Digest: r.GetDigest(), Hash: uint(r.GetHash()), PSS: r.GetPss()})
+	if err == nil && r.GetPurpose().GetObject() == string(keyring.Certificate) {
+		err = s.Uses().Flush(ctx) // the other controller hands the certificate out, and this one may crash
+	}
+	if err != nil {
+		return nil, elsewhere(err)
+	}
+	return &clusterv1.HSMSignResponse{Signature: sig}, nil
+}
+
+// HSMFind looks for a key in the tokens of this controller.
+func (s Service) HSMFind(ctx context.Context, r *clusterv1.HSMFindRequest) (*clusterv1.HSMFindResponse, error) {
+	if err := s.open(); err != nil {
+		return nil, err
+	}
+	key, err := s.Tokens.FindHere(withPurpose(ctx, r.GetPurpose()), r.GetUri(), r.GetPublics())
+	return &clusterv1.HSMFindResponse{Public: key.Public, Id: key.ID}, err
 }
 
 // HSMGenerate makes a key in a token of this controller.
@@ -53,7 +73,11 @@ func (s Service) HSMGenerate(ctx context.Context, r *clusterv1.HSMGenerateReques
 	if err := s.open(); err != nil {
 		return nil, err
 	}
-	made, err := s.Tokens.GenerateHere(ctx, wire.GenerateRequest{ID: r.GetId(), Label: r.GetLabel(), Algorithm: r.GetAlgorithm()})
+	made, err := s.Tokens.GenerateHere(withPurpose(ctx, r.GetPurpose()),
+		wire.GenerateRequest{ID: r.GetId(), Label: r.GetLabel(), Algorithm: r.GetAlgorithm()})
+	if err == nil {
+		err = s.Uses().Flush(ctx)
+	}
 	return &clusterv1.HSMGenerateResponse{Public: made.Public, Sealed: made.Sealed}, elsewhere(err)
 }
 
@@ -80,6 +104,7 @@ func (s Service) HSMKeys(ctx context.Context, r *clusterv1.HSMKeysRequest) (*clu
 
 // HSMTest has one token sign.
 func (s Service) HSMTest(ctx context.Context, r *clusterv1.HSMTestRequest) (*clusterv1.HSMTestResponse, error) {
+	ctx = withPurpose(ctx, r.GetPurpose())
 	m, err := s.Tokens.Test(ctx, r.GetToken(), int(min(r.GetWorkers(), 256)), min(time.Duration(r.GetDurationMs())*time.Millisecond, testAtMost))
 	if err == nil && m.Signatures == 0 {
 		err = m.Err

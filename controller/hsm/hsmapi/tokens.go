@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Token is one token of an HSM, as its controller sees it now.
@@ -56,15 +57,31 @@ type TokenKey struct {
 	Extractable bool   `json:"extractable" doc:"true: it can leave the token; CSM makes no such key"`
 }
 
-// TokenOperation is one thing that a token did. What it signed is not recorded.
+// TokenOperation is one thing that a token, or Vault, did with a key of a CA.
 type TokenOperation struct {
 	Time      time.Time `json:"time"`
-	Operation string    `json:"operation" doc:"sign, generate, test, or share N: a custodian handed in a share of the PIN"`
-	Actor     string    `json:"actor,omitempty" doc:"where a person did it"`
+	Operation string    `json:"operation" doc:"sign, generate, find, test, or share N: a custodian handed in a share of the PIN"`
+	Actor     string    `json:"actor,omitempty" doc:"the person or agent that asked; system: CSM by itself"`
+	Authority string    `json:"authority,omitempty" doc:"name of the authority that the key belongs to"`
+	Issuer    string    `json:"issuer,omitempty" doc:"name of the CA that the key belongs to"`
+	Object    string    `json:"object,omitempty" doc:"what was signed: certificate, crl, ocsp-signer or request"`
+	Serial    string    `json:"serial,omitempty" doc:"serial number of the certificate, in hex"`
 	Key       string    `json:"key,omitempty" doc:"SHA-256 of the public key"`
 	Mechanism string    `json:"mechanism,omitempty" doc:"software: the token holds only the key by which this one is encrypted"`
 	Took      float64   `json:"tookMs"`
 	Problem   string    `json:"problem,omitempty" doc:"empty when it succeeded"`
+}
+
+func operationOf(u uses.Use) TokenOperation {
+	o := TokenOperation{Time: u.Time, Operation: u.Operation, Actor: u.Actor, Object: string(u.Object), Serial: u.Serial,
+		Key: u.KeySHA256, Mechanism: u.Mechanism, Took: float64(u.Took.Microseconds()) / 1000, Problem: u.Problem}
+	if authority := resource.Segment(u.Key, "authorities"); authority != "" {
+		o.Authority = resource.Authority(resource.Segment(u.Key, "tenants"), authority)
+	}
+	if issuer := resource.Segment(u.Key, "issuers"); issuer != "" {
+		o.Issuer = resource.Issuer(o.Authority, issuer)
+	}
+	return o
 }
 
 // Activation says how far the custodians are.
@@ -136,7 +153,7 @@ func (s *api) tokens() {
 // tokenContent serves what a token holds, and what it did.
 func (s *api) tokenContent(base string, tags []string) {
 	rest.Handle(s.API, huma.Operation{OperationID: "listTokenOperations", Method: http.MethodGet, Path: base + "/{token}/operations", Tags: tags,
-		Summary: "List the last operations of a token, the newest first; they are kept for 90 days"}, "token:get",
+		Summary: "List the operations of the last 90 days, the newest first: of a token, or of Vault under the name vault"}, "token:get",
 		func(ctx context.Context, in *struct {
 			TokenPath
 			rest.Read
@@ -147,7 +164,7 @@ func (s *api) tokenContent(base string, tags []string) {
 			return out, s.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
 				all, err := uses.List(ctx, q, in.Token, in.Limit)
 				for _, u := range all {
-					out.Body.Items = append(out.Body.Items, TokenOperation{Time: u.Time, Operation: u.Operation, Actor: u.Actor, Key: u.Key, Mechanism: u.Mechanism, Took: float64(u.Took.Microseconds()) / 1000, Problem: u.Problem})
+					out.Body.Items = append(out.Body.Items, operationOf(u))
 				}
 				return err
 			})
@@ -188,7 +205,7 @@ func (s *api) tokenContent(base string, tags []string) {
 // tokenWork has a token do something.
 func (s *api) tokenWork(base string, tags []string) {
 	rest.Handle(s.API, huma.Operation{OperationID: "testToken", Method: http.MethodPost, Path: base + "/{token}:test", Tags: tags,
-		Summary: "Have a token sign a test text, once or for some time, and verify it"}, "token:test",
+		Summary: "Have a token sign a test text with a key of CSM, once or for some time, and verify it"}, "token:test",
 		func(ctx context.Context, in *struct {
 			TokenPath
 			Body struct {
@@ -204,7 +221,8 @@ func (s *api) tokenWork(base string, tags []string) {
 			if err != nil {
 				return nil, err
 			}
-			r, err := c.HSMTest(ctx, &clusterv1.HSMTestRequest{Token: token, Workers: uint32(in.Body.Workers), DurationMs: last.Milliseconds()})
+			r, err := c.HSMTest(ctx, &clusterv1.HSMTestRequest{Token: token, Workers: uint32(in.Body.Workers), DurationMs: last.Milliseconds(),
+				Purpose: &clusterv1.KeyPurpose{Actor: rest.Actor(ctx)}})
 			if err != nil {
 				return nil, fault.FromGRPC(err)
 			}

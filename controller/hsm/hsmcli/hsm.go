@@ -4,7 +4,6 @@ package hsmcli
 import (
 	"encoding/json"
 	"fmt"
-	"net/url"
 	"path/filepath"
 	"strings"
 	"time"
@@ -93,34 +92,6 @@ func keys(a *cli.App) *cobra.Command {
 	})
 }
 
-func operations(a *cli.App) *cobra.Command {
-	var limit int
-	c := &cobra.Command{Use: "operations TOKEN", Short: "List what a token did in the last 90 days, the newest first", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(names(a)),
-		Long: "Each signature and each new key is recorded with key, mechanism, time and result, never what was signed.", Example: "  csm hsm operations csm1.rack-a --limit 1000"}
-	c.Flags().IntVar(&limit, "limit", 100, "how many, at most 10000")
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		ans, err := s.Get(path(args[0])+"/operations", url.Values{"limit": {fmt.Sprint(limit)}})
-		if err != nil {
-			return err
-		}
-		var v struct {
-			Items []struct {
-				Time                                      time.Time
-				Operation, Key, Mechanism, Problem, Actor string
-				TookMs                                    float64
-			}
-		}
-		if err := cli.Decode(ans.Body, &v); err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "TIME"}, {Name: "OPERATION"}, {Name: "KEY"}, {Name: "MECHANISM"}, {Name: "MS", Right: true}, {Name: "BY"}, {Name: "PROBLEM"}}}
-		for _, o := range v.Items {
-			t.Add(s.At(o.Time), o.Operation, cli.Finger(o.Key), o.Mechanism, fmt.Sprintf("%.1f", o.TookMs), o.Actor, o.Problem)
-		}
-		return s.Print(ui.View{Object: ans.Body, Table: t})
-	})
-}
-
 func measure(s *cli.Session, token string, body map[string]any) error {
 	ans, err := s.Post(path(token)+":test", body)
 	if err != nil {
@@ -140,7 +111,9 @@ func measure(s *cli.Session, token string, body map[string]any) error {
 }
 
 func test(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "test TOKEN", Short: "Have a token sign a test text, and verify the signature", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(names(a)), Example: "  csm hsm test csm1.rack-a"}
+	c := &cobra.Command{Use: "test TOKEN", Short: "Have a token sign a test text, and verify the signature", Args: cobra.ExactArgs(1),
+		Long:              "The token signs with the key of a CA of CSM, and the test fails if it holds none. Keys of other programs are not used.",
+		ValidArgsFunction: a.CompleteWith(names(a)), Example: "  csm hsm test csm1.rack-a"}
 	return a.Run(c, func(s *cli.Session, args []string) error { return measure(s, args[0], map[string]any{}) })
 }
 
@@ -159,8 +132,8 @@ func bench(a *cli.App) *cobra.Command {
 func activate(a *cli.App) *cobra.Command {
 	var file string
 	c := &cobra.Command{Use: "activate TOKEN", Short: "Open a locked token: hand in your share of its PIN, or try the configured PIN once more", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(names(a)),
-		Long: "A wrong PIN is tried once, because tokens lock themselves. A changed PIN file is noticed without this command. Where custodians hold the\n" +
-			"PIN, each of them logs in and hands in his own share, all within 15 minutes.", Example: "  csm hsm activate csm1.rack-a --share share-2.txt\n  csm hsm activate csm1.rack-a"}
+		Long: "A wrong PIN is tried once, also across restarts, because tokens lock themselves. A changed PIN file is noticed without this\n" +
+			"command. Where custodians hold the PIN, each of them logs in and hands in one share, all within 15 minutes.", Example: "  csm hsm activate csm1.rack-a --share share-2.txt\n  csm hsm activate csm1.rack-a"}
 	c.Flags().StringVar(&file, "share", "", "file with your share, - for stdin")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		body, note := map[string]any{}, "the configured PIN is tried once more; see `csm hsm list`"

@@ -4,6 +4,7 @@ package module
 
 import (
 	"crypto/elliptic"
+	"slices"
 
 	"github.com/miekg/pkcs11"
 
@@ -69,8 +70,16 @@ func (t *token) pair(s pkcs11.SessionHandle, r wire.GenerateRequest) (pkcs11.Obj
 		pkcs11.NewAttribute(pkcs11.CKA_SENSITIVE, true), pkcs11.NewAttribute(pkcs11.CKA_EXTRACTABLE, false),
 		pkcs11.NewAttribute(pkcs11.CKA_LABEL, r.Label), pkcs11.NewAttribute(pkcs11.CKA_ID, r.ID),
 	}
-	pub, priv, err := t.ctx.GenerateKeyPair(s, []*pkcs11.Mechanism{pkcs11.NewMechanism(mech, nil)},
-		amended(public, t.request.Public), amended(private, t.request.Private))
+	public, private = amended(public, t.request.Public), amended(private, t.request.Private)
+	deniedPublic, deniedPrivate := denied(unusedByPublic, t.request.Public), denied(unusedByPrivate, t.request.Private)
+	mechanism := []*pkcs11.Mechanism{pkcs11.NewMechanism(mech, nil)}
+	pub, priv, err := t.ctx.GenerateKeyPair(s, mechanism, slices.Concat(public, deniedPublic), slices.Concat(private, deniedPrivate))
+	if templateRefused(err) {
+		if pub, priv, err = t.ctx.GenerateKeyPair(s, mechanism, public, private); err == nil {
+			t.deny(s, pub, deniedPublic)
+			t.deny(s, priv, deniedPrivate)
+		}
+	}
 	if err != nil {
 		return 0, problem("C_GenerateKeyPair", err)
 	}

@@ -11,6 +11,7 @@ import (
 	"crypto/x509"
 	"encoding/asn1"
 	"math/big"
+	"slices"
 	"strings"
 
 	"github.com/miekg/pkcs11"
@@ -29,41 +30,63 @@ func (t *token) private(s pkcs11.SessionHandle, k wire.Key, public crypto.Public
 	if ok {
 		return known.handle, nil
 	}
-	ids := [][]byte{k.ID}
-	others, p := t.idsOf(s, public)
+	candidates, p := t.candidates(s, k.ID, public)
 	if p != nil {
 		return 0, p
 	}
-	for _, id := range others {
-		if !bytes.Equal(id, k.ID) {
-			ids = append(ids, id)
-		}
+	h, p := t.proven(s, candidates, public)
+	if p != nil {
+		return 0, p
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.logins == logins {
+		t.keys[string(k.Public)] = key{handle: h, public: public}
+	}
+	return h, nil
+}
+
+// candidates are the private keys that have this id, or the id of an equal public key in the token.
+func (t *token) candidates(s pkcs11.SessionHandle, id []byte, public crypto.PublicKey) (out []pkcs11.ObjectHandle, _ *wire.Problem) {
+	ids, p := t.idsOf(s, public)
+	if p != nil {
+		return nil, p
+	}
+	ids = slices.DeleteFunc(ids, func(other []byte) bool { return bytes.Equal(other, id) })
+	if len(id) > 0 {
+		ids = slices.Insert(ids, 0, id)
 	}
 	for _, id := range ids {
-		if len(id) == 0 {
-			continue
-		}
-		found, p := t.search(s, maxTwins, pkcs11.NewAttribute(pkcs11.CKA_CLASS, pkcs11.CKO_PRIVATE_KEY), keyType(public), pkcs11.NewAttribute(pkcs11.CKA_ID, id))
+		found, p := t.search(s, maxTwins, privateClass, keyType(public), pkcs11.NewAttribute(pkcs11.CKA_ID, id))
 		if p != nil {
+			return nil, p
+		}
+		out = append(out, found...)
+	}
+	if len(out) == 0 && isDigestID(id) {
+		return t.byDigestID(s, id, public)
+	}
+	return out, nil
+}
+
+// proven is the first candidate that signs for the public key. If none does, a refusal says more than "missing".
+func (t *token) proven(s pkcs11.SessionHandle, candidates []pkcs11.ObjectHandle, public crypto.PublicKey) (pkcs11.ObjectHandle, *wire.Problem) {
+	why := &wire.Problem{Class: wire.Missing, Text: "the token does not hold this key"}
+	for _, h := range candidates {
+		switch same, p := t.proves(s, h, public); {
+		case same:
+			return h, nil
+		case p == nil:
+		case p.Class == wire.Refused:
+			why = p
+		default:
 			return 0, p
 		}
-		for _, h := range found {
-			same, p := t.proves(s, h, public)
-			if p != nil && p.Class != wire.Refused {
-				return 0, p
-			}
-			if same {
-				t.mu.Lock()
-				if t.logins == logins {
-					t.keys[string(k.Public)] = key{handle: h, public: public}
-				}
-				t.mu.Unlock()
-				return h, nil
-			}
-		}
 	}
-	return 0, &wire.Problem{Class: wire.Missing, Text: "the token does not hold this key"}
+	return 0, why
 }
+
+var privateClass = pkcs11.NewAttribute(pkcs11.CKA_CLASS, pkcs11.CKO_PRIVATE_KEY)
 
 // maxTwins bounds the keys of one id that are tried.
 const maxTwins = 16
@@ -104,9 +127,12 @@ func (t *token) idsOf(s pkcs11.SessionHandle, public crypto.PublicKey) (ids [][]
 			return nil, p
 		}
 		for _, h := range found {
-			a, err := t.ctx.GetAttributeValue(s, h, []*pkcs11.Attribute{pkcs11.NewAttribute(pkcs11.CKA_ID, nil)})
-			if err == nil && len(a) == 1 && len(a[0].Value) > 0 {
-				ids = append(ids, a[0].Value)
+			id, p := t.attribute(s, h, pkcs11.CKA_ID)
+			if p != nil {
+				return nil, p
+			}
+			if len(id) > 0 {
+				ids = append(ids, id)
 			}
 		}
 	}
@@ -184,6 +210,18 @@ func (t *token) describe(s pkcs11.SessionHandle, h pkcs11.ObjectHandle) (d wire.
 }
 
 func yes(a *pkcs11.Attribute) bool { return len(a.Value) > 0 && a.Value[0] != 0 }
+
+// attribute is the value of one attribute; empty if the object does not have it or does not show it.
+func (t *token) attribute(s pkcs11.SessionHandle, h pkcs11.ObjectHandle, typ uint) ([]byte, *wire.Problem) {
+	a, err := t.ctx.GetAttributeValue(s, h, []*pkcs11.Attribute{pkcs11.NewAttribute(typ, nil)})
+	if err != nil && wire.ClassOf(codeOf(err)) != wire.Refused {
+		return nil, problem("C_GetAttributeValue", err)
+	}
+	if len(a) == 0 {
+		return nil, nil
+	}
+	return a[0].Value, nil
+}
 
 // attributes are those that the object has. They are asked for one by one: a token answers a list with one unknown attribute by an error.
 func (t *token) attributes(s pkcs11.SessionHandle, h pkcs11.ObjectHandle, types ...uint) (out []*pkcs11.Attribute) {

@@ -41,7 +41,13 @@ func (t *token) secretKey(s pkcs11.SessionHandle, r wire.SealRequest, create boo
 	if len(r.ID) > 0 {
 		template = append(template, name)
 	}
-	h, err := t.ctx.GenerateKey(s, []*pkcs11.Mechanism{pkcs11.NewMechanism(pkcs11.CKM_AES_KEY_GEN, nil)}, template)
+	mechanism, unused := []*pkcs11.Mechanism{pkcs11.NewMechanism(pkcs11.CKM_AES_KEY_GEN, nil)}, denied(unusedBySecret, nil)
+	h, err := t.ctx.GenerateKey(s, mechanism, slices.Concat(template, unused))
+	if templateRefused(err) {
+		if h, err = t.ctx.GenerateKey(s, mechanism, template); err == nil {
+			t.deny(s, h, unused)
+		}
+	}
 	if err != nil {
 		return 0, problem("C_GenerateKey", err)
 	}
@@ -84,7 +90,9 @@ func (t *token) seal(r wire.SealRequest) (out []byte, p *wire.Problem) {
 			return p
 		}
 		iv := make([]byte, ivSize)
-		_, _ = rand.Read(iv) // never fails (crypto/rand, Go 1.24)
+		if !t.request.TokenMakesIV {
+			_, _ = rand.Read(iv) // never fails (crypto/rand, Go 1.24)
+		}
 		c := t.cipher(iv, r.Bound)
 		defer c.free()
 		if err := t.ctx.EncryptInit(s, []*pkcs11.Mechanism{c.Mechanism}, key); err != nil {
@@ -101,6 +109,10 @@ func (t *token) seal(r wire.SealRequest) (out []byte, p *wire.Problem) {
 		}
 		if used := c.gcm.IV(); len(used) == ivSize { // some HSMs choose it themselves
 			iv = used
+		}
+		if bytes.Equal(iv, make([]byte, ivSize)) { // a repeated IV gives away the plaintext (NIST SP 800-38D, appendix A)
+			out = nil
+			return refused("the token chose no IV for AES-GCM: use a profile without token_makes_iv")
 		}
 		out = append(iv, sealed...)
 		return nil
@@ -128,7 +140,8 @@ func (t *token) open(r wire.SealRequest) (out []byte, p *wire.Problem) {
 		plain, err := t.ctx.Decrypt(s, sealed)
 		if err != nil {
 			p := problem("C_Decrypt", err)
-			if p.Code == wire.GeneralError || p.Code == wire.EncryptedDataInvalid { // SoftHSM says the former of changed bytes
+			// SoftHSM answers changed bytes with CKR_GENERAL_ERROR.
+			if p.Code == wire.GeneralError || p.Code == wire.EncryptedDataInvalid || p.Code == wire.EncryptedDataLenRange {
 				p.Class, p.Text = wire.Refused, sealedElsewhere
 			}
 			return p

@@ -84,6 +84,14 @@ func (s *Service) Generate(r wire.GenerateRequest, out *wire.Generated) error {
 	return nil
 }
 
+// Find looks for a private key that another program made.
+func (s *Service) Find(r wire.FindRequest, out *wire.Found) error {
+	if out.Problem = closed; s.current() != nil {
+		out.Key, out.Problem = s.current().find(r)
+	}
+	return nil
+}
+
 // Seal encrypts a small secret by an AES key that is made at the first time.
 func (s *Service) Seal(r wire.SealRequest, out *wire.Sealed) error {
 	if out.Problem = closed; s.current() != nil {

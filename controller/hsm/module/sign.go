@@ -150,14 +150,18 @@ func (t *token) check(s pkcs11.SessionHandle) *wire.Problem {
 	}
 	t.mu.Unlock()
 	if k.public == nil || k.opened != nil {
-		if _, err := t.ctx.GenerateRandom(s, 16); err != nil {
+		if _, err := t.ctx.GenerateRandom(s, 16); err != nil && wire.ClassOf(codeOf(err)) != wire.Refused {
 			return problem("C_GenerateRandom", err)
 		}
-		return nil
+		return t.present()
 	}
 	same, p := t.proves(s, k.handle, k.public)
-	if p == nil && !same {
+	switch {
+	case p == nil && !same:
 		return &wire.Problem{Function: "C_Sign", Code: wire.GeneralError, Text: "the signature is wrong"}
+	case p != nil && p.Class == wire.Refused: // this key may not sign any more; the token works
+		t.forget()
+		return nil
 	}
 	return p
 }

@@ -3,11 +3,13 @@
 package module
 
 import (
+	"cmp"
 	"crypto"
 	"errors"
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/miekg/pkcs11"
 
@@ -159,13 +161,16 @@ func (t *token) login(seen int) *wire.Problem {
 // tries is how often a call is made in all, when sessions, handles or the login turn out to be stale.
 const tries = 4
 
+// firstBackoff is the pause after a throttled call. It doubles with each try.
+const firstBackoff = 10 * time.Millisecond
+
 // with runs do in a session. What a token may forget is restored, and do is run again; a session after an error is closed, because an
 // operation may still be active in it.
 func (t *token) with(do func(h pkcs11.SessionHandle) *wire.Problem) *wire.Problem {
 	s := <-t.idle
 	defer func() { t.idle <- s }()
 	var p *wire.Problem
-	for range tries {
+	for try := range tries {
 		t.mu.Lock()
 		logins := t.logins
 		t.mu.Unlock()
@@ -177,6 +182,11 @@ func (t *token) with(do func(h pkcs11.SessionHandle) *wire.Problem) *wire.Proble
 			s.open = false
 		}
 		switch {
+		case slices.Contains(t.request.Throttled, p.Code):
+			if try == tries-1 {
+				return &wire.Problem{Function: p.Function, Code: p.Code, Class: wire.Busy, Text: "the token throttles calls"}
+			}
+			time.Sleep(firstBackoff << try)
 		case p.Class == wire.Login, p.Class == wire.Missing && !t.loggedInSince(logins):
 			if p := t.login(logins); p != nil {
 				return p
@@ -184,12 +194,22 @@ func (t *token) with(do func(h pkcs11.SessionHandle) *wire.Problem) *wire.Proble
 		case p.Code == wire.KeyHandleInvalid, p.Code == wire.ObjectHandleInvalid:
 			t.forget()
 		case p.Class == wire.Again:
+		case p.Class == wire.Missing:
+			return cmp.Or(t.present(), p)
 		default:
 			return p
 		}
 	}
 	p.Class = wire.Failover // it goes stale faster than it can be used
 	return p
+}
+
+// present fails if the token has gone. A library that lost its storage answers each search with an empty list.
+func (t *token) present() *wire.Problem {
+	if _, err := t.ctx.GetTokenInfo(t.slot); err != nil && !slices.Contains(t.request.Throttled, codeOf(err)) {
+		return problem("C_GetTokenInfo", err)
+	}
+	return nil
 }
 
 func (t *token) ready(s *session) *wire.Problem {

@@ -39,6 +39,8 @@ type Profile struct {
 	// KeyWrap is the number of the mechanism of AES key wrap with padding (RFC 5649) by which C_Encrypt encrypts keys, for tokens whose AES-GCM is
 	// not that of PKCS#11. Without it they are encrypted by AES-GCM.
 	KeyWrap uint `yaml:"key_wrap"`
+	// TokenMakesIV is for tokens that choose the IV of AES-GCM and take only zeros from the caller.
+	TokenMakesIV bool `yaml:"token_makes_iv"`
 	// Environment of the vendor's library, NAME=value; the configuration of the token goes before it.
 	Environment []string `yaml:"environment"`
 	// Notes are quirks that the operator should know, each with its source.

@@ -4,11 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/hsm"
 	"github.com/cassandra-security-manager/csm/controller/hsm/uses"
+	"github.com/cassandra-security-manager/csm/controller/keyring"
 	"github.com/cassandra-security-manager/csm/controller/state"
 	"github.com/cassandra-security-manager/csm/controller/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -76,5 +80,43 @@ func TestRecordsExpire(t *testing.T) {
 	write(1)
 	if n := len(list(t, l)); n != 1 {
 		t.Errorf("%d records are left", n)
+	}
+}
+
+func TestARecordNamesOnlyTheActorUntilTheUpgradeIsFinalized(t *testing.T) {
+	old := uses.Module()
+	old.Alterations = nil
+	l := statetest.New(t, old)
+	r := uses.NewRecorder("csm1", l, l.Clock)
+	p := keyring.Purpose{Actor: "ada", Key: "tenants/acme/authorities/prod", Object: keyring.Certificate, Serial: "0a"}
+	r.Note(hsm.Use{Token: "a", Operation: "sign", Purpose: p})
+	if err := r.Flush(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if got := list(t, l); len(got) != 1 || got[0].Purpose != (keyring.Purpose{Actor: "ada"}) {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestFlushCommitsWhatEachCallerNoted(t *testing.T) {
+	l := statetest.New(t, uses.Module())
+	r := uses.NewRecorder("csm1", l, l.Clock)
+	var wg sync.WaitGroup
+	for i := range 20 {
+		wg.Go(func() {
+			p := keyring.Purpose{Actor: "ada", Key: "key", Object: keyring.Certificate, Serial: fmt.Sprint(i)}
+			// The problem is cut inside of a character, and the request is a dry run. Neither may keep the batch out.
+			r.Note(hsm.Use{Token: "a", Operation: "sign", Purpose: p, Err: errors.New("a" + strings.Repeat("é", 200))})
+			if err := r.Flush(state.OnlyTry(t.Context())); err != nil {
+				t.Error(err)
+			}
+			if !slices.ContainsFunc(list(t, l), func(u uses.Use) bool { return u.Purpose == p }) {
+				t.Errorf("use %d is not recorded", i)
+			}
+		})
+	}
+	wg.Wait()
+	if n := len(list(t, l)); n != 20 {
+		t.Errorf("%d records of 20 uses", n)
 	}
 }

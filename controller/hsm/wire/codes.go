@@ -20,8 +20,10 @@ const (
 	Locked
 	// Missing: the token works and does not hold the key.
 	Missing
-	// Refused: the token will not do this, whoever asks again.
+	// Refused: the token works and will not do this, however often it is asked.
 	Refused
+	// Busy: the token works and throttles calls. Which codes mean this depends on its profile.
+	Busy
 )
 
 // Codes of PKCS#11 2.40 that the helper or the controller knows by name.
@@ -38,6 +40,7 @@ const (
 	DeviceMemory          = 0x31
 	DeviceRemoved         = 0x32
 	EncryptedDataInvalid  = 0x40
+	EncryptedDataLenRange = 0x41
 	KeyHandleInvalid      = 0x60
 	KeyUnextractable      = 0x6a
 	MechanismInvalid      = 0x70
@@ -80,6 +83,7 @@ var codes = map[uint]struct {
 	DeviceMemory:          {"CKR_DEVICE_MEMORY", Failover},
 	DeviceRemoved:         {"CKR_DEVICE_REMOVED", Failover},
 	EncryptedDataInvalid:  {"CKR_ENCRYPTED_DATA_INVALID", Refused},
+	EncryptedDataLenRange: {"CKR_ENCRYPTED_DATA_LEN_RANGE", Refused},
 	KeyHandleInvalid:      {"CKR_KEY_HANDLE_INVALID", Again},
 	KeyUnextractable:      {"CKR_KEY_UNEXTRACTABLE", Refused},
 	MechanismInvalid:      {"CKR_MECHANISM_INVALID", Refused},
@@ -104,6 +108,37 @@ var codes = map[uint]struct {
 	PINNotInitialized:     {"CKR_USER_PIN_NOT_INITIALIZED", Locked},
 	NotInitialized:        {"CKR_CRYPTOKI_NOT_INITIALIZED", Failover},
 	AlreadyInitialized:    {"CKR_CRYPTOKI_ALREADY_INITIALIZED", Again},
+
+	// These blame the request, the key or the mechanism. The token goes on working for other keys.
+	0x10:  {"CKR_ATTRIBUTE_READ_ONLY", Refused},
+	0x11:  {"CKR_ATTRIBUTE_SENSITIVE", Refused},
+	0x1b:  {"CKR_ACTION_PROHIBITED", Refused},
+	0x20:  {"CKR_DATA_INVALID", Refused},
+	0x54:  {"CKR_FUNCTION_NOT_SUPPORTED", Refused},
+	0x62:  {"CKR_KEY_SIZE_RANGE", Refused},
+	0x63:  {"CKR_KEY_TYPE_INCONSISTENT", Refused},
+	0x68:  {"CKR_KEY_FUNCTION_NOT_PERMITTED", Refused},
+	0x69:  {"CKR_KEY_NOT_WRAPPABLE", Refused},
+	0x71:  {"CKR_MECHANISM_PARAM_INVALID", Refused},
+	0xb5:  {"CKR_SESSION_READ_ONLY", Refused},
+	0x121: {"CKR_RANDOM_NO_RNG", Refused},
+	0x130: {"CKR_DOMAIN_PARAMS_INVALID", Refused},
+	0x140: {"CKR_CURVE_NOT_SUPPORTED", Refused},
+	0x170: {"CKR_INFORMATION_SENSITIVE", Refused},
+	0x1b9: {"CKR_PUBLIC_KEY_INVALID", Refused},
+	0x200: {"CKR_FUNCTION_REJECTED", Refused},
+
+	// These blame the token or its library. They are listed for their names.
+	0x09:  {"CKR_NEED_TO_CREATE_THREADS", Failover},
+	0x0a:  {"CKR_CANT_LOCK", Failover},
+	0x50:  {"CKR_FUNCTION_CANCELED", Failover},
+	0xb8:  {"CKR_SESSION_READ_WRITE_SO_EXISTS", Failover},
+	0x103: {"CKR_USER_TYPE_INVALID", Failover},
+	0x104: {"CKR_USER_ANOTHER_ALREADY_LOGGED_IN", Failover},
+	0x105: {"CKR_USER_TOO_MANY_TYPES", Failover},
+	0x150: {"CKR_BUFFER_TOO_SMALL", Failover},
+	0x1b6: {"CKR_FIPS_SELF_TEST_FAILED", Failover},
+	0x1b7: {"CKR_LIBRARY_LOAD_FAILED", Failover},
 }
 
 // ClassOf says what to do about a CKR_… number. One that is not known, like a vendor's own, is a broken token.

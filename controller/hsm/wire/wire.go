@@ -8,7 +8,7 @@ import "fmt"
 
 const (
 	// Version of these messages.
-	Version = 3
+	Version = 4
 	// Requests and Answers are the helper's file descriptors. Its standard output is left to the vendor's library.
 	Requests, Answers = 3, 4
 	// Lines is the first descriptor of further such pairs, OpenRequest.Sessions of them. Each is a Line.
@@ -31,6 +31,10 @@ type OpenRequest struct {
 	Private, Public []Attribute
 	// KeyWrap is the mechanism by which the token encrypts keys; 0: AES-GCM.
 	KeyWrap uint
+	// TokenMakesIV: the token chooses the IV of AES-GCM, and takes only zeros from the caller.
+	TokenMakesIV bool
+	// Throttled are the codes by which the token says that it is busy.
+	Throttled []uint
 }
 
 // Attribute of a new key: a true or false value, or one that is left out because a token refuses it.
@@ -89,6 +93,25 @@ type Generated struct {
 	Problem        *Problem
 	Public, Sealed []byte
 }
+
+// FindRequest asks for a private key that another program made. The key must prove by a signature that it belongs to
+// one of the public keys.
+type FindRequest struct {
+	// ID (CKA_ID) and Label (CKA_LABEL) of the private key. An empty one matches any key, but one of them must be set.
+	ID    []byte
+	Label string
+	// Publics are SubjectPublicKeyInfos in DER.
+	Publics [][]byte
+}
+
+// Found is the key that a FindRequest meant. Its ID has at most MaxID bytes, and finds the key again in a SignRequest.
+type Found struct {
+	Problem *Problem
+	Key     Key
+}
+
+// MaxID is the size of the longest id that the keyring stores, in bytes.
+const MaxID = 16
 
 // SealRequest has data encrypted or decrypted by an AES key in the token.
 type SealRequest struct {

@@ -200,7 +200,7 @@ func TestShreddingATenantTakesItsKeysAway(t *testing.T) {
 	_, o := w.offer("")
 	w.must(w.ring.Shred(t.Context(), "acme", ada, "test"))
 	_, _, err := w.Take(t.Context(), o)
-	w.refused(err, "unsealable")
+	w.refused(err, "shredded")
 }
 
 func TestNoMoreKeysWaitThanAreAllowed(t *testing.T) {

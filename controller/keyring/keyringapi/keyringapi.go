@@ -105,7 +105,7 @@ func (s *api) keys() {
 			return &rest.One[Rotated]{Body: Rotated{Resealed: r.Resealed}}, err
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "shredTenant", Method: http.MethodPost, Path: "/v1/tenants/{tenant}:shred", Tags: tags,
-		Summary: "Destroy the data encryption keys of a tenant: its signing keys cannot be used any more, on any controller. This cannot be undone"}, "tenant:shred",
+		Summary: "Destroy the data encryption keys of a tenant: its keys in the state cannot be used any more. Keys in an HSM or in Vault stay. This cannot be undone"}, "tenant:shred",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			rest.Created
@@ -124,7 +124,8 @@ func (s *api) keys() {
 func (s *api) known(ctx context.Context, tenant string) error {
 	n, err := s.Keyring.KeysOf(ctx, tenant)
 	if err == nil && n == 0 {
-		err = fault.New(fault.NotFound, "no-dek", "the tenant %.63q has no signing key that CSM encrypts", tenant).Do("see `csm key list`")
+		err = fault.New(fault.NotFound, "no-dek", "the tenant %.63q has no signing key that CSM encrypts", tenant).
+			Do("see `csm key list`; shredding does not reach keys in an HSM or in Vault")
 	}
 	return err
 }

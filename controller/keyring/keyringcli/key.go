@@ -58,20 +58,3 @@ func rotate(a *cli.App) *cobra.Command {
 		return s.Print(ui.View{Object: ans.Body, Note: fmt.Sprintf("%d signing keys are encrypted by new data keys", v.Resealed)})
 	})
 }
-
-func shred(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "shred TENANT", Short: "Destroy the data encryption keys of a tenant, for good", Args: cobra.ExactArgs(1),
-		Long: "Its signing keys cannot be used any more, on any controller, not even with the recovery share. Backups that were made before still\n" +
-			"hold the way to them: delete those too. Keys in an HSM or in Vault are not touched.", Example: "  csm key shred acme --reason \"contract ended\" --dry-run"}
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		if err := s.NeedReason(); err != nil {
-			return err
-		}
-		name := resource.Tenant(args[0])
-		if err := s.Confirm(cli.Change{Verb: "shred", Name: name, Grave: true, Effects: []string{"its CAs sign nothing any more", "this cannot be undone"}}); err != nil {
-			return err
-		}
-		_, err := s.Post(name+":shred", map[string]any{"reason": s.Reason})
-		return err
-	})
-}

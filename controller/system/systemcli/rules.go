@@ -184,7 +184,7 @@ func authorityRule(f facts, _ limits) (out []finding) {
 		for _, i := range a.Issuers {
 			left := i.NotAfter.Sub(f.now)
 			replaced := i.Kind == "issuing" && !slices.ContainsFunc(signs, func(s view.Issuer) bool { return s.Name == i.Name })
-			if i.State != "active" || i.NotAfter.IsZero() || left > caWarning || told[i.Name] || replaced {
+			if i.State != "active" || i.NotAfter.IsZero() || left > caWarning || told[i.Name] || replaced || i.Shredded() {
 				continue
 			}
 			sev := warning

@@ -25,6 +25,78 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// KeyPurpose says for whom and for what a key is used. It goes into the record of the use.
+type KeyPurpose struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Actor string                 `protobuf:"bytes,1,opt,name=actor,proto3" json:"actor,omitempty"`
+	// Name of the key in the keyring.
+	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	// "certificate", "crl", "ocsp-signer" or "request".
+	Object string `protobuf:"bytes,3,opt,name=object,proto3" json:"object,omitempty"`
+	// Serial number of a certificate, in hex.
+	Serial        string `protobuf:"bytes,4,opt,name=serial,proto3" json:"serial,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyPurpose) Reset() {
+	*x = KeyPurpose{}
+	mi := &file_cluster_v1_hsm_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyPurpose) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyPurpose) ProtoMessage() {}
+
+func (x *KeyPurpose) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_hsm_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyPurpose.ProtoReflect.Descriptor instead.
+func (*KeyPurpose) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *KeyPurpose) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
+func (x *KeyPurpose) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *KeyPurpose) GetObject() string {
+	if x != nil {
+		return x.Object
+	}
+	return ""
+}
+
+func (x *KeyPurpose) GetSerial() string {
+	if x != nil {
+		return x.Serial
+	}
+	return ""
+}
+
 type HSMSignRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// SubjectPublicKeyInfo of the key, DER.
@@ -35,14 +107,15 @@ type HSMSignRequest struct {
 	Hash uint32 `protobuf:"varint,4,opt,name=hash,proto3" json:"hash,omitempty"`
 	Pss  bool   `protobuf:"varint,5,opt,name=pss,proto3" json:"pss,omitempty"`
 	// The private key, where the token only encrypts it.
-	Sealed        []byte `protobuf:"bytes,6,opt,name=sealed,proto3" json:"sealed,omitempty"`
+	Sealed        []byte      `protobuf:"bytes,6,opt,name=sealed,proto3" json:"sealed,omitempty"`
+	Purpose       *KeyPurpose `protobuf:"bytes,70,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HSMSignRequest) Reset() {
 	*x = HSMSignRequest{}
-	mi := &file_cluster_v1_hsm_proto_msgTypes[0]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -54,7 +127,7 @@ func (x *HSMSignRequest) String() string {
 func (*HSMSignRequest) ProtoMessage() {}
 
 func (x *HSMSignRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_hsm_proto_msgTypes[0]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -67,7 +140,7 @@ func (x *HSMSignRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMSignRequest.ProtoReflect.Descriptor instead.
 func (*HSMSignRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{0}
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *HSMSignRequest) GetPublic() []byte {
@@ -112,6 +185,13 @@ func (x *HSMSignRequest) GetSealed() []byte {
 	return nil
 }
 
+func (x *HSMSignRequest) GetPurpose() *KeyPurpose {
+	if x != nil {
+		return x.Purpose
+	}
+	return nil
+}
+
 type HSMSignResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Signature     []byte                 `protobuf:"bytes,1,opt,name=signature,proto3" json:"signature,omitempty"`
@@ -121,7 +201,7 @@ type HSMSignResponse struct {
 
 func (x *HSMSignResponse) Reset() {
 	*x = HSMSignResponse{}
-	mi := &file_cluster_v1_hsm_proto_msgTypes[1]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -133,7 +213,7 @@ func (x *HSMSignResponse) String() string {
 func (*HSMSignResponse) ProtoMessage() {}
 
 func (x *HSMSignResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_hsm_proto_msgTypes[1]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -146,7 +226,7 @@ func (x *HSMSignResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMSignResponse.ProtoReflect.Descriptor instead.
 func (*HSMSignResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{1}
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *HSMSignResponse) GetSignature() []byte {
@@ -161,13 +241,14 @@ type HSMGenerateRequest struct {
 	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Label         string                 `protobuf:"bytes,2,opt,name=label,proto3" json:"label,omitempty"`
 	Algorithm     string                 `protobuf:"bytes,3,opt,name=algorithm,proto3" json:"algorithm,omitempty"`
+	Purpose       *KeyPurpose            `protobuf:"bytes,70,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HSMGenerateRequest) Reset() {
 	*x = HSMGenerateRequest{}
-	mi := &file_cluster_v1_hsm_proto_msgTypes[2]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -179,7 +260,7 @@ func (x *HSMGenerateRequest) String() string {
 func (*HSMGenerateRequest) ProtoMessage() {}
 
 func (x *HSMGenerateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_hsm_proto_msgTypes[2]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -192,7 +273,7 @@ func (x *HSMGenerateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMGenerateRequest.ProtoReflect.Descriptor instead.
 func (*HSMGenerateRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{2}
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *HSMGenerateRequest) GetId() []byte {
@@ -216,6 +297,13 @@ func (x *HSMGenerateRequest) GetAlgorithm() string {
 	return ""
 }
 
+func (x *HSMGenerateRequest) GetPurpose() *KeyPurpose {
+	if x != nil {
+		return x.Purpose
+	}
+	return nil
+}
+
 type HSMGenerateResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// SubjectPublicKeyInfo, DER.
@@ -228,7 +316,7 @@ type HSMGenerateResponse struct {
 
 func (x *HSMGenerateResponse) Reset() {
 	*x = HSMGenerateResponse{}
-	mi := &file_cluster_v1_hsm_proto_msgTypes[3]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -240,7 +328,7 @@ func (x *HSMGenerateResponse) String() string {
 func (*HSMGenerateResponse) ProtoMessage() {}
 
 func (x *HSMGenerateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_hsm_proto_msgTypes[3]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -253,7 +341,7 @@ func (x *HSMGenerateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMGenerateResponse.ProtoReflect.Descriptor instead.
 func (*HSMGenerateResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{3}
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *HSMGenerateResponse) GetPublic() []byte {
@@ -270,6 +358,121 @@ func (x *HSMGenerateResponse) GetSealed() []byte {
 	return nil
 }
 
+type HSMFindRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// PKCS#11 URI (RFC 7512) of the private key.
+	Uri string `protobuf:"bytes,1,opt,name=uri,proto3" json:"uri,omitempty"`
+	// SubjectPublicKeyInfos, DER. The key must belong to one of them.
+	Publics       [][]byte    `protobuf:"bytes,2,rep,name=publics,proto3" json:"publics,omitempty"`
+	Purpose       *KeyPurpose `protobuf:"bytes,3,opt,name=purpose,proto3" json:"purpose,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HSMFindRequest) Reset() {
+	*x = HSMFindRequest{}
+	mi := &file_cluster_v1_hsm_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HSMFindRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HSMFindRequest) ProtoMessage() {}
+
+func (x *HSMFindRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_hsm_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HSMFindRequest.ProtoReflect.Descriptor instead.
+func (*HSMFindRequest) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *HSMFindRequest) GetUri() string {
+	if x != nil {
+		return x.Uri
+	}
+	return ""
+}
+
+func (x *HSMFindRequest) GetPublics() [][]byte {
+	if x != nil {
+		return x.Publics
+	}
+	return nil
+}
+
+func (x *HSMFindRequest) GetPurpose() *KeyPurpose {
+	if x != nil {
+		return x.Purpose
+	}
+	return nil
+}
+
+type HSMFindResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Public []byte                 `protobuf:"bytes,1,opt,name=public,proto3" json:"public,omitempty"`
+	// What HSMSignRequest.id takes for this key.
+	Id            []byte `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HSMFindResponse) Reset() {
+	*x = HSMFindResponse{}
+	mi := &file_cluster_v1_hsm_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HSMFindResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HSMFindResponse) ProtoMessage() {}
+
+func (x *HSMFindResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_hsm_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HSMFindResponse.ProtoReflect.Descriptor instead.
+func (*HSMFindResponse) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *HSMFindResponse) GetPublic() []byte {
+	if x != nil {
+		return x.Public
+	}
+	return nil
+}
+
+func (x *HSMFindResponse) GetId() []byte {
+	if x != nil {
+		return x.Id
+	}
+	return nil
+}
+
 type HSMTokensRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -278,7 +481,7 @@ type HSMTokensRequest struct {
 
 func (x *HSMTokensRequest) Reset() {
 	*x = HSMTokensRequest{}
-	mi := &file_cluster_v1_hsm_proto_msgTypes[4]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -290,7 +493,7 @@ func (x *HSMTokensRequest) String() string {
 func (*HSMTokensRequest) ProtoMessage() {}
 
 func (x *HSMTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_hsm_proto_msgTypes[4]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -303,7 +506,7 @@ func (x *HSMTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMTokensRequest.ProtoReflect.Descriptor instead.
 func (*HSMTokensRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{4}
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{7}
 }
 
 type HSMTokensResponse struct {
@@ -315,7 +518,7 @@ type HSMTokensResponse struct {
 
 func (x *HSMTokensResponse) Reset() {
 	*x = HSMTokensResponse{}
-	mi := &file_cluster_v1_hsm_proto_msgTypes[5]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -327,7 +530,7 @@ func (x *HSMTokensResponse) String() string {
 func (*HSMTokensResponse) ProtoMessage() {}
 
 func (x *HSMTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_hsm_proto_msgTypes[5]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -340,7 +543,7 @@ func (x *HSMTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMTokensResponse.ProtoReflect.Descriptor instead.
 func (*HSMTokensResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{5}
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *HSMTokensResponse) GetTokens() []*HSMToken {
@@ -378,7 +581,7 @@ type HSMToken struct {
 
 func (x *HSMToken) Reset() {
 	*x = HSMToken{}
-	mi := &file_cluster_v1_hsm_proto_msgTypes[6]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -390,7 +593,7 @@ func (x *HSMToken) String() string {
 func (*HSMToken) ProtoMessage() {}
 
 func (x *HSMToken) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_hsm_proto_msgTypes[6]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -403,7 +606,7 @@ func (x *HSMToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMToken.ProtoReflect.Descriptor instead.
 func (*HSMToken) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *HSMToken) GetName() string {
@@ -527,7 +730,7 @@ type HSMKeysRequest struct {
 
 func (x *HSMKeysRequest) Reset() {
 	*x = HSMKeysRequest{}
-	mi := &file_cluster_v1_hsm_proto_msgTypes[7]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -539,7 +742,7 @@ func (x *HSMKeysRequest) String() string {
 func (*HSMKeysRequest) ProtoMessage() {}
 
 func (x *HSMKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_hsm_proto_msgTypes[7]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -552,7 +755,7 @@ func (x *HSMKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMKeysRequest.ProtoReflect.Descriptor instead.
 func (*HSMKeysRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *HSMKeysRequest) GetToken() string {
@@ -572,7 +775,7 @@ type HSMKeysResponse struct {
 
 func (x *HSMKeysResponse) Reset() {
 	*x = HSMKeysResponse{}
-	mi := &file_cluster_v1_hsm_proto_msgTypes[8]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -584,7 +787,7 @@ func (x *HSMKeysResponse) String() string {
 func (*HSMKeysResponse) ProtoMessage() {}
 
 func (x *HSMKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_hsm_proto_msgTypes[8]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -597,7 +800,7 @@ func (x *HSMKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMKeysResponse.ProtoReflect.Descriptor instead.
 func (*HSMKeysResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{8}
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *HSMKeysResponse) GetKeys() []*HSMKey {
@@ -629,7 +832,7 @@ type HSMKey struct {
 
 func (x *HSMKey) Reset() {
 	*x = HSMKey{}
-	mi := &file_cluster_v1_hsm_proto_msgTypes[9]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -641,7 +844,7 @@ func (x *HSMKey) String() string {
 func (*HSMKey) ProtoMessage() {}
 
 func (x *HSMKey) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_hsm_proto_msgTypes[9]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -654,7 +857,7 @@ func (x *HSMKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMKey.ProtoReflect.Descriptor instead.
 func (*HSMKey) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{9}
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *HSMKey) GetId() []byte {
@@ -696,15 +899,16 @@ type HSMTestRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Token string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
 	// Signatures side by side, and for how long; 0 of both is one signature.
-	Workers       uint32 `protobuf:"varint,2,opt,name=workers,proto3" json:"workers,omitempty"`
-	DurationMs    int64  `protobuf:"varint,3,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
+	Workers       uint32      `protobuf:"varint,2,opt,name=workers,proto3" json:"workers,omitempty"`
+	DurationMs    int64       `protobuf:"varint,3,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
+	Purpose       *KeyPurpose `protobuf:"bytes,70,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HSMTestRequest) Reset() {
 	*x = HSMTestRequest{}
-	mi := &file_cluster_v1_hsm_proto_msgTypes[10]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -716,7 +920,7 @@ func (x *HSMTestRequest) String() string {
 func (*HSMTestRequest) ProtoMessage() {}
 
 func (x *HSMTestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_hsm_proto_msgTypes[10]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -729,7 +933,7 @@ func (x *HSMTestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMTestRequest.ProtoReflect.Descriptor instead.
 func (*HSMTestRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{10}
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *HSMTestRequest) GetToken() string {
@@ -753,6 +957,13 @@ func (x *HSMTestRequest) GetDurationMs() int64 {
 	return 0
 }
 
+func (x *HSMTestRequest) GetPurpose() *KeyPurpose {
+	if x != nil {
+		return x.Purpose
+	}
+	return nil
+}
+
 type HSMTestResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Algorithm of the key that signed.
@@ -768,7 +979,7 @@ type HSMTestResponse struct {
 
 func (x *HSMTestResponse) Reset() {
 	*x = HSMTestResponse{}
-	mi := &file_cluster_v1_hsm_proto_msgTypes[11]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -780,7 +991,7 @@ func (x *HSMTestResponse) String() string {
 func (*HSMTestResponse) ProtoMessage() {}
 
 func (x *HSMTestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_hsm_proto_msgTypes[11]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -793,7 +1004,7 @@ func (x *HSMTestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMTestResponse.ProtoReflect.Descriptor instead.
 func (*HSMTestResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{11}
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *HSMTestResponse) GetAlgorithm() string {
@@ -850,7 +1061,7 @@ type HSMActivateRequest struct {
 
 func (x *HSMActivateRequest) Reset() {
 	*x = HSMActivateRequest{}
-	mi := &file_cluster_v1_hsm_proto_msgTypes[12]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -862,7 +1073,7 @@ func (x *HSMActivateRequest) String() string {
 func (*HSMActivateRequest) ProtoMessage() {}
 
 func (x *HSMActivateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_hsm_proto_msgTypes[12]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -875,7 +1086,7 @@ func (x *HSMActivateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMActivateRequest.ProtoReflect.Descriptor instead.
 func (*HSMActivateRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{12}
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *HSMActivateRequest) GetToken() string {
@@ -910,7 +1121,7 @@ type HSMActivateResponse struct {
 
 func (x *HSMActivateResponse) Reset() {
 	*x = HSMActivateResponse{}
-	mi := &file_cluster_v1_hsm_proto_msgTypes[13]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -922,7 +1133,7 @@ func (x *HSMActivateResponse) String() string {
 func (*HSMActivateResponse) ProtoMessage() {}
 
 func (x *HSMActivateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_hsm_proto_msgTypes[13]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -935,7 +1146,7 @@ func (x *HSMActivateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMActivateResponse.ProtoReflect.Descriptor instead.
 func (*HSMActivateResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{13}
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *HSMActivateResponse) GetHave() uint32 {
@@ -962,7 +1173,7 @@ type RecordHSMUses struct {
 
 func (x *RecordHSMUses) Reset() {
 	*x = RecordHSMUses{}
-	mi := &file_cluster_v1_hsm_proto_msgTypes[14]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -974,7 +1185,7 @@ func (x *RecordHSMUses) String() string {
 func (*RecordHSMUses) ProtoMessage() {}
 
 func (x *RecordHSMUses) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_hsm_proto_msgTypes[14]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -987,7 +1198,7 @@ func (x *RecordHSMUses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordHSMUses.ProtoReflect.Descriptor instead.
 func (*RecordHSMUses) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{14}
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RecordHSMUses) GetUses() []*HSMUse {
@@ -1001,9 +1212,9 @@ func (x *RecordHSMUses) GetUses() []*HSMUse {
 type HSMUse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	TimeMs int64                  `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	// Controller and token, with a dot between them.
+	// Controller and token, with a dot between them; or "vault".
 	Token string `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`
-	// "sign", "generate", "test", or "share N" when a custodian handed in the Nth share of the PIN.
+	// "sign", "generate", "find", "test", or "share N" when a custodian handed in the Nth share of the PIN.
 	Operation string `protobuf:"bytes,3,opt,name=operation,proto3" json:"operation,omitempty"`
 	KeySha256 []byte `protobuf:"bytes,4,opt,name=key_sha256,json=keySha256,proto3" json:"key_sha256,omitempty"`
 	// CKM_… name.
@@ -1011,15 +1222,19 @@ type HSMUse struct {
 	TookUs    int64  `protobuf:"varint,6,opt,name=took_us,json=tookUs,proto3" json:"took_us,omitempty"`
 	// Empty when it succeeded.
 	Problem string `protobuf:"bytes,7,opt,name=problem,proto3" json:"problem,omitempty"`
-	// Who did it, where a person did.
-	Actor         string `protobuf:"bytes,8,opt,name=actor,proto3" json:"actor,omitempty"`
+	// The person or agent that asked, or "system".
+	Actor string `protobuf:"bytes,8,opt,name=actor,proto3" json:"actor,omitempty"`
+	// As in KeyPurpose.
+	KeyName       string `protobuf:"bytes,70,opt,name=key_name,json=keyName,proto3" json:"key_name,omitempty"`
+	Object        string `protobuf:"bytes,71,opt,name=object,proto3" json:"object,omitempty"`
+	Serial        string `protobuf:"bytes,72,opt,name=serial,proto3" json:"serial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HSMUse) Reset() {
 	*x = HSMUse{}
-	mi := &file_cluster_v1_hsm_proto_msgTypes[15]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1031,7 +1246,7 @@ func (x *HSMUse) String() string {
 func (*HSMUse) ProtoMessage() {}
 
 func (x *HSMUse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_hsm_proto_msgTypes[15]
+	mi := &file_cluster_v1_hsm_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1044,7 +1259,7 @@ func (x *HSMUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMUse.ProtoReflect.Descriptor instead.
 func (*HSMUse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{15}
+	return file_cluster_v1_hsm_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *HSMUse) GetTimeMs() int64 {
@@ -1103,27 +1318,63 @@ func (x *HSMUse) GetActor() string {
 	return ""
 }
 
+func (x *HSMUse) GetKeyName() string {
+	if x != nil {
+		return x.KeyName
+	}
+	return ""
+}
+
+func (x *HSMUse) GetObject() string {
+	if x != nil {
+		return x.Object
+	}
+	return ""
+}
+
+func (x *HSMUse) GetSerial() string {
+	if x != nil {
+		return x.Serial
+	}
+	return ""
+}
+
 var File_cluster_v1_hsm_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_hsm_proto_rawDesc = "" +
 	"\n" +
-	"\x14cluster/v1/hsm.proto\x12\x0ecsm.cluster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xb3\x01\n" +
+	"\x14cluster/v1/hsm.proto\x12\x0ecsm.cluster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\x86\x01\n" +
+	"\n" +
+	"KeyPurpose\x12\x1d\n" +
+	"\x05actor\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x10R\x05actor\x12\x19\n" +
+	"\x03key\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x03key\x12\x1e\n" +
+	"\x06object\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b R\x06object\x12\x1e\n" +
+	"\x06serial\x18\x04 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x06serial\"\xe9\x01\n" +
 	"\x0eHSMSignRequest\x12\x1f\n" +
 	"\x06public\x18\x01 \x01(\fB\a\xea\xe0\x18\x03\b\x80@R\x06public\x12\x17\n" +
 	"\x02id\x18\x02 \x01(\fB\a\xea\xe0\x18\x03\b\x80\bR\x02id\x12 \n" +
 	"\x06digest\x18\x03 \x01(\fB\b\xea\xe0\x18\x04\b\xc0\x84=R\x06digest\x12\x12\n" +
 	"\x04hash\x18\x04 \x01(\rR\x04hash\x12\x10\n" +
 	"\x03pss\x18\x05 \x01(\bR\x03pss\x12\x1f\n" +
-	"\x06sealed\x18\x06 \x01(\fB\a\xea\xe0\x18\x03\b\x80\bR\x06sealed\"8\n" +
+	"\x06sealed\x18\x06 \x01(\fB\a\xea\xe0\x18\x03\b\x80\bR\x06sealed\x124\n" +
+	"\apurpose\x18F \x01(\v2\x1a.csm.cluster.v1.KeyPurposeR\apurpose\"8\n" +
 	"\x0fHSMSignResponse\x12%\n" +
-	"\tsignature\x18\x01 \x01(\fB\a\xea\xe0\x18\x03\b\x80@R\tsignature\"r\n" +
+	"\tsignature\x18\x01 \x01(\fB\a\xea\xe0\x18\x03\b\x80@R\tsignature\"\xa8\x01\n" +
 	"\x12HSMGenerateRequest\x12\x17\n" +
 	"\x02id\x18\x01 \x01(\fB\a\xea\xe0\x18\x03\b\x80\bR\x02id\x12\x1d\n" +
 	"\x05label\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05label\x12$\n" +
-	"\talgorithm\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b R\talgorithm\"W\n" +
+	"\talgorithm\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b R\talgorithm\x124\n" +
+	"\apurpose\x18F \x01(\v2\x1a.csm.cluster.v1.KeyPurposeR\apurpose\"W\n" +
 	"\x13HSMGenerateResponse\x12\x1f\n" +
 	"\x06public\x18\x01 \x01(\fB\a\xea\xe0\x18\x03\b\x80@R\x06public\x12\x1f\n" +
-	"\x06sealed\x18\x02 \x01(\fB\a\xea\xe0\x18\x03\b\x80\bR\x06sealed\"\x12\n" +
+	"\x06sealed\x18\x02 \x01(\fB\a\xea\xe0\x18\x03\b\x80\bR\x06sealed\"\x86\x01\n" +
+	"\x0eHSMFindRequest\x12\x19\n" +
+	"\x03uri\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x10R\x03uri\x12#\n" +
+	"\apublics\x18\x02 \x03(\fB\t\xea\xe0\x18\x05\b\x80@\x10\x10R\apublics\x124\n" +
+	"\apurpose\x18\x03 \x01(\v2\x1a.csm.cluster.v1.KeyPurposeR\apurpose\"J\n" +
+	"\x0fHSMFindResponse\x12\x1f\n" +
+	"\x06public\x18\x01 \x01(\fB\a\xea\xe0\x18\x03\b\x80@R\x06public\x12\x16\n" +
+	"\x02id\x18\x02 \x01(\fB\x06\xea\xe0\x18\x02\b\x10R\x02id\"\x12\n" +
 	"\x10HSMTokensRequest\"M\n" +
 	"\x11HSMTokensResponse\x128\n" +
 	"\x06tokens\x18\x01 \x03(\v2\x18.csm.cluster.v1.HSMTokenB\x06\xea\xe0\x18\x02\x10@R\x06tokens\"\x92\x04\n" +
@@ -1159,12 +1410,13 @@ const file_cluster_v1_hsm_proto_rawDesc = "" +
 	"\x05label\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05label\x12\x1f\n" +
 	"\x06public\x18\x03 \x01(\fB\a\xea\xe0\x18\x03\b\x80@R\x06public\x12 \n" +
 	"\vextractable\x18\x04 \x01(\bR\vextractable\x12\x16\n" +
-	"\x06secret\x18\x05 \x01(\bR\x06secret\"i\n" +
+	"\x06secret\x18\x05 \x01(\bR\x06secret\"\x9f\x01\n" +
 	"\x0eHSMTestRequest\x12\x1c\n" +
 	"\x05token\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x05token\x12\x18\n" +
 	"\aworkers\x18\x02 \x01(\rR\aworkers\x12\x1f\n" +
 	"\vduration_ms\x18\x03 \x01(\x03R\n" +
-	"durationMs\"\xb6\x01\n" +
+	"durationMs\x124\n" +
+	"\apurpose\x18F \x01(\v2\x1a.csm.cluster.v1.KeyPurposeR\apurpose\"\xb6\x01\n" +
 	"\x0fHSMTestResponse\x12$\n" +
 	"\talgorithm\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b R\talgorithm\x12\x1e\n" +
 	"\n" +
@@ -1182,7 +1434,7 @@ const file_cluster_v1_hsm_proto_rawDesc = "" +
 	"\x04have\x18\x01 \x01(\rR\x04have\x12\x12\n" +
 	"\x04need\x18\x02 \x01(\rR\x04need\"D\n" +
 	"\rRecordHSMUses\x123\n" +
-	"\x04uses\x18\x01 \x03(\v2\x16.csm.cluster.v1.HSMUseB\a\xea\xe0\x18\x03\x10\xf4\x03R\x04uses\"\x8d\x02\n" +
+	"\x04uses\x18\x01 \x03(\v2\x16.csm.cluster.v1.HSMUseB\a\xea\xe0\x18\x03\x10\xf4\x03R\x04uses\"\xf1\x02\n" +
 	"\x06HSMUse\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x1c\n" +
 	"\x05token\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b\x7fR\x05token\x12$\n" +
@@ -1192,11 +1444,15 @@ const file_cluster_v1_hsm_proto_rawDesc = "" +
 	"\tmechanism\x18\x05 \x01(\tB\x06\xea\xe0\x18\x02\b@R\tmechanism\x12\x17\n" +
 	"\atook_us\x18\x06 \x01(\x03R\x06tookUs\x12!\n" +
 	"\aproblem\x18\a \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\aproblem\x12\x1d\n" +
-	"\x05actor\x18\b \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x05actor2\xf2\x03\n" +
+	"\x05actor\x18\b \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x05actor\x12\"\n" +
+	"\bkey_name\x18F \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\akeyName\x12\x1e\n" +
+	"\x06object\x18G \x01(\tB\x06\xea\xe0\x18\x02\b R\x06object\x12\x1e\n" +
+	"\x06serial\x18H \x01(\tB\x06\xea\xe0\x18\x02\b@R\x06serial2\xbe\x04\n" +
 	"\n" +
 	"HSMService\x12J\n" +
 	"\aHSMSign\x12\x1e.csm.cluster.v1.HSMSignRequest\x1a\x1f.csm.cluster.v1.HSMSignResponse\x12V\n" +
-	"\vHSMGenerate\x12\".csm.cluster.v1.HSMGenerateRequest\x1a#.csm.cluster.v1.HSMGenerateResponse\x12P\n" +
+	"\vHSMGenerate\x12\".csm.cluster.v1.HSMGenerateRequest\x1a#.csm.cluster.v1.HSMGenerateResponse\x12J\n" +
+	"\aHSMFind\x12\x1e.csm.cluster.v1.HSMFindRequest\x1a\x1f.csm.cluster.v1.HSMFindResponse\x12P\n" +
 	"\tHSMTokens\x12 .csm.cluster.v1.HSMTokensRequest\x1a!.csm.cluster.v1.HSMTokensResponse\x12J\n" +
 	"\aHSMKeys\x12\x1e.csm.cluster.v1.HSMKeysRequest\x1a\x1f.csm.cluster.v1.HSMKeysResponse\x12J\n" +
 	"\aHSMTest\x12\x1e.csm.cluster.v1.HSMTestRequest\x1a\x1f.csm.cluster.v1.HSMTestResponse\x12V\n" +
@@ -1214,48 +1470,57 @@ func file_cluster_v1_hsm_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_hsm_proto_rawDescData
 }
 
-var file_cluster_v1_hsm_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_cluster_v1_hsm_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_cluster_v1_hsm_proto_goTypes = []any{
-	(*HSMSignRequest)(nil),        // 0: csm.cluster.v1.HSMSignRequest
-	(*HSMSignResponse)(nil),       // 1: csm.cluster.v1.HSMSignResponse
-	(*HSMGenerateRequest)(nil),    // 2: csm.cluster.v1.HSMGenerateRequest
-	(*HSMGenerateResponse)(nil),   // 3: csm.cluster.v1.HSMGenerateResponse
-	(*HSMTokensRequest)(nil),      // 4: csm.cluster.v1.HSMTokensRequest
-	(*HSMTokensResponse)(nil),     // 5: csm.cluster.v1.HSMTokensResponse
-	(*HSMToken)(nil),              // 6: csm.cluster.v1.HSMToken
-	(*HSMKeysRequest)(nil),        // 7: csm.cluster.v1.HSMKeysRequest
-	(*HSMKeysResponse)(nil),       // 8: csm.cluster.v1.HSMKeysResponse
-	(*HSMKey)(nil),                // 9: csm.cluster.v1.HSMKey
-	(*HSMTestRequest)(nil),        // 10: csm.cluster.v1.HSMTestRequest
-	(*HSMTestResponse)(nil),       // 11: csm.cluster.v1.HSMTestResponse
-	(*HSMActivateRequest)(nil),    // 12: csm.cluster.v1.HSMActivateRequest
-	(*HSMActivateResponse)(nil),   // 13: csm.cluster.v1.HSMActivateResponse
-	(*RecordHSMUses)(nil),         // 14: csm.cluster.v1.RecordHSMUses
-	(*HSMUse)(nil),                // 15: csm.cluster.v1.HSMUse
-	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
+	(*KeyPurpose)(nil),            // 0: csm.cluster.v1.KeyPurpose
+	(*HSMSignRequest)(nil),        // 1: csm.cluster.v1.HSMSignRequest
+	(*HSMSignResponse)(nil),       // 2: csm.cluster.v1.HSMSignResponse
+	(*HSMGenerateRequest)(nil),    // 3: csm.cluster.v1.HSMGenerateRequest
+	(*HSMGenerateResponse)(nil),   // 4: csm.cluster.v1.HSMGenerateResponse
+	(*HSMFindRequest)(nil),        // 5: csm.cluster.v1.HSMFindRequest
+	(*HSMFindResponse)(nil),       // 6: csm.cluster.v1.HSMFindResponse
+	(*HSMTokensRequest)(nil),      // 7: csm.cluster.v1.HSMTokensRequest
+	(*HSMTokensResponse)(nil),     // 8: csm.cluster.v1.HSMTokensResponse
+	(*HSMToken)(nil),              // 9: csm.cluster.v1.HSMToken
+	(*HSMKeysRequest)(nil),        // 10: csm.cluster.v1.HSMKeysRequest
+	(*HSMKeysResponse)(nil),       // 11: csm.cluster.v1.HSMKeysResponse
+	(*HSMKey)(nil),                // 12: csm.cluster.v1.HSMKey
+	(*HSMTestRequest)(nil),        // 13: csm.cluster.v1.HSMTestRequest
+	(*HSMTestResponse)(nil),       // 14: csm.cluster.v1.HSMTestResponse
+	(*HSMActivateRequest)(nil),    // 15: csm.cluster.v1.HSMActivateRequest
+	(*HSMActivateResponse)(nil),   // 16: csm.cluster.v1.HSMActivateResponse
+	(*RecordHSMUses)(nil),         // 17: csm.cluster.v1.RecordHSMUses
+	(*HSMUse)(nil),                // 18: csm.cluster.v1.HSMUse
+	(*timestamppb.Timestamp)(nil), // 19: google.protobuf.Timestamp
 }
 var file_cluster_v1_hsm_proto_depIdxs = []int32{
-	6,  // 0: csm.cluster.v1.HSMTokensResponse.tokens:type_name -> csm.cluster.v1.HSMToken
-	16, // 1: csm.cluster.v1.HSMToken.since:type_name -> google.protobuf.Timestamp
-	9,  // 2: csm.cluster.v1.HSMKeysResponse.keys:type_name -> csm.cluster.v1.HSMKey
-	15, // 3: csm.cluster.v1.RecordHSMUses.uses:type_name -> csm.cluster.v1.HSMUse
-	0,  // 4: csm.cluster.v1.HSMService.HSMSign:input_type -> csm.cluster.v1.HSMSignRequest
-	2,  // 5: csm.cluster.v1.HSMService.HSMGenerate:input_type -> csm.cluster.v1.HSMGenerateRequest
-	4,  // 6: csm.cluster.v1.HSMService.HSMTokens:input_type -> csm.cluster.v1.HSMTokensRequest
-	7,  // 7: csm.cluster.v1.HSMService.HSMKeys:input_type -> csm.cluster.v1.HSMKeysRequest
-	10, // 8: csm.cluster.v1.HSMService.HSMTest:input_type -> csm.cluster.v1.HSMTestRequest
-	12, // 9: csm.cluster.v1.HSMService.HSMActivate:input_type -> csm.cluster.v1.HSMActivateRequest
-	1,  // 10: csm.cluster.v1.HSMService.HSMSign:output_type -> csm.cluster.v1.HSMSignResponse
-	3,  // 11: csm.cluster.v1.HSMService.HSMGenerate:output_type -> csm.cluster.v1.HSMGenerateResponse
-	5,  // 12: csm.cluster.v1.HSMService.HSMTokens:output_type -> csm.cluster.v1.HSMTokensResponse
-	8,  // 13: csm.cluster.v1.HSMService.HSMKeys:output_type -> csm.cluster.v1.HSMKeysResponse
-	11, // 14: csm.cluster.v1.HSMService.HSMTest:output_type -> csm.cluster.v1.HSMTestResponse
-	13, // 15: csm.cluster.v1.HSMService.HSMActivate:output_type -> csm.cluster.v1.HSMActivateResponse
-	10, // [10:16] is the sub-list for method output_type
-	4,  // [4:10] is the sub-list for method input_type
-	4,  // [4:4] is the sub-list for extension type_name
-	4,  // [4:4] is the sub-list for extension extendee
-	0,  // [0:4] is the sub-list for field type_name
+	0,  // 0: csm.cluster.v1.HSMSignRequest.purpose:type_name -> csm.cluster.v1.KeyPurpose
+	0,  // 1: csm.cluster.v1.HSMGenerateRequest.purpose:type_name -> csm.cluster.v1.KeyPurpose
+	0,  // 2: csm.cluster.v1.HSMFindRequest.purpose:type_name -> csm.cluster.v1.KeyPurpose
+	9,  // 3: csm.cluster.v1.HSMTokensResponse.tokens:type_name -> csm.cluster.v1.HSMToken
+	19, // 4: csm.cluster.v1.HSMToken.since:type_name -> google.protobuf.Timestamp
+	12, // 5: csm.cluster.v1.HSMKeysResponse.keys:type_name -> csm.cluster.v1.HSMKey
+	0,  // 6: csm.cluster.v1.HSMTestRequest.purpose:type_name -> csm.cluster.v1.KeyPurpose
+	18, // 7: csm.cluster.v1.RecordHSMUses.uses:type_name -> csm.cluster.v1.HSMUse
+	1,  // 8: csm.cluster.v1.HSMService.HSMSign:input_type -> csm.cluster.v1.HSMSignRequest
+	3,  // 9: csm.cluster.v1.HSMService.HSMGenerate:input_type -> csm.cluster.v1.HSMGenerateRequest
+	5,  // 10: csm.cluster.v1.HSMService.HSMFind:input_type -> csm.cluster.v1.HSMFindRequest
+	7,  // 11: csm.cluster.v1.HSMService.HSMTokens:input_type -> csm.cluster.v1.HSMTokensRequest
+	10, // 12: csm.cluster.v1.HSMService.HSMKeys:input_type -> csm.cluster.v1.HSMKeysRequest
+	13, // 13: csm.cluster.v1.HSMService.HSMTest:input_type -> csm.cluster.v1.HSMTestRequest
+	15, // 14: csm.cluster.v1.HSMService.HSMActivate:input_type -> csm.cluster.v1.HSMActivateRequest
+	2,  // 15: csm.cluster.v1.HSMService.HSMSign:output_type -> csm.cluster.v1.HSMSignResponse
+	4,  // 16: csm.cluster.v1.HSMService.HSMGenerate:output_type -> csm.cluster.v1.HSMGenerateResponse
+	6,  // 17: csm.cluster.v1.HSMService.HSMFind:output_type -> csm.cluster.v1.HSMFindResponse
+	8,  // 18: csm.cluster.v1.HSMService.HSMTokens:output_type -> csm.cluster.v1.HSMTokensResponse
+	11, // 19: csm.cluster.v1.HSMService.HSMKeys:output_type -> csm.cluster.v1.HSMKeysResponse
+	14, // 20: csm.cluster.v1.HSMService.HSMTest:output_type -> csm.cluster.v1.HSMTestResponse
+	16, // 21: csm.cluster.v1.HSMService.HSMActivate:output_type -> csm.cluster.v1.HSMActivateResponse
+	15, // [15:22] is the sub-list for method output_type
+	8,  // [8:15] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_hsm_proto_init() }
@@ -1269,7 +1534,7 @@ func file_cluster_v1_hsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_hsm_proto_rawDesc), len(file_cluster_v1_hsm_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -23,6 +23,7 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	HSMService_HSMSign_FullMethodName     = "/csm.cluster.v1.HSMService/HSMSign"
 	HSMService_HSMGenerate_FullMethodName = "/csm.cluster.v1.HSMService/HSMGenerate"
+	HSMService_HSMFind_FullMethodName     = "/csm.cluster.v1.HSMService/HSMFind"
 	HSMService_HSMTokens_FullMethodName   = "/csm.cluster.v1.HSMService/HSMTokens"
 	HSMService_HSMKeys_FullMethodName     = "/csm.cluster.v1.HSMService/HSMKeys"
 	HSMService_HSMTest_FullMethodName     = "/csm.cluster.v1.HSMService/HSMTest"
@@ -39,6 +40,8 @@ type HSMServiceClient interface {
 	HSMSign(ctx context.Context, in *HSMSignRequest, opts ...grpc.CallOption) (*HSMSignResponse, error)
 	// HSMGenerate makes a key pair that cannot leave its token, or that the token encrypts because it does not know the algorithm.
 	HSMGenerate(ctx context.Context, in *HSMGenerateRequest, opts ...grpc.CallOption) (*HSMGenerateResponse, error)
+	// HSMFind looks for a private key that another program made, and has it prove itself. Reason "no-such-key": no token here holds it.
+	HSMFind(ctx context.Context, in *HSMFindRequest, opts ...grpc.CallOption) (*HSMFindResponse, error)
 	// HSMTokens describes the tokens.
 	HSMTokens(ctx context.Context, in *HSMTokensRequest, opts ...grpc.CallOption) (*HSMTokensResponse, error)
 	// HSMKeys lists the private keys of one token, and CSM's AES keys.
@@ -71,6 +74,16 @@ func (c *hSMServiceClient) HSMGenerate(ctx context.Context, in *HSMGenerateReque
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(HSMGenerateResponse)
 	err := c.cc.Invoke(ctx, HSMService_HSMGenerate_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *hSMServiceClient) HSMFind(ctx context.Context, in *HSMFindRequest, opts ...grpc.CallOption) (*HSMFindResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(HSMFindResponse)
+	err := c.cc.Invoke(ctx, HSMService_HSMFind_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -127,6 +140,8 @@ type HSMServiceServer interface {
 	HSMSign(context.Context, *HSMSignRequest) (*HSMSignResponse, error)
 	// HSMGenerate makes a key pair that cannot leave its token, or that the token encrypts because it does not know the algorithm.
 	HSMGenerate(context.Context, *HSMGenerateRequest) (*HSMGenerateResponse, error)
+	// HSMFind looks for a private key that another program made, and has it prove itself. Reason "no-such-key": no token here holds it.
+	HSMFind(context.Context, *HSMFindRequest) (*HSMFindResponse, error)
 	// HSMTokens describes the tokens.
 	HSMTokens(context.Context, *HSMTokensRequest) (*HSMTokensResponse, error)
 	// HSMKeys lists the private keys of one token, and CSM's AES keys.
@@ -150,6 +165,9 @@ func (UnimplementedHSMServiceServer) HSMSign(context.Context, *HSMSignRequest) (
 }
 func (UnimplementedHSMServiceServer) HSMGenerate(context.Context, *HSMGenerateRequest) (*HSMGenerateResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method HSMGenerate not implemented")
+}
+func (UnimplementedHSMServiceServer) HSMFind(context.Context, *HSMFindRequest) (*HSMFindResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method HSMFind not implemented")
 }
 func (UnimplementedHSMServiceServer) HSMTokens(context.Context, *HSMTokensRequest) (*HSMTokensResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method HSMTokens not implemented")
@@ -216,6 +234,24 @@ func _HSMService_HSMGenerate_Handler(srv interface{}, ctx context.Context, dec f
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(HSMServiceServer).HSMGenerate(ctx, req.(*HSMGenerateRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _HSMService_HSMFind_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(HSMFindRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(HSMServiceServer).HSMFind(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: HSMService_HSMFind_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(HSMServiceServer).HSMFind(ctx, req.(*HSMFindRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -306,6 +342,10 @@ var HSMService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "HSMGenerate",
 			Handler:    _HSMService_HSMGenerate_Handler,
+		},
+		{
+			MethodName: "HSMFind",
+			Handler:    _HSMService_HSMFind_Handler,
 		},
 		{
 			MethodName: "HSMTokens",

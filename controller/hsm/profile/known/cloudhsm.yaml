@@ -2,8 +2,10 @@ name: CloudHSM, client SDK 5
 vendor: AWS
 sessions: 32
 timeout: 10s
-# The library reports throttling by this code, so it does not always mean a broken HSM.
-throttled: [CKR_DEVICE_ERROR]
+# Client SDK 5 reports throttling by this code (user guide, "HSM throttling").
+throttled: [CKR_FUNCTION_FAILED]
+# The HSM chooses the IV of AES-GCM, and the library refuses a buffer that is not all zeros (user guide, "Supported mechanisms").
+token_makes_iv: true
 notes:
   - text: The PIN is `user:password` of a crypto user.
     source: https://docs.aws.amazon.com/cloudhsm/latest/userguide/pkcs11-pin.html
