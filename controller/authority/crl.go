@@ -157,6 +157,8 @@ func (s *Authorities) buildCRL(ctx context.Context, i *Issuer, shard int, e *crl
 		return err
 	}
 	tmpl := &x509.RevocationList{Number: next.number(), ThisUpdate: next.time, NextUpdate: next.nextUpdate}
+	purpose := keyring.Purpose{Object: keyring.CRL}
+	signer, other = keyring.For(signer, purpose), keyring.For(other, purpose)
 	if tmpl.ExtraExtensions, err = i.listExtensions(shard, next.base); err != nil {
 		return err
 	}

@@ -1967,6 +1967,10 @@ components:
           description: "private key of the CA: PKCS#8, not encrypted, in base64. It is sealed in the keyring, and never shown again."
           maxLength: 16384
           type: string
+        keyUri:
+          description: "instead of key: PKCS#11 URI (RFC 7512) of the private key in an HSM of a controller. The key stays there."
+          maxLength: 2048
+          type: string
         reason:
           description: for the audit entry
           maxLength: 1024
@@ -1976,7 +1980,6 @@ components:
           maxLength: 63
           type: string
       required:
-        - key
         - chain
       type: object
     ImportCertificateRequest:
@@ -2697,6 +2700,9 @@ components:
             - sealed-by-vault
             - state
           type: string
+        shredded:
+          description: the key was destroyed when its tenant was shredded
+          type: boolean
       required:
         - algorithm
         - place
@@ -6509,7 +6515,13 @@ components:
       additionalProperties: false
       properties:
         actor:
-          description: where a person did it
+          description: "the person or agent that asked; system: CSM by itself"
+          type: string
+        authority:
+          description: name of the authority that the key belongs to
+          type: string
+        issuer:
+          description: name of the CA that the key belongs to
           type: string
         key:
           description: SHA-256 of the public key
@@ -6517,11 +6529,17 @@ components:
         mechanism:
           description: "software: the token holds only the key by which this one is encrypted"
           type: string
+        object:
+          description: "what was signed: certificate, crl, ocsp-signer or request"
+          type: string
         operation:
-          description: "sign, generate, test, or share N: a custodian handed in a share of the PIN"
+          description: "sign, generate, find, test, or share N: a custodian handed in a share of the PIN"
           type: string
         problem:
           description: empty when it succeeded
+          type: string
+        serial:
+          description: serial number of the certificate, in hex
           type: string
         time:
           format: date-time
@@ -12274,7 +12292,7 @@ paths:
           description: Service Unavailable
       security:
         - administrator: []
-      summary: List the last operations of a token, the newest first; they are kept for 90 days
+      summary: "List the operations of the last 90 days, the newest first: of a token, or of Vault under the name vault"
       tags:
         - hsm
       x-csm-permission: token:get
@@ -12502,7 +12520,7 @@ paths:
           description: Gateway Timeout
       security:
         - administrator: []
-      summary: Have a token sign a test text, once or for some time, and verify it
+      summary: Have a token sign a test text with a key of CSM, once or for some time, and verify it
       tags:
         - hsm
       x-csm-permission: token:test
@@ -27290,7 +27308,7 @@ paths:
           description: Gateway Timeout
       security:
         - administrator: []
-      summary: "Destroy the data encryption keys of a tenant: its signing keys cannot be used any more, on any controller. This cannot be undone"
+      summary: "Destroy the data encryption keys of a tenant: its keys in the state cannot be used any more. Keys in an HSM or in Vault stay. This cannot be undone"
       tags:
         - keys
       x-csm-permission: tenant:shred

@@ -7,12 +7,15 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/test/contract"
+	"github.com/cassandra-security-manager/csm/test/programs"
 )
 
 // A local flag with the name of a global one takes the global meaning away from that command. The comparison with a
 // release cannot see this, because the command still accepts the flag.
 func TestNoFlagHidesAGlobalFlag(t *testing.T) {
-	dependOnSources(t)
+	if err := programs.DependOnSources(root); err != nil {
+		t.Fatal(err)
+	}
 	tree, err := filepath.Abs(root)
 	if err != nil {
 		t.Fatal(err)

@@ -14,7 +14,8 @@ import (
 )
 
 const operationsHelp = "Each new key and each signature is recorded with its actor, its CA and the serial number of the certificate.\n" +
-	"The record of a certificate is committed before the certificate is handed out. Other operations appear within 10 seconds."
+	"The record of a certificate is committed before the certificate is handed out. Other operations appear within 10 seconds.\n" +
+	"The name vault in place of a token lists the same for keys in Vault, of all controllers."
 
 type operationView struct {
 	Time                                      time.Time
@@ -36,22 +37,11 @@ func (o operationView) ca() string {
 func operations(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "operations TOKEN", Short: "List what a token did in the last 90 days, the newest first",
 		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(names(a)), Long: operationsHelp,
-		Example: "  csm hsm operations csm1.rack-a --limit 1000"}
-	return listOperations(a, c, cli.First)
-}
-
-// VaultOperations is `csm vault operations`. The record is the same as that of tokens.
-func VaultOperations(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "operations", Short: "List what Vault did for CAs in the last 90 days, the newest first",
-		Args: cobra.NoArgs, Long: operationsHelp, Example: "  csm vault operations --limit 1000"}
-	return listOperations(a, c, func([]string) string { return "vault" })
-}
-
-func listOperations(a *cli.App, c *cobra.Command, token func(args []string) string) *cobra.Command {
+		Example: "  csm hsm operations csm1.rack-a --limit 1000\n  csm hsm operations vault"}
 	var limit int
 	c.Flags().IntVar(&limit, "limit", 100, "how many, at most 10000")
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		ans, err := s.Get(path(token(args))+"/operations", url.Values{"limit": {fmt.Sprint(limit)}})
+		ans, err := s.Get(path(args[0])+"/operations", url.Values{"limit": {fmt.Sprint(limit)}})
 		if err != nil {
 			return err
 		}
