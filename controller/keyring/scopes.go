@@ -26,8 +26,7 @@ func scopeOf(name string) string {
 const shredded = "shredded"
 
 func wasShredded(scope string) error {
-	return fault.New(fault.Refused, "shredded", "the data encryption key of %s was shredded, so the keys that it encrypted are destroyed", scope).
-		Do("use another tenant; `csm audit search` shows who shredded it, and why")
+	return fault.New(fault.Refused, "shredded", "the data encryption key of %s was shredded", scope).Do("use another tenant")
 }
 
 // checkShredded tells a data encryption key that was destroyed on purpose from one that is damaged.
