@@ -36,7 +36,7 @@ func serviceCommand() *cobra.Command {
 		}),
 		serviceVerb("stop", "Stop it; what it is doing ends or is rolled back first", &user, func(_ *cli.Global, _ service.Options, m service.Manager) error { return m.Stop() }),
 		serviceVerb("status", "Say whether it runs: exit code 0 if so, 10 when stopped, 4 when not installed", &user, serviceStatus),
-		&cobra.Command{Use: "run", Short: "Run as a service (started by the service manager)", Args: cobra.NoArgs, Example: "  csm-agent service run --config /etc/csm/agent.yaml", RunE: runService})
+		serviceRunCommand())
 	return c
 }
 
@@ -104,7 +104,21 @@ func serviceStatus(g *cli.Global, _ service.Options, m service.Manager) error {
 	return fault.New(fault.Differs, "stopped", "")
 }
 
-func runService(cmd *cobra.Command, _ []string) error {
+func serviceRunCommand() *cobra.Command {
+	var user string
+	c := &cobra.Command{Use: "run", Short: "Run as a service (started by the service manager)", Args: cobra.NoArgs,
+		Example: "  csm-agent service run --config /etc/csm/agent.yaml",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := service.BecomeUser(user); err != nil {
+				return err
+			}
+			return runService(cmd)
+		}}
+	c.Flags().StringVar(&user, "user", "", "switch from root to this user first (for init scripts)")
+	return c
+}
+
+func runService(cmd *cobra.Command) error {
 	return service.Run(cmd.Context(), func(ctx context.Context, w io.Writer) error {
 		conf, err := loadToRun(cmd)
 		if err != nil {

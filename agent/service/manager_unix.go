@@ -4,10 +4,11 @@ package service
 
 import (
 	"context"
-	"errors"
 	"io"
 	"os"
 	"os/user"
+	"slices"
+	"strings"
 
 	kardianos "github.com/kardianos/service"
 
@@ -28,11 +29,19 @@ func newManager(o Options) (Manager, error) {
 		return nil, err
 	}
 	s, err := kardianos.New(nil, &kardianos.Config{Name: Name, DisplayName: display, Description: description, UserName: o.User,
-		Executable: o.Program, Arguments: o.arguments(), Option: kardianos.KeyValue{"SystemdScript": unit}})
+		Executable: o.Program, Arguments: o.argumentsFor(kardianos.Platform()), Option: kardianos.KeyValue{"SystemdScript": unit}})
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Refused, "no-service-manager", "no service manager is known on this host").Do("have your own supervisor start `csm-agent run`")
 	}
 	return manager{s, o}, nil
+}
+
+// argumentsFor has the agent switch to its user itself where the service manager does not.
+func (o Options) argumentsFor(platform string) []string {
+	if o.User == "" || switchesUser(platform) {
+		return o.arguments()
+	}
+	return append(o.arguments(), "--user", o.User)
 }
 
 func (m manager) Install() error {
@@ -45,6 +54,11 @@ func (m manager) Install() error {
 		if _, err := user.Lookup(m.o.User); err != nil {
 			return fault.New(fault.Invalid, "no-user", "there is no user %q", m.o.User).Do("name the user that Cassandra runs as: --user NAME")
 		}
+	}
+	shellSplits := func(word string) bool { return strings.ContainsAny(word, " \t'`;&|<>()*?[#") }
+	if !switchesUser(m.Platform()) && slices.ContainsFunc([]string{m.o.Program, m.o.ConfigPath, m.o.User}, shellSplits) {
+		return fault.New(fault.Invalid, "bad-path", "an init script cannot start %q with %q", m.o.Program, m.o.ConfigPath).
+			Do("use paths and a user name of letters, digits, dots and dashes")
 	}
 	if s, err := m.State(); err == nil && s != NotThere {
 		return fault.New(fault.Conflict, "installed", "the service is installed already, and %s", s).Do("run `csm-agent service uninstall` first")
@@ -59,7 +73,7 @@ func (m manager) Uninstall() error {
 	if err := m.there(); err != nil {
 		return err
 	}
-	if s, _ := m.State(); s == Running {
+	if s, _ := m.State(); s == Running || s == Stopping {
 		if err := m.Service.Stop(); err != nil {
 			return failed(err, "stopped")
 		}
@@ -95,21 +109,6 @@ func (m manager) there() error {
 		return ErrNotInstalled()
 	}
 	return nil
-}
-
-func (m manager) State() (State, error) {
-	s, err := m.Service.Status()
-	switch {
-	case errors.Is(err, kardianos.ErrNotInstalled):
-		return NotThere, nil
-	case err != nil:
-		return Undefined, failed(err, "asked")
-	case s == kardianos.StatusRunning:
-		return Running, nil
-	case s == kardianos.StatusStopped:
-		return Stopped, nil
-	}
-	return Undefined, nil
 }
 
 // Run runs the agent under the service manager, which stops it by a signal that ends ctx. log is where the service

@@ -202,3 +202,11 @@ func (e events) Write(p []byte) (int, error) {
 	}
 	return len(p), e.Info(1, line)
 }
+
+// BecomeUser refuses a name: on Windows the service control manager chooses the account.
+func BecomeUser(name string) error {
+	if name == "" {
+		return nil
+	}
+	return fault.New(fault.Invalid, "no-user", "the agent cannot switch its user on Windows").Do("leave out --user")
+}

@@ -28,6 +28,7 @@ type State string
 const (
 	Running   State = "running"
 	Stopped   State = "stopped"
+	Stopping  State = "stopping"
 	NotThere  State = "not-installed"
 	Undefined State = "unknown"
 )
@@ -85,7 +86,11 @@ func writable(c config.Config) []string {
 }
 
 func failed(err error, what string) error {
-	return fault.Wrap(err, fault.Internal, "service-manager", "the service could not be %s", what).Do("run this as an administrator of the host")
+	f := fault.Wrap(err, fault.Internal, "service-manager", "the service could not be %s", what)
+	if os.Geteuid() == 0 {
+		return f.Do("see the log of the service manager: `journalctl -u %s`, or /var/log/%[1]s.err", Name)
+	}
+	return f.Do("run this as an administrator of the host")
 }
 
 // ErrNotInstalled is what is said about a service that is not there.

@@ -25,7 +25,7 @@ func (o Options) unit() (string, error) {
 	if o.User != "" {
 		user = "User=" + o.User + "\n"
 	}
-	return fmt.Sprintf(unitText, filepath.Join(o.Config.StateDir, "*", "identity.json"), quoted(words), user, quoted(folders)), nil
+	return fmt.Sprintf(unitText, filepath.Join(o.Config.StateDir, "*"), quoted(words), user, quoted(folders)), nil
 }
 
 func quoted(words []string) string {
@@ -44,7 +44,9 @@ const unitText = `# Written by csm-agent service install.
 Description=` + description + `
 Wants=network-online.target
 After=network-online.target
-ConditionPathExistsGlob=%s
+# An agent that waits for approval has only next.key.
+ConditionPathExistsGlob=|%[1]s/identity.json
+ConditionPathExistsGlob=|%[1]s/next.key
 
 [Service]
 Type=notify

@@ -8,6 +8,12 @@ case "${1:-}" in
   *) first=no ;;
 esac
 
+# An older systemd ignores NoExecPaths= (248) and ProtectProc= (247), with no more than a line in the journal.
+version=$(systemctl --version 2>/dev/null | sed -n '1s/^systemd \([0-9]*\).*/\1/p')
+if [ "${version:-248}" -lt 248 ]; then
+  echo "csm-agent: systemd $version ignores some limits of the unit: the service can start programs. All limits need systemd 248."
+fi
+
 systemd-sysusers csm-agent.conf
 # Only made, never changed: what is there has the owner and mode that the operator gave it.
 [ -e /var/lib/csm-agent ] || install -d -o cassandra -g cassandra -m 0700 /var/lib/csm-agent

@@ -8,6 +8,12 @@ case "${1:-}" in
   *) first=no ;;
 esac
 
+# An older systemd ignores NoExecPaths= (248) and ProtectProc= (247), with no more than a line in the journal.
+version=$(systemctl --version 2>/dev/null | sed -n '1s/^systemd \([0-9]*\).*/\1/p')
+if [ "${version:-248}" -lt 248 ]; then
+  echo "csm-controller: systemd $version ignores some limits of the unit: the service can start programs. All limits need systemd 248."
+fi
+
 systemd-sysusers csm-controller.conf
 [ -e /var/lib/csm ] || install -d -o csm -g csm -m 0700 /var/lib/csm
 # Where backups go unless the schedule says otherwise. A disk that is mounted there keeps its owner and mode.
