@@ -88,6 +88,8 @@ type Issuer struct {
 	Key string
 	// Places of its key, and of its second one where it has two; none where the key is elsewhere.
 	Places []keyring.KeyPlace
+	// VaultParent is the PKI engine that signed it, like "vault:pki"; empty if Vault did not, or if that is not recorded.
+	VaultParent string
 	// Parent is the issuer that signed it; its own name for a root.
 	Parent   string
 	State    State

@@ -29,6 +29,7 @@ func Module() state.Module {
 			{Number: 300, SQL: schema},
 			{Number: NamedResponders, SQL: namedResponders, Opens: "the OCSP responder in certificates (`pki_ocsp`)"},
 			{Number: CrossCertificates, SQL: crossCertificates, Opens: "cross-certificates that other CAs signed"},
+			{Number: VaultParents, SQL: vaultParents, Opens: "renewal of issuing CAs by the Vault that signed them"},
 		},
 		Alterations: []state.Alteration{
 			{Number: Hybrid, Opens: "hybrid CAs, with a post-quantum key beside the classical one"},
@@ -40,6 +41,7 @@ func Module() state.Module {
 			state.Handle(r, setIssuerState)
 			state.HandleSince(r, NamedResponders, nameResponder)
 			state.HandleSince(r, Certified, certifyCA)
+			state.HandleSince(r, VaultParents, setVaultParent)
 			state.HandleSince(r, CrossCertificates, addCross)
 			state.HandleSince(r, CrossCertificates, removeCross)
 		},
@@ -279,6 +281,9 @@ func readIssuers(ctx context.Context, q state.Querier, where string, args ...any
 	}
 	for k := range out {
 		if out[k].Places, err = places(ctx, q, &out[k]); err != nil {
+			return nil, err
+		}
+		if out[k].VaultParent, err = vaultParentOf(ctx, q, out[k].Name); err != nil {
 			return nil, err
 		}
 	}

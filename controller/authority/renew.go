@@ -36,7 +36,7 @@ func (s *Authorities) renewable(ctx context.Context, name string) (*Authority, *
 			Do("create another authority with `csm ca create`, and move each cluster to it: `csm rotation plan --to NEW`")
 	case !a.underOwnRoot(i):
 		return nil, nil, nil, fault.New(fault.Refused, "external-root", "the CA that signed %s is not here", name).
-			Do("make a request with `csm ca csr %s --region %s`, have it signed, and install the chain", ca, i.Region)
+			Do("make a request with `csm ca csr %s --region %s`, have it signed, and install the chain; if Vault signs it, add --parent vault:MOUNT", ca, i.Region)
 	case i.State != Active:
 		return nil, nil, nil, fault.New(fault.Refused, "issuer-not-active", "%s is retired", name).Do("make a new issuing CA with `csm ca create-issuer %s --region %s`", ca, i.Region)
 	}

@@ -16,6 +16,8 @@ type End struct {
 	NotAfter          time.Time
 	// Foreign says that the CA that signed it is not here. Succeeded: a newer issuing CA signs for its region.
 	Foreign, Succeeded bool
+	// VaultParent is that of the issuer.
+	VaultParent string
 	// Lists and Deltas are for the complete and the delta list that ends first, Signer is for the certificate of the OCSP signer. They are
 	// missing for the CA of another company.
 	Lists, Deltas, Signer Due
@@ -50,7 +52,7 @@ func (s *Authorities) Ends(ctx context.Context) ([]End, error) {
 			if i.State != Active {
 				continue
 			}
-			e := End{Authority: a.Name, Issuer: i.Name, Kind: i.Kind, Region: i.Region, NotAfter: i.Certificate.NotAfter,
+			e := End{Authority: a.Name, Issuer: i.Name, Kind: i.Kind, Region: i.Region, NotAfter: i.Certificate.NotAfter, VaultParent: i.VaultParent,
 				Foreign: i.external() || i.Kind == Issuing && !a.underOwnRoot(i), Succeeded: i.Kind == Issuing && !a.signs(i)}
 			if !i.external() {
 				e.Lists, e.Deltas = dueOf(s.firstUpdate(ctx, i, false)), dueOf(s.firstUpdate(ctx, i, true))

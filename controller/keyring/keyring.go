@@ -300,7 +300,11 @@ func (k *Keyring) CopyKey(ctx context.Context, from, name, actor string) (KeyInf
 	case *software:
 		return k.keep(ctx, name, key.Signer, actor, reason)
 	case *held:
-		return k.hold(ctx, &held{name: name, kind: key.kind, public: key.public, reference: key.reference, Holder: key.Holder}, actor, reason)
+		reference, err := k.storedReference(ctx, from)
+		if err != nil {
+			return KeyInfo{}, err
+		}
+		return k.hold(ctx, &held{name: name, kind: key.kind, public: key.public, reference: reference, Holder: key.Holder}, actor, reason)
 	}
 	return KeyInfo{}, fault.New(fault.Internal, "key-kind", "key %s is of a kind that cannot be recorded again", from)
 }

@@ -21,6 +21,7 @@ func Module() state.Module {
 			{Number: Protections, SQL: protectionSchema, Opens: "CA keys in HSMs and in Vault"},
 			{Number: Renewals, SQL: renewalSchema, Opens: "custodians, and replacement of key encryption keys and of the recovery share"},
 		},
+		Alterations: []state.Alteration{{Number: Rewraps, Opens: "`csm vault rewrap` for post-quantum keys"}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, initialise)
 			state.Handle(r, wrapDeks)
@@ -36,6 +37,7 @@ func Module() state.Module {
 			state.HandleSince(r, Renewals, askRotation)
 			state.HandleSince(r, Renewals, replaceRecovery)
 			state.HandleSince(r, Renewals, rewrapDeks)
+			state.HandleSince(r, Rewraps, rewrapHeldKey)
 		},
 	}
 }

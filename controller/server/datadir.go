@@ -23,6 +23,7 @@ import (
 //	kek/         the key-encryption key, sealed
 //	identity/    the controller's key and certificate, the system bundle, and what leads between its roots while there are two
 //	raft/ snapshots/ state/   see controller/consensus and controller/state
+//	vault-refused  hash of a secret ID that Vault refused, so that a restart does not send it again
 //	admin.sock   commands of the local administrator (csm-controller admin …)
 type dataDir string
 

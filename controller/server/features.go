@@ -42,6 +42,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/systemca/systemcaapi"
 	"github.com/cassandra-security-manager/csm/controller/tickets"
 	"github.com/cassandra-security-manager/csm/controller/vault"
+	"github.com/cassandra-security-manager/csm/controller/vault/vaultapi"
 )
 
 // Services are the packages that serve each other and the ports of a controller.
@@ -66,9 +67,11 @@ type Services struct {
 	Keyring *keyring.Keyring
 	// Keeper looks after the key encryption key of this controller, and Dialer reaches those of others.
 	Keeper *keeper.Keeper
-	Dialer keyringapi.Members
+	Dialer vaultapi.Members
 	// Vault is nil without one.
 	Vault *vault.Client
+	// VaultUse is what administrators see of it, also on a controller without one.
+	VaultUse *vaultapi.Local
 	// Tokens are the HSMs of this controller.
 	Tokens *hsm.Tokens
 	Peers  *hsmapi.Peers
@@ -92,6 +95,7 @@ var features = []struct {
 	{consensus.Module(), Services.system},
 	{keyring.Module(), Services.keyring},
 	{uses.Module(), Services.hsm},
+	{state.Module{Name: "vault"}, Services.vault},
 	{authority.Module(), Services.authority},
 	{rulebook.Module(), Services.rules},
 	{ledger.Module(authority.Issuers{}, rulebook.Guard(fleet.Guard)), Services.issuance},
@@ -117,7 +121,15 @@ func (s Services) system() feature.Feature {
 }
 
 func (s Services) keyring() feature.Feature {
-	return keyringapi.Feature(keyringapi.Deps{Keyring: s.Keyring, Keeper: s.Keeper, Members: s.Dialer})
+	d := keyringapi.Deps{Keyring: s.Keyring, Keeper: s.Keeper, Members: s.Dialer}
+	if s.VaultUse != nil {
+		d.RewrapInVault = s.VaultUse.RewrapKeys
+	}
+	return keyringapi.Feature(d)
+}
+
+func (s Services) vault() feature.Feature {
+	return vaultapi.Feature(vaultapi.Deps{Local: s.VaultUse, Members: s.Dialer})
 }
 
 func (s Services) hsm() feature.Feature {

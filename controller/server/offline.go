@@ -211,7 +211,7 @@ func holders(ctx context.Context, cfg Config, ring *keyring.Keyring) (stop func(
 		return nil, err
 	}
 	if client != nil {
-		ring.Use(keyring.Vault, newVaultKeys(client))
+		ring.Use(keyring.Vault, newVaultKeys(client, ring))
 	}
 	tokens, err := hsm.New(cfg.HSM, log)
 	if err != nil || len(cfg.HSM.Tokens) == 0 {

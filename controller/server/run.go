@@ -34,6 +34,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keyring/keyringapi"
 	"github.com/cassandra-security-manager/csm/controller/people/peopleapi"
 	"github.com/cassandra-security-manager/csm/controller/vault"
+	"github.com/cassandra-security-manager/csm/controller/vault/vaultapi"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/owner"
@@ -51,7 +52,8 @@ type Server struct {
 	tokens *hsm.Tokens
 	peers  *hsmapi.Peers
 	// vault is nil without one.
-	vault *vault.Client
+	vault    *vault.Client
+	vaultUse atomic.Pointer[vaultapi.Local]
 	// ring is the keyring once there is one, and keeper looks after the key that opens it: other controllers may ask before.
 	ring   atomic.Pointer[keyring.Keyring]
 	keeper atomic.Pointer[keeper.Keeper]
@@ -127,6 +129,7 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 	ccfg.Services = func(r grpc.ServiceRegistrar) {
 		clusterv1.RegisterHSMServiceServer(r, hsmapi.Service{Tokens: s.tokens, Open: s.unsealed})
 		clusterv1.RegisterUnsealServiceServer(r, keyringapi.Service{Keeper: s.keeper.Load})
+		clusterv1.RegisterVaultServiceServer(r, vaultapi.Service{Local: s.vaultUse.Load})
 		clusterv1.RegisterDrillServiceServer(r, s.drill)
 	}
 	ccfg.Able = s.able
@@ -142,8 +145,9 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 	s.dom.issuance.Report(s.log)
 	s.dom.keyring.Use(keyring.HSM, s.tokens)
 	if s.vault != nil {
-		s.dom.keyring.Use(keyring.Vault, newVaultKeys(s.vault))
+		s.dom.keyring.Use(keyring.Vault, newVaultKeys(s.vault, s.dom.keyring))
 	}
+	s.vaultUse.Store(s.localVault(kek))
 	s.peers = hsmapi.NewPeers(s.in.Name, s.cfg.Region, node)
 	s.tokens.Reach(s.peers)
 	// With open keys from the first request on; unsealLoop tells what is wrong, and tries again.
@@ -296,6 +300,7 @@ func (s *Server) services() Services {
 	return Services{Drills: s.drills(), Vault: s.vault, Region: s.cfg.Region, Store: s.dom.store, Members: quorum{s.dom.node, s}, Authorities: s.dom.authorities, Ledger: s.dom.ledger, Issuance: s.dom.issuance, Rules: s.dom.rules, Handout: s.dom.handout,
 		Fleet: s.dom.fleet, Joining: s.dom.joining, Rollouts: s.dom.rollouts, Rotations: s.dom.rotations, SystemCA: s.dom.systemCA, People: s.dom.people, Grace: s.dom.grace, Backups: s.copies,
 		Keyring: s.dom.keyring, Keeper: s.keeper.Load(), Dialer: s.dom.node, Tokens: s.tokens, Peers: s.peers, Uses: uses.NewRecorder(s.in.Name, s.dom.node, clockwork.NewRealClock()),
+		VaultUse: s.vaultUse.Load(),
 		Unsealed: s.dom.keyring.Unsealed, Stopping: s.drain.stopping, AfterApprove: s.approved, Logger: s.log}
 }
 

@@ -1,10 +1,12 @@
 package server
 
 import (
+	"bytes"
 	"context"
 	"crypto"
 	"crypto/rand"
 	"crypto/sha256"
+	"fmt"
 	"log/slog"
 	"strings"
 	"sync"
@@ -14,6 +16,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keyring"
 	"github.com/cassandra-security-manager/csm/controller/vault"
+	"github.com/cassandra-security-manager/csm/controller/vault/vaultapi"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/config"
@@ -29,6 +32,9 @@ func useVault(cfg Config, log *slog.Logger) (*vault.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	if cfg.DataDir != "" {
+		c.RecordRefusalsIn(dataDir(cfg.DataDir).path("vault-refused"))
+	}
 	config.ReadVault(func(reference string) ([]byte, error) {
 		secret, err := c.Read(context.Background(), reference) // the client bounds its time
 		return secret.Reveal(), err
@@ -39,6 +45,7 @@ func useVault(cfg Config, log *slog.Logger) (*vault.Client, error) {
 // vaultKeys are signing keys in the transit engine, for the keyring. The engine knows no post-quantum keys: it encrypts them, and this process signs.
 type vaultKeys struct {
 	client *vault.Client
+	ring   *keyring.Keyring
 	mu     sync.Mutex
 	failed time.Time
 	// opened are the keys that the engine decrypted, by their SubjectPublicKeyInfo.
@@ -47,8 +54,8 @@ type vaultKeys struct {
 
 var _ keyring.Holder = (*vaultKeys)(nil)
 
-func newVaultKeys(c *vault.Client) *vaultKeys {
-	return &vaultKeys{client: c, opened: map[string]crypto.Signer{}}
+func newVaultKeys(c *vault.Client, ring *keyring.Keyring) *vaultKeys {
+	return &vaultKeys{client: c, ring: ring, opened: map[string]crypto.Signer{}}
 }
 
 func (v *vaultKeys) Generate(ctx context.Context, _ string, k algorithm.Key, _ []byte, label string) (crypto.PublicKey, []byte, error) {
@@ -83,12 +90,21 @@ func (v *vaultKeys) seal(ctx context.Context, k algorithm.Key) (crypto.PublicKey
 }
 
 // open gives a key that the engine encrypted, and keeps it.
-func (v *vaultKeys) open(spki, sealed []byte) (crypto.Signer, error) {
+func (v *vaultKeys) open(ctx context.Context, spki, sealed []byte) (crypto.Signer, error) {
 	v.mu.Lock()
 	known := v.opened[string(spki)]
 	v.mu.Unlock()
 	if known != nil {
 		return known, nil
+	}
+	stored, err := v.ring.VaultKeys(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, key := range stored { // the caller's ciphertext may be from before a rewrap
+		if bytes.Equal(key.SPKI, spki) && vault.KeyVersion(key.Ciphertext) > vault.KeyVersion(sealed) {
+			sealed = key.Ciphertext
+		}
 	}
 	plain, err := v.client.KeySealer().Open(sealed, spki)
 	if err != nil {
@@ -124,7 +140,7 @@ func (v *vaultKeys) Sign(ctx context.Context, public crypto.PublicKey, reference
 
 func (v *vaultKeys) sign(ctx context.Context, spki, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
 	if _, sealed := keyring.SplitReference(reference); len(sealed) > 0 {
-		key, err := v.open(spki, sealed)
+		key, err := v.open(ctx, spki, sealed)
 		if err != nil {
 			return nil, err
 		}
@@ -147,7 +163,32 @@ func (v *vaultKeys) Reached(crypto.PublicKey) bool {
 // checkVault checks the section and what needs it.
 func (c *Config) checkVault(p *config.Problems) {
 	c.Vault.Check(p)
-	if strings.HasPrefix(string(c.Vault.Login.Secret), vault.Scheme) {
+	inVault := func(r config.Reference) bool { return strings.HasPrefix(string(r), vault.Scheme) }
+	if inVault(c.Vault.Login.Secret) {
 		p.Add("vault.login.secret", "is in Vault itself", "write file:/path, env:NAME or credential:NAME")
+	} else if inVault(c.Vault.Login.Key) {
+		p.Add("vault.login.key", "is in Vault itself", "write file:/path, env:NAME or credential:NAME")
 	}
+	for i, t := range c.HSM.Tokens {
+		if !inVault(t.PIN) {
+			continue
+		}
+		key := fmt.Sprintf("hsm.tokens[%d].pin", i)
+		if _, err := vault.ParseReference(string(t.PIN)); err != nil {
+			p.Add(key, fault.From(err).Message, fault.From(err).Remedy)
+		} else if c.Vault.Address == "" {
+			p.Add(key, "is in Vault, but no Vault is configured", "set vault.address and vault.login")
+		}
+	}
+}
+
+// localVault is this controller's use of Vault, for administrators.
+func (s *Server) localVault(kek *keyring.KEK) *vaultapi.Local {
+	l := &vaultapi.Local{Controller: s.in.Name, Client: s.vault, KEK: kek, Keyring: s.dom.keyring, Authorities: s.dom.authorities, Logger: s.log}
+	for _, seal := range s.cfg.Seal.all() {
+		if seal.Type == "vault" {
+			l.SealKey = seal.Name
+		}
+	}
+	return l
 }

@@ -28,6 +28,9 @@ type Client struct {
 	breaker breaker
 	cache   cache
 	keys    keyIndex
+	writes  recentWrites
+	health  health
+	metrics requestMetrics
 	// logins are the roles that give clusters their logins, by the cluster's full name.
 	logins map[string]loginRole
 
@@ -38,8 +41,9 @@ type Client struct {
 	changed chan struct{}
 	// unwrapped is what login.secret led to last.
 	unwrapped unwrapped
-	// silent is set when Vault does not let even a new token ask about itself.
-	silent atomic.Bool
+	lockout   lockoutGuard
+	// noLookup is set while the policy does not let a token look itself up.
+	noLookup atomic.Bool
 }
 
 // New makes a client of a checked configuration. It connects at the first call.
@@ -48,41 +52,46 @@ func New(cfg Config, clock clockwork.Clock, log *slog.Logger) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{cfg: cfg, http: h, clock: clock, log: log.With("vault", cfg.Address), logins: loginRoles(cfg.CassandraLogins), gate: make(chan struct{}, 1), changed: make(chan struct{}, 1)}
-	_, err = c.anonymous() // what is wrong with the environment is told at the start
-	return c, err
+	return &Client{cfg: cfg, http: h, clock: clock, log: log.With("vault", cfg.Address), logins: loginRoles(cfg.CassandraLogins),
+		gate: make(chan struct{}, 1), changed: make(chan struct{}, 1), health: health{keys: map[string]keyProblem{}},
+		metrics: newRequestMetrics()}, nil
 }
+
+// RecordRefusalsIn names the file in which the client records a refused secret ID, so that a restart does not send it again.
+// Call it before the first request.
+func (c *Client) RecordRefusalsIn(path string) { c.lockout.path = path }
 
 // call is one request.
 type call struct {
 	what string // "read kv/data/app", for messages
 	// once is set when repeating the request does something a second time.
 	once bool
-	do   func(ctx context.Context, v *api.Client) (*api.Secret, error)
+	do   func(ctx context.Context, v conn) (*api.Secret, error)
 }
 
 func read(path string) call {
-	return call{what: "read " + path, do: func(ctx context.Context, v *api.Client) (*api.Secret, error) {
-		return v.Logical().ReadWithContext(ctx, path)
+	return call{what: "read " + path, do: func(ctx context.Context, v conn) (*api.Secret, error) {
+		return v.read(ctx, path)
 	}}
 }
 
 func list(path string) call {
-	return call{what: "list " + path, do: func(ctx context.Context, v *api.Client) (*api.Secret, error) {
-		return v.Logical().ListWithContext(ctx, path)
+	return call{what: "list " + path, do: func(ctx context.Context, v conn) (*api.Secret, error) {
+		return v.list(ctx, path)
 	}}
 }
 
 func write(path string, body map[string]any) call {
-	return call{what: "write " + path, do: func(ctx context.Context, v *api.Client) (*api.Secret, error) {
-		return v.Logical().WriteWithContext(ctx, path, body)
+	return call{what: "write " + path, do: func(ctx context.Context, v conn) (*api.Secret, error) {
+		return v.write(ctx, path, body)
 	}}
 }
 
-// retries is how often a call is repeated within its time limit; retryPause doubles each time.
+// retries is how often a call is repeated within its time limit. retryPause doubles up to maxRetryPause.
 const (
-	retries    = 2
-	retryPause = 100 * time.Millisecond
+	retries       = 2
+	retryPause    = 100 * time.Millisecond
+	maxRetryPause = 400 * time.Millisecond
 )
 
 // run makes a call as the logged-in controller. A nil secret means that Vault has nothing there.
@@ -94,23 +103,24 @@ func (c *Client) run(caller context.Context, r call) (*api.Secret, error) {
 func (c *Client) guarded(caller context.Context, once bool, attempt func(context.Context) (*api.Secret, error)) (*api.Secret, error) {
 	ctx, cancel := context.WithTimeout(caller, c.cfg.Timeout)
 	defer cancel()
-	for try := 0; ; try++ {
+	for try, pause := 0, retryPause; ; try, pause = try+1, min(2*pause, maxRetryPause) {
 		if err := c.breaker.allow(c.clock.Now()); err != nil {
 			return nil, err
 		}
 		s, err := attempt(ctx)
 		f := fault.From(err)
-		c.breaker.done(c.clock.Now(), verdict(caller, f), f, rand.Float64())
+		o := verdict(caller, f)
+		c.breaker.done(c.clock.Now(), o, f, rand.Float64())
+		c.noteServer(o, f)
 		if f == nil {
 			return s, nil
 		}
-		if !down(f) || f.Reason == RateLimited || try == retries || once && !undone(err, f) {
+		if !worthRetrying(f, try) || once && !undone(err, f) {
 			if once && f.Code == fault.Unavailable && !undone(err, f) {
 				f = fault.New(fault.Unknown, f.Reason, "Vault may have acted on a call that failed: %s", f.Message).Do("look in Vault before you repeat this")
 			}
 			return nil, f
 		}
-		pause := retryPause << try
 		select {
 		case <-ctx.Done():
 			return nil, f
@@ -119,10 +129,9 @@ func (c *Client) guarded(caller context.Context, once bool, attempt func(context
 	}
 }
 
-// Ready gives nil when Vault answers and the controller can log in.
-func (c *Client) Ready(ctx context.Context) error {
-	_, err := c.run(ctx, read("auth/token/lookup-self"))
-	return err
+// worthRetrying says whether to repeat a call at once. A standby that is behind catches up, so it gets the whole time limit.
+func worthRetrying(f *fault.Error, try int) bool {
+	return f.Reason == Behind || down(f) && f.Reason != RateLimited && f.Reason != RoleLocked && try < retries
 }
 
 func verdict(caller context.Context, f *fault.Error) outcome {
@@ -142,7 +151,7 @@ func (c *Client) asSelf(ctx context.Context, r call) (*api.Secret, error) {
 		if err != nil {
 			return nil, err
 		}
-		out, err := r.do(ctx, s.api)
+		out, err := r.do(ctx, s.conn)
 		if err == nil {
 			return out, nil
 		}
@@ -157,10 +166,10 @@ func (c *Client) asSelf(ctx context.Context, r call) (*api.Secret, error) {
 // dead says whether a call was refused because of its token. OpenBao answers the same to a dead token as to one without permission,
 // so the token is asked about itself.
 func (c *Client) dead(ctx context.Context, s *session, f *fault.Error) bool {
-	if f.Reason != Denied || c.silent.Load() {
+	if f.Reason != Denied || c.noLookup.Load() {
 		return f.Reason == TokenExpired
 	}
-	_, err := s.api.Auth().Token().LookupSelfWithContext(ctx)
+	_, err := s.conn.read(ctx, lookupSelf)
 	if err == nil {
 		return false
 	}

@@ -41,12 +41,14 @@ type Login struct {
 	Mount string `yaml:"mount"`
 	// Role to log in with. For `approle` its role ID. `cert` does not need it.
 	Role string `yaml:"role"`
-	// Where the secret is. `token`: the token. `approle`: the secret ID. `jwt` and `kubernetes`: the signed token; for `kubernetes` it defaults to that of the pod. `cert`: the private key. It is read again at each login.
+	// Where the secret is. `token`: the token. `approle`: the secret ID. `jwt` and `kubernetes`: the signed token; for `kubernetes` it defaults to that of the pod. `cert`: the private key, unless `key` names it. It is read again at each login.
 	Secret config.Reference `yaml:"secret"`
 	// `true`: the secret ID is response-wrapped. The controller unwraps it once and keeps it in memory, so each start needs a new one.
 	Wrapped bool `yaml:"wrapped"`
-	// PEM file of the client certificate, for `cert`.
+	// PEM file of a TLS client certificate. `cert` logs in with it. With any other method it is for a Vault that requires client certificates.
 	Certificate string `yaml:"certificate"`
+	// Where the private key of `certificate` is. Default: `secret` for `cert`, else the file of the certificate.
+	Key config.Reference `yaml:"key"`
 }
 
 // DefaultConfig has every default filled in.
@@ -110,7 +112,10 @@ func (l *Login) check(p *config.Problems) {
 	if l.Method == "kubernetes" && l.Secret == "" {
 		l.Secret = podToken
 	}
-	if l.Secret == "" {
+	if l.Method == "cert" && l.Key == "" {
+		l.Key = l.Secret
+	}
+	if l.Secret == "" && l.Method != "cert" {
 		p.Add("vault.login.secret", "is needed for the method "+l.Method, "write file:/path, env:NAME or credential:NAME")
 	}
 	if l.Role == "" && l.Method != "token" && l.Method != "cert" {
@@ -119,7 +124,7 @@ func (l *Login) check(p *config.Problems) {
 	if l.Wrapped && l.Method != "approle" {
 		p.Add("vault.login.wrapped", "only secret IDs of approle can be wrapped", "leave it out")
 	}
-	if (l.Method == "cert") != (l.Certificate != "") {
-		p.Add("vault.login.certificate", "goes together with the method cert", "name the PEM file of the client certificate, or leave it out")
+	if l.Certificate == "" && (l.Method == "cert" || l.Key != "") {
+		p.Add("vault.login.certificate", "is needed for the method cert and for vault.login.key", "name the PEM file of the client certificate")
 	}
 }

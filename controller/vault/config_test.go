@@ -44,7 +44,7 @@ func TestConfigurationIsChecked(t *testing.T) {
 		"vault: {address: 'https://v:8200'}":                                                                                                              {"vault.login.method"},
 		"vault: {address: 'https://v:8200', login: {method: token, secret: hvs.abc}}":                                                                     {"vault.login.secret"},
 		"vault: {address: 'https://v:8200', login: {method: approle}}":                                                                                    {"vault.login.secret", "vault.login.role"},
-		"vault: {address: 'https://v:8200', login: {method: jwt, role: r, secret: 'env:J', wrapped: true, certificate: /c}}":                              {"vault.login.wrapped", "vault.login.certificate"},
+		"vault: {address: 'https://v:8200', login: {method: jwt, role: r, secret: 'env:J', wrapped: true, key: 'env:K'}}":                                 {"vault.login.wrapped", "vault.login.certificate"},
 		"vault: {address: 'https://v:8200', ca: ca.pem, namespace: root, timeout: 0s, cache_for: -1s, transit: '', login: {method: kubernetes, role: r}}": {"vault.ca", "vault.namespace", "vault.timeout", "vault.cache_for", "vault.transit"},
 	} {
 		if _, got := load(t, text); !slices.Equal(got, want) {

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,6 +29,11 @@ const (
 	NotFound     = "vault-not-found"
 	Rejected     = "vault-rejected"
 	Failing      = "vault-failing"
+	Behind       = "vault-behind"
+	LoginRefused = "vault-login"
+	RoleLocked   = "vault-role-locked"
+
+	badCertificate = "vault-certificate"
 )
 
 // explain makes a fault of what the client library returned. what is "read kv/data/app".
@@ -49,6 +55,11 @@ func explain(err error, what string) *fault.Error {
 		return fault.Wrap(err, fault.Unavailable, Untrusted, "failed to verify Vault's certificate").
 			Do("set vault.ca to the CA of Vault's certificate, and vault.address to a name that it contains")
 	}
+	var alert *net.OpError
+	if errors.As(err, &alert) && alert.Op == "remote error" && strings.Contains(alert.Error(), "certificate") {
+		return fault.Wrap(err, fault.Unavailable, Untrusted, "Vault requires a client certificate that it trusts").
+			Do("set vault.login.certificate and vault.login.key to a valid certificate from the tls_client_ca_file of Vault's listener")
+	}
 	return fault.Wrap(err, fault.Unavailable, Unreachable, "failed to reach Vault").Do("check that Vault runs and that vault.address is right")
 }
 
@@ -60,6 +71,9 @@ func explainAnswer(a *api.ResponseError, what string) *fault.Error {
 	case strings.Contains(said, "node not active"), strings.Contains(said, "in standby mode"):
 		return fault.New(fault.Unavailable, Standby, "the Vault server is a standby and knows no active server").
 			Do("check the Vault cluster with `vault operator members`; set vault.address to the name of the whole cluster")
+	case a.StatusCode == http.StatusPreconditionFailed:
+		return fault.New(fault.Unavailable, Behind, "the Vault server has not yet replicated what it needs to %s", what).
+			Do("check the replication of Vault's performance standbys, or set vault.address to the active server")
 	case a.StatusCode == http.StatusTooManyRequests:
 		return fault.New(fault.Exhausted, RateLimited, "Vault refused to %s: too many requests", what).
 			Do("raise the rate limit quota of this path in Vault (sys/quotas/rate-limit)").After(time.Second)
@@ -77,7 +91,7 @@ func explainAnswer(a *api.ResponseError, what string) *fault.Error {
 		return fault.New(fault.NotFound, NotFound, "Vault has nothing at this path: %s", what).Do("check the path and that the engine is mounted")
 	case a.StatusCode == http.StatusInternalServerError:
 		return fault.New(fault.Unavailable, Failing, "Vault failed to %s: %s", what, said).Do("see the log of Vault")
-	case a.StatusCode > http.StatusInternalServerError:
+	case a.StatusCode != http.StatusBadRequest: // not an answer of an engine, so it says nothing about the request
 		return fault.New(fault.Unavailable, Unreachable, "Vault, or a proxy before it, answered with status %d: %s", a.StatusCode, said).Do("check the load of Vault and the log of the proxy")
 	}
 	return fault.New(fault.Invalid, Rejected, "Vault refused to %s: %s", what, said).Do("correct the configuration of vault, or of the engine in Vault")
@@ -100,7 +114,7 @@ func words(messages []string) string {
 		}
 	}
 	s := strings.Join(out, "; ")
-	return s[:min(len(s), 500)]
+	return strings.ToValidUTF8(s[:min(len(s), 500)], "")
 }
 
 // down says whether a fault means that Vault serves nothing now.
@@ -110,13 +124,14 @@ func down(f *fault.Error) bool {
 
 // elsewhere says whether a fault leaves other calls a chance: a limit or an engine failed, not the server.
 func elsewhere(f *fault.Error) bool {
-	return !down(f) || f.Reason == RateLimited || f.Reason == Failing
+	return !down(f) || slices.Contains([]string{RateLimited, Failing, Behind, RoleLocked}, f.Reason)
 }
 
 // undone says whether the server cannot have acted on a call that ended so.
 func undone(err error, f *fault.Error) bool {
 	var dial *net.OpError
-	return errors.As(err, &dial) && dial.Op == "dial" || f.Reason == Sealed || f.Reason == Standby || f.Reason == RateLimited || f.Reason == Untrusted
+	return errors.As(err, &dial) && dial.Op == "dial" ||
+		slices.Contains([]string{Sealed, Standby, RateLimited, Untrusted, Behind, RoleLocked}, f.Reason)
 }
 
 // gaveUp says whether the caller ended a call, and not its time limit here.

@@ -5,48 +5,70 @@ import (
 	"crypto/sha256"
 	"math/rand/v2"
 	"strings"
-	"time"
+
+	"github.com/hashicorp/vault/api"
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
+// lookupSelf is where a token reads its own properties.
+const lookupSelf = "auth/token/lookup-self"
+
 // enter logs in and keeps the session. Its caller holds the gate.
-func (c *Client) enter(ctx context.Context) (*session, error) {
+func (c *Client) enter(ctx context.Context) (_ *session, err error) {
+	defer func() { c.noteLogin(err) }()
 	if err := c.proveNamespaces(ctx); err != nil {
 		return nil, err
 	}
-	if c.cfg.Login.Method == "token" {
+	l := c.cfg.Login
+	if l.Method == "token" {
 		return c.takeToken(ctx)
-	}
-	v, err := c.anonymous()
-	if err != nil {
-		return nil, err
 	}
 	body, err := c.credential(ctx)
 	if err != nil {
 		return nil, err
 	}
-	l := c.cfg.Login
-	s, err := v.Logical().WriteWithContext(ctx, "auth/"+l.Mount+"/login", body)
+	s, err := c.sendLogin(ctx, body)
 	if err != nil {
-		return nil, refused(explain(err, "log in by "+l.Method), l)
-	}
-	if s == nil || s.Auth == nil {
-		return nil, fault.New(fault.Unauthenticated, "vault-login", "Vault gave no token for the login by %s", l.Method).Do("check that auth/%s is a login method in Vault", l.Mount)
-	}
-	if v, err = c.holding(s.Auth.ClientToken); err != nil {
 		return nil, err
 	}
-	ttl := time.Duration(s.Auth.LeaseDuration) * time.Second
-	return c.keep(newSession(v, c.clock.Now(), ttl, ttl, s.Auth.Renewable, rand.Float64())), nil
+	if s == nil || s.Auth == nil || s.Auth.ClientToken == "" {
+		return nil, fault.New(fault.Unauthenticated, LoginRefused, "Vault gave no token for the login by %s", l.Method).
+			Do("check that auth/%s is a login method in Vault, and that it requires no second factor", l.Mount)
+	}
+	ttl := seconds(s.Auth.LeaseDuration)
+	return c.keep(newSession(c.holding(s.Auth.ClientToken), c.clock.Now(), ttl, ttl, s.Auth.Renewable, rand.Float64())), nil
+}
+
+// sendLogin sends the login request. Of the supported methods Vault locks only AppRole after failures.
+func (c *Client) sendLogin(ctx context.Context, body map[string]any) (*api.Secret, error) {
+	l := c.cfg.Login
+	path := "auth/" + l.Mount + "/login"
+	if l.Method != "approle" {
+		s, err := c.anonymous().write(ctx, path, body)
+		if err != nil {
+			return nil, refused(explain(err, "log in by "+l.Method), l)
+		}
+		return s, nil
+	}
+	id := credentialID(c.cfg, body["secret_id"])
+	if err := c.lockout.allow(id, l, c.clock.Now()); err != nil {
+		return nil, err
+	}
+	s, err := c.anonymous().write(ctx, path, body)
+	if err != nil {
+		return nil, c.judgeLogin(id, err)
+	}
+	_ = c.lockout.reset() // a record that stays names another credential, and blocks nothing
+	return s, nil
 }
 
 // refused says of a login what a person can correct.
 func refused(f *fault.Error, l Login) *fault.Error {
-	if down(f) {
+	if down(f) || f.Reason == badCertificate {
 		return f
 	}
-	return fault.New(fault.Unauthenticated, "vault-login", "failed to log in to Vault: %s", f.Message).
+	return fault.New(fault.Unauthenticated, LoginRefused, "failed to log in to Vault: %s", f.Message).
 		Do("check vault.login.role, what vault.login.secret names, and the role at auth/%s in Vault", l.Mount)
 }
 
@@ -90,11 +112,7 @@ func (c *Client) unwrap(ctx context.Context, token string) (string, error) {
 	if c.unwrapped.from == from && c.unwrapped.secretID != "" {
 		return c.unwrapped.secretID, nil
 	}
-	v, err := c.anonymous()
-	if err != nil {
-		return "", err
-	}
-	info, err := v.Logical().WriteWithContext(ctx, "sys/wrapping/lookup", map[string]any{"token": token})
+	info, err := c.anonymous().write(ctx, "sys/wrapping/lookup", map[string]any{"token": token})
 	if err != nil {
 		return "", used(explain(err, "unwrap the secret ID"))
 	}
@@ -103,7 +121,7 @@ func (c *Client) unwrap(ctx context.Context, token string) (string, error) {
 		return "", fault.New(fault.Refused, "vault-wrap-origin", "the wrapped secret ID was wrapped by %.100q and not by a role of auth/%s", made, c.cfg.Login.Mount).
 			Do("destroy the secret ID in Vault, because a stranger may know it, and deliver a new one")
 	}
-	s, err := v.Logical().UnwrapWithContext(ctx, token)
+	s, err := c.holding(token).write(ctx, "sys/wrapping/unwrap", nil)
 	if err != nil {
 		return "", used(explain(err, "unwrap the secret ID"))
 	}
@@ -116,7 +134,7 @@ func (c *Client) unwrap(ctx context.Context, token string) (string, error) {
 }
 
 func used(f *fault.Error) *fault.Error {
-	if down(f) {
+	if down(f) || f.Reason == badCertificate {
 		return f
 	}
 	return fault.New(fault.Unauthenticated, "vault-wrap-used", "the wrapped secret ID expired or was unwrapped before").
@@ -131,17 +149,22 @@ func (c *Client) takeToken(ctx context.Context) (*session, error) {
 	}
 	token := strings.TrimSpace(string(b))
 	clear(b)
-	v, err := c.holding(token)
-	if err != nil {
-		return nil, err
+	if token == "" || strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return nil, fault.New(fault.Invalid, LoginRefused, "vault.login.secret does not name a Vault token").
+			Do("write the token alone to that place, on one line")
 	}
-	s, err := v.Auth().Token().LookupSelfWithContext(ctx)
+	v := c.holding(token)
+	s, err := v.read(ctx, lookupSelf)
 	if err != nil {
 		f := explain(err, "look up its own token")
-		if f.Reason == Denied {
-			f = expired()
+		if f.Reason == Denied { // OpenBao gives one answer for both causes
+			f = fault.New(fault.Unauthenticated, TokenExpired, "the Vault token expired, was revoked, or may not read %s", lookupSelf).
+				Do("add this path to the token's policy, or write a new token to what vault.login.secret names")
 		}
 		return nil, f
+	}
+	if s == nil {
+		return nil, nothing(lookupSelf)
 	}
 	ttl, err := s.TokenTTL()
 	if err != nil {

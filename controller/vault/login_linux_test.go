@@ -26,7 +26,7 @@ func TestEveryLoginMethod(t *testing.T) {
 	w := start(t)
 	logins := map[string]func() vault.Login{
 		"token": func() vault.Login {
-			s := w.Write("auth/token/create", map[string]any{"policies": []string{"csm"}, "ttl": "1h"})
+			s := w.Write("auth/token/create", map[string]any{"policies": []string{"csm"}, "ttl": "1h", "no_default_policy": true})
 			return vault.Login{Method: "token", Secret: w.file(s.Auth.ClientToken)}
 		},
 		"approle": w.approle,
@@ -43,6 +43,12 @@ func TestEveryLoginMethod(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := w.connect(login())
 			reads(t, c, password, "s3cret")
+			first := c.Status().TokenExpires
+			w.clock.Advance(45 * time.Minute)
+			logins := len(w.tokens())
+			if err := c.Test(t.Context(), false); err != nil || len(w.tokens()) != logins || c.Status().TokenExpires.Sub(first) < 44*time.Minute {
+				t.Errorf("the token was not renewed: %v", err)
+			}
 			w.clock.Advance(2 * time.Hour) // the token has expired for the client, which logs in anew; a wrapped secret ID is opened only once
 			reads(t, c, password, "s3cret")
 		})
@@ -79,7 +85,8 @@ func (w *world) jwt() vault.Login {
 	key, public := signer(w.t)
 	w.Write("sys/auth/jwt", map[string]any{"type": "jwt"})
 	w.Write("auth/jwt/config", map[string]any{"jwt_validation_pubkeys": []string{public}})
-	w.Write("auth/jwt/role/csm", map[string]any{"role_type": "jwt", "user_claim": "sub", "bound_audiences": "vault", "token_policies": "csm", "token_ttl": "1h"})
+	w.Write("auth/jwt/role/csm", map[string]any{"role_type": "jwt", "user_claim": "sub", "bound_audiences": "vault", "token_policies": "csm", "token_ttl": "1h",
+		"token_no_default_policy": true})
 	return vault.Login{Method: "jwt", Role: "csm", Secret: w.file(signed(w.t, key, map[string]any{"sub": "csm1", "aud": "vault",
 		"iat": time.Now().Add(-time.Minute).Unix(), "exp": time.Now().Add(time.Hour).Unix()}))}
 }
@@ -91,7 +98,8 @@ func (w *world) cert() vault.Login {
 		w.t.Fatal(err)
 	}
 	w.Write("sys/auth/cert", map[string]any{"type": "cert"})
-	w.Write("auth/cert/certs/csm", map[string]any{"certificate": string(ca), "allowed_common_names": "csm1", "token_policies": "csm", "token_ttl": "1h"})
+	w.Write("auth/cert/certs/csm", map[string]any{"certificate": string(ca), "allowed_common_names": "csm1", "token_policies": "csm", "token_ttl": "1h",
+		"token_no_default_policy": true})
 	cert, key := w.CA.Files("csm1")
 	return vault.Login{Method: "cert", Certificate: cert, Secret: config.Reference("file:" + key)}
 }
@@ -113,7 +121,8 @@ func (w *world) kubernetes() vault.Login {
 	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cluster.Certificate().Raw})
 	w.Write("sys/auth/kubernetes", map[string]any{"type": "kubernetes"})
 	w.Write("auth/kubernetes/config", map[string]any{"kubernetes_host": cluster.URL, "kubernetes_ca_cert": string(ca), "token_reviewer_jwt": token, "disable_local_ca_jwt": true})
-	w.Write("auth/kubernetes/role/csm", map[string]any{"bound_service_account_names": "csm", "bound_service_account_namespaces": "security", "token_policies": "csm", "token_ttl": "1h"})
+	w.Write("auth/kubernetes/role/csm", map[string]any{"bound_service_account_names": "csm", "bound_service_account_namespaces": "security", "token_policies": "csm", "token_ttl": "1h",
+		"token_no_default_policy": true})
 	return vault.Login{Method: "kubernetes", Role: "csm", Secret: w.file(token)}
 }
 
@@ -147,15 +156,21 @@ func signed(t testing.TB, key *ecdsa.PrivateKey, claims map[string]any) string {
 	return text + "." + base64.RawURLEncoding.EncodeToString(signature)
 }
 
-// accessors are the tokens of the role csm.
-func (w *world) accessors() map[string]string {
+// tokens are the accessors of all tokens.
+func (w *world) tokens() []any {
 	w.t.Helper()
-	out := map[string]string{}
 	all, err := w.Root().Logical().List("auth/token/accessors")
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	for _, a := range all.Data["keys"].([]any) {
+	return all.Data["keys"].([]any)
+}
+
+// accessors are the tokens of the role csm.
+func (w *world) accessors() map[string]string {
+	w.t.Helper()
+	out := map[string]string{}
+	for _, a := range w.tokens() {
 		s, err := w.Root().Auth().Token().LookupAccessor(a.(string))
 		if err != nil || s.Data["path"] != "auth/approle/login" {
 			continue

@@ -138,7 +138,7 @@ func (c *Client) newLogin(caller context.Context, r loginRole) (Lease, error) {
 func (r loginRole) ask() call {
 	c := read(r.path)
 	do := c.do
-	c.do = func(ctx context.Context, v *api.Client) (*api.Secret, error) {
+	c.do = func(ctx context.Context, v conn) (*api.Secret, error) {
 		s, err := do(ctx, v)
 		var late net.Error
 		var dial *net.OpError

@@ -33,12 +33,9 @@ func (c *Client) proveNamespaces(ctx context.Context) error {
 }
 
 func (c *Client) hasNamespace(ctx context.Context, name string) (bool, error) {
-	v, err := c.anonymous()
-	if err != nil {
-		return false, err
-	}
-	v.SetNamespace(name)
-	s, err := v.Logical().ReadWithContext(ctx, mounts)
+	v := c.anonymous()
+	v.namespace = name
+	s, err := v.read(ctx, mounts)
 	if err != nil {
 		if f := explain(err, "look for namespaces"); down(f) {
 			return false, f

@@ -3,6 +3,8 @@ package vault
 import (
 	"context"
 	"encoding/base64"
+	"fmt"
+	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/keyring"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -54,13 +56,13 @@ func (s Sealer) Seal(plain keyring.Secret, aad []byte) ([]byte, error) {
 
 // Open fails with reason "wrong-kek-seal" when Vault's key does not open the bytes, and with a fault of code Unavailable while Vault does
 // not answer.
-func (s Sealer) Open(sealed, aad []byte) (keyring.Secret, error) {
+func (s Sealer) Open(sealed, aad []byte) (_ keyring.Secret, err error) {
+	defer func() { s.client.noteKey(string(aad), err) }()
 	path := s.client.cfg.Transit + "/decrypt/" + s.key
 	out, err := s.client.run(context.Background(), write(path, map[string]any{
 		"ciphertext": string(sealed), "associated_data": base64.StdEncoding.EncodeToString(aad)}))
 	if fault.HasReason(err, Rejected) {
-		return keyring.Secret{}, fault.New(fault.Refused, "wrong-kek-seal", "the key-encryption key does not open: %s", fault.From(err).Message).
-			Do("check that the transit key %s is the one that sealed it, and restore the file if it was changed", s.key)
+		return keyring.Secret{}, s.explainRejection(sealed, fault.From(err).Message)
 	}
 	if err != nil {
 		return keyring.Secret{}, err
@@ -70,4 +72,36 @@ func (s Sealer) Open(sealed, aad []byte) (keyring.Secret, error) {
 		return keyring.Secret{}, nothing(path)
 	}
 	return keyring.NewSecret(plain), nil
+}
+
+func (s Sealer) explainRejection(sealed []byte, said string) error {
+	what, restore := "the key-encryption key", ", and restore the file if it was changed"
+	if s.key == sealingKey {
+		what, restore = "a post-quantum key", ""
+	}
+	f := fault.New(fault.Refused, "wrong-kek-seal", "%s does not open: %s", what, said)
+	if strings.Contains(said, "too old") {
+		return f.Do("run `vault write %s/config min_decryption_version=%d`, then `csm vault rewrap` before you raise it again",
+			s.Path(), KeyVersion(sealed))
+	}
+	return f.Do("check that the transit key %s is the one that sealed it%s", s.key, restore)
+}
+
+// Path is that of the transit key: "transit/keys/csm-seal".
+func (s Sealer) Path() string { return s.client.cfg.Transit + "/keys/" + s.key }
+
+// Rewrap encrypts sealed bytes with the newest version of the key. It decrypts and encrypts, so the policy needs no transit/rewrap.
+func (s Sealer) Rewrap(sealed, aad []byte) ([]byte, error) {
+	plain, err := s.Open(sealed, aad)
+	if err != nil {
+		return nil, err
+	}
+	defer plain.Zero()
+	return s.Seal(plain, aad)
+}
+
+// KeyVersion is the version of the transit key that made a ciphertext: 3 for "vault:v3:…". It is 0 for other bytes.
+func KeyVersion(sealed []byte) (version int) {
+	_, _ = fmt.Sscanf(string(sealed), "vault:v%d:", &version)
+	return version
 }

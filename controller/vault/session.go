@@ -6,13 +6,11 @@ import (
 	"time"
 
 	"github.com/hashicorp/vault/api"
-
-	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // session is one login. It never changes; a renewal makes a new one.
 type session struct {
-	api *api.Client
+	conn conn
 	// ends is when the token expires; zero: never.
 	ends time.Time
 	// due is when to act: renew, or log in anew. It is drawn once, so that controllers do not act together.
@@ -25,8 +23,8 @@ type session struct {
 
 // newSession plans a token that lives for ttl from now (0: for ever). A renewal that gives less than half of the full lifetime meets the
 // token's maximum, so the next act is a login. jitter is from 0 to 1.
-func newSession(v *api.Client, now time.Time, ttl, full time.Duration, renewable bool, jitter float64) *session {
-	s := &session{api: v, full: full, renew: renewable && ttl > full/2}
+func newSession(v conn, now time.Time, ttl, full time.Duration, renewable bool, jitter float64) *session {
+	s := &session{conn: v, full: full, renew: renewable && ttl > full/2}
 	if ttl <= 0 {
 		return s
 	}
@@ -77,6 +75,7 @@ func (c *Client) forget(s *session) { c.session.CompareAndSwap(s, nil) }
 // keep makes s the session. Its caller holds the gate.
 func (c *Client) keep(s *session) *session {
 	c.session.Store(s)
+	c.noteLogin(nil)
 	select {
 	case c.changed <- struct{}{}:
 	default:
@@ -84,37 +83,23 @@ func (c *Client) keep(s *session) *session {
 	return s
 }
 
-// failedPause is between two attempts of Run to log in; lastPause is the shortest between two acts.
+// checkPause is the average time between two checks of Run; lastPause is the shortest.
 const (
-	failedPause = 15 * time.Second
-	lastPause   = time.Second
+	checkPause = 15 * time.Second
+	lastPause  = time.Second
 )
 
-// Run keeps the controller logged in until ctx ends. Without it a call logs in when it must.
+// Run keeps the controller logged in and its Status current until ctx ends. Without it a call logs in when it must.
 func (c *Client) Run(ctx context.Context) {
-	told := "none"
 	for ctx.Err() == nil {
-		s, err := c.tend(ctx)
-		reason := ""
-		if err != nil {
-			reason = fault.From(err).Reason
-		}
-		if reason != told && ctx.Err() == nil { // each change once
-			told = reason
-			if err != nil {
-				c.log.Warn("failed to log in to Vault", "error", err)
-			} else {
-				c.log.Info("logged in to Vault")
+		pause := checkPause/2 + rand.N(checkPause)
+		if s, err := c.tend(ctx); err == nil {
+			_ = c.Ready(ctx) // Status has the result
+			if !s.due.IsZero() {
+				pause = min(pause, max(s.due.Sub(c.clock.Now()), lastPause))
 			}
 		}
-		switch {
-		case err != nil:
-			c.rest(ctx, failedPause/2+rand.N(failedPause))
-		case s.due.IsZero():
-			c.rest(ctx, 24*time.Hour)
-		default:
-			c.rest(ctx, max(s.due.Sub(c.clock.Now()), lastPause))
-		}
+		c.rest(ctx, pause)
 	}
 }
 
@@ -131,7 +116,10 @@ func (c *Client) rest(ctx context.Context, pause time.Duration) {
 
 // tend logs in where there is no login, and renews or replaces one that is due.
 func (c *Client) tend(ctx context.Context) (*session, error) {
-	var s *session
+	s := c.session.Load()
+	if now := c.clock.Now(); s.valid(now) && !s.overdue(now) {
+		return s, nil // without a request, the breaker must not count an answer
+	}
 	_, err := c.guarded(ctx, false, func(ctx context.Context) (*api.Secret, error) {
 		release, err := c.hold(ctx)
 		if err != nil {
@@ -150,11 +138,11 @@ func (c *Client) tend(ctx context.Context) (*session, error) {
 	return s, err
 }
 
-// extend renews a login, or replaces it when Vault refuses to.
+// extend renews a login, or replaces it when Vault refuses to. The cert method refuses with status 500 after the certificate changed.
 func (c *Client) extend(ctx context.Context, s *session) (*session, error) {
-	r, err := s.api.Auth().Token().RenewSelfWithContext(ctx, 0)
+	r, err := s.conn.write(ctx, "auth/token/renew-self", nil)
 	if err != nil {
-		if f := explain(err, "renew its own token"); down(f) {
+		if f := explain(err, "renew its own token"); down(f) && f.Reason != Failing {
 			return s, f
 		}
 		return c.enter(ctx)
@@ -163,5 +151,5 @@ func (c *Client) extend(ctx context.Context, s *session) (*session, error) {
 		return c.enter(ctx)
 	}
 	c.log.Debug("renewed the Vault login", "seconds", r.Auth.LeaseDuration)
-	return c.keep(newSession(s.api, c.clock.Now(), time.Duration(r.Auth.LeaseDuration)*time.Second, s.full, r.Auth.Renewable, rand.Float64())), nil
+	return c.keep(newSession(s.conn, c.clock.Now(), time.Duration(r.Auth.LeaseDuration)*time.Second, s.full, r.Auth.Renewable, rand.Float64())), nil
 }

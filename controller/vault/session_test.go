@@ -21,7 +21,7 @@ func TestWhenToRenewAndWhenToLogInAnew(t *testing.T) {
 		"seconds, as in a drill ": {4 * time.Second, 4 * time.Second, true, true, 2 * time.Second, 2600 * time.Millisecond},
 	} {
 		for _, jitter := range []float64{0, 0.999} {
-			s := newSession(nil, now, c.ttl, c.full, c.renewable, jitter)
+			s := newSession(conn{}, now, c.ttl, c.full, c.renewable, jitter)
 			if c.first == 0 {
 				if !s.due.IsZero() || !s.valid(now.Add(1e6*time.Hour)) || s.overdue(now.Add(1e6*time.Hour)) {
 					t.Errorf("%s: %+v", name, s)

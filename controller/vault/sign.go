@@ -14,12 +14,13 @@ import (
 var transitHashes = map[crypto.Hash]string{crypto.SHA256: "sha2-256", crypto.SHA384: "sha2-384", crypto.SHA512: "sha2-512"}
 
 // Sign signs a digest with the key of this ID, as crypto.Signer does: ECDSA in ASN.1, RSA by PKCS #1 v1.5 or, with *rsa.PSSOptions, PSS.
-func (c *Client) Sign(ctx context.Context, id [sha256.Size]byte, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
+func (c *Client) Sign(ctx context.Context, id [sha256.Size]byte, digest []byte, opts crypto.SignerOpts) (_ []byte, err error) {
 	hash, ok := transitHashes[opts.HashFunc()]
 	if !ok || len(digest) != opts.HashFunc().Size() {
 		return nil, fault.New(fault.Invalid, "bad-digest", "Vault signs no digest of %d bytes by %v", len(digest), opts.HashFunc()).
 			Do("use SHA-256, SHA-384 or SHA-512")
 	}
+	defer func() { c.noteKey(string(id[:]), err) }()
 	k, err := c.FindKey(ctx, id)
 	if err != nil {
 		return nil, err

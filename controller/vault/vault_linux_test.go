@@ -34,7 +34,8 @@ func start(t testing.TB) *world {
 	w.Write("sys/policies/acl/csm", map[string]any{"policy": documented(t)})
 	w.store("s3cret")
 	w.Write("sys/auth/approle", map[string]any{"type": "approle"})
-	w.Write("auth/approle/role/csm", map[string]any{"token_policies": "csm", "token_ttl": "1h", "token_max_ttl": "24h"})
+	w.Write("auth/approle/role/csm", map[string]any{"token_policies": "csm", "token_ttl": "1h", "token_max_ttl": "24h",
+		"token_no_default_policy": true})
 	return w
 }
 

@@ -385,6 +385,33 @@ groups:
       summary: "Commands take more than a second on {{ $labels.instance }}"
       description: "Look at disk and network of the controllers."
       runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/disk-full.md
+  - alert: CSMVaultOut
+    expr: "csm_vault_ready == 0"
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ $labels.instance }} cannot use Vault"
+      description: "csm vault status says why. Do not restart a controller that Vault seals."
+      runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/vault-out.md
+  - alert: CSMVaultOutEverywhere
+    expr: "max(csm_vault_ready) == 0"
+    for: 2m
+    labels:
+      severity: critical
+    annotations:
+      summary: "No controller can use Vault: CAs whose keys are in Vault may sign nothing"
+      description: "Nodes keep their certificates. csm vault status says why."
+      runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/vault-out.md
+  - alert: CSMVaultSilent
+    expr: "absent(csm_vault_ready) and on() max_over_time(csm_vault_ready[1d])"
+    for: 5m
+    labels:
+      severity: critical
+    annotations:
+      summary: "No controller reports on Vault, although one did within a day"
+      description: "The controllers are down, wait for Vault at their start, or lack vault.address in controller.yaml."
+      runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/vault-out.md
   - alert: CSMTokenOut
     expr: "csm_hsm_token_ready == 0"
     for: 5m

@@ -53,12 +53,17 @@ tests:
     values: "0+100x1600"
   - series: "csm_hsm_operations_total{token=\"rack-a\", operation=\"sign\", result=\"failed\", instance=\"csm1:9644\", job=\"csm\"}"
     values: "0+1x1600"
+  - series: "csm_vault_ready{instance=\"csm1:9644\", job=\"csm\"}"
+    values: "1x1600"
   alert_rule_test:
   - {eval_time: 26h, alertname: CSMNoQuorum, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMNoMetrics, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMControllerDown, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMLeaderUnstable, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMStateBehind, exp_alerts: []}
+  - {eval_time: 26h, alertname: CSMVaultOut, exp_alerts: []}
+  - {eval_time: 26h, alertname: CSMVaultOutEverywhere, exp_alerts: []}
+  - {eval_time: 26h, alertname: CSMVaultSilent, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMKeyringSealed, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMKeyringSilent, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMStateDiffers, exp_alerts: []}
@@ -729,6 +734,58 @@ tests:
         summary: "1 nodes of prod: agent-away"
         description: "csm doctor names the nodes and the next step for each."
         runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/README.md
+- name: CSMVaultOut
+  interval: 1m
+  input_series:
+  - series: "csm_vault_ready{instance=\"csm1:9644\", job=\"csm\"}"
+    values: "1x5 0x30"
+  - series: "csm_vault_ready{instance=\"csm2:9644\", job=\"csm\"}"
+    values: "1x35"
+  alert_rule_test:
+  - eval_time: 9m
+    alertname: CSMVaultOut
+  - eval_time: 12m
+    alertname: CSMVaultOut
+    exp_alerts:
+    - exp_labels: {severity: warning, instance: "csm1:9644", job: "csm"}
+      exp_annotations:
+        summary: "csm1:9644 cannot use Vault"
+        description: "csm vault status says why. Do not restart a controller that Vault seals."
+        runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/vault-out.md
+- name: CSMVaultOutEverywhere
+  interval: 1m
+  input_series:
+  - series: "csm_vault_ready{instance=\"csm1:9644\", job=\"csm\"}"
+    values: "0x30"
+  - series: "csm_vault_ready{instance=\"csm2:9644\", job=\"csm\"}"
+    values: "1x5 0x25"
+  alert_rule_test:
+  - eval_time: 5m
+    alertname: CSMVaultOutEverywhere
+  - eval_time: 9m
+    alertname: CSMVaultOutEverywhere
+    exp_alerts:
+    - exp_labels: {severity: critical}
+      exp_annotations:
+        summary: "No controller can use Vault: CAs whose keys are in Vault may sign nothing"
+        description: "Nodes keep their certificates. csm vault status says why."
+        runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/vault-out.md
+- name: CSMVaultSilent
+  interval: 1m
+  input_series:
+  - series: "csm_vault_ready{instance=\"csm1:9644\", job=\"csm\"}"
+    values: "1x5 stale"
+  alert_rule_test:
+  - eval_time: 5m
+    alertname: CSMVaultSilent
+  - eval_time: 12m
+    alertname: CSMVaultSilent
+    exp_alerts:
+    - exp_labels: {severity: critical}
+      exp_annotations:
+        summary: "No controller reports on Vault, although one did within a day"
+        description: "The controllers are down, wait for Vault at their start, or lack vault.address in controller.yaml."
+        runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/vault-out.md
 - name: CSMTokenOut
   interval: 1m
   input_series:

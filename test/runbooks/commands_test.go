@@ -36,7 +36,8 @@ func commands(t *testing.T) map[string][]string {
 }
 
 func TestEveryRunbookIsRehearsed(t *testing.T) {
-	rehearsed := []string{"long-absence"} // by TestASystemThatWasOffFor400DaysComesBack
+	rehearsed := []string{"long-absence"}      // by TestASystemThatWasOffFor400DaysComesBack
+	rehearsed = append(rehearsed, "vault-out") // by TestTheRunbookOfVault
 	for _, b := range ofTheControlPlane {
 		rehearsed = append(rehearsed, b.name)
 	}

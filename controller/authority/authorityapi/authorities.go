@@ -36,6 +36,7 @@ type Authority struct {
 	Signatures    string            `json:"signatures" enum:"hybrid,classical" doc:"hybrid: a post-quantum key signs beside the classical one"`
 	TrustDomain   string            `json:"trustDomain,omitempty" doc:"of all system identities; empty for a tenant's authority"`
 	Issuers       []Issuer          `json:"issuers" doc:"the root first"`
+	Warnings      []string          `json:"warnings,omitempty" doc:"only in the answer that creates it"`
 }
 
 // Issuer is one certificate that signs.
@@ -61,6 +62,9 @@ type Issuer struct {
 	NotBefore  time.Time `json:"notBefore"`
 	NotAfter   time.Time `json:"notAfter"`
 	PEM        string    `json:"pem"`
+
+	VaultParent string   `json:"vaultParent,omitempty" doc:"the PKI engine of Vault that signed it and renews it"`
+	Warnings    []string `json:"warnings,omitempty" doc:"only in the answer that creates it"`
 }
 
 // Key is a private key of an issuer.
@@ -83,7 +87,7 @@ func keysOf(i authority.Issuer) []Key {
 
 func issuerOf(i authority.Issuer) Issuer {
 	d := certificate.Describe(i.Certificate)
-	return Issuer{Keys: keysOf(i), Name: i.Name, ETag: rest.Etag(i.Revision), Revision: i.Revision, CreateTime: i.CreateTime, State: string(i.State), Kind: string(i.Kind),
+	return Issuer{VaultParent: i.VaultParent, Keys: keysOf(i), Name: i.Name, ETag: rest.Etag(i.Revision), Revision: i.Revision, CreateTime: i.CreateTime, State: string(i.State), Kind: string(i.Kind),
 		Region: i.Region, PublicID: i.PublicID, Parent: i.Parent, Shards: i.Shards, BaseURLs: i.BaseURLs, OCSP: i.Responder, Subject: d.Subject, Serial: d.Serial,
 		SHA256: d.SHA256, Algorithm: d.KeyAlgorithm, Signatures: string(i.Signatures()), NotBefore: d.NotBefore, NotAfter: d.NotAfter, PEM: string(certificate.EncodePEM(i.Certificate))}
 }
@@ -124,7 +128,7 @@ type CreateAuthority struct {
 	Regions       []string `json:"regions,omitempty" maxItems:"16" doc:"an issuing CA is made for each"`
 	KeyProtection string   `json:"keyProtection,omitempty" enum:"hsm,vault,any" doc:"hsm, vault: the keys of the authority never leave an HSM, or Vault, and it never accepts another key; default any"`
 	Signatures    string   `json:"signatures,omitempty" enum:"hybrid,classical" doc:"hybrid: a post-quantum key signs beside the classical one; default hybrid, but classical in FIPS mode, under Vault or a CA that is no hybrid root, and with keys in Vault"`
-	Parent        string   `json:"parent,omitempty" maxLength:"256" doc:"who signs the issuing CAs, whose root is then the root of the authority: ca:AUTHORITY or ca:AUTHORITY/ISSUER is another authority, with its full name that of another tenant; vault:MOUNT is the PKI engine of Vault at MOUNT. Default a root made here"`
+	Parent        string   `json:"parent,omitempty" maxLength:"256" doc:"who signs the issuing CAs, whose root is then the root of the authority: ca:AUTHORITY or ca:AUTHORITY/ISSUER is another authority, with its full name that of another tenant; vault:MOUNT is the PKI engine of Vault at MOUNT, vault:MOUNT/issuer/NAME one of its issuers. Default a root made here"`
 	Levels        int      `json:"levels,omitempty" minimum:"0" maximum:"8" doc:"levels of CAs that may stand below the root; default 1, which are the issuing CAs"`
 }
 
@@ -233,6 +237,9 @@ func (s *api) createAuthority(base string, tags []string) {
 				if signatures, err = s.checkParent(ctx, in.Body.Parent, name, protectionOf(in.Body.KeyProtection)); err != nil {
 					return nil, err
 				}
+				if strings.HasPrefix(in.Body.Parent, vaultParent) && in.Body.Signatures == string(authority.HybridSignatures) {
+					return nil, fault.New(fault.Invalid, "hybrid-under-vault", "Vault signs no hybrid CAs").Do("leave signatures out")
+				}
 				if in.Body.Levels > 0 {
 					return nil, fault.New(fault.Invalid, "levels-below-parent", "the CA above decides how many levels of CAs may stand below").Do("leave levels out")
 				}
@@ -245,16 +252,20 @@ func (s *api) createAuthority(base string, tags []string) {
 					Signatures: cmp.Or(in.Body.Signatures, string(signatures)), Issuers: []Issuer{}}}, nil
 			}
 			if in.Body.Parent != "" {
+				var warnings []string
 				for _, region := range in.Body.Regions {
 					o := authority.RequestOptions{Region: region, Algorithm: algorithm.Key(in.Body.Algorithm), KeyProtection: protectionOf(in.Body.KeyProtection), Actor: rest.Actor(ctx)}
 					if strings.HasPrefix(in.Body.Parent, caParent) {
 						o.Signatures = authority.Signatures(in.Body.Signatures)
 					}
-					if _, err := s.issueUnder(ctx, in.Body.Parent, name, o); err != nil {
+					_, more, err := s.issueUnder(ctx, in.Body.Parent, name, o)
+					if err != nil {
 						return nil, err
 					}
+					warnings = append(warnings, more...)
 				}
 				a, err := s.authority(ctx, name)
+				a.Warnings = warnings
 				return &rest.One[Authority]{ETag: a.ETag, Body: a}, err
 			}
 			_, err = s.Authorities.CreateRoot(ctx, in.Tenant, in.Body.ID, authority.CreateOptions{DisplayName: in.Body.DisplayName,
@@ -294,7 +305,7 @@ func (s *api) issuers(base string, tags []string) {
 			rest.Created
 			Body struct {
 				Region string `json:"region" maxLength:"63"`
-				Parent string `json:"parent,omitempty" maxLength:"256" doc:"who signs it: ca:AUTHORITY is another authority, vault:MOUNT the PKI engine of Vault at MOUNT; default the root of the authority"`
+				Parent string `json:"parent,omitempty" maxLength:"256" doc:"who signs it: ca:AUTHORITY is another authority, vault:MOUNT or vault:MOUNT/issuer/NAME a PKI engine of Vault; default the root of the authority, or the engine that signed its last issuing CA"`
 			}
 		}) (*rest.One[Issuer], error) {
 			create := func() (*authority.Issuer, error) {
@@ -304,9 +315,15 @@ func (s *api) issuers(base string, tags []string) {
 				_, _, err := s.Authorities.CheckIssuer(ctx, in.name(), in.Body.Region)
 				return err
 			}
+			if a, err := s.Authorities.Get(ctx, in.name()); err == nil { // else the check reports it
+				in.Body.Parent = cmp.Or(in.Body.Parent, a.VaultParent())
+			}
+			var warnings []string
 			if in.Body.Parent != "" {
-				create = func() (*authority.Issuer, error) {
-					return s.issueUnder(ctx, in.Body.Parent, in.name(), authority.RequestOptions{Region: in.Body.Region, Actor: rest.Actor(ctx)})
+				create = func() (i *authority.Issuer, err error) {
+					o := authority.RequestOptions{Region: in.Body.Region, Actor: rest.Actor(ctx)}
+					i, warnings, err = s.issueUnder(ctx, in.Body.Parent, in.name(), o)
+					return i, err
 				}
 				check = func() error {
 					if _, err := s.checkParent(ctx, in.Body.Parent, in.name(), ""); err != nil {
@@ -324,6 +341,7 @@ func (s *api) issuers(base string, tags []string) {
 				return nil, err
 			}
 			out := issuerOf(*i)
+			out.Warnings = warnings
 			return &rest.One[Issuer]{ETag: out.ETag, Body: out}, nil
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "retireIssuer", Method: http.MethodPost, Path: base + "/{authority}/issuers/{issuer}:retire", Tags: tags,

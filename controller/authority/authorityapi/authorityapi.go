@@ -24,7 +24,8 @@ type api struct {
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
-		Loops: []feature.Loop{{Name: "replace issuing CAs in time", Leader: true, Every: 10 * time.Minute, Run: d.Authorities.Upkeep}}}
+		Loops: []feature.Loop{{Name: "replace issuing CAs in time", Leader: true, Every: 10 * time.Minute, Run: d.Authorities.Upkeep},
+			{Name: "renew issuing CAs under Vault in time", Leader: true, Every: time.Hour, Run: d.renewDueInVault}}}
 }
 
 func (d Deps) routes(a *rest.API) {

@@ -100,7 +100,7 @@ func caCreate(a *cli.App) *cobra.Command {
 	f.StringVar(&algorithm, "algorithm", "P-384", "P-384, P-521 or RSA-4096")
 	wantKey(a, c, &key)
 	f.StringVar(&signatures, "signatures", "", signaturesHelp)
-	f.StringVar(&parent, "parent", "", "who signs the issuing CAs: ca:CA, another authority, or vault:MOUNT, a PKI engine of Vault (default a root made here)")
+	f.StringVar(&parent, "parent", "", "who signs the issuing CAs: ca:CA, another authority, or vault:MOUNT[/issuer/NAME], a PKI engine of Vault (default a root made here)")
 	f.IntVar(&levels, "levels", 0, "levels of CAs that may stand below the root (default 1: its issuing CAs)")
 	f.Var(&validity, "validity", "lifetime of the root certificate, like 3650d (default 15 years)")
 	f.StringSliceVar(&regions, "region", nil, "create an issuing CA for each of these regions")
@@ -129,6 +129,7 @@ func caCreate(a *cli.App) *cobra.Command {
 		if err := cli.Decode(ans.Body, &v); err != nil {
 			return err
 		}
+		sayWarnings(s, ans)
 		return s.Print(ui.View{Object: ans.Body, Table: issuerTable(s, v.Issuers), Note: "authority " + resource.Last(v.Name)})
 	})
 }
@@ -147,7 +148,7 @@ func caIssuer(a *cli.App) *cobra.Command {
 	var region, parent string
 	c := &cobra.Command{Use: "create-issuer CA", Short: "Create an issuing CA for a region", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames), Example: "  csm ca create-issuer main --region us-east"}
 	c.Flags().StringVar(&region, "region", "", "region of the issuing CA")
-	c.Flags().StringVar(&parent, "parent", "", "who signs it: ca:CA, another authority, or vault:MOUNT, a PKI engine of Vault (default the root of the authority)")
+	c.Flags().StringVar(&parent, "parent", "", "who signs it: ca:CA, another authority, or vault:MOUNT[/issuer/NAME], a PKI engine of Vault (default the root of the authority, or the engine that signed last)")
 	_ = c.MarkFlagRequired("region")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		body := map[string]any{"region": region}
@@ -167,6 +168,7 @@ func printIssuer(s *cli.Session, ans *cli.Answer) error {
 	if err := cli.Decode(ans.Body, &v); err != nil {
 		return err
 	}
+	sayWarnings(s, ans)
 	all, _, err := cli.Read[view.Authority](s, resource.Parent(v.Name), nil)
 	if err != nil {
 		return err

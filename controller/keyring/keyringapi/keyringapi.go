@@ -21,6 +21,8 @@ type Deps struct {
 	// Keeper is that of this controller.
 	Keeper  *keeper.Keeper
 	Members Members
+	// RewrapInVault re-encrypts the signing keys that Vault encrypts, of one tenant or of all. Optional.
+	RewrapInVault func(ctx context.Context, tenant, actor, reason string) (moved int, problem string)
 }
 
 type api struct {
@@ -63,7 +65,9 @@ func keyOf(k keyring.DataKey) DataKey {
 
 // Rotated says what a rotation did.
 type Rotated struct {
-	Resealed int `json:"resealed" doc:"signing keys that are encrypted by the new keys now"`
+	Resealed     int    `json:"resealed" doc:"signing keys that are encrypted by the new keys now"`
+	Rewrapped    int    `json:"rewrapped,omitempty" doc:"signing keys that moved to a newer version of Vault's transit key"`
+	VaultProblem string `json:"vaultProblem,omitempty" doc:"why a key that Vault encrypts was not encrypted again"`
 }
 
 func (s *api) keys() {
@@ -102,7 +106,11 @@ func (s *api) keys() {
 				}
 			}
 			r, err := rotate()
-			return &rest.One[Rotated]{Body: Rotated{Resealed: r.Resealed}}, err
+			out := Rotated{Resealed: r.Resealed}
+			if err == nil && s.RewrapInVault != nil {
+				out.Rewrapped, out.VaultProblem = s.RewrapInVault(ctx, in.Body.Tenant, rest.Actor(ctx), in.Body.Reason)
+			}
+			return &rest.One[Rotated]{Body: out}, err
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "shredTenant", Method: http.MethodPost, Path: "/v1/tenants/{tenant}:shred", Tags: tags,
 		Summary: "Destroy the data encryption keys of a tenant: its signing keys cannot be used any more, on any controller. This cannot be undone"}, "tenant:shred",

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -51,11 +52,22 @@ func rotate(a *cli.App) *cobra.Command {
 		if err != nil || s.DryRun {
 			return err
 		}
-		var v struct{ Resealed int }
+		var v struct {
+			Resealed, Rewrapped int
+			VaultProblem        string
+		}
 		if err := cli.Decode(ans.Body, &v); err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: ans.Body, Note: fmt.Sprintf("%d signing keys are encrypted by new data keys", v.Resealed)})
+		note := fmt.Sprintf("%d signing keys are encrypted by new data keys", v.Resealed)
+		if v.Rewrapped > 0 {
+			note += fmt.Sprintf(", and %d by a newer version of Vault's transit key", v.Rewrapped)
+		}
+		if err := s.Print(ui.View{Object: ans.Body, Note: note}); err != nil || v.VaultProblem == "" {
+			return err
+		}
+		return fault.New(fault.Partial, "not-rewrapped", "failed to re-encrypt the keys that Vault encrypts: %s", v.VaultProblem).
+			Do("correct that, then run `csm vault rewrap`")
 	})
 }
 

@@ -46,6 +46,9 @@ func endRemedy(e authority.End) string {
 	switch {
 	case e.Authority == authority.SystemName:
 		return "csm rotation plan --system"
+	case e.VaultParent != "":
+		return fmt.Sprintf("csm ca renew %s/%s --reason expires --dry-run   # %s signs it, for at most the engine's max-lease-ttl",
+			ca, resource.Last(e.Issuer), e.VaultParent)
 	case e.Kind != authority.Root && e.Foreign:
 		return fmt.Sprintf("csm ca csr %s --region %s   # have it signed by your CA, then: csm ca install %s --chain FILE", ca, cmp.Or(e.Region, "REGION"), ca)
 	case e.Kind != authority.Root:

@@ -26,6 +26,7 @@ type facts struct {
 	authorities []view.Authority
 	nodes       []view.Node
 	tokens      []hsmToken
+	vaults      []vaultState
 	// missing says what could not be asked although a controller answers.
 	missing []error
 }
@@ -67,6 +68,8 @@ func gather(s *cli.Session, cluster string) facts {
 	f.nodes, _, _, err = cli.List[view.Node](s, cluster+"/nodes", nil, 0)
 	note(err)
 	f.tokens, err = tokensOf(s)
+	note(err)
+	f.vaults, err = vaultsOf(s)
 	note(err)
 	return f
 }

@@ -40,7 +40,7 @@ var rules = []struct {
 }{
 	{"restart", []rule{doNotRestart}},
 	{"quorum", []rule{quorumRule}},
-	{"controllers", []rule{serverRule, controllerRule, systemRule, tokenRule, noTokenRule}},
+	{"controllers", []rule{serverRule, controllerRule, systemRule, tokenRule, noTokenRule, vaultRule}},
 	{"expiry", []rule{leafRule, authorityRule, ownRule, pinRule}},
 	{"agents", []rule{nodeRule, graceRule}},
 	{"freeze", []rule{freezeRule, holdRule}},

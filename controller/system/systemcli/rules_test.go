@@ -57,6 +57,10 @@ func TestEachRuleFindsItsTroubleAndNothingElse(t *testing.T) {
 		"sealed": {func(f *facts) {
 			f.servers[0].err = fault.New(fault.Unavailable, "not-ready", "keys: sealed").Do("look at seal")
 		}, []string{"warning not-ready"}},
+		"Vault refuses one controller": {func(f *facts) {
+			f.vaults = []vaultState{{State: "ready"}, {State: "refused", Problem: "expired"}, {State: "unknown", Problem: "no answer"}}
+		}, []string{"warning vault-out"}},
+		"Vault is sealed": {func(f *facts) { f.vaults = []vaultState{{State: "sealed", Problem: "sealed"}} }, []string{"critical vault-out"}},
 		"one token of two": {func(f *facts) {
 			f.tokens = []hsmToken{{Name: "system/tokens/csm1.a", State: "ready"}, {Name: "system/tokens/csm2.a", State: "locked"}}
 		}, []string{"warning token-out"}},

@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keyring/keyringcli"
 	"github.com/cassandra-security-manager/csm/controller/offline/offlinecli"
 	"github.com/cassandra-security-manager/csm/controller/system/systemcli"
+	"github.com/cassandra-security-manager/csm/controller/vault/vaultcli"
 )
 
 // Root is csm with everything that it can do.
@@ -48,6 +49,7 @@ func Root() *cobra.Command {
 		drillcli.Command,
 		ceremonycli.Command,
 		hsmcli.Command,
+		vaultcli.Command,
 		keyringcli.Command,
 		offlinecli.Command,
 	)
