@@ -326,6 +326,13 @@ components:
         updateTime:
           format: date-time
           type: string
+        warnings:
+          description: only in the answer that creates it
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - name
         - uid
@@ -1169,7 +1176,7 @@ components:
           minimum: 0
           type: integer
         parent:
-          description: "who signs the issuing CAs, whose root is then the root of the authority: ca:AUTHORITY or ca:AUTHORITY/ISSUER is another authority, with its full name that of another tenant; vault:MOUNT is the PKI engine of Vault at MOUNT. Default a root made here"
+          description: "who signs the issuing CAs, whose root is then the root of the authority: ca:AUTHORITY or ca:AUTHORITY/ISSUER is another authority, with its full name that of another tenant; vault:MOUNT is the PKI engine of Vault at MOUNT, vault:MOUNT/issuer/NAME one of its issuers. Default a root made here"
           maxLength: 256
           type: string
         regions:
@@ -1245,7 +1252,7 @@ components:
       additionalProperties: false
       properties:
         parent:
-          description: "who signs it: ca:AUTHORITY is another authority, vault:MOUNT the PKI engine of Vault at MOUNT; default the root of the authority"
+          description: "who signs it: ca:AUTHORITY is another authority, vault:MOUNT or vault:MOUNT/issuer/NAME a PKI engine of Vault; default the root of the authority, or the engine that signed its last issuing CA"
           maxLength: 256
           type: string
         region:
@@ -2422,6 +2429,16 @@ components:
           type: string
         subject:
           type: string
+        vaultParent:
+          description: the PKI engine of Vault that signed it and renews it
+          type: string
+        warnings:
+          description: only in the answer that creates it
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - name
         - etag
@@ -3857,6 +3874,27 @@ components:
         - items
         - revision
       type: object
+    PageVault:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: "#/components/schemas/Vault"
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+      required:
+        - items
+        - revision
+      type: object
     Part:
       additionalProperties: false
       properties:
@@ -4432,6 +4470,18 @@ components:
       required:
         - csr
       type: object
+    RenewIssuer:
+      additionalProperties: false
+      properties:
+        parent:
+          description: vault:MOUNT or vault:MOUNT/issuer/NAME signs it; default the one that signed it last
+          maxLength: 256
+          type: string
+        reason:
+          description: for the audit entry
+          maxLength: 1024
+          type: string
+      type: object
     Renewal:
       additionalProperties: false
       properties:
@@ -4689,6 +4739,35 @@ components:
         - regraded
         - more
         - notice
+      type: object
+    RewrapVaultsRequest:
+      additionalProperties: false
+      properties:
+        reason:
+          maxLength: 1024
+          type: string
+      type: object
+    Rewrapped:
+      additionalProperties: false
+      properties:
+        name:
+          description: a signing key, or the key-encryption key of a controller
+          type: string
+        previousVersion:
+          format: int64
+          type: integer
+        problem:
+          type: string
+        remedy:
+          type: string
+        transitKey:
+          type: string
+        version:
+          description: of the transit key that encrypts it now
+          format: int64
+          type: integer
+      required:
+        - name
       type: object
     RingHealth:
       additionalProperties: false
@@ -5016,6 +5095,13 @@ components:
           description: signing keys that are encrypted by the new keys now
           format: int64
           type: integer
+        rewrapped:
+          description: signing keys that moved to a newer version of Vault's transit key
+          format: int64
+          type: integer
+        vaultProblem:
+          description: why a key that Vault encrypts was not encrypted again
+          type: string
       required:
         - resealed
       type: object
@@ -6371,6 +6457,13 @@ components:
           minimum: 0
           type: integer
       type: object
+    TestVaultRequest:
+      additionalProperties: false
+      properties:
+        retryLogin:
+          description: send a refused secret ID once more; Vault locks the role after five failures
+          type: boolean
+      type: object
     Tested:
       additionalProperties: false
       properties:
@@ -6778,6 +6871,95 @@ components:
         - title
         - state
         - commands
+      type: object
+    Vault:
+      additionalProperties: false
+      properties:
+        address:
+          type: string
+        loginMethod:
+          type: string
+        name:
+          description: system/vaults/ and the name of the controller
+          type: string
+        problem:
+          type: string
+        remedy:
+          type: string
+        state:
+          description: "failing: a key or the next login fails; refused: the controller gets no token; unknown: the controller does not answer"
+          enum:
+            - connecting
+            - ready
+            - failing
+            - refused
+            - sealed
+            - unreachable
+            - unknown
+          type: string
+        stateTime:
+          description: since when
+          format: date-time
+          type: string
+        tokenExpireTime:
+          format: date-time
+          type: string
+      required:
+        - name
+        - state
+      type: object
+    VaultCheck:
+      additionalProperties: false
+      properties:
+        check:
+          enum:
+            - login
+            - seal
+            - sign
+            - decrypt
+          type: string
+        problem:
+          description: empty if the check passed
+          type: string
+        remedy:
+          type: string
+        subject:
+          description: the login method, the transit key, or the issuer
+          type: string
+      required:
+        - check
+        - subject
+      type: object
+    VaultRewrap:
+      additionalProperties: false
+      properties:
+        complete:
+          description: "true: no item has a problem, so versions below those of the items can be retired"
+          type: boolean
+        items:
+          items:
+            $ref: "#/components/schemas/Rewrapped"
+          type:
+            - array
+            - "null"
+      required:
+        - complete
+        - items
+      type: object
+    VaultTest:
+      additionalProperties: false
+      properties:
+        checks:
+          items:
+            $ref: "#/components/schemas/VaultCheck"
+          type:
+            - array
+            - "null"
+        passed:
+          type: boolean
+      required:
+        - passed
+        - checks
       type: object
     Verification:
       additionalProperties: false
@@ -12584,6 +12766,444 @@ paths:
       tags:
         - system
       x-csm-permission: upgrade:get
+  /v1/system/vaults:
+    get:
+      operationId: listVaults
+      parameters:
+        - description: stale answers from this controller, linearizable as of now
+          explode: false
+          in: query
+          name: consistency
+          schema:
+            default: stale
+            description: stale answers from this controller, linearizable as of now
+            enum:
+              - stale
+              - linearizable
+            type: string
+        - description: at most so many; 100 when 0
+          explode: false
+          in: query
+          name: pageSize
+          schema:
+            description: at most so many; 100 when 0
+            format: int64
+            maximum: 1000
+            minimum: 0
+            type: integer
+        - description: nextPageToken of the page before; all other parameters must be the same
+          explode: false
+          in: query
+          name: pageToken
+          schema:
+            description: nextPageToken of the page before; all other parameters must be the same
+            maxLength: 1024
+            type: string
+        - description: "conditions joined by AND: field=value, field!=value, field<value, field>value, field:part; values may be quoted"
+          explode: false
+          in: query
+          name: filter
+          schema:
+            description: "conditions joined by AND: field=value, field!=value, field<value, field>value, field:part; values may be quoted"
+            maxLength: 2048
+            type: string
+        - description: a field, or a field and desc
+          explode: false
+          in: query
+          name: orderBy
+          schema:
+            description: a field, or a field and desc
+            maxLength: 64
+            type: string
+        - description: "answer with server-sent events instead: {type, revision, object}"
+          explode: false
+          in: query
+          name: watch
+          schema:
+            description: "answer with server-sent events instead: {type, revision, object}"
+            type: boolean
+        - description: "with watch: begin after this revision (of a list, or of the last event); 410 when it is too old"
+          explode: false
+          in: query
+          name: since
+          schema:
+            description: "with watch: begin after this revision (of a list, or of the last event); 410 when it is too old"
+            format: int64
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PageVault"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Bad Request
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Unauthorized
+        "403":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Forbidden
+        "422":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Unprocessable Entity
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Too Many Requests
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Internal Server Error
+        "503":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Service Unavailable
+      security:
+        - administrator: []
+      summary: List the state of Vault as each controller sees it
+      tags:
+        - vault
+      x-csm-permission: vault:list
+  /v1/system/vaults/{controller}:
+    get:
+      operationId: getVault
+      parameters:
+        - in: path
+          name: controller
+          required: true
+          schema:
+            maxLength: 63
+            type: string
+        - description: stale answers from this controller, linearizable as of now
+          explode: false
+          in: query
+          name: consistency
+          schema:
+            default: stale
+            description: stale answers from this controller, linearizable as of now
+            enum:
+              - stale
+              - linearizable
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Vault"
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Bad Request
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Unauthorized
+        "403":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Forbidden
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Not Found
+        "422":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Unprocessable Entity
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Too Many Requests
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Internal Server Error
+        "503":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Service Unavailable
+      security:
+        - administrator: []
+      summary: Get the state of Vault as one controller sees it
+      tags:
+        - vault
+      x-csm-permission: vault:get
+  /v1/system/vaults/{controller}:test:
+    post:
+      operationId: testVault
+      parameters:
+        - in: path
+          name: controller
+          required: true
+          schema:
+            maxLength: 63
+            type: string
+        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+          in: header
+          name: Idempotency-Key
+          schema:
+            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            maxLength: 128
+            type: string
+        - description: check, change nothing
+          explode: false
+          in: query
+          name: validateOnly
+          schema:
+            description: check, change nothing
+            type: boolean
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/TestVaultRequest"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/VaultTest"
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Bad Request
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Unauthorized
+        "403":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Forbidden
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Not Found
+        "409":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Conflict
+        "412":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Precondition Failed
+        "413":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Request Entity Too Large
+        "422":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Unprocessable Entity
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Too Many Requests
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Internal Server Error
+        "503":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Service Unavailable
+        "504":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Gateway Timeout
+      security:
+        - administrator: []
+      summary: Have a controller try its login, its seal and the keys of the active issuers
+      tags:
+        - vault
+      x-csm-permission: vault:test
+  /v1/system/vaults:rewrap:
+    post:
+      operationId: rewrapVaults
+      parameters:
+        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+          in: header
+          name: Idempotency-Key
+          schema:
+            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            maxLength: 128
+            type: string
+        - description: check, change nothing
+          explode: false
+          in: query
+          name: validateOnly
+          schema:
+            description: check, change nothing
+            type: boolean
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/RewrapVaultsRequest"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/VaultRewrap"
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Bad Request
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Unauthorized
+        "403":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Forbidden
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Not Found
+        "409":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Conflict
+        "412":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Precondition Failed
+        "413":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Request Entity Too Large
+        "422":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Unprocessable Entity
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Too Many Requests
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Internal Server Error
+        "503":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Service Unavailable
+        "504":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Gateway Timeout
+      security:
+        - administrator: []
+      summary: Re-encrypt all that Vault encrypts with the newest versions of its transit keys
+      tags:
+        - vault
+      x-csm-permission: vault:rewrap
   /v1/system:endGrace:
     post:
       operationId: endGrace
@@ -14688,7 +15308,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/ReasonBody"
+              $ref: "#/components/schemas/RenewIssuer"
         required: true
       responses:
         "200":
@@ -14821,7 +15441,7 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/ReasonBody"
+              $ref: "#/components/schemas/RenewIssuer"
         required: true
       responses:
         "200":
