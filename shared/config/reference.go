@@ -28,8 +28,8 @@ func ParseReference(s string) (Reference, *fault.Error) {
 	kind, rest, ok := strings.Cut(s, ":")
 	known := kind == "file" || kind == "env" || kind == "credential" || kind == "vault" && strings.HasPrefix(rest, "//") && strings.Contains(rest, "#")
 	if kind == "vault" && !known {
-		return "", fault.New(fault.Invalid, "secret-in-config", "a reference to Vault needs a path and a field").
-			Do("write vault://MOUNT/PATH#FIELD, for example vault://secret/csm/hsm#pin")
+		return "", fault.New(fault.Invalid, "secret-in-config", "a reference to Vault has the form vault://MOUNT/PATH#FIELD").
+			Do("for example vault://secret/csm/hsm#pin")
 	}
 	if s != "" && (!ok || !known || rest == "") {
 		return "", fault.New(fault.Invalid, "secret-in-config", "a secret is not written here, only where it is").
