@@ -30,6 +30,7 @@ func Module() state.Module {
 			{Number: NamedResponders, SQL: namedResponders, Opens: "the OCSP responder in certificates (`pki_ocsp`)"},
 			{Number: CrossCertificates, SQL: crossCertificates, Opens: "cross-certificates that other CAs signed"},
 			{Number: schemaCRLFloors, SQL: crlFloors, Opens: "import of a CA whose revocation lists have large numbers"},
+			{Number: VaultParents, SQL: vaultParents, Opens: "renewal of issuing CAs by the Vault that signed them"},
 		},
 		Alterations: []state.Alteration{
 			{Number: Hybrid, Opens: "hybrid CAs, with a post-quantum key beside the classical one"},
@@ -41,6 +42,7 @@ func Module() state.Module {
 			state.Handle(r, setIssuerState)
 			state.HandleSince(r, NamedResponders, nameResponder)
 			state.HandleSince(r, Certified, certifyCA)
+			state.HandleSince(r, VaultParents, setVaultParent)
 			state.HandleSince(r, CrossCertificates, addCross)
 			state.HandleSince(r, CrossCertificates, removeCross)
 			state.HandleSince(r, schemaCRLFloors, raiseCRLNumber)
@@ -281,6 +283,9 @@ func readIssuers(ctx context.Context, q state.Querier, where string, args ...any
 	}
 	for k := range out {
 		if out[k].Places, err = places(ctx, q, &out[k]); err != nil {
+			return nil, err
+		}
+		if out[k].VaultParent, err = vaultParentOf(ctx, q, out[k].Name); err != nil {
 			return nil, err
 		}
 	}

@@ -24,6 +24,7 @@ import (
 //	identity/    the controller's key and certificate, the system bundle, and what leads between its roots while there are two
 //	raft/ snapshots/ state/   see controller/consensus and controller/state
 //	crls/        the newest signed revocation lists; a cache
+//	vault-refused  hash of a secret ID that Vault refused, so that a restart does not send it again
 //	admin.sock   commands of the local administrator (csm-controller admin …)
 type dataDir string
 

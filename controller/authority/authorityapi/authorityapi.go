@@ -27,6 +27,7 @@ func Feature(d Deps) feature.Feature {
 		Loops: []feature.Loop{
 			{Name: "replace issuing CAs in time", Leader: true, Every: 10 * time.Minute, Run: d.Authorities.Upkeep},
 			{Name: "refresh revocation lists", Every: 5 * time.Minute, Run: d.Authorities.RefreshLists},
+			{Name: "renew issuing CAs under Vault in time", Leader: true, Every: time.Hour, Run: d.renewDueInVault},
 		}}
 }
 
