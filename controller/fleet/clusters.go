@@ -26,6 +26,9 @@ func (f *Fleet) CreateCluster(ctx context.Context, spec ClusterSpec, actor strin
 		return Cluster{}, fault.New(fault.Invalid, "no-authority", "a cluster needs an authority that signs for its nodes").
 			Do("name one of `csm ca list`, or make one with `csm ca create`")
 	}
+	if err := CheckSameTenant(spec.Name, spec.Authority); err != nil {
+		return Cluster{}, err
+	}
 	anchors, err := f.anchors(ctx, spec.Authority)
 	if err != nil {
 		return Cluster{}, err

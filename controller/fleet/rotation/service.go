@@ -101,6 +101,9 @@ type TimelineEntry struct {
 
 // Plan says what a rotation would do, and changes nothing.
 func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
+	if err := fleet.CheckSameTenant(w.Cluster, w.Authority); err != nil {
+		return RotationPlan{}, err
+	}
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (RotationPlan, error) {
 		p, _, err := look(ctx, q, r.clock.Now(), row{cluster: w.Cluster}).plan(w, r.gates)
 		return p, err
@@ -110,6 +113,9 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 // Start begins the rotation of a plan that a person has read; bake is the rest between two waves. Stale when the plan would be another one now.
 // except names clients that may break.
 func (r *Rotations) Start(ctx context.Context, w Wanted, planHash string, bake time.Duration, reason, actor string, except ...string) (Rotation, error) {
+	if err := fleet.CheckSameTenant(w.Cluster, w.Authority); err != nil {
+		return Rotation{}, err
+	}
 	hash, err := hashFrom(planHash)
 	if err != nil {
 		return Rotation{}, err
