@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -79,6 +80,9 @@ func newClient(c Context, g *ui.Global) (*client, error) {
 		}
 		if u.Port() == "" {
 			u.Host = net.JoinHostPort(u.Hostname(), "9640")
+		}
+		if _, err := strconv.ParseUint(u.Port(), 10, 16); err != nil {
+			return nil, fault.New(fault.Invalid, "bad-server", "%.200q has no valid port", s).Do("write https://HOST:9640")
 		}
 		cl.Servers = append(cl.Servers, u)
 	}
@@ -197,7 +201,7 @@ func (c *client) Ask(ctx context.Context, server *url.URL, q Call, payload []byt
 	u := *server
 	path, query, _ := strings.Cut(q.Path, "?")
 	u.Path = "/" + strings.TrimPrefix(path, "/")
-	u.RawQuery = query
+	u.RawQuery = escapeQuery(query)
 	if len(q.Query) > 0 {
 		u.RawQuery = strings.Trim(u.RawQuery+"&"+q.Query.Encode(), "&")
 	}
@@ -208,10 +212,13 @@ func (c *client) Ask(ctx context.Context, server *url.URL, q Call, payload []byt
 	req.Header = q.Header.Clone()
 	req.Header.Set("User-Agent", "csm/"+ui.Version)
 	if c.Reason != "" {
-		req.Header.Set("CSM-Reason", c.Reason)
+		req.Header.Set("CSM-Reason", spaceForControls(c.Reason))
 	}
 	if payload != nil && req.Header.Get("Content-Type") == "" {
 		req.Header.Set("Content-Type", "application/json")
+	}
+	if err := checkSendable(req); err != nil {
+		return nil, err
 	}
 	resp, err := c.connections().Do(req)
 	if err != nil {

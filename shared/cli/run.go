@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"os/signal"
@@ -116,32 +115,34 @@ type Problem struct {
 	Remedy string `json:"remedy,omitempty"`
 }
 
-// Fail tells an error on stderr: "error: …" and "  do: …", or a problem document where the output is JSON.
-func (g *Global) Fail(err error) { fail(g.Err, err, g.Machine(), g.Color(g.Err)) }
-
-func fail(w io.Writer, err error, machine, color bool) {
+// Fail tells an error on stderr: "error: …" and "  do: …", or a problem document where the output is JSON. Without -v it
+// shortens an error that would not fit on a screen.
+func (g *Global) Fail(err error) {
 	f := fault.From(err)
 	if f.Code == fault.Differs && f.Message == "" {
 		return
 	}
-	if machine {
-		b, _ := json.Marshal(Problem{Type: "urn:csm:problem:" + f.Reason, Title: http.StatusText(f.Code.HTTPStatus()),
-			Status: f.Code.HTTPStatus(), Detail: f.Message, Reason: f.Reason, Remedy: f.Remedy})
-		fmt.Fprintf(w, "%s\n", b)
-		return
-	}
-	label := "error:"
-	if color {
-		label = "\x1b[31;1merror:\x1b[0m"
-	}
-	msg := f.Message
-	if f.Code == fault.Internal && f.Unwrap() != nil {
+	msg, remedy := f.Message, f.Remedy
+	if !g.Machine() && f.Code == fault.Internal && f.Unwrap() != nil {
 		// The words around a cause that is no fault of ours are in the chain.
 		msg = err.Error()
 	}
-	fmt.Fprintf(w, "%s %s\n", label, strings.ReplaceAll(cleanText(strings.TrimSpace(msg)), "\n", "\n       "))
-	if f.Remedy != "" {
-		fmt.Fprintf(w, "  do:  %s\n", cleanText(f.Remedy))
+	if !g.Verbose {
+		msg, remedy = shorten(msg, messageRows), shorten(remedy, remedyRows)
+	}
+	if g.Machine() {
+		b, _ := json.Marshal(Problem{Type: "urn:csm:problem:" + f.Reason, Title: http.StatusText(f.Code.HTTPStatus()),
+			Status: f.Code.HTTPStatus(), Detail: msg, Reason: f.Reason, Remedy: remedy})
+		fmt.Fprintf(g.Err, "%s\n", b)
+		return
+	}
+	label := "error:"
+	if g.Color(g.Err) {
+		label = "\x1b[31;1merror:\x1b[0m"
+	}
+	fmt.Fprintf(g.Err, "%s %s\n", label, strings.ReplaceAll(cleanText(strings.TrimSpace(msg)), "\n", "\n       "))
+	if remedy != "" {
+		fmt.Fprintf(g.Err, "  do:  %s\n", cleanText(remedy))
 	}
 }
 

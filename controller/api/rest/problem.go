@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"math"
 	"net/http"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -25,7 +27,7 @@ type Problem struct {
 	Reason    string              `json:"reason" doc:"stable word for machines, kebab-case"`
 	Remedy    string              `json:"remedy,omitempty" doc:"what to do next"`
 	RequestID string              `json:"requestId,omitempty"`
-	Errors    []*huma.ErrorDetail `json:"errors,omitempty" doc:"each wrong parameter or field"`
+	Errors    []*huma.ErrorDetail `json:"errors,omitempty" doc:"the first ten wrong parameters or fields; detail counts the others"`
 
 	retryAfter int
 }
@@ -70,9 +72,9 @@ func problemOf(ctx context.Context, err error) *Problem {
 	if p.Status == http.StatusServiceUnavailable || p.Status == http.StatusTooManyRequests {
 		p.retryAfter = max(1, int(math.Ceil(f.RetryAfter.Seconds())))
 	}
-	p.Title = http.StatusText(p.Status)
+	p.Title, p.Detail, p.Remedy = http.StatusText(p.Status), shorten(p.Detail, maxProblemText), shorten(p.Remedy, maxProblemText)
 	if r := RequestOf(ctx); r != nil {
-		p.RequestID, p.Instance = r.id, r.path
+		p.RequestID, p.Instance = r.id, shorten(r.path, maxProblemText)
 	}
 	return p
 }
@@ -105,25 +107,58 @@ func foreign(ctx context.Context, status int, msg string, errs []error) huma.Sta
 		f = fault.New(fault.Internal, "internal", "%s", msg)
 	}
 	p = problemOf(ctx, f)
-	var said []string
-	for _, err := range errs {
-		var d huma.ErrorDetailer
-		switch {
-		case err == nil:
-		case errors.As(err, &d):
-			detail := *d.ErrorDetail()
-			detail.Value = nil // what was sent may be a secret
-			p.Errors = append(p.Errors, &detail)
-			said = append(said, strings.TrimPrefix(detail.Location, "body.")+": "+detail.Message)
-		default:
-			p.Errors = append(p.Errors, &huma.ErrorDetail{Message: err.Error()})
-			said = append(said, err.Error())
-		}
-	}
-	if len(said) > 0 && status < 500 {
-		p.Detail += ": " + strings.Join(said, "; ")
+	var summary string
+	if p.Errors, summary = listMistakes(errs); summary != "" && status < 500 {
+		p.Detail += ": " + summary
 	}
 	return p
+}
+
+// Limits of a problem document. A request can hold as many mistakes as it has bytes, and any of its values may be quoted.
+const (
+	maxMistakes = 10
+	// In characters: one message or location of a mistake, and the detail, remedy or instance of a problem.
+	maxMistakeText = 200
+	maxProblemText = 4000
+)
+
+// listMistakes returns the first mistakes of a request, and one line that names them and counts the others.
+func listMistakes(errs []error) (details []*huma.ErrorDetail, summary string) {
+	var lines []string
+	more := 0
+	for _, err := range errs {
+		if err == nil {
+			continue
+		}
+		if len(details) == maxMistakes {
+			more++
+			continue
+		}
+		detail := huma.ErrorDetail{Message: err.Error()}
+		var d huma.ErrorDetailer
+		if errors.As(err, &d) { // without the value, which may be a secret
+			detail = huma.ErrorDetail{Message: d.ErrorDetail().Message, Location: d.ErrorDetail().Location}
+		}
+		detail.Message, detail.Location = shorten(detail.Message, maxMistakeText), shorten(detail.Location, maxMistakeText)
+		line := detail.Message
+		if detail.Location != "" {
+			line = strings.TrimPrefix(detail.Location, "body.") + ": " + line
+		}
+		details, lines = append(details, &detail), append(lines, line)
+	}
+	if more > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", more))
+	}
+	return details, strings.Join(lines, "; ")
+}
+
+// shorten cuts a text after limit characters, and says how many it left out.
+func shorten(text string, limit int) string {
+	length := utf8.RuneCountInString(text)
+	if length <= limit {
+		return text
+	}
+	return fmt.Sprintf("%.*s… (%d more characters)", limit, text, length-limit)
 }
 
 // writeProblem answers outside of huma.
