@@ -27,7 +27,7 @@ const (
 func findings(planned []Schedule, runs []Run, now time.Time) (out []Finding) {
 	for _, k := range Kinds {
 		if r := Newest(runs, k.Name); r != nil && r.State == Running {
-			out = append(out, Finding{"drill-runs", "info", fmt.Sprintf("the drill %s runs: what fails there fails on purpose", k.Name), "csm drill abort --reason '…'", r.CreateTime})
+			out = append(out, Finding{"drill-runs", "info", fmt.Sprintf("the drill %s runs: its fault is simulated", k.Name), "csm drill abort --reason '…'", r.CreateTime})
 		}
 		last := Judged(runs, k.Name)
 		if last != nil {

@@ -69,6 +69,9 @@ func effects(s Scenario, all []Duty) (out []string) {
 			"it needs about three times the size of the state on the disk of " + s.Controller + ", and removes it at the end",
 		}
 	}
+	if !s.HandOver {
+		out = append(out, "the fault is simulated inside the controllers: no host, network, disk, clock or HSM is touched")
+	}
 	if len(away) > 0 {
 		out = append(out, "no writes meanwhile in "+strings.Join(away, ", ")+": what is asked there is refused or waits")
 		out = append(out, "another controller that fails meanwhile may stop all writes until the drill has ended")

@@ -158,7 +158,7 @@ func (s *api) changes(tags []string) {
 			return &rest.Body[drill.DrillPlan]{Body: p}, err
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "startDrillRun", Method: http.MethodPost, Path: base + "/{drill}/runs", Tags: tags, DefaultStatus: http.StatusAccepted,
-		Summary: "Run a planned drill; refused as stale when the plan is outdated"}, "drillRun:start",
+		Summary: "Run a planned drill, whose fault the controllers simulate; refused as stale when the plan is outdated"}, "drillRun:start",
 		func(ctx context.Context, in *struct {
 			Path
 			rest.Created

@@ -21,6 +21,7 @@ import (
 type scenarioView struct {
 	Drill, Controller, Region string
 	FaultMs                   int64
+	HandOver                  bool
 }
 
 func (s scenarioView) target() string { return cmp.Or(s.Controller, s.Region) }
@@ -67,7 +68,10 @@ func seconds(ms int64) string { return fmt.Sprintf("%.1f s", float64(ms)/1000) }
 
 // Command is the noun drill.
 func Command(a *cli.App) *cobra.Command {
-	c := cli.Group("drill", "Lose a part of the system on purpose, and measure what it costs", list(a), run(a), report(a), abort(a), schedule(a), rotationcli.DrillRotation(a))
+	c := cli.Group("drill", "Simulate the failure of a part of the system, and measure the recovery",
+		list(a), run(a), report(a), abort(a), schedule(a), rotationcli.DrillRotation(a))
+	c.Long = "The faults of a drill are simulated inside the controllers: no process is killed, no network is cut, no disk is filled and no\n" +
+		"clock is set. Elections, refused writes and reconnects that follow are real. The drills restore and rotation simulate no fault."
 	c.Example = "  csm drill list\n  csm drill run leader-lost --dry-run\n  csm drill run region-cut-off --region us-east --plan HASH --reason 'spring drill' --wait\n  csm drill report"
 	return c
 }
@@ -101,7 +105,7 @@ func list(a *cli.App) *cobra.Command {
 			t.Add(resource.Last(k.Name), when, state, k.LastRun.recovery(), every, k.Summary)
 		}
 		t.Add("rotation", "", "", "", "", "The CA of a ring is replaced under load: csm drill run rotation --help")
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		return s.Print(ui.View{Object: doc, Items: raws, Table: t, Note: "faults are simulated inside the controllers"})
 	})
 }
 
@@ -159,6 +163,9 @@ func names(a *cli.App, cmd *cobra.Command) []string {
 func (r runView) text(s *cli.Session) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s of %s: %s\n  started %s by %s: %s\n", r.Scenario.Drill, r.Scenario.target(), r.State, s.At(r.CreateTime), r.Actor, r.Reason)
+	if r.Scenario.Drill != "restore" && !r.Scenario.HandOver {
+		b.WriteString("  the fault is simulated inside the controllers\n")
+	}
 	if r.Report == nil {
 		return b.String()
 	}
@@ -224,6 +231,6 @@ func abort(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return follow(s, ans.Body, "aborted")
+		return follow(s, ans.Body, "%s (run %s) is being aborted", "aborted")
 	})
 }

@@ -26,8 +26,8 @@ func run(a *cli.App) *cobra.Command {
 	var controller, region, token string
 	var lasts, delay cli.Span
 	var handOver bool
-	c := &cobra.Command{Use: "run DRILL", Short: "Run a drill on this system", Args: cobra.ExactArgs(1),
-		Long: "The controllers let a part of the system fail for a limited time, and measure how long no write was acknowledged and whether an acknowledged write was lost. Each\n" +
+	c := &cobra.Command{Use: "run DRILL", Short: "Run a drill: simulate a fault on this system", Args: cobra.ExactArgs(1),
+		Long: "The controllers simulate the failure of a part of the system for a limited time, and measure how long no write was acknowledged and whether an acknowledged write was lost. Each\n" +
 			"controller puts its part back by itself. Look at the plan with --dry-run first. With --wait the command shows the report: exit code 0 if the drill passed, 1 if not.\n" +
 			"It is refused (exit code 3) while the system lacks a controller, is frozen, is being upgraded, or changes a CA.",
 		Example: "  csm drill run leader-lost --dry-run\n  csm drill run leader-lost --plan 8c1f0e5a99d0b3c7 --reason 'spring drill' --wait\n  csm drill run region-cut-off --region us-east --for 1m --dry-run"}
@@ -63,7 +63,7 @@ func run(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return follow(s, ans.Body, "passed")
+		return follow(s, ans.Body, "%s runs as %s", "passed")
 	})
 	c.AddCommand(rotationcli.DrillRotation(a))
 	return c
@@ -80,16 +80,17 @@ func plan(s *cli.Session, path string, body any) (p planView, err error) {
 }
 
 // follow prints a run; with --wait it first waits until it has ended, and then shows its report. Controllers that fall silent are passed
-// over. want is how it is to end.
-func follow(s *cli.Session, raw json.RawMessage, want string) error {
+// over. headline is a format for the drill and the id of the run. want is how it is to end.
+func follow(s *cli.Session, raw json.RawMessage, headline, want string) error {
 	var r runView
 	if err := cli.Decode(raw, &r); err != nil {
 		return err
 	}
+	headline = fmt.Sprintf(headline, r.Scenario.Drill, r.UID)
 	if !s.Wait {
-		return s.Print(ui.View{Object: raw, Text: fmt.Sprintf("%s runs as %s; see `csm drill report %s`\n", r.Scenario.Drill, r.UID, r.UID)})
+		return s.Print(ui.View{Object: raw, Text: fmt.Sprintf("%s; see `csm drill report %s`\n", headline, r.UID)})
 	}
-	s.Say("%s runs as %s", r.Scenario.Drill, r.UID)
+	s.Say("%s", headline)
 	for r.State == "running" {
 		select {
 		case <-s.Cmd.Context().Done():
