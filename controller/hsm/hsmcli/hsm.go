@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/cli"
 	"github.com/cassandra-security-manager/csm/controller/hsm/profile"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -136,7 +137,10 @@ func measure(s *cli.Session, token string, body map[string]any) error {
 	}
 	t := &ui.Table{Columns: []ui.Column{{Name: "TOKEN"}, {Name: "KEY"}, {Name: "SIGNATURES", Right: true}, {Name: "FAILED", Right: true}, {Name: "A SECOND", Right: true}, {Name: "P50 MS", Right: true}, {Name: "P99 MS", Right: true}}}
 	t.Add(resource.Last(token), v.Algorithm, fmt.Sprint(v.Signatures), fmt.Sprint(v.Failed), fmt.Sprintf("%.0f", v.Rate), fmt.Sprintf("%.2f", v.P50Ms), fmt.Sprintf("%.2f", v.P99Ms))
-	return s.Print(ui.View{Object: ans.Body, Table: t})
+	if err := s.Print(ui.View{Object: ans.Body, Table: t}); err != nil || v.Failed == 0 {
+		return err
+	}
+	return fault.New(fault.Partial, "signatures-failed", "%d signatures failed", v.Failed).Do("see `csm hsm operations %s`", resource.Last(token))
 }
 
 func test(a *cli.App) *cobra.Command {

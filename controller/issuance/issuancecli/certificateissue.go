@@ -109,27 +109,36 @@ func certificateIssue(a *cli.App) *cobra.Command {
 			return err
 		}
 		v.tell(s)
-		if s.DryRun {
-			return s.Print(ui.View{Object: ans.Body, Text: v.Chain})
+		if err := to.output(s, v, ans, serverKey != ""); err != nil || v.Problem == "" {
+			return err
 		}
-		if serverKey != "" {
-			return to.deliver(s, v, ans)
-		}
-		if to.file.Out == "" && to.file.Format == "" {
-			return s.Print(ui.View{Object: ans.Body, Text: v.Chain})
-		}
-		certs, err := certificate.DecodePEM([]byte(v.Chain))
-		if err == nil {
-			err = to.file.Write(s, nil, certs)
-		}
-		if err != nil {
-			return fault.Wrap(err, fault.Partial, "not-written", "the certificate %s was issued, but not written", resource.Last(v.Name)).Do("get it with `csm certificate export %s`", cli.Finger(resource.Last(v.Name)))
-		}
-		if to.file.Out == "" {
-			return nil
-		}
-		return s.Print(ui.View{Object: ans.Body, Table: certificateTable(s, []view.Certificate{v.Certificate})})
+		return fault.New(fault.Partial, "not-stored", "the certificate %s was issued, but not stored in Vault", resource.Last(v.Name)).
+			Do("remove the cause shown above, then issue another certificate or store this one yourself")
 	})
+}
+
+// output prints or writes a new certificate, with its key if CSM made that.
+func (t *keyTaking) output(s *cli.Session, v issuedView, ans *cli.Answer, hasKey bool) error {
+	if s.DryRun {
+		return s.Print(ui.View{Object: ans.Body, Text: v.Chain})
+	}
+	if hasKey {
+		return t.deliver(s, v, ans)
+	}
+	if t.file.Out == "" && t.file.Format == "" {
+		return s.Print(ui.View{Object: ans.Body, Text: v.Chain})
+	}
+	certs, err := certificate.DecodePEM([]byte(v.Chain))
+	if err == nil {
+		err = t.file.Write(s, nil, certs)
+	}
+	if err != nil {
+		return fault.Wrap(err, fault.Partial, "not-written", "the certificate %s was issued, but not written", resource.Last(v.Name)).Do("get it with `csm certificate export %s`", cli.Finger(resource.Last(v.Name)))
+	}
+	if t.file.Out == "" {
+		return nil
+	}
+	return s.Print(ui.View{Object: ans.Body, Table: certificateTable(s, []view.Certificate{v.Certificate})})
 }
 
 // issuedView is the answer to a request.

@@ -85,7 +85,7 @@ func (t *keyTaking) take(s *cli.Session, name string) error {
 			Do("take it again within ten minutes: csm certificate take-key %s --out FILE", cli.Finger(resource.Last(name)))
 	}
 	if _, err := s.Post(name+":discardKey", nil); err != nil {
-		s.Detail("the controllers delete their copy in ten minutes: %v", err)
+		s.Say("warning: the controllers keep their copy of the key for up to ten minutes: %v", err)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package rotationcli
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -52,7 +53,7 @@ type drill struct {
 	report      drillReport
 }
 
-func (d *drill) run() error {
+func (d *drill) run() (err error) {
 	ctx := d.Cmd.Context()
 	if d.ask.out != "" { // before anything changes, and with what an earlier drill has left in it
 		f, err := os.OpenFile(d.ask.out, os.O_CREATE|os.O_WRONLY, 0o644)
@@ -65,8 +66,8 @@ func (d *drill) run() error {
 	if err := d.certify(d.plan.AuthorityBefore); err != nil {
 		return err
 	}
-	defer d.forswear()
-	err := d.open(ctx)
+	defer func() { err = cmp.Or(err, d.revokeCertificates()) }()
+	err = d.open(ctx)
 	if err == nil {
 		err = d.rotate(ctx)
 		d.measure()
@@ -372,17 +373,20 @@ func (d *drill) close() error {
 	return nil
 }
 
-// forswear revokes the load's certificates, also when the drill was interrupted: a later retire would wait for whoever has one. What
+// revokeCertificates revokes the load's certificates, also when the drill was interrupted: a later retire would wait for whoever has one. What
 // cannot be revoked ends within a day.
-func (d *drill) forswear() {
+func (d *drill) revokeCertificates() (failed error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(d.Cmd.Context()), drillOpen)
 	defer cancel()
 	for _, id := range d.own {
 		q := cli.Call{Method: http.MethodPost, Path: "/v1/" + d.TenantName() + "/certificates/" + id + ":revoke", Body: map[string]any{"reason": "cessationOfOperation"}}
 		if _, err := d.Client.Do(ctx, q); err != nil {
 			d.Say("the drill's certificate %.8s stays valid for up to %s: %v", id, drillCertificate, err)
+			failed = fault.New(fault.Partial, "not-revoked", "a certificate of the drill was not revoked").
+				Do("run `csm certificate revoke %.16s`", id)
 		}
 	}
+	return failed
 }
 
 // tell prints the report and writes it to its file.
