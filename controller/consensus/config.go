@@ -48,6 +48,8 @@ type Config struct {
 	Region, Zone string
 	// Advertise is the host:port at which other controllers reach this one.
 	Advertise string
+	// Peers are cluster addresses at which a controller that moved looks for the others. Optional.
+	Peers []string
 	// Listener takes the connections of the cluster port; Open owns it from then on.
 	Listener net.Listener
 
@@ -96,6 +98,7 @@ type tuning struct {
 	stall                           time.Duration
 	wrapLog                         func(raft.LogStore) raft.LogStore
 	diskFree                        func(dir string) (float64, error)
+	freeBytes                       func(dir string) (uint64, error)
 	joinWait                        time.Duration
 	// lostAfter is how long a voter may be away before a stand-by takes its place: a restart or a reboot is shorter.
 	lostAfter time.Duration
@@ -175,6 +178,9 @@ func (t *tuning) fill() {
 	}
 	if t.diskFree == nil {
 		t.diskFree = diskFree
+	}
+	if t.freeBytes == nil {
+		t.freeBytes = FreeBytes
 	}
 	if t.lostAfter == 0 {
 		t.lostAfter = 5 * time.Minute

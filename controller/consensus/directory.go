@@ -1,8 +1,10 @@
 package consensus
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
+	"slices"
 	"sync"
 	"time"
 
@@ -25,10 +27,13 @@ type directory struct {
 	// current says whether a leader confirmed our table just now.
 	current func() bool
 
-	mu      sync.RWMutex
-	list    []Member
-	byKey   map[[32]byte]Member
-	removed map[[32]byte]bool
+	mu sync.RWMutex
+	// recorded is the table. list is the same with the addresses of advertised, and is what callers see.
+	recorded, list []Member
+	// advertised holds, by member id, an address that the table does not have yet.
+	advertised map[string]string
+	byKey      map[[32]byte]Member
+	removed    map[[32]byte]bool
 }
 
 // reload reads the table; it reports whether anything changed.
@@ -50,9 +55,47 @@ func (d *directory) reload(ctx context.Context, store *state.Store) error {
 		byKey[m.Key] = m
 	}
 	d.mu.Lock()
-	d.list, d.byKey, d.removed = list, byKey, removed
-	d.mu.Unlock()
+	defer d.mu.Unlock()
+	for id := range d.advertised {
+		if addressOf(list, id) != addressOf(d.recorded, id) {
+			delete(d.advertised, id)
+		}
+	}
+	d.recorded, d.byKey, d.removed = list, byKey, removed
+	d.applyAdvertised()
 	return nil
+}
+
+// redirect replaces the address of a member until the table has a new one for it.
+func (d *directory) redirect(id, address string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.advertised == nil {
+		d.advertised = map[string]string{}
+	}
+	d.advertised[id] = address
+	d.applyAdvertised()
+}
+
+func (d *directory) applyAdvertised() {
+	d.list = slices.Clone(d.recorded)
+	for i, m := range d.list {
+		d.list[i].Address = cmp.Or(d.advertised[m.ID], m.Address)
+	}
+}
+
+// recordedAddress is the address of a member in the table; empty if it is not there.
+func (d *directory) recordedAddress(id string) string {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	return addressOf(d.recorded, id)
+}
+
+func addressOf(list []Member, id string) string {
+	if i := slices.IndexFunc(list, func(m Member) bool { return m.ID == id }); i >= 0 {
+		return list[i].Address
+	}
+	return ""
 }
 
 // all is every member by name, pending ones too.

@@ -20,6 +20,8 @@ type Health struct {
 	ClockAhead time.Duration
 	// DiskLow, ClockWrong and ShutOut say what is wrong and what to do; nil when nothing is.
 	DiskLow, ClockWrong, ShutOut *fault.Error
+	// Moved says that the members table has another address than this controller advertises; nil when they agree.
+	Moved *fault.Error
 	// LeaderChanges counts the leaders that were heard of since the start.
 	LeaderChanges uint64
 }
@@ -28,7 +30,7 @@ type Health struct {
 func (n *Node) Health() Health {
 	h := Health{Leader: n.Leader(), Age: n.Age(), Applied: n.store.Applied(), DiskFree: float64(n.free.Load()) / 1e6,
 		ClockAhead: n.store.Now().Sub(n.cfg.Clock.Now()), DiskLow: n.diskLow.Load(), ClockWrong: n.clockDoubt(), ShutOut: n.shutOut.Load(),
-		LeaderChanges: n.leaders.changes.Load()}
+		Moved: n.unrecordedAddress(), LeaderChanges: n.leaders.changes.Load()}
 	if id := n.leaderID(); id != "" && id != n.cfg.NodeID {
 		if a := n.contacts.get(id).answer; a != nil && a.Applied > h.Applied {
 			h.Lag = a.Applied - h.Applied

@@ -162,26 +162,3 @@ func (n *Node) awaitOtherLeader(ctx context.Context, old string) error {
 func (n *Node) Leave(ctx context.Context, actor string) error {
 	return n.Remove(ctx, n.cfg.Name, actor, "it leaves")
 }
-
-// move records a new address, region or zone of this controller, once it knows its own row.
-func (n *Node) move() {
-	for {
-		m, ok := n.dir.find(func(m Member) bool { return m.ID == n.cfg.NodeID && m.Trusted() })
-		if ok && n.Age() < 10*time.Second {
-			if m.Address == n.cfg.Advertise && m.Region == n.cfg.Region && m.Zone == n.cfg.Zone {
-				return
-			}
-			_, err := n.Propose(n.ctx, state.Proposal{Actor: "system", Command: &clusterv1.MoveMember{Name: m.Name, Id: m.ID,
-				Address: n.cfg.Advertise, Region: n.cfg.Region, Zone: n.cfg.Zone}})
-			if err == nil {
-				return
-			}
-			n.cfg.Logger.Warn("failed to record the new address of this controller; trying again", "error", err)
-		}
-		select {
-		case <-time.After(time.Second):
-		case <-n.ctx.Done():
-			return
-		}
-	}
-}

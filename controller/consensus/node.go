@@ -140,7 +140,7 @@ func open(ctx context.Context, cfg Config, store *state.Store, bootstrap bool) (
 		Listener: n.trans.Listener(transport.Gossip), Dial: n.dialGossip, Epoch: uint64(cfg.Clock.Now().UnixMilli())}); err != nil {
 		return nil, err
 	}
-	for _, loop := range []func(){n.followTable, n.followLeadership, n.probe, n.followTicks, n.watchDisk, n.watchLeader, n.move} {
+	for _, loop := range []func(){n.followTable, n.followLeadership, n.probe, n.followTicks, n.watchDisk, n.watchLeader, n.recordMove} {
 		n.wg.Add(1)
 		go func() {
 			defer n.wg.Done()
@@ -174,7 +174,7 @@ const batchesInFlight = 16
 
 func (n *Node) startRaft(snaps raft.SnapshotStore, bootstrap bool) error {
 	dog := watchdog.New(n.ctx, n.cfg.tuning.stall, n.cfg.Fatal)
-	var logs raft.LogStore = n.log
+	var logs raft.LogStore = spaceGuard{n.log, n}
 	if n.cfg.tuning.wrapLog != nil {
 		logs = n.cfg.tuning.wrapLog(logs)
 	}

@@ -65,7 +65,8 @@ func (c *contacts) fresh(id string) bool {
 func (c *contacts) rtt(id string) time.Duration { return c.get(id).rtt }
 
 // Ping implements cluster.proto.
-func (s service) Ping(context.Context, *clusterv1.PingRequest) (*clusterv1.PingResponse, error) {
+func (s service) Ping(ctx context.Context, r *clusterv1.PingRequest) (*clusterv1.PingResponse, error) {
+	s.n.followAddress(ctx, r.GetAddress())
 	return s.n.self(), nil
 }
 
@@ -93,7 +94,7 @@ func (n *Node) ping(ctx context.Context, m Member) {
 	var r *clusterv1.PingResponse
 	began := n.readClock()
 	if err == nil {
-		r, err = clusterv1.NewClusterServiceClient(cc).Ping(ctx, &clusterv1.PingRequest{}, grpc.WaitForReady(true))
+		r, err = clusterv1.NewClusterServiceClient(cc).Ping(ctx, &clusterv1.PingRequest{Address: n.cfg.Advertise}, grpc.WaitForReady(true))
 	}
 	rtt := time.Since(began.mono)
 	if err == nil && r.GetId() != m.ID {

@@ -34,6 +34,8 @@ type Status struct {
 // MemberStatus is one controller.
 type MemberStatus struct {
 	Name, Region, Zone, Address string
+	// RecordedAddress is set while the members table has another address than the controller advertises.
+	RecordedAddress string
 	// ID of the installation.
 	ID string
 	// Voter says that it counts in the quorum now. State is "pending", "approved", "unsealed" (members table) or, once it
@@ -108,7 +110,10 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 			a, offset = c.answer, c.offset
 			ms.Reachable = n.contacts.fresh(m.ID)
 		} else {
-			ms.Reachable = true
+			ms.Reachable, ms.Address = true, n.cfg.Advertise
+		}
+		if recorded := n.dir.recordedAddress(m.ID); recorded != ms.Address {
+			ms.RecordedAddress = recorded
 		}
 		if a != nil && m.Trusted() {
 			ms.Applied, ms.Version, ms.FeatureLevel, ms.ClockOffset, ms.DiskFree = a.Applied, a.Version, a.FeatureLevel, offset, a.DiskFree

@@ -53,6 +53,8 @@ type box struct {
 	from, to           time.Time
 	tune               tuning
 	ca                 *identitytest.Authority
+	// peers are where it looks for the others after it moved.
+	peers []string
 	// reader never votes.
 	reader bool
 	// more is what a newer release has beside Module.
@@ -116,7 +118,7 @@ func (b *box) certificate() (*tls.Certificate, error) {
 func (b *box) config(l net.Listener) Config {
 	b.fatal = make(chan error, 16)
 	fatal := b.fatal
-	return Config{DataDir: b.dir, ClusterID: b.w.id, NodeID: b.nodeID, Name: b.name, Region: "region-" + b.name, Advertise: b.addr, Listener: l,
+	return Config{DataDir: b.dir, ClusterID: b.w.id, NodeID: b.nodeID, Name: b.name, Region: "region-" + b.name, Advertise: b.addr, Peers: b.peers, Listener: l,
 		Identity: Identity{Certificate: b.certificate, Roots: func() []*x509.Certificate { return []*x509.Certificate{b.w.ca.Root} }, TrustDomain: trustDomain, Key: b.fingerprint()},
 		SignMember: func(_ context.Context, name string, csr []byte) ([][]byte, [][]byte, error) {
 			r, err := x509.ParseCertificateRequest(csr)

@@ -44,6 +44,8 @@ const (
 
 // Fleet forms commands and reads. It holds no state of its own but a cache of encoded trust bundles.
 type Fleet struct {
+	ahead aheadNodes
+
 	read    Reader
 	log     state.Log
 	clock   clockwork.Clock

@@ -33,7 +33,8 @@ type Config struct {
 	DataDir string `yaml:"data_dir"`
 	// What encrypts this controller's key-encryption key on its disk.
 	Seal SealConfig `yaml:"seal"`
-	// Controllers that can let this one in, `host:9642`. Only `csm-controller join` uses them.
+	// Controllers that can let this one in, `host:9642`. `csm-controller join` uses them, and so does a controller whose
+	// `advertise` has changed.
 	JoinPeers []string `yaml:"join_peers"`
 	// Listen addresses, `host:port` or `:port`.
 	Listen Listen `yaml:"listen"`
@@ -109,18 +110,14 @@ func (c *Config) Check(p *config.Problems) {
 			p.Add(id.key, fmt.Sprintf("%.80q is not a valid name", id.value), "use lower-case letters, digits, '.', '-' and '_'")
 		}
 	}
-	if c.Advertise == "" || strings.ContainsAny(c.Advertise, "/ ") {
+	if c.Advertise == "" || strings.ContainsAny(c.Advertise, "/ []") {
 		p.Add("advertise", fmt.Sprintf("%.80q is not a host name or address", c.Advertise), "give the name under which agents and other controllers reach this one")
 	}
 	if !filepath.IsAbs(c.DataDir) {
 		p.Add("data_dir", fmt.Sprintf("%.80q is not an absolute path", c.DataDir), "for example data_dir: /var/lib/csm")
 	}
-	for _, l := range []struct{ key, addr string }{{"listen.api", c.Listen.API}, {"listen.agents", c.Listen.Agents},
-		{"listen.cluster", c.Listen.Cluster}, {"listen.pki", c.Listen.PKI}} {
-		if _, _, err := net.SplitHostPort(l.addr); err != nil {
-			p.Add(l.key, fmt.Sprintf("%.80q is not a listen address", l.addr), "use host:port or :port")
-		}
-	}
+	c.checkListen(p)
+	c.checkLog(p)
 	if c.Timers != "lan" && c.Timers != "wan" {
 		p.Add("timers", fmt.Sprintf("%.40q is no set of timers", c.Timers), "use lan (controllers within 10 ms) or wan (within 150 ms)")
 	}

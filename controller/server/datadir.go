@@ -23,6 +23,7 @@ import (
 //	kek/         the key-encryption key, sealed
 //	identity/    the controller's key and certificate, the system bundle, and what leads between its roots while there are two
 //	raft/ snapshots/ state/   see controller/consensus and controller/state
+//	reserve      disk space for a start on a full disk; see controller/consensus/reserve
 //	admin.sock   commands of the local administrator (csm-controller admin …)
 type dataDir string
 
@@ -96,6 +97,16 @@ func (d dataDir) installation() (installation, error) {
 			Do("restore it from a backup of the folder, or remove this controller from the system and join it again")
 	}
 	return in, nil
+}
+
+// installationOf refuses the installation of another controller than the configured one.
+func (d dataDir) installationOf(name string) (installation, error) {
+	in, err := d.installation()
+	if err == nil && in.Name != name {
+		return in, fault.New(fault.Refused, "wrong-name", "%s belongs to controller %q, the configuration says %q", d, in.Name, name).
+			Do("correct name or data_dir in controller.yaml")
+	}
+	return in, err
 }
 
 func (d dataDir) finish(in installation) error {

@@ -72,7 +72,8 @@ func consensusConfig(cfg Config, in installation, id *identityHolder, kek *keyri
 	}
 	return consensus.Config{
 		DataDir: cfg.DataDir, ClusterID: in.SystemID, NodeID: in.NodeID, Name: in.Name,
-		Region: cfg.Region, Zone: cfg.Zone, Advertise: cfg.ClusterAddress(), Agents: cfg.agentsAddress(), Reader: !cfg.Votes,
+		Region: cfg.Region, Zone: cfg.Zone, Advertise: cfg.ClusterAddress(), Peers: cfg.JoinPeers,
+		Agents: cfg.agentsAddress(), Reader: !cfg.Votes,
 		Identity:  consensus.Identity{Certificate: id.certificate, Roots: id.roots, TrustDomain: in.trustDomain(), Key: key},
 		KEKPublic: kek.Public(), Version: cli.Version, Profile: consensus.Profile(cfg.Timers),
 		Fatal: fatal, Logger: log,

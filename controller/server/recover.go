@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -39,7 +40,9 @@ type RecoverPlan struct {
 	ShutOut []string `json:"shutOut"`
 	// Answering are those of them that take connections.
 	Answering []string `json:"answering"`
-	Hash      string   `json:"plan"`
+	// RolledBack says that the state is older than what agents have seen.
+	RolledBack bool   `json:"rolledBack,omitempty"`
+	Hash       string `json:"plan"`
 }
 
 func (p RecoverPlan) hash() string {
@@ -89,18 +92,28 @@ func openSalvage(ctx context.Context, cfg Config, log *slog.Logger) (*salvage, e
 	return s, err
 }
 
+// RecoverOptions say what to recover from.
+type RecoverOptions struct {
+	// RolledBack: the data folder was put back to an earlier copy. The only controller of a system may then recover too.
+	RolledBack bool
+	// Plan is the hash of the plan that the operator has read.
+	Plan string
+	// Shares are those of custodians, if only they open this controller.
+	Shares []string
+}
+
 // PlanRecover says what Recover would do. It changes nothing that a start would not change.
-func PlanRecover(ctx context.Context, cfg Config, log *slog.Logger) (RecoverPlan, error) {
+func PlanRecover(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Logger) (RecoverPlan, error) {
 	s, err := openSalvage(ctx, cfg, log)
 	if err != nil {
 		return RecoverPlan{}, err
 	}
-	_, plan, err := s.plan(ctx)
+	_, plan, err := s.plan(ctx, o.RolledBack)
 	return plan, err
 }
 
-func (s *salvage) plan(ctx context.Context) (self *members.Member, p RecoverPlan, err error) {
-	p = RecoverPlan{SystemID: s.in.SystemID, Controller: s.in.Name, ShutOut: []string{}, Answering: []string{}}
+func (s *salvage) plan(ctx context.Context, rolledBack bool) (self *members.Member, p RecoverPlan, err error) {
+	p = RecoverPlan{SystemID: s.in.SystemID, Controller: s.in.Name, ShutOut: []string{}, Answering: []string{}, RolledBack: rolledBack}
 	store, err := openStore(ctx, s.cfg, s.in, nil, s.log)
 	if err != nil {
 		return nil, p, err
@@ -135,11 +148,16 @@ func (s *salvage) plan(ctx context.Context) (self *members.Member, p RecoverPlan
 	if self == nil || self.State != members.Unsealed {
 		return nil, p, fault.New(fault.Refused, "not-a-member", "%s does not hold the keys of the system", s.in.Name).Do("recover on another controller, or restore a backup: csm-controller snapshot restore")
 	}
-	if len(others) == 0 {
-		return nil, p, fault.New(fault.Refused, "nothing-to-recover", "%s is the only controller, so there is nothing to recover", s.in.Name).Do("start it: csm-controller run")
+	if len(others) == 0 && !rolledBack {
+		return nil, p, fault.New(fault.Refused, "nothing-to-recover", "%s is the only controller, so there is nothing to recover", s.in.Name).
+			Do("start it: csm-controller run. If its disk was put back from a snapshot, add --rolled-back")
 	}
 	p.Answering = answering(ctx, others)
-	if 1+len(p.Answering) > voters/2 {
+	if rolledBack && len(p.Answering) > 0 {
+		return nil, p, fault.New(fault.Refused, "others-answer", "other controllers still run: %s", strings.Join(p.Answering, ", ")).
+			Do("stop all controllers first. If one of them has the later state, keep that one: see docs/runbooks/state-rolled-back.md")
+	}
+	if !rolledBack && 1+len(p.Answering) > voters/2 {
 		return nil, p, fault.New(fault.Refused, "majority-answers", "%v take connections: with this one they are a majority, and nothing is lost", p.Answering).
 			Do("start this controller: csm-controller run. If they are really to be given up, stop them first")
 	}
@@ -177,26 +195,26 @@ type RecoverResult struct {
 	Era uint64 `json:"era"`
 }
 
-// Recover makes this controller go on alone with the state it has, when the majority is gone for good. hash is that of the plan
-// it was shown; shares are those of custodians, if only they open this controller. Until its last step, which is one rename, everything is as it
-// was: interrupted, it is simply run again.
-func Recover(ctx context.Context, cfg Config, hash string, shares []string, log *slog.Logger) (res RecoverResult, err error) {
+// Recover makes this controller go on alone with the state it has, when the majority is gone for good or the state was
+// rolled back. Until its last step, which is one rename, everything is as it was: interrupted, it is simply run again.
+func Recover(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Logger) (res RecoverResult, err error) {
 	s, err := openSalvage(ctx, cfg, log)
 	if err != nil {
 		return res, err
 	}
-	if s.kek, err = loadKEK(s.dir, cfg, shares...); fault.HasReason(err, "needs-custodians") {
+	if s.kek, err = loadKEK(s.dir, cfg, o.Shares...); fault.HasReason(err, "needs-custodians") {
 		return res, fault.Wrap(err, fault.Refused, "needs-custodians", "only custodians open %s", s.in.Name).Do("name enough of their shares: --share FILE, once for each")
 	} else if err != nil {
 		return res, err
 	}
-	self, plan, err := s.plan(ctx)
+	self, plan, err := s.plan(ctx, o.RolledBack)
 	res.RecoverPlan = plan
 	if err != nil {
 		return res, err
 	}
-	if hash != plan.Hash {
-		return res, fault.New(fault.Stale, "plan-hash", "the plan %.40q is not what would be done now (%s)", hash, plan.Hash).Do("check the plan again with `csm-controller recover --dry-run`")
+	if o.Plan != plan.Hash {
+		return res, fault.New(fault.Stale, "plan-hash", "the plan %.40q is not what would be done now (%s)", o.Plan, plan.Hash).
+			Do("check the plan again: run the same command with --dry-run")
 	}
 	scratch, err := s.copyState(ctx)
 	if err != nil {

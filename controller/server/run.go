@@ -35,7 +35,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/people/peopleapi"
 	"github.com/cassandra-security-manager/csm/controller/vault"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/owner"
 )
 
@@ -69,17 +68,14 @@ func Run(ctx context.Context, cfg Config, log *slog.Logger, ready func()) error 
 	if err := owner.Check(cfg.DataDir); err != nil {
 		return err
 	}
-	in, err := d.installation()
+	in, err := d.installationOf(cfg.Name)
 	if err != nil {
 		return err
-	}
-	if in.Name != cfg.Name {
-		return fault.New(fault.Refused, "wrong-name", "%s belongs to controller %q, the configuration says %q", d, in.Name, cfg.Name).
-			Do("correct name or data_dir in controller.yaml")
 	}
 	if err := d.tidy(); err != nil {
 		return err
 	}
+	releaseReserve(cfg.DataDir, log)
 	id, err := openIdentity(d)
 	if err != nil {
 		return err
@@ -224,6 +220,7 @@ func (s *Server) serve(stop context.Context, ready func()) error {
 	group.Go(func() error { return s.agentsLoop(ctx, agents) })
 	group.Go(func() error { return s.regionsLoop(ctx, agents) })
 	group.Go(func() error { return s.memoryLoop(ctx) })
+	group.Go(func() error { return s.reserveLoop(ctx) })
 	group.Go(func() error { return s.ticketLoop(ctx) })
 	group.Go(func() error { return s.systemCALoop(ctx, agents) })
 	for _, f := range served {

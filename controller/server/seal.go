@@ -80,9 +80,9 @@ func (c *Config) checkSeal(p *config.Problems) {
 			p.Add(key("name"), fmt.Sprintf("%.80q is no token in hsm.tokens", s.Name), need.example)
 		case s.Type == "pkcs11" && c.sealToken(s.Name).Custodians:
 			p.Add(key("name"), fmt.Sprintf("%.80q waits for its custodians, who can reach only a controller that runs", s.Name), "seal by another token, or give this one a pin")
-		case s.Type == "passphrase":
-			if _, err := c.sealer(s, nil); fault.HasReason(err, "not-fips") {
-				p.Add(key("type"), fault.From(err).Message, fault.From(err).Remedy)
+		case s.Type == "passphrase" || s.Type == "systemd-credential":
+			if _, err := c.sealer(s, nil); err != nil {
+				addFault(p, key("type"), err)
 			}
 		}
 		seen[s.Type] = true

@@ -72,6 +72,14 @@ groups:
       summary: "Controllers hold different states"
       description: "csm status --verify names them; remove the one that differs and let it join again."
       runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/controller-lost.md
+  - alert: CSMStateRolledBack
+    expr: "max(csm_state_agents_ahead) > 0"
+    labels:
+      severity: critical
+    annotations:
+      summary: "Agents have seen a later state than the controllers have"
+      description: "The controllers were put back from a disk snapshot. Later revocations are lost, and these agents renew nothing."
+      runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/state-rolled-back.md
   - alert: CSMStateNotVerified
     expr: "time() - max(csm_state_checksum_last_verified_timestamp_seconds) > 172800"
     for: 1h

@@ -62,6 +62,7 @@ tests:
   - {eval_time: 26h, alertname: CSMKeyringSealed, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMKeyringSilent, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMStateDiffers, exp_alerts: []}
+  - {eval_time: 26h, alertname: CSMStateRolledBack, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMStateNotVerified, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMStateNotVerifiedSilent, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMClockOff, exp_alerts: []}
@@ -209,6 +210,20 @@ tests:
         summary: "Controllers hold different states"
         description: "csm status --verify names them; remove the one that differs and let it join again."
         runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/controller-lost.md
+- name: CSMStateRolledBack
+  interval: 1m
+  input_series:
+  - series: "csm_state_agents_ahead{instance=\"csm1:9644\", job=\"csm\"}"
+    values: "2x10"
+  alert_rule_test:
+  - eval_time: 1m
+    alertname: CSMStateRolledBack
+    exp_alerts:
+    - exp_labels: {severity: critical}
+      exp_annotations:
+        summary: "Agents have seen a later state than the controllers have"
+        description: "The controllers were put back from a disk snapshot. Later revocations are lost, and these agents renew nothing."
+        runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/state-rolled-back.md
 - name: CSMStateNotVerified
   interval: 1m
   input_series:

@@ -20,8 +20,14 @@ func ConfigCommand[T any](defaults func() T, options func(cmd *cobra.Command) co
 			if len(args) == 1 {
 				o.Path = args[0]
 			}
-			_, err := config.Load(defaults(), o)
-			return Of(cmd).printCheck(o.Path, err)
+			loaded, err := config.Load(defaults(), o)
+			warnings := &config.Problems{Path: o.Path}
+			if c, ok := any(&loaded).(startChecker); ok && err == nil {
+				problems := &config.Problems{Path: o.Path}
+				c.CheckStart(problems, warnings)
+				err = problems.Err()
+			}
+			return Of(cmd).printCheck(o.Path, err, warnings.List())
 		},
 	}
 	check.Example = "  " + "config check /etc/csm/file.yaml\n  config check -o json"
@@ -29,7 +35,13 @@ func ConfigCommand[T any](defaults func() T, options func(cmd *cobra.Command) co
 	return group
 }
 
-func (g *Global) printCheck(path string, err error) error {
+// startChecker is a configuration that needs more to run than to load. CheckStart adds to problems what stops the program,
+// and to warnings what may be right on another host or for another command.
+type startChecker interface {
+	CheckStart(problems, warnings *config.Problems)
+}
+
+func (g *Global) printCheck(path string, err error, warnings []config.Problem) error {
 	problems := config.Of(err)
 	if err != nil && problems == nil {
 		return err
@@ -38,8 +50,9 @@ func (g *Global) printCheck(path string, err error) error {
 		File     string           `json:"file"`
 		OK       bool             `json:"ok"`
 		Problems []config.Problem `json:"problems"`
+		Warnings []config.Problem `json:"warnings,omitempty"`
 	}
-	r := report{File: path, OK: len(problems) == 0, Problems: append([]config.Problem{}, problems...)}
+	r := report{File: path, OK: len(problems) == 0, Problems: append([]config.Problem{}, problems...), Warnings: warnings}
 	text := fmt.Sprintf("%s: good\n", path)
 	if !r.OK {
 		text = ""
@@ -52,6 +65,11 @@ func (g *Global) printCheck(path string, err error) error {
 	}
 	if perr := g.Print(View{Object: r, Text: text, Name: func(any) string { return path }}); perr != nil {
 		return perr
+	}
+	for _, w := range warnings {
+		if !g.Machine() {
+			g.Say("warning: %s\n  do:  %s", w, w.Remedy)
+		}
 	}
 	if r.OK {
 		return nil

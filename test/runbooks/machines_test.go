@@ -126,6 +126,13 @@ func diskFull(o operator) {
 	o.host(full, "du -xsh /var/lib/csm/raft /var/lib/csm/state")
 	o.expect("csm cluster create while-full --ca root", 0) // the others take writes
 	free()
+	free = fill(o.t, full.Data(), 0)
+	full.Kill()
+	o.start(1)
+	only := " --server https://" + full.Address(9640)
+	o.expect("csm cluster list"+only, 0, "while-full")
+	o.expect("csm ca crl root --pem"+only, 0, "BEGIN X509 CRL")
+	free()
 	o.expect("csm check controllers", 0)
 	o.expect("csm doctor", 0)
 	o.expect("csm status --verify", 0)

@@ -200,6 +200,8 @@ var ofTheControlPlane = []struct {
 	{"agent-not-heard", agentNotHeard},
 	{"identity-conflict", identityConflict},
 	{"joins that wait", joinsThatWait},
+	{"controller-moved", controllerMoved},
+	{"state-rolled-back", stateRolledBack},
 	{"controller-lost", oneLost},
 }
 

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/jonboulle/clockwork"
+	"golang.org/x/time/rate"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/keepalive"
@@ -95,6 +96,8 @@ type Server struct {
 	limits limits
 	turns  turns
 	places places
+	// rollbackLog keeps thousands of refused agents from filling the log.
+	rollbackLog rate.Sometimes
 
 	// roots of the system CA; set with the port's TLS.
 	roots func() []*x509.Certificate
@@ -135,7 +138,7 @@ func New(d Deps) *Server {
 	if d.Linearize == nil {
 		d.Linearize = func(context.Context) error { return nil }
 	}
-	return &Server{Deps: d, sessions: map[string]*session{}, stop: make(chan struct{})}
+	return &Server{Deps: d, sessions: map[string]*session{}, stop: make(chan struct{}), rollbackLog: rate.Sometimes{Interval: time.Minute}}
 }
 
 // TLSConfig is the port's TLS: a joiner comes without a certificate, everyone else's must be an agent's of this system.

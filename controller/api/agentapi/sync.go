@@ -28,9 +28,6 @@ const Protocol = 1
 // reportPause is the least time between two recorded reports of one agent; what comes between is kept, newest first.
 const reportPause = time.Second
 
-// catchUp is how long a stream waits for a state that is behind what the agent has already been told.
-const catchUp = 10 * time.Second
-
 // pusher is the life of one stream: everything is sent and remembered by its one goroutine.
 type pusher struct {
 	s      *Server
@@ -93,7 +90,7 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 	if err != nil {
 		return err
 	}
-	if err := s.notBehind(ctx, hello.HighestGeneration); err != nil {
+	if err := s.checkGeneration(ctx, c.Node, hello.HighestGeneration); err != nil {
 		return err
 	}
 	x, err := s.open(c, hello.Trusts)
@@ -119,22 +116,6 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 		return err
 	}
 	return p.run(ctx)
-}
-
-// notBehind waits for the state that the agent was last told from, so that a lagging controller cannot turn it back.
-func (s *Server) notBehind(ctx context.Context, highest uint64) error {
-	if highest <= s.Store.Applied() {
-		return nil
-	}
-	if err := s.Linearize(ctx); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, catchUp)
-	defer cancel()
-	if err := s.Store.WaitApplied(ctx, highest); err != nil {
-		return fault.Wrap(err, fault.Unavailable, "behind", "this controller has not yet applied what the agent already knows").Do("connect to another controller")
-	}
-	return nil
 }
 
 // dismiss tells an agent why it may not act, and ends its stream.

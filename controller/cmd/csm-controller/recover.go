@@ -17,14 +17,17 @@ import (
 
 func recoverCommand() *cobra.Command {
 	var dryRun bool
-	var plan string
+	var o server.RecoverOptions
 	var files []string
 	c := &cobra.Command{
-		Use: "recover", Short: "Recover with this controller alone after the majority was lost for good", Args: cobra.NoArgs,
+		Use: "recover", Short: "Recover with this controller alone after the majority was lost, or after a disk rollback",
+		Args: cobra.NoArgs,
 		Long: "Use it when so many controllers are lost for good that the others have no majority. The command first shows what may be lost. Then this controller continues alone\n" +
 			"with its state, under new data keys. All other controllers are shut out and must join again. Never start one of them with its old folder: two of them could\n" +
-			"continue as a second system. If the command is interrupted, it has changed nothing; run it again.",
-		Example: "  csm-controller recover --dry-run\n  csm-controller recover --plan 3f0c5a1be2d7c604",
+			"continue as a second system. If the command is interrupted, it has changed nothing; run it again.\n" +
+			"With --rolled-back it does the same for controllers that were put back from a disk snapshot, so that agents accept them again.",
+		Example: "  csm-controller recover --dry-run\n  csm-controller recover --plan 3f0c5a1be2d7c604\n" +
+			"  csm-controller recover --rolled-back --dry-run",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cfg, err := load(cmd)
 			if err != nil {
@@ -35,8 +38,8 @@ func recoverCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if plan == "" || dryRun {
-				p, err := server.PlanRecover(cmd.Context(), cfg, log)
+			if o.Plan == "" || dryRun {
+				p, err := server.PlanRecover(cmd.Context(), cfg, o, log)
 				if err != nil {
 					return err
 				}
@@ -46,22 +49,26 @@ func recoverCommand() *cobra.Command {
 				if err := typed(g, p.Controller, "--plan HASH"); err != nil {
 					return err
 				}
-				plan = p.Hash
+				o.Plan = p.Hash
 			}
-			shares, err := readShares(g, files)
+			if o.Shares, err = readShares(g, files); err != nil {
+				return err
+			}
+			res, err := server.Recover(cmd.Context(), cfg, o, log)
 			if err != nil {
 				return err
 			}
-			res, err := server.Recover(cmd.Context(), cfg, plan, shares, log)
-			if err != nil {
-				return err
+			next := "csm-controller run"
+			if len(res.ShutOut) > 0 {
+				next += "; then run reset-identity on the other controllers and join them again"
 			}
-			g.Say("%s continues alone, era %d. Next: csm-controller run; then run reset-identity on the other controllers and join them again", res.Controller, res.Era)
+			g.Say("%s continues alone, era %d. Next: %s", res.Controller, res.Era, next)
 			return g.Print(cli.View{Object: res, Pairs: recoverPairs(res.RecoverPlan, time.Now())})
 		},
 	}
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "show what would be done and what may be lost; change nothing")
-	c.Flags().StringVar(&plan, "plan", "", "hash of the plan that --dry-run printed")
+	c.Flags().BoolVar(&o.RolledBack, "rolled-back", false, "the state was put back from a disk snapshot, and agents have seen a later one")
+	c.Flags().StringVar(&o.Plan, "plan", "", "hash of the plan that --dry-run printed")
 	c.Flags().StringArrayVar(&files, "share", nil, "file with the share of a custodian, where only custodians open this controller; repeat it")
 	return c
 }
@@ -71,8 +78,15 @@ func recoverPairs(p server.RecoverPlan, now time.Time) cli.Pairs {
 	out.Add("system", "%s", p.SystemID)
 	out.Add("goes on alone", "%s, with all entries up to %d", p.Controller, p.Last)
 	out.Add("newest entry", "%s (%s)", p.Newest.Format(time.RFC3339), cli.Ago(now, p.Newest))
-	out.Add("may be lost", "what the others acknowledged after entry %d: certificates, revocations, approvals since then", p.Last)
-	out.Add("shut out", "%s", strings.Join(p.ShutOut, ", "))
+	if p.RolledBack {
+		out.Add("lost", "all changes between the disk snapshot and its restore: certificates, revocations, freezes, joins, rotations")
+		out.Add("agents", "accept this state afterwards; freeze a cluster first if its CA or trust changed after the snapshot")
+	} else {
+		out.Add("may be lost", "what the others acknowledged after entry %d: certificates, revocations, approvals since then", p.Last)
+	}
+	if len(p.ShutOut) > 0 {
+		out.Add("shut out", "%s", strings.Join(p.ShutOut, ", "))
+	}
 	if len(p.Answering) > 0 {
 		out.Add("still answering", "%s: stop them first", strings.Join(p.Answering, ", "))
 	}

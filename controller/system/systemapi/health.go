@@ -109,6 +109,8 @@ func leaderCheck(h consensus.Health) Check {
 	switch {
 	case h.ShutOut != nil:
 		c.OK, c.Detail, c.Remedy = false, h.ShutOut.Message, h.ShutOut.Remedy
+	case h.Moved != nil && h.Age > staleAfter:
+		c.Name, c.OK, c.Detail, c.Remedy = "address", false, h.Moved.Message, h.Moved.Remedy
 	case h.Age == consensus.AgeUnknown:
 		c.OK, c.Detail, c.Remedy = false, "no leader has been heard since the start", noLeaderRemedy
 	case h.Age > staleAfter:

@@ -1,6 +1,7 @@
 package systemcli
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -97,12 +98,24 @@ func quorumRule(f facts, _ limits) []finding {
 		"the controllers have no quorum: they issue and change nothing. Nodes keep their certificates").book("no-quorum")}
 }
 
+// checkBooks are the runbooks for the checks of /readyz.
+var checkBooks = map[string]string{"address": "controller-moved", "disk": "disk-full", "clock": "clock-wrong"}
+
+func allControllersAnswer(s *view.Status) bool {
+	return s != nil && len(s.Controllers) > 0 && !slices.ContainsFunc(s.Controllers, func(c view.Controller) bool { return !c.Reachable })
+}
+
 func serverRule(f facts, _ limits) (out []finding) {
 	for _, s := range f.servers {
 		switch {
 		case s.err == nil:
 		case fault.HasReason(s.err, "not-ready"):
-			out = append(out, found(warning, "not-ready", s.host, remedyOf(s.err), s.err.(*fault.Error).Message).book("controller-lost"))
+			message := fault.From(s.err).Message
+			check, _, _ := strings.Cut(message, ":")
+			out = append(out, found(warning, "not-ready", s.host, remedyOf(s.err), message).book(cmp.Or(checkBooks[check], "controller-lost")))
+		case allControllersAnswer(f.status):
+			out = append(out, found(warning, "unreachable", s.host, "csm context set NAME --server …   # if the controller has moved",
+				fault.From(s.err).Message+". All controllers answer each other, so this address may be outdated or blocked").book("controller-moved"))
 		default:
 			out = append(out, found(warning, "unreachable", s.host, "systemctl status csm-controller   # there", fault.From(s.err).Message).book("controller-lost"))
 		}
@@ -267,6 +280,7 @@ func severityOf(c view.Condition) string {
 var books = map[string]string{"agent-away": "agent-not-heard", "agent-suspended": "identity-conflict", "copied-state": "identity-conflict", "held": "frozen-too-long",
 	"expires-frozen": "frozen-too-long", "store-failed": "proof-fails", "store-rolled-back": "proof-fails", "store-contested": "store-contested", "leaf-revoked": "ca-compromised",
 	"no-backup": "backup-old", "backup-old": "backup-old", "crl-late": "revocation-late", "ocsp-late": "revocation-late",
+	"controller-moved": "controller-moved", "state-rolled-back": "state-rolled-back",
 	"drill-failed": "drill-failed", "drill-slower": "drill-failed", "drill-overdue": "drill-failed"}
 
 // graceRule keeps an exception in sight while it lasts.

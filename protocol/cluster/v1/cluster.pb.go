@@ -305,7 +305,9 @@ func (x *ReadIndexResponse) GetTerm() uint64 {
 }
 
 type PingRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// host:port that the caller advertises now. The server tries it when the caller does not answer at its recorded address.
+	Address       string `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -338,6 +340,13 @@ func (x *PingRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use PingRequest.ProtoReflect.Descriptor instead.
 func (*PingRequest) Descriptor() ([]byte, []int) {
 	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *PingRequest) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
 }
 
 type PingResponse struct {
@@ -1047,8 +1056,9 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"\x10ReadIndexRequest\"=\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\r\n" +
-	"\vPingRequest\"\xe7\x05\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"0\n" +
+	"\vPingRequest\x12!\n" +
+	"\aaddress\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x85\x02R\aaddress\"\xe7\x05\n" +
 	"\fPingResponse\x12\x1a\n" +
 	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x04name\x12\x16\n" +
 	"\x02id\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x02id\x12%\n" +
