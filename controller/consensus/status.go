@@ -186,7 +186,8 @@ func (n *Node) problems(ctx context.Context, s Status) []string {
 			out = append(out, fmt.Sprintf("the clock of %s is off by %s against %s: set it (chrony, systemd-timesyncd)", m.Name, m.ClockOffset.Round(time.Second), s.Name))
 		}
 		if m.Reachable && m.DiskFree < n.cfg.MinDiskFree {
-			out = append(out, fmt.Sprintf("the disk of %s has %.1f %% free: below %.1f %% it takes no writes as a leader", m.Name, m.DiskFree*100, n.cfg.MinDiskFree*100))
+			out = append(out, fmt.Sprintf("the disk of %s has %.1f %% free: below %.1f %% it takes no writes as a leader; free or add disk space there",
+				m.Name, m.DiskFree*100, n.cfg.MinDiskFree*100))
 		}
 	}
 	if ahead := n.store.Now().Sub(n.cfg.Clock.Now()); ahead > MaxClockOffset {

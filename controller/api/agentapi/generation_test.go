@@ -7,7 +7,7 @@ import (
 )
 
 func TestAnAgentThatHasSeenALaterStateIsRefusedAndReported(t *testing.T) {
-	w := newWorld(t)
+	w := newWorld(t).listen()
 	a := w.join("n1")
 	generation := a.open().Generation
 	w.join("n2") // the log is now longer than what n1 has seen, as on a busy system that was put back
@@ -27,7 +27,7 @@ func TestAnAgentThatHasSeenALaterStateIsRefusedAndReported(t *testing.T) {
 }
 
 func TestAnAgentAheadOfTheWholeLogIsRefusedAfterAWait(t *testing.T) {
-	w := newWorld(t)
+	w := newWorld(t).listen()
 	a := w.join("n1")
 	a.hello.HighestGeneration = 1 << 20
 	a.dial()
