@@ -56,13 +56,9 @@ func TestThousandsOfMistakesAreCountedNotListed(t *testing.T) {
 func TestTheDoctorNamesTheRunbookOfEachMishap(t *testing.T) {
 	u := newUser(t)
 	trouble := fault.New(fault.Unavailable, "trouble", "something is wrong").Do("mend it")
-	for book, health := range map[string]consensus.Health{
-		"controller-moved.md": {Age: consensus.AgeUnknown, Moved: trouble},
-		"disk-full.md":        {DiskLow: trouble},
-	} {
-		u.w.Quorum.SetHealth(health)
-		u.wantText(u.exits(10, u.run("doctor")).out, book)
-	}
+	u.w.Quorum.SetHealth(consensus.Health{DiskLow: trouble})
+	u.wantText(u.exits(10, u.run("doctor")).out, "disk-full.md")
+
 	u.w.Quorum.SetHealth(consensus.Health{})
 	cluster := u.w.Cluster("prod")
 	u.w.Join(cluster, "n1")
@@ -71,4 +67,8 @@ func TestTheDoctorNamesTheRunbookOfEachMishap(t *testing.T) {
 	}
 	u.wantText(u.exits(10, u.run("doctor")).out, "critical system: the state of the controllers went back", "(prod/n1)",
 		"recover --rolled-back", "state-rolled-back.md")
+
+	u.w.Quorum.SetHealth(consensus.Health{Moved: trouble})
+	u.w.Quorum.Lose()
+	u.wantText(u.exits(10, u.run("doctor")).out, "controller-moved.md")
 }
