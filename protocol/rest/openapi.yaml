@@ -4081,7 +4081,7 @@ components:
           description: what happened
           type: string
         errors:
-          description: each wrong parameter or field
+          description: the first ten wrong parameters or fields; detail counts the others
           items:
             $ref: "#/components/schemas/ErrorDetail"
           type:
@@ -10949,7 +10949,7 @@ paths:
           description: Gateway Timeout
       security:
         - administrator: []
-      summary: Run a planned drill; refused as stale when the plan is outdated
+      summary: Run a planned drill, whose fault the controllers simulate; refused as stale when the plan is outdated
       tags:
         - drills
       x-csm-permission: drillRun:start
