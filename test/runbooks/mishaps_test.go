@@ -78,6 +78,7 @@ func stateRolledBack(o operator) {
 	plan := regexp.MustCompile(`plan: +([0-9a-f]{16})`).FindStringSubmatch(o.controller(first, "recover", "--rolled-back", "--dry-run"))
 	o.controller(first, "recover", "--rolled-back", "--plan", plan[1])
 	o.start(0)
+	o.expect("csm system controllers", 0, "leader")
 	for _, c := range o.p.Controllers[1:] {
 		o.controller(c, "reset-identity", "--yes")
 		if err := o.p.Admit(o.t.Context(), c); err != nil {

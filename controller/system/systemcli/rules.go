@@ -114,7 +114,7 @@ func serverRule(f facts, _ limits) (out []finding) {
 			check, _, _ := strings.Cut(message, ":")
 			out = append(out, found(warning, "not-ready", s.host, remedyOf(s.err), message).book(cmp.Or(checkBooks[check], "controller-lost")))
 		case allControllersAnswer(f.status):
-			out = append(out, found(warning, "unreachable", s.host, "csm context set NAME --server …   # if the controller has moved",
+			out = append(out, found(warning, "unreachable", s.host, "csm context set NAME --server …   # if that controller moved or was removed",
 				fault.From(s.err).Message+". All controllers answer each other, so this address may be outdated or blocked").book("controller-moved"))
 		default:
 			out = append(out, found(warning, "unreachable", s.host, "systemctl status csm-controller   # there", fault.From(s.err).Message).book("controller-lost"))
