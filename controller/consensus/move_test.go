@@ -57,7 +57,8 @@ func TestAnAdvertisedAddressNeverDisplacesAControllerThatAnswers(t *testing.T) {
 	w := newWorld(t)
 	all := w.cluster("a", "b", "c")
 	a, b, c := all[0], all[1], all[2]
-	fromB := peer.NewContext(context.Background(), &peer.Peer{AuthInfo: transport.AuthInfo{Peer: &transport.Peer{Key: b.fingerprint()}}})
+	fromB := peer.NewContext(context.Background(),
+		&peer.Peer{AuthInfo: transport.AuthInfo{Peer: &transport.Peer{Key: b.fingerprint()}}})
 	dialed := func(advertised string) string {
 		a.node.followAddress(fromB, advertised)
 		return addressOf(a.node.dir.all(), b.nodeID)

@@ -94,7 +94,8 @@ func (c *Config) CheckStart(problems, warnings *config.Problems) {
 	}
 	for i, peer := range c.JoinPeers {
 		if _, _, err := net.SplitHostPort(peer); err != nil {
-			warnings.Add(fmt.Sprintf("join_peers[%d]", i), fmt.Sprintf("%.80q is not host:port", peer), "write it as csm1.example.net:9642")
+			warnings.Add(fmt.Sprintf("join_peers[%d]", i), fmt.Sprintf("%.80q is not host:port", peer),
+				"write it as csm1.example.net:9642")
 		}
 	}
 	switch _, err := os.Stat(d.path("node.json")); {

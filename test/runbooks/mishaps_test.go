@@ -11,9 +11,18 @@ import (
 	"github.com/cassandra-security-manager/csm/test/plane"
 )
 
+// onlyInFullRun leaves a slow rehearsal to `make test-full`.
+func (o operator) onlyInFullRun() {
+	o.t.Helper()
+	if os.Getenv("CSM_TEST_FULL") == "" {
+		o.t.Skip("takes over 10 s: set CSM_TEST_FULL=1")
+	}
+}
+
 // controllerMoved gives csm3 another address, and then its old one.
 func controllerMoved(o operator) {
 	o.t.Helper()
+	o.onlyInFullRun()
 	c := o.p.Controllers[2]
 	original := must[[]byte](o.t)(os.ReadFile(c.Config))
 	from, to := c.IP.String(), o.p.Host(7).String()
@@ -46,6 +55,7 @@ func (o operator) controller(c *plane.Controller, args ...string) string {
 // stateRolledBack puts the data folders of all controllers back after an agent has seen a later target.
 func stateRolledBack(o operator) {
 	o.t.Helper()
+	o.onlyInFullRun()
 	a := o.agent("n10", 5)
 	o.paste(a, o.expect("csm cluster join-command prod-eu/n10 --dns n10.example --ip 127.0.0.1 --ip "+a.Node.Address.String(), 0))
 	o.run(a)
@@ -75,7 +85,8 @@ func stateRolledBack(o operator) {
 		c.Kill()
 	}
 	first := o.p.Controllers[0]
-	plan := regexp.MustCompile(`plan: +([0-9a-f]{16})`).FindStringSubmatch(o.controller(first, "recover", "--rolled-back", "--dry-run"))
+	shown := o.controller(first, "recover", "--rolled-back", "--dry-run")
+	plan := regexp.MustCompile(`plan: +([0-9a-f]{16})`).FindStringSubmatch(shown)
 	o.controller(first, "recover", "--rolled-back", "--plan", plan[1])
 	o.start(0)
 	o.expect("csm system controllers", 0, "leader")

@@ -25,7 +25,8 @@ func (s *Server) checkGeneration(ctx context.Context, node string, highest uint6
 		return err
 	}
 	f := fault.New(fault.Unavailable, "state-rolled-back",
-		"the state of the controllers went back, as after a disk snapshot was restored: %s has seen generation %d, which they have lost",
+		"the state of the controllers went back, as after a disk snapshot was restored: "+
+			"%s has seen generation %d, which they have lost",
 		resource.Short(node), highest).Do("run `csm doctor`, and follow docs/runbooks/state-rolled-back.md")
 	s.rollbackLog.Do(func() { s.Logger.Error("refused an agent that has seen a later state", "node", node, "error", f) })
 	return f

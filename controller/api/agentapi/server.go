@@ -138,7 +138,8 @@ func New(d Deps) *Server {
 	if d.Linearize == nil {
 		d.Linearize = func(context.Context) error { return nil }
 	}
-	return &Server{Deps: d, sessions: map[string]*session{}, stop: make(chan struct{}), rollbackLog: rate.Sometimes{Interval: time.Minute}}
+	return &Server{Deps: d, sessions: map[string]*session{}, stop: make(chan struct{}),
+		rollbackLog: rate.Sometimes{Interval: time.Minute}}
 }
 
 // TLSConfig is the port's TLS: a joiner comes without a certificate, everyone else's must be an agent's of this system.

@@ -67,7 +67,8 @@ func recoverCommand() *cobra.Command {
 		},
 	}
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "show what would be done and what may be lost; change nothing")
-	c.Flags().BoolVar(&o.RolledBack, "rolled-back", false, "the state was put back from a disk snapshot, and agents have seen a later one")
+	c.Flags().BoolVar(&o.RolledBack, "rolled-back", false,
+		"the state was put back from a disk snapshot, and agents have seen a later one")
 	c.Flags().StringVar(&o.Plan, "plan", "", "hash of the plan that --dry-run printed")
 	c.Flags().StringArrayVar(&files, "share", nil, "file with the share of a custodian, where only custodians open this controller; repeat it")
 	return c

@@ -140,7 +140,8 @@ func measure(s *cli.Session, token string, body map[string]any) error {
 	if err := s.Print(ui.View{Object: ans.Body, Table: t}); err != nil || v.Failed == 0 {
 		return err
 	}
-	return fault.New(fault.Partial, "signatures-failed", "%d signatures failed", v.Failed).Do("see `csm hsm operations %s`", resource.Last(token))
+	return fault.New(fault.Partial, "signatures-failed", "%d signatures failed", v.Failed).
+		Do("see `csm hsm operations %s`", resource.Last(token))
 }
 
 func test(a *cli.App) *cobra.Command {

@@ -16,7 +16,8 @@ func movedConditions(members []consensus.MemberStatus) (out []fleet.Condition) {
 			continue
 		}
 		out = append(out, fleet.Condition{Type: "controller-moved", Severity: "warning", Resource: resource.Controller(m.Name),
-			Message: fmt.Sprintf("%s has advertise %s, but the controllers have recorded it at %s", m.Name, m.Address, m.RecordedAddress),
+			Message: fmt.Sprintf("%s has advertise %s, but the controllers have recorded it at %s",
+				m.Name, m.Address, m.RecordedAddress),
 			Remedy: fmt.Sprintf("if this lasts a minute, check that the other controllers reach %s and that nothing answers at %s",
 				m.Address, m.RecordedAddress)})
 	}

@@ -99,7 +99,8 @@ func (s *api) status(ctx context.Context) (Status, error) {
 	if out.Regions, err = s.regions(ctx, st.Members); err != nil {
 		return Status{}, err
 	}
-	conditions = slices.Concat(conditions, regionConditions(out.Regions, st.Members), movedConditions(st.Members), s.rollbackConditions())
+	conditions = slices.Concat(conditions, regionConditions(out.Regions, st.Members),
+		movedConditions(st.Members), s.rollbackConditions())
 	out.Conditions, out.Nodes = append([]fleet.Condition{}, conditions...), append([]fleet.Trouble{}, nodes...)
 	for _, m := range st.Members {
 		out.Controllers = append(out.Controllers, controllerOf(m))

@@ -102,7 +102,8 @@ func quorumRule(f facts, _ limits) []finding {
 var checkBooks = map[string]string{"address": "controller-moved", "disk": "disk-full", "clock": "clock-wrong"}
 
 func allControllersAnswer(s *view.Status) bool {
-	return s != nil && len(s.Controllers) > 0 && !slices.ContainsFunc(s.Controllers, func(c view.Controller) bool { return !c.Reachable })
+	return s != nil && len(s.Controllers) > 0 &&
+		!slices.ContainsFunc(s.Controllers, func(c view.Controller) bool { return !c.Reachable })
 }
 
 func serverRule(f facts, _ limits) (out []finding) {
@@ -112,10 +113,13 @@ func serverRule(f facts, _ limits) (out []finding) {
 		case fault.HasReason(s.err, "not-ready"):
 			message := fault.From(s.err).Message
 			check, _, _ := strings.Cut(message, ":")
-			out = append(out, found(warning, "not-ready", s.host, remedyOf(s.err), message).book(cmp.Or(checkBooks[check], "controller-lost")))
+			out = append(out, found(warning, "not-ready", s.host, remedyOf(s.err), message).
+				book(cmp.Or(checkBooks[check], "controller-lost")))
 		case allControllersAnswer(f.status):
-			out = append(out, found(warning, "unreachable", s.host, "csm context set NAME --server …   # if that controller moved or was removed",
-				fault.From(s.err).Message+". All controllers answer each other, so this address may be outdated or blocked").book("controller-moved"))
+			out = append(out, found(warning, "unreachable", s.host,
+				"csm context set NAME --server …   # if that controller moved or was removed",
+				fault.From(s.err).Message+". All controllers answer each other, so this address may be outdated or blocked").
+				book("controller-moved"))
 		default:
 			out = append(out, found(warning, "unreachable", s.host, "systemctl status csm-controller   # there", fault.From(s.err).Message).book("controller-lost"))
 		}
