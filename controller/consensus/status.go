@@ -34,6 +34,8 @@ type Status struct {
 // MemberStatus is one controller.
 type MemberStatus struct {
 	Name, Region, Zone, Address string
+	// RecordedAddress is set while the members table has another address than the controller advertises.
+	RecordedAddress string
 	// ID of the installation.
 	ID string
 	// Voter says that it counts in the quorum now. State is "pending", "approved", "unsealed" (members table) or, once it
@@ -108,7 +110,10 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 			a, offset = c.answer, c.offset
 			ms.Reachable = n.contacts.fresh(m.ID)
 		} else {
-			ms.Reachable = true
+			ms.Reachable, ms.Address = true, n.cfg.Advertise
+		}
+		if recorded := n.dir.recordedAddress(m.ID); recorded != ms.Address {
+			ms.RecordedAddress = recorded
 		}
 		if a != nil && m.Trusted() {
 			ms.Applied, ms.Version, ms.FeatureLevel, ms.ClockOffset, ms.DiskFree = a.Applied, a.Version, a.FeatureLevel, offset, a.DiskFree
@@ -181,7 +186,8 @@ func (n *Node) problems(ctx context.Context, s Status) []string {
 			out = append(out, fmt.Sprintf("the clock of %s is off by %s against %s: set it (chrony, systemd-timesyncd)", m.Name, m.ClockOffset.Round(time.Second), s.Name))
 		}
 		if m.Reachable && m.DiskFree < n.cfg.MinDiskFree {
-			out = append(out, fmt.Sprintf("the disk of %s has %.1f %% free: below %.1f %% it takes no writes as a leader", m.Name, m.DiskFree*100, n.cfg.MinDiskFree*100))
+			out = append(out, fmt.Sprintf("the disk of %s has %.1f %% free: below %.1f %% it takes no writes as a leader; free or add disk space there",
+				m.Name, m.DiskFree*100, n.cfg.MinDiskFree*100))
 		}
 	}
 	if ahead := n.store.Now().Sub(n.cfg.Clock.Now()); ahead > MaxClockOffset {

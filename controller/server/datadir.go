@@ -25,6 +25,7 @@ import (
 //	raft/ snapshots/ state/   see controller/consensus and controller/state
 //	crls/        the newest signed revocation lists; a cache
 //	vault-refused  hash of a secret ID that Vault refused, so that a restart does not send it again
+//	reserve      disk space for a start on a full disk; see controller/consensus/reserve
 //	admin.sock   commands of the local administrator (csm-controller admin …)
 type dataDir string
 
@@ -98,6 +99,16 @@ func (d dataDir) installation() (installation, error) {
 			Do("restore it from a backup of the folder, or remove this controller from the system and join it again")
 	}
 	return in, nil
+}
+
+// installationOf refuses the installation of another controller than the configured one.
+func (d dataDir) installationOf(name string) (installation, error) {
+	in, err := d.installation()
+	if err == nil && in.Name != name {
+		return in, fault.New(fault.Refused, "wrong-name", "%s belongs to controller %q, the configuration says %q", d, in.Name, name).
+			Do("correct name or data_dir in controller.yaml")
+	}
+	return in, err
 }
 
 func (d dataDir) finish(in installation) error {
