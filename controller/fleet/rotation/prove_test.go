@@ -16,11 +16,11 @@ func (m *member) prove(claim string) {
 	tasks, prober, err := m.w.fleet.RequestProofs(ctx, fleet.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
 		&agentv1.RequestProofsRequest{Claim: claim, Store: "node", Ports: m.store.Ports, LeafSha256: m.store.LeafSha256}, m.w.present)
 	m.w.must(err)
-	for _, by := range m.w.nodes {
-		if by.name == prober {
-			by.answer()
-		}
+	i := slices.IndexFunc(m.w.nodes, func(n *member) bool { return n.name == prober })
+	if i < 0 {
+		return
 	}
+	m.w.nodes[i].answer()
 	results, _, err := m.w.fleet.Results(ctx, m.name, cursor)
 	m.w.must(err)
 	for _, task := range tasks {
