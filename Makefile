@@ -67,7 +67,7 @@ packages: packages-pkcs11 ## deb and rpm of the programs into build/packages (PA
 run: ## three regions and a real Cassandra ring: issue, install, hot-reload, prove, rotate, break
 	@test/setup.sh run
 	@mkdir -p $(BIN)
-	@$(BUILD) -o $(BIN)/ $(PROGRAMS) ./test/demo
+	@$(BUILD) -o $(BIN)/ $(PROGRAMS) ./test/cmd/demo
 	@exec $(BIN)/demo -bin $(BIN)
 
 # Lint vets, so tests do not.
@@ -81,14 +81,14 @@ prepare: setup ## what the tests share: the programs, the packages' tool and a C
 	@cd test/tools && go build -o ../../build/tools/ github.com/goreleaser/nfpm/v2/cmd/nfpm
 	@$(MAKE) -s packages-pkcs11
 	@$(GO) list -test -export ./... >/dev/null
-	@go run ./test/ring/prepare
+	@go run ./test/harness/ring/prepare
 
 test: prepare ## every test that fits into minutes, then the whole path on a real ring (make run)
 	$(TEST) -timeout 15m -p 1 ./...
 	CI=true $(MAKE) run
 
 test-packages: setup ## install, upgrade, downgrade, remove and purge under a real systemd (root, systemd-nspawn, debootstrap), with a real Cassandra
-	CSM_TEST_PACKAGES=1 $(TEST) -timeout 45m -count=1 -run UnderSystemd ./test/packages
+	CSM_TEST_PACKAGES=1 $(TEST) -timeout 45m -count=1 -run UnderSystemd ./test/e2e/packages
 
 model: setup ## search the models of install and rotation, the largest too; prints the outage behind each gate
 	CSM_TEST_FULL=1 $(GO) test -timeout 30m -count=1 -v ./test/model
@@ -97,13 +97,13 @@ mutants: ## take each gate of the code out in turn: the tests of its package mus
 	CSM_TEST_MUTANTS=all $(GO) test -timeout 4h -count=1 -v -run Mutants ./test/model
 
 test-full: test test-packages ## also what takes longer: Cassandra's own polls, the lives of nodes on a real ring, long soaks
-	CSM_TEST_FULL=1 $(TEST) -timeout 60m -p 1 -count=1 ./test/... ./agent/... ./controller/ceremony ./controller/fleet/... ./controller/hsm ./controller/systemca
+	CSM_TEST_FULL=1 $(TEST) -timeout 60m -p 1 -count=1 ./test/... ./agent/... ./controller/pki/ceremony ./controller/fleet/... ./controller/keys/hsm ./controller/pki/systemca
 	@test/fuzz.sh 30s all
 
 # Left out of `make race`: packages whose tests live by raft's timers or replay thousands of transactions, which the
 # detector slows tenfold. `make race-full` runs them too; give it a quiet machine.
 RACE = ./shared/... ./protocol/bounds ./agent/node ./agent/state ./agent/connection ./agent/watch ./agent/probe ./agent/reload \
-	./controller/people ./controller/keyring ./controller/ledger ./controller/consensus/wal
+	./controller/access ./controller/keys/keyring ./controller/inventory/ledger ./controller/platform/consensus/wal
 
 race: ## the race detector over the packages that are quick under it
 	@CGO_ENABLED=1 $(GO) list -race -test -export $(RACE) >/dev/null
@@ -118,14 +118,14 @@ fuzz: ## a short fuzz of every parser of outside input (FUZZTIME=10s); `test/fuz
 lint: ## gofmt, vet, staticcheck, buf lint, freshness of generated code
 	@bad=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$bad" ]; then echo "not gofmt-ed:"; echo "$$bad"; exit 1; fi
 	go vet ./...
-	CGO_ENABLED=1 go vet ./controller/hsm/... ./controller/cmd/csm-pkcs11 ./test/bench/rawsign
+	CGO_ENABLED=1 go vet ./controller/keys/hsm/... ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
 	$(TOOL) staticcheck $(PACKAGES)
-	CGO_ENABLED=1 $(TOOL) staticcheck ./controller/hsm/module ./controller/cmd/csm-pkcs11 ./test/bench/rawsign
+	CGO_ENABLED=1 $(TOOL) staticcheck ./controller/keys/hsm/module ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
 	@$(MAKE) proto-fresh
 	cd protocol && ../build/tools/buf lint
 
 vuln: ## known vulnerabilities of the dependencies (VULNDB=https://vuln.go.dev for today's reports)
-	@go run ./test/vuln -db "$(VULNDB)"
+	@go run ./test/checks/vuln -db "$(VULNDB)"
 
 proto: ## generate code from protocol/**.proto
 	@mkdir -p build/tools && cd test/tools && go build -o ../../build/tools/ google.golang.org/protobuf/cmd/protoc-gen-go google.golang.org/grpc/cmd/protoc-gen-go-grpc github.com/bufbuild/buf/cmd/buf
@@ -142,7 +142,7 @@ openapi: ## write protocol/rest/openapi.yaml from the code (a test says when it 
 
 bench: setup pkcs11 ## the figures, as a table and build/bench.json
 	@mkdir -p $(BIN)
-	@$(BUILD) -o $(BIN)/ $(PROGRAMS) ./test/bench ./test/faults ./test/fleetsim/cmd/fleetsim
+	@$(BUILD) -o $(BIN)/ $(PROGRAMS) ./test/cmd/bench ./test/faults ./test/harness/fleetsim/cmd/fleetsim
 	@mkdir -p $(BIN)/benchmark && $(BUILD) -tags benchmark -o $(BIN)/benchmark/ ./controller/cmd/csm-controller
 	@$(BIN)/bench -bin $(BIN) -out build/bench.json
 
@@ -151,11 +151,11 @@ bench-full: bench ## bench, and the figures of 10,000 agents and 30,000 renewals
 
 drill-rotation: setup ## replace the root of a real ring of two data centres under load while things break (7 to 17 minutes)
 	@mkdir -p $(BIN)
-	@$(BUILD) -o $(BIN)/ $(PROGRAMS) ./test/demo
+	@$(BUILD) -o $(BIN)/ $(PROGRAMS) ./test/cmd/demo
 	@exec $(BIN)/demo -bin $(BIN) -story rotation -dir build/drill
 
 drill-hsm: setup pkcs11 ## lose, hang, slow down and empty the HSMs of a CA while certificates are issued (2 minutes)
-	@$(BUILD) -o $(BIN)/ ./controller/cmd/csm-controller ./test/hsmdrill
+	@$(BUILD) -o $(BIN)/ ./controller/cmd/csm-controller ./test/cmd/hsmdrill
 	@exec $(BIN)/hsmdrill -bin $(BIN)
 
 SEED  ?= 1
@@ -167,16 +167,16 @@ faults: ## real controllers under generated faults: SEEDS=20 runs that many, SEE
 	@exec $(BIN)/faults -bin $(BIN) -seed $(SEED) -seeds $(SEEDS) -at-once $(AT_ONCE)
 
 drill-region: setup ## lose the region of the leader, then another one, while certificates are issued (4 minutes)
-	@$(BUILD) -o $(BIN)/ ./controller/cmd/csm-controller ./agent/cmd/csm-agent ./test/fleetsim/cmd/fleetsim ./test/regiondrill
+	@$(BUILD) -o $(BIN)/ ./controller/cmd/csm-controller ./agent/cmd/csm-agent ./test/harness/fleetsim/cmd/fleetsim ./test/cmd/regiondrill
 	@exec $(BIN)/regiondrill -bin $(BIN)
 
 contract: ## record what a release promises (COMMIT=v1.2.0)
-	go run ./test/contract/record $(COMMIT)
+	go run ./test/checks/contract/record $(COMMIT)
 
 # The second suite is a module of its own; -mod=mod lets it follow the versions of ours.
 conformance: ## verify the certificates of NIST PKITS and BetterTLS, and print the score of each suite
-	@$(GO) test -vet=off -count=1 -v ./test/conformance
-	@cd test/conformance/bettertls && $(GO) run -mod=mod .
+	@$(GO) test -vet=off -count=1 -v ./test/interop/conformance
+	@cd test/interop/conformance/bettertls && $(GO) run -mod=mod .
 
 clean: ## remove build/
 	rm -rf build

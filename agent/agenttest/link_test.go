@@ -5,7 +5,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/test/port"
+	"github.com/cassandra-security-manager/csm/test/harness/port"
 )
 
 // link is the network between one agent and the controllers: a TCP proxy that can be cut and restored.

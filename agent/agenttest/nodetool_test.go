@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/reload"
-	cassandraring "github.com/cassandra-security-manager/csm/test/ring"
+	cassandraring "github.com/cassandra-security-manager/csm/test/harness/ring"
 )
 
 // No Cassandra answers here: nodetool writes what it writes before it connects.

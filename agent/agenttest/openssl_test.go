@@ -26,15 +26,15 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/issuance"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 	"github.com/cassandra-security-manager/csm/shared/workload"
-	"github.com/cassandra-security-manager/csm/test/process"
-	cassandraring "github.com/cassandra-security-manager/csm/test/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/process"
+	cassandraring "github.com/cassandra-security-manager/csm/test/harness/ring"
 )
 
 // corporate is a CA run by hand with `openssl ca`.

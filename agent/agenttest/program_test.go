@@ -15,7 +15,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
-	"github.com/cassandra-security-manager/csm/test/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/programs"
 )
 
 func program(t *testing.T) string {

@@ -28,8 +28,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/release"
-	"github.com/cassandra-security-manager/csm/test/process"
-	"github.com/cassandra-security-manager/csm/test/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/process"
+	"github.com/cassandra-security-manager/csm/test/harness/ring"
 )
 
 // realNode is one real Cassandra, started with a pair that the installer wrote before its first start.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/test/port"
+	"github.com/cassandra-security-manager/csm/test/harness/port"
 )
 
 // answer is a return with a value, as a server writes it.

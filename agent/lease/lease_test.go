@@ -20,7 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// lender stands for a controller with its Vault. What Vault does is tried in test/logins.
+// lender stands for a controller with its Vault. What Vault does is tried in test/e2e/logins.
 type lender struct {
 	agentv1.AgentServiceClient
 	clock *clockwork.FakeClock

@@ -17,8 +17,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/test/port"
-	"github.com/cassandra-security-manager/csm/test/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/port"
+	"github.com/cassandra-security-manager/csm/test/harness/ring"
 )
 
 var update = flag.Bool("update", false, "write client/Client.class")

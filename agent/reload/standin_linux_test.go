@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
-	"github.com/cassandra-security-manager/csm/test/port"
+	"github.com/cassandra-security-manager/csm/test/harness/port"
 )
 
 const secret = "correct-horse-7"

@@ -21,9 +21,9 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/survey"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/test/handmade"
-	"github.com/cassandra-security-manager/csm/test/process"
-	"github.com/cassandra-security-manager/csm/test/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/handmade"
+	"github.com/cassandra-security-manager/csm/test/harness/process"
+	"github.com/cassandra-security-manager/csm/test/harness/ring"
 )
 
 const patience = 3 * time.Minute

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // aheadFor is how long a refused agent counts. It asks each controller every few seconds, so a longer silence means that

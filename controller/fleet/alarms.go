@@ -3,7 +3,7 @@ package fleet
 import (
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // HistoryKept is how long ended moves, tokens and requests stay in the replicated state.

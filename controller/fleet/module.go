@@ -2,7 +2,7 @@ package fleet
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
-	"github.com/cassandra-security-manager/csm/controller/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // Module brings the tables and commands of this package (migrations 500 to 559). asked are those above it who have a say

@@ -3,7 +3,7 @@ package fleet
 import (
 	"strconv"
 
-	"github.com/cassandra-security-manager/csm/controller/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // Signals are names that wake streams and are no resources: nothing under them can be read.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // Trouble counts the nodes of a cluster with one condition.

@@ -1,6 +1,6 @@
 package fleet
 
-import "github.com/cassandra-security-manager/csm/controller/state"
+import "github.com/cassandra-security-manager/csm/controller/platform/state"
 
 // trustCommands are those about anchors of other CAs, and about taking a ring over and releasing it.
 func trustCommands(r *state.Registry) {

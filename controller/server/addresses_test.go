@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/consensus/members"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 )
 
 func TestCertificatesNameMoreThanOneController(t *testing.T) {

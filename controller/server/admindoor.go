@@ -13,7 +13,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/people"
+	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -195,7 +195,7 @@ func AddAdmin(ctx context.Context, cfg Config, name, role, out string) (AdminRes
 	}
 	key, chain, bundle, err := newAdmin(func(csr []byte) ([][]byte, [][]byte, error) {
 		res, err := callAdminDoor(ctx, dataDir(cfg.DataDir), path, adminRequest{Name: name, Role: role, CSR: csr})
-		role = cmp.Or(res.Role, string(people.Administrator))
+		role = cmp.Or(res.Role, string(access.Administrator))
 		return res.Chain, res.Bundle, err
 	})
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/cassandra-security-manager/csm/controller/people"
+	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -18,7 +18,7 @@ import (
 )
 
 // addAdmin signs the request of a person and records who it is.
-func addAdmin(ctx context.Context, dom *domain, trustDomain, name string, role people.Role, csr []byte, actor string) (chain, bundle [][]byte, err error) {
+func addAdmin(ctx context.Context, dom *domain, trustDomain, name string, role access.Role, csr []byte, actor string) (chain, bundle [][]byte, err error) {
 	req, err := certificate.ParseTLSRequest(csr)
 	if err != nil {
 		return nil, nil, err
@@ -35,12 +35,12 @@ func addAdmin(ctx context.Context, dom *domain, trustDomain, name string, role p
 	return chain, bundle, admit(ctx, dom.people, name, role, chain[0], actor)
 }
 
-func admit(ctx context.Context, p *people.People, name string, role people.Role, der []byte, actor string) error {
+func admit(ctx context.Context, p *access.People, name string, role access.Role, der []byte, actor string) error {
 	leaf, err := certificate.Parse(der)
 	if err != nil {
 		return err
 	}
-	if role == people.Administrator {
+	if role == access.Administrator {
 		sum := certificate.Fingerprint(der)
 		_, err = p.AddAdmin(ctx, name, sum[:], actor)
 		return err
@@ -50,13 +50,13 @@ func admit(ctx context.Context, p *people.People, name string, role people.Role,
 }
 
 // roleOf is the role that was asked for, or the one that the person has: a new file for a viewer must not make it an administrator.
-func roleOf(ctx context.Context, p *people.People, name, asked string) (people.Role, error) {
+func roleOf(ctx context.Context, p *access.People, name, asked string) (access.Role, error) {
 	if asked != "" {
-		return people.ParseRole(asked)
+		return access.ParseRole(asked)
 	}
 	a, err := p.Admin(ctx, name)
 	if fault.Is(err, fault.NotFound) {
-		return people.Administrator, nil
+		return access.Administrator, nil
 	}
 	return a.Role, err
 }

@@ -2,7 +2,7 @@
 
 package server
 
-import "github.com/cassandra-security-manager/csm/controller/api/rest"
+import "github.com/cassandra-security-manager/csm/controller/platform/rest"
 
 // Only a program built with the tag benchmark lets P-256 and an unlimited load through.
 const (

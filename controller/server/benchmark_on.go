@@ -3,7 +3,7 @@
 package server
 
 import (
-	"github.com/cassandra-security-manager/csm/controller/api/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 

@@ -22,10 +22,10 @@ import (
 //	node.json    which system and which installation this is; written last by init and join, so its presence means complete
 //	kek/         the key-encryption key, sealed
 //	identity/    the controller's key and certificate, the system bundle, and what leads between its roots while there are two
-//	raft/ snapshots/ state/   see controller/consensus and controller/state
+//	raft/ snapshots/ state/   see controller/platform/consensus and controller/platform/state
 //	crls/        the newest signed revocation lists; a cache
 //	vault-refused  hash of a secret ID that Vault refused, so that a restart does not send it again
-//	reserve      disk space for a start on a full disk; see controller/consensus/reserve
+//	reserve      disk space for a start on a full disk; see controller/platform/consensus/reserve
 //	admin.sock   commands of the local administrator (csm-controller admin …)
 type dataDir string
 

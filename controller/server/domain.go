@@ -9,25 +9,25 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
-	"github.com/cassandra-security-manager/csm/controller/api/rest"
-	"github.com/cassandra-security-manager/csm/controller/authority"
-	"github.com/cassandra-security-manager/csm/controller/consensus"
+	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/grace"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
-	"github.com/cassandra-security-manager/csm/controller/grace"
-	"github.com/cassandra-security-manager/csm/controller/issuance"
-	"github.com/cassandra-security-manager/csm/controller/issuance/handout"
-	"github.com/cassandra-security-manager/csm/controller/issuance/policy"
-	"github.com/cassandra-security-manager/csm/controller/issuance/rulebook"
-	"github.com/cassandra-security-manager/csm/controller/issuance/turns"
-	"github.com/cassandra-security-manager/csm/controller/keyring"
-	"github.com/cassandra-security-manager/csm/controller/ledger"
-	"github.com/cassandra-security-manager/csm/controller/people"
-	"github.com/cassandra-security-manager/csm/controller/state"
-	"github.com/cassandra-security-manager/csm/controller/systemca"
-	"github.com/cassandra-security-manager/csm/controller/tickets"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/keys/tlstickets"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance/signqueue"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
+	"github.com/cassandra-security-manager/csm/controller/pki/systemca"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -41,17 +41,17 @@ type domain struct {
 	authorities *authority.Authorities
 	ledger      ledger.Ledger
 	issuance    *issuance.Issuance
-	handout     *handout.Handout
-	rules       *rulebook.Rulebooks
-	turns       *turns.Queue
+	handout     *serverkeys.Handout
+	rules       *rules.Rulebooks
+	turns       *signqueue.Queue
 	fleet       *fleet.Fleet
 	joining     *joining.Joining
 	rollouts    *rollout.Rollouts
 	rotations   *rotation.Rotations
 	systemCA    *systemca.Rotations
-	people      *people.People
+	people      *access.People
 	grace       *grace.Grace
-	tickets     *tickets.Tickets
+	tickets     *tlstickets.Tickets
 	metrics     *metrics
 }
 
@@ -119,20 +119,20 @@ func assembleOn(cfg Config, ring *keyring.Keyring, store *state.Store, log state
 	d.authorities = authority.New(store, log, d.keyring, clock, rand.Reader, authority.Options{Addresses: cfg.addressesIn(store), NameResponder: cfg.PKIOCSP, KeepIssuers: !cfg.CARenewal, AllowBenchmark: benchmark,
 		MaxStateAge: cfg.PKIMaxStateAge, RestoredAt: restoredAt})
 	d.ledger = ledger.NewReplicated(store, clock)
-	d.turns = turns.New(turns.Options{Rate: cfg.Signer.RateLimit, Clock: clock, Observe: d.metrics.observeTurn})
-	d.rules = rulebook.New(store, log, clock, issuance.Bases)
+	d.turns = signqueue.New(signqueue.Options{Rate: cfg.Signer.RateLimit, Clock: clock, Observe: d.metrics.observeTurn})
+	d.rules = rules.New(store, log, clock, issuance.Bases)
 	d.issuance = issuance.New(d.authorities, log, clock, rand.Reader, issuance.Options{AllowBenchmark: benchmark, HourlyCap: hourlyCap, Observe: d.metrics.observeIssue, Turns: d.turns,
 		Rules: d.rules, Facts: RuleFacts(ledger.NewReplicated(store, clock), func() *fleet.Fleet { return d.fleet })})
-	d.handout = handout.New(store, log, d.keyring, clock)
+	d.handout = serverkeys.New(store, log, d.keyring, clock)
 	d.fleet = fleet.New(store, log, clock, d.anchors)
 	d.fleet.Revocations(ledger.IsRevoked)
 	d.joining = joining.New(store, log, clock)
 	d.rollouts = rollout.New(store, log, clock)
 	d.rotations = rotation.New(store, log, clock, rotation.Rollouts{})
 	d.systemCA = systemca.New(store, log, clock, d.authorities)
-	d.people = people.New(store, log)
+	d.people = access.New(store, log)
 	d.grace = grace.New(store, log, clock)
-	d.tickets = tickets.New(store, log, d.keyring, clock)
+	d.tickets = tlstickets.New(store, log, d.keyring, clock)
 	return d
 }
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/cassandra-security-manager/csm/controller/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 )
 
 // featureCollector reads the figures of all features at each scrape, and what this controller knows of itself.

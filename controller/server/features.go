@@ -5,45 +5,45 @@ import (
 	"log/slog"
 	"net/http"
 
-	"github.com/cassandra-security-manager/csm/controller/api/rest"
-	"github.com/cassandra-security-manager/csm/controller/authority"
-	"github.com/cassandra-security-manager/csm/controller/authority/authorityapi"
-	"github.com/cassandra-security-manager/csm/controller/backup"
-	"github.com/cassandra-security-manager/csm/controller/backup/backupapi"
-	"github.com/cassandra-security-manager/csm/controller/consensus"
-	"github.com/cassandra-security-manager/csm/controller/drill"
-	"github.com/cassandra-security-manager/csm/controller/drill/drillapi"
-	"github.com/cassandra-security-manager/csm/controller/feature"
+	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
+	"github.com/cassandra-security-manager/csm/controller/access/grace"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationapi"
-	"github.com/cassandra-security-manager/csm/controller/grace"
-	"github.com/cassandra-security-manager/csm/controller/hsm"
-	"github.com/cassandra-security-manager/csm/controller/hsm/hsmapi"
-	"github.com/cassandra-security-manager/csm/controller/hsm/uses"
-	"github.com/cassandra-security-manager/csm/controller/issuance"
-	"github.com/cassandra-security-manager/csm/controller/issuance/handout"
-	"github.com/cassandra-security-manager/csm/controller/issuance/issuanceapi"
-	"github.com/cassandra-security-manager/csm/controller/issuance/rulebook"
-	"github.com/cassandra-security-manager/csm/controller/issuance/rulebook/rulebookapi"
-	"github.com/cassandra-security-manager/csm/controller/keyring"
-	"github.com/cassandra-security-manager/csm/controller/keyring/keeper"
-	"github.com/cassandra-security-manager/csm/controller/keyring/keyringapi"
-	"github.com/cassandra-security-manager/csm/controller/ledger"
-	"github.com/cassandra-security-manager/csm/controller/people"
-	"github.com/cassandra-security-manager/csm/controller/people/peopleapi"
-	"github.com/cassandra-security-manager/csm/controller/readiness"
-	"github.com/cassandra-security-manager/csm/controller/state"
-	"github.com/cassandra-security-manager/csm/controller/system/systemapi"
-	"github.com/cassandra-security-manager/csm/controller/systemca"
-	"github.com/cassandra-security-manager/csm/controller/systemca/systemcaapi"
-	"github.com/cassandra-security-manager/csm/controller/tickets"
-	"github.com/cassandra-security-manager/csm/controller/vault"
-	"github.com/cassandra-security-manager/csm/controller/vault/vaultapi"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring/keyringapi"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring/localkek"
+	"github.com/cassandra-security-manager/csm/controller/keys/tlstickets"
+	"github.com/cassandra-security-manager/csm/controller/keys/vault"
+	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaultapi"
+	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/ops/backup/backupapi"
+	"github.com/cassandra-security-manager/csm/controller/ops/drill"
+	"github.com/cassandra-security-manager/csm/controller/ops/drill/drillapi"
+	"github.com/cassandra-security-manager/csm/controller/ops/system/systemapi"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/authorityapi"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuanceapi"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules/rulesapi"
+	"github.com/cassandra-security-manager/csm/controller/pki/systemca"
+	"github.com/cassandra-security-manager/csm/controller/pki/systemca/systemcaapi"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // Services are the packages that serve each other and the ports of a controller.
@@ -54,20 +54,20 @@ type Services struct {
 	Authorities *authority.Authorities
 	Ledger      ledger.Ledger
 	Issuance    *issuance.Issuance
-	Handout     *handout.Handout
-	Rules       *rulebook.Rulebooks
+	Handout     *serverkeys.Handout
+	Rules       *rules.Rulebooks
 	Fleet       *fleet.Fleet
 	Joining     *joining.Joining
 	Rollouts    *rollout.Rollouts
 	Rotations   *rotation.Rotations
 	SystemCA    *systemca.Rotations
-	People      *people.People
+	People      *access.People
 	Grace       *grace.Grace
 	// Backups of this controller; optional.
 	Backups *backup.Backups
 	Keyring *keyring.Keyring
 	// Keeper looks after the key encryption key of this controller, and Dialer reaches those of others.
-	Keeper *keeper.Keeper
+	Keeper *localkek.Keeper
 	Dialer vaultapi.Members
 	// Vault is nil without one.
 	Vault *vault.Client
@@ -76,7 +76,7 @@ type Services struct {
 	// Tokens are the HSMs of this controller.
 	Tokens *hsm.Tokens
 	Peers  *hsmapi.Peers
-	Uses   *uses.Recorder
+	Uses   *hsmlog.Recorder
 	Drills *drill.Drills
 	// Unsealed says whether this controller can use its keys; optional, then it is not part of readiness.
 	Unsealed func() bool
@@ -95,21 +95,21 @@ var features = []struct {
 }{
 	{consensus.Module(), Services.system},
 	{keyring.Module(), Services.keyring},
-	{uses.Module(), Services.hsm},
+	{hsmlog.Module(), Services.hsm},
 	{state.Module{Name: "vault"}, Services.vault},
 	{authority.Module(), Services.authority},
-	{rulebook.Module(), Services.rules},
-	{ledger.Module(authority.Issuers{}, rulebook.Guard(fleet.Guard)), Services.issuance},
-	{handout.Module(), nil},
+	{rules.Module(), Services.rules},
+	{ledger.Module(authority.Issuers{}, rules.Guard(fleet.Guard)), Services.issuance},
+	{serverkeys.Module(), nil},
 	{fleet.Module(rollout.Gate{}, rotation.Guard()), Services.fleet},
 	{joining.Module(), nil},
 	{rollout.Module(), Services.rollout},
 	{rotation.Module(rotation.Rollouts{}), Services.rotation},
-	{people.Module(), Services.people},
+	{access.Module(), Services.people},
 	{grace.Module(), nil},
 	{backup.Module(), Services.backup},
 	{systemca.Module(), Services.systemCA},
-	{tickets.Module(), nil},
+	{tlstickets.Module(), nil},
 	{drill.Module(drillGates...), Services.drills},
 }
 
@@ -154,7 +154,7 @@ func (s Services) issuance() feature.Feature {
 }
 
 func (s Services) rules() feature.Feature {
-	return rulebookapi.Feature(rulebookapi.Deps{Rules: s.Rules, Issuance: s.Issuance})
+	return rulesapi.Feature(rulesapi.Deps{Rules: s.Rules, Issuance: s.Issuance})
 }
 
 func (s Services) fleet() feature.Feature {
@@ -175,7 +175,7 @@ func (s Services) readiness() readiness.Sources {
 }
 
 func (s Services) people() feature.Feature {
-	return peopleapi.Feature(peopleapi.Deps{People: s.People, Issuance: s.Issuance})
+	return accessapi.Feature(accessapi.Deps{People: s.People, Issuance: s.Issuance})
 }
 
 func (s Services) backup() feature.Feature {

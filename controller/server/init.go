@@ -12,10 +12,10 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/cassandra-security-manager/csm/controller/authority"
-	"github.com/cassandra-security-manager/csm/controller/consensus"
-	"github.com/cassandra-security-manager/csm/controller/keyring"
-	"github.com/cassandra-security-manager/csm/controller/people"
+	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -213,7 +213,7 @@ func (b *birth) identities(ctx context.Context, dom *domain) (pin string, err er
 		return "", err
 	}
 	admin, chain, bundle, err := newAdmin(func(csr []byte) ([][]byte, [][]byte, error) {
-		return addAdmin(ctx, dom, b.in.trustDomain(), b.opt.Admin, people.Administrator, csr, genesis)
+		return addAdmin(ctx, dom, b.in.trustDomain(), b.opt.Admin, access.Administrator, csr, genesis)
 	})
 	if err != nil {
 		return "", err

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/api/agentapi"
-	"github.com/cassandra-security-manager/csm/controller/feature"
-	"github.com/cassandra-security-manager/csm/controller/keyring"
-	"github.com/cassandra-security-manager/csm/controller/tickets"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/keys/tlstickets"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
@@ -76,7 +76,7 @@ const sealedPause = 100 * time.Millisecond
 
 // ticketLoop keeps the keys of session tickets in use that the state holds, and lets the leader turn them.
 func (s *Server) ticketLoop(ctx context.Context) error {
-	w := s.dom.store.Watch(tickets.Name)
+	w := s.dom.store.Watch(tlstickets.Name)
 	defer w.Close()
 	for ok := true; ok; {
 		retry := time.Minute

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/cassandra-security-manager/csm/controller/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 

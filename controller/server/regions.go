@@ -5,7 +5,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/api/agentapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 

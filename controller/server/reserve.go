@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/consensus/reserve"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/reserve"
 )
 
 // releaseReserve makes room for a start on a full disk. If that fails the start is tried anyway, and reports its own error.

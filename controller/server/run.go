@@ -20,21 +20,21 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 
-	"github.com/cassandra-security-manager/csm/controller/api/agentapi"
-	"github.com/cassandra-security-manager/csm/controller/api/rest"
-	"github.com/cassandra-security-manager/csm/controller/backup"
-	"github.com/cassandra-security-manager/csm/controller/consensus"
-	"github.com/cassandra-security-manager/csm/controller/drill"
-	"github.com/cassandra-security-manager/csm/controller/drill/simulate"
-	"github.com/cassandra-security-manager/csm/controller/hsm"
-	"github.com/cassandra-security-manager/csm/controller/hsm/hsmapi"
-	"github.com/cassandra-security-manager/csm/controller/hsm/uses"
-	"github.com/cassandra-security-manager/csm/controller/keyring"
-	"github.com/cassandra-security-manager/csm/controller/keyring/keeper"
-	"github.com/cassandra-security-manager/csm/controller/keyring/keyringapi"
-	"github.com/cassandra-security-manager/csm/controller/people/peopleapi"
-	"github.com/cassandra-security-manager/csm/controller/vault"
-	"github.com/cassandra-security-manager/csm/controller/vault/vaultapi"
+	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring/keyringapi"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring/localkek"
+	"github.com/cassandra-security-manager/csm/controller/keys/vault"
+	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaultapi"
+	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/ops/drill"
+	"github.com/cassandra-security-manager/csm/controller/ops/drill/simulate"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/owner"
 )
@@ -51,13 +51,13 @@ type Server struct {
 	tokens *hsm.Tokens
 	peers  *hsmapi.Peers
 	// uses records what the tokens and Vault do.
-	uses *uses.Recorder
+	uses *hsmlog.Recorder
 	// vault is nil without one.
 	vault    *vault.Client
 	vaultUse atomic.Pointer[vaultapi.Local]
 	// ring is the keyring once there is one, and keeper looks after the key that opens it: other controllers may ask before.
 	ring   atomic.Pointer[keyring.Keyring]
-	keeper atomic.Pointer[keeper.Keeper]
+	keeper atomic.Pointer[localkek.Keeper]
 	drain  *drain
 	// drill is the part of this controller in drills: all that may fail here on purpose asks its simulator.
 	drill *drill.Member
@@ -146,7 +146,7 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 	s.dom = assemble(s.cfg, s.in, kek, store, node)
 	s.dom.authorities.SaveLists(dataDir(s.cfg.DataDir).path(crlDir), s.log)
 	s.dom.issuance.Report(s.log)
-	s.uses = uses.NewRecorder(s.in.Name, node, clockwork.NewRealClock())
+	s.uses = hsmlog.NewRecorder(s.in.Name, node, clockwork.NewRealClock())
 	s.tokens.Observe(s.uses.Note)
 	s.dom.keyring.LogUses(s.uses)
 	s.dom.keyring.Use(keyring.HSM, s.tokens)
@@ -161,7 +161,7 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 		s.log.Debug("the keyring is not open yet", "error", err)
 	}
 	s.ring.Store(s.dom.keyring)
-	s.keeper.Store(&keeper.Keeper{Controller: s.in.Name, KEK: kek, Ring: s.dom.keyring, Quorum: node, Store: store, Clock: clockwork.NewRealClock(), Logger: s.log, Outside: s.cfg.Seal.outside()})
+	s.keeper.Store(&localkek.Keeper{Controller: s.in.Name, KEK: kek, Ring: s.dom.keyring, Quorum: node, Store: store, Clock: clockwork.NewRealClock(), Logger: s.log, Outside: s.cfg.Seal.outside()})
 	if s.copies, err = s.backups(kek); err != nil {
 		return err
 	}
@@ -298,7 +298,7 @@ func (s *Server) unsealed() bool {
 
 func (s *Server) restDeps() rest.Deps {
 	return rest.Deps{
-		Name: s.in.Name, TrustDomain: s.in.trustDomain(), Roots: s.id.roots, Guard: peopleapi.Guard{People: s.dom.people, SystemCA: s.dom.systemCA, Clock: clockwork.NewRealClock()},
+		Name: s.in.Name, TrustDomain: s.in.trustDomain(), Roots: s.id.roots, Guard: accessapi.Guard{People: s.dom.people, SystemCA: s.dom.systemCA, Clock: clockwork.NewRealClock()},
 		Quorum: s.dom.node, State: s.dom.store, Limits: apiLimits, Clock: clockwork.NewRealClock(), JudgeClock: s.dom.judgeClock, Logger: s.log,
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"crypto/x509"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/api/agentapi"
-	"github.com/cassandra-security-manager/csm/controller/systemca"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
+	"github.com/cassandra-security-manager/csm/controller/pki/systemca"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 

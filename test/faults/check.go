@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/test/plane"
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
 // settle is how long a healed system may refuse an answer: on a busy machine it elects another leader now and then.
@@ -30,7 +30,7 @@ func (e *estate) check(ctx context.Context, l *load) error {
 	// These reads are the end of the history: what was acknowledged and is lost contradicts it.
 	for _, host := range l.hosts {
 		for _, key := range append([]string{"p0", "p1", "p2"}, l.issued...) {
-			err := plane.Eventually(ctx, settle, func() error {
+			err := controllers.Eventually(ctx, settle, func() error {
 				began := time.Now()
 				s, err := l.read(ctx, host, key, "?consistency=linearizable")
 				if err == nil {
@@ -45,7 +45,7 @@ func (e *estate) check(ctx context.Context, l *load) error {
 	}
 	for _, host := range l.hosts {
 		var all []issuer
-		err := plane.Eventually(ctx, settle, func() (err error) {
+		err := controllers.Eventually(ctx, settle, func() (err error) {
 			all, err = l.issuers(ctx, host)
 			return err
 		})
@@ -59,13 +59,13 @@ func (e *estate) check(ctx context.Context, l *load) error {
 	if err := l.history.Check(); err != nil {
 		return err
 	}
-	if err := plane.Eventually(ctx, settle, func() error { return e.serials(ctx) }); err != nil {
+	if err := controllers.Eventually(ctx, settle, func() error { return e.serials(ctx) }); err != nil {
 		return err
 	}
 	if err := e.listed(ctx, l); err != nil {
 		return err
 	}
-	return plane.Eventually(ctx, settle, func() error { return e.equal(ctx) })
+	return controllers.Eventually(ctx, settle, func() error { return e.equal(ctx) })
 }
 
 // serials are unique for each issuer.
@@ -117,7 +117,7 @@ func (e *estate) listed(ctx context.Context, l *load) error {
 		}
 		for _, k := range e.keepers {
 			at.Host = k.Address(9643)
-			if err := plane.Eventually(ctx, 30*time.Second, func() error { return lists(ctx, client, at.String(), leaf) }); err != nil {
+			if err := controllers.Eventually(ctx, 30*time.Second, func() error { return lists(ctx, client, at.String(), leaf) }); err != nil {
 				return fmt.Errorf("%s was revoked: %w", name, err)
 			}
 		}

@@ -17,7 +17,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/test/plane"
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
 // each try at one controller ends a little later than the controller's own patience, 5 s.
@@ -25,7 +25,7 @@ const each = 6 * time.Second
 
 // load is what the clients of one run share.
 type load struct {
-	api     *plane.API
+	api     *controllers.API
 	hosts   []string
 	names   map[string]string
 	history *History
@@ -53,7 +53,7 @@ type request struct {
 	last     error
 }
 
-func newLoad(p *plane.Plane) (*load, error) {
+func newLoad(p *controllers.Plane) (*load, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P384(), cryptorand.Reader)
 	if err != nil {
 		return nil, err
@@ -117,13 +117,13 @@ func (l *load) some(r *rand.Rand) string {
 // certain says that a request which failed so was not done, and will not be. A failed dial is not certain: Go's client repeats a request
 // with an idempotency key by itself when its connection breaks.
 func certain(err error) bool {
-	var p *plane.Problem
+	var p *controllers.Problem
 	return errors.As(err, &p) && p.Status != http.StatusGatewayTimeout && p.Status != http.StatusInternalServerError
 }
 
 // passing says that another controller, or the same one later, may answer. No fault excuses an internal error.
 func passing(err error) bool {
-	var p *plane.Problem
+	var p *controllers.Problem
 	return !errors.As(err, &p) || p.Status > http.StatusInternalServerError || p.Status == http.StatusTooManyRequests
 }
 
@@ -153,7 +153,7 @@ func (l *load) ask(r *rand.Rand, what string, try func(ctx context.Context, host
 
 // refused says that the answer is one that the request may get.
 func (l *load) refused(what string, err error, statuses ...int) bool {
-	var p *plane.Problem
+	var p *controllers.Problem
 	if !errors.As(err, &p) {
 		return false
 	}
@@ -207,7 +207,7 @@ func (l *load) read(ctx context.Context, host, key, query string) (State, error)
 		Text, State string
 	}
 	err := l.api.On(ctx, host, http.MethodGet, path(key)+query, nil, &v)
-	var p *plane.Problem
+	var p *controllers.Problem
 	if errors.As(err, &p) && p.Status == http.StatusNotFound {
 		return State{}, nil
 	}

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/test/clock"
-	"github.com/cassandra-security-manager/csm/test/lab"
-	"github.com/cassandra-security-manager/csm/test/plane"
+	"github.com/cassandra-security-manager/csm/test/harness/clock"
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/netlab"
 )
 
 // regions of the controllers. The clients sit in another one, which no fault cuts off.
@@ -23,16 +23,16 @@ const near = 4 * time.Millisecond
 // estate is a system that was made once. Each seed begins with a copy of its disks.
 type estate struct {
 	dir     string
-	lab     *lab.Lab
-	office  *lab.Host
-	plane   *plane.Plane
+	lab     *netlab.Lab
+	office  *netlab.Host
+	plane   *controllers.Plane
 	keepers []*keeper
 }
 
 // newEstate makes a system of n controllers in a folder, and stops it.
 func newEstate(ctx context.Context, dir, bin string, n int) (e *estate, err error) {
 	e = &estate{dir: dir}
-	if e.lab, err = lab.New(append(regions[:n:n], "office")...); err != nil {
+	if e.lab, err = netlab.New(append(regions[:n:n], "office")...); err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -41,7 +41,7 @@ func newEstate(ctx context.Context, dir, bin string, n int) (e *estate, err erro
 		}
 	}()
 	e.office = e.lab.Host(n + 1)
-	e.lab.Shape(e.lab.Hosts(), e.lab.Hosts(), lab.Link{Delay: near})
+	e.lab.Shape(e.lab.Hosts(), e.lab.Hosts(), netlab.Link{Delay: near})
 	var hands []clock.Hand
 	for i := range n {
 		h, err := clock.NewHand(filepath.Join(dir, fmt.Sprintf("hand%d", i+1)))
@@ -50,9 +50,9 @@ func newEstate(ctx context.Context, dir, bin string, n int) (e *estate, err erro
 		}
 		hands = append(hands, h)
 	}
-	o := plane.Options{Dir: dir, Bin: bin, Place: e.lab.Host, From: e.office, Regions: regions[:n], Root: "lab",
+	o := controllers.Options{Dir: dir, Bin: bin, Place: e.lab.Host, From: e.office, Regions: regions[:n], Root: "lab",
 		Env: func(n int) []string { return []string{hands[n-1].Entry()} }}
-	if e.plane, err = plane.New(o); err != nil {
+	if e.plane, err = controllers.New(o); err != nil {
 		return nil, err
 	}
 	for i, c := range e.plane.Controllers {

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/cassandra-security-manager/csm/test/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/programs"
 )
 
 func TestMain(m *testing.M) {

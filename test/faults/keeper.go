@@ -14,14 +14,14 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/test/clock"
-	"github.com/cassandra-security-manager/csm/test/plane"
-	"github.com/cassandra-security-manager/csm/test/process"
+	"github.com/cassandra-security-manager/csm/test/harness/clock"
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/process"
 )
 
 // keeper starts its controller again whenever it ends by itself, as systemd does, unless a fault holds it.
 type keeper struct {
-	*plane.Controller
+	*controllers.Controller
 	hand clock.Hand
 	disk disk
 
@@ -99,7 +99,7 @@ var unfit = regexp.MustCompile(`(?m)^error: .*raft log`)
 
 // loseTail kills the controller and takes the last records of its log. It must refuse to run with the rest, and then it is replaced as
 // docs/runbooks/controller-lost.md says.
-func (k *keeper) loseTail(ctx context.Context, p *plane.Plane) error {
+func (k *keeper) loseTail(ctx context.Context, p *controllers.Plane) error {
 	k.hold()
 	if err := cutLog(filepath.Join(k.Data(), "raft")); err != nil {
 		return err
@@ -116,7 +116,7 @@ func (k *keeper) loseTail(ctx context.Context, p *plane.Plane) error {
 	if last := process.Tail(k.Log, 3); !unfit.MatchString(last) {
 		return fmt.Errorf("%s does not say that its log lost something: %s", k.Name, last)
 	}
-	if err := plane.Eventually(ctx, 30*time.Second, func() error { // it may have led
+	if err := controllers.Eventually(ctx, 30*time.Second, func() error { // it may have led
 		return p.API.Do(ctx, http.MethodPost, "/v1/system/controllers/"+k.Name+":remove", map[string]string{"reason": "its log is cut short"}, nil)
 	}); err != nil {
 		return fmt.Errorf("removing %s: %w", k.Name, err)

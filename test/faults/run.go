@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/test/lab"
+	"github.com/cassandra-security-manager/csm/test/harness/netlab"
 )
 
 // clients of each run; they use all controllers.
@@ -150,7 +150,7 @@ type network struct {
 	force []Fault
 }
 
-func (n *network) change(l *lab.Lab, f Fault, begins bool) {
+func (n *network) change(l *netlab.Lab, f Fault, begins bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if begins {
@@ -159,14 +159,14 @@ func (n *network) change(l *lab.Lab, f Fault, begins bool) {
 		n.force = slices.DeleteFunc(n.force, func(g Fault) bool { return g.At == f.At && g.Shape == f.Shape && g.Kind == f.Kind })
 	}
 	l.Heal()
-	l.Shape(l.Hosts(), l.Hosts(), lab.Link{Delay: near})
+	l.Shape(l.Hosts(), l.Hosts(), netlab.Link{Delay: near})
 	for _, f := range n.force {
 		for _, link := range f.Links {
-			from, to := []*lab.Host{l.Host(link[0])}, []*lab.Host{l.Host(link[1])}
+			from, to := []*netlab.Host{l.Host(link[0])}, []*netlab.Host{l.Host(link[1])}
 			if f.Kind == Cut {
 				l.Cut(from, to)
 			} else {
-				l.Shape(from, to, lab.Link{Delay: near + f.By, Loss: 0.01})
+				l.Shape(from, to, netlab.Link{Delay: near + f.By, Loss: 0.01})
 			}
 		}
 	}

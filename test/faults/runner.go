@@ -10,7 +10,7 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/cassandra-security-manager/csm/test/clock"
+	"github.com/cassandra-security-manager/csm/test/harness/clock"
 )
 
 // runner has systems of each size, made when seeds first need them. Several seeds may run at once, each with a system of its own.

@@ -150,11 +150,11 @@ const (
 	levelFile   = "agent/survey/placement.go"
 	probeFile   = "agent/survey/ring.go"
 
-	sysGates   = "controller/systemca/gate.go"
-	sysDecide  = "controller/systemca/decide.go"
-	sysApply   = "controller/systemca/apply.go"
-	sysView    = "controller/systemca/view.go"
-	sysWish    = "controller/systemca/service.go"
+	sysGates   = "controller/pki/systemca/gate.go"
+	sysDecide  = "controller/pki/systemca/decide.go"
+	sysApply   = "controller/pki/systemca/apply.go"
+	sysView    = "controller/pki/systemca/view.go"
+	sysWish    = "controller/pki/systemca/service.go"
 	phasesFile = "controller/fleet/rotation/phases/phases.go"
 )
 

@@ -25,7 +25,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
-	"github.com/cassandra-security-manager/csm/test/port"
+	"github.com/cassandra-security-manager/csm/test/harness/port"
 )
 
 // Mode is how a port behaves.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/test/port"
+	"github.com/cassandra-security-manager/csm/test/harness/port"
 )
 
 // Column of canned rows: its name, and its type as the wire's option ([short] id and what follows).

@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	admin "github.com/cassandra-security-manager/csm/controller/cli"
-	"github.com/cassandra-security-manager/csm/controller/issuance/issuancecli"
-	"github.com/cassandra-security-manager/csm/controller/keyring"
-	"github.com/cassandra-security-manager/csm/controller/offline/offlinecli"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuancecli"
+	"github.com/cassandra-security-manager/csm/controller/pki/offline/offlinecli"
+	admin "github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/cli"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	admin "github.com/cassandra-security-manager/csm/controller/cli"
+	admin "github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )

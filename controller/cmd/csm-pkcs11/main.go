@@ -9,8 +9,8 @@ import (
 	"net/rpc"
 	"os"
 
-	"github.com/cassandra-security-manager/csm/controller/hsm/module"
-	"github.com/cassandra-security-manager/csm/controller/hsm/wire"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/module"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
 )
 
 func main() {

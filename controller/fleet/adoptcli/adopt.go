@@ -17,10 +17,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/controller/cli"
-	"github.com/cassandra-security-manager/csm/controller/cli/ringview"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationcli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )

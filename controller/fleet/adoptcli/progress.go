@@ -3,8 +3,8 @@ package adoptcli
 import (
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/cli"
-	"github.com/cassandra-security-manager/csm/controller/cli/ringview"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )

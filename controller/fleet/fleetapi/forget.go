@@ -6,7 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/cassandra-security-manager/csm/controller/api/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
 // forgetting takes what was removed out of every list. Certificates, moves and audit entries stay.

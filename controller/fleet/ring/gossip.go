@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/netip"
 
-	"github.com/cassandra-security-manager/csm/controller/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // Gossip counts the enrolled nodes of a cluster besides one, and for each address how many of them see a member there. Where

@@ -3,7 +3,7 @@ package ring
 import (
 	"context"
 
-	"github.com/cassandra-security-manager/csm/controller/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // Leavers is the migration from which on nobody waits for nodes that are outside of the ring. Before it is in force, controllers of the

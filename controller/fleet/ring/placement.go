@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // Placement says how the replicas of a ring are spread over racks, as its members tell.

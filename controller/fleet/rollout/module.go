@@ -1,6 +1,6 @@
 package rollout
 
-import "github.com/cassandra-security-manager/csm/controller/state"
+import "github.com/cassandra-security-manager/csm/controller/platform/state"
 
 // Module brings the tables and commands of this package (migrations 560 to 569).
 func Module() state.Module {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // recent is how many nodes say how long the next one will take, outliers how many of them do not count, the slowest: a node

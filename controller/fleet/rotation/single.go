@@ -1,6 +1,6 @@
 package rotation
 
-import "github.com/cassandra-security-manager/csm/controller/state"
+import "github.com/cassandra-security-manager/csm/controller/platform/state"
 
 // schemaSingleTakeover is the alteration since which the take-over of a ring of one needs no marker. It changes no table.
 const schemaSingleTakeover = 800

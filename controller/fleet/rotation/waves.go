@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
-	"github.com/cassandra-security-manager/csm/controller/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // Rollouts are the waves of package rollout, with its usual figures for each kind.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
-	"github.com/cassandra-security-manager/csm/controller/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // rackWide is the alteration since which leaves and the withdrawal go to several nodes of a rack at once where no two of them hold the same

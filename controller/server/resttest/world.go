@@ -20,28 +20,28 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/api/rest"
-	"github.com/cassandra-security-manager/csm/controller/authority"
-	"github.com/cassandra-security-manager/csm/controller/consensus"
-	"github.com/cassandra-security-manager/csm/controller/consensus/members"
+	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
+	"github.com/cassandra-security-manager/csm/controller/access/grace"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
-	"github.com/cassandra-security-manager/csm/controller/grace"
-	"github.com/cassandra-security-manager/csm/controller/hsm"
-	"github.com/cassandra-security-manager/csm/controller/hsm/hsmapi"
-	"github.com/cassandra-security-manager/csm/controller/hsm/uses"
-	"github.com/cassandra-security-manager/csm/controller/issuance"
-	"github.com/cassandra-security-manager/csm/controller/issuance/handout"
-	"github.com/cassandra-security-manager/csm/controller/issuance/rulebook"
-	"github.com/cassandra-security-manager/csm/controller/keyring"
-	"github.com/cassandra-security-manager/csm/controller/ledger"
-	"github.com/cassandra-security-manager/csm/controller/people"
-	"github.com/cassandra-security-manager/csm/controller/people/peopleapi"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules"
+	"github.com/cassandra-security-manager/csm/controller/pki/systemca"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server"
-	"github.com/cassandra-security-manager/csm/controller/state/statetest"
-	"github.com/cassandra-security-manager/csm/controller/systemca"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -57,7 +57,7 @@ type World struct {
 	t         testing.TB
 	untilLoss atomic.Int64
 	Log       *statetest.Log
-	People    *people.People
+	People    *access.People
 	Grace     *grace.Grace
 	Fleet     *fleet.Fleet
 	Joining   *joining.Joining
@@ -82,7 +82,7 @@ type World struct {
 func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	t.Helper()
 	ctx := context.Background()
-	w := &World{t: t, Log: statetest.New(t, people.Module(), grace.Module(), fleet.Module(rollout.Gate{}, rotation.Guard()), joining.Module(), rollout.Module(), rotation.Module(rotation.Rollouts{}), keyring.Module(), authority.Module(), rulebook.Module(), ledger.Module(authority.Issuers{}, rulebook.Guard(fleet.Guard)), members.Module(), systemca.Module(), uses.Module(), handout.Module())}
+	w := &World{t: t, Log: statetest.New(t, access.Module(), grace.Module(), fleet.Module(rollout.Gate{}, rotation.Guard()), joining.Module(), rollout.Module(), rotation.Module(rotation.Rollouts{}), keyring.Module(), authority.Module(), rules.Module(), ledger.Module(authority.Issuers{}, rules.Guard(fleet.Guard)), members.Module(), systemca.Module(), hsmlog.Module(), serverkeys.Module())}
 	log := rest.Log(losingLog{w.Log, &w.untilLoss})
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
 	w.must(err)
@@ -100,10 +100,10 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	w.roots, err = authorities.SystemBundle(ctx)
 	w.must(err)
 	w.Pin = identity.Pin(w.roots[0])
-	rules := rulebook.New(w.Log.Store, log, w.Log.Clock, issuance.Bases)
+	rules := rules.New(w.Log.Store, log, w.Log.Clock, issuance.Bases)
 	w.Issue = issuance.New(authorities, log, w.Log.Clock, rand.Reader, issuance.Options{Rules: rules,
 		Facts: server.RuleFacts(ledger.NewReplicated(w.Log.Store, w.Log.Clock), func() *fleet.Fleet { return w.Fleet })})
-	w.People = people.New(w.Log.Store, log)
+	w.People = access.New(w.Log.Store, log)
 	w.Grace = grace.New(w.Log.Store, log, w.Log.Clock)
 	w.Joining = joining.New(w.Log.Store, log, w.Log.Clock)
 	w.Fleet = fleet.New(w.Log.Store, log, w.Log.Clock, func(ctx context.Context, name string) ([][]byte, error) {
@@ -114,12 +114,12 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	w.Rotations = rotation.New(w.Log.Store, log, w.Log.Clock, rotation.Rollouts{})
 	w.SystemCA = systemca.New(w.Log.Store, log, w.Log.Clock, authorities)
 	w.Quorum = &Quorum{world: w, tokens: map[string]consensus.Token{}}
-	d := rest.Deps{Name: "csm1", TrustDomain: TrustDomain, Roots: func() []*x509.Certificate { return w.roots }, Guard: peopleapi.Guard{People: w.People, SystemCA: w.SystemCA, Clock: w.Log.Clock},
+	d := rest.Deps{Name: "csm1", TrustDomain: TrustDomain, Roots: func() []*x509.Certificate { return w.roots }, Guard: accessapi.Guard{People: w.People, SystemCA: w.SystemCA, Clock: w.Log.Clock},
 		Quorum: w.Quorum, State: w.Log.Store, Clock: w.Log.Clock}
 	tokens, err := hsm.New(hsm.Config{}, slog.New(slog.DiscardHandler))
 	w.must(err)
-	services := server.Services{Keyring: ring, Tokens: tokens, Peers: hsmapi.NewPeers("csm1", "eu", w.Quorum), Uses: uses.NewRecorder("csm1", log, w.Log.Clock),
-		Region: "eu", Store: w.Log.Store, Members: w.Quorum, Authorities: authorities, Ledger: ledger.NewReplicated(w.Log.Store, w.Log.Clock), Issuance: w.Issue, Rules: rules, Handout: handout.New(w.Log.Store, log, ring, w.Log.Clock),
+	services := server.Services{Keyring: ring, Tokens: tokens, Peers: hsmapi.NewPeers("csm1", "eu", w.Quorum), Uses: hsmlog.NewRecorder("csm1", log, w.Log.Clock),
+		Region: "eu", Store: w.Log.Store, Members: w.Quorum, Authorities: authorities, Ledger: ledger.NewReplicated(w.Log.Store, w.Log.Clock), Issuance: w.Issue, Rules: rules, Handout: serverkeys.New(w.Log.Store, log, ring, w.Log.Clock),
 		Fleet: w.Fleet, Joining: w.Joining, Rollouts: w.Rollouts, Rotations: w.Rotations, SystemCA: w.SystemCA, People: w.People, Grace: w.Grace, Unsealed: ring.Unsealed}
 	if change != nil {
 		change(&d, &services)
@@ -189,7 +189,7 @@ func (w *World) Viewer(name string) (c tls.Certificate, cert, key string) {
 	c = w.Identity(identity.AdminID(TrustDomain, name))
 	leaf, err := certificate.Parse(c.Certificate[0])
 	w.must(err)
-	_, err = w.People.AddPerson(context.Background(), name, people.Viewer, leaf, "test")
+	_, err = w.People.AddPerson(context.Background(), name, access.Viewer, leaf, "test")
 	w.must(err)
 	cert, key = w.files(name, c)
 	return c, cert, key

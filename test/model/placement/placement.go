@@ -2,7 +2,7 @@
 // find on any ring, without starting one.
 //
 // It follows SimpleStrategy, NetworkTopologyStrategy, ReplicaPlans and ConsistencyLevel of Cassandra 4.0 to 5.0, and shares no code with
-// what it tests. The same reads on a real ring are in agent/survey and in test/ring.
+// what it tests. The same reads on a real ring are in agent/survey and in test/harness/ring.
 package placement
 
 import (

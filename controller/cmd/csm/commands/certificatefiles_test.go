@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/issuance/handout"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
@@ -142,7 +142,7 @@ func TestAKeyThatWaitsIsTakenByOnePerson(t *testing.T) {
 	u.says(3, u.run("certificate", "take-key", name, "--out", out+"2"), "taken by bob")
 
 	late := issue()
-	u.w.Pass(handout.KeepFor)
+	u.w.Pass(serverkeys.KeepFor)
 	u.says(3, u.run("certificate", "take-key", late, "--out", out+"2"), "the private key was not taken until 2026-03-08")
 
 	u.w.Pass(time.Hour)

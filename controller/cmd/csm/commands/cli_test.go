@@ -95,7 +95,7 @@ func (u user) golden(name, got string) {
 		u.t.Fatal(err)
 	}
 	if got != string(want) {
-		u.t.Errorf("%s differs; go test ./controller/cli -update writes it\ngot:\n%s\nwant:\n%s", path, got, want)
+		u.t.Errorf("%s differs; go test ./controller/platform/cli -update writes it\ngot:\n%s\nwant:\n%s", path, got, want)
 	}
 }
 

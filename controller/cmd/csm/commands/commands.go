@@ -4,22 +4,22 @@ package commands
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/controller/authority/authoritycli"
-	"github.com/cassandra-security-manager/csm/controller/backup/backupcli"
-	"github.com/cassandra-security-manager/csm/controller/ceremony/ceremonycli"
-	"github.com/cassandra-security-manager/csm/controller/cli"
-	"github.com/cassandra-security-manager/csm/controller/drill/drillcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/adoptcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationcli"
-	"github.com/cassandra-security-manager/csm/controller/hsm/hsmcli"
-	"github.com/cassandra-security-manager/csm/controller/issuance/issuancecli"
-	"github.com/cassandra-security-manager/csm/controller/issuance/rulebook/rulebookcli"
-	"github.com/cassandra-security-manager/csm/controller/keyring/keyringcli"
-	"github.com/cassandra-security-manager/csm/controller/offline/offlinecli"
-	"github.com/cassandra-security-manager/csm/controller/system/systemcli"
-	"github.com/cassandra-security-manager/csm/controller/vault/vaultcli"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmcli"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring/keyringcli"
+	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaultcli"
+	"github.com/cassandra-security-manager/csm/controller/ops/backup/backupcli"
+	"github.com/cassandra-security-manager/csm/controller/ops/drill/drillcli"
+	"github.com/cassandra-security-manager/csm/controller/ops/system/systemcli"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/authoritycli"
+	"github.com/cassandra-security-manager/csm/controller/pki/ceremony/ceremonycli"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuancecli"
+	"github.com/cassandra-security-manager/csm/controller/pki/offline/offlinecli"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules/rulescli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 )
 
 // Root is csm with everything that it can do.
@@ -43,8 +43,8 @@ func Root() *cobra.Command {
 		rolloutcli.Command,
 		rotationcli.Command,
 		issuancecli.Command,
-		rulebookcli.Template,
-		rulebookcli.Policy,
+		rulescli.Template,
+		rulescli.Policy,
 		authoritycli.Command,
 		backupcli.Command,
 		drillcli.Command,

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 )
 
 func TestAnUpgradeIsPlannedAndFinalized(t *testing.T) {

@@ -4,12 +4,12 @@ package rolloutapi
 import (
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/api/rest"
-	"github.com/cassandra-security-manager/csm/controller/feature"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
-	"github.com/cassandra-security-manager/csm/controller/readiness"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
 // Deps are the packages behind the routes.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/cassandra-security-manager/csm/controller/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 )
 
 var rotationNow = feature.Desc("csm_rotation_phase", "Phase of the rotation that runs: 1 distribute, 2 reissue, 3 reissued, 4 retire; -1 and -2 on the way back. Absent when none runs.", "trust_domain")

@@ -4,10 +4,10 @@ package rotationapi
 import (
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/api/rest"
-	"github.com/cassandra-security-manager/csm/controller/feature"
+	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
-	"github.com/cassandra-security-manager/csm/controller/readiness"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
 // Deps are the packages behind the routes.

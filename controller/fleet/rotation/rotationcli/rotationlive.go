@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/cli"
-	"github.com/cassandra-security-manager/csm/controller/cli/ringview"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )

@@ -1,0 +1,287 @@
+// Package access owns who may do what: each person has a name, a role, and a client certificate of the system CA.
+//
+// Allowed is the one place that decides, for REST, jobs and every other door alike. It refuses whoever it does not know:
+// there is no permission that is given by default. It keeps this invariant: a revoked person's certificates never open
+// again, because a name that was revoked comes back only with another certificate or key.
+package access
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/x509"
+	"database/sql"
+	"encoding/hex"
+	"errors"
+	"regexp"
+	"sync"
+	"time"
+
+	"github.com/google/uuid"
+
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// States of an administrator.
+const (
+	Active  = "active"
+	Revoked = "revoked"
+)
+
+// Admin is a person: an administrator, or someone with a lesser role.
+type Admin struct {
+	// Name is "system/admins/{name}".
+	Name  string `json:"name"`
+	UID   string `json:"uid"`
+	State string `json:"state" enum:"active,revoked"`
+	Role  Role   `json:"role" enum:"admin,viewer"`
+	// Certificate is the SHA-256 of the newest certificate, in hex. For an administrator it is the only one let in; when it is empty,
+	// any of the identity is.
+	Certificate string `json:"certificateSha256,omitempty"`
+	// Key is the SHA-256 of the public key whose certificates are let in, in hex; empty for administrators.
+	Key string `json:"keySha256,omitempty"`
+
+	CreateTime time.Time `json:"createTime"`
+	UpdateTime time.Time `json:"updateTime"`
+	Revision   uint64    `json:"revision"`
+}
+
+// Reader is a read transaction on the replicated state; *state.Store is one.
+type Reader interface {
+	View(ctx context.Context, read func(ctx context.Context, q state.Querier) error) error
+	Watch(names ...string) *state.Watch
+}
+
+// People decides and forms commands.
+type People struct {
+	read Reader
+	log  state.Log
+
+	mu    sync.Mutex
+	known map[string]known
+}
+
+// known is an administrator as of the last read; the watch tells that the state has another word since.
+type known struct {
+	admin Admin
+	watch *state.Watch
+}
+
+// maxKnown bounds who is kept in memory; the names come from verified certificates only.
+const maxKnown = 256
+
+// New makes a People.
+func New(read Reader, log state.Log) *People {
+	return &People{read: read, log: log, known: map[string]known{}}
+}
+
+// AddAdmin names an administrator, or gives a known one another certificate. certificateSHA256 is the fingerprint of the only
+// certificate to let in; empty lets in any of the identity, which a name that was revoked before does not get.
+func (p *People) AddAdmin(ctx context.Context, name string, certificateSHA256 []byte, actor string) (Admin, error) {
+	if err := resource.CheckID("administrator", name); err != nil {
+		return Admin{}, err
+	}
+	if _, err := p.log.Propose(ctx, state.Proposal{Actor: actor, Command: &clusterv1.AddAdmin{
+		Name: name, Uid: uuid.NewString(), CertificateSha256: certificateSHA256}}); err != nil {
+		return Admin{}, err
+	}
+	return p.Admin(ctx, name)
+}
+
+// AddPerson names a person with a role other than Administrator, or gives a known one another role and key. leaf is the client
+// certificate that was made for it: it and every later certificate of its key are let in.
+func (p *People) AddPerson(ctx context.Context, name string, role Role, leaf *x509.Certificate, actor string) (Admin, error) {
+	if err := resource.CheckID("person", name); err != nil {
+		return Admin{}, err
+	}
+	certificate, key := sums(leaf)
+	if _, err := p.log.Propose(ctx, state.Proposal{Actor: actor, Command: &clusterv1.AddPerson{
+		Name: name, Uid: uuid.NewString(), Role: string(role), CertificateSha256: certificate, KeySha256: key}}); err != nil {
+		return Admin{}, err
+	}
+	return p.Admin(ctx, name)
+}
+
+// Renewed records the newest certificate of a person's key.
+func (p *People) Renewed(ctx context.Context, name string, leaf *x509.Certificate, actor string) error {
+	certificate, key := sums(leaf)
+	_, err := p.log.Propose(ctx, state.Proposal{Actor: actor, Command: &clusterv1.RenewPerson{Name: name, CertificateSha256: certificate, KeySha256: key}})
+	return err
+}
+
+// sums are the SHA-256 of a certificate and of its public key.
+func sums(leaf *x509.Certificate) (certificate, key []byte) {
+	c, k := sha256.Sum256(leaf.Raw), sha256.Sum256(leaf.RawSubjectPublicKeyInfo)
+	return c[:], k[:]
+}
+
+// RevokeAdmin closes the door to a person at once, on every controller.
+func (p *People) RevokeAdmin(ctx context.Context, name, actor, reason string) error {
+	_, err := p.log.Propose(ctx, state.Proposal{Actor: actor, Reason: reason, Command: &clusterv1.RevokeAdmin{Name: name}})
+	return err
+}
+
+// Admin by short name.
+func (p *People) Admin(ctx context.Context, name string) (a Admin, err error) {
+	err = p.read.View(ctx, func(ctx context.Context, q state.Querier) error {
+		a, err = load(ctx, q, resource.Admin(name))
+		return err
+	})
+	return a, err
+}
+
+// current is Admin from memory while nothing changed. The state tells watches of a change before it acknowledges it:
+// whoever asks after a revocation was answered here finds it.
+func (p *People) current(ctx context.Context, name string) (Admin, error) {
+	p.mu.Lock()
+	k, ok := p.known[name]
+	if ok && k.watch.Version() > 0 {
+		k.watch.Close()
+		delete(p.known, name)
+		ok = false
+	}
+	p.mu.Unlock()
+	if ok {
+		return k.admin, nil
+	}
+	k.watch = p.read.Watch(resource.Admin(name)) // before the read: what comes between is signalled
+	var err error
+	if k.admin, err = p.Admin(ctx, name); err != nil {
+		k.watch.Close()
+		return Admin{}, err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if _, raced := p.known[name]; raced || len(p.known) >= maxKnown {
+		k.watch.Close() // whoever was first keeps his entry: his watch began before his read too
+		return k.admin, nil
+	}
+	p.known[name] = k
+	return k.admin, nil
+}
+
+// Admins in the order of their names.
+func (p *People) Admins(ctx context.Context) (out []Admin, err error) {
+	err = p.read.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
+		out, err = InState(ctx, q)
+		return err
+	})
+	return out, err
+}
+
+// InState reads the administrators in a transaction that is open already: for those who decide by them in Apply.
+func InState(ctx context.Context, q state.Querier) (out []Admin, err error) {
+	rows, err := q.QueryContext(ctx, selectAdmin+` ORDER BY name`)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		a, err := scan(rows)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, a)
+	}
+	return out, rows.Err()
+}
+
+// Authenticate says which person a verified client certificate belongs to. It is asked at each request, so that a
+// revocation holds from the next one on, open connections included.
+func (p *People) Authenticate(ctx context.Context, leaf *x509.Certificate, id identity.ID) (Admin, error) {
+	if id.Kind != identity.Admin {
+		return Admin{}, fault.New(fault.Refused, "wrong-identity", "%s is not an administrator", id).
+			Do("use a client certificate made by `csm-controller admin add NAME`")
+	}
+	a, err := p.current(ctx, id.Path)
+	if fault.Is(err, fault.NotFound) {
+		return Admin{}, fault.New(fault.Unauthenticated, "unknown-admin", "there is no administrator %q", id.Path).
+			Do("`csm-controller admin add %s` on a controller makes one", id.Path)
+	}
+	if err != nil {
+		return Admin{}, err
+	}
+	if err := a.active(); err != nil {
+		return Admin{}, err
+	}
+	if !a.holds(leaf) {
+		return Admin{}, fault.New(fault.Unauthenticated, "admin-certificate-replaced", "another certificate was given to %s %q since", a.Role.noun(), id.Path).
+			Do("use the newest one")
+	}
+	return a, nil
+}
+
+// holds says whether a certificate of the person's name is one that is let in.
+func (a Admin) holds(leaf *x509.Certificate) bool {
+	certificate, key := sums(leaf)
+	if a.Key != "" {
+		return a.Key == hex.EncodeToString(key)
+	}
+	return a.Certificate == "" || a.Certificate == hex.EncodeToString(certificate)
+}
+
+func (a Admin) active() error {
+	if a.State == Active {
+		return nil
+	}
+	return fault.New(fault.Refused, "admin-revoked", "the %s %q was revoked", a.Role.noun(), resource.Last(a.Name)).
+		Do("ask another administrator")
+}
+
+var permission = regexp.MustCompile(`^[a-zA-Z]+:[a-zA-Z]+$`)
+
+// Allowed decides whether an actor (the SPIFFE ID of a person) may do what permission says ("certificate:revoke") to what name
+// says (a resource name, or a collection of them). nil is yes; Refused says why not.
+func (p *People) Allowed(ctx context.Context, actor, perm, name string) error {
+	if !permission.MatchString(perm) || name == "" {
+		return fault.New(fault.Internal, "bad-permission", "%q on %q is no permission", perm, name)
+	}
+	id, err := identity.Parse(actor)
+	if err != nil {
+		return err
+	}
+	no := func(why string) error {
+		return fault.New(fault.Refused, "not-allowed", "%s has no permission %s on %s: %s", actor, perm, name, why).Do("ask an administrator")
+	}
+	if id.Kind != identity.Admin {
+		return no("only administrators may")
+	}
+	a, err := p.current(ctx, id.Path)
+	if fault.Is(err, fault.NotFound) {
+		return no("no such administrator")
+	}
+	if err != nil {
+		return err
+	}
+	if err := a.active(); err != nil {
+		return err
+	}
+	return a.Role.refusal(id.Path, perm, name)
+}
+
+// An administrator has no row in person_roles: that table is younger than the first release.
+const selectAdmin = `SELECT name, uid, state, certificate_sha256, create_time, update_time, revision, coalesce(role, 'admin'), key_sha256
+	FROM admins LEFT JOIN person_roles ON person = name`
+
+func load(ctx context.Context, q state.Querier, name string) (Admin, error) {
+	a, err := scan(q.QueryRowContext(ctx, selectAdmin+` WHERE name = ?`, name))
+	if errors.Is(err, sql.ErrNoRows) {
+		return Admin{}, fault.New(fault.NotFound, "no-admin", "there is no administrator %q", resource.Last(name)).
+			Do("check the name; `csm-controller admin add NAME` makes one")
+	}
+	return a, err
+}
+
+func scan(row interface{ Scan(...any) error }) (Admin, error) {
+	var a Admin
+	var sum, key []byte
+	var created, updated int64
+	err := row.Scan(&a.Name, &a.UID, &a.State, &sum, &created, &updated, &a.Revision, &a.Role, &key)
+	a.Certificate, a.Key = hex.EncodeToString(sum), hex.EncodeToString(key)
+	a.CreateTime, a.UpdateTime = time.UnixMilli(created).UTC(), time.UnixMilli(updated).UTC()
+	return a, err
+}

@@ -1,0 +1,164 @@
+package hsm
+
+import (
+	"bufio"
+	"errors"
+	"log/slog"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/profile"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// helper is a running csm-pkcs11 with one open token. It is never repaired: what is in doubt is ended, and a new one is started.
+type helper struct {
+	info wire.Opened
+	cmd  *exec.Cmd
+	// lines to the process. The first opens the token; each of the others takes one call at a time.
+	lines []*wire.Line
+	// room holds the idle lines, one for each call that the token gets at once. Calls wait here, where waiting can end.
+	room chan *wire.Line
+	// gone is closed when the helper must not be used any more; why says the reason.
+	gone chan struct{}
+	once sync.Once
+	why  error
+	// held are the public keys, as strings, that this process has made or signed with.
+	held sync.Map
+}
+
+// helperProgram is csm-pkcs11 beside this program, where packages put it, or on the path.
+func helperProgram() (string, error) {
+	const name = "csm-pkcs11"
+	if self, err := os.Executable(); err == nil {
+		beside := filepath.Join(filepath.Dir(self), name)
+		if info, err := os.Stat(beside); err == nil && !info.IsDir() {
+			return beside, nil
+		}
+	}
+	path, err := exec.LookPath(name)
+	if err != nil {
+		return "", fault.New(fault.Unavailable, "no-hsm-helper", "the program csm-pkcs11 is missing").Do("install it beside csm-controller: `make build` and the packages have it")
+	}
+	return path, nil
+}
+
+// start runs a helper and opens the token in it.
+func start(cfg TokenConfig, pin []byte, p profile.Profile, log *slog.Logger) (*helper, error) {
+	program, err := helperProgram()
+	if err != nil {
+		return nil, err
+	}
+	h := &helper{cmd: exec.Command(program), gone: make(chan struct{})}
+	defer func() {
+		for _, f := range h.cmd.ExtraFiles {
+			f.Close()
+		}
+	}()
+	for range 1 + cfg.Sessions {
+		if err := h.connect(); err != nil {
+			h.hangUp()
+			return nil, fault.Wrap(err, fault.Internal, "hsm-helper", "no pipe for csm-pkcs11")
+		}
+	}
+	h.cmd.Env = environment(os.Environ(), p.Environment, cfg.Environment)
+	said, err := h.cmd.StderrPipe()
+	if err == nil {
+		err = h.cmd.Start()
+	}
+	if err != nil {
+		h.hangUp()
+		return nil, fault.Wrap(err, fault.Unavailable, "hsm-helper", "%s cannot be started", program).Do("check that it is installed and may be executed")
+	}
+	go func() {
+		for lines := bufio.NewScanner(said); lines.Scan(); {
+			log.Warn("the PKCS#11 module says", "text", lines.Text()[:min(len(lines.Text()), 500)])
+		}
+		err := h.cmd.Wait()
+		h.end(fault.New(fault.Unavailable, "hsm-helper-ended", "csm-pkcs11 ended: %v", err).Do("its log may say more; it is started again"))
+	}()
+	r := p.Request(wire.OpenRequest{Module: cfg.Module, Label: cfg.Label, Serial: cfg.Serial, PIN: pin, Sessions: cfg.Sessions})
+	if err := h.ask(h.lines[0], "Open", r, &h.info, openTimeout); err != nil {
+		h.end(err)
+		return nil, err
+	}
+	if h.info.Problem != nil {
+		h.end(h.info.Problem)
+		return nil, h.info.Problem
+	}
+	h.room = make(chan *wire.Line, h.info.Sessions)
+	for _, l := range h.lines[1:][:h.info.Sessions] {
+		h.room <- l
+	}
+	return h, nil
+}
+
+// connect makes a line: two pipes whose other ends the helper inherits, in the order of wire.Requests and wire.Answers.
+func (h *helper) connect() error {
+	theirIn, in, err := os.Pipe()
+	if err != nil {
+		return err
+	}
+	h.cmd.ExtraFiles = append(h.cmd.ExtraFiles, theirIn)
+	out, theirOut, err := os.Pipe()
+	if err != nil {
+		in.Close()
+		return err
+	}
+	h.cmd.ExtraFiles = append(h.cmd.ExtraFiles, theirOut)
+	h.lines = append(h.lines, wire.NewLine(wire.Pipes{Reader: out, Writer: in}))
+	return nil
+}
+
+func (h *helper) hangUp() {
+	for _, l := range h.lines {
+		_ = l.Close() // it may be closed already
+	}
+}
+
+// openTimeout bounds loading the library and the login: clients of network HSMs connect meanwhile.
+const openTimeout = 30 * time.Second
+
+// environment is what the library gets: no secret of the controller, then the profile, then the configuration.
+func environment(own []string, over ...[]string) []string {
+	out := slices.DeleteFunc(slices.Clone(own), func(e string) bool {
+		return strings.HasPrefix(e, "CSM_") || strings.HasPrefix(e, "CREDENTIALS_DIRECTORY=") || strings.HasPrefix(e, "NOTIFY_SOCKET=")
+	})
+	for _, o := range over {
+		out = append(out, o...)
+	}
+	return out
+}
+
+// end kills the process: a call that hangs in the library can be ended in no other way. The first reason stays.
+func (h *helper) end(why error) {
+	h.once.Do(func() {
+		h.why = why
+		close(h.gone)
+		_ = h.cmd.Process.Kill() // it may have ended already
+		h.hangUp()
+	})
+}
+
+// ask makes one call and waits for its answer, at most for timeout. It cannot be left earlier: the token would go on working on it.
+func (h *helper) ask(l *wire.Line, method string, in, out any, timeout time.Duration) error {
+	err := l.Call(method, in, out, timeout)
+	if err == nil {
+		return nil
+	}
+	select {
+	case <-h.gone:
+		return h.why
+	default:
+	}
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return fault.New(fault.Unavailable, "hsm-timeout", "the token did not answer within %s", timeout)
+	}
+	return fault.Wrap(err, fault.Unavailable, "hsm-helper-ended", "csm-pkcs11 ended").Do("its log may say more; it is started again")
+}

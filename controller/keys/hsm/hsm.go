@@ -1,0 +1,382 @@
+// Package hsm signs with keys that never leave an HSM. It keeps the tokens of this controller open, spreads signatures over those that hold the
+// key, and asks other controllers when none does.
+//
+// It refuses to give out a key, and a PIN is tried once. Its invariant: a signature that it returns was made by the private key of the public
+// key that was asked for, and was verified.
+package hsm
+
+import (
+	"context"
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/rsa"
+	"crypto/sha256"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/profile"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring/ownkey"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Tokens are the tokens of one controller, and the way to those of the others.
+type Tokens struct {
+	tokens []*token
+	log    *slog.Logger
+	peers  Peers
+	// lost says whether a token is to be taken for lost in a drill.
+	lost func(token string) bool
+	// ownKeys lists the keys that CSM has in tokens.
+	ownKeys func(context.Context) ([]keyring.HeldKey, error)
+	// observers hear of each operation.
+	observers []func(Use)
+	// encoded has what encode made of ECDSA keys, by their pointers: the keyring keeps one for each key.
+	encoded sync.Map
+
+	mu sync.Mutex
+	// change is closed and made anew when a token enters or leaves the rotation.
+	change chan struct{}
+	// unreached are public keys that no token and no controller could use a moment ago.
+	unreached map[string]time.Time
+}
+
+// Peers are the other controllers. Package hsmapi reaches them over the port between controllers.
+type Peers interface {
+	// Sign has another controller sign with one of its own tokens.
+	Sign(ctx context.Context, r wire.SignRequest) ([]byte, error)
+	// Generate has another controller make a key in one of its tokens, one of a region unless that is empty. It fails with reason "no-token" when
+	// there is none.
+	Generate(ctx context.Context, region string, r wire.GenerateRequest) (wire.Generated, error)
+	// Find has other controllers look for a key in their own tokens. It fails with reason "no-such-key" when none has it.
+	Find(ctx context.Context, uri string, publics [][]byte) (wire.Key, error)
+}
+
+// New makes the tokens of a configuration that was checked. They open when Run runs.
+func New(c Config, log *slog.Logger) (*Tokens, error) {
+	s := &Tokens{log: log, lost: func(string) bool { return false }, change: make(chan struct{}), unreached: map[string]time.Time{}}
+	for _, cfg := range c.Tokens {
+		p, err := profile.Read(cfg.Profile)
+		if err != nil {
+			return nil, err
+		}
+		s.tokens = append(s.tokens, newToken(cfg, p, log, s.changed))
+	}
+	return s, nil
+}
+
+// Reach sets the way to the other controllers, before the tokens are used.
+func (s *Tokens) Reach(p Peers) { s.peers = p }
+
+// RememberPINs names the folder in which a refused PIN is remembered across restarts, before the tokens are used.
+func (s *Tokens) RememberPINs(dir string) {
+	for _, t := range s.tokens {
+		t.pins = newPINGuard(dir, t.cfg)
+	}
+}
+
+// KnowKeys says where Test learns which keys are CSM's, before the tokens are used.
+func (s *Tokens) KnowKeys(list func(context.Context) ([]keyring.HeldKey, error)) { s.ownKeys = list }
+
+// Drill lets a drill take tokens for lost (controller/ops/drill/simulate), before they are used.
+func (s *Tokens) Drill(lost func(token string) bool) { s.lost = lost }
+
+// Run keeps the tokens open until the context ends.
+func (s *Tokens) Run(ctx context.Context) error {
+	var wg sync.WaitGroup
+	for _, t := range s.tokens {
+		wg.Go(func() { t.run(ctx) })
+	}
+	<-ctx.Done()
+	wg.Wait()
+	return nil
+}
+
+func (s *Tokens) changed() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	close(s.change)
+	s.change = make(chan struct{})
+}
+
+// patience is how long a signature waits for a token to come back. Requests to controllers last at most 30 s.
+const patience = 8 * time.Second
+
+// Sign signs a digest by a key in tokens: by a token of this controller, by another controller, or by the first token that comes back within some
+// seconds. Several tokens may hold the key: its public half says that it is the same one. The reference is the CKA_ID that it was made with, and the
+// key itself where the tokens only seal it. A post-quantum key signs a whole message.
+func (s *Tokens) Sign(ctx context.Context, public crypto.PublicKey, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	for {
+		change := s.nextChange()
+		sig, err := s.SignNow(ctx, public, reference, digest, opts)
+		if err == nil || !mayHeal(err) || !wait(ctx, change) {
+			return sig, err
+		}
+	}
+}
+
+// SignNow is Sign without waiting for a token that comes back.
+func (s *Tokens) SignNow(ctx context.Context, public crypto.PublicKey, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
+	spki, err := s.encode(public)
+	if err != nil {
+		return nil, fault.Wrap(err, fault.Invalid, "bad-key", "the public key cannot be encoded")
+	}
+	pss, isPSS := opts.(*rsa.PSSOptions)
+	if isPSS && pss.SaltLength != rsa.PSSSaltLengthEqualsHash && pss.SaltLength != opts.HashFunc().Size() {
+		return nil, fault.New(fault.Invalid, "bad-salt", "tokens sign RSA-PSS with a salt as long as the digest")
+	}
+	id, sealed := keyring.SplitReference(reference)
+	r := wire.SignRequest{Key: wire.Key{Public: spki, ID: id, Sealed: sealed}, Digest: digest, Hash: uint(opts.HashFunc()), PSS: isPSS}
+	sig, err := s.signHere(ctx, public, r)
+	if err != nil && s.peers != nil {
+		other, elsewhere := s.peers.Sign(ctx, r)
+		switch {
+		case elsewhere == nil && verify(public, r, other):
+			sig, err = other, nil
+		case elsewhere != nil && fault.HasReason(err, "no-token") && !fault.HasReason(elsewhere, "no-token"): // they say more
+			err = elsewhere
+		}
+	}
+	s.remember(string(spki), err == nil)
+	return sig, err
+}
+
+// encode gives the SubjectPublicKeyInfo of a key.
+func (s *Tokens) encode(public crypto.PublicKey) ([]byte, error) {
+	ec, ok := public.(*ecdsa.PublicKey)
+	if !ok {
+		return certificate.EncodePublicKey(public)
+	}
+	if known, ok := s.encoded.Load(ec); ok {
+		return known.([]byte), nil
+	}
+	spki, err := certificate.EncodePublicKey(ec)
+	if err == nil {
+		s.encoded.Store(ec, spki)
+	}
+	return spki, err
+}
+
+func (s *Tokens) nextChange() <-chan struct{} {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.change
+}
+
+// wait returns at a change, or after a pause for what changes elsewhere. It is false when the context ended.
+func wait(ctx context.Context, change <-chan struct{}) bool {
+	select {
+	case <-change:
+	case <-time.After(250 * time.Millisecond):
+	case <-ctx.Done():
+		return false
+	}
+	return true
+}
+
+// mayHeal says whether waiting is of use: a token failed just now, or is opened anew, here or elsewhere.
+func mayHeal(err error) bool {
+	return !fault.HasReason(err, "no-token") && !fault.HasReason(err, "hsm-refused")
+}
+
+// SignHere signs by tokens of this controller alone, each tried once, the one with the least work first.
+func (s *Tokens) SignHere(ctx context.Context, r wire.SignRequest) ([]byte, error) {
+	public, err := certificate.ParsePublicKey(r.Key.Public)
+	if err != nil {
+		return nil, fault.Wrap(err, fault.Invalid, "bad-key", "the public key cannot be read")
+	}
+	return s.signHere(ctx, public, r)
+}
+
+func (s *Tokens) signHere(ctx context.Context, public crypto.PublicKey, r wire.SignRequest) ([]byte, error) {
+	purpose := keyring.PurposeOf(ctx)
+	healing := s.healing()
+	var failed error
+	var tried []*token
+	for ctx.Err() == nil || len(tried) == 0 {
+		t, h := s.choose(r.Key.Public, tried)
+		if t == nil {
+			break
+		}
+		tried = append(tried, t)
+		began := time.Now()
+		signature, err := t.sign(ctx, h, public, r)
+		s.use(Use{Token: t.cfg.Name, Operation: "sign", Purpose: purpose, Public: r.Key.Public, Sealed: len(r.Key.Sealed) > 0,
+			Took: time.Since(began), Err: err})
+		if err == nil {
+			return signature, nil
+		}
+		if !isClass(err, wire.Missing) {
+			failed = signFailed(t.cfg.Name, keyText(purpose, r.Key.Public), err)
+		}
+	}
+	if failed != nil {
+		return nil, failed
+	}
+	key := keyText(purpose, r.Key.Public)
+	if healing || s.healing() { // a token may have failed or come back since the first look
+		return nil, fault.New(fault.Unavailable, "token-failing", "a token that may hold the key %s is out of use%s", key, s.states()).
+			Do("see `csm hsm list`")
+	}
+	return nil, fault.New(fault.Unavailable, "no-token", "no token that can be reached holds the key %s%s", key, s.states()).
+		Do("see `csm hsm list`: bring a token with this key back, or restore the key from the HSM's backup")
+}
+
+func signFailed(token, key string, err error) error {
+	if isClass(err, wire.Refused) {
+		return fault.Wrap(err, fault.Refused, "hsm-refused", "token %s refused to sign with the key %s", token, key).
+			Do("check the attributes of the key and the policy of the token with the vendor's tools")
+	}
+	return fault.Wrap(err, fault.Unavailable, "hsm-failed", "token %s failed to sign with the key %s", token, key)
+}
+
+// keyText names a key as `csm hsm keys` shows it: by its name, and by the SHA-256 of its public half.
+func keyText(p keyring.Purpose, spki []byte) string {
+	sum := sha256.Sum256(spki)
+	return strings.TrimSpace(fmt.Sprintf("%s (SHA-256 %x)", strings.TrimPrefix(p.Key, "tenants/"), sum[:8]))
+}
+
+// states lists the tokens of this controller, for the end of a message.
+func (s *Tokens) states() (text string) {
+	for _, v := range s.Status() {
+		text += fmt.Sprintf("; token %s is %s", v.Name, v.State)
+	}
+	return text
+}
+
+// healing says whether a token of this controller is opened anew.
+func (s *Tokens) healing() bool {
+	return slices.ContainsFunc(s.tokens, func(t *token) bool {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		return t.state == Opening || t.state == Failing || s.lost(t.cfg.Name)
+	})
+}
+
+// choose gives the usable token with the least work that was not tried yet.
+func (s *Tokens) choose(public []byte, tried []*token) (best *token, h *helper) {
+	for _, t := range s.tokens {
+		if slices.Contains(tried, t) || s.lost(t.cfg.Name) || best != nil && t.load.Load() >= best.load.Load() {
+			continue
+		}
+		if u := t.usable(public); u != nil {
+			best, h = t, u
+		}
+	}
+	return best, h
+}
+
+// verify says whether a signature is that of a public key over the digest of a request.
+func verify(public crypto.PublicKey, r wire.SignRequest, sig []byte) bool {
+	var opts crypto.SignerOpts = crypto.Hash(r.Hash)
+	if r.PSS {
+		opts = &rsa.PSSOptions{SaltLength: rsa.PSSSaltLengthEqualsHash, Hash: crypto.Hash(r.Hash)}
+	}
+	return ownkey.Verify(public, r.Digest, sig, opts)
+}
+
+// unreachedFor is how long another issuer is preferred to one whose key could not be used.
+const unreachedFor = 2 * time.Second
+
+func (s *Tokens) remember(spki string, reached bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if reached {
+		delete(s.unreached, spki)
+	} else {
+		s.unreached[spki] = time.Now()
+	}
+}
+
+// Reached is false when the key could not be used a moment ago.
+func (s *Tokens) Reached(public crypto.PublicKey) bool {
+	spki, err := s.encode(public)
+	if err != nil {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return time.Since(s.unreached[string(spki)]) > unreachedFor
+}
+
+// generateTimeout bounds making a key: some HSMs take half a minute for RSA-4096.
+const generateTimeout = 2 * time.Minute
+
+// Generate makes a key in a token near a region: of a controller there, else of this controller, else of any. A post-quantum key that the token does
+// not know comes back sealed by it.
+func (s *Tokens) Generate(ctx context.Context, region string, k algorithm.Key, id []byte, label string) (public crypto.PublicKey, sealed []byte, err error) {
+	r := wire.GenerateRequest{ID: id, Label: label, Algorithm: string(k)}
+	var made wire.Generated
+	err = fault.New(fault.Unavailable, "no-token", "no token was asked")
+	if region != "" && s.peers != nil {
+		made, err = s.peers.Generate(ctx, region, r)
+	}
+	if fault.HasReason(err, "no-token") {
+		made, err = s.GenerateHere(ctx, r)
+	}
+	if fault.HasReason(err, "no-token") && s.peers != nil {
+		made, err = s.peers.Generate(ctx, "", r)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if public, err = certificate.ParsePublicKey(made.Public); err != nil {
+		return nil, nil, fault.Wrap(err, fault.Internal, "bad-key", "the token gave a public key that cannot be read")
+	}
+	if got, err := algorithm.OfPublic(public); err != nil || got != k {
+		return nil, nil, fault.New(fault.Internal, "bad-key", "the token made a key of %s, %s was asked for", algorithm.Name(public), k)
+	}
+	return public, made.Sealed, nil
+}
+
+// GenerateHere makes a key in a token of this controller. Nothing tries another token after one was asked: the first may have made it.
+func (s *Tokens) GenerateHere(ctx context.Context, r wire.GenerateRequest) (out wire.Generated, err error) {
+	soon, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	t, h := s.choose(nil, nil)
+	for t == nil && s.healing() && wait(soon, s.nextChange()) {
+		t, h = s.choose(nil, nil)
+	}
+	if t == nil {
+		return out, fault.New(fault.Unavailable, "no-token", "this controller has no token that works").Do("see `csm hsm list`; tokens are named in hsm.tokens of controller.yaml")
+	}
+	began := time.Now()
+	err = t.call(ctx, h, "Generate", r, &out, generateTimeout)
+	if err == nil {
+		err = t.judge(h, out.Public, out.Problem)
+	}
+	s.use(Use{Token: t.cfg.Name, Operation: "generate", Purpose: keyring.PurposeOf(ctx), Public: out.Public, Sealed: len(out.Sealed) > 0, Took: time.Since(began), Err: err})
+	if err != nil {
+		return out, fault.Wrap(err, fault.Unavailable, "hsm-generate", "token %s made no key", t.cfg.Name).Do("see the error; an orphan it may have left has the label %s", r.Label)
+	}
+	return out, nil
+}
+
+// Use is one operation of a token, for metrics and the record. It holds no data.
+type Use struct {
+	Token, Operation string
+	keyring.Purpose
+	Public []byte
+	// Sealed: the token had only encrypted the key, which signed beside it.
+	Sealed bool
+	Took   time.Duration
+	Err    error
+}
+
+// Observe calls fn after each operation of a token. It is called before the tokens are used.
+func (s *Tokens) Observe(fn func(Use)) { s.observers = append(s.observers, fn) }
+
+func (s *Tokens) use(u Use) {
+	for _, fn := range s.observers {
+		fn(u)
+	}
+}

@@ -1,0 +1,97 @@
+package hsmapi
+
+import (
+	"context"
+	"strings"
+	"sync"
+
+	"google.golang.org/grpc"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// local is the service of this controller, called like that of another one.
+type local struct{ Service }
+
+func (l local) HSMTokens(ctx context.Context, r *clusterv1.HSMTokensRequest, _ ...grpc.CallOption) (*clusterv1.HSMTokensResponse, error) {
+	return l.Service.HSMTokens(ctx, r)
+}
+
+func (l local) HSMKeys(ctx context.Context, r *clusterv1.HSMKeysRequest, _ ...grpc.CallOption) (*clusterv1.HSMKeysResponse, error) {
+	return l.Service.HSMKeys(ctx, r)
+}
+
+func (l local) HSMTest(ctx context.Context, r *clusterv1.HSMTestRequest, _ ...grpc.CallOption) (*clusterv1.HSMTestResponse, error) {
+	return l.Service.HSMTest(ctx, r)
+}
+
+func (l local) HSMActivate(ctx context.Context, r *clusterv1.HSMActivateRequest, _ ...grpc.CallOption) (*clusterv1.HSMActivateResponse, error) {
+	return l.Service.HSMActivate(ctx, r)
+}
+
+// administered is what administrators ask of the tokens of any controller.
+type administered interface {
+	HSMTokens(context.Context, *clusterv1.HSMTokensRequest, ...grpc.CallOption) (*clusterv1.HSMTokensResponse, error)
+	HSMKeys(context.Context, *clusterv1.HSMKeysRequest, ...grpc.CallOption) (*clusterv1.HSMKeysResponse, error)
+	HSMTest(context.Context, *clusterv1.HSMTestRequest, ...grpc.CallOption) (*clusterv1.HSMTestResponse, error)
+	HSMActivate(context.Context, *clusterv1.HSMActivateRequest, ...grpc.CallOption) (*clusterv1.HSMActivateResponse, error)
+}
+
+func (p *Peers) reach(ctx context.Context, controller string, own *hsm.Tokens) (administered, error) {
+	if controller == p.self {
+		return local{Service{Tokens: own}}, nil
+	}
+	return p.client(ctx, controller)
+}
+
+// of finds the controller of a token: names of both may have dots, so the known controllers decide.
+func (p *Peers) of(ctx context.Context, name string, own *hsm.Tokens) (administered, string, error) {
+	all, err := p.members.Members(ctx)
+	if err != nil {
+		return nil, "", err
+	}
+	for _, m := range all {
+		if token, found := strings.CutPrefix(name, m.Name+"."); found {
+			a, err := p.reach(ctx, m.Name, own)
+			return a, token, err
+		}
+	}
+	return nil, "", fault.New(fault.NotFound, "no-token", "there is no token %.127q", name).Do("list them with `csm hsm list`: a name is CONTROLLER.TOKEN")
+}
+
+// Tokens describes the tokens of all controllers. One that does not answer is listed as such.
+func (p *Peers) Tokens(ctx context.Context, own *hsm.Tokens) (out []Token, err error) {
+	all, err := p.members.Members(ctx)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	ask := func(m consensus.Member) {
+		var r *clusterv1.HSMTokensResponse
+		a, err := p.reach(ctx, m.Name, own)
+		if err == nil {
+			r, err = a.HSMTokens(ctx, &clusterv1.HSMTokensRequest{})
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		if err != nil {
+			out = append(out, Token{Name: "system/tokens/" + m.Name, Controller: m.Name, State: "unreachable", Problem: fault.FromGRPC(err).Error()})
+		}
+		for _, t := range r.GetTokens() {
+			out = append(out, tokenOf(m.Name, t))
+		}
+	}
+	for _, m := range all {
+		if m.Trusted() {
+			wg.Go(func() { ask(m) })
+		}
+	}
+	wg.Wait()
+	return out, nil
+}

@@ -1,0 +1,39 @@
+// Package hsmapi serves the HSM tokens of all controllers over REST, and lets controllers use each other's.
+package hsmapi
+
+import (
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+)
+
+// Deps are the packages behind the routes.
+type Deps struct {
+	Tokens *hsm.Tokens
+	Peers  *Peers
+	// Recorder writes down what the tokens do.
+	Recorder *hsmlog.Recorder
+	Store    *state.Store
+}
+
+type api struct {
+	*rest.API
+	Deps
+}
+
+// Feature is what a controller runs of it.
+func Feature(d Deps) feature.Feature {
+	f := feature.Feature{Routes: d.routes}
+	if d.Tokens != nil { // the OpenAPI document is made without
+		f.Metrics = []feature.Metrics{d.metrics()}
+		f.Loops = []feature.Loop{{Name: "keep the HSM tokens open", Run: d.Tokens.Run}, {Name: "record the operations of HSMs and Vault", Run: d.Recorder.Run}}
+	}
+	return f
+}
+
+func (d Deps) routes(a *rest.API) {
+	s := &api{a, d}
+	s.tokens()
+}

@@ -1,0 +1,22 @@
+package hsmapi
+
+import (
+	"context"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+)
+
+// purposeOf takes the purpose of a call along to the controller whose token does the work, and records it.
+func purposeOf(ctx context.Context) *clusterv1.KeyPurpose {
+	p := keyring.PurposeOf(ctx)
+	return &clusterv1.KeyPurpose{Actor: p.Actor, Key: p.Key, Object: string(p.Object), Serial: p.Serial}
+}
+
+// withPurpose reverses purposeOf. A controller of an older release sends none.
+func withPurpose(ctx context.Context, p *clusterv1.KeyPurpose) context.Context {
+	if p == nil {
+		return keyring.WithPurpose(ctx, keyring.Purpose{Actor: "unknown"})
+	}
+	return keyring.WithPurpose(ctx, keyring.Purpose{Actor: p.Actor, Key: p.Key, Object: keyring.Object(p.Object), Serial: p.Serial})
+}

@@ -1,0 +1,126 @@
+package hsmapi
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Service lets the other controllers use the tokens of this one. Open says whether this controller may use keys.
+type Service struct {
+	clusterv1.UnimplementedHSMServiceServer
+	Tokens *hsm.Tokens
+	Open   func() bool
+	// Uses is the record of this controller's tokens. It is called only while Open is true.
+	Uses func() keyring.UseLog
+}
+
+func (s Service) open() error {
+	if !s.Open() {
+		return fault.New(fault.Unavailable, "sealed", "the controller is sealed")
+	}
+	return nil
+}
+
+// elsewhere gives a fault that the asking controller understands: what the token said goes along as text.
+func elsewhere(err error) error {
+	p := (*wire.Problem)(nil)
+	if f := (*fault.Error)(nil); !errors.As(err, &f) && errors.As(err, &p) {
+		if p.Class == wire.Refused {
+			return fault.New(fault.Refused, "hsm-refused", "%v", p)
+		}
+		return fault.New(fault.Unavailable, "hsm-failed", "%v", p)
+	}
+	return err
+}
+
+// HSMSign signs by a token of this controller.
+func (s Service) HSMSign(ctx context.Context, r *clusterv1.HSMSignRequest) (*clusterv1.HSMSignResponse, error) {
+	if err := s.open(); err != nil {
+		return nil, err
+	}
+	key := wire.Key{Public: r.GetPublic(), ID: r.GetId(), Sealed: r.GetSealed()}
+	sig, err := s.Tokens.SignHere(withPurpose(ctx, r.GetPurpose()),
+		wire.SignRequest{Key: key, Digest: r.GetDigest(), Hash: uint(r.GetHash()), PSS: r.GetPss()})
+	if err == nil && r.GetPurpose().GetObject() == string(keyring.Certificate) {
+		err = s.Uses().Flush(ctx) // the other controller hands the certificate out, and this one may crash
+	}
+	if err != nil {
+		return nil, elsewhere(err)
+	}
+	return &clusterv1.HSMSignResponse{Signature: sig}, nil
+}
+
+// HSMFind looks for a key in the tokens of this controller.
+func (s Service) HSMFind(ctx context.Context, r *clusterv1.HSMFindRequest) (*clusterv1.HSMFindResponse, error) {
+	if err := s.open(); err != nil {
+		return nil, err
+	}
+	key, err := s.Tokens.FindHere(withPurpose(ctx, r.GetPurpose()), r.GetUri(), r.GetPublics())
+	return &clusterv1.HSMFindResponse{Public: key.Public, Id: key.ID}, err
+}
+
+// HSMGenerate makes a key in a token of this controller.
+func (s Service) HSMGenerate(ctx context.Context, r *clusterv1.HSMGenerateRequest) (*clusterv1.HSMGenerateResponse, error) {
+	if err := s.open(); err != nil {
+		return nil, err
+	}
+	made, err := s.Tokens.GenerateHere(withPurpose(ctx, r.GetPurpose()),
+		wire.GenerateRequest{ID: r.GetId(), Label: r.GetLabel(), Algorithm: r.GetAlgorithm()})
+	if err == nil {
+		err = s.Uses().Flush(ctx)
+	}
+	return &clusterv1.HSMGenerateResponse{Public: made.Public, Sealed: made.Sealed}, elsewhere(err)
+}
+
+// HSMTokens describes the tokens of this controller.
+func (s Service) HSMTokens(context.Context, *clusterv1.HSMTokensRequest) (*clusterv1.HSMTokensResponse, error) {
+	out := &clusterv1.HSMTokensResponse{}
+	for _, t := range s.Tokens.Status() {
+		out.Tokens = append(out.Tokens, &clusterv1.HSMToken{Name: t.Name, State: string(t.State), Since: timestamppb.New(t.Since), Problem: t.Problem[:min(len(t.Problem), 1024)], Profile: t.Profile,
+			Label: t.Info.Label, Serial: t.Info.Serial, Manufacturer: t.Info.Manufacturer, Model: t.Info.Model, Firmware: t.Info.Firmware, Sessions: uint32(t.Info.Sessions),
+			Load: uint32(t.Load), Operations: t.Done, Failed: t.Failed, Opened: t.Opened, Mechanisms: wire.Mechanisms(t.Info.Mechanisms)})
+	}
+	return out, nil
+}
+
+// HSMKeys lists the keys of one token.
+func (s Service) HSMKeys(ctx context.Context, r *clusterv1.HSMKeysRequest) (*clusterv1.HSMKeysResponse, error) {
+	keys, more, err := s.Tokens.Keys(ctx, r.GetToken())
+	out := &clusterv1.HSMKeysResponse{More: more}
+	for _, k := range keys {
+		out.Keys = append(out.Keys, &clusterv1.HSMKey{Id: k.ID, Label: k.Label, Public: k.Public, Extractable: k.Extractable, Secret: k.Secret})
+	}
+	return out, elsewhere(err)
+}
+
+// HSMTest has one token sign.
+func (s Service) HSMTest(ctx context.Context, r *clusterv1.HSMTestRequest) (*clusterv1.HSMTestResponse, error) {
+	ctx = withPurpose(ctx, r.GetPurpose())
+	m, err := s.Tokens.Test(ctx, r.GetToken(), int(min(r.GetWorkers(), 256)), min(time.Duration(r.GetDurationMs())*time.Millisecond, testAtMost))
+	if err == nil && m.Signatures == 0 {
+		err = m.Err
+	}
+	return &clusterv1.HSMTestResponse{Algorithm: string(m.Algorithm), Signatures: uint64(m.Signatures), Failed: uint64(m.Failed), TookUs: m.Took.Microseconds(),
+		P50Us: m.P50.Microseconds(), P99Us: m.P99.Microseconds()}, elsewhere(err)
+}
+
+// testAtMost bounds a measurement: it takes time from real signatures.
+const testAtMost = 30 * time.Second
+
+// HSMActivate opens a token that refused its PIN.
+func (s Service) HSMActivate(ctx context.Context, r *clusterv1.HSMActivateRequest) (*clusterv1.HSMActivateResponse, error) {
+	if r.GetShare() != "" {
+		have, need, err := s.Tokens.HandIn(ctx, r.GetToken(), r.GetActor(), r.GetShare())
+		return &clusterv1.HSMActivateResponse{Have: uint32(have), Need: uint32(need)}, err
+	}
+	return &clusterv1.HSMActivateResponse{}, s.Tokens.Activate(r.GetToken())
+}

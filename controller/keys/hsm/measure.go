@@ -1,0 +1,137 @@
+package hsm
+
+import (
+	"context"
+	"crypto"
+	"crypto/sha512"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Measured is what a token did in a test.
+type Measured struct {
+	Algorithm         algorithm.Key
+	Signatures        int
+	Failed            int
+	Took              time.Duration
+	P50, P99, Longest time.Duration
+	// Err is the last failure.
+	Err error
+}
+
+// Test has a token sign with a key of CSM: once, or by workers side by side for a time. Each signature is verified.
+// Keys of other programs in the token are never used.
+func (s *Tokens) Test(ctx context.Context, name string, workers int, last time.Duration) (Measured, error) {
+	t, h, err := s.one(name)
+	if err != nil {
+		return Measured{}, err
+	}
+	keys, err := s.testKeys(ctx)
+	if err != nil {
+		return Measured{}, err
+	}
+	for _, k := range keys {
+		sign := func() (time.Duration, error) { return s.testSign(ctx, t, h, k) }
+		took, err := sign()
+		if isClass(err, wire.Missing) {
+			continue
+		}
+		if err != nil {
+			return Measured{}, err
+		}
+		out := Measured{Signatures: 1, Took: took, P50: took, P99: took, Longest: took}
+		if workers > 1 || last > 0 {
+			out = measure(ctx, max(1, workers), last, sign)
+		}
+		out.Algorithm = k.algorithm
+		return out, nil
+	}
+	return Measured{}, fault.New(fault.NotFound, "no-key", "token %s holds no key of a CA of CSM", name).
+		Do("restore the keys from the HSM's backup, or create an authority in it: `csm ca create NAME --key-protection hsm`")
+}
+
+// testKey is a key of CSM with the request by which it signs a test text.
+type testKey struct {
+	keyring.HeldKey
+	algorithm algorithm.Key
+	request   wire.SignRequest
+}
+
+var testDigest = sha512.Sum384([]byte("csm: test of a token"))
+
+// testKeys are the keys that a token itself signs with, the classical ones first.
+func (s *Tokens) testKeys(ctx context.Context) ([]testKey, error) {
+	if s.ownKeys == nil {
+		return nil, nil
+	}
+	all, err := s.ownKeys(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var classical, postQuantum []testKey
+	for _, held := range all {
+		id, sealed := keyring.SplitReference(held.Reference)
+		k := testKey{HeldKey: held, request: wire.SignRequest{Key: wire.Key{ID: id}, Digest: testDigest[:]}}
+		if k.algorithm, err = algorithm.OfPublic(held.Public); err != nil {
+			return nil, err
+		}
+		if k.request.Key.Public, err = certificate.EncodePublicKey(held.Public); err != nil {
+			return nil, err
+		}
+		if !k.algorithm.PostQuantum() {
+			k.request.Hash = uint(crypto.SHA384)
+			classical = append(classical, k)
+		} else if len(sealed) == 0 {
+			postQuantum = append(postQuantum, k)
+		}
+	}
+	return append(classical, postQuantum...), nil
+}
+
+func (s *Tokens) testSign(ctx context.Context, t *token, h *helper, k testKey) (time.Duration, error) {
+	purpose, began := keyring.Purpose{Actor: keyring.PurposeOf(ctx).Actor, Key: k.Name}, time.Now()
+	_, err := t.sign(ctx, h, k.Public, k.request)
+	took := time.Since(began)
+	s.use(Use{Token: t.cfg.Name, Operation: "test", Purpose: purpose, Public: k.request.Key.Public, Took: took, Err: err})
+	if err != nil {
+		return took, signFailed(t.cfg.Name, keyText(purpose, k.request.Key.Public), err)
+	}
+	return took, nil
+}
+
+// measure has each worker sign until the time is over or a signature fails.
+func measure(ctx context.Context, workers int, last time.Duration, sign func() (time.Duration, error)) (out Measured) {
+	began := time.Now()
+	var mu sync.Mutex
+	var times []time.Duration
+	var wg sync.WaitGroup
+	for range workers {
+		wg.Go(func() {
+			for more := true; more; {
+				took, err := sign()
+				mu.Lock()
+				if err != nil {
+					out.Failed, out.Err = out.Failed+1, err
+				} else {
+					times = append(times, took)
+				}
+				mu.Unlock()
+				more = err == nil && time.Since(began) < last && ctx.Err() == nil
+			}
+		})
+	}
+	wg.Wait()
+	out.Took, out.Signatures = time.Since(began), len(times)
+	if len(times) > 0 {
+		slices.Sort(times)
+		out.P50, out.P99, out.Longest = times[len(times)/2], times[len(times)*99/100], times[len(times)-1]
+	}
+	return out
+}

@@ -1,0 +1,87 @@
+package hsm
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Status is what this controller knows of one of its tokens.
+type Status struct {
+	Name    string
+	State   State
+	Since   time.Time
+	Problem string
+	Profile string
+	// Info is what the token says of itself; empty until it was open.
+	Info wire.Opened
+	// Load is how many calls run or wait.
+	Load int
+	// Done, Failed and Opened count since the start of the controller.
+	Done, Failed, Opened uint64
+}
+
+// Status describes the tokens of this controller, in the order of the configuration.
+func (s *Tokens) Status() (out []Status) {
+	for _, t := range s.tokens {
+		t.mu.Lock()
+		v := Status{Name: t.cfg.Name, State: t.state, Since: t.since, Problem: t.problem, Profile: cmp.Or(t.cfg.Profile, "softhsm"), Info: t.info, Load: int(t.load.Load()),
+			Done: t.counts.done, Failed: t.counts.failed, Opened: t.counts.reopened}
+		t.mu.Unlock()
+		out = append(out, v)
+	}
+	return out
+}
+
+// one finds an open token of this controller.
+func (s *Tokens) one(name string) (*token, *helper, error) {
+	for _, t := range s.tokens {
+		if t.cfg.Name != name {
+			continue
+		}
+		t.mu.Lock()
+		h, state, problem := t.helper, t.state, t.problem
+		t.mu.Unlock()
+		if h == nil {
+			return t, nil, fault.New(fault.Unavailable, "token-"+string(state), "token %s is %s: %s", name, state, problem).Do("see `csm hsm list`")
+		}
+		return t, h, nil
+	}
+	return nil, nil, fault.New(fault.NotFound, "no-token", "this controller has no token %.80q", name).Do("see `csm hsm list`")
+}
+
+// keysAtMost bounds a list of keys.
+const keysAtMost = 1000
+
+// Keys lists the private keys of a token, and says whether there are more.
+func (s *Tokens) Keys(ctx context.Context, name string) ([]wire.Described, bool, error) {
+	t, h, err := s.one(name)
+	if err != nil {
+		return nil, false, err
+	}
+	var out wire.Keys
+	if err := t.call(ctx, h, "Keys", wire.KeysRequest{Limit: keysAtMost}, &out, generateTimeout); err != nil {
+		return nil, false, err
+	}
+	return out.Keys, out.More, t.judge(h, nil, out.Problem)
+}
+
+// Activate opens a token anew. If it refused its PIN, that is tried once more, as it is configured now.
+func (s *Tokens) Activate(name string) error {
+	t, h, err := s.one(name)
+	if t == nil {
+		return err
+	}
+	if h != nil { // it is opened anew, and sees what was restored into it
+		h.end(fault.New(fault.Unavailable, "reopened", "an administrator has it opened anew"))
+		return nil
+	}
+	select {
+	case t.activate <- nil:
+	default: // it is on its way
+	}
+	return nil
+}

@@ -1,0 +1,310 @@
+package hsm
+
+import (
+	"cmp"
+	"context"
+	"crypto"
+	"errors"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/profile"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
+	"github.com/cassandra-security-manager/csm/controller/keys/shamir"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// State of a token, as this controller sees it.
+type State string
+
+// The states. A locked token refused its PIN: it is opened again when the PIN changes or an administrator activates it.
+const (
+	Opening State = "opening"
+	Ready   State = "ready"
+	Failing State = "failing"
+	Locked  State = "locked"
+)
+
+// token is one token and the helper that holds it.
+type token struct {
+	cfg     TokenConfig
+	profile profile.Profile
+	log     *slog.Logger
+	// changed is called when the token leaves or enters the rotation.
+	changed func()
+	// load counts calls that run or wait.
+	load atomic.Int64
+	// pins is used by run alone.
+	pins *pinGuard
+	// activate wakes a locked token, with a PIN or without.
+	activate chan []byte
+	// given is the PIN that custodians gave, for as long as the controller runs, and used the one that opened the token last.
+	given, used []byte
+	shares      shamir.Gathering
+
+	mu      sync.Mutex
+	state   State
+	since   time.Time
+	problem string
+	helper  *helper
+	// info is what the token said when it was opened last.
+	info wire.Opened
+	// missing are public keys that the token did not hold when it was asked last.
+	missing map[string]time.Time
+	counts  counts
+}
+
+// counts since the start of the controller.
+type counts struct{ done, failed, reopened uint64 }
+
+func newToken(cfg TokenConfig, p profile.Profile, log *slog.Logger, changed func()) *token {
+	cfg.Sessions, cfg.Timeout = cmp.Or(cfg.Sessions, p.Sessions), cmp.Or(cfg.Timeout, p.Timeout)
+	return &token{cfg: cfg, profile: p, log: log.With("token", cfg.Name), changed: changed, activate: make(chan []byte, 1),
+		pins:  newPINGuard("", cfg),
+		state: Opening, since: time.Now(), missing: map[string]time.Time{}}
+}
+
+const (
+	// firstPause before a token that failed is opened anew; it doubles up to longestPause.
+	firstPause   = 100 * time.Millisecond
+	longestPause = 10 * time.Second
+	// checkEvery is how often a token proves that it works, and the configuration is asked for another PIN.
+	checkEvery = 5 * time.Second
+	// missingFor is how long a token is not asked for a key that it did not hold.
+	missingFor = 15 * time.Second
+)
+
+// run keeps the token open until the context ends. A token is in the rotation only after it was opened and checked.
+func (t *token) run(ctx context.Context) {
+	var given []byte
+	for pause := firstPause; ctx.Err() == nil; {
+		h, err := t.open(given)
+		given = nil
+		if err == nil {
+			pause = firstPause
+			err = t.watch(ctx, h)
+			h.end(err)
+			if ctx.Err() != nil {
+				return
+			}
+		}
+		if isClass(err, wire.Locked) {
+			if h != nil { // it was open, and refused the same PIN when it was to log in again
+				t.noteLogin(t.used, err)
+			}
+			t.set(Locked, err, nil)
+			given = t.wait(ctx)
+			continue
+		}
+		t.set(Failing, err, nil)
+		select {
+		case <-time.After(pause):
+		case given = <-t.activate:
+		case <-ctx.Done():
+		}
+		pause = min(2*pause, longestPause)
+	}
+}
+
+// open starts a helper and checks the token. A PIN that was refused is not tried again.
+func (t *token) open(pin []byte) (*helper, error) {
+	if len(pin) == 0 {
+		var err error
+		if pin = t.given; pin == nil {
+			pin, err = t.cfg.pin()
+		}
+		if err != nil {
+			return nil, err
+		}
+		if err := t.pins.check(pin); err != nil {
+			return nil, err
+		}
+	}
+	h, err := start(t.cfg, pin, t.profile, t.log)
+	t.noteLogin(pin, err)
+	if err != nil {
+		return nil, err
+	}
+	t.used = pin
+	if t.cfg.Custodians {
+		t.given = pin
+	}
+	if err := t.check(h); err != nil {
+		h.end(err)
+		t.noteLogin(pin, err)
+		return nil, err
+	}
+	t.set(Ready, nil, h)
+	return h, nil
+}
+
+func (t *token) noteLogin(pin []byte, outcome error) {
+	if isClass(outcome, wire.Locked) {
+		t.given = nil
+	}
+	if err := t.pins.note(pin, outcome); err != nil {
+		t.log.Error("failed to update the file that remembers a refused PIN", "error", err)
+	}
+}
+
+// wait returns when there is a PIN that was not refused.
+func (t *token) wait(ctx context.Context) []byte {
+	for {
+		select {
+		case pin := <-t.activate:
+			if len(pin) == 0 {
+				t.noteLogin(nil, nil) // the administrator says that the PIN is right now
+			}
+			return pin
+		case <-ctx.Done():
+			return nil
+		case <-time.After(checkEvery):
+			if pin, err := t.cfg.pin(); err == nil && !isClass(t.pins.check(pin), wire.Locked) {
+				return nil
+			}
+		}
+	}
+}
+
+// watch checks the token now and then, and returns why it must be opened anew.
+func (t *token) watch(ctx context.Context, h *helper) error {
+	for {
+		select {
+		case <-h.gone:
+			return h.why
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(checkEvery):
+			if err := t.check(h); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+func (t *token) check(h *helper) error {
+	var out wire.Checked
+	if err := t.call(context.Background(), h, "Check", wire.CheckRequest{}, &out, t.cfg.Timeout); err != nil {
+		return err
+	}
+	if out.Problem != nil && out.Problem.Class != wire.Busy {
+		return out.Problem
+	}
+	return nil
+}
+
+// set moves the token to a state; h is its helper when it is ready.
+func (t *token) set(s State, why error, h *helper) {
+	t.mu.Lock()
+	was := t.state
+	t.state, t.helper, t.problem = s, h, ""
+	if why != nil {
+		t.problem = why.Error()
+	}
+	if was != s {
+		t.since = time.Now()
+	}
+	if s == Ready {
+		t.info = h.info
+		clear(t.missing)
+		t.counts.reopened++
+	}
+	t.mu.Unlock()
+	if was == s {
+		return
+	}
+	if s == Ready {
+		t.log.Info("the token is ready", "label", t.cfg.Label, "serial", h.info.Serial, "model", h.info.Model)
+	} else {
+		t.log.Warn("the token is out of use", "state", string(s), "error", why)
+	}
+	t.changed()
+}
+
+// call waits for a place in the token and makes one call. Without an answer in time the helper is ended, and with it every call that hangs.
+func (t *token) call(ctx context.Context, h *helper, method string, in, out any, timeout time.Duration) error {
+	t.load.Add(1)
+	defer t.load.Add(-1)
+	var line *wire.Line
+	select {
+	case line = <-h.room:
+	case <-h.gone:
+		return h.why
+	case <-ctx.Done():
+		return fault.From(ctx.Err())
+	}
+	defer func() { h.room <- line }()
+	err := h.ask(line, method, in, out, timeout)
+	if err != nil {
+		h.end(err)
+	}
+	return err
+}
+
+// usable gives the helper when the token may have a key.
+func (t *token) usable(public []byte) *helper {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if at, gone := t.missing[string(public)]; gone && time.Since(at) < missingFor {
+		return nil
+	}
+	return t.helper
+}
+
+// judge draws the consequences of an answer for the token, and gives it as an error. public is the key that the call was about.
+func (t *token) judge(h *helper, public []byte, p *wire.Problem) error {
+	if p != nil && p.Class == wire.Missing {
+		// A library that lost its token for a moment may not see the keys again before it is loaded again.
+		if _, held := h.held.Load(string(public)); held {
+			p = &wire.Problem{Class: wire.Failover, Text: "the token no longer shows a key that it held"}
+		}
+	}
+	t.mu.Lock()
+	switch {
+	case p == nil:
+		t.counts.done++
+	case p.Class != wire.Missing:
+		t.counts.failed++
+	case public != nil:
+		t.missing[string(public)] = time.Now()
+	}
+	t.mu.Unlock()
+	if p == nil {
+		if public != nil {
+			h.held.Store(string(public), true)
+		}
+		return nil
+	}
+	if p.Class == wire.Failover || p.Class == wire.Locked {
+		h.end(p)
+	}
+	return p
+}
+
+// sign has the token sign, and verifies the signature.
+func (t *token) sign(ctx context.Context, h *helper, public crypto.PublicKey, r wire.SignRequest) ([]byte, error) {
+	var out wire.Signature
+	if err := t.call(ctx, h, "Sign", r, &out, t.cfg.Timeout); err != nil {
+		return nil, err
+	}
+	if out.Problem == nil && !verify(public, r, out.Bytes) {
+		out.Problem = &wire.Problem{Function: "C_Sign", Code: wire.GeneralError, Text: "the signature is wrong"}
+	}
+	if err := t.judge(h, r.Key.Public, out.Problem); err != nil {
+		return nil, err
+	}
+	return out.Bytes, nil
+}
+
+// problemOf is what the token said, if the error came from it.
+func problemOf(err error) (p *wire.Problem) {
+	errors.As(err, &p)
+	return p
+}
+
+func isClass(err error, c wire.Class) bool {
+	p := problemOf(err)
+	return p != nil && p.Class == c
+}

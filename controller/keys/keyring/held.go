@@ -1,0 +1,284 @@
+package keyring
+
+import (
+	"context"
+	"crypto"
+	"crypto/rand"
+	"database/sql"
+	"errors"
+	"io"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Protection says where the keys of an authority must be; empty: anywhere.
+type Protection string
+
+// The protections.
+const (
+	HSM   Protection = "hsm"
+	Vault Protection = "vault"
+)
+
+// kinds of keys, by the protection that asks for them.
+var kinds = map[Protection]string{HSM: "pkcs11", Vault: "vault"}
+
+// Holder makes keys that never leave it, and signs with them: HSMs (package hsm) or Vault. What it signs is verified already.
+//
+// A post-quantum key is new to most of them. The holder then encrypts a software key by one that never leaves it, and gives it back sealed.
+type Holder interface {
+	// Generate makes a key near a region. Again with the same id it gives the same key, unless it is sealed.
+	Generate(ctx context.Context, region string, k algorithm.Key, id []byte, label string) (public crypto.PublicKey, sealed []byte, err error)
+	// Sign waits some seconds for a key that is out of reach. SignNow does not. A reference is the id, and behind it the sealed key if there is one.
+	Sign(ctx context.Context, public crypto.PublicKey, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error)
+	SignNow(ctx context.Context, public crypto.PublicKey, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error)
+	// Reached is false when the key could not be used a moment ago.
+	Reached(public crypto.PublicKey) bool
+}
+
+// idSize is that of the ids of held keys, in bytes.
+const idSize = 16
+
+// SplitReference takes a reference apart, for holders.
+func SplitReference(reference []byte) (id, sealed []byte) {
+	n := min(len(reference), idSize)
+	return reference[:n:n], reference[n:]
+}
+
+// Use gives the keyring a holder of keys, before the keyring is used.
+func (k *Keyring) Use(p Protection, h Holder) { k.holders[kinds[p]] = h }
+
+func (k *Keyring) holder(kind string) (Holder, error) {
+	if h, ok := k.holders[kind]; ok {
+		return h, nil
+	}
+	if kind == kinds[Vault] {
+		return nil, fault.New(fault.Unavailable, "no-vault", "this controller has no Vault").Do("set vault.address in controller.yaml")
+	}
+	return nil, noHSM()
+}
+
+func noHSM() error {
+	return fault.New(fault.Unavailable, "no-token", "this controller has no HSM").Do("name its tokens in hsm.tokens of controller.yaml")
+}
+
+// Remote is a signer whose key is elsewhere, so that it may be out of reach. What it signs is verified already.
+type Remote interface {
+	Signer
+	// SignNow fails at once when the key is out of reach. Sign waits some seconds for it.
+	SignNow(ctx context.Context, digest []byte, opts crypto.SignerOpts) ([]byte, error)
+	Reached() bool
+}
+
+// Prompt gives a signer that fails at once when its key is out of reach: for what is asked for again anyway.
+func Prompt(ctx context.Context, s Signer) crypto.Signer {
+	if r, ok := s.(Remote); ok {
+		return prompt{r, ctx}
+	}
+	return s
+}
+
+type prompt struct {
+	Remote
+	ctx context.Context
+}
+
+func (p prompt) Sign(_ io.Reader, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
+	return p.SignNow(p.ctx, digest, opts)
+}
+
+// held is a key that something else holds.
+type held struct {
+	name, kind string
+	public     crypto.PublicKey
+	reference  []byte
+	Holder
+	uses UseLog
+	// purpose is set by For.
+	purpose Purpose
+}
+
+func (k *Keyring) newHeld(name, kind string, public crypto.PublicKey, reference []byte) *held {
+	return &held{name: name, kind: kind, public: public, reference: reference, Holder: k.holders[kind], uses: k.uses}
+}
+
+var _ Remote = (*held)(nil)
+
+func (h *held) Key() string              { return h.name }
+func (h *held) Public() crypto.PublicKey { return h.public }
+func (h *held) Reached() bool            { return h.Holder.Reached(h.public) }
+
+func (h *held) Sign(_ io.Reader, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
+	return h.Holder.Sign(h.describe(context.Background()), h.public, h.reference, digest, opts) // it bounds its time itself
+}
+
+func (h *held) SignNow(ctx context.Context, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
+	return h.Holder.SignNow(h.describe(ctx), h.public, h.reference, digest, opts)
+}
+
+// CreateHeldKey makes a key that never leaves an HSM or Vault, near a region, under a name that was never used. A post-quantum key that the holder
+// does not know is sealed by it instead (Holder).
+func (k *Keyring) CreateHeldKey(ctx context.Context, p Protection, name string, alg algorithm.Key, region, actor string) (KeyInfo, error) {
+	kind, known := kinds[p]
+	if !known {
+		return KeyInfo{}, badProtection(p)
+	}
+	holder, err := k.holder(kind)
+	if err != nil {
+		return KeyInfo{}, err
+	}
+	if !k.Unsealed() {
+		return KeyInfo{}, sealed()
+	}
+	if err := k.protecting(ctx); err != nil { // before a key is made that could not be recorded
+		return KeyInfo{}, err
+	}
+	id := make([]byte, idSize)
+	_, _ = rand.Read(id) // never fails (crypto/rand, Go 1.24)
+	public, sealed, err := holder.Generate(WithPurpose(ctx, Purpose{Actor: actor, Key: name}), region, alg, id, "csm "+strings.TrimPrefix(name, "tenants/"))
+	if err != nil {
+		return KeyInfo{}, err
+	}
+	return k.hold(ctx, k.newHeld(name, kind, public, append(id, sealed...)), actor, "new signing key, held by "+kind)
+}
+
+// protecting refuses while a controller of a release runs that knows no HSM.
+func (k *Keyring) protecting(ctx context.Context) error {
+	return k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		known, err := state.InForce(ctx, q, Protections)
+		if err == nil && !known {
+			err = fault.New(fault.Unavailable, "upgrade-unfinished", "keys in HSMs can be used when the upgrade is finalized").Do(state.NotFinalized)
+		}
+		return err
+	})
+}
+
+// hold records a key that something else holds.
+func (k *Keyring) hold(ctx context.Context, h *held, actor, reason string) (KeyInfo, error) {
+	alg, err := algorithm.OfPublic(h.public)
+	if err != nil {
+		return KeyInfo{}, err
+	}
+	public, err := certificate.EncodePublicKey(h.public)
+	if err != nil {
+		return KeyInfo{}, err
+	}
+	if err := AwaitRecord(ctx, h); err != nil {
+		return KeyInfo{}, err
+	}
+	tenant := resource.Segment(h.name, "tenants")
+	if err := k.propose(ctx, state.Proposal{Actor: actor, Tenant: tenant, Reason: reason,
+		Command: &clusterv1.HoldKey{Name: h.name, Kind: h.kind, Algorithm: string(alg), Public: public, Reference: h.reference, Tenant: tenant}}); err != nil {
+		return KeyInfo{}, err
+	}
+	k.mu.Lock()
+	k.signers[h.name] = h
+	k.mu.Unlock()
+	return KeyInfo{Name: h.name, Kind: h.kind, Algorithm: alg, Public: h.public}, nil
+}
+
+func (k *Keyring) openHeld(name, kind string, reference, public []byte) (Signer, error) {
+	if _, err := k.holder(kind); err != nil {
+		return nil, err
+	}
+	pub, err := certificate.ParsePublicKey(public)
+	if err != nil {
+		return nil, fault.Wrap(err, fault.Internal, "bad-key", "the public half of %s cannot be read", name)
+	}
+	return k.newHeld(name, kind, pub, reference), nil
+}
+
+// Protections is the migration since which keys may be in HSMs, and an authority may insist on it.
+const Protections = 210
+
+// protectionSchema: what stands under scope, the name of an authority, uses keys of this protection only.
+const protectionSchema = `
+CREATE TABLE key_protections (
+  scope TEXT PRIMARY KEY,
+  protection TEXT NOT NULL
+) WITHOUT ROWID;
+`
+
+// KeyPlace says where a private key is.
+type KeyPlace struct {
+	Algorithm algorithm.Key
+	// Holder is empty for a key that is sealed in the state.
+	Holder Protection
+	// Sealed: the holder has only the key by which this one is encrypted.
+	Sealed bool
+	// Shredded: the key was sealed in the state, and its tenant was shredded.
+	Shredded bool
+}
+
+// PlaceOf a key by its name; sql.ErrNoRows without one.
+func PlaceOf(ctx context.Context, q state.Querier, name string) (p KeyPlace, err error) {
+	var kind, alg string
+	var size int
+	err = q.QueryRowContext(ctx, `SELECT kind, algorithm, length(sealed), dek IN (SELECT id FROM deks WHERE state = 'shredded')
+		FROM keys WHERE name = ?`, name).Scan(&kind, &alg, &size, &p.Shredded)
+	p.Algorithm, p.Holder = algorithm.Key(alg), KeyInfo{Kind: kind}.Protection()
+	p.Sealed = p.Holder != "" && size > idSize
+	return p, err
+}
+
+// Protection of this key; empty for one that is sealed in the state.
+func (i KeyInfo) Protection() Protection {
+	for p, kind := range kinds {
+		if kind == i.Kind {
+			return p
+		}
+	}
+	return ""
+}
+
+func badProtection(p Protection) error {
+	return fault.New(fault.Invalid, "bad-protection", "%.40q is no protection of keys", string(p)).Do("use hsm or vault, or leave it out")
+}
+
+// Protect has an authority use only keys of a protection from now on. For package authority, in Apply.
+func Protect(a *state.Apply, scope string, p Protection) error {
+	if kinds[p] == "" {
+		return badProtection(p)
+	}
+	_, err := a.Exec(`INSERT INTO key_protections (scope, protection) VALUES (?, ?)`, scope, string(p))
+	return err
+}
+
+// ProtectionOf is that of the keys of an authority; empty when any will do.
+func ProtectionOf(ctx context.Context, q state.Querier, scope string) (p Protection, err error) {
+	err = q.QueryRowContext(ctx, `SELECT protection FROM key_protections WHERE scope = ?`, scope).Scan(&p)
+	if errors.Is(err, sql.ErrNoRows) {
+		return "", nil
+	}
+	return p, err
+}
+
+// CheckProtection refuses a key that an authority may not use. For package authority, in Apply: there is no way to a signature around it.
+func CheckProtection(a *state.Apply, scope, key string) error {
+	want, err := ProtectionOf(a.Context(), a.Querier(), scope)
+	if err != nil || want == "" {
+		return err
+	}
+	var kind string
+	err = a.QueryRow(`SELECT kind FROM keys WHERE name = ?`, key).Scan(&kind)
+	if err != nil && !errors.Is(err, sql.ErrNoRows) {
+		return err
+	}
+	if kind != kinds[want] {
+		return fault.New(fault.Refused, "key-protection", "%s uses only keys with the protection %s, and %.200s has another", scope, string(want), key).Do("make the key with that protection")
+	}
+	return nil
+}
+
+func holdKey(a *state.Apply, c *clusterv1.HoldKey) (*clusterv1.Empty, error) {
+	if (c.Kind != kinds[HSM] && c.Kind != kinds[Vault]) || c.Name == "" || len(c.Public) == 0 {
+		return nil, fault.New(fault.Invalid, "bad-key", "a key that something else holds needs a name, a known kind and its public half")
+	}
+	return insertKey(a, keyRow{name: c.Name, tenant: c.Tenant, zone: c.Zone, kind: c.Kind, algorithm: c.Algorithm, public: c.Public, sealed: c.Reference})
+}

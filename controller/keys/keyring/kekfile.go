@@ -1,0 +1,363 @@
+package keyring
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring/pair"
+	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+const kekName = "kek.json"
+
+// sealedFile is <dir>/kek.json and what may open it.
+type sealedFile struct {
+	path    string
+	sealers []Sealer
+	content kekFile
+}
+
+// kekFile holds the private key set sealed by the Sealer, the public one beside it. Also has the same key sealed by others, any of which opens
+// it; programs of the first release do not read that. Next is there while the pair is replaced.
+type kekFile struct {
+	Format int       `json:"format"`
+	Sealer string    `json:"sealer"`
+	Public []byte    `json:"public"`
+	Sealed []byte    `json:"sealed"`
+	Also   []kekCopy `json:"also,omitempty"`
+	Next   *kekPair  `json:"next,omitempty"`
+}
+
+// kekCopy is the private key set sealed by one Sealer.
+type kekCopy struct {
+	Sealer string `json:"sealer"`
+	Sealed []byte `json:"sealed"`
+}
+
+type kekPair struct {
+	Public []byte    `json:"public"`
+	Copies []kekCopy `json:"copies"`
+}
+
+// all are the pairs of the file, the one in use first.
+func (f kekFile) all() []kekPair {
+	out := []kekPair{{f.Public, append([]kekCopy{{f.Sealer, f.Sealed}}, f.Also...)}}
+	if f.Next != nil {
+		out = append(out, *f.Next)
+	}
+	return out
+}
+
+// later is a Sealer that cannot seal from the first start on, and whose copies grow old.
+type later interface {
+	canSeal() bool
+	current(sealed []byte) bool
+}
+
+// sealing are those that can seal now.
+func sealing(sealers []Sealer) (out []Sealer) {
+	for _, s := range sealers {
+		if l, ok := s.(later); !ok || l.canSeal() {
+			out = append(out, s)
+		}
+	}
+	return out
+}
+
+// sealPairs gives the content of a file that each of the sealers opens.
+func sealPairs(pairs []*pair.Pair, sealers []Sealer) (f kekFile, err error) {
+	able := sealing(sealers)
+	if len(able) == 0 {
+		return f, fault.New(fault.Invalid, "no-custodians", "there are no custodians yet, and nothing else seals the key encryption key").
+			Do("add a seal of another type to seal.also; `csm key custodians` says when it can go")
+	}
+	f.Format = 1
+	for i, p := range pairs {
+		copies, err := sealPair(p, able)
+		if err != nil {
+			return f, err
+		}
+		if i == 0 {
+			f.Public, f.Sealer, f.Sealed, f.Also = p.Public(), copies[0].Sealer, copies[0].Sealed, copies[1:]
+		} else {
+			f.Next = &kekPair{p.Public(), copies}
+		}
+	}
+	return f, nil
+}
+
+func sealPair(p *pair.Pair, sealers []Sealer) (copies []kekCopy, err error) {
+	raw, err := p.Private()
+	if err != nil {
+		return nil, err
+	}
+	private := NewSecret(raw)
+	defer private.Zero()
+	for _, s := range sealers {
+		blob, err := s.Seal(private, p.Public())
+		if err != nil {
+			return nil, err
+		}
+		copies = append(copies, kekCopy{s.Kind(), blob})
+	}
+	return copies, nil
+}
+
+func (f kekFile) encode() ([]byte, error) {
+	data, err := json.MarshalIndent(f, "", "  ")
+	if err != nil {
+		return nil, fmt.Errorf("keyring: encode the key encryption key: %w", err)
+	}
+	return append(data, '\n'), nil
+}
+
+// CreateKEK makes a controller's KEK in dir (made with mode 0700), sealed by each of the sealers. An existing one is never overwritten.
+func CreateKEK(dir string, s Sealer, also ...Sealer) (*KEK, error) {
+	path := filepath.Join(dir, kekName)
+	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
+		return nil, fault.New(fault.Conflict, "kek-exists", "there is a key encryption key at %s", path).
+			Do("do not remove it: it is the only key that opens the data encrypted to it")
+	}
+	p, err := pair.New()
+	if err != nil {
+		return nil, err
+	}
+	f, err := sealPairs([]*pair.Pair{p}, append([]Sealer{s}, also...))
+	if err != nil {
+		return nil, err
+	}
+	data, err := f.encode()
+	if err != nil {
+		return nil, err
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, fault.Wrap(err, fault.Internal, "kek-write", "the folder of the key encryption key cannot be made")
+	}
+	if err := writeNew(path, data); err != nil {
+		return nil, err
+	}
+	return LoadKEK(dir, s, also...) // read back what was written before anything depends on it
+}
+
+// LoadKEK is ReadKEK and Open.
+func LoadKEK(dir string, s Sealer, also ...Sealer) (*KEK, error) {
+	k, err := ReadKEK(dir, s, also...)
+	if err != nil {
+		return nil, err
+	}
+	if err := k.Open(); err != nil {
+		return nil, err
+	}
+	return k, nil
+}
+
+// ReadKEK reads the KEK in dir and leaves it sealed. Reasons: "no-kek", "kek-broken".
+func ReadKEK(dir string, s Sealer, also ...Sealer) (*KEK, error) {
+	f := &sealedFile{path: filepath.Join(dir, kekName), sealers: append([]Sealer{s}, also...)}
+	data, err := os.ReadFile(f.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fault.New(fault.NotFound, "no-kek", "there is no key encryption key at %s", f.path).
+			Do("a new controller makes one with `csm-controller init` or `join`; a lost one means removing this controller and joining again")
+	}
+	if err != nil {
+		return nil, fault.Wrap(err, fault.Internal, "kek-read", "the key encryption key cannot be read")
+	}
+	if err := json.Unmarshal(data, &f.content); err != nil || f.content.Format != 1 {
+		return nil, fault.New(fault.Internal, "kek-broken", "%s is not a key encryption key of this version", f.path).Do("restore the file, or remove this controller and join again")
+	}
+	k := &KEK{public: f.content.Public, file: f}
+	if c := k.custodial(); c != nil {
+		c.learn(f.content)
+	}
+	return k, nil
+}
+
+// Open opens the key by the first of its sealers that can. Then it has all of them seal the key, and no others, so a seal is replaced by
+// naming both for one start. Reasons: "wrong-sealer", "needs-custodians", "wrong-kek-seal" (a wrong passphrase or master key, or a changed file;
+// these cannot be told apart), "reseal" (one of them cannot seal it now; it stays sealed).
+func (k *KEK) Open() error {
+	if err := k.open(k.file.sealers); err != nil {
+		return err
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if err := k.reseal(); err != nil {
+		k.pairs = nil
+		return err
+	}
+	return nil
+}
+
+// OpenBy opens the key by the sealers of these kinds alone. Reseal has the others seal it.
+func (k *KEK) OpenBy(kinds ...string) error {
+	return k.open(slices.DeleteFunc(slices.Clone(k.file.sealers), func(s Sealer) bool { return !slices.Contains(kinds, s.Kind()) }))
+}
+
+// Reseal has every sealer seal the open key, if one does not yet or another one did before.
+func (k *KEK) Reseal() error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.reseal()
+}
+
+// open holds no lock while it asks the sealers: an HSM that is out of reach may take long, and custodians open the key meanwhile.
+func (k *KEK) open(by []Sealer) error {
+	k.mu.RLock()
+	opened, content := len(k.pairs) > 0, k.file.content
+	k.mu.RUnlock()
+	if opened {
+		return nil
+	}
+	var pairs []*pair.Pair
+	var err error
+	for _, sealed := range content.all() {
+		var p *pair.Pair
+		if p, err = k.file.openPair(sealed, by); err != nil {
+			break
+		}
+		pairs = append(pairs, p)
+	}
+	debug.FreeOSMemory() // argon2 has used 64 MiB, and AES leaves copies of the secret in memory that only its return to the system clears
+	if err != nil {
+		return err
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if len(k.pairs) == 0 {
+		k.pairs = pairs
+	}
+	return nil
+}
+
+// reseal writes the file anew if its copies are not those of the sealers.
+func (k *KEK) reseal() error {
+	if k.file.fresh() {
+		return nil
+	}
+	if err := k.write(k.pairs); err != nil {
+		return fault.Wrap(err, fault.Unavailable, "reseal", "the key encryption key opens, but not every seal of the configuration can seal it").Do("bring the seal back, or take it out of seal.also")
+	}
+	return nil
+}
+
+// write replaces the file. Only then the key is the new pairs.
+func (k *KEK) write(pairs []*pair.Pair) error {
+	f, err := sealPairs(pairs, k.file.sealers)
+	if err != nil {
+		return err
+	}
+	data, err := f.encode()
+	if err != nil {
+		return err
+	}
+	if err := atomicfile.Replace(k.file.path, data, 0o600); err != nil {
+		return err
+	}
+	k.file.content, k.pairs, k.public = f, pairs, pairs[0].Public()
+	return nil
+}
+
+// openPair tries each copy by the sealer of its kind. The error is that of the first sealer.
+func (f *sealedFile) openPair(sealed kekPair, by []Sealer) (*pair.Pair, error) {
+	var first error
+	for _, c := range sealed.Copies {
+		for _, s := range by {
+			if s.Kind() != c.Sealer {
+				continue
+			}
+			p, err := f.openBy(s, c.Sealed, sealed.Public)
+			if err == nil {
+				return p, nil
+			}
+			first = cmp.Or(first, err)
+		}
+	}
+	if first == nil {
+		want := "none"
+		if len(by) > 0 {
+			want = by[0].Kind()
+		}
+		first = fault.New(fault.Invalid, "wrong-sealer", "%s is sealed by %q, the configuration says %q", f.path, sealed.Copies[0].Sealer, want).
+			Do("set seal.type to %s; to change the seal, name the new one in seal.also for one start", sealed.Copies[0].Sealer)
+	}
+	return nil, first
+}
+
+func (f *sealedFile) openBy(s Sealer, sealed, public []byte) (*pair.Pair, error) {
+	private, err := s.Open(sealed, public)
+	if err != nil {
+		return nil, err
+	}
+	defer private.Zero()
+	p, err := pair.Parse(private.b())
+	if err != nil || !bytes.Equal(p.Public(), public) {
+		return nil, wrongSeal(f.path)
+	}
+	return p, nil
+}
+
+// fresh says whether the file has a copy for each sealer that can seal, in their order, and no other.
+func (f *sealedFile) fresh() bool {
+	able := sealing(f.sealers)
+	return !slices.ContainsFunc(f.content.all(), func(p kekPair) bool {
+		return !slices.EqualFunc(p.Copies, able, func(c kekCopy, s Sealer) bool {
+			l, ok := s.(later)
+			return c.Sealer == s.Kind() && (!ok || l.current(c.Sealed))
+		})
+	})
+}
+
+// Seals are the kinds of what opens the key, as they stand in its file.
+func (k *KEK) Seals() (out []string) {
+	k.mu.RLock()
+	defer k.mu.RUnlock()
+	if k.file == nil {
+		return nil
+	}
+	for _, c := range k.file.content.all()[0].Copies {
+		out = append(out, c.Sealer)
+	}
+	return out
+}
+
+// Next is the public half of the pair that is to replace the present one; nil without one.
+func (k *KEK) Next() []byte {
+	k.mu.RLock()
+	defer k.mu.RUnlock()
+	if len(k.pairs) < 2 {
+		return nil
+	}
+	return k.pairs[1].Public()
+}
+
+// Renew makes the next pair and gives its public half. What a renewal that broke off has made is used.
+func (k *KEK) Renew() ([]byte, error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if len(k.pairs) == 1 {
+		next, err := pair.New()
+		if err != nil {
+			return nil, err
+		}
+		if err := k.write([]*pair.Pair{k.pairs[0], next}); err != nil {
+			return nil, err
+		}
+	}
+	return k.pairs[1].Public(), nil
+}
+
+// Promote forgets the present pair and goes on with the next. Nothing may be encrypted to the present one any more.
+func (k *KEK) Promote() error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.write(k.pairs[1:])
+}

@@ -1,0 +1,260 @@
+package keyring
+
+import (
+	"bytes"
+	"context"
+	"database/sql"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring/pair"
+	"github.com/cassandra-security-manager/csm/controller/keys/shamir"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Renewals is the migration since which key encryption keys can be replaced, and custodians can open them.
+const Renewals = 220
+
+// renewalSchema: a row of keks is what a controller last said of its key, and what it was asked to do. The key itself is nowhere. next is the
+// coming public half of the recovery share; controllers keep theirs.
+const renewalSchema = `
+CREATE TABLE keks (
+  recipient TEXT PRIMARY KEY,
+  seals TEXT NOT NULL DEFAULT '',
+  custodians TEXT NOT NULL DEFAULT '',
+  sealed_ms INTEGER NOT NULL DEFAULT 0,
+  have INTEGER NOT NULL DEFAULT 0,
+  need INTEGER NOT NULL DEFAULT 0,
+  problem TEXT NOT NULL DEFAULT '',
+  next BLOB,
+  asked_ms INTEGER NOT NULL DEFAULT 0,
+  asked_by TEXT NOT NULL DEFAULT '',
+  asked_reason TEXT NOT NULL DEFAULT '',
+  renewed_ms INTEGER NOT NULL DEFAULT 0
+) STRICT, WITHOUT ROWID;
+CREATE TABLE custodians (
+  id INTEGER PRIMARY KEY CHECK (id = 1),
+  share_set TEXT NOT NULL,
+  need INTEGER NOT NULL,
+  total INTEGER NOT NULL,
+  public BLOB NOT NULL,
+  create_ms INTEGER NOT NULL
+) STRICT;
+`
+
+// KEKs is the collection of key encryption keys, and CustodiansName the resource of who opens them.
+const (
+	KEKs           = "system/keks/"
+	DEKs           = "system/deks/"
+	CustodiansName = "system/custodians"
+)
+
+func setCustodians(a *state.Apply, c *clusterv1.SetCustodians) (*clusterv1.Empty, error) {
+	if c.Set == "" || c.Need < 2 || c.Of < c.Need || c.Of > shamir.MaxShares || len(c.Public) == 0 || len(c.Public) > pair.MaxPublic {
+		return nil, fault.New(fault.Invalid, "bad-custodians", "custodians need a set of shares, at least 2 of at most %d, and a public key", shamir.MaxShares)
+	}
+	_, err := a.Exec(`INSERT OR REPLACE INTO custodians (id, share_set, need, total, public, create_ms) VALUES (1, ?, ?, ?, ?, ?)`,
+		c.Set, c.Need, c.Of, c.Public, a.Now.UnixMilli())
+	a.Touch(state.Updated, CustodiansName)
+	return &clusterv1.Empty{}, err
+}
+
+// giveShare only records. A share that the controller did not take is a command that is refused: the audit log says so.
+func giveShare(a *state.Apply, c *clusterv1.GiveCustodianShare) (*clusterv1.Empty, error) {
+	if c.RefusedReason != "" {
+		return nil, fault.New(fault.Refused, c.RefusedReason, "%s", c.RefusedMessage)
+	}
+	_, err := a.Exec(`UPDATE keks SET have = ?, need = ? WHERE recipient = ?`, c.Have, c.Need, c.Controller)
+	a.Touch(state.Updated, KEKs+c.Controller)
+	return &clusterv1.Empty{}, err
+}
+
+func reportKEK(a *state.Apply, c *clusterv1.ReportKek) (*clusterv1.Empty, error) {
+	if c.Controller == "" || c.Controller == RecoveryRecipient {
+		return nil, fault.New(fault.Invalid, "bad-report", "%.63q is not a controller", c.Controller)
+	}
+	var since int64
+	err := a.QueryRow(`SELECT sealed_ms FROM keks WHERE recipient = ?`, c.Controller).Scan(&since)
+	if err != nil && !errors.Is(err, sql.ErrNoRows) {
+		return nil, err
+	}
+	switch {
+	case !c.Sealed:
+		since = 0
+	case since == 0:
+		since = a.Now.UnixMilli()
+	}
+	_, err = a.Exec(`INSERT INTO keks (recipient, seals, custodians, sealed_ms, have, need, problem) VALUES (?, ?, ?, ?, ?, ?, ?)
+		ON CONFLICT (recipient) DO UPDATE SET seals = excluded.seals, custodians = excluded.custodians, sealed_ms = excluded.sealed_ms, have = excluded.have, need = excluded.need, problem = excluded.problem`,
+		c.Controller, strings.Join(c.Seals, " "), c.Custodians, since, c.Have, c.Need, c.Problem)
+	a.Touch(state.Updated, KEKs+c.Controller)
+	return &clusterv1.Empty{}, err
+}
+
+func askRotation(a *state.Apply, c *clusterv1.AskKekRotation) (*clusterv1.Empty, error) {
+	for _, name := range c.Controllers {
+		var n int
+		if err := a.QueryRow(`SELECT count(*) FROM dek_wraps WHERE recipient = ?`, name).Scan(&n); err != nil {
+			return nil, err
+		}
+		if n == 0 || name == RecoveryRecipient {
+			return nil, fault.New(fault.NotFound, "no-kek", "there is no controller %.63q that can open the data encryption keys", name).Do("see `csm key kek list`")
+		}
+	}
+	for _, name := range c.Controllers {
+		if err := ask(a, name, nil); err != nil {
+			return nil, err
+		}
+	}
+	return &clusterv1.Empty{}, nil
+}
+
+func ask(a *state.Apply, recipient string, next []byte) error {
+	_, err := a.Exec(`INSERT INTO keks (recipient, next, asked_ms, asked_by, asked_reason) VALUES (?, ?, ?, ?, ?)
+		ON CONFLICT (recipient) DO UPDATE SET next = excluded.next, asked_ms = excluded.asked_ms, asked_by = excluded.asked_by, asked_reason = excluded.asked_reason`,
+		recipient, next, a.Now.UnixMilli(), a.Envelope.GetActor(), a.Envelope.GetReason())
+	a.Touch(state.Updated, KEKs+recipient)
+	return err
+}
+
+func replaceRecovery(a *state.Apply, c *clusterv1.ReplaceRecoveryKey) (*clusterv1.Empty, error) {
+	if len(c.Public) == 0 || len(c.Public) > pair.MaxPublic {
+		return nil, fault.New(fault.Invalid, "bad-kek", "the recovery share needs a public key")
+	}
+	now, err := wrappedTo(a, RecoveryRecipient)
+	if err != nil {
+		return nil, err
+	}
+	if bytes.Equal(now, c.Public) {
+		return nil, fault.New(fault.Conflict, "same-share", "this is the present recovery share").Do("make a new one: `csm key recovery replace --out FILE`")
+	}
+	return &clusterv1.Empty{}, ask(a, RecoveryRecipient, c.Public)
+}
+
+// rewrapDeks replaces the wraps of one recipient. The last one ends the rotation. A wrap to another key than the previous one is never touched:
+// a command that was on its way for long cannot bring back a key that is forgotten.
+func rewrapDeks(a *state.Apply, c *clusterv1.RewrapDeks) (*clusterv1.RewrapDeksReply, error) {
+	var asked int64
+	var next []byte
+	err := a.QueryRow(`SELECT asked_ms, next FROM keks WHERE recipient = ?`, c.Recipient).Scan(&asked, &next)
+	if err != nil && !errors.Is(err, sql.ErrNoRows) {
+		return nil, err
+	}
+	recovery := c.Recipient == RecoveryRecipient
+	if len(c.Wraps) == 0 || asked == 0 {
+		return nil, fault.New(fault.Stale, "no-rotation", "the key encryption key of %s is not being replaced", c.Recipient)
+	}
+	public := c.Wraps[0].RecipientPublic
+	if recovery && !bytes.Equal(public, next) {
+		return nil, fault.New(fault.Stale, "kek-changed", "the recovery share was replaced once more meanwhile")
+	}
+	for _, w := range c.Wraps {
+		var now []byte
+		err := a.QueryRow(`SELECT recipient_public FROM dek_wraps WHERE dek = ? AND recipient = ?`, w.Dek, c.Recipient).Scan(&now)
+		if errors.Is(err, sql.ErrNoRows) {
+			return nil, fault.New(fault.Stale, "dek-rotated", "the data encryption key %.64q is gone", w.Dek).Do("try again")
+		}
+		if err != nil {
+			return nil, err
+		}
+		if w.Recipient != c.Recipient || !bytes.Equal(w.RecipientPublic, public) || !recovery && !bytes.Equal(now, c.Previous) && !bytes.Equal(now, public) {
+			return nil, fault.New(fault.Refused, "kek-changed", "%s has another key encryption key", c.Recipient)
+		}
+	}
+	for _, w := range c.Wraps {
+		if err := insertWrap(a, w); err != nil {
+			return nil, err
+		}
+	}
+	return endRotation(a, c.Recipient, public)
+}
+
+func endRotation(a *state.Apply, recipient string, public []byte) (*clusterv1.RewrapDeksReply, error) {
+	system, err := wrappedTo(a, recipient)
+	if err != nil {
+		return nil, err
+	}
+	if recipient != RecoveryRecipient && bytes.Equal(system, public) {
+		if err := members.SetKEK(a, recipient, public); err != nil {
+			return nil, err
+		}
+	}
+	out := &clusterv1.RewrapDeksReply{}
+	if err := a.QueryRow(`SELECT count(*) FROM dek_wraps WHERE recipient = ? AND recipient_public <> ?`, recipient, public).Scan(&out.Left); err != nil {
+		return nil, err
+	}
+	if out.Left == 0 {
+		if _, err := a.Exec(`UPDATE keks SET next = NULL, asked_ms = 0, renewed_ms = ? WHERE recipient = ?`, a.Now.UnixMilli(), recipient); err != nil {
+			return nil, err
+		}
+	}
+	a.Touch(state.Updated, KEKs+recipient)
+	return out, nil
+}
+
+// wrappedTo is the public key of a recipient to which the system's data encryption key is encrypted now; nil without one. It is the one that
+// counts: the others follow it.
+func wrappedTo(a *state.Apply, recipient string) (public []byte, err error) {
+	err = a.QueryRow(`SELECT w.recipient_public FROM dek_wraps w JOIN deks d ON d.id = w.dek WHERE w.recipient = ? AND d.zone = '' AND d.state = 'active'`, recipient).Scan(&public)
+	if errors.Is(err, sql.ErrNoRows) {
+		return nil, nil
+	}
+	return public, err
+}
+
+// KEKStatus is how the key encryption key of a controller stands, or that of the recovery share.
+type KEKStatus struct {
+	// Name of the controller, or RecoveryRecipient.
+	Name string
+	// Public key to which the system's data encryption key is encrypted.
+	Public []byte
+	// Seals are the kinds of what opens it, and Custodians the set of shares. Both are empty until the controller has said so.
+	Seals      []string
+	Custodians string
+	// SealedSince is zero while the controller can use it. Have of Need custodians have given their shares.
+	SealedSince time.Time
+	Have, Need  int
+	Problem     string
+	// Asked is when another key pair was requested; zero when it has that.
+	Asked                time.Time
+	AskedBy, AskedReason string
+	// Renewed is when it was last replaced.
+	Renewed time.Time
+}
+
+// KEKStatuses are those of all controllers that can open the data encryption keys, and of the recovery share, by name.
+func (k *Keyring) KEKStatuses(ctx context.Context) (out []KEKStatus, err error) {
+	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
+		out, err = state.Collect(ctx, q, scanKEK, `SELECT w.recipient, w.recipient_public, coalesce(k.seals, ''), coalesce(k.custodians, ''), coalesce(k.sealed_ms, 0), coalesce(k.have, 0), coalesce(k.need, 0),
+			coalesce(k.problem, ''), coalesce(k.asked_ms, 0), coalesce(k.asked_by, ''), coalesce(k.asked_reason, ''), coalesce(k.renewed_ms, 0)
+			FROM dek_wraps w JOIN deks d ON d.id = w.dek LEFT JOIN keks k ON k.recipient = w.recipient WHERE d.zone = '' AND d.state = 'active' ORDER BY w.recipient`)
+		return err
+	})
+	return out, err
+}
+
+func scanKEK(row state.Scanner) (s KEKStatus, err error) {
+	var seals string
+	var sealed, asked, renewed int64
+	err = row.Scan(&s.Name, &s.Public, &seals, &s.Custodians, &sealed, &s.Have, &s.Need, &s.Problem, &asked, &s.AskedBy, &s.AskedReason, &renewed)
+	s.Seals, s.SealedSince, s.Asked, s.Renewed = strings.Fields(seals), state.Time(sealed), state.Time(asked), state.Time(renewed)
+	return s, err
+}
+
+// NamedCustodians are the custodians to whom controllers seal their keys, and since when; the zero value without any.
+func (k *Keyring) NamedCustodians(ctx context.Context) (c Custodians, since time.Time, err error) {
+	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		var ms int64
+		err := q.QueryRowContext(ctx, `SELECT share_set, need, total, public, create_ms FROM custodians`).Scan(&c.Set, &c.Need, &c.Of, &c.Public, &ms)
+		since = state.Time(ms)
+		if errors.Is(err, sql.ErrNoRows) {
+			return nil
+		}
+		return err
+	})
+	return c, since, err
+}

@@ -1,0 +1,139 @@
+// Package keyringapi serves the keyring over REST, and passes shares of custodians on to other controllers. No key leaves the keyring.
+package keyringapi
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring/localkek"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Deps are the packages behind the routes.
+type Deps struct {
+	Keyring *keyring.Keyring
+	// Keeper is that of this controller.
+	Keeper  *localkek.Keeper
+	Members Members
+	// RewrapInVault re-encrypts the signing keys that Vault encrypts, of one tenant or of all. Optional.
+	RewrapInVault func(ctx context.Context, tenant, actor, reason string) (moved int, problem string)
+}
+
+type api struct {
+	*rest.API
+	Deps
+}
+
+// Feature is what a controller runs of it.
+func Feature(d Deps) feature.Feature {
+	f := feature.Feature{Routes: func(a *rest.API) {
+		s := &api{a, d}
+		s.keys()
+		s.keks()
+		s.custodians()
+	}}
+	if d.Keeper != nil { // the OpenAPI document is made without
+		f.Loops = []feature.Loop{{Name: "look after the key encryption key", Run: d.Keeper.Run}}
+	}
+	return f
+}
+
+// DataKey is one data encryption key: what keys and secrets in the state are encrypted with.
+type DataKey struct {
+	Name       string    `json:"name"`
+	UID        string    `json:"uid"`
+	State      string    `json:"state" enum:"active,retired,shredded" doc:"retired: it still opens older content"`
+	CreateTime time.Time `json:"createTime"`
+	Scope      string    `json:"scope" doc:"what it encrypts: a tenant, or system"`
+	Recipients int       `json:"recipients" doc:"who can open it: controllers, and the recovery share"`
+	Keys       int       `json:"keys" doc:"signing keys that it encrypts"`
+}
+
+func keyOf(k keyring.DataKey) DataKey {
+	v := DataKey{Name: "system/deks/" + k.ID, UID: k.ID, State: k.State, CreateTime: k.CreateTime, Scope: k.Scope, Recipients: k.Recipients, Keys: k.Keys}
+	if v.Scope == "" {
+		v.Scope = "system"
+	}
+	return v
+}
+
+// Rotated says what a rotation did.
+type Rotated struct {
+	Resealed     int    `json:"resealed" doc:"signing keys that are encrypted by the new keys now"`
+	Rewrapped    int    `json:"rewrapped,omitempty" doc:"signing keys that moved to a newer version of Vault's transit key"`
+	VaultProblem string `json:"vaultProblem,omitempty" doc:"why a key that Vault encrypts was not encrypted again"`
+}
+
+func (s *api) keys() {
+	tags := []string{"keys"}
+	rest.Handle(s.API, huma.Operation{OperationID: "listDataKeys", Method: http.MethodGet, Path: "/v1/system/deks", Tags: tags, Summary: "List the data encryption keys"}, "dek:list",
+		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[DataKey], error) {
+			if err := rest.PlainList(in.List, "deks"); err != nil {
+				return nil, err
+			}
+			all, err := s.Keyring.DataKeys(ctx)
+			if err != nil {
+				return nil, err
+			}
+			name := func(k keyring.DataKey) string { return k.ID }
+			return rest.Paged(ctx, s.API, in.List, keyOf, func(token string) ([]keyring.DataKey, string, error) {
+				page, next := rest.SlicePage(rest.ByName(all, name), name, in.Size(), token)
+				return page, next, nil
+			})
+		})
+	rest.Handle(s.API, huma.Operation{OperationID: "rotateDataKeys", Method: http.MethodPost, Path: "/v1/system/deks:rotate", Tags: tags,
+		Summary: "Replace the data encryption keys of the system and of all tenants, or of one tenant, and encrypt every signing key anew"}, "dek:rotate",
+		func(ctx context.Context, in *struct {
+			rest.Created
+			Body struct {
+				Tenant string `json:"tenant,omitempty" maxLength:"63" doc:"default: the system and all tenants"`
+				Reason string `json:"reason,omitempty" maxLength:"1024"`
+			}
+		}) (*rest.One[Rotated], error) {
+			if in.ValidateOnly {
+				return &rest.One[Rotated]{}, nil
+			}
+			rotate := func() (keyring.Rotation, error) { return s.Keyring.Rotate(ctx, "", rest.Actor(ctx), in.Body.Reason) }
+			if in.Body.Tenant != "" {
+				rotate = func() (keyring.Rotation, error) {
+					return s.Keyring.RotateTenant(ctx, in.Body.Tenant, rest.Actor(ctx), in.Body.Reason)
+				}
+			}
+			r, err := rotate()
+			out := Rotated{Resealed: r.Resealed}
+			if err == nil && s.RewrapInVault != nil {
+				out.Rewrapped, out.VaultProblem = s.RewrapInVault(ctx, in.Body.Tenant, rest.Actor(ctx), in.Body.Reason)
+			}
+			return &rest.One[Rotated]{Body: out}, err
+		})
+	rest.Handle(s.API, huma.Operation{OperationID: "shredTenant", Method: http.MethodPost, Path: "/v1/tenants/{tenant}:shred", Tags: tags,
+		Summary: "Destroy the data encryption keys of a tenant: its keys in the state cannot be used any more. Keys in an HSM or in Vault stay. This cannot be undone"}, "tenant:shred",
+		func(ctx context.Context, in *struct {
+			rest.TenantPath
+			rest.Created
+			Body struct {
+				Reason string `json:"reason" minLength:"1" maxLength:"1024"`
+			}
+		}) (*struct{}, error) {
+			if in.ValidateOnly {
+				return nil, s.known(ctx, in.Tenant)
+			}
+			return nil, s.Keyring.Shred(ctx, in.Tenant, rest.Actor(ctx), in.Body.Reason)
+		})
+}
+
+// known refuses a tenant without anything to shred.
+func (s *api) known(ctx context.Context, tenant string) error {
+	n, err := s.Keyring.KeysOf(ctx, tenant)
+	if err == nil && n == 0 {
+		err = fault.New(fault.NotFound, "no-dek", "the tenant %.63q has no signing key that CSM encrypts", tenant).
+			Do("see `csm key list`; shredding does not reach keys in an HSM or in Vault")
+	}
+	return err
+}

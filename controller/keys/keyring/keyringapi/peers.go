@@ -1,0 +1,51 @@
+package keyringapi
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring/localkek"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Members are the way to the other controllers.
+type Members interface {
+	Dial(ctx context.Context, name string) (grpc.ClientConnInterface, error)
+}
+
+// Service takes shares that custodians gave to other controllers. Keeper gives that of this one; nil while it starts.
+type Service struct {
+	clusterv1.UnimplementedUnsealServiceServer
+	Keeper func() *localkek.Keeper
+}
+
+// GiveShare hands a share to the keeper.
+func (s Service) GiveShare(ctx context.Context, r *clusterv1.GiveShareRequest) (*clusterv1.GiveShareResponse, error) {
+	k := s.Keeper()
+	if k == nil {
+		return nil, fault.New(fault.Unavailable, "starting", "the controller is starting").Do("try again")
+	}
+	p, err := k.Give(ctx, r.GetActor(), r.GetShare(), r.GetDryRun())
+	return &clusterv1.GiveShareResponse{Have: uint32(p.Have), Need: uint32(p.Need), Open: p.Open}, err
+}
+
+// giveWithin bounds the answer to a share: it is recorded first, which may wait for an election.
+const giveWithin = 15 * time.Second
+
+// give hands a share to a controller: this one, or another.
+func (d Deps) give(ctx context.Context, controller, actor, share string, dryRun bool) (localkek.Progress, error) {
+	ctx, cancel := context.WithTimeout(ctx, giveWithin)
+	defer cancel()
+	if controller == d.Keeper.Controller {
+		return d.Keeper.Give(ctx, actor, share, dryRun)
+	}
+	conn, err := d.Members.Dial(ctx, controller)
+	if err != nil {
+		return localkek.Progress{}, err
+	}
+	r, err := clusterv1.NewUnsealServiceClient(conn).GiveShare(ctx, &clusterv1.GiveShareRequest{Actor: actor, Share: share, DryRun: dryRun})
+	return localkek.Progress{Have: int(r.GetHave()), Need: int(r.GetNeed()), Open: r.GetOpen()}, fault.FromGRPC(err)
+}

@@ -1,0 +1,104 @@
+package keyringcli
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring/pair"
+	"github.com/cassandra-security-manager/csm/controller/keys/shamir"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+func custodians(a *cli.App) *cobra.Command {
+	return cli.Group("custodians", "People who open controllers together, each with a share", custodiansGet(a), custodiansReplace(a))
+}
+
+type custodiansView struct {
+	Set        string
+	Need, Of   int
+	CreateTime time.Time
+}
+
+const custodiansPath = "system/custodians"
+
+func custodiansGet(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "get", Short: "Show how many shares open a controller, and when they were made", Args: cobra.NoArgs, Example: "  csm key custodians get"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		v, raw, err := cli.Read[custodiansView](s, custodiansPath, nil)
+		if err != nil {
+			return err
+		}
+		var p ui.Pairs
+		p.Add("share set", "%s", set(v.Set))
+		p.Add("open a controller", "%d of %d", v.Need, v.Of)
+		p.Add("made", "%s", s.At(v.CreateTime))
+		return s.Print(ui.View{Object: raw, Pairs: p})
+	})
+}
+
+func custodiansReplace(a *cli.App) *cobra.Command {
+	var need, of int
+	var dir string
+	c := &cobra.Command{Use: "replace", Short: "Make the shares that open controllers, or new ones in their place", Args: cobra.NoArgs,
+		Long: "Writes one file for each custodian on this machine; no controller ever gets the secret. Every controller whose seals name custodians is then sealed to the new\n" +
+			"shares. With --wait the command returns after that. The old shares open a controller only until then.",
+		Example: "  csm key custodians replace --need 2 --of 3 --out-dir shares --wait"}
+	c.Flags().IntVar(&need, "need", 3, "shares that open a controller")
+	c.Flags().IntVar(&of, "of", 5, "shares to make")
+	c.Flags().StringVar(&dir, "out-dir", ".", "folder for the shares")
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		old, _, err := cli.Read[custodiansView](s, custodiansPath, nil)
+		if err != nil && !fault.Is(err, fault.NotFound) {
+			return err
+		}
+		if old.Set != "" {
+			if err := s.Confirm(cli.Change{Verb: "replace", Name: custodiansPath, Effects: []string{"the shares of the set " + set(old.Set) + " open no controller any more"}}); err != nil {
+				return err
+			}
+		}
+		shares, public, err := newShares(need, of)
+		if err != nil {
+			return err
+		}
+		id := shares[0].Set()
+		if !s.DryRun { // on disk before a controller needs them
+			if _, err := writeShares(dir, shares); err != nil {
+				return err
+			}
+		}
+		_, err = s.Post(custodiansPath+":replace", map[string]any{"set": id, "need": need, "of": of, "public": public, "reason": s.Reason})
+		if err != nil {
+			s.Say("the new shares in %s may not be in force: compare the set %s with `csm key custodians get`, and remove them if it is another", dir, set(id))
+			return err
+		}
+		if s.DryRun {
+			return nil
+		}
+		s.Say("wrote %d shares of the set %s to %s; %d of them open a controller. Give each custodian one, and remove the files here", of, set(id), dir, need)
+		if !s.Wait {
+			return printKEKs(s, "a controller uses the new shares when it shows their set; keep older ones until then")
+		}
+		if err := await(s, "still opened by other shares", func(k kekView) bool { return k.Custodians == "" || k.Custodians == id }); err != nil {
+			return err
+		}
+		return printKEKs(s, "")
+	})
+}
+
+// newShares makes a key pair and splits its private half.
+func newShares(need, of int) (shares []shamir.Share, public []byte, err error) {
+	p, err := pair.New()
+	if err != nil {
+		return nil, nil, err
+	}
+	private, err := p.Private()
+	if err != nil {
+		return nil, nil, err
+	}
+	defer clear(private)
+	shares, err = shamir.Split(private, need, of)
+	return shares, p.Public(), err
+}

@@ -1,0 +1,72 @@
+// Package keyringcli is `csm key`.
+package keyringcli
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+type keyView struct {
+	Name, State, Scope string
+	CreateTime         time.Time
+	Recipients, Keys   int
+}
+
+// Command is the noun key.
+func Command(a *cli.App) *cobra.Command {
+	return cli.Group("key", "Keys that encrypt private keys and secrets in the system's state", list(a), rotate(a), shred(a), kek(a), custodians(a), recovery(a), split(), join())
+}
+
+func list(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "list", Short: "List the data encryption keys", Args: cobra.NoArgs, Example: "  csm key list",
+		Long: "Each tenant has a data encryption key of its own. Every controller, and the recovery share, can open each."}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		items, raws, doc, err := cli.List[keyView](s, "system/deks", nil, 0)
+		if err != nil {
+			return err
+		}
+		t := &ui.Table{Columns: []ui.Column{{Name: "KEY"}, {Name: "ENCRYPTS"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "CREATED"}, {Name: "SIGNING KEYS", Right: true}, {Name: "OPENED BY", Right: true}}}
+		for _, k := range items {
+			t.Add(resource.Last(k.Name), k.Scope, k.State, s.Ago(k.CreateTime), fmt.Sprint(k.Keys), fmt.Sprint(k.Recipients))
+		}
+		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+	})
+}
+
+func rotate(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "rotate [TENANT]", Short: "Replace the data encryption keys, of all tenants or of one", Args: cobra.MaximumNArgs(1),
+		Long: "Requests go on meanwhile. Retired keys stay, because older content and backups need them.", Example: "  csm key rotate --reason yearly\n  csm key rotate acme"}
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		body := map[string]any{"reason": s.Reason}
+		if len(args) > 0 {
+			body["tenant"] = args[0]
+		}
+		ans, err := s.Post("system/deks:rotate", body)
+		if err != nil || s.DryRun {
+			return err
+		}
+		var v struct {
+			Resealed, Rewrapped int
+			VaultProblem        string
+		}
+		if err := cli.Decode(ans.Body, &v); err != nil {
+			return err
+		}
+		note := fmt.Sprintf("%d signing keys are encrypted by new data keys", v.Resealed)
+		if v.Rewrapped > 0 {
+			note += fmt.Sprintf(", and %d by a newer version of Vault's transit key", v.Rewrapped)
+		}
+		if err := s.Print(ui.View{Object: ans.Body, Note: note}); err != nil || v.VaultProblem == "" {
+			return err
+		}
+		return fault.New(fault.Partial, "not-rewrapped", "failed to re-encrypt the keys that Vault encrypts: %s", v.VaultProblem).
+			Do("correct that, then run `csm vault rewrap`")
+	})
+}

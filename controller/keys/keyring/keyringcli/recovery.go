@@ -1,0 +1,77 @@
+package keyringcli
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring/pair"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+const recoveryName = "system/keks/recovery"
+
+func recovery(a *cli.App) *cobra.Command {
+	return cli.Group("recovery", "The recovery share, which opens the system without any controller", recoveryCheck(a), recoveryReplace(a))
+}
+
+func recoveryCheck(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "check FILE", Short: "Check that a recovery share opens this system; the share stays on this machine", Args: cobra.ExactArgs(1), Example: "  csm key recovery check csm-recovery.key"}
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		line, err := s.ReadInput(args[0])
+		if err != nil {
+			return err
+		}
+		defer clear(line)
+		p, err := pair.ParseShare(line)
+		if err != nil {
+			return err
+		}
+		items, _, _, err := cli.List[kekView](s, "system/keks", nil, 0)
+		if err != nil {
+			return err
+		}
+		for _, k := range items {
+			if k.Name == recoveryName && k.SHA256 == pair.Fingerprint(p.Public()) {
+				return s.Print(ui.View{Object: map[string]any{"opens": true}, Text: "this share opens the system\n"})
+			}
+		}
+		return fault.New(fault.Refused, "wrong-recovery-share", "this share does not open the system as it is now").Do("it may open backups from before it was replaced; look for the newest share")
+	})
+}
+
+func recoveryReplace(a *cli.App) *cobra.Command {
+	var out string
+	c := &cobra.Command{Use: "replace", Short: "Replace the recovery share", Args: cobra.NoArgs,
+		Long:    "Writes the new share on this machine; no controller gets it. The old share then opens only backups that were made before. Keep it as long as those.",
+		Example: "  csm key recovery replace --out csm-recovery-2.key --reason 'a custodian left'\n  csm key split csm-recovery-2.key --need 3 --of 5"}
+	c.Flags().StringVar(&out, "out", "csm-recovery.key", "file for the new share")
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		if err := s.Confirm(cli.Change{Verb: "replace", Name: recoveryName, Effects: []string{"the present recovery share opens only backups that were made before"}}); err != nil {
+			return err
+		}
+		p, err := pair.New()
+		if err != nil {
+			return err
+		}
+		line, err := p.Share()
+		if err != nil {
+			return err
+		}
+		defer clear(line)
+		if !s.DryRun { // on disk before anything is encrypted to it
+			if err := atomicfile.Create(out, append(line, '\n'), 0o600); err != nil {
+				return fault.Wrap(err, fault.Invalid, "recovery-file", "cannot write %s", out).Do("choose another place with --out")
+			}
+		}
+		if _, err := s.Post(recoveryName+":replace", map[string]any{"public": p.Public(), "reason": s.Reason}); err != nil {
+			s.Say("the share in %s may not be in force: `csm key recovery check %s` tells", out, out)
+			return err
+		}
+		if s.DryRun {
+			return nil
+		}
+		return s.Print(ui.View{Object: map[string]any{"file": out}, Text: "the new recovery share is in " + out + ": carry it away from this machine\n"})
+	})
+}

@@ -1,0 +1,330 @@
+// Package localkek looks after the key encryption key of one controller while it runs: it opens the key with its custodians, seals it to new ones,
+// replaces it when asked, and tells the state how it stands.
+//
+// It refuses a share that does not belong to the custodians of this key, and a second one of the same person. It keeps this invariant: a share is
+// in memory only, for at most custody.GatherFor, and the audit log has an entry for each before it counts.
+package localkek
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/jonboulle/clockwork"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/keys/shamir"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Quorum is what the keeper needs of consensus.
+type Quorum interface {
+	state.Log
+	IsLeader() bool
+	Status(ctx context.Context) (consensus.Status, error)
+	TransferLeadership(ctx context.Context, name string) error
+}
+
+// Store is the replicated state.
+type Store interface {
+	state.Viewer
+	Watch(names ...string) *state.Watch
+}
+
+// Keeper is that of one controller.
+type Keeper struct {
+	// Controller is its name.
+	Controller string
+	KEK        *keyring.KEK
+	Ring       *keyring.Keyring
+	Quorum     Quorum
+	Store      Store
+	Clock      clockwork.Clock
+	Logger     *slog.Logger
+	// Outside are the kinds of seals that may be out of reach at the start and come back: Vault, an HSM. They are tried again.
+	Outside []string
+	// refused is what one of them said instead of opening the key: it is not asked again, because an HSM locks itself after some wrong PINs.
+	refused error
+
+	// giving is held while a share is judged, recorded and counted, and while the shares are reported.
+	giving sync.Mutex
+	shares shamir.Gathering
+}
+
+// Progress says how far the custodians are.
+type Progress struct {
+	Have, Need int
+	// Open says that the key can be used.
+	Open bool
+}
+
+// Give takes the share of a custodian; actor is his identity. With the last one that is needed the key opens. A dry run only says whether the
+// share is good, and works on an open key, too.
+func (k *Keeper) Give(ctx context.Context, actor, line string, dryRun bool) (Progress, error) {
+	k.giving.Lock()
+	defer k.giving.Unlock()
+	share, p, err := k.judge(actor, line, dryRun)
+	if dryRun {
+		return p, err
+	}
+	entry := &clusterv1.GiveCustodianShare{Controller: k.Controller, Share: uint32(share.Number), Have: uint32(p.Have + 1), Need: uint32(p.Need)}
+	if share.Number > 0 {
+		entry.Set = share.Set()
+	}
+	if err != nil {
+		f := fault.From(err)
+		entry.RefusedReason, entry.RefusedMessage = f.Reason, f.Message
+		if _, lost := k.Quorum.Propose(ctx, state.Proposal{Command: entry, Actor: actor, Reason: k.Controller + " refused a share"}); !fault.HasReason(lost, f.Reason) {
+			k.Logger.Warn("a refused share is not in the audit log", "actor", actor, "refused", err, "error", lost)
+		}
+		return p, err
+	}
+	if _, err := k.Quorum.Propose(ctx, state.Proposal{Command: entry, Actor: actor,
+		Reason: fmt.Sprintf("share %d, %d of %d to open %s", share.Number, p.Have+1, p.Need, k.Controller)}); err != nil {
+		return p, err
+	}
+	have, secret, err := k.shares.Add(k.Clock.Now(), actor, share)
+	if err != nil {
+		return p, err
+	}
+	p.Have = have
+	if secret == nil {
+		return p, nil
+	}
+	own := keyring.NewSecret(secret)
+	defer own.Zero()
+	if err := k.KEK.OpenTogether(own); err != nil {
+		k.tell(ctx, "system", "the shares did not open "+k.Controller, err)
+		return p, err
+	}
+	p.Open = true
+	return p, k.opened(ctx, "system", fmt.Sprintf("%d custodians opened %s", have, k.Controller))
+}
+
+// judge says whether a share can be taken.
+func (k *Keeper) judge(actor, line string, dryRun bool) (share shamir.Share, p Progress, err error) {
+	c, ok := k.KEK.Custodians()
+	p = Progress{Have: k.shares.Have(k.Clock.Now()), Need: c.Need, Open: !k.KEK.Sealed()}
+	switch {
+	case !ok:
+		return share, p, fault.New(fault.Refused, "no-custodians", "the key encryption key of %s is not sealed to custodians", k.Controller).
+			Do("`csm key kek list` shows what opens each controller")
+	case p.Open && !dryRun:
+		return share, p, isOpen(k.Controller)
+	}
+	if share, err = shamir.Parse(line); err != nil {
+		return share, p, err
+	}
+	if err := c.CheckShare(share); err != nil {
+		return share, p, err
+	}
+	return share, p, k.shares.Check(k.Clock.Now(), actor, share)
+}
+
+// OpenHere takes all shares at once, from somebody who has the files of this controller in hand: he could open the key without it. It needs no
+// quorum, and no identity that is still valid.
+func (k *Keeper) OpenHere(ctx context.Context, actor string, lines []string) error {
+	k.giving.Lock()
+	defer k.giving.Unlock()
+	if !k.KEK.Sealed() {
+		return isOpen(k.Controller)
+	}
+	if err := k.KEK.OpenByShares(lines); err != nil {
+		return err
+	}
+	return k.opened(ctx, actor, fmt.Sprintf("%d shares opened %s on its host", len(lines), k.Controller))
+}
+
+func (k *Keeper) opened(ctx context.Context, actor, reason string) error {
+	k.Logger.Info("the key encryption key is open", "how", reason)
+	err := k.Ring.Unseal(ctx)
+	k.tell(ctx, actor, reason, nil)
+	return err
+}
+
+func isOpen(controller string) error {
+	return fault.New(fault.Conflict, "kek-open", "%s is open", controller).Do("keep the share for the next start; --dry-run checks it")
+}
+
+// tell reports, and leaves it to Run when that fails.
+func (k *Keeper) tell(ctx context.Context, actor, reason string, problem error) {
+	if err := k.report(ctx, actor, reason, problem); err != nil {
+		k.Logger.Debug("the state of the key encryption key is not reported yet", "error", err)
+	}
+}
+
+// orphaned is the age at which the replacement of a recovery share is finished by the leader: the controller that was asked does it at once.
+const orphaned = 30 * time.Second
+
+// How long Run rests: when all is well, while something is to be tried again, and before every controller runs this release.
+const (
+	rest  = time.Minute
+	soon  = 5 * time.Second
+	begin = time.Second
+)
+
+// Run looks after the key until the context ends.
+func (k *Keeper) Run(ctx context.Context) error {
+	w := k.Store.Watch(keyring.KEKs, keyring.CustodiansName)
+	defer w.Close()
+	for {
+		pause := begin
+		if known, err := k.known(ctx); err == nil && known {
+			pause = rest
+			if err := k.keep(ctx); err != nil || k.KEK.Sealed() {
+				pause = soon
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-w.C():
+		case <-k.Clock.After(pause):
+		}
+	}
+}
+
+func (k *Keeper) known(ctx context.Context) (known bool, err error) {
+	err = k.Store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
+		known, err = state.InForce(ctx, q, keyring.Renewals)
+		return err
+	})
+	return known, err
+}
+
+// keep does what is due, and reports what came of it.
+func (k *Keeper) keep(ctx context.Context) error {
+	var problem error
+	if k.KEK.Sealed() {
+		problem = k.retry(ctx)
+	}
+	if k.KEK.Sealed() {
+		k.standBack(ctx)
+	} else {
+		problem = k.tend(ctx)
+	}
+	k.giving.Lock() // a share counts a moment after the state has heard of it
+	defer k.giving.Unlock()
+	if err := k.report(ctx, "system", "", problem); err != nil {
+		return err
+	}
+	return problem
+}
+
+// tend seals an open key to its custodians, and replaces it.
+func (k *Keeper) tend(ctx context.Context) error {
+	c, _, err := k.Ring.NamedCustodians(ctx)
+	if err != nil {
+		return err
+	}
+	if c.Set != "" {
+		err = k.KEK.Entrust(c)
+	} else {
+		err = k.KEK.Reseal()
+	}
+	if err != nil {
+		return err
+	}
+	if err := k.Ring.RenewKEK(ctx); err != nil {
+		return err
+	}
+	if k.Quorum.IsLeader() && k.Ring.Unsealed() {
+		return k.Ring.FinishRecovery(ctx, k.Clock.Now().Add(-orphaned))
+	}
+	return nil
+}
+
+// retry opens the key by a seal that was out of reach.
+func (k *Keeper) retry(ctx context.Context) error {
+	if len(k.Outside) == 0 || k.refused != nil {
+		return k.refused
+	}
+	err := k.KEK.OpenBy(k.Outside...)
+	if !k.KEK.Sealed() {
+		return k.Ring.Unseal(ctx)
+	}
+	if !fault.Is(err, fault.Unavailable) {
+		k.refused = err
+	}
+	return err
+}
+
+// standBack gives leadership to a controller that is open: a sealed leader signs no revocation lists.
+func (k *Keeper) standBack(ctx context.Context) {
+	if !k.Quorum.IsLeader() {
+		return
+	}
+	all, err := k.Ring.KEKStatuses(ctx)
+	if err != nil {
+		return
+	}
+	now, err := k.Quorum.Status(ctx)
+	if err != nil {
+		return
+	}
+	for _, m := range now.Members {
+		open := slices.ContainsFunc(all, func(s keyring.KEKStatus) bool { return s.Name == m.Name && len(s.Seals) > 0 && s.SealedSince.IsZero() })
+		if !open || !m.Voter || !m.Reachable || m.Name == k.Controller {
+			continue
+		}
+		if k.Quorum.TransferLeadership(ctx, m.Name) == nil {
+			k.Logger.Info("leadership went to a controller whose keys are open", "to", m.Name)
+			return
+		}
+	}
+}
+
+// report tells the state how the key stands, if it does not know.
+func (k *Keeper) report(ctx context.Context, actor, reason string, problem error) error {
+	now := &clusterv1.ReportKek{Controller: k.Controller, Seals: k.KEK.Seals(), Sealed: k.KEK.Sealed()}
+	now.Custodians = k.KEK.Set()
+	if c, ok := k.KEK.Custodians(); ok && now.Sealed {
+		now.Have, now.Need = uint32(k.shares.Have(k.Clock.Now())), uint32(c.Need)
+	}
+	if problem != nil {
+		text := fault.From(problem).Message // without its cause, which may name another port each time
+		now.Problem = strings.ToValidUTF8(text[:min(len(text), 500)], "")
+	}
+	all, err := k.Ring.KEKStatuses(ctx)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(all, func(s keyring.KEKStatus) bool { return s.Name == k.Controller })
+	if i < 0 { // it is not let in yet
+		return nil
+	}
+	s := all[i]
+	if slices.Equal(s.Seals, now.Seals) && s.Custodians == now.Custodians && s.SealedSince.IsZero() != now.Sealed && s.Have == int(now.Have) && s.Need == int(now.Need) && s.Problem == now.Problem {
+		return nil
+	}
+	if problem != nil {
+		k.Logger.Warn("the key encryption key needs attention", "error", problem)
+	}
+	if reason == "" {
+		reason = explain(s, now)
+	}
+	_, err = k.Quorum.Propose(ctx, state.Proposal{Command: now, Actor: actor, Reason: reason})
+	return err
+}
+
+// explain says why a controller reports without a person who did something.
+func explain(before keyring.KEKStatus, now *clusterv1.ReportKek) string {
+	switch {
+	case now.Sealed && before.SealedSince.IsZero():
+		return now.Controller + " started sealed"
+	case now.Sealed && before.Have > int(now.Have):
+		return "the shares given to " + now.Controller + " expired, or it started again"
+	case !now.Sealed && !before.SealedSince.IsZero():
+		return now.Controller + " is open"
+	case now.Problem != "":
+		return "the key encryption key of " + now.Controller + " needs attention"
+	}
+	return now.Controller + " is opened by " + strings.Join(now.Seals, ", ")
+}

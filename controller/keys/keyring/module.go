@@ -1,0 +1,304 @@
+package keyring
+
+import (
+	"bytes"
+	"database/sql"
+	"errors"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Module registers the tables and commands.
+func Module() state.Module {
+	return state.Module{
+		Name: "keyring",
+		Migrations: []state.Migration{
+			{Number: 200, SQL: schema},
+			{Number: Protections, SQL: protectionSchema, Opens: "CA keys in HSMs and in Vault"},
+			{Number: Renewals, SQL: renewalSchema, Opens: "custodians, and replacement of key encryption keys and of the recovery share"},
+		},
+		Alterations: []state.Alteration{{Number: Rewraps, Opens: "`csm vault rewrap` for post-quantum keys"}},
+		Commands: func(r *state.Registry) {
+			state.Handle(r, initialise)
+			state.Handle(r, wrapDeks)
+			state.Handle(r, rotate)
+			state.Handle(r, resealKeys)
+			state.Handle(r, createKey)
+			state.HandleSince(r, Protections, holdKey)
+			state.HandleSince(r, Protections, addDEK)
+			state.HandleSince(r, Protections, shredScope)
+			state.HandleSince(r, Renewals, setCustodians)
+			state.HandleSince(r, Renewals, giveShare)
+			state.HandleSince(r, Renewals, reportKEK)
+			state.HandleSince(r, Renewals, askRotation)
+			state.HandleSince(r, Renewals, replaceRecovery)
+			state.HandleSince(r, Renewals, rewrapDeks)
+			state.HandleSince(r, Rewraps, rewrapHeldKey)
+		},
+	}
+}
+
+const schema = `
+CREATE TABLE deks (
+  id TEXT PRIMARY KEY,
+  zone TEXT NOT NULL,
+  state TEXT NOT NULL,
+  canary BLOB NOT NULL,
+  create_time INTEGER NOT NULL
+) WITHOUT ROWID;
+CREATE UNIQUE INDEX deks_active ON deks (zone) WHERE state = 'active';
+CREATE TABLE dek_wraps (
+  dek TEXT NOT NULL,
+  recipient TEXT NOT NULL,
+  recipient_public BLOB NOT NULL,
+  wrapped BLOB NOT NULL,
+  create_time INTEGER NOT NULL,
+  PRIMARY KEY (dek, recipient)
+) WITHOUT ROWID;
+CREATE TABLE keys (
+  name TEXT PRIMARY KEY,
+  tenant TEXT NOT NULL,
+  zone TEXT NOT NULL,
+  kind TEXT NOT NULL,
+  algorithm TEXT NOT NULL,
+  public BLOB NOT NULL,
+  dek TEXT NOT NULL,
+  sealed BLOB NOT NULL,
+  create_time INTEGER NOT NULL,
+  revision INTEGER NOT NULL
+) WITHOUT ROWID;
+`
+
+// activeDEK is the key that encrypts what is new in a scope. The column zone holds the scope.
+func activeDEK(a *state.Apply, scope string) (string, error) {
+	var id string
+	err := a.QueryRow(`SELECT id FROM deks WHERE state = 'active' AND zone = ?`, scope).Scan(&id)
+	if errors.Is(err, sql.ErrNoRows) {
+		return "", nil
+	}
+	return id, err
+}
+
+func insertDEK(a *state.Apply, id, zone string, canary []byte, wraps []*clusterv1.DekWrap) error {
+	if id == "" || len(canary) == 0 || len(wraps) == 0 {
+		return fault.New(fault.Invalid, "bad-dek", "a data encryption key needs an id, a canary and a recipient")
+	}
+	now := a.Now.UnixMilli()
+	if _, err := a.Exec(`INSERT INTO deks (id, zone, state, canary, create_time) VALUES (?, ?, 'active', ?, ?)`, id, zone, canary, now); err != nil {
+		return err
+	}
+	for _, w := range wraps {
+		if w.Dek != id {
+			return fault.New(fault.Invalid, "bad-dek", "a wrap names another data encryption key")
+		}
+		if err := insertWrap(a, w); err != nil {
+			return err
+		}
+	}
+	a.Touch(state.Created, dekName(id))
+	return nil
+}
+
+func dekName(id string) string { return DEKs + id }
+
+func insertWrap(a *state.Apply, w *clusterv1.DekWrap) error {
+	_, err := a.Exec(`INSERT OR REPLACE INTO dek_wraps (dek, recipient, recipient_public, wrapped, create_time) VALUES (?, ?, ?, ?, ?)`,
+		w.Dek, w.Recipient, w.RecipientPublic, w.Wrapped, a.Now.UnixMilli())
+	return err
+}
+
+func initialise(a *state.Apply, c *clusterv1.InitialiseKeyring) (*clusterv1.Empty, error) {
+	id, err := activeDEK(a, c.Zone)
+	if err != nil {
+		return nil, err
+	}
+	if id != "" {
+		return nil, fault.New(fault.Conflict, "keyring-initialised", "the keyring has a data encryption key").Do("join this controller to the system instead of making a new one")
+	}
+	return &clusterv1.Empty{}, insertDEK(a, c.Dek, c.Zone, c.Canary, c.Wraps)
+}
+
+func wrapDeks(a *state.Apply, c *clusterv1.WrapDeks) (*clusterv1.Empty, error) {
+	for _, w := range c.Wraps {
+		var n int
+		if err := a.QueryRow(`SELECT count(*) FROM deks WHERE id = ?`, w.Dek).Scan(&n); err != nil {
+			return nil, err
+		}
+		if n == 0 {
+			return nil, fault.New(fault.Stale, "dek-rotated", "there is no data encryption key %.64q", w.Dek).Do("try again")
+		}
+		public, err := knownPublic(a, w.Recipient)
+		if err != nil {
+			return nil, err
+		}
+		if public != nil && !bytes.Equal(public, w.RecipientPublic) {
+			return nil, fault.New(fault.Refused, "kek-changed", "%s had another key encryption key before", w.Recipient).
+				Do("remove that controller first: it may be an impostor under its name")
+		}
+		if err := insertWrap(a, w); err != nil {
+			return nil, err
+		}
+		a.Touch(state.Signalled, resource.Controller(w.Recipient))
+	}
+	if !a.InForce(Protections) {
+		return &clusterv1.Empty{}, nil
+	}
+	return &clusterv1.Empty{}, completelyServed(a, c.Wraps)
+}
+
+// knownPublic is the public key that a recipient has; nil for a new one.
+func knownPublic(a *state.Apply, recipient string) (public []byte, err error) {
+	if a.InForce(Renewals) {
+		return wrappedTo(a, recipient)
+	}
+	err = a.QueryRow(`SELECT recipient_public FROM dek_wraps WHERE recipient = ? ORDER BY dek LIMIT 1`, recipient).Scan(&public)
+	if errors.Is(err, sql.ErrNoRows) {
+		return nil, nil
+	}
+	return public, err
+}
+
+// completelyServed refuses wraps that leave out an active key: it was made after the proposer looked.
+func completelyServed(a *state.Apply, wraps []*clusterv1.DekWrap) error {
+	active, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT id FROM deks WHERE state = 'active' ORDER BY id`)
+	if err != nil {
+		return err
+	}
+	for _, id := range active {
+		if !slices.ContainsFunc(wraps, func(w *clusterv1.DekWrap) bool { return w.Dek == id }) {
+			return fault.New(fault.Stale, "dek-rotated", "a data encryption key was made meanwhile").Do("try again")
+		}
+	}
+	return nil
+}
+
+func rotate(a *state.Apply, c *clusterv1.RotateDek) (*clusterv1.Empty, error) {
+	id, err := activeDEK(a, c.Zone)
+	if err != nil {
+		return nil, err
+	}
+	if id == "" || id != c.Previous {
+		return nil, fault.New(fault.Stale, "dek-rotated", "the active data encryption key is another than the proposer saw").Do("try again")
+	}
+	for _, w := range c.Wraps {
+		if w.Recipient == c.RemoveRecipient {
+			return nil, fault.New(fault.Invalid, "bad-recipient", "%s is removed and cannot get the new key", w.Recipient)
+		}
+	}
+	if c.RemoveRecipient != "" {
+		// The key of the system goes last: a removal that breaks off before is noticed by the wraps that are left.
+		if _, err := a.Exec(`DELETE FROM dek_wraps WHERE recipient = ? AND (? = '' OR dek IN (SELECT id FROM deks WHERE zone = ?))`, c.RemoveRecipient, c.Zone, c.Zone); err != nil {
+			return nil, err
+		}
+		if a.InForce(Renewals) {
+			if _, err := a.Exec(`DELETE FROM keks WHERE recipient = ?`, c.RemoveRecipient); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if err := everyoneServed(a, id, c.Wraps); err != nil {
+		return nil, err
+	}
+	if _, err := a.Exec(`UPDATE deks SET state = 'retired' WHERE id = ?`, id); err != nil {
+		return nil, err
+	}
+	a.Touch(state.Updated, dekName(id))
+	return &clusterv1.Empty{}, insertDEK(a, c.Dek, c.Zone, c.Canary, c.Wraps)
+}
+
+// everyoneServed refuses a rotation that would leave a present recipient without the new key: it was admitted, or its own key was replaced,
+// between the proposer's look and this entry.
+func everyoneServed(a *state.Apply, previous string, wraps []*clusterv1.DekWrap) error {
+	rows, err := a.Query(`SELECT recipient, recipient_public FROM dek_wraps WHERE dek = ? ORDER BY recipient`, previous)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	got := map[string][]byte{}
+	for _, w := range wraps {
+		got[w.Recipient] = w.RecipientPublic
+	}
+	for rows.Next() {
+		var r string
+		var public []byte
+		if err := rows.Scan(&r, &public); err != nil {
+			return err
+		}
+		if to, served := got[r]; !served || a.InForce(Renewals) && !bytes.Equal(to, public) {
+			return fault.New(fault.Stale, "dek-rotated", "%s would be left without the new data encryption key", r).Do("try again")
+		}
+	}
+	return rows.Err()
+}
+
+func resealKeys(a *state.Apply, c *clusterv1.ResealKeys) (*clusterv1.Empty, error) {
+	for _, k := range c.Keys {
+		if fits, err := sealsFor(a, k); err != nil {
+			return nil, err
+		} else if !fits {
+			return nil, fault.New(fault.Stale, "dek-rotated", "keys are put under the active data encryption key only").Do("try again")
+		}
+		res, err := a.Exec(`UPDATE keys SET dek = ?, sealed = ?, revision = ? WHERE name = ? AND kind = 'software'`, k.Dek, k.Sealed, int64(a.Index), k.Name)
+		if err != nil {
+			return nil, err
+		}
+		if n, err := res.RowsAffected(); err != nil {
+			return nil, err
+		} else if n == 0 {
+			return nil, fault.New(fault.NotFound, "no-key", "there is no key %.200q", k.Name)
+		}
+		a.Touch(state.Updated, k.Name)
+	}
+	return &clusterv1.Empty{}, nil
+}
+
+// sealsFor says whether a key is sealed under a key that is active for it: that of its tenant, or of the system.
+func sealsFor(a *state.Apply, k *clusterv1.SealedKey) (bool, error) {
+	for _, scope := range []string{scopeOf(k.Name), ""} {
+		id, err := activeDEK(a, scope)
+		if err != nil || id != "" && id == k.Dek {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+func createKey(a *state.Apply, c *clusterv1.CreateKey) (*clusterv1.Empty, error) {
+	k := c.GetKey()
+	if c.Kind != kindSoftware || k.GetName() == "" || len(k.GetSealed()) == 0 {
+		return nil, fault.New(fault.Invalid, "bad-key", "a key needs a name, a known kind and sealed bytes")
+	}
+	if fits, err := sealsFor(a, k); err != nil {
+		return nil, err
+	} else if !fits {
+		return nil, fault.New(fault.Stale, "dek-rotated", "a key is sealed under the active data encryption key only").Do("try again")
+	}
+	return insertKey(a, keyRow{name: k.Name, tenant: c.Tenant, zone: c.Zone, kind: c.Kind, algorithm: c.Algorithm, public: c.Public, dek: k.Dek, sealed: k.Sealed})
+}
+
+// keyRow is a row of keys. sealed holds the key, or of a key that something else holds where to look for it.
+type keyRow struct {
+	name, tenant, zone, kind, algorithm string
+	public                              []byte
+	dek                                 string
+	sealed                              []byte
+}
+
+func insertKey(a *state.Apply, k keyRow) (*clusterv1.Empty, error) {
+	res, err := a.Exec(`INSERT INTO keys (name, tenant, zone, kind, algorithm, public, dek, sealed, create_time, revision)
+		VALUES (?,?,?,?,?,?,?,?,?,?) ON CONFLICT DO NOTHING`, k.name, k.tenant, k.zone, k.kind, k.algorithm, k.public, k.dek, k.sealed, a.Now.UnixMilli(), int64(a.Index))
+	if err != nil {
+		return nil, err
+	}
+	if n, err := res.RowsAffected(); err != nil {
+		return nil, err
+	} else if n == 0 {
+		return nil, fault.New(fault.Conflict, "key-exists", "there is a key %.200q", k.name).Do("a key's name is used once; take another")
+	}
+	a.Touch(state.Created, k.name)
+	return &clusterv1.Empty{}, nil
+}

@@ -1,0 +1,172 @@
+package keyring
+
+import (
+	"bytes"
+	"context"
+	"database/sql"
+	"errors"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring/pair"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// RotateKEKs asks controllers to replace their key encryption keys: all when there are no names.
+func (k *Keyring) RotateKEKs(ctx context.Context, names []string, actor, reason string) error {
+	if len(names) == 0 {
+		all, err := k.KEKStatuses(ctx)
+		if err != nil {
+			return err
+		}
+		for _, s := range all {
+			if s.Name != RecoveryRecipient {
+				names = append(names, s.Name)
+			}
+		}
+	}
+	return k.propose(ctx, state.Proposal{Command: &clusterv1.AskKekRotation{Controllers: names}, Actor: actor, Reason: reason})
+}
+
+// SetCustodians names those to whom controllers seal their keys from now on.
+func (k *Keyring) SetCustodians(ctx context.Context, c Custodians, actor, reason string) error {
+	if err := pair.CheckPublic(c.Public); err != nil {
+		return err
+	}
+	return k.propose(ctx, state.Proposal{Command: &clusterv1.SetCustodians{Set: c.Set, Need: uint32(c.Need), Of: uint32(c.Of), Public: c.Public}, Actor: actor, Reason: reason})
+}
+
+// ReplaceRecovery gives the recovery share another key. The old share opens nothing of this state afterwards.
+func (k *Keyring) ReplaceRecovery(ctx context.Context, public []byte, actor, reason string) error {
+	if !k.Unsealed() {
+		return sealed()
+	}
+	if err := pair.CheckPublic(public); err != nil {
+		return err
+	}
+	if err := k.propose(ctx, state.Proposal{Command: &clusterv1.ReplaceRecoveryKey{Public: public}, Actor: actor, Reason: reason}); err != nil {
+		return err
+	}
+	return k.FinishRecovery(ctx, time.Time{})
+}
+
+// wish is what a recipient's key is to become.
+type wish struct {
+	asked         time.Time
+	next          []byte
+	actor, reason string
+	// publics are the keys to which data encryption keys are encrypted for it now.
+	publics [][]byte
+}
+
+func (k *Keyring) wishOf(ctx context.Context, recipient string) (w wish, err error) {
+	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		var asked int64
+		err := q.QueryRowContext(ctx, `SELECT asked_ms, next, asked_by, asked_reason FROM keks WHERE recipient = ?`, recipient).Scan(&asked, &w.next, &w.actor, &w.reason)
+		if err != nil && !errors.Is(err, sql.ErrNoRows) {
+			return err
+		}
+		w.asked = state.Time(asked)
+		w.publics, err = state.Collect(ctx, q, func(row state.Scanner) (b []byte, err error) { return b, row.Scan(&b) },
+			`SELECT DISTINCT recipient_public FROM dek_wraps WHERE recipient = ? ORDER BY recipient_public`, recipient)
+		return err
+	})
+	return w, err
+}
+
+// FinishRecovery encrypts what is left to a recovery share that was replaced before a time; zero: whenever.
+func (k *Keyring) FinishRecovery(ctx context.Context, before time.Time) error {
+	w, err := k.wishOf(ctx, RecoveryRecipient)
+	if err != nil || w.asked.IsZero() || !before.IsZero() && w.asked.After(before) {
+		return err
+	}
+	if err := k.rewrap(ctx, RecoveryRecipient, nil, w.next, w); !fault.HasReason(err, "no-rotation") { // another controller was faster
+		return err
+	}
+	return nil
+}
+
+// RenewKEK replaces the key pair of this controller if that was requested. Killed at any point, it goes on at the next call.
+//
+// The old pair stays until the state of this very controller has nothing that is encrypted to it: should all others be lost at that moment, it
+// still opens its keys. A new pair is never thrown away, because a command that encrypts to it may still be on its way.
+func (k *Keyring) RenewKEK(ctx context.Context) error {
+	if !k.Unsealed() {
+		return nil
+	}
+	w, err := k.wishOf(ctx, k.recipient)
+	if err != nil {
+		return err
+	}
+	next := k.kek.Next()
+	if !w.asked.IsZero() && !w.only(next) {
+		if next, err = k.kek.Renew(); err != nil {
+			return err
+		}
+		if err := k.rewrap(ctx, k.recipient, k.kek.Public(), next, w); err != nil {
+			return err
+		}
+		if w, err = k.wishOf(ctx, k.recipient); err != nil {
+			return err
+		}
+	}
+	if next != nil && w.only(next) {
+		return k.kek.Promote()
+	}
+	return nil
+}
+
+// only says whether every data encryption key is encrypted to this key.
+func (w wish) only(public []byte) bool {
+	return len(w.publics) == 1 && bytes.Equal(w.publics[0], public)
+}
+
+// rewrapAtOnce bounds the data encryption keys of one command.
+const rewrapAtOnce = 100
+
+func (k *Keyring) rewrap(ctx context.Context, recipient string, previous, next []byte, w wish) error {
+	for {
+		if err := k.Unseal(ctx); err != nil { // data encryption keys that others made since
+			return err
+		}
+		var ids []string
+		err := k.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
+			// The system's goes first: it says which key the recipient has.
+			ids, err = state.Collect(ctx, q, state.Text, `SELECT w.dek FROM dek_wraps w JOIN deks d ON d.id = w.dek WHERE w.recipient = ? AND w.recipient_public <> ?
+				ORDER BY d.zone = '' AND d.state = 'active' DESC, w.dek LIMIT ?`, recipient, next, rewrapAtOnce)
+			return err
+		})
+		if err != nil || len(ids) == 0 {
+			return err
+		}
+		cmd := &clusterv1.RewrapDeks{Recipient: recipient, Previous: previous}
+		if cmd.Wraps, err = k.wrapSome(ids, recipient, next); err != nil {
+			return err
+		}
+		r, err := state.Reply[*clusterv1.RewrapDeksReply](ctx, k.log, state.Proposal{Command: cmd, Actor: w.actor, Reason: w.reason})
+		if fault.HasReason(err, "dek-rotated") {
+			continue
+		}
+		if err != nil || r.Left == 0 {
+			return err
+		}
+	}
+}
+
+func (k *Keyring) wrapSome(ids []string, recipient string, public []byte) (out []*clusterv1.DekWrap, err error) {
+	k.mu.RLock()
+	defer k.mu.RUnlock()
+	for _, id := range ids {
+		d, ok := k.deks[id]
+		if !ok {
+			return nil, unsealable("data encryption key " + id)
+		}
+		w, err := wrap(id, d.raw, recipient, public)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, w)
+	}
+	return out, nil
+}

@@ -1,0 +1,95 @@
+package shamir
+
+import (
+	"sync"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// GatherFor is how long shares are kept, from the first one on.
+const GatherFor = 15 * time.Minute
+
+// Gathering keeps the shares that custodians have handed in until there are enough, or GatherFor is over. Each person hands in one. The zero
+// value is ready to use.
+type Gathering struct {
+	mu    sync.Mutex
+	began time.Time
+	given []given
+}
+
+type given struct {
+	actor string
+	share Share
+}
+
+// expire forgets what has expired. The caller holds the lock.
+func (g *Gathering) expire(now time.Time) {
+	if now.Sub(g.began) > GatherFor {
+		g.given = nil
+	}
+}
+
+// Have is how many shares are kept now.
+func (g *Gathering) Have(now time.Time) int {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.expire(now)
+	return len(g.given)
+}
+
+// Check says whether Add would take a share.
+func (g *Gathering) Check(now time.Time, actor string, one Share) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.check(now, actor, one)
+}
+
+func (g *Gathering) check(now time.Time, actor string, one Share) error {
+	g.expire(now)
+	for _, other := range g.given {
+		if other.share.Set() != one.Set() {
+			return fault.New(fault.Conflict, "other-share", "this share belongs to another secret than the %d that were handed in", len(g.given)).
+				Do("use shares that were made together, or wait %s", GatherFor)
+		}
+		if other.share.Number == one.Number && other.actor == actor {
+			return fault.New(fault.Conflict, "share-used", "you have handed in share %d already, and it counts", one.Number).Do("another custodian must log in and hand in his own")
+		}
+		if other.share.Number == one.Number {
+			return fault.New(fault.Conflict, "share-used", "share %d was handed in already", one.Number).Do("each custodian hands in his own share")
+		}
+	}
+	for _, other := range g.given {
+		if other.actor == actor {
+			return fault.New(fault.Refused, "one-custodian", "you have handed in a share already").Do("another custodian must log in and hand in his own")
+		}
+	}
+	return nil
+}
+
+// Add takes the share of a person. When it completes them, it gives the secret and forgets the shares; secret is nil before.
+func (g *Gathering) Add(now time.Time, actor string, one Share) (have int, secret []byte, err error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if err := g.check(now, actor, one); err != nil {
+		return 0, nil, err
+	}
+	if len(g.given) == 0 {
+		g.began = now
+	}
+	g.given = append(g.given, given{actor, one})
+	have = len(g.given)
+	if have < one.Need {
+		return have, nil, nil
+	}
+	var all []Share
+	for _, s := range g.given {
+		all = append(all, s.share)
+	}
+	g.given = nil
+	secret, err = Join(all)
+	for _, s := range all {
+		clear(s.Value)
+	}
+	return have, secret, err
+}

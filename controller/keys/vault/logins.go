@@ -1,0 +1,170 @@
+package vault
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/vault/api"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Lease is a user of a Cassandra cluster that the database engine lends.
+type Lease struct {
+	// ID is Vault's. Empty for a static role, whose password Vault replaces when Lasts is over.
+	ID string
+	// Username and Password are empty where a lease was extended.
+	Username string
+	Password keyring.Secret
+	// Lasts counts from now.
+	Lasts time.Duration
+}
+
+const (
+	// loginsAtOnce is how many logins of one role this controller has Vault make at a time. Vault's plugin makes one after the other for all
+	// controllers, and each must be made within the time limit of its call.
+	loginsAtOnce = 1
+	// loginWait is how long a caller waits for its turn.
+	loginWait = 10 * time.Second
+	// loginPause is when a caller that had no turn may come again.
+	loginPause = 15 * time.Second
+)
+
+// loginRole is the role that gives a cluster its logins.
+type loginRole struct {
+	path  string
+	turns chan struct{}
+}
+
+func loginRoles(all []CassandraLogin) map[string]loginRole {
+	out := map[string]loginRole{}
+	for _, l := range all {
+		out[l.Cluster] = loginRole{l.Role, make(chan struct{}, loginsAtOnce)}
+	}
+	return out
+}
+
+// gave says whether a lease is of this role. A caller can so neither extend nor end what belongs to another cluster.
+func (r loginRole) gave(lease string) bool {
+	id, ok := strings.CutPrefix(lease, r.path+"/")
+	return ok && id != "" && !strings.Contains(id, "/") && !unclean(id)
+}
+
+// LeaseLogin gives a login of a cluster, named in full. The lease that is held is extended where Vault extends it; otherwise there is a new login.
+func (c *Client) LeaseLogin(ctx context.Context, cluster, held string) (Lease, error) {
+	r, err := c.loginRole(cluster)
+	if err != nil {
+		return Lease{}, err
+	}
+	if r.gave(held) {
+		s, err := c.run(ctx, write("sys/leases/renew/"+held, nil))
+		if err == nil && s != nil && s.LeaseID == held {
+			return Lease{ID: held, Lasts: seconds(s.LeaseDuration)}, nil
+		}
+		if f := fault.From(err); f != nil && down(f) {
+			return Lease{}, f
+		}
+		c.log.Info("a lease was not extended; a new login takes its place", "cluster", cluster, "error", err)
+	}
+	return c.newLogin(ctx, r)
+}
+
+// ReturnLogin ends a lease of a cluster. Vault removes the user from Cassandra, and tries again by itself while it cannot.
+func (c *Client) ReturnLogin(ctx context.Context, cluster, lease string) error {
+	r, err := c.loginRole(cluster)
+	if err != nil {
+		return err
+	}
+	if !r.gave(lease) {
+		return fault.New(fault.Refused, "not-your-lease", "this lease is not of the role that gives cluster %s its logins", resource.Short(cluster)).
+			Do("nothing: Vault ends the lease when its time is over")
+	}
+	_, err = c.run(ctx, write("sys/leases/revoke/"+lease, nil))
+	return err
+}
+
+func (c *Client) loginRole(cluster string) (loginRole, error) {
+	r, ok := c.logins[cluster]
+	if !ok {
+		return r, NoLoginRole(cluster)
+	}
+	return r, nil
+}
+
+// NoLoginRole is the fault of a controller that has no logins for a cluster.
+func NoLoginRole(cluster string) error {
+	return fault.New(fault.NotFound, "no-login-role", "this controller has no role in Vault that gives logins to cluster %s", resource.Short(cluster)).
+		Do("add the cluster to vault.cassandra_logins in controller.yaml of each controller, and restart the controller")
+}
+
+// newLogin has Vault make a user. It goes on when the caller gives up, because only the answer names the lease by which the user can be removed.
+func (c *Client) newLogin(caller context.Context, r loginRole) (Lease, error) {
+	t := c.clock.NewTimer(loginWait)
+	defer t.Stop()
+	select {
+	case r.turns <- struct{}{}:
+		defer func() { <-r.turns }()
+	case <-t.Chan():
+		return Lease{}, fault.New(fault.Exhausted, "too-many-logins", "too many agents ask Vault for a login at once").Do("nothing: the agent asks again").After(loginPause)
+	case <-caller.Done():
+		return Lease{}, explain(caller.Err(), "read "+r.path)
+	}
+	ctx := context.WithoutCancel(caller)
+	s, err := c.run(ctx, r.ask()) // a repeat may leave a login that nobody has; it ends by its time
+	if err != nil {
+		return Lease{}, err
+	}
+	l, err := loginOf(s, r.path)
+	if gone := caller.Err(); gone != nil || err != nil {
+		if s != nil && s.LeaseID != "" {
+			_, _ = c.run(ctx, write("sys/leases/revoke/"+s.LeaseID, nil)) // else it ends by its time
+		}
+		if err == nil {
+			err = explain(gone, "read "+r.path)
+		}
+		return Lease{}, err
+	}
+	return l, nil
+}
+
+// ask reads new credentials. Vault answers when Cassandra has: no answer in time is told as a failure of the engine, because a slow cluster must not
+// open the breaker for all that needs Vault.
+func (r loginRole) ask() call {
+	c := read(r.path)
+	do := c.do
+	c.do = func(ctx context.Context, v conn) (*api.Secret, error) {
+		s, err := do(ctx, v)
+		var late net.Error
+		var dial *net.OpError
+		if errors.As(err, &late) && late.Timeout() && !(errors.As(err, &dial) && dial.Op == "dial") {
+			err = fault.New(fault.Unavailable, Failing, "Vault made no login at %s in time", r.path).
+				Do("check that Cassandra answers Vault: `vault read %s`; if it is only slow, raise vault.timeout in controller.yaml", r.path)
+		}
+		return s, err
+	}
+	return c
+}
+
+func loginOf(s *api.Secret, path string) (Lease, error) {
+	if s == nil {
+		return Lease{}, nothing(path)
+	}
+	l := Lease{ID: s.LeaseID, Username: text(s, "username"), Password: keyring.NewSecret([]byte(text(s, "password"))), Lasts: seconds(s.LeaseDuration)}
+	if l.ID == "" {
+		ttl, _ := strconv.Atoi(text(s, "ttl"))
+		l.Lasts = seconds(max(ttl, 0))
+	}
+	if l.Username == "" || l.Password.Len() == 0 {
+		return Lease{}, fault.New(fault.Invalid, Rejected, "%s in Vault gave no user name and password", path).
+			Do("use a role of the database engine with credential_type=password in vault.cassandra_logins")
+	}
+	return l, nil
+}
+
+func seconds(n int) time.Duration { return time.Duration(n) * time.Second }

@@ -1,0 +1,186 @@
+package vaultapi
+
+import (
+	"cmp"
+	"context"
+	"crypto"
+	"crypto/sha512"
+	"log/slog"
+	"strings"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/keys/vault"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Local is one controller's use of Vault.
+type Local struct {
+	Controller string
+	// Client is nil if the controller has no Vault.
+	Client *vault.Client
+	// SealKey is the name of the transit key that seals KEK; empty if Vault is not one of its seals.
+	SealKey     string
+	KEK         *keyring.KEK
+	Keyring     *keyring.Keyring
+	Authorities *authority.Authorities
+	Logger      *slog.Logger
+}
+
+func noVault(controller string) error {
+	return fault.New(fault.NotFound, "no-vault", "the controller %s has no Vault", controller).Do("set vault.address in its controller.yaml")
+}
+
+// describe gives the message and the remedy of an error, short enough for the protocol. Both are empty for nil.
+func describe(err error) (problem, remedy string) {
+	f := fault.From(err)
+	if f == nil {
+		return "", ""
+	}
+	cut := func(s string) string { return strings.ToValidUTF8(s[:min(len(s), 2048)], "") }
+	return cut(f.Error()), cut(f.Remedy)
+}
+
+func (l *Local) status() *clusterv1.VaultStatusResponse {
+	if l.Client == nil {
+		return &clusterv1.VaultStatusResponse{}
+	}
+	s := l.Client.Status()
+	out := &clusterv1.VaultStatusResponse{Address: s.Address, LoginMethod: s.LoginMethod, State: string(s.State), Since: timestamppb.New(s.Since)}
+	if s.Problem != nil {
+		out.Problem, out.Remedy = describe(s.Problem)
+	}
+	if !s.TokenExpires.IsZero() {
+		out.TokenExpires = timestamppb.New(s.TokenExpires)
+	}
+	return out
+}
+
+// test tries what the controller needs now and after a restart: its login, its seal, and the keys of the active issuers.
+func (l *Local) test(ctx context.Context, r *clusterv1.VaultTestRequest) (*clusterv1.VaultTestResponse, error) {
+	if l.Client == nil {
+		return nil, noVault(l.Controller)
+	}
+	out := &clusterv1.VaultTestResponse{}
+	report := func(check, subject string, err error) {
+		problem, remedy := describe(err)
+		out.Checks = append(out.Checks, &clusterv1.VaultCheck{Check: check, Subject: subject, Problem: problem, Remedy: remedy})
+	}
+	err := l.Client.Test(ctx, r.GetRetryLogin())
+	if report("login", l.Client.Status().LoginMethod, err); err != nil {
+		return out, nil
+	}
+	if sealed, aad := l.KEK.CopyBy(string(keyring.Vault)); l.SealKey != "" && sealed != nil {
+		sealer := l.Client.Sealer(l.SealKey)
+		_, err := sealer.Rewrap(sealed, aad) // needs both permissions; the result is not kept
+		report("seal", sealer.Path(), err)
+	}
+	keys, err := l.Keyring.VaultKeys(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, key := range keys {
+		name, _, _ := strings.Cut(key.Name, "/keys/")
+		issuer, err := l.Authorities.Issuer(ctx, name)
+		switch {
+		case fault.Is(err, fault.NotFound):
+		case err != nil:
+			return nil, err
+		case issuer.State != authority.Active || !strings.HasPrefix(key.Name, issuer.Key):
+		case len(key.Ciphertext) == 0:
+			report("sign", issuer.Name, l.testSignature(ctx, key.Name))
+		default:
+			plain, err := l.Client.KeySealer().Open(key.Ciphertext, key.SPKI)
+			plain.Zero()
+			report("decrypt", issuer.Name, err)
+		}
+	}
+	return out, nil
+}
+
+// testSignature signs a fixed text that is no certificate. The keyring verifies the signature.
+func (l *Local) testSignature(ctx context.Context, key string) error {
+	signer, err := l.Keyring.Signer(ctx, key)
+	if err != nil {
+		return err
+	}
+	digest := sha512.Sum384([]byte("csm vault test"))
+	_, err = keyring.Prompt(ctx, signer).Sign(nil, digest[:], crypto.SHA384)
+	return err
+}
+
+// reseal encrypts the key-encryption key with the newest version of its transit key.
+func (l *Local) reseal(r *clusterv1.VaultResealRequest) (*clusterv1.VaultResealResponse, error) {
+	if l.SealKey == "" {
+		return &clusterv1.VaultResealResponse{}, nil
+	}
+	version := func() uint32 {
+		sealed, _ := l.KEK.CopyBy(string(keyring.Vault))
+		return uint32(vault.KeyVersion(sealed))
+	}
+	out := &clusterv1.VaultResealResponse{Key: l.Client.Sealer(l.SealKey).Path(), PreviousVersion: version()}
+	if !r.GetDryRun() {
+		if err := l.KEK.Rewrap(); err != nil {
+			return nil, err
+		}
+		l.Logger.Info("rewrapped the key-encryption key", "key", out.Key, "version", version(), "actor", r.GetActor())
+	}
+	out.Version = version()
+	return out, nil
+}
+
+// rewrapKeys encrypts the post-quantum keys in the state with the newest version of their transit key.
+func (l *Local) rewrapKeys(ctx context.Context, tenant, actor, reason string, dryRun bool) ([]Rewrapped, error) {
+	keys, err := l.Keyring.VaultKeys(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var out []Rewrapped
+	for _, key := range keys {
+		if len(key.Ciphertext) == 0 || tenant != "" && resource.Segment(key.Name, "tenants") != tenant {
+			continue
+		}
+		if l.Client == nil {
+			return nil, noVault(l.Controller)
+		}
+		version := vault.KeyVersion(key.Ciphertext)
+		item := Rewrapped{Name: key.Name, TransitKey: l.Client.KeySealer().Path(), PreviousVersion: version, Version: version}
+		if !dryRun {
+			item.Version, err = l.rewrapKey(ctx, key, actor, reason)
+			item.Problem, item.Remedy = describe(err)
+		}
+		out = append(out, item)
+	}
+	return out, nil
+}
+
+// rewrapKey returns the version that encrypts the key afterwards.
+func (l *Local) rewrapKey(ctx context.Context, key keyring.VaultKey, actor, reason string) (int, error) {
+	previous := vault.KeyVersion(key.Ciphertext)
+	ciphertext, err := l.Client.KeySealer().Rewrap(key.Ciphertext, key.SPKI)
+	if err != nil || vault.KeyVersion(ciphertext) == previous {
+		return previous, err
+	}
+	if err := l.Keyring.ReplaceCiphertext(ctx, key.Name, ciphertext, actor, reason); err != nil {
+		return previous, err
+	}
+	return vault.KeyVersion(ciphertext), nil
+}
+
+// RewrapKeys is the part of `csm key rotate` for the signing keys that Vault encrypts, of one tenant or of all. It returns how
+// many keys moved to a newer version, and the first problem.
+func (l *Local) RewrapKeys(ctx context.Context, tenant, actor, reason string) (moved int, problem string) {
+	items, err := l.rewrapKeys(ctx, tenant, actor, reason, false)
+	problem, _ = describe(err)
+	for _, item := range items {
+		if item.Version != item.PreviousVersion {
+			moved++
+		}
+		problem = cmp.Or(problem, item.Problem)
+	}
+	return moved, problem
+}

@@ -1,0 +1,108 @@
+package vaultapi
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Service answers other controllers. Local returns nil while this controller starts.
+type Service struct {
+	clusterv1.UnimplementedVaultServiceServer
+	Local func() *Local
+}
+
+func starting() error {
+	return fault.New(fault.Unavailable, "starting", "the controller is starting").Do("try again")
+}
+
+// VaultStatus reports the last known state.
+func (s Service) VaultStatus(context.Context, *clusterv1.VaultStatusRequest) (*clusterv1.VaultStatusResponse, error) {
+	if l := s.Local(); l != nil {
+		return l.status(), nil
+	}
+	return nil, starting()
+}
+
+// VaultTest tries the login, the seal and each key.
+func (s Service) VaultTest(ctx context.Context, r *clusterv1.VaultTestRequest) (*clusterv1.VaultTestResponse, error) {
+	if l := s.Local(); l != nil {
+		return l.test(ctx, r)
+	}
+	return nil, starting()
+}
+
+// VaultReseal rewraps the key-encryption key.
+func (s Service) VaultReseal(_ context.Context, r *clusterv1.VaultResealRequest) (*clusterv1.VaultResealResponse, error) {
+	if l := s.Local(); l != nil {
+		return l.reseal(r)
+	}
+	return nil, starting()
+}
+
+// self is this controller, called like another one.
+type self struct{ local *Local }
+
+func (s self) VaultStatus(context.Context, *clusterv1.VaultStatusRequest, ...grpc.CallOption) (*clusterv1.VaultStatusResponse, error) {
+	return s.local.status(), nil
+}
+
+func (s self) VaultTest(ctx context.Context, r *clusterv1.VaultTestRequest, _ ...grpc.CallOption) (*clusterv1.VaultTestResponse, error) {
+	return s.local.test(ctx, r)
+}
+
+func (s self) VaultReseal(_ context.Context, r *clusterv1.VaultResealRequest, _ ...grpc.CallOption) (*clusterv1.VaultResealResponse, error) {
+	return s.local.reseal(r)
+}
+
+func (d Deps) reach(ctx context.Context, controller string) (clusterv1.VaultServiceClient, error) {
+	if controller == d.Local.Controller {
+		return self{d.Local}, nil
+	}
+	conn, err := d.Members.Dial(ctx, controller)
+	if err != nil {
+		return nil, err
+	}
+	return clusterv1.NewVaultServiceClient(conn), nil
+}
+
+// controllers are the names of the approved controllers, sorted.
+func (d Deps) controllers(ctx context.Context) (names []string, err error) {
+	all, err := d.Members.Members(ctx)
+	for _, m := range slices.DeleteFunc(slices.Clone(all), func(m consensus.Member) bool { return !m.Trusted() }) {
+		names = append(names, m.Name)
+	}
+	slices.Sort(names)
+	return names, err
+}
+
+// askAll calls ask for all controllers at once, and returns the results in the order of their names.
+func askAll[T any](ctx context.Context, d Deps, ask func(ctx context.Context, controller string) T) ([]T, error) {
+	names, err := d.controllers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	out := make([]T, len(names))
+	var wg sync.WaitGroup
+	for i, name := range names {
+		wg.Go(func() { out[i] = ask(ctx, name) })
+	}
+	wg.Wait()
+	return out, nil
+}
+
+// unanswered explains the failure of a call to a controller.
+func unanswered(controller string, err error) error {
+	if status.Code(err) == codes.Unimplemented {
+		return fault.New(fault.Unavailable, "older-controller", "%s runs an older release", controller).Do("upgrade it, then try again")
+	}
+	return fault.FromGRPC(err)
+}

@@ -1,0 +1,28 @@
+// Package backupapi serves backups over REST.
+package backupapi
+
+import (
+	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+)
+
+// Deps are the packages behind the routes.
+type Deps struct {
+	Backups *backup.Backups
+}
+
+type api struct {
+	*rest.API
+	Deps
+}
+
+// Feature is what a controller runs of it.
+func Feature(d Deps) feature.Feature {
+	return feature.Feature{Routes: d.routes, Metrics: []feature.Metrics{d.metrics()}, Loops: []feature.Loop{{Name: "make backups", Run: d.Backups.Run}}}
+}
+
+func (d Deps) routes(a *rest.API) {
+	s := &api{a, d}
+	s.backups()
+}

@@ -1,0 +1,127 @@
+// Package backupcli is `csm backup`.
+package backupcli
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+type backupView struct {
+	Name, State, Controller, Location, Version, Problem, SHA256, ETag string
+	Index, Revision                                                   uint64
+	Size                                                              int64
+	Scheduled                                                         bool
+	CreateTime, VerifyTime                                            time.Time
+}
+
+// Command is the noun backup.
+func Command(a *cli.App) *cobra.Command {
+	return cli.Group("backup", "Encrypted backups of the system's state", create(a), list(a), verify(a), restore(a))
+}
+
+func names(a *cli.App, cmd *cobra.Command) []string {
+	return a.Offered(cmd, func(*cli.Session) string { return "system/backups" }, resource.Last)
+}
+
+func table(s *cli.Session, items []backupView) *ui.Table {
+	t := &ui.Table{Columns: []ui.Column{{Name: "BACKUP"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "CREATED"}, {Name: "VERIFIED"}, {Name: "SIZE", Right: true}, {Name: "CONTROLLER"},
+		{Name: "PROBLEM"}, {Name: "INDEX", Wide: true, Right: true}, {Name: "SHA256", Wide: true}, {Name: "LOCATION", Wide: true}, {Name: "VERSION", Wide: true}}}
+	for _, b := range items {
+		verified := "never"
+		if !b.VerifyTime.IsZero() {
+			verified = s.Ago(b.VerifyTime)
+		}
+		t.Add(resource.Last(b.Name), b.State, s.Ago(b.CreateTime), verified, bytesOf(b.Size), b.Controller, b.Problem, fmt.Sprint(b.Index), b.SHA256, b.Location, b.Version)
+	}
+	return t
+}
+
+func bytesOf(n int64) string {
+	switch {
+	case n >= 1<<30:
+		return fmt.Sprintf("%.1f GiB", float64(n)/(1<<30))
+	case n >= 1<<20:
+		return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20))
+	}
+	return fmt.Sprintf("%d KiB", (n+1023)/1024)
+}
+
+func list(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "list", Short: "List backups, newest first", Args: cobra.NoArgs, Example: "  csm backup list\n  csm backup list -o wide"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		items, raws, doc, err := cli.List[backupView](s, "system/backups", nil, 0)
+		if err != nil {
+			return err
+		}
+		slices.Reverse(items) // the id begins with the time
+		slices.Reverse(raws)
+		return s.Print(ui.View{Object: doc, Items: raws, Table: table(s, items)})
+	})
+}
+
+func create(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "create", Short: "Create a backup on the controller that answers, and verify it", Args: cobra.NoArgs,
+		Long: "The controller copies the current state, encrypts it to every controller and to the recovery share, and writes it into the folder of\n" +
+			"backup.to. Then it decrypts the backup and restores it as a test. With --wait the command returns after that.",
+		Example: "  csm backup create --wait --timeout 10m\n  csm backup create --server https://csm2.example:9640"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		ans, err := s.Post("system/backups", map[string]any{"reason": s.Reason})
+		if err != nil || s.DryRun {
+			return err
+		}
+		var b backupView
+		if err := cli.Decode(ans.Body, &b); err != nil {
+			return err
+		}
+		return follow(s, ans.Body, b, time.Time{})
+	})
+}
+
+func verify(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "verify BACKUP", Short: "Verify a backup: decrypt it and restore it as a test", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return names(a, cmd) }),
+		Long:    "The controller that answers must be able to read the file. No recovery share is needed: each controller can open the backups of its system.",
+		Example: "  csm backup verify 20261122t043000z-1842 --wait"}
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		ans, err := s.Post(resource.Backup(resource.Last(args[0]))+":verify", map[string]any{})
+		if err != nil {
+			return err
+		}
+		var b backupView
+		if err := cli.Decode(ans.Body, &b); err != nil {
+			return err
+		}
+		return follow(s, ans.Body, b, b.VerifyTime)
+	})
+}
+
+// follow prints a backup; with --wait it first waits until it is verified after the time since, or failed.
+func follow(s *cli.Session, raw json.RawMessage, b backupView, since time.Time) error {
+	was := b.Revision
+	for s.Wait && !s.DryRun {
+		if b.State == "failed" || b.Revision > was && b.Problem != "" {
+			return fault.New(fault.Internal, "backup-failed", "%s: %s", resource.Last(b.Name), b.Problem).Do("the log of %s says more; earlier backups are untouched", b.Controller)
+		}
+		if b.State == "ready" && b.VerifyTime.After(since) {
+			break
+		}
+		select {
+		case <-s.Cmd.Context().Done():
+			return s.Cmd.Context().Err()
+		case <-time.After(500 * time.Millisecond):
+		}
+		var err error
+		if b, raw, err = cli.Read[backupView](s, b.Name, nil); err != nil {
+			return err
+		}
+	}
+	return s.Print(ui.View{Object: raw, Table: table(s, []backupView{b})})
+}

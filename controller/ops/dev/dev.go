@@ -1,0 +1,211 @@
+// Package dev is `csm-controller dev`: one real controller on loopback, with everything that a trial needs.
+//
+// It owns one folder and one context of csm. It refuses a folder that it did not create, and never changes another context.
+// Every step checks what exists, so the command can be interrupted and repeated.
+package dev
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/controller/server"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+const (
+	adminName   = "admin"
+	clusterName = "dev"
+	nodeName    = "n1"
+	tokenTTL    = 24 * time.Hour
+	// electionWait bounds the wait for the controller to elect itself.
+	electionWait = time.Minute
+)
+
+// Command is `csm-controller dev`.
+func Command() *cobra.Command {
+	var dir string
+	var port int
+	c := &cobra.Command{Use: "dev", Short: "Run a trial controller on this machine, and print the next commands", Args: cobra.NoArgs,
+		Long: "dev starts one controller on 127.0.0.1 with a root CA, an administrator, the cluster dev and a context for csm.\n" +
+			"It runs until Ctrl-C and continues from its folder at the next start. It is for a Cassandra on the same machine.\n" +
+			"Do not use it in production: the folder holds the CA and the key that opens it, and there is no backup.",
+		Example: "  csm-controller dev\n  csm-controller dev --dir ./trial --port 19640",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if cmd.Flags().Changed("config") {
+				return fault.New(fault.Invalid, "usage", "dev writes its own configuration").Do("choose its folder with --dir")
+			}
+			f, err := chooseFolder(dir, ui.Of(cmd).Env)
+			if err != nil {
+				return err
+			}
+			return run(cmd, f, port)
+		}}
+	c.Flags().StringVar(&dir, "dir", "", "folder for the controller's state (default ~/.local/state/csm/dev)")
+	c.Flags().IntVar(&port, "port", 0, "first of five ports (default: 9640, or the next free block)")
+	return c
+}
+
+func run(cmd *cobra.Command, f folder, port int) error {
+	g := ui.Of(cmd)
+	quiet, err := ui.Log{Level: "error", Format: "text"}.Logger(g.Err)
+	if err != nil {
+		return err
+	}
+	cfg, err := f.open(cmd.Context(), port, quiet)
+	if err != nil {
+		return err
+	}
+	if f.inUse(cmd.Context()) {
+		g.Say("the controller in %s is already running", f)
+		return announce(cmd, f, cfg)
+	}
+	log, err := cfg.Log.Logger(g.Err)
+	if err != nil {
+		return err
+	}
+	ctx, stop := context.WithCancel(cmd.Context())
+	defer stop()
+	ready, ended := make(chan struct{}), make(chan error, 1)
+	go func() { ended <- server.Run(ctx, cfg, log, func() { close(ready) }) }()
+	select {
+	case err = <-ended:
+	case <-ready:
+		if err = announce(cmd, f, cfg); err != nil {
+			stop()
+			<-ended
+			break
+		}
+		g.Say("The controller runs in this terminal. Ctrl-C stops it, and the same command starts it again.")
+		err = <-ended
+	}
+	if cmd.Context().Err() != nil {
+		return nil
+	}
+	return err
+}
+
+// trial is what the command prints.
+type trial struct {
+	Folder  string `json:"folder"`
+	Server  string `json:"server"`
+	Pin     string `json:"pin"`
+	Context string `json:"context"`
+	// Join has a new token only until the node has joined.
+	Join  string `json:"joinCommand"`
+	Adopt string `json:"adoptCommand"`
+}
+
+// announce prepares the cluster and the context, and prints the next commands.
+func announce(cmd *cobra.Command, f folder, cfg server.Config) error {
+	ctx, cancel := context.WithTimeout(cmd.Context(), electionWait)
+	defer cancel()
+	s, err := login(cmd, f, cfg)
+	for renewed := false; err != nil; s, err = login(cmd, f, cfg) {
+		if fault.Is(err, fault.Unauthenticated) && !renewed { // the certificate expired while the trial rested
+			_ = os.Remove(f.adminFile()) // AddAdmin refuses the file if it is still there
+			_, err = server.AddAdmin(ctx, cfg, adminName, "", f.adminFile())
+			renewed = err == nil
+		}
+		if err != nil && (!fault.Is(err, fault.Unavailable) || cli.Pause(ctx, 100*time.Millisecond) != nil) {
+			return err
+		}
+	}
+	token, err := invite(s)
+	if err != nil {
+		return err
+	}
+	name, isDefault, err := cli.SaveContext(s.Env, s.Target)
+	if err != nil {
+		return err
+	}
+	t := trial{Folder: string(f), Server: s.Target.Servers[0], Pin: s.Target.CAPin, Context: name}
+	join := cli.AgentJoin{Program: sibling("csm-agent"), Controllers: []string{cfg.Listen.Agents}, Pin: t.Pin, Cluster: clusterName,
+		Node: nodeName, Mode: "manage", Token: token}
+	if t.Join = join.String(); token == "" {
+		t.Join = cli.ShellWords(join.Program, "join", "--start")
+	}
+	if t.Adopt = cli.ShellWords(sibling("csm"), "cluster", "adopt", clusterName); !isDefault {
+		t.Adopt += " --context " + name
+	}
+	return s.Print(ui.View{Object: t, Text: t.text(token != ""), Name: func(any) string { return name }})
+}
+
+// login returns a session once the controller serves consistent reads.
+func login(cmd *cobra.Command, f folder, cfg server.Config) (*cli.Session, error) {
+	pin, err := f.pin()
+	if err != nil {
+		return nil, err
+	}
+	s, err := cli.Connect(cmd, cli.Context{Name: clusterName, Servers: []string{"https://" + cfg.Listen.API}, CAPin: pin,
+		Tenant: resource.DefaultTenant, Cluster: clusterName, Auth: cli.Auth{Cert: f.adminFile(), Key: f.adminFile()}})
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := s.Global.Context(cmd.Context())
+	defer cancel()
+	_, _, err = cli.ReadIn[struct{}](ctx, s, s.TenantName()+"/clusters", nil)
+	return s, err
+}
+
+// invite creates the cluster and a token for its node. The token is empty if the node has joined.
+func invite(s *cli.Session) (token string, err error) {
+	cluster := resource.Cluster(resource.DefaultTenant, clusterName)
+	if _, err = s.Get(cluster, nil); fault.Is(err, fault.NotFound) {
+		_, err = s.Post(s.TenantName()+"/clusters", map[string]any{"id": clusterName, "authority": "root"})
+	}
+	if err != nil {
+		return "", err
+	}
+	request := map[string]any{"node": nodeName, "ttl": tokenTTL.String()}
+	switch n, _, err := cli.Read[view.Node](s, cluster+"/nodes/"+nodeName, nil); {
+	case fault.Is(err, fault.NotFound):
+		// These are the names of Apache's cassandra.yaml. `csm cluster adopt` adds those that the node really has.
+		request["dns"], request["ips"] = []string{"localhost"}, []string{"127.0.0.1"}
+	case err != nil || n.Incarnation > 0:
+		return "", err
+	}
+	answer, err := s.Post(cluster+"/joinTokens", request)
+	if err != nil {
+		return "", err
+	}
+	var t struct{ Token string }
+	err = cli.Decode(answer.Body, &t)
+	return t.Token, err
+}
+
+func (t trial) text(first bool) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "Trial controller at %s, not for production.\n  state:    %s\n  context:  %s\n\n", t.Server, t.Folder, t.Context)
+	if first {
+		b.WriteString("Next, in a second terminal, as the user of Cassandra or with sudo.\n" +
+			"--mode manage lets the agent write stores. It leaves existing ones alone until you confirm the plan.\n")
+	} else {
+		b.WriteString("The node has joined. If its agent is not running, start it as you did before:\n")
+	}
+	fmt.Fprintf(&b, "\n  %s\n\nThen, in a third terminal:\n\n  %s\n\n", t.Join, t.Adopt)
+	return b.String()
+}
+
+// sibling returns how to call another program of CSM. The path is absolute unless both the shell and sudo find the name.
+func sibling(name string) string {
+	self, err := os.Executable()
+	if err != nil {
+		return name
+	}
+	path := filepath.Join(filepath.Dir(self), name)
+	if _, err := exec.LookPath(path); err != nil || filepath.Dir(path) == "/usr/bin" {
+		return name
+	}
+	return path
+}

@@ -1,0 +1,122 @@
+package systemapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/ops/upgrade"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/cli"
+)
+
+// Schema tells what changes of the schema bring and cost; *state.Store is one.
+type Schema interface {
+	Opens(numbers []int) []string
+	Copies(ctx context.Context, numbers []int) ([]state.TableCopy, error)
+}
+
+// longUpgrade is how long an upgrade may stand still before it is a warning: until then the way back is worth more.
+const longUpgrade = 7 * 24 * time.Hour
+
+// upgradeConditions tell how far an upgrade is. Pure.
+func upgradeConditions(u consensus.Upgrade, now time.Time) []fleet.Condition {
+	c := fleet.Condition{Type: "upgrade-" + u.Phase, Severity: "info", Resource: upgrade.Name, Since: u.Since, Remedy: "csm upgrade plan"}
+	began := ""
+	if !u.Since.IsZero() {
+		began = ", since " + cli.Span(max(now.Sub(u.Since), 0))
+	}
+	missing := ""
+	if len(u.Behind) > 0 {
+		missing += "; " + strings.Join(u.Behind, ", ") + " run the old release"
+	}
+	if len(u.Silent) > 0 {
+		missing += "; " + strings.Join(u.Silent, ", ") + " do not answer"
+	}
+	switch u.Phase {
+	case consensus.UpgradeRolling:
+		c.Message = "an upgrade is under way" + began + missing
+	case consensus.UpgradeWaiting:
+		c.Message, c.Remedy = "the upgrade waits to be finalized"+began+": until then the old release can be installed again, and what is new stays closed",
+			"csm system finalize-upgrade --reason REASON --dry-run"
+	case consensus.UpgradeFinalizing:
+		c.Message = "the upgrade is being finalized: the schema of the state changes" + missing
+	default:
+		return nil
+	}
+	if !u.Since.IsZero() && now.Sub(u.Since) >= longUpgrade {
+		c.Severity = "warning"
+	}
+	return []fleet.Condition{c}
+}
+
+func (s *api) upgrade() {
+	tags := []string{"system"}
+	rest.Handle(s.API, huma.Operation{OperationID: "getUpgrade", Method: http.MethodGet, Path: "/v1/" + upgrade.Name, Tags: tags, Summary: "Get the plan of an upgrade, and how far it is"}, "upgrade:get",
+		func(ctx context.Context, in *struct {
+			rest.Read
+			Version string `query:"version" maxLength:"64" doc:"release to be installed, as in v1.2.3; default: the newest one that a controller runs"`
+		}) (*rest.Body[upgrade.UpgradePlan], error) {
+			u, err := s.Members.Upgrade(ctx)
+			if err != nil {
+				return nil, err
+			}
+			return s.planOf(ctx, u, in.Version)
+		})
+	rest.Handle(s.API, huma.Operation{OperationID: "finalizeUpgrade", Method: http.MethodPost, Path: "/v1/system:finalizeUpgrade", Tags: tags,
+		Summary:     "Open what the new release brings; the old one cannot be installed afterwards",
+		Description: "Refused while a controller runs the old release or does not answer. Once more it changes nothing. With validateOnly=true it answers what would open."}, "system:finalizeUpgrade",
+		func(ctx context.Context, in *struct {
+			rest.Created
+			Body struct {
+				Reason string `json:"reason" minLength:"1" maxLength:"1024"`
+			}
+		}) (*rest.Body[upgrade.UpgradePlan], error) {
+			u, err := s.Members.FinalizeUpgrade(ctx, rest.Actor(ctx), in.Body.Reason)
+			if err != nil && !errors.Is(err, state.ErrTried) {
+				return nil, err
+			}
+			return s.planOf(ctx, u, "")
+		})
+}
+
+// planOf makes the plan out of what this controller knows of the others.
+func (s *api) planOf(ctx context.Context, u consensus.Upgrade, version string) (*rest.Body[upgrade.UpgradePlan], error) {
+	st, err := s.Members.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	f := upgrade.Facts{Now: s.Clock.Now(), Version: version, Quorum: st.Quorum, Phase: u.Phase, Since: u.Since, Opens: s.Schema.Opens(u.Pending)}
+	for _, m := range st.Members {
+		if m.State == "pending" || m.State == "approved" {
+			continue // it joins, and runs what it was installed with
+		}
+		f.Controllers = append(f.Controllers, upgrade.Controller{Name: m.Name, Version: m.Version, Leader: m.Name == st.Leader, Voter: m.Voter, Reachable: m.Reachable,
+			Lag: m.Lag, Clock: m.ClockOffset, DiskFree: m.DiskFree, Behind: slices.Contains(u.Behind, m.Name)})
+	}
+	copies, err := s.Schema.Copies(ctx, u.Pending)
+	if err != nil {
+		return nil, fmt.Errorf("measure what is copied: %w", err)
+	}
+	for _, c := range copies {
+		f.Copies = append(f.Copies, upgrade.UpgradeCopy{Table: c.Table, Rows: c.Rows, Bytes: c.Bytes})
+	}
+	if s.Backups != nil {
+		if f.Backup, err = s.Backups.LastVerified(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if f.Agents, err = s.Fleet.AgentVersions(ctx); err != nil {
+		return nil, err
+	}
+	return &rest.Body[upgrade.UpgradePlan]{Body: upgrade.Make(f)}, nil
+}

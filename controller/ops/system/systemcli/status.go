@@ -1,0 +1,171 @@
+// Package systemcli is what csm does with the control plane: status, doctor, check, system, audit.
+package systemcli
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Status is the command status.
+func Status(a *cli.App) *cobra.Command {
+	var verify bool
+	c := &cobra.Command{Use: "status", Short: "Show the state of the system and its controllers", Args: cobra.NoArgs,
+		Long: "Shows quorum, leader, problems, what each region can do, and the lag, version, region and clock of each controller. Exit code 0 when the system is healthy, 10 when there are problems.\n" +
+			"With --verify every controller computes a checksum of its state, and csm compares them.",
+		Example: "  csm status\n  csm status --verify\n  csm status -o json | jq .problems"}
+	c.Flags().BoolVar(&verify, "verify", false, "compare the state of all controllers")
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		if verify {
+			return verifyStates(s)
+		}
+		st, raw, err := cli.Read[view.Status](s, "system", nil)
+		if err != nil {
+			return err
+		}
+		if err := printStatus(s, st, raw, addressWarnings(s, st)); err != nil {
+			return err
+		}
+		if st.State != "healthy" && st.State != "frozen" {
+			return fault.New(fault.Differs, "degraded", "")
+		}
+		return nil
+	})
+}
+
+func printStatus(s *cli.Session, st view.Status, raw json.RawMessage, warnings []finding) error {
+	if s.Machine() || s.Format() == "name" {
+		return s.Print(ui.View{Object: raw})
+	}
+	var p ui.Pairs
+	p.Add("system", "%s  %s", st.ClusterID, st.State)
+	p.Add("leader", "%s", cli.Pick(st.Leader, "none"))
+	p.Add("answered by", "%s", st.Controller)
+	p.Add("applied", "%d in term %d", st.Applied, st.Term)
+	if st.AgeMs >= 0 {
+		p.Add("age of state", "%s", ui.Span(time.Duration(st.AgeMs*float64(time.Millisecond))))
+	}
+	p.Add("system CA pin", "%s", st.CAPin)
+	p.Add("FIPS 140-3", "%s", ui.FIPSText(st.FIPS140, st.FIPS140Module))
+	for _, f := range st.Freezes {
+		p.Add("frozen", "%s", s.FreezeText(f))
+	}
+	if g := st.Grace; g != nil {
+		p.Add("grace", "until %s by %s: %s", s.At(g.Until), cli.ActorName(g.Actor), g.Reason)
+	}
+	for _, pr := range st.Problems {
+		p.Add("problem", "%s", pr)
+	}
+	for _, c := range st.Conditions {
+		p.Add(c.Severity, "%s\n%s", c.Message, c.Remedy)
+	}
+	for _, t := range st.Nodes {
+		p.Add(t.Severity, "%s\n%s", text(t), cli.Pick(t.First.Remedy, "csm doctor -c "+resource.Last(t.Cluster)))
+	}
+	for _, w := range warnings {
+		p.Add("warning", "%s%s; next: %s", subjectOf(w), w.Message, w.Next)
+	}
+	if err := s.Print(ui.View{Pairs: p}); err != nil {
+		return err
+	}
+	if len(st.Regions) > 0 { // a controller of an earlier release tells of none
+		fmt.Fprintln(s.Out)
+		if err := s.Print(ui.View{Table: regionTable(s, st.Regions)}); err != nil {
+			return err
+		}
+	}
+	fmt.Fprintln(s.Out)
+	return s.Print(ui.View{Table: controllerTable(st.Controllers)})
+}
+
+func regionTable(s *cli.Session, rs []view.Region) *ui.Table {
+	t := &ui.Table{Columns: []ui.Column{{Name: "REGION"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SINCE"}, {Name: "CONTROLLERS", Right: true}, {Name: "VOTERS", Right: true}, {Name: "AGENTS", Right: true}, {Name: "TO LEADER", Right: true}}}
+	for _, r := range rs {
+		rtt := "-"
+		switch {
+		case r.Leader != "":
+			rtt = "leads"
+		case r.LeaderRTTMs >= 0:
+			rtt = fmt.Sprintf("%.0fms", r.LeaderRTTMs)
+		}
+		t.Add(resource.Last(r.Name), r.State, s.Ago(r.StateTime), fmt.Sprintf("%d/%d", r.Answering, r.Controllers), fmt.Sprint(r.Voters), fmt.Sprint(r.Agents), rtt)
+	}
+	return t
+}
+
+// text says what is wrong with how many nodes.
+func text(t view.Trouble) string {
+	if t.Nodes == 1 {
+		return cli.Short(t.First.Resource) + ": " + t.First.Message
+	}
+	return fmt.Sprintf("%d nodes of %s (%s), the first is %s: %s", t.Nodes, cli.Short(t.Cluster), t.Type, cli.Short(t.First.Resource), t.First.Message)
+}
+
+// offset is how far a clock is off: in milliseconds, unless that is a figure nobody reads.
+func offset(ms float64) string {
+	if math.Abs(ms) < 10_000 {
+		return fmt.Sprintf("%+.0fms", math.Round(ms)+0)
+	}
+	sign := "+"
+	if ms < 0 {
+		sign = "-"
+	}
+	return sign + time.Duration(math.Abs(ms)*float64(time.Millisecond)).Round(time.Second).String()
+}
+
+func controllerTable(cs []view.Controller) *ui.Table {
+	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "REGION"}, {Name: "ZONE", Wide: true}, {Name: "REACHABLE", Style: cli.StateStyle},
+		{Name: "LAG", Right: true}, {Name: "CLOCK", Right: true}, {Name: "DISK FREE", Right: true}, {Name: "VERSION"}, {Name: "ADDRESS"}, {Name: "KEY", Wide: true}}}
+	for _, c := range cs {
+		clock, disk := "", ""
+		if c.Reachable {
+			clock = offset(c.ClockOffsetMs)
+			if c.DiskFree > 0 {
+				disk = fmt.Sprintf("%.0f%%", c.DiskFree*100)
+			}
+		}
+		t.Add(resource.Last(c.Name), c.State, c.Region, c.Zone, cli.YesNo(c.Reachable), fmt.Sprint(c.Lag), clock, disk, c.Version, c.Address, c.KeyFingerprint)
+	}
+	return t
+}
+
+func verifyStates(s *cli.Session) error {
+	type view struct {
+		Consistent  bool
+		Index       uint64
+		Controllers []struct {
+			Controller, SHA256, Error string
+			Index                     uint64
+			Rows                      int64
+		}
+	}
+	a, err := s.Post("system:verify", nil)
+	if err != nil {
+		return err
+	}
+	var v view
+	if err := cli.Decode(a.Body, &v); err != nil {
+		return err
+	}
+	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "INDEX", Right: true}, {Name: "ROWS", Right: true}, {Name: "CHECKSUM OF THE STATE"}, {Name: "ERROR", Style: func(string) ui.Style { return ui.Bad }}}}
+	for _, c := range v.Controllers {
+		t.Add(resource.Last(c.Controller), fmt.Sprint(c.Index), fmt.Sprint(c.Rows), c.SHA256, c.Error)
+	}
+	note := "all controllers hold the same state"
+	if !v.Consistent {
+		note = "NOT all controllers answered with the same state"
+	}
+	if err := s.Print(ui.View{Object: a.Body, Table: t, Note: note}); err != nil || v.Consistent {
+		return err
+	}
+	return fault.New(fault.Differs, "inconsistent", "the states were not proved equal").Do("a controller with an error is not reachable; one with another checksum must be rebuilt: remove it and let it join again")
+}

@@ -1,0 +1,105 @@
+package systemcli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+type unsealing struct {
+	Controller string `json:"controller"`
+	Have       int    `json:"have"`
+	Need       int    `json:"need"`
+	Open       bool   `json:"open"`
+}
+
+func systemUnseal(a *cli.App) *cobra.Command {
+	var file string
+	c := &cobra.Command{Use: "unseal [CONTROLLER...]", Short: "Hand in your share to open sealed controllers", ValidArgsFunction: a.CompleteWith(a.ControllerNames),
+		Long: "Each custodian logs in as himself and hands in his own share, all within 15 minutes. Without a name the share goes to every sealed controller. With --dry-run\n" +
+			"the controllers only check the share, also those that are open.",
+		Example: "  csm system unseal --share share-2.txt\n  csm system unseal csm1 --share share-2.txt --dry-run"}
+	c.Flags().StringVar(&file, "share", "", "file with your share, - for stdin")
+	_ = c.MarkFlagRequired("share")
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		line, err := s.ReadInput(file)
+		if err != nil {
+			return err
+		}
+		if len(args) == 0 {
+			if args, err = sealedControllers(s); err != nil {
+				return err
+			}
+		}
+		share := strings.TrimSpace(string(line))
+		var done []unsealing
+		var failed error
+		for _, name := range args {
+			ans, err := s.Post(resource.Controller(name)+":unseal", map[string]string{"share": share})
+			var v unsealing
+			if err == nil {
+				err = cli.Decode(ans.Body, &v)
+			}
+			if err != nil {
+				if len(args) > 1 {
+					s.Say("%s: %s", name, fault.From(err).Error())
+				}
+				failed = err
+				continue
+			}
+			done = append(done, v)
+		}
+		if len(done) == 0 {
+			return failed
+		}
+		if err := printUnsealing(s, done); err != nil || failed == nil {
+			return err
+		}
+		return fault.New(fault.Partial, "not-all", "%d of %d controllers did not take the share", len(args)-len(done), len(args)).Do("see the messages above, then repeat it for those")
+	})
+}
+
+// sealedControllers are those that custodians can open; in a dry run also those that are open.
+func sealedControllers(s *cli.Session) (names []string, err error) {
+	items, _, _, err := cli.List[struct {
+		Name, State string
+		Seals       []string
+	}](s, "system/keks", nil, 0)
+	if fault.Is(err, fault.Unauthenticated) { // an expired certificate is good for a share, not for a list
+		return nil, fault.Wrap(err, fault.Unauthenticated, "no-list", "the sealed controllers cannot be listed").Do("name them: csm system unseal CONTROLLER --share FILE")
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, k := range items {
+		if slices.Contains(k.Seals, "custodians") && (k.State == "sealed" || s.DryRun) {
+			names = append(names, resource.Last(k.Name))
+		}
+	}
+	if len(names) == 0 {
+		return nil, fault.New(fault.NotFound, "none-sealed", "no controller waits for custodians").Do("see `csm key kek list`")
+	}
+	return names, nil
+}
+
+func printUnsealing(s *cli.Session, all []unsealing) error {
+	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "SHARES", Right: true}, {Name: "STATE", Style: cli.StateStyle}}}
+	for _, v := range all {
+		shares, st := fmt.Sprintf("%d of %d", v.Have, v.Need), "sealed"
+		if v.Open {
+			st = "open"
+		}
+		if s.DryRun {
+			shares = "good share"
+		}
+		t.Add(resource.Last(v.Controller), shares, st)
+	}
+	return s.Print(ui.View{Object: all, Table: t})
+}

@@ -1,0 +1,213 @@
+package systemcli
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/ops/upgrade"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Upgrade is the noun upgrade.
+func Upgrade(a *cli.App) *cobra.Command {
+	var version string
+	c := &cobra.Command{Use: "plan", Short: "Show the steps of an upgrade for this system, and how far it is", Args: cobra.NoArgs,
+		Long: "Reads the versions, leader, lag, clocks, disks and backups of the running system, and prints the steps with their commands, the leader last. It changes nothing:\n" +
+			"run it again after each step. Exit code 0 when the next step can be done, 10 when something should be corrected first.",
+		Example: "  csm upgrade plan\n  csm upgrade plan --release v1.3.0\n  csm upgrade plan -o json | jq '.steps[] | select(.state==\"now\")'"}
+	c.Flags().StringVar(&version, "release", "", "release to be installed; default: that of csm, or a newer one that a controller runs")
+	return cli.Group("upgrade", "Upgrades of the controllers", a.Run(c, func(s *cli.Session, _ []string) error {
+		p, raw, err := readPlan(s, cli.Pick(version, ui.Version))
+		if err != nil {
+			return err
+		}
+		if err := s.Print(ui.View{Object: raw, Text: planText(p, s.Now())}); err != nil {
+			return err
+		}
+		if len(p.Findings) > 0 {
+			return fault.New(fault.Differs, "findings", "")
+		}
+		return nil
+	}))
+}
+
+// readPlan gets the plan from a controller that can make one. Those of the first release cannot: where no other answers, csm makes it.
+func readPlan(s *cli.Session, version string) (p upgrade.UpgradePlan, raw json.RawMessage, err error) {
+	if p, raw, err = cli.Read[upgrade.UpgradePlan](s, upgrade.Name, url.Values{"version": {version}}); !fault.Is(err, fault.NotFound) {
+		return p, raw, err
+	}
+	f, err := upgradeFacts(s, version)
+	if err != nil {
+		return p, nil, err
+	}
+	p = upgrade.Make(f)
+	raw, err = json.Marshal(p)
+	return p, raw, err
+}
+
+// upgradeFacts are what controllers of the first release tell.
+func upgradeFacts(s *cli.Session, version string) (f upgrade.Facts, err error) {
+	st, _, err := cli.Read[view.Status](s, "system", nil)
+	if err != nil {
+		return f, err
+	}
+	f = upgrade.Facts{Now: s.Now(), Version: version, Quorum: st.Quorum, Agents: map[string]int{}}
+	for _, c := range st.Controllers {
+		if c.State == "pending" || c.State == "approved" {
+			continue
+		}
+		f.Controllers = append(f.Controllers, upgrade.Controller{Name: resource.Last(c.Name), Version: c.Version, Leader: resource.Last(c.Name) == st.Leader, Voter: c.Voter, Reachable: c.Reachable,
+			Lag: c.Lag, Clock: time.Duration(c.ClockOffsetMs * float64(time.Millisecond)), DiskFree: c.DiskFree})
+	}
+	backups, _, _, err := cli.List[struct{ VerifyTime time.Time }](s, "system/backups", nil, 0)
+	if err != nil {
+		return f, err
+	}
+	for _, b := range backups {
+		if b.VerifyTime.After(f.Backup) {
+			f.Backup = b.VerifyTime
+		}
+	}
+	nodes, _, _, err := cli.List[view.Node](s, resource.Cluster("-", "-")+"/nodes", nil, 0)
+	for _, n := range nodes {
+		if n.Agent.Version != "" {
+			f.Agents[n.Agent.Version]++
+		}
+	}
+	return f, err
+}
+
+var planStates = map[string]string{
+	upgrade.Ready:      "no upgrade is under way; these are the steps of the next one",
+	upgrade.Rolling:    "an upgrade is under way",
+	upgrade.Waiting:    "every controller runs the new release; the upgrade waits to be finalized",
+	upgrade.Finalizing: "the upgrade is being finalized: the schema of the state changes",
+}
+
+func planText(p upgrade.UpgradePlan, now time.Time) string {
+	var b strings.Builder
+	line := func(format string, args ...any) { fmt.Fprintln(&b, ui.OneLine(fmt.Sprintf(format, args...))) }
+	since := ""
+	if !p.Since.IsZero() {
+		since = ", since " + ui.Span(max(now.Sub(p.Since), 0))
+	}
+	line("%s%s", cli.Pick(planStates[p.State], p.State), since)
+	for _, f := range p.Findings {
+		line("mend first: %s; next: %s", f.Message, f.Remedy)
+	}
+	fmt.Fprintln(&b)
+	for i, s := range p.Steps {
+		line("%d. %-5s %s", i+1, s.State, s.Title)
+		if s.State == upgrade.Done {
+			continue
+		}
+		if s.Controller != "" {
+			fmt.Fprintf(&b, "         on %s:\n", ui.OneLine(s.Controller))
+		}
+		for _, c := range s.Commands {
+			fmt.Fprintf(&b, "         %s\n", ui.OneLine(c))
+		}
+		if s.Wait != "" {
+			fmt.Fprintf(&b, "         wait %s\n", ui.OneLine(s.Wait))
+		}
+	}
+	for i, e := range effects(p) {
+		if i == 0 {
+			fmt.Fprint(&b, "\nFinalizing the upgrade:\n")
+		}
+		fmt.Fprintf(&b, "  - %s\n", ui.OneLine(e))
+	}
+	return b.String()
+}
+
+// effects are what finalizing opens, closes and costs.
+func effects(p upgrade.UpgradePlan) (out []string) {
+	for _, o := range p.Opens {
+		out = append(out, "opens "+o)
+	}
+	for _, c := range p.Copies {
+		out = append(out, fmt.Sprintf("copies the table %s while requests go on: %d rows, about %d MB more on the disk of each controller", c.Table, c.Rows, (c.Bytes+999_999)/1_000_000))
+	}
+	if len(out) > 0 || p.State == upgrade.Waiting {
+		out = append(out, "the old release cannot be installed any more")
+	}
+	return out
+}
+
+func systemFinalize(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "finalize-upgrade", Short: "Open what a new release brings, once every controller runs it", Args: cobra.NoArgs,
+		Long: "Until then the old release can be installed again. Refused while a controller runs the old release or does not answer. The controllers change the schema of their state\n" +
+			"while requests go on; with --wait the command returns after that. --dry-run shows what opens and what it costs. Once more it changes nothing.",
+		Example: "  csm system finalize-upgrade --reason 'v1.3 stays' --dry-run\n  csm system finalize-upgrade --reason 'v1.3 stays' --plan HASH --wait"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		if err := s.NeedReason(); err != nil {
+			return err
+		}
+		p, _, err := readPlan(s, "")
+		if err != nil {
+			return err
+		}
+		if p.State != upgrade.Ready && p.State != upgrade.Finalizing {
+			if err := s.Confirm(cli.Change{Verb: "finalize", Name: upgrade.Name, Etag: etag(p), Grave: true, Effects: effects(p)}); err != nil {
+				return err
+			}
+		}
+		ans, err := s.Post("system:finalizeUpgrade", map[string]any{"reason": s.Reason})
+		if fault.Is(err, fault.NotFound) {
+			return fault.New(fault.Refused, "controllers-behind", "the upgrade cannot be finalized: the controller that answers runs the old release").Do("csm upgrade plan")
+		}
+		if err != nil {
+			return err
+		}
+		if s.DryRun {
+			return s.Print(ui.View{Object: ans.Body})
+		}
+		raw := ans.Body
+		if s.Wait {
+			if raw, err = finalized(s); err != nil {
+				return err
+			}
+		}
+		if err := cli.Decode(raw, &p); err != nil {
+			return err
+		}
+		text := "the upgrade is finalized\n"
+		if p.State != upgrade.Ready {
+			text = "the upgrade is being finalized; `csm upgrade plan` shows how far it is\n"
+		}
+		return s.Print(ui.View{Object: raw, Text: text})
+	})
+}
+
+// finalized waits until the schema is the new one.
+func finalized(s *cli.Session) (json.RawMessage, error) {
+	for {
+		p, raw, err := cli.Read[upgrade.UpgradePlan](s, upgrade.Name, nil)
+		if err != nil || p.State == upgrade.Ready {
+			return raw, err
+		}
+		select {
+		case <-s.Cmd.Context().Done():
+			return nil, s.Cmd.Context().Err()
+		case <-time.After(500 * time.Millisecond):
+		}
+	}
+}
+
+// etag is another one as soon as something else would open.
+func etag(p upgrade.UpgradePlan) string {
+	sum := sha256.Sum256([]byte(strings.Join(slices.Concat([]string{p.Version}, p.Opens), "\x00")))
+	return hex.EncodeToString(sum[:])
+}

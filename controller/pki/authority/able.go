@@ -1,0 +1,31 @@
+package authority
+
+import (
+	"context"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+)
+
+// Issues says whether this controller can use the keys of an issuing CA that signs for users of the system: of one of its region first, else of
+// any. It reads little, so it may be asked again and again.
+func (s *Authorities) Issues(ctx context.Context, region string) (bool, error) {
+	var names []string
+	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
+		names, err = state.Collect(ctx, q, func(r state.Scanner) (name string, err error) { return name, r.Scan(&name) },
+			`SELECT name FROM authorities WHERE name <> ? ORDER BY name`, SystemName)
+		return err
+	})
+	if err != nil {
+		return false, err
+	}
+	for _, name := range names {
+		a, err := s.forSigning(ctx, name)
+		if err != nil {
+			return false, err
+		}
+		if best := s.choose(ctx, a, region); best != nil && s.reached(ctx, best) {
+			return true, nil
+		}
+	}
+	return false, nil
+}

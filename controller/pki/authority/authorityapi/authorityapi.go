@@ -1,0 +1,37 @@
+// Package authorityapi serves certificate authorities and their issuers over REST.
+package authorityapi
+
+import (
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+)
+
+// Deps are the packages behind the routes.
+type Deps struct {
+	Authorities *authority.Authorities
+	// Parent is Vault; nil without one.
+	Parent Parent
+}
+
+type api struct {
+	*rest.API
+	Deps
+}
+
+// Feature is what a controller runs of it.
+func Feature(d Deps) feature.Feature {
+	return feature.Feature{Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
+		Loops: []feature.Loop{
+			{Name: "replace issuing CAs in time", Leader: true, Every: 10 * time.Minute, Run: d.Authorities.Upkeep},
+			{Name: "refresh revocation lists", Every: 5 * time.Minute, Run: d.Authorities.RefreshLists},
+			{Name: "renew issuing CAs under Vault in time", Leader: true, Every: time.Hour, Run: d.renewDueInVault},
+		}}
+}
+
+func (d Deps) routes(a *rest.API) {
+	s := &api{a, d}
+	s.authorities()
+}

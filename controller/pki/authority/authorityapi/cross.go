@@ -1,0 +1,84 @@
+package authorityapi
+
+import (
+	"context"
+	"encoding/hex"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// CrossCertificate is one that a CA elsewhere signed for a CA of ours.
+type CrossCertificate struct {
+	Name       string    `json:"name"`
+	Revision   uint64    `json:"revision"`
+	CreateTime time.Time `json:"createTime"`
+	Subject    string    `json:"subject" doc:"the CA of this authority"`
+	Issuer     string    `json:"issuer" doc:"the CA elsewhere"`
+	SHA256     string    `json:"sha256"`
+	NotAfter   time.Time `json:"notAfter"`
+	Chain      string    `json:"chain" doc:"PEM: the cross-certificate and the CAs above it, without the root: what a server sends after its own CAs"`
+}
+
+func crossOf(x authority.CrossCertificate) CrossCertificate {
+	d := certificate.Describe(x.Chain[0])
+	return CrossCertificate{Name: x.Name, Revision: x.Revision, CreateTime: x.CreateTime, Subject: d.Subject, Issuer: d.Issuer, SHA256: d.SHA256, NotAfter: d.NotAfter,
+		Chain: string(certificate.EncodePEM(x.Chain[:len(x.Chain)-1]...))}
+}
+
+// cross are the routes of cross-certificates that CAs elsewhere signed for ours.
+func (s *api) cross(base string, tags []string) {
+	base += "/{authority}/crossCertificates"
+	rest.Handle(s.API, huma.Operation{OperationID: "listCrossCertificates", Method: http.MethodGet, Path: base, Tags: tags, Summary: "List the cross-certificates that external CAs signed for an authority"}, "authority:get",
+		func(ctx context.Context, in *struct {
+			AuthorityPath
+			rest.List
+		}) (*rest.PageOutput[CrossCertificate], error) {
+			if err := rest.PlainList(in.List, "cross-certificates"); err != nil {
+				return nil, err
+			}
+			all, err := s.Authorities.Cross(ctx, in.name())
+			if err != nil {
+				return nil, err
+			}
+			return rest.Paged(ctx, s.API, in.List, crossOf, func(string) ([]authority.CrossCertificate, string, error) { return all, "", nil })
+		})
+	rest.Handle(s.API, huma.Operation{OperationID: "addCrossCertificate", Method: http.MethodPost, Path: base, Tags: tags, DefaultStatus: http.StatusCreated,
+		Summary: "Keep a cross-certificate that an external CA signed for a CA of the authority"}, "issuer:create",
+		func(ctx context.Context, in *struct {
+			AuthorityPath
+			rest.Created
+			Body struct {
+				Chain string `json:"chain" maxLength:"65536" doc:"PEM, or PKCS#7 in PEM or base64: the cross-certificate, what is above it, and the root, in any order"`
+			}
+		}) (*rest.One[CrossCertificate], error) {
+			certs, err := certificate.ReadCertificates([]byte(in.Body.Chain))
+			if err != nil {
+				return nil, err
+			}
+			x, err := s.Authorities.AddCross(ctx, in.name(), certs, rest.Actor(ctx), rest.RequestOf(ctx).Reason)
+			if err = rest.Effect(err); err != nil {
+				return nil, err
+			}
+			return &rest.One[CrossCertificate]{Body: crossOf(*x)}, nil
+		})
+	rest.Handle(s.API, huma.Operation{OperationID: "removeCrossCertificate", Method: http.MethodPost, Path: base + "/{sha256}:remove", Tags: tags, Summary: "Remove a cross-certificate that an external CA signed"}, "issuer:create",
+		func(ctx context.Context, in *struct {
+			AuthorityPath
+			SHA256 string `path:"sha256" maxLength:"64"`
+			rest.Created
+			Body rest.Why
+		}) (*struct{}, error) {
+			sum, err := hex.DecodeString(in.SHA256)
+			if err != nil {
+				return nil, fault.New(fault.Invalid, "bad-sha256", "%.64q is no SHA-256 in hex", in.SHA256)
+			}
+			return nil, rest.Effect(s.Authorities.RemoveCross(ctx, in.name(), sum, rest.Actor(ctx), in.Body.Reason))
+		})
+}

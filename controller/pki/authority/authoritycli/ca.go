@@ -1,0 +1,241 @@
+// Package authoritycli is `csm ca`.
+package authoritycli
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Command is the noun ca.
+func Command(a *cli.App) *cobra.Command {
+	return cli.Group("ca", "Certificate authorities", caList(a), caGet(a), caCreate(a), caIssuer(a), caChain(a), caExport(a), caRetire(a), caRenew(a), caRekey(a), caCSR(a), caInstall(a), caImport(a), caSign(a), caCrossSign(a), caCrossRemove(a), caCRL(a))
+}
+
+func caList(a *cli.App) *cobra.Command {
+	var system bool
+	c := &cobra.Command{Use: "list", Short: "List authorities", Args: cobra.NoArgs, Example: "  csm ca list\n  csm ca list --system"}
+	c.Flags().BoolVar(&system, "system", false, "the CA for identities of controllers, agents and administrators")
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		path := s.TenantName() + "/authorities"
+		if system {
+			path = "system/authorities"
+		}
+		items, raws, doc, err := cli.List[view.Authority](s, path, nil, 0)
+		if err != nil {
+			return err
+		}
+		t := &ui.Table{Columns: []ui.Column{{Name: "CA"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "ALGORITHM"}, {Name: "KEYS"}, {Name: "REGIONS"}, {Name: "ROOT EXPIRES", Style: cli.Expiry}, {Name: "ROOT SHA256", Wide: true}, {Name: "CREATED"}}}
+		for _, i := range items {
+			var regions []string
+			var root view.Issuer
+			for _, is := range i.Issuers {
+				if is.Kind == "root" {
+					root = is
+				} else if is.Kind == "issuing" && is.State == "active" && !slices.Contains(regions, is.Region) {
+					regions = append(regions, is.Region)
+				}
+			}
+			if i.Shredded() {
+				i.State = "shredded"
+			}
+			t.Add(resource.Last(i.Name), i.State, signing(i), i.KeyProtection, strings.Join(regions, ","), s.Ago(root.NotAfter), root.SHA256, s.Ago(i.CreateTime))
+		}
+		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+	})
+}
+
+// signing says with what an authority signs.
+func signing(a view.Authority) string {
+	if a.Signatures == "hybrid" {
+		return a.Algorithm + " hybrid"
+	}
+	return a.Algorithm
+}
+
+func issuerTable(s *cli.Session, is []view.Issuer) *ui.Table {
+	t := &ui.Table{Columns: []ui.Column{{Name: "ISSUER"}, {Name: "KIND"}, {Name: "REGION"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SUBJECT"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "KEYS"}, {Name: "SHA256"},
+		{Name: "SHARDS", Wide: true, Right: true}, {Name: "URL ID", Wide: true}}}
+	for _, i := range is {
+		t.Add(resource.Last(i.Name), i.Kind, i.Region, i.State, i.Subject, s.Ago(i.NotAfter), keysOf(i), cli.Finger(i.SHA256), fmt.Sprint(i.Shards), i.PublicID)
+	}
+	return t
+}
+
+// keysOf says with which keys an issuer signs, and where they are: "P-384 (hsm), ML-DSA-65 (sealed-by-hsm)".
+func keysOf(i view.Issuer) string {
+	var out []string
+	for _, k := range i.Keys {
+		if k.Shredded {
+			k.Place = "shredded"
+		}
+		out = append(out, k.Algorithm+" ("+k.Place+")")
+	}
+	return strings.Join(out, ", ")
+}
+
+func caGet(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "get CA", Short: "Show an authority with its issuers", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames), Example: "  csm ca get main\n  csm ca get system"}
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		v, raw, err := cli.Read[view.Authority](s, s.AuthorityName(args[0]), nil)
+		if err != nil {
+			return err
+		}
+		return s.Print(ui.View{Object: raw, Table: issuerTable(s, v.Issuers)})
+	})
+}
+
+func caCreate(a *cli.App) *cobra.Command {
+	var display, algorithm, key, parent, signatures string
+	var validity cli.Span
+	var levels int
+	var regions []string
+	c := &cobra.Command{Use: "create CA", Short: "Create an authority: its root, and an issuing CA for each region", Args: cobra.ExactArgs(1), Long: keyHelp,
+		Example: "  csm ca create main --region eu-west,us-east,ap-south\n  csm ca create prod --region eu-west --key-protection hsm\n" +
+			"  csm ca create corp --levels 2\n  csm ca create prod --region eu-west --parent ca:corp"}
+	f := c.Flags()
+	f.StringVar(&display, "display-name", "", "display name")
+	f.StringVar(&algorithm, "algorithm", "P-384", "P-384, P-521 or RSA-4096")
+	keyProtectionFlag(a, c, &key)
+	f.StringVar(&signatures, "signatures", "", signaturesHelp)
+	f.StringVar(&parent, "parent", "", "who signs the issuing CAs: ca:CA, another authority, or vault:MOUNT[/issuer/NAME], a PKI engine of Vault (default a root made here)")
+	f.IntVar(&levels, "levels", 0, "levels of CAs that may stand below the root (default 1: its issuing CAs)")
+	f.Var(&validity, "validity", "lifetime of the root certificate, like 3650d (default 15 years)")
+	f.StringSliceVar(&regions, "region", nil, "create an issuing CA for each of these regions")
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		body := map[string]any{"id": args[0], "displayName": display, "algorithm": algorithm, "regions": regions}
+		if key != "" {
+			body["keyProtection"] = key
+		}
+		if parent != "" {
+			body["parent"] = parent
+		}
+		if signatures != "" {
+			body["signatures"] = signatures
+		}
+		if levels != 0 {
+			body["levels"] = levels
+		}
+		if validity > 0 {
+			body["validity"] = validity.String()
+		}
+		ans, err := s.Post(s.TenantName()+"/authorities", body)
+		if err != nil {
+			return err
+		}
+		var v view.Authority
+		if err := cli.Decode(ans.Body, &v); err != nil {
+			return err
+		}
+		sayWarnings(s, ans)
+		return s.Print(ui.View{Object: ans.Body, Table: issuerTable(s, v.Issuers), Note: "authority " + resource.Last(v.Name)})
+	})
+}
+
+const signaturesHelp = "hybrid (a post-quantum key signs beside the classical one) or classical (default hybrid where possible)"
+
+func caIssuer(a *cli.App) *cobra.Command {
+	var region, parent string
+	c := &cobra.Command{Use: "create-issuer CA", Short: "Create an issuing CA for a region", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames), Example: "  csm ca create-issuer main --region us-east"}
+	c.Flags().StringVar(&region, "region", "", "region of the issuing CA")
+	c.Flags().StringVar(&parent, "parent", "", "who signs it: ca:CA, another authority, or vault:MOUNT[/issuer/NAME], a PKI engine of Vault (default the root of the authority, or the engine that signed last)")
+	_ = c.MarkFlagRequired("region")
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		body := map[string]any{"region": region}
+		if parent != "" {
+			body["parent"] = parent
+		}
+		ans, err := s.Post(s.AuthorityName(args[0])+"/issuers", body)
+		if err != nil {
+			return err
+		}
+		return printIssuer(s, ans)
+	})
+}
+
+func printIssuer(s *cli.Session, ans *cli.Answer) error {
+	var v view.Issuer
+	if err := cli.Decode(ans.Body, &v); err != nil {
+		return err
+	}
+	sayWarnings(s, ans)
+	all, _, err := cli.Read[view.Authority](s, resource.Parent(v.Name), nil)
+	if err != nil {
+		return err
+	}
+	return s.Print(ui.View{Object: ans.Body, Table: issuerTable(s, []view.Issuer{v}), Note: succession(v, all.Issuers)})
+}
+
+// succession says whose place a new issuer takes, and how to undo that; empty when it is the first of its region. Pure.
+func succession(young view.Issuer, all []view.Issuer) string {
+	var before []string
+	for _, i := range all {
+		if i.Name != young.Name && i.Kind == "issuing" && i.State == "active" && i.Region == young.Region {
+			before = append(before, resource.Last(i.Name))
+		}
+	}
+	if len(before) == 0 || young.State != "active" {
+		return ""
+	}
+	return fmt.Sprintf("%s signs for %s from now on, in the place of %s. If that was not meant: `csm ca retire %s/%s --reason mistake`", resource.Last(young.Name), young.Region,
+		strings.Join(before, " and "), cli.Short(resource.Parent(young.Name)), resource.Last(young.Name))
+}
+
+func caChain(a *cli.App) *cobra.Command {
+	var region string
+	var anchors, cross bool
+	c := &cobra.Command{Use: "chain CA", Short: "Print the certificates of the issuing CAs and of the root as PEM", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
+		Example: "  csm ca chain main > chain.pem\n  csm ca chain main --anchors | openssl x509 -noout -fingerprint -sha256"}
+	c.Flags().StringVar(&region, "region", "", "only the issuer of this region, and the root")
+	c.Flags().BoolVar(&anchors, "anchors", false, "only the trust anchors")
+	c.Flags().BoolVar(&cross, "cross", false, "only the cross-certificates that other CAs signed for this one: servers send them after the issuing CA")
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		if cross {
+			pem, err := crossChains(s, s.AuthorityName(args[0]))
+			if err != nil {
+				return err
+			}
+			return s.Print(ui.View{Object: map[string]string{"name": s.AuthorityName(args[0]), "pem": pem}, Text: pem})
+		}
+		q := url.Values{}
+		path := s.AuthorityName(args[0]) + ":chain"
+		if anchors {
+			path = s.AuthorityName(args[0]) + ":anchors"
+		} else if region != "" {
+			q.Set("region", region)
+		}
+		ans, err := s.Get(path, q)
+		if err != nil {
+			return err
+		}
+		return s.Print(ui.View{Object: map[string]string{"name": s.AuthorityName(args[0]), "pem": string(ans.Body)}, Text: string(ans.Body)})
+	})
+}
+
+func caRetire(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "retire CA/ISSUER", Short: "Retire an issuer: it signs revocation lists only", Args: cobra.ExactArgs(1),
+		Example: "  csm ca retire main/eu-west-1 --reason replaced --dry-run"}
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		name := issuerName(s, args[0])
+		if err := s.NeedReason(); err != nil {
+			return err
+		}
+		err := s.Confirm(cli.Change{Verb: "retire", Name: name, Grave: true, Effects: []string{"it signs no certificate any more", "what it signed stays valid"}})
+		if err != nil {
+			return err
+		}
+		ans, err := s.Post(name+":retire", map[string]any{"reason": s.Reason})
+		if err != nil {
+			return err
+		}
+		return printIssuer(s, ans)
+	})
+}

@@ -1,0 +1,32 @@
+package authoritycli
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/keystore"
+)
+
+func caExport(a *cli.App) *cobra.Command {
+	var file cli.StoreFile
+	c := &cobra.Command{Use: "export CA", Short: "Write the trust anchors of an authority in the format that other software reads", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
+		Long: "truststore is PKCS#12, which Java 8u301, 11.0.12 and newer read. der holds the first anchor only.",
+		Example: "  csm ca export main --out root.pem\n  csm ca export main --format truststore --password-file store.pass --out trust.p12\n" +
+			"  csm ca export main --format truststore-jks --alias corp-root --out trust.jks"}
+	file.Flags(c, keystore.FilePEM, keystore.FileDER, keystore.FilePKCS7, keystore.FileTruststore, keystore.FileTruststoreJKS)
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		if err := file.Prepare(s, false); err != nil {
+			return err
+		}
+		pem, err := s.Export(s.AuthorityName(args[0]), map[string]any{})
+		if err != nil {
+			return err
+		}
+		anchors, err := certificate.DecodePEM(pem)
+		if err != nil {
+			return err
+		}
+		return file.Write(s, nil, anchors)
+	})
+}

@@ -1,0 +1,67 @@
+package authoritycli
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+func caRenew(a *cli.App) *cobra.Command {
+	return replacing(a, "renew", &cobra.Command{Use: "renew CA/ISSUER", Short: "Renew the certificate of an issuing CA, with the same key",
+		Long: "The root of the authority, or the Vault that signed it, signs the key again, for another 3 years. Nodes and clients change nothing.\n" +
+			"CSM replaces issuing CAs by itself before they cut the lifetime of certificates short; this command is for doing it now.",
+		Example: "  csm ca renew main/eu-west-1 --reason audit --dry-run"},
+		"a new certificate for the same key signs for its region", "the issuer before is retired: it signs revocation lists only")
+}
+
+func caRekey(a *cli.App) *cobra.Command {
+	return replacing(a, "rekey", &cobra.Command{Use: "rekey CA/ISSUER", Short: "Replace an issuing CA by one with a new key",
+		Long:    "If the old key was stolen, revoke the old issuing CA too: see docs/runbooks/ca-compromised.md.",
+		Example: "  csm ca rekey main/eu-west-1 --reason 'yearly key change' --dry-run"},
+		"an issuing CA with a new key signs for its region", "the issuer before is retired: it signs revocation lists only")
+}
+
+func replacing(a *cli.App, verb string, c *cobra.Command, effects ...string) *cobra.Command {
+	c.Args = cobra.ExactArgs(1)
+	var parent string
+	c.Flags().StringVar(&parent, "parent", "", "vault:MOUNT[/issuer/NAME], the PKI engine that signs (default the one that signed it last)")
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		name := issuerName(s, args[0])
+		if err := s.NeedReason(); err != nil {
+			return err
+		}
+		body, effects := map[string]any{"reason": s.Reason}, append(effects, "what it signed stays valid")
+		if parent != "" {
+			body["parent"], effects = parent, append(effects, parent+" signs it")
+		}
+		if err := s.Confirm(cli.Change{Verb: verb, Name: name, Grave: true, Effects: effects}); err != nil {
+			return err
+		}
+		ans, err := s.Post(name+":"+verb, body)
+		if err != nil || s.DryRun {
+			return err
+		}
+		return printIssuer(s, ans)
+	})
+}
+
+// sayWarnings shows the warnings of an answer that created issuing CAs.
+func sayWarnings(s *cli.Session, ans *cli.Answer) {
+	var v struct{ Warnings []string }
+	_ = cli.Decode(ans.Body, &v) // the caller has decoded the same answer
+	for _, w := range v.Warnings {
+		s.Say("warning: %s", w)
+	}
+}
+
+// issuerName reads CA/ISSUER, or a full name.
+func issuerName(s *cli.Session, arg string) string {
+	if strings.HasPrefix(arg, "tenants/") {
+		return arg
+	}
+	ca, issuer, _ := strings.Cut(arg, "/")
+	return resource.Issuer(s.AuthorityName(ca), issuer)
+}

@@ -1,0 +1,242 @@
+package authority
+
+import (
+	"context"
+	"crypto"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/x509"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Certified is the change of the schema since which CAs sign the certificates of other CAs: a controller of an older release would refuse to
+// install one that stands in the ledger already.
+const Certified = 330
+
+// CertifiedCA is the certificate of another CA that a CA of ours signed.
+type CertifiedCA struct {
+	// Name of the certificate in the ledger.
+	Name   string
+	Issuer *Issuer
+	// Chain begins with the certificate, and the root is last.
+	Chain []*x509.Certificate
+}
+
+// certifying is a certificate that a CA is about to sign, decided before anything is written.
+type certifying struct {
+	signer   *Issuer
+	template *x509.Certificate
+	public   crypto.PublicKey
+	// path are the signer and what is above it, the root last.
+	path []*x509.Certificate
+	// rehearsed is the certificate, signed by keys that were thrown away.
+	rehearsed *x509.Certificate
+}
+
+// CheckCertify says what Certify would refuse. It gives the certificate as it would be, signed by a key that was thrown away.
+func (s *Authorities) CheckCertify(ctx context.Context, authority string, c Certification) (*CertifiedCA, error) {
+	p, err := s.planCertify(ctx, authority, c)
+	if err != nil {
+		return nil, err
+	}
+	return &CertifiedCA{Issuer: p.signer, Chain: append([]*x509.Certificate{p.rehearsed}, p.path...)}, nil
+}
+
+// Certify signs the certificate of another CA, and gives it once it is recorded.
+func (s *Authorities) Certify(ctx context.Context, authority string, c Certification) (*CertifiedCA, error) {
+	p, err := s.planCertify(ctx, authority, c)
+	if err != nil {
+		return nil, err
+	}
+	err = s.need(ctx, Certified, fault.New(fault.Unavailable, "upgrade-unfinished", "CAs sign other CAs when the upgrade is finalized").Do(state.NotFinalized))
+	if err != nil {
+		return nil, err
+	}
+	signing, err := s.signing(ctx, p.signer, p.template, c.Actor)
+	if err != nil {
+		return nil, err
+	}
+	rec := &clusterv1.IssuerRecord{Name: certificate.Subject(p.template)}
+	if err := s.sign(rec, p.template, p.signer.Certificate, signing, p.public); err != nil {
+		return nil, err
+	}
+	signed, err := certificate.Parse(rec.Certificate)
+	if err != nil {
+		return nil, err
+	}
+	by := certificate.Fingerprint(p.signer.Certificate.Raw)
+	r, err := state.Reply[*clusterv1.CertifiedCA](ctx, s.log, state.Proposal{Actor: c.Actor, Tenant: resource.Segment(authority, "tenants"), Reason: c.Reason,
+		Command: &clusterv1.CertifyCA{Issuer: p.signer.Name, IssuerSha256: by[:], Certificate: signed.Raw}})
+	if err != nil {
+		return nil, err
+	}
+	return &CertifiedCA{r.Name, p.signer, append([]*x509.Certificate{signed}, p.path...)}, nil
+}
+
+func (s *Authorities) planCertify(ctx context.Context, authority string, c Certification) (*certifying, error) {
+	signer, path, err := s.Certifier(ctx, authority, c.Issuer)
+	if err != nil {
+		return nil, err
+	}
+	who, err := c.subject()
+	if err != nil {
+		return nil, err
+	}
+	t, err := c.template(who, path, s.clock.Now())
+	if err != nil {
+		return nil, err
+	}
+	if len(t.SubjectKeyId) == 0 {
+		spki, err := certificate.EncodePublicKey(who.public)
+		if err != nil {
+			return nil, err
+		}
+		if t.SubjectKeyId, err = KeyID(spki); err != nil {
+			return nil, err
+		}
+	}
+	if t.SerialNumber, err = certificate.Serial(s.rand); err != nil {
+		return nil, err
+	}
+	signer.Point(t)
+	p := &certifying{signer: signer, template: t, public: who.public, path: path}
+	if p.rehearsed, err = p.rehearse(); err == nil && c.Cross == nil {
+		err = checkSent(append([]*x509.Certificate{p.rehearsed}, path...))
+	}
+	return p, err
+}
+
+// Certifier finds who signs the certificates of other CAs for an authority: an issuer by its id, or the newest root. It gives the path too, from
+// the signer to the root.
+func (s *Authorities) Certifier(ctx context.Context, authority, id string) (*Issuer, []*x509.Certificate, error) {
+	if authority == SystemName {
+		return nil, nil, fault.New(fault.Invalid, "system-issuer", "the system authority signs identities only").Do("use an authority of a tenant")
+	}
+	a, err := s.Get(ctx, authority)
+	if err != nil {
+		return nil, nil, err
+	}
+	i := newestRoot(a)
+	if id != "" {
+		i = a.issuer(resource.Issuer(authority, id))
+	}
+	see := "choose one that is with --issuer: `csm ca get " + resource.Last(authority) + "` lists them"
+	switch {
+	case i == nil && id != "":
+		return nil, nil, fault.New(fault.NotFound, "no-issuer", "%s has no issuer %.80q", authority, id).Do("%s", see)
+	case i == nil:
+		return nil, nil, fault.New(fault.Unavailable, "no-root", "%s has no active root", authority).Do("%s", see)
+	case i.external():
+		return nil, nil, fault.New(fault.Refused, "external-root", "the key of %s is not in this authority", certificate.Subject(i.Certificate)).Do("%s", see)
+	case i.State != Active:
+		return nil, nil, fault.New(fault.Refused, "issuer-not-active", "the issuer %s is not active", i.Name).Do("%s", see)
+	}
+	path := []*x509.Certificate{i.Certificate}
+	for at := i; at.Kind != Root && len(path) < certificate.MaxChain; {
+		if at = a.issuer(at.Parent); at == nil {
+			return nil, nil, fault.New(fault.Internal, "broken-chain", "a CA above %s is missing", i.Name)
+		}
+		path = append(path, at.Certificate)
+	}
+	return i, path, nil
+}
+
+// CheckBelow says what would keep a CA from signing an issuing CA of another authority, before there is a request. It gives the signer, and how the
+// issuing CA signs if nothing else is said. p is where its keys are to be, if the authority does not exist yet.
+func (s *Authorities) CheckBelow(ctx context.Context, above, id, authority string, p keyring.Protection) (*Issuer, Signatures, error) {
+	signer, path, err := s.Certifier(ctx, above, id)
+	if err != nil {
+		return nil, "", err
+	}
+	if _, err := (&Certification{}).pathLength(path); err != nil {
+		return nil, "", err
+	}
+	a, err := s.Get(ctx, authority)
+	switch {
+	case err == nil && a.holding(path[len(path)-1]) == nil:
+		return nil, "", anotherRoot(authority)
+	case err == nil:
+		p = a.KeyProtection
+	case !fault.Is(err, fault.NotFound):
+		return nil, "", err
+	}
+	// Two hybrid CAs and a leaf are more than a node can send, so only those directly under a root are hybrid.
+	if signer.Kind != Root || signer.Signatures() == ClassicalSignatures {
+		return signer, ClassicalSignatures, nil
+	}
+	return signer, DefaultSignatures(p), nil
+}
+
+// rehearse makes the certificate with keys that are thrown away: what cannot be encoded must show before a CA signs, and its size counts.
+func (p *certifying) rehearse() (*x509.Certificate, error) {
+	var keys certificate.Signing
+	var err error
+	if keys.Key, err = algorithm.Generate(algorithm.P384, rand.Reader); err != nil {
+		return nil, err
+	}
+	if p.signer.Signatures() == HybridSignatures {
+		if keys.Alternative, err = algorithm.Generate(second, rand.Reader); err != nil {
+			return nil, err
+		}
+	}
+	signer := p.signer.Certificate
+	der, err := certificate.Create(p.template, &x509.Certificate{Subject: signer.Subject, RawSubject: signer.RawSubject, SubjectKeyId: signer.SubjectKeyId}, p.public, keys)
+	if err != nil {
+		return nil, err
+	}
+	return certificate.Parse(der)
+}
+
+// certifyCA writes the certificate of a CA that another CA signed into the ledger.
+func certifyCA(a *state.Apply, c *clusterv1.CertifyCA) (*clusterv1.CertifiedCA, error) {
+	authority := resource.Parent(c.Issuer)
+	if authority == SystemName {
+		return nil, byRotation()
+	}
+	if err := (Issuers{}).CheckIssuer(a, &clusterv1.RecordCertificate{Issuer: c.Issuer, IssuerSha256: c.IssuerSha256}); err != nil {
+		return nil, err
+	}
+	var tenant, zone string
+	if err := a.QueryRow(`SELECT tenant, zone FROM authorities WHERE name = ?`, authority).Scan(&tenant, &zone); err != nil {
+		return nil, err
+	}
+	cert, err := certificate.Parse(c.Certificate)
+	if err != nil {
+		return nil, err
+	}
+	if !cert.IsCA {
+		return nil, fault.New(fault.Invalid, "not-a-ca", "%s is not a CA certificate", certificate.Subject(cert))
+	}
+	spki := sha256.Sum256(cert.RawSubjectPublicKeyInfo)
+	name, err := ledger.Insert(a, &clusterv1.RecordCertificate{Scope: c.Issuer, Tenant: tenant, Zone: zone, Der: c.Certificate, Serial: cert.SerialNumber.Bytes(),
+		Subject: cert.Subject.String(), Issuer: c.Issuer, Template: "issuer", Algorithm: algorithm.Name(certificate.KeyOf(cert)),
+		Names:     []*clusterv1.CertificateName{{Kind: "cn", Value: cert.Subject.CommonName}},
+		KeySha256: spki[:], NotBeforeMs: cert.NotBefore.UnixMilli(), NotAfterMs: cert.NotAfter.UnixMilli()})
+	return &clusterv1.CertifiedCA{Name: name}, err
+}
+
+// recorded says whether the certificate of an issuer stands in the ledger already: another authority signed it, or uses it too. One that was
+// revoked is refused.
+func recorded(a *state.Apply, i *clusterv1.IssuerRecord, external bool) (bool, error) {
+	if !a.InForce(Certified) && !(external && a.InForce(ledger.SerialsPerIssuer)) {
+		return false, nil
+	}
+	sum := certificate.Fingerprint(i.Certificate)
+	held, err := ledger.Holds(a, sum[:])
+	if err != nil || !held || external {
+		return held, err
+	}
+	revoked, err := ledger.IsRevoked(a.Context(), a.Querier(), sum[:])
+	if err == nil && revoked {
+		err = fault.New(fault.Refused, "revoked-ca", "the certificate of %s is revoked", i.Name).Do("make a new request with `csm ca csr`, and have that signed")
+	}
+	return held, err
+}

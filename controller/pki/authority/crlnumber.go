@@ -1,0 +1,76 @@
+package authority
+
+import (
+	"context"
+	"crypto/x509"
+	"database/sql"
+	"errors"
+	"math/big"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// schemaCRLFloors is the migration since which the list numbers of an imported CA continue above any number.
+const schemaCRLFloors = 830
+
+const crlFloors = `
+CREATE TABLE crl_floors (
+  issuer TEXT PRIMARY KEY,
+  number BLOB NOT NULL
+) STRICT, WITHOUT ROWID;
+`
+
+var (
+	// lowestOwnNumber is below every number that CSM gives a list, because each contains a Unix time after 2004.
+	lowestOwnNumber = big.NewInt(1 << 30)
+	// highestFloor leaves room for a revision and a time in the 20 bytes of a positive CRL number (RFC 5280, 5.2.3).
+	highestFloor = new(big.Int).Sub(new(big.Int).Lsh(big.NewInt(1), 159), new(big.Int).Lsh(big.NewInt(1), 64+timeBits))
+)
+
+// needsFloor reports whether the number of an imported list could be above that of CSM's next one.
+func needsFloor(list *x509.RevocationList) bool {
+	return list.Number != nil && list.Number.Cmp(lowestOwnNumber) >= 0
+}
+
+// checkListNumber refuses an imported list if CSM cannot continue with higher numbers.
+func (s *Authorities) checkListNumber(ctx context.Context, list *x509.RevocationList) error {
+	if !needsFloor(list) {
+		return nil
+	}
+	if list.Number.Cmp(highestFloor) > 0 {
+		return fault.New(fault.Invalid, "bad-crl", "the revocation list has the number 0x%X, which leaves no room for higher ones", list.Number).
+			Do("create another authority with `csm ca create`, and move the ring to it: `csm rotation plan --to NEW`")
+	}
+	return s.need(ctx, schemaCRLFloors, fault.New(fault.Unavailable, "upgrade-unfinished",
+		"the revocation list has the number %d; CSM can continue above it when the upgrade is finalized", list.Number).
+		Do(state.NotFinalized+"; then import the CA"))
+}
+
+// raiseCRLNumber handles RaiseCRLNumber.
+func raiseCRLNumber(a *state.Apply, c *clusterv1.RaiseCRLNumber) (*clusterv1.Empty, error) {
+	old, err := floorOf(a.Context(), a.Querier(), c.Issuer)
+	if err != nil || new(big.Int).SetBytes(c.Number).Cmp(old) <= 0 {
+		return &clusterv1.Empty{}, err
+	}
+	_, err = a.Exec(`INSERT INTO crl_floors (issuer, number) VALUES (?1, ?2) ON CONFLICT DO UPDATE SET number = ?2`, c.Issuer, c.Number)
+	a.Touch(state.Signalled, c.Issuer+"/crls")
+	return &clusterv1.Empty{}, err
+}
+
+// floorOf returns the highest list number that was imported for one of the issuers, or 0.
+func floorOf(ctx context.Context, q state.Querier, issuers ...string) (*big.Int, error) {
+	floor := new(big.Int)
+	for _, issuer := range issuers {
+		var stored []byte
+		err := q.QueryRowContext(ctx, `SELECT number FROM crl_floors WHERE issuer = ?`, issuer).Scan(&stored)
+		if err != nil && !errors.Is(err, sql.ErrNoRows) {
+			return nil, err
+		}
+		if n := new(big.Int).SetBytes(stored); n.Cmp(floor) > 0 {
+			floor = n
+		}
+	}
+	return floor, nil
+}

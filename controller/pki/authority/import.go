@@ -1,0 +1,250 @@
+package authority
+
+import (
+	"context"
+	"crypto"
+	"crypto/x509"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// importedKey begins the last part of the name of a key that came with its CA.
+const importedKey = "imported-"
+
+// imported says that an issuer signed elsewhere before.
+func (i *Issuer) imported() bool { return strings.HasPrefix(resource.Last(i.Key), importedKey) }
+
+// Import is a CA that signed elsewhere until now.
+type Import struct {
+	// Key is a key in memory, or one in an HSM that FindKey gave.
+	Key crypto.Signer
+	// Chain has the certificate of the CA and all above it, in any order.
+	Chain []*x509.Certificate
+	// Region for which it is to sign. Under a root an issuing CA is made for this region; empty: none is made yet.
+	Region string
+	// Revoked is the revocation list of the CA, which its next lists continue. Nil: they begin empty.
+	Revoked *x509.RevocationList
+	Actor   string
+	Reason  string
+}
+
+// String keeps the key out of prints.
+func (Import) String() string { return "a CA with its key" }
+
+// GoString as String.
+func (i Import) GoString() string { return i.String() }
+
+// CheckImport says what Import would refuse, and changes nothing.
+func (s *Authorities) CheckImport(ctx context.Context, name string, in Import) error {
+	_, err := s.planImport(ctx, name, in)
+	return err
+}
+
+// Import takes the key of a CA into the keyring and makes an authority of it. The same CA again changes nothing, and completes what broke off.
+func (s *Authorities) Import(ctx context.Context, name string, in Import) (*Issuer, error) {
+	p, err := s.planImport(ctx, name, in)
+	if err != nil {
+		return nil, err
+	}
+	p.reason = in.Reason
+	if !p.present {
+		sum := certificate.Fingerprint(p.chain[0].Raw)
+		p.key.Name = p.issuer + "/keys/" + importedKey + hex.EncodeToString(sum[:4])
+		// The name says which certificate it is for: there is one already when an import broke off behind this line.
+		if _, err := s.keys.ImportKey(ctx, p.key.Name, in.Key, in.Actor); err != nil && !fault.HasReason(err, "key-exists") {
+			return nil, err
+		}
+		if p.key.Algorithm, err = algorithm.OfPublic(in.Key.Public()); err != nil {
+			return nil, err
+		}
+	}
+	if in.Revoked != nil { // before the CA signs its first list here
+		if err := s.inherit(ctx, p, in); err != nil {
+			return nil, err
+		}
+	}
+	if len(p.chain) > 1 {
+		return s.carryOut(ctx, p, in.Actor)
+	}
+	if !p.present {
+		if err := s.importRoot(ctx, p, in.Actor); err != nil {
+			return nil, err
+		}
+	}
+	a, err := s.Get(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if in.Region == "" || a.issuing(in.Region) > 0 {
+		return a.issuer(p.issuer), nil
+	}
+	return s.CreateIssuer(ctx, name, in.Region, in.Actor)
+}
+
+// inherit takes over the number and the entries of the CA's last list.
+func (s *Authorities) inherit(ctx context.Context, p *installation, in Import) error {
+	entry := state.Proposal{Actor: in.Actor, Tenant: resource.Segment(p.authority, "tenants"), Reason: "revocations of an imported CA"}
+	if needsFloor(in.Revoked) {
+		entry.Command = &clusterv1.RaiseCRLNumber{Issuer: p.issuer, Number: in.Revoked.Number.Bytes()}
+		if _, err := s.log.Propose(ctx, entry); err != nil {
+			return err
+		}
+	}
+	return ledger.Inherit(ctx, s.log, p.issuer, p.chain[0], in.Revoked, entry)
+}
+
+func (s *Authorities) importRoot(ctx context.Context, p *installation, actor string) error {
+	rec := s.record(p.issuer, p.key.Name, p.chain[0], Root, p.issuer)
+	rec.BaseUrls, rec.CrlShards = s.baseURLs(ctx), uint32(s.options.CRLShards)
+	tenant := resource.Segment(p.authority, "tenants")
+	return s.propose(ctx, state.Proposal{Actor: actor, Tenant: tenant, Reason: p.reason,
+		Command: &clusterv1.CreateAuthority{Name: p.authority, Tenant: tenant, Algorithm: string(p.key.Algorithm), Root: rec,
+			KeyProtection: string(p.key.Protection())}})
+}
+
+// planImport decides everything before anything is written.
+func (s *Authorities) planImport(ctx context.Context, name string, in Import) (*installation, error) {
+	if err := checkName(name); err != nil {
+		return nil, err
+	}
+	if in.Region != "" {
+		if err := resource.CheckID("region", in.Region); err != nil {
+			return nil, err
+		}
+	}
+	chain, err := certificate.Order(in.Chain)
+	if err != nil {
+		return nil, err
+	}
+	own := slices.IndexFunc(chain, func(c *x509.Certificate) bool { return certificate.SameKey(certificate.KeyOf(c), in.Key.Public()) })
+	if own < 0 {
+		return nil, fault.New(fault.Invalid, "key-mismatch", "the key belongs to none of the certificates").Do("give the private key of the CA and its own certificate")
+	}
+	chain = chain[own:] // what is below was signed by the CA
+	if err := s.checkImported(chain, in.Key.Public()); err != nil {
+		return nil, err
+	}
+	if err := s.checkRevoked(ctx, chain[0], in.Revoked); err != nil {
+		return nil, err
+	}
+	a, err := s.Get(ctx, name)
+	if fault.Is(err, fault.NotFound) {
+		a = &Authority{Name: name}
+	} else if err != nil {
+		return nil, err
+	}
+	p := &installation{authority: name, chain: chain, region: in.Region, issuer: resource.Issuer(name, "root")}
+	p.key.Kind = keyring.KindOf(in.Key)
+	if len(chain) > 1 {
+		if in.Region == "" {
+			return nil, fault.New(fault.Invalid, "no-region", "an issuing CA signs for a region").Do("name it with --region")
+		}
+		p.issuer = resource.Issuer(name, fmt.Sprintf("%s-%d", in.Region, 1+a.issuing(in.Region)))
+	}
+	if err := a.takes(p); err != nil || p.present || len(chain) == 1 {
+		return p, err
+	}
+	return p, s.checkNewKey(ctx, p)
+}
+
+// checkNewKey refuses an issuing CA whose key another issuing CA has. Apply would refuse it too, but only after its key and its
+// revocations were stored.
+func (s *Authorities) checkNewKey(ctx context.Context, p *installation) error {
+	other, err := s.ByPublicID(ctx, s.record(p.issuer, "", p.chain[0], Issuing, "").PublicId)
+	switch {
+	case fault.Is(err, fault.NotFound):
+		return nil
+	case err != nil:
+		return err
+	case other.Authority == p.authority:
+		return fault.New(fault.Conflict, "issuer-exists", "%s has this key already, with another certificate", other.Name).
+			Do("install the renewed certificate with `csm ca install %s --chain FILE`", resource.Last(p.authority))
+	}
+	return fault.New(fault.Conflict, "issuer-exists", "another authority has an issuing CA with this key").Do("use that authority")
+}
+
+// takes says whether an authority, which need not exist yet, can have an imported CA. It completes the plan for one that is there already.
+func (a *Authority) takes(p *installation) error {
+	switch known := a.holding(p.chain[0]); {
+	case known != nil && known.external():
+		return fault.New(fault.Conflict, "issuer-exists", "%s has this CA already, without its key", a.Name).Do("import it as an authority of its own")
+	case known != nil:
+		p.issuer, p.present = known.Name, true
+	case len(a.Issuers) > 0 && len(p.chain) == 1:
+		return exists(a.Name)
+	case len(a.Issuers) > 0 && a.holding(p.chain[len(p.chain)-1]) == nil:
+		return fault.New(fault.Refused, "another-root", "%s is anchored in another root", a.Name).Do("import the CA as an authority of its own")
+	case a.KeyProtection != "" && a.KeyProtection != p.key.Protection():
+		return fault.New(fault.Refused, "key-protection", "%s uses only keys with the protection %s, and an imported key was outside", a.Name, string(a.KeyProtection)).
+			Do("import the CA as an authority of its own, or make a new issuing CA with `csm ca csr`")
+	}
+	return nil
+}
+
+// checkRevoked refuses a list that is not the complete one of a CA.
+func (s *Authorities) checkRevoked(ctx context.Context, ca *x509.Certificate, list *x509.RevocationList) error {
+	if list == nil {
+		return nil
+	}
+	if err := list.CheckSignatureFrom(ca); err != nil {
+		return fault.Wrap(err, fault.Invalid, "bad-crl", "the revocation list is not signed by %s", certificate.Subject(ca)).Do("give the newest list of this very CA")
+	}
+	for _, e := range list.Extensions {
+		if e.Id.Equal(oidDeltaIndicator) {
+			return fault.New(fault.Invalid, "bad-crl", "this is a delta revocation list, which lacks older revocations").Do("give the complete list")
+		}
+	}
+	known, err := s.inForce(ctx, ledger.Inheritance)
+	if err == nil && !known {
+		err = fault.New(fault.Unavailable, "older-controller", "revocations can be taken over when the upgrade is finalized").Do(state.NotFinalized + "; then import the CA")
+	}
+	if err != nil {
+		return err
+	}
+	return s.checkListNumber(ctx, list)
+}
+
+// checkImported judges a CA by the rules for those that other companies sign, and a root that comes with its key by the same.
+func (s *Authorities) checkImported(chain []*x509.Certificate, key crypto.PublicKey) error {
+	c, now := chain[0], s.clock.Now()
+	err := algorithm.CheckFloor(key)
+	if err != nil {
+		err = fault.New(fault.Refused, "weak-key", "the key of %s is %s, and CSM does not sign with such keys", certificate.Subject(c), algorithm.Name(key))
+	} else if len(chain) > 1 || !certificate.SelfSigned(c) {
+		err = CheckInstalled(chain, now)
+	} else {
+		err = checkImportedRoot(c, checkCA(c, true, now))
+	}
+	if fault.HasReason(err, "weak-key") || fault.HasReason(err, "weak-signature") {
+		return fault.From(err).Do("trust the CA while it is needed with `csm trust anchor-add`, create an authority with `csm ca create`, and move the ring to it: `csm rotation plan --to NEW`")
+	}
+	return err
+}
+
+// checkImportedRoot adds to the judgement of an anchor what a root needs that signs here.
+func checkImportedRoot(c *x509.Certificate, anchor error) error {
+	const signs = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
+	const other = "trust the CA with `csm trust anchor-add`, and move the ring to a new authority: `csm rotation plan --to NEW`"
+	switch {
+	case anchor != nil:
+		return anchor
+	case c.Version < 3 || len(c.SubjectKeyId) == 0:
+		return badChain("no-key-id", "%s has no subject key identifier, and no revocation list can be made without one", certificate.Subject(c)).Do(other)
+	case c.KeyUsage != 0 && c.KeyUsage&signs != signs: // no keyUsage: anything
+		return badChain("not-a-ca", "%s may not sign certificates and revocation lists", certificate.Subject(c)).Do(other)
+	case c.MaxPathLen == 0 && c.MaxPathLenZero:
+		return badChain("path-length", "%s allows no CA below it, and a root of CSM signs issuing CAs only", certificate.Subject(c)).Do(other)
+	}
+	return nil
+}

@@ -1,0 +1,299 @@
+package authority
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// installation is what installing a chain changes, decided before anything is written.
+type installation struct {
+	authority string
+	// chain has the issuing CA first and the root last.
+	chain []*x509.Certificate
+	// issuer is the name that the issuing CA gets; present is set when its certificate is installed already.
+	issuer, region string
+	present        bool
+	key            keyring.KeyInfo
+	// renews is the issuer whose key was certified once more.
+	renews *Issuer
+	// reason for the audit; empty: it was signed elsewhere.
+	reason string
+}
+
+// CheckInstall says what Install would refuse, and changes nothing.
+func (s *Authorities) CheckInstall(ctx context.Context, name string, certs []*x509.Certificate) error {
+	_, err := s.planInstall(ctx, name, certs)
+	return err
+}
+
+// Install takes the certificates that answer a Request: the issuing CA's, what is above it, and the root, in any order. It makes the
+// authority if there is none. The same certificates again change nothing, and complete what a crash left half done. A certificate that
+// was renewed for the same key takes the place of the one before, which is retired.
+func (s *Authorities) Install(ctx context.Context, name string, certs []*x509.Certificate, actor string) (*Issuer, error) {
+	p, err := s.planInstall(ctx, name, certs)
+	if err != nil {
+		return nil, err
+	}
+	return s.carryOut(ctx, p, actor)
+}
+
+// carryOut writes what was planned, and retires the issuers whose key was certified once more.
+func (s *Authorities) carryOut(ctx context.Context, p *installation, actor string) (_ *Issuer, err error) {
+	var res state.Result
+	if !p.present {
+		if res, err = s.install(ctx, p, actor); err != nil {
+			return nil, err
+		}
+	}
+	a, err := s.Get(ctx, p.authority)
+	if err != nil {
+		return nil, err
+	}
+	i, err := a.created(p.issuer, p.region, res)
+	if err != nil {
+		return nil, err
+	}
+	for _, old := range a.ofKey(p.chain[0]) {
+		if old.Name == i.Name {
+			break
+		}
+		if old.State == Active && i.State == Active {
+			if err := s.SetState(ctx, old.Name, Retired, actor, "its certificate was renewed: "+resource.Last(i.Name)); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return i, nil
+}
+
+func (s *Authorities) planInstall(ctx context.Context, name string, certs []*x509.Certificate) (*installation, error) {
+	if err := checkName(name); err != nil {
+		return nil, err
+	}
+	chain, err := certificate.Order(certs)
+	if err != nil {
+		return nil, err
+	}
+	a, err := s.Get(ctx, name)
+	if fault.Is(err, fault.NotFound) {
+		a = &Authority{Name: name}
+	} else if err != nil {
+		return nil, err
+	}
+	if len(chain) > 1 {
+		chain[len(chain)-1] = a.knownRoot(chain[len(chain)-1])
+	}
+	if err := CheckInstalled(chain, s.clock.Now()); err != nil {
+		return nil, err
+	}
+	p := &installation{authority: name, chain: chain}
+	if i := a.holding(chain[0]); i != nil {
+		p.issuer, p.present = i.Name, true
+		return p, nil
+	}
+	if err := s.answered(ctx, a, p); err != nil {
+		return nil, err
+	}
+	if len(a.Issuers) > 0 && a.holding(chain[len(chain)-1]) == nil {
+		return nil, anotherRoot(name)
+	}
+	return p, nil
+}
+
+func anotherRoot(authority string) error {
+	return fault.New(fault.Refused, "another-root", "%s is anchored in another root", authority).Do("install it as an authority of its own; changing a cluster's root is a rotation")
+}
+
+// answered finds the request, or the issuer with an older certificate, that the lowest certificate of a chain answers.
+func (s *Authorities) answered(ctx context.Context, a *Authority, p *installation) error {
+	c := p.chain[0]
+	want := ""
+	if same := a.ofKey(c); len(same) > 0 {
+		p.renews = &same[0]
+		p.issuer, p.region, want = fmt.Sprintf("%s-r%d", same[0].Name, len(same)+1), same[0].Region, same[0].Certificate.Subject.CommonName
+	} else {
+		key, err := s.requested(ctx, p.authority, c)
+		if err != nil {
+			return err
+		}
+		p.key = key
+		p.issuer, _, _ = strings.Cut(key.Name, "/keys/")
+		var n int
+		p.region, n = regionOf(p.issuer)
+		want = subject(p.authority, "", p.region, n).CommonName
+		if a.issuer(p.issuer) != nil {
+			return fault.New(fault.Conflict, "issuer-exists", "there is an issuer %s with another key: two requests were made for it", p.issuer).
+				Do("make a new request with `csm ca csr %s --region %s` and have that signed", resource.Last(p.authority), p.region)
+		}
+	}
+	if err := s.checkSecondKey(ctx, p); err != nil {
+		return err
+	}
+	if c.Subject.CommonName != want {
+		return fault.New(fault.Invalid, "wrong-subject", "the certificate is for %q, the request was for %q", c.Subject.CommonName, want).
+			Do("configure the CA to keep the common name of the request")
+	}
+	return nil
+}
+
+// install writes what was planned, the root first.
+func (s *Authorities) install(ctx context.Context, p *installation, actor string) (res state.Result, err error) {
+	if p.renews != nil {
+		sum := certificate.Fingerprint(p.chain[0].Raw)
+		p.key.Name = p.issuer + "/keys/" + hex.EncodeToString(sum[:4])
+		// The name says which certificate it is for: there is one already when an installation broke off behind this line.
+		if _, err := s.keys.CopyKey(ctx, p.renews.Key, p.key.Name, actor); err != nil && !fault.HasReason(err, "key-exists") {
+			return res, err
+		}
+		if (&Issuer{Certificate: p.chain[0]}).Signatures() == HybridSignatures {
+			if _, err := s.keys.CopyKey(ctx, secondKey(p.renews.Key), secondKey(p.key.Name), actor); err != nil && !fault.HasReason(err, "key-exists") {
+				return res, err
+			}
+		}
+	}
+	parent, err := s.installAbove(ctx, p.authority, p.key, p.chain[1:], actor)
+	if err != nil {
+		return res, err
+	}
+	rec := s.record(p.issuer, p.key.Name, p.chain[0], Issuing, parent)
+	rec.Region, rec.BaseUrls, rec.CrlShards = p.region, s.baseURLs(ctx), uint32(s.options.CRLShards)
+	if p.renews != nil { // its URLs must differ from those of the certificate before
+		id := sha256.Sum256(p.chain[0].Raw)
+		rec.PublicId = hex.EncodeToString(id[:10])
+	}
+	return s.commit(ctx, state.Proposal{Actor: actor, Tenant: resource.Segment(p.authority, "tenants"), Reason: cmp.Or(p.reason, "issuing CA of "+p.region+", signed elsewhere"),
+		Command: &clusterv1.CreateIssuer{Authority: p.authority, Issuer: rec}})
+}
+
+// regionOf takes the name of an issuing CA apart: …/issuers/eu-west-1 is the first of eu-west.
+func regionOf(issuer string) (region string, n int) {
+	id := resource.Last(issuer)
+	i := strings.LastIndexByte(id, '-')
+	if i < 0 {
+		return id, 0
+	}
+	n, _ = strconv.Atoi(id[i+1:])
+	return id[:i], n
+}
+
+// holding is the issuer with this very certificate.
+func (a *Authority) holding(c *x509.Certificate) *Issuer {
+	for k := range a.Issuers {
+		if a.Issuers[k].Certificate.Equal(c) {
+			return &a.Issuers[k]
+		}
+	}
+	return nil
+}
+
+// ofKey are the issuing CAs with the key of a certificate, in the order in which they were installed: eu-west-1, eu-west-1-r2, …
+func (a *Authority) ofKey(c *x509.Certificate) (out []Issuer) {
+	for _, i := range a.Issuers {
+		if i.Kind == Issuing && certificate.SameKey(i.Certificate.PublicKey, c.PublicKey) {
+			out = append(out, i)
+		}
+	}
+	slices.SortFunc(out, func(x, y Issuer) int {
+		return cmp.Or(cmp.Compare(len(x.Name), len(y.Name)), cmp.Compare(x.Name, y.Name))
+	})
+	return out
+}
+
+// knownRoot is the root of this authority in place of one with the same name and key: a company renews its root, and the nodes still
+// trust the certificate before. They get the new one by a rotation.
+func (a *Authority) knownRoot(c *x509.Certificate) *x509.Certificate {
+	for _, i := range a.Issuers {
+		if i.Kind == Root && string(i.Certificate.RawSubject) == string(c.RawSubject) && certificate.SameKey(i.Certificate.PublicKey, c.PublicKey) {
+			return i.Certificate
+		}
+	}
+	return c
+}
+
+// requested finds the key of a Request by the public key that was certified.
+func (s *Authorities) requested(ctx context.Context, name string, c *x509.Certificate) (keyring.KeyInfo, error) {
+	var k keyring.KeyInfo
+	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		rows, err := q.QueryContext(ctx, `SELECT name, kind, algorithm, public FROM keys WHERE name LIKE ? ORDER BY name`, name+"/issuers/%")
+		if err != nil {
+			return err
+		}
+		defer rows.Close()
+		for rows.Next() {
+			var n, kind, alg string
+			var public []byte
+			if err := rows.Scan(&n, &kind, &alg, &public); err != nil {
+				return err
+			}
+			if slices.Equal(public, c.RawSubjectPublicKeyInfo) {
+				k = keyring.KeyInfo{Name: n, Kind: kind, Algorithm: algorithm.Key(alg), Public: c.PublicKey}
+			}
+		}
+		return rows.Err()
+	})
+	if err == nil && k.Name == "" {
+		err = fault.New(fault.Invalid, "no-request", "%s is for a key that was not requested for %s", certificate.Subject(c), name).
+			Do("make a request with `csm ca csr %s`, have that signed, and install its answer", resource.Last(name))
+	}
+	return k, err
+}
+
+// installAbove records the CAs above an issuing CA, root first, those that are not there yet; it gives the name of the lowest.
+func (s *Authorities) installAbove(ctx context.Context, name string, key keyring.KeyInfo, above []*x509.Certificate, actor string) (parent string, err error) {
+	tenant := resource.Segment(name, "tenants")
+	a, err := s.Get(ctx, name)
+	if fault.Is(err, fault.NotFound) {
+		a = &Authority{}
+	} else if err != nil {
+		return "", err
+	}
+	for i := len(above) - 1; i >= 0; i-- {
+		c := above[i]
+		if known := a.holding(c); known != nil {
+			parent = known.Name
+			continue
+		}
+		issuer := externalName(name, c)
+		p := state.Proposal{Actor: actor, Tenant: tenant, Reason: "CA of another company"}
+		if i == len(above)-1 {
+			p.Command = &clusterv1.CreateAuthority{Name: name, Tenant: tenant, Algorithm: string(key.Algorithm), Root: s.record(issuer, externalKey+issuer, c, Root, issuer),
+				KeyProtection: string(key.Protection())}
+		} else {
+			p.Command = &clusterv1.CreateIssuer{Authority: name, Issuer: s.record(issuer, externalKey+issuer, c, Intermediate, parent)}
+		}
+		if err := s.propose(ctx, p); err != nil {
+			return "", err
+		}
+		parent = issuer
+	}
+	return parent, nil
+}
+
+func externalName(authority string, c *x509.Certificate) string {
+	sum := sha256.Sum256(c.Raw)
+	return resource.Issuer(authority, "external-"+hex.EncodeToString(sum[:6]))
+}
+
+func (s *Authorities) record(name, key string, c *x509.Certificate, kind Kind, parent string) *clusterv1.IssuerRecord {
+	id := sha256.Sum256(append([]byte(name+"\x00"), c.RawSubjectPublicKeyInfo...))
+	if kind == Issuing {
+		id = sha256.Sum256(c.RawSubjectPublicKeyInfo)
+	}
+	return &clusterv1.IssuerRecord{Name: name, PublicId: hex.EncodeToString(id[:10]), Kind: string(kind), Key: key, Certificate: c.Raw, Parent: parent, CrlShards: 1,
+		NotBeforeMs: c.NotBefore.UnixMilli(), NotAfterMs: c.NotAfter.UnixMilli()}
+}

@@ -1,0 +1,130 @@
+package authority
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// An issuing CA under a root of ours gets its successor in time. The nodes trust the root, so they notice nothing but another chain at
+// their next renewal.
+
+const (
+	// longestLeaf is what public rules and the templates allow at most. No leaf outlives its issuer, so an issuer that has less left cuts leaves short.
+	longestLeaf = 398 * 24 * time.Hour
+	// renewalMargin is time to repair what keeps the successor from being made, before a leaf gets shorter.
+	renewalMargin = 30 * 24 * time.Hour
+)
+
+// renewalDue says whether an issuer is so near its end that a successor must sign: pure. An issuer that never had long to live is replaced after
+// half of its life. until is when a successor that is made now would end: one that gains nothing is not made.
+func renewalDue(notBefore, notAfter, until, now time.Time) bool {
+	left := notAfter.Sub(now)
+	return left < min(notAfter.Sub(notBefore)/2, longestLeaf+renewalMargin) && until.Sub(notAfter) >= renewalMargin
+}
+
+// signs says that an issuing CA is the one that signs for its region: the newest active one.
+func (a *Authority) signs(i *Issuer) bool {
+	for k := range a.Issuers {
+		o := &a.Issuers[k]
+		if o.Kind == Issuing && o.State == Active && o.Region == i.Region && o.Name != i.Name && (o.CreateTime.After(i.CreateTime) || o.CreateTime.Equal(i.CreateTime) && o.Name < i.Name) {
+			return false
+		}
+	}
+	return i.State == Active
+}
+
+// underOwnRoot says that the root that signed an issuing CA is in the keyring.
+func (a *Authority) underOwnRoot(i *Issuer) bool {
+	parent := a.issuer(i.Parent)
+	return i.Kind == Issuing && !i.external() && parent != nil && parent.Kind == Root && !parent.external()
+}
+
+// upkeep is what the age of the issuing CAs of an authority asks for.
+type upkeep struct {
+	// replace get a successor. retire have one since long, and are retired when the last certificate that they signed has expired.
+	replace, retire []*Issuer
+}
+
+// upkeep decides by the state alone: pure.
+func (a *Authority) upkeep(now time.Time) (u upkeep) {
+	root := newestRoot(a)
+	if root == nil || root.external() || root.Shredded() || a.State != Active || a.Name == SystemName {
+		return u
+	}
+	until := now.Add(IssuerValidity)
+	if end := root.Certificate.NotAfter; end.Before(until) {
+		until = end
+	}
+	for k := range a.Issuers {
+		i := &a.Issuers[k]
+		if i.State != Active || !a.underOwnRoot(i) {
+			continue
+		}
+		c := i.Certificate
+		switch signs := a.signs(i); {
+		case signs && renewalDue(c.NotBefore, c.NotAfter, until, now):
+			u.replace = append(u.replace, i)
+		case !signs && renewalDue(c.NotBefore, c.NotAfter, c.NotAfter.Add(renewalMargin), now):
+			u.retire = append(u.retire, i)
+		}
+	}
+	return u
+}
+
+// Upkeep replaces the issuing CAs of all tenants that near their end, and retires those that served their time. The leader calls it again and
+// again; what was done already is not done twice.
+func (s *Authorities) Upkeep(ctx context.Context) error {
+	if s.options.KeepIssuers {
+		return nil
+	}
+	var all []Authority
+	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
+		all, err = read(ctx, q, `a.tenant <> ''`)
+		return err
+	})
+	for k := range all {
+		u := all[k].upkeep(s.clock.Now())
+		for _, i := range u.replace {
+			err = errors.Join(err, s.succeed(ctx, &all[k], i))
+		}
+		for _, i := range u.retire {
+			err = errors.Join(err, s.retireServed(ctx, i))
+		}
+	}
+	return err
+}
+
+// systemActor is who acts when CSM acts by itself.
+const systemActor = "system"
+
+func (s *Authorities) succeed(ctx context.Context, a *Authority, old *Issuer) error {
+	root := newestRoot(a)
+	if !s.reached(ctx, root) { // else each try would leave a key behind that nothing refers to
+		return fault.New(fault.Unavailable, "root-unreachable", "%s needs a successor, and the key of %s is out of reach", old.Name, root.Name).Do("`csm hsm list` and `csm key kek list` show what is missing")
+	}
+	reason := fmt.Sprintf("%s ends on %s: its successor signs from now on", resource.Last(old.Name), old.Certificate.NotAfter.Format(time.DateOnly))
+	_, err := s.createIssuer(ctx, a, root, old.Region, systemActor, reason)
+	if fault.HasReason(err, "issuer-exists") { // another leader was faster
+		return nil
+	}
+	return err
+}
+
+func (s *Authorities) retireServed(ctx context.Context, i *Issuer) error {
+	var needed bool
+	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
+		needed, err = ledger.HasLiving(ctx, q, i.Name, s.clock.Now())
+		return err
+	})
+	if err != nil || needed {
+		return err
+	}
+	return s.SetState(ctx, i.Name, Retired, systemActor, "a newer issuing CA signs for "+i.Region+", and all certificates of this one have expired")
+}

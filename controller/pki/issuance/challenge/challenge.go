@@ -1,0 +1,108 @@
+// Package challenge proves that who asks for a certificate holds a private key of ML-KEM, which cannot sign a request: a secret is encapsulated
+// for the public key, and a MAC shows that it was read. It is the direct method of CMP (RFC 9810, 5.2.8.3.3) over REST.
+//
+// It keeps no state: the secret travels with the challenge, sealed by the keyring, so any controller can judge the answer. Its invariants: an answer
+// proves one key for one tenant until the challenge ends; the secret itself is never sent back, so a key that answers decrypts nothing for others.
+package challenge
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/binary"
+	"time"
+
+	"github.com/jonboulle/clockwork"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/possession"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Lifetime of a challenge.
+const Lifetime = 10 * time.Minute
+
+// Keyring seals and opens; *keyring.Keyring is one.
+type Keyring interface {
+	SealFor(ctx context.Context, name, aad string, plaintext keyring.Secret) ([]byte, error)
+	Open(ctx context.Context, aad string, blob []byte) (keyring.Secret, error)
+}
+
+// Challenges are those of one controller.
+type Challenges struct {
+	ring  Keyring
+	clock clockwork.Clock
+}
+
+// New needs a keyring that the other controllers open too.
+func New(ring Keyring, clock clockwork.Clock) *Challenges { return &Challenges{ring, clock} }
+
+// Challenge is what the holder of a key must answer.
+type Challenge struct {
+	// Ciphertext carries the secret (FIPS 203).
+	Ciphertext []byte
+	// Token is what the answer authenticates. It comes back with the answer.
+	Token   []byte
+	Expires time.Time
+}
+
+// Pose makes a challenge for a key in a SubjectPublicKeyInfo.
+func (c *Challenges) Pose(ctx context.Context, tenant string, spki []byte) (*Challenge, error) {
+	key, err := Receiver(spki)
+	if err != nil {
+		return nil, err
+	}
+	out := &Challenge{Expires: c.clock.Now().Add(Lifetime).UTC().Truncate(time.Second)}
+	ciphertext, secret, err := key.Encapsulate()
+	if err != nil {
+		return nil, err
+	}
+	sealed := keyring.NewSecret(append(binary.BigEndian.AppendUint64(nil, uint64(out.Expires.Unix())), secret...))
+	defer sealed.Zero()
+	out.Ciphertext = ciphertext
+	out.Token, err = c.ring.SealFor(ctx, resource.Tenant(tenant), sealedAs(tenant, spki), sealed)
+	return out, err
+}
+
+// Check refuses an answer that does not prove the key.
+func (c *Challenges) Check(ctx context.Context, tenant string, spki, token, answer []byte) error {
+	wrong := fault.New(fault.Refused, "not-proved", "the answer does not prove that you have the private key").Do("ask for a new challenge, and answer it with the key that the certificate is for")
+	sealed, err := c.ring.Open(ctx, sealedAs(tenant, spki), token)
+	if fault.Is(err, fault.Unavailable) {
+		return err
+	}
+	if err != nil || sealed.Len() <= 8 {
+		return wrong
+	}
+	defer sealed.Zero()
+	b := sealed.Reveal()
+	if c.clock.Now().Unix() > int64(binary.BigEndian.Uint64(b)) {
+		return fault.New(fault.Refused, "challenge-expired", "the challenge ended after %s", Lifetime).Do("ask for a new one")
+	}
+	if !hmac.Equal(answer, possession.AnswerUnder(b[8:], token)) {
+		return wrong
+	}
+	return nil
+}
+
+// Receiver reads a key that encrypts. One that can sign is refused: it proves itself by a certificate request.
+func Receiver(spki []byte) (*algorithm.PublicKey, error) {
+	key, err := certificate.ParsePublicKey(spki)
+	if err != nil {
+		return nil, err
+	}
+	k, ok := key.(*algorithm.PublicKey)
+	if !ok || k.Algorithm().Signs() {
+		return nil, fault.New(fault.Invalid, "needs-request", "a %s key can sign, so its certificate needs a request", algorithm.Name(key)).Do("make a request with the key (openssl req -new -key FILE), and send it with --csr")
+	}
+	return k, nil
+}
+
+// sealedAs binds a challenge to its tenant and key.
+func sealedAs(tenant string, spki []byte) string {
+	sum := sha256.Sum256(spki)
+	return "csm key challenge v1\x00" + tenant + "\x00" + string(sum[:])
+}

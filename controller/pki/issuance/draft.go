@@ -1,0 +1,123 @@
+package issuance
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Draft is the next version of a template or policy.
+type Draft struct {
+	Tenant     string
+	Kind       rules.Kind
+	Name, Text string
+	// After is the newest version that the author knows, 0 for none.
+	After uint32
+	// Force sets it although nodes could not renew their certificates, or it names something that does not exist.
+	Force bool
+	Actor string
+}
+
+const (
+	// MaxReplayed is the most recorded certificates that one test looks at.
+	MaxReplayed = 1000
+	// replayFor bounds the time of a test.
+	replayFor = 10 * time.Second
+)
+
+// SetRules records a draft, which applies from then on. It refuses one by which a node that has a certificate now could not renew it.
+func (s *Issuance) SetRules(ctx context.Context, d Draft) (uint32, error) {
+	var exists policy.Exists
+	var lookup error
+	if !d.Force {
+		exists = func(kind, name string) bool {
+			found, err := s.exists(ctx, d.Tenant, kind, name)
+			lookup = cmp.Or(lookup, err)
+			return found
+		}
+	}
+	b, err := s.options.Rules.Draft(ctx, d.Tenant, d.Kind, d.Name, d.Text, exists)
+	if err = cmp.Or(lookup, err); err != nil {
+		return 0, err
+	}
+	if !d.Force {
+		if err := s.nodesRenew(ctx, b); err != nil {
+			return 0, err
+		}
+	}
+	return s.options.Rules.Set(ctx, d.Tenant, d.Kind, d.Name, d.Text, d.After, d.Actor)
+}
+
+// exists looks for a resource that a template or policy names.
+func (s *Issuance) exists(ctx context.Context, tenant, kind, name string) (bool, error) {
+	switch kind {
+	case policy.ClusterKind:
+		return s.options.Facts.HasCluster(ctx, resource.Cluster(tenant, name))
+	case policy.AuthorityKind:
+		_, err := s.authorities.Get(ctx, resource.Authority(tenant, name))
+		if fault.Is(err, fault.NotFound) {
+			return false, nil
+		}
+		return err == nil, err
+	}
+	if _, err := templateOf(name); err == nil {
+		return true, nil
+	}
+	b, err := s.book(ctx, tenant)
+	return err == nil && b.Template(name) != nil, err
+}
+
+// nodesRenew compares a book with the one that applies: what that refuses too is not the draft's doing.
+func (s *Issuance) nodesRenew(ctx context.Context, draft *rules.Book) error {
+	now, err := s.options.Rules.For(ctx, draft.Tenant)
+	if err != nil {
+		return err
+	}
+	all, err := s.ReplayAll(ctx, draft, ledger.Filter{OfNodes: true}, MaxReplayed)
+	if err != nil {
+		return err
+	}
+	stuck, first := 0, Replayed{}
+	for _, r := range all {
+		if !r.Refused {
+			continue
+		}
+		if before, err := s.Replay(ctx, now, r.Certificate); err != nil || before.Refused {
+			continue
+		}
+		if stuck++; stuck == 1 {
+			first = r
+		}
+	}
+	if stuck == 0 {
+		return nil
+	}
+	return fault.New(fault.Refused, "stops-renewals", "%d of %d certificates of nodes could not be renewed any more. %s: %s", stuck, len(all), resource.Short(first.Certificate.Node), first.Verdict.Message).
+		Do("except nodes (when: node.name == \"\"), or repeat it with --force")
+}
+
+// ReplayAll asks a book about the newest certificates of its tenant that are valid. Certificates of probes are left out.
+func (s *Issuance) ReplayAll(ctx context.Context, b *rules.Book, f ledger.Filter, limit int) ([]Replayed, error) {
+	ctx, cancel := context.WithTimeout(ctx, replayFor)
+	defer cancel()
+	f.Tenant, f.Leaves, f.State, f.ExpiresAfter = b.Tenant, true, ledger.Active, s.clock.Now().Add(probeTemplate.Max)
+	list, _, err := s.options.Facts.Ledger.List(ctx, f, ledger.Page{Size: min(limit, MaxReplayed)})
+	if err != nil {
+		return nil, err
+	}
+	out := make([]Replayed, 0, len(list))
+	for i := range list {
+		r, err := s.Replay(ctx, b, &list[i])
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, r)
+	}
+	return out, nil
+}

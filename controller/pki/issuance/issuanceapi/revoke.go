@@ -1,0 +1,67 @@
+package issuanceapi
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+)
+
+// RevokeBody asks for a revocation.
+type RevokeBody struct {
+	Reason string `json:"reason,omitempty" doc:"a reason of RFC 5280, 5.3.1: unspecified, keyCompromise, affiliationChanged, superseded, cessationOfOperation, privilegeWithdrawn"`
+}
+
+// Revocation says what was done, and what was not.
+type Revocation struct {
+	Certificate Certificate `json:"certificate"`
+	Already     bool        `json:"already,omitempty" doc:"it was revoked before: the time stays, and the graver reason counts"`
+	Notice      string      `json:"notice" doc:"what a revocation does not do"`
+}
+
+// unblockedKeyWarning tells that a compromised key can still get certificates; it is empty if the key is blocked.
+func (s *api) unblockedKeyWarning(reason ledger.Reason, template string) string {
+	if !reason.Compromises(template) || s.Store.InForce(ledger.BlockedKeys) {
+		return ""
+	}
+	return "WARNING: the compromised key can get new certificates until the upgrade is finalized: " + state.NotFinalized + ". "
+}
+
+func (s *api) revoking() {
+	rest.Handle(s.API, huma.Operation{OperationID: "revokeCertificate", Method: http.MethodPost, Path: "/v1/tenants/{tenant}/certificates/{certificate}:revoke", Tags: []string{"certificates"},
+		Summary: "Revoke a certificate", Description: issuance.RevocationNote}, "certificate:revoke",
+		func(ctx context.Context, in *struct {
+			CertificatePath
+			rest.Created
+			Body RevokeBody
+		}) (*rest.Body[Revocation], error) {
+			reason, err := ledger.ParseReason(in.Body.Reason)
+			if err != nil {
+				return nil, err
+			}
+			out := Revocation{Notice: issuance.RevocationNote}
+			if !in.ValidateOnly {
+				r, err := s.Issuance.Revoke(ctx, in.name(), reason, rest.Actor(ctx))
+				if err != nil {
+					return nil, err
+				}
+				if out.Already = r.Already; r.Already {
+					out.Notice = fmt.Sprintf("It was revoked before, at %s; the reason is now %s. ", r.Time.Format(time.RFC3339), r.Reason) + out.Notice
+				}
+			}
+			c, err := s.oneCertificate(ctx, in.name())
+			if err != nil {
+				return nil, err
+			}
+			out.Certificate = c.Body
+			out.Notice = s.unblockedKeyWarning(reason, c.Body.Template) + out.Notice
+			return &rest.Body[Revocation]{Body: out}, nil
+		})
+}

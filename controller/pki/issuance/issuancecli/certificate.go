@@ -1,0 +1,202 @@
+// Package issuancecli is `csm certificate`.
+package issuancecli
+
+import (
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance/verifycli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Command is the noun certificate.
+func Command(a *cli.App) *cobra.Command {
+	return cli.Group("certificate", "Issued certificates, and certificates that agents found", certificateList(a), certificateGet(a), certificateShow(a), certificateIssue(a),
+		certificateTakeKey(a), certificateKeys(a), certificateExport(a), certificateRevoke(a), certificateSearch(a), certificateImport(a), verifycli.Command())
+}
+
+func certificateTable(s *cli.Session, cs []view.Certificate) *ui.Table {
+	t := &ui.Table{Columns: []ui.Column{{Name: "CERTIFICATE"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "FOR"}, {Name: "NAMES"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "ISSUED"},
+		{Name: "ISSUER"}, {Name: "TEMPLATE", Wide: true}, {Name: "ALGORITHM", Wide: true}, {Name: "SERIAL", Wide: true}, {Name: "BY", Wide: true}}}
+	for _, c := range cs {
+		who := c.Subject
+		switch {
+		case c.Node != "":
+			who = cli.Short(c.Node) + " " + c.Store
+		case c.Identity != "":
+			who = cli.ActorName(c.Identity)
+		}
+		t.Add(cli.Finger(resource.Last(c.Name)), c.State, who, cli.NamesCell(c.DNS, c.IPs), s.Ago(c.NotAfter), s.Ago(c.CreateTime), resource.Last(c.Issuer), c.Template, c.Algorithm, c.Serial, cli.ActorName(c.Actor))
+	}
+	return t
+}
+
+func certificateList(a *cli.App) *cobra.Command {
+	var found, system bool
+	var filter, order string
+	var limit int
+	c := &cobra.Command{Use: "list", Short: "List certificates", Args: cobra.NoArgs,
+		Long: "Lists issued certificates, newest first. With --found it lists certificates that agents found in files and keystores on their nodes, and those that were imported, whoever issued them.\n" +
+			"Filters: state=active, cluster=prod-eu, node=prod-eu/n7, issuer=…, template=node, serial=…, notAfter<30d, dns:part; with --found: known=false, import=….",
+		Example: "  csm certificate list -c prod-eu\n  csm certificate list --filter 'notAfter<30d AND state=active' --order-by notAfter\n  csm certificate list --found --filter known=false"}
+	c.Flags().BoolVar(&found, "found", false, "certificates that agents found on their nodes")
+	c.Flags().BoolVar(&system, "system", false, "identities of controllers, agents and administrators")
+	c.Flags().StringVar(&filter, "filter", "", "conditions, joined by AND")
+	c.Flags().StringVar(&order, "order-by", "", "createTime, notAfter, each with ' desc'")
+	c.Flags().IntVar(&limit, "limit", 100, "maximum number of results; 0 for all")
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		q := url.Values{}
+		if s.Target.Cluster != "" && !system {
+			filter = strings.TrimSuffix("cluster="+s.Target.Cluster+" AND "+filter, " AND ")
+		}
+		if filter != "" {
+			q.Set("filter", filter)
+		}
+		if order != "" {
+			q.Set("orderBy", order)
+		}
+		if found {
+			return listFound(s, q, limit)
+		}
+		path := s.TenantName() + "/certificates"
+		if system {
+			path = "system/certificates"
+		}
+		return listCertificates(s, path, q, limit)
+	})
+}
+
+func listCertificates(s *cli.Session, path string, q url.Values, limit int) error {
+	if s.Streams() {
+		return s.Stream(path, q, limit)
+	}
+	items, raws, doc, err := cli.List[view.Certificate](s, path, q, limit)
+	if err != nil {
+		return err
+	}
+	v := ui.View{Object: doc, Items: raws, Table: certificateTable(s, items)}
+	if limit > 0 && len(items) == limit {
+		v.Note = fmt.Sprintf("the first %d; --limit 0 shows all", limit)
+	}
+	return s.Print(v)
+}
+
+func listFound(s *cli.Session, q url.Values, limit int) error {
+	if s.Streams() {
+		return s.Stream(s.TenantName()+"/foundCertificates", q, limit)
+	}
+	items, raws, doc, err := cli.List[view.Found](s, s.TenantName()+"/foundCertificates", q, limit)
+	if err != nil {
+		return err
+	}
+	t := &ui.Table{Columns: []ui.Column{{Name: "NODE"}, {Name: "PATH"}, {Name: "FORMAT"}, {Name: "SUBJECT"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "KEY"}, {Name: "BY CSM"}, {Name: "MODE"},
+		{Name: "ENTRY", Wide: true}, {Name: "ISSUER", Wide: true}, {Name: "ALGORITHM", Wide: true}, {Name: "SHA256", Wide: true}}}
+	for _, f := range items {
+		place := cli.Short(f.Node)
+		if source := resource.Segment(f.Node, "imports"); source != "" {
+			place = "import " + source
+		}
+		t.Add(place, f.Path, f.Format, f.Subject, s.Ago(f.NotAfter), cli.YesNo(f.HasPrivateKey), cli.YesNo(f.Known != ""), f.Mode, f.Entry, f.Issuer, f.Algorithm, f.SHA256)
+	}
+	return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+}
+
+// certificateName finds a certificate by its name, its fingerprint or the beginning of it, or its whole serial.
+func certificateName(s *cli.Session, arg string) (string, error) {
+	if strings.Contains(arg, "/") {
+		return arg, nil
+	}
+	digits := strings.ToLower(arg[strings.LastIndexAny(arg, "=")+1:]) // openssl prints "sha256 Fingerprint=AB:CD…"
+	digits = strings.NewReplacer(":", "", "-", "", " ", "").Replace(strings.TrimPrefix(digits, "sha256:"))
+	if len(digits) == 64 {
+		return resource.Certificate(s.Target.Tenant, digits), nil
+	}
+	var names []string
+	if digits != "" {
+		items, _, _, err := cli.List[view.Certificate](s, s.TenantName()+"/certificates:search", url.Values{"query": {digits}}, 50)
+		if err != nil {
+			return "", err
+		}
+		for _, c := range items {
+			if strings.HasPrefix(resource.Last(c.Name), digits) {
+				names = append(names, c.Name)
+			}
+		}
+	}
+	if len(names) == 0 {
+		items, _, _, err := cli.List[view.Certificate](s, s.TenantName()+"/certificates", url.Values{"filter": {"serial=" + strconv.Quote(arg)}}, 50)
+		if err != nil && !fault.HasReason(err, "bad-serial") {
+			return "", err
+		}
+		for _, c := range items {
+			names = append(names, c.Name)
+		}
+	}
+	switch len(names) {
+	case 1:
+		return names[0], nil
+	case 0:
+		return "", fault.New(fault.NotFound, "no-certificate", "no certificate has the serial %.64q, or a fingerprint that begins with it", arg).Do("`csm certificate search` looks for names and serials")
+	}
+	return "", fault.New(fault.Invalid, "ambiguous", "%d certificates are meant by %.64q", len(names), arg).Do("write the whole fingerprint")
+}
+
+func certificateGet(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "get CERTIFICATE", Short: "Show a certificate", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.CertificateNames),
+		Example: "  csm certificate get 9f2c01ab\n  csm certificate get 9f2c01ab -o json | jq -r .pem"}
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		name, err := certificateName(s, args[0])
+		if err != nil {
+			return err
+		}
+		v, raw, err := cli.Read[view.Certificate](s, name, nil)
+		if err != nil {
+			return err
+		}
+		return s.Print(ui.View{Object: raw, Pairs: certificatePairs(s, v)})
+	})
+}
+
+func certificatePairs(s *cli.Session, v view.Certificate) ui.Pairs {
+	var p ui.Pairs
+	p.Add("certificate", "%s", v.Name)
+	p.Add("state", "%s", v.State)
+	if !v.RevokeTime.IsZero() {
+		p.Add("revoked", "%s: %s", s.At(v.RevokeTime), v.RevokeReason)
+	}
+	p.Add("subject", "%s", v.Subject)
+	p.Add("names", "%s", strings.Join(append(append(v.DNS, v.IPs...), v.URIs...), ", "))
+	p.Add("node", "%s", v.Node)
+	p.Add("store", "%s", v.Store)
+	p.Add("identity", "%s", v.Identity)
+	p.Add("issuer", "%s", v.Issuer)
+	p.Add("serial", "%s", v.Serial)
+	p.Add("template", "%s version %d", v.Template, v.TemplateVersion)
+	if len(v.Policies) > 0 {
+		p.Add("policies", "%s", strings.Join(v.Policies, ", "))
+	}
+	p.Add("key", "%s", v.Algorithm)
+	p.Add("valid from", "%s", s.At(v.NotBefore))
+	p.Add("valid until", "%s", s.At(v.NotAfter))
+	p.Add("renews", "%s", s.At(v.RenewTime))
+	p.Add("asked for by", "%s", cli.ActorName(v.Actor))
+	return p
+}
+
+func certificateSearch(a *cli.App) *cobra.Command {
+	var limit int
+	c := &cobra.Command{Use: "search TEXT", Short: "Search certificates by name, serial number or fingerprint", Args: cobra.ExactArgs(1),
+		Example: "  csm certificate search n7.example\n  csm certificate search 10.0.0.7 -o name"}
+	c.Flags().IntVar(&limit, "limit", 100, "maximum number of results; 0 for all")
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		return listCertificates(s, s.TenantName()+"/certificates:search", url.Values{"query": {args[0]}}, limit)
+	})
+}

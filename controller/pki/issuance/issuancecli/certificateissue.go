@@ -1,0 +1,196 @@
+package issuancecli
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Change is a difference between the request and the certificate.
+type Change struct{ Field, Asked, Issued, Reason string }
+
+// String tells the difference in one line.
+func (c Change) String() string {
+	text := fmt.Sprintf("%s: asked for %s, issued %s (%s)", c.Field, c.Asked, c.Issued, c.Reason)
+	if c.Issued == "" {
+		text = fmt.Sprintf("%s: %s was left out (%s)", c.Field, c.Asked, c.Reason)
+	}
+	return strings.Map(func(r rune) rune { // a request may hold anything
+		if !unicode.IsPrint(r) {
+			return '?'
+		}
+		return r
+	}, text)
+}
+
+func certificateIssue(a *cli.App) *cobra.Command {
+	var csr, serverKey, authority, region, subject, profile, template, renews, storeAs string
+	var to keyTaking
+	var own ownKey
+	var validity cli.Span
+	var dns, ips, uris []string
+	c := &cobra.Command{Use: "issue", Short: "Issue a certificate for an application from a CSR, or with a key that CSM makes", Args: cobra.NoArgs,
+		Long: "Only the request (CSR) is sent, never the key. The certificate gets the names in the request, unless --dns, --ip or --uri are given. A request with the usage serverAuth\n" +
+			"gets the profile server (serverAuth and clientAuth), any other the profile application (clientAuth); --profile overrides this. The subject keeps CN, O, OU, C,\n" +
+			"ST and L. Differences between request and certificate are listed on stderr, and in the field changes of -o json.\n" +
+			"For software that cannot make a request, --server-key has CSM make the private key. CSM gives it out once: now with --out or --key-out, or later to\n" +
+			"`csm certificate take-key`.\n" +
+			"A key of ML-KEM encrypts and cannot sign a request: name the file of the private key with --key-file. It is not sent; a challenge proves that you have it.",
+		Example: "  openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-384 -nodes -keyout app.key -out app.csr -subj /CN=app -addext subjectAltName=DNS:app.example\n" +
+			"  csm certificate issue --csr app.csr --ca main --out app.pem\n" +
+			"  csm certificate issue --csr web.csr --ca main --profile server --validity 30d --out web.pem\n" +
+			"  csm certificate issue --server-key RSA-4096 --dns web.example --ca main --profile server --format pkcs12 --out web.p12\n" +
+			"  csm certificate issue --key-file kem.key --subject inbox --ca main --out inbox.pem"}
+	f := c.Flags()
+	f.StringVar(&csr, "csr", "", "file with the request, PEM or DER; - for stdin")
+	f.StringVar(&serverKey, "server-key", "", "instead of --csr: CSM makes the private key, P-384, P-521 or RSA-4096")
+	f.StringVar(&own.file, "key-file", "", "instead of --csr: file with a private key of ML-KEM, which stays here")
+	f.StringVar(&own.passwordFile, "key-password-file", "", "file with the password of --key-file")
+	f.StringVar(&authority, "ca", "", "authority that signs")
+	f.StringVar(&region, "region", "", "prefer the issuing CA of this region")
+	f.StringSliceVar(&dns, "dns", nil, "DNS names")
+	f.StringSliceVar(&ips, "ip", nil, "addresses")
+	f.StringArrayVar(&uris, "uri", nil, "URI, like a SPIFFE identity for Cassandra's MutualTlsAuthenticator")
+	f.StringVar(&subject, "subject", "", "common name")
+	f.StringVar(&profile, "profile", "", "application (client certificate) or server (server and client certificate); default from the request")
+	f.StringVar(&template, "template", "", "template of the tenant (see `csm template list`), in place of --profile")
+	f.Var(&validity, "validity", "lifetime, like 30d or 720h (default from the profile)")
+	f.StringVar(&renews, "renews", "", "certificate that this one replaces; requests are served by its expiry when the signer is busy")
+	to.flags(c)
+	f.StringVar(&storeAs, "store-as", "", "also store the certificate in Vault under this name")
+	_ = c.MarkFlagRequired("ca")
+	a.KeyAlias(c, "key-file", func(string, []string) bool { return csr == "" && serverKey == "" && !a.KeyMatchesCert() })
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		if err := to.fits(s, csr, serverKey, own.file); err != nil {
+			return err
+		}
+		if renews != "" {
+			var err error
+			if renews, err = certificateName(s, renews); err != nil {
+				return err
+			}
+		}
+		body := map[string]any{"authority": s.AuthorityName(authority), "region": region,
+			"dns": dns, "ips": ips, "uris": uris, "subject": subject, "validity": validity.String(), "renews": renews}
+		for field, v := range map[string]string{"profile": profile, "template": template, "storeAs": storeAs, "serverKey": serverKey} {
+			if v != "" { // controllers of the release before do not know these fields
+				body[field] = v
+			}
+		}
+		if csr != "" {
+			der, err := RequestFile(s, csr)
+			if err != nil {
+				return err
+			}
+			body["csr"] = string(certificate.EncodeRequest(der))
+		}
+		if own.file != "" {
+			proof, err := own.prove(s)
+			if err != nil {
+				return err
+			}
+			maps.Copy(body, proof)
+		}
+		ans, err := s.Post(s.TenantName()+"/certificates:issue", body)
+		if err != nil {
+			return err
+		}
+		var v issuedView
+		if err := cli.Decode(ans.Body, &v); err != nil {
+			return err
+		}
+		v.tell(s)
+		if err := to.output(s, v, ans, serverKey != ""); err != nil || v.Problem == "" {
+			return err
+		}
+		return fault.New(fault.Partial, "not-stored", "the certificate %s was issued, but not stored in Vault", resource.Last(v.Name)).
+			Do("remove the cause shown above, then issue another certificate or store this one yourself")
+	})
+}
+
+// output prints or writes a new certificate, with its key if CSM made that.
+func (t *keyTaking) output(s *cli.Session, v issuedView, ans *cli.Answer, hasKey bool) error {
+	if s.DryRun {
+		return s.Print(ui.View{Object: ans.Body, Text: v.Chain})
+	}
+	if hasKey {
+		return t.deliver(s, v, ans)
+	}
+	if t.file.Out == "" && t.file.Format == "" {
+		return s.Print(ui.View{Object: ans.Body, Text: v.Chain})
+	}
+	certs, err := certificate.DecodePEM([]byte(v.Chain))
+	if err == nil {
+		err = t.file.Write(s, nil, certs)
+	}
+	if err != nil {
+		return fault.Wrap(err, fault.Partial, "not-written", "the certificate %s was issued, but not written", resource.Last(v.Name)).Do("get it with `csm certificate export %s`", cli.Finger(resource.Last(v.Name)))
+	}
+	if t.file.Out == "" {
+		return nil
+	}
+	return s.Print(ui.View{Object: ans.Body, Table: certificateTable(s, []view.Certificate{v.Certificate})})
+}
+
+// issuedView is the answer to a request.
+type issuedView struct {
+	view.Certificate
+	Changes         []Change
+	Warnings        []string
+	Stored, Problem string
+	Key             view.CertificateKey
+}
+
+func (v issuedView) tell(s *cli.Session) {
+	for _, c := range v.Changes {
+		s.Say("changed: %s", c)
+	}
+	for _, w := range v.Warnings {
+		s.Say("warning: %s", w)
+	}
+	if v.Stored != "" {
+		s.Say("stored %s", v.Stored)
+	}
+	if v.Problem != "" {
+		s.Say("not stored in Vault: %s", v.Problem)
+	}
+}
+
+// fits checks the flags before a certificate is issued.
+func (t *keyTaking) fits(s *cli.Session, csr, serverKey, own string) error {
+	sources := slices.DeleteFunc([]string{csr, serverKey, own}, func(v string) bool { return v == "" })
+	switch {
+	case len(sources) != 1:
+		return fault.New(fault.Invalid, "usage", "the command needs one of --csr, --server-key and --key-file").Do("make a request and name it with --csr, or let CSM make the key: --server-key P-384")
+	case serverKey == "" && (t.keyOut != "" || t.recipientFile != ""):
+		return fault.New(fault.Invalid, "usage", "--key-out and --recipient are for keys that CSM makes").Do("the key of this request is where the request was made")
+	case serverKey == "":
+		return t.file.Prepare(s, false)
+	case t.takes():
+		return t.prepare(s)
+	}
+	return nil
+}
+
+// deliver takes the key of a new certificate, or says how to.
+func (t *keyTaking) deliver(s *cli.Session, v issuedView, ans *cli.Answer) error {
+	finger := cli.Finger(resource.Last(v.Name))
+	if !t.takes() {
+		s.Say("the private key waits until %s: csm certificate take-key %s --out FILE", s.At(v.Key.ExpireTime), finger)
+	} else if err := t.take(s, v.Name); err != nil {
+		s.Say("the certificate %s is issued", finger)
+		return err
+	}
+	return s.Print(ui.View{Object: ans.Body, Table: certificateTable(s, []view.Certificate{v.Certificate})})
+}

@@ -1,0 +1,136 @@
+package issuancecli
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/pem"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// revokedView is the answer to one batch.
+type revokedView struct {
+	Matching, Revoked, Regraded int
+	Selection, Notice           string
+	More                        bool
+}
+
+func revokeKey(s *cli.Session, key, why string) error {
+	sum, err := keyHash(s, key)
+	if err != nil {
+		return err
+	}
+	return revokeMany(s, cli.Change{Verb: "revoke", Name: "key " + sum}, map[string]any{"keySha256": sum, "reason": why})
+}
+
+func revokeIssuer(s *cli.Session, issuer, why string) error {
+	if !strings.HasPrefix(issuer, "tenants/") {
+		ca, id, _ := strings.Cut(issuer, "/")
+		issuer = resource.Issuer(s.AuthorityName(ca), id)
+	}
+	return revokeMany(s, cli.Change{Verb: "revoke", Name: issuer, Grave: true,
+		Effects: []string{"certificates of CAs are left out; `csm ca retire` keeps this issuer from signing more"}}, map[string]any{"issuer": issuer, "reason": why})
+}
+
+// revokeMany shows how many certificates are chosen, then revokes them batch by batch: a controller answers each within its limits.
+func revokeMany(s *cli.Session, c cli.Change, body map[string]any) error {
+	var plan revokedView
+	ctx, cancel := s.Global.Context(s.Cmd.Context())
+	defer cancel()
+	path := s.TenantName() + "/certificates:revoke"
+	ans, err := s.Client.Do(ctx, cli.Call{Method: http.MethodPost, Path: "/v1/" + path, Body: body, Query: url.Values{"validateOnly": {"true"}}})
+	if err != nil {
+		return err
+	}
+	if err := cli.Decode(ans.Body, &plan); err != nil {
+		return err
+	}
+	if plan.Matching == 0 {
+		return fault.New(fault.NotFound, "nothing-to-revoke", "%s has no certificate that can be revoked for this reason", c.Name).Do("`csm certificate list` shows what there is, and what is revoked already")
+	}
+	c.Etag = plan.Selection
+	c.Effects = append([]string{fmt.Sprintf("%d certificates", plan.Matching), "it cannot be taken back", "they enter the revocation lists; a default Cassandra does not look at them"}, c.Effects...)
+	if err := s.Confirm(c); err != nil {
+		return err
+	}
+	if s.DryRun {
+		return printRevoked(s, plan)
+	}
+	total := revokedView{Matching: plan.Matching, Notice: plan.Notice}
+	for more := true; more; {
+		ans, err := s.Post(path, body)
+		if err != nil {
+			s.Say("%d certificates are revoked; run the command again for the rest", total.Revoked+total.Regraded)
+			return err
+		}
+		var r revokedView
+		if err := cli.Decode(ans.Body, &r); err != nil {
+			return err
+		}
+		total.Revoked, total.Regraded, more = total.Revoked+r.Revoked, total.Regraded+r.Regraded, r.More
+		s.Detail("revoked %d of %d", total.Revoked+total.Regraded, plan.Matching)
+	}
+	return printRevoked(s, total)
+}
+
+func printRevoked(s *cli.Session, r revokedView) error {
+	var p ui.Pairs
+	if s.DryRun {
+		p.Add("would revoke", "%d certificates", r.Matching)
+	} else {
+		p.Add("revoked", "%d certificates", r.Revoked)
+		p.Add("graver reason", "%d that were revoked before", r.Regraded)
+	}
+	return s.Print(ui.View{Object: map[string]any{"matching": r.Matching, "revoked": r.Revoked, "regraded": r.Regraded, "notice": r.Notice}, Pairs: p, Note: r.Notice})
+}
+
+// keyHash reads a SHA-256, or makes it of the public key in a PEM file.
+func keyHash(s *cli.Session, arg string) (string, error) {
+	plain := strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(arg, "sha256:"), ":", ""))
+	if b, err := hex.DecodeString(plain); err == nil && len(b) == sha256.Size {
+		return plain, nil
+	}
+	text, err := s.ReadInput(arg)
+	if err != nil {
+		return "", err
+	}
+	block, _ := pem.Decode(text)
+	if block == nil {
+		return "", notAKey("it holds no PEM")
+	}
+	var spki []byte
+	switch {
+	case block.Type == "PUBLIC KEY":
+		spki = block.Bytes
+	case block.Type == "CERTIFICATE":
+		c, err := certificate.Parse(block.Bytes)
+		if err != nil {
+			return "", notAKey(err.Error())
+		}
+		spki = c.RawSubjectPublicKeyInfo
+	case strings.HasSuffix(block.Type, "CERTIFICATE REQUEST"):
+		r, err := certificate.ParseRequest(block.Bytes)
+		if err != nil {
+			return "", notAKey(err.Error())
+		}
+		spki = r.RawSubjectPublicKeyInfo
+	case strings.HasSuffix(block.Type, "PRIVATE KEY"):
+		return "", fault.New(fault.Invalid, "private-key", "the file holds a private key, which csm does not read").Do("openssl pkey -in FILE -pubout -out public.pem, and give public.pem")
+	default:
+		return "", notAKey("it holds a " + block.Type)
+	}
+	sum := sha256.Sum256(spki)
+	return hex.EncodeToString(sum[:]), nil
+}
+
+func notAKey(why string) error {
+	return fault.New(fault.Invalid, "bad-key", "no public key can be read: %s", why).Do("give a SHA-256 in hex (keySha256 of a certificate), or a PEM file with a certificate, request or public key")
+}

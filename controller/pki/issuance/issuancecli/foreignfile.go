@@ -1,0 +1,174 @@
+package issuancecli
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/keystore"
+)
+
+// foreignFile is a file with certificates of other CAs.
+type foreignFile struct{ source, passwordFile string }
+
+// foreign is one certificate of it, as REST takes it.
+type foreign struct {
+	DER           []byte `json:"der"`
+	Path          string `json:"path"`
+	Entry         string `json:"entry"`
+	Format        string `json:"format"`
+	HasPrivateKey bool   `json:"hasPrivateKey"`
+}
+
+func (f foreignFile) add(s *cli.Session, path string, data []byte) error {
+	password, err := s.Password(f.passwordFile)
+	if err != nil {
+		return err
+	}
+	all, err := readForeign(data, password)
+	if err != nil {
+		return err
+	}
+	for i := range all {
+		all[i].Path = path
+	}
+	return importForeign(s, cli.Pick(f.source, sourceOf(path)), all)
+}
+
+var unnameable = regexp.MustCompile(`[^a-z0-9._-]+`)
+
+// sourceOf makes a name of a file's name.
+func sourceOf(path string) string {
+	name := unnameable.ReplaceAllString(strings.ToLower(filepath.Base(path)), "-")
+	return cli.Pick(strings.Trim(name[:min(len(name), 63)], "._-"), "stdin")
+}
+
+// readForeign reads the certificates of a file in any format.
+func readForeign(data, password []byte) ([]foreign, error) {
+	format := keystore.Sniff(data)
+	if format != keystore.PKCS12 && format != keystore.JKS {
+		certs, err := certificate.ReadCertificates(data)
+		if format == "" {
+			format = "DER"
+		}
+		var out []foreign
+		for i, c := range certs {
+			out = append(out, foreign{DER: c.Raw, Entry: strconv.Itoa(i), Format: string(format)})
+		}
+		return out, err
+	}
+	entries, err := keystore.Entries(data, password)
+	if fault.HasReason(err, "wrong-password") {
+		return nil, fault.New(fault.Invalid, "wrong-password", "the password does not open the %s store", format).Do("name a file that holds its password with --password-file")
+	}
+	if fault.HasReason(err, "keystore-too-large") {
+		return nil, fault.From(err).Do("import its certificates as PEM: keytool -list -rfc -keystore FILE > all.pem")
+	}
+	if err != nil {
+		return nil, err
+	}
+	var out []foreign
+	for _, e := range entries {
+		out = append(out, entryOf(e, format)...)
+	}
+	if len(out) == 0 {
+		return nil, fault.New(fault.Invalid, "no-certificate", "no certificate can be read from the %s store", format).Do("name a file that holds its password with --password-file")
+	}
+	return out, nil
+}
+
+func entryOf(e keystore.Entry, format keystore.Format) (out []foreign) {
+	for i, c := range e.Chain {
+		name := e.Alias
+		if e.PrivateKey {
+			name = fmt.Sprintf("%s/%d", e.Alias, i)
+		}
+		out = append(out, foreign{DER: c.Raw, Entry: name, Format: string(format), HasPrivateKey: e.PrivateKey && i == 0})
+	}
+	return out
+}
+
+const (
+	// maxPartBytes keeps a request below the 256 KiB of a REST body, and so also below its 2000 items.
+	maxPartBytes = 240 << 10
+	// maxForeign is the largest certificate that REST takes, in bytes.
+	maxForeign = 64 << 10
+)
+
+// split packs certificates into requests, each certificate once. It returns one empty part for no certificates, and how many
+// are too large for any request.
+func split(all []foreign) (parts [][]foreign, batch string, tooLarge int) {
+	parts = [][]foreign{nil}
+	size, seen, whole := 0, map[[sha256.Size]byte]bool{}, sha256.New()
+	for _, c := range all {
+		encoded, _ := json.Marshal(c) // bytes, strings and a bool cannot fail
+		sum := sha256.Sum256(encoded)
+		if seen[sum] {
+			continue
+		}
+		seen[sum] = true
+		if len(c.DER) > maxForeign {
+			tooLarge++
+			continue
+		}
+		whole.Write(sum[:])
+		if size += len(encoded) + 1; size > maxPartBytes {
+			parts, size = append(parts, nil), len(encoded)
+		}
+		parts[len(parts)-1] = append(parts[len(parts)-1], c)
+	}
+	return parts, hex.EncodeToString(whole.Sum(nil)), tooLarge
+}
+
+// imported is the answer to an import.
+type imported struct {
+	Name         string `json:"name"`
+	Certificates int    `json:"certificates"`
+	LeftOut      int    `json:"leftOut,omitempty"`
+}
+
+// importForeign puts certificates into the inventory under a name; none removes what is there.
+func importForeign(s *cli.Session, source string, all []foreign) error {
+	parts, batch, tooLarge := split(all)
+	if tooLarge > 0 && len(parts[0]) == 0 {
+		return fault.New(fault.Invalid, "too-large", "each certificate of the file is larger than %d KiB", maxForeign>>10)
+	}
+	total := imported{LeftOut: tooLarge}
+	for i, certificates := range parts {
+		body := map[string]any{"source": source, "certificates": certificates}
+		if len(parts) > 1 {
+			body["part"] = map[string]any{"batch": batch, "before": total.Certificates, "last": i == len(parts)-1}
+		}
+		ans, err := s.Post(s.TenantName()+"/foundCertificates:import", body)
+		if err != nil && i > 0 {
+			return fault.Wrap(err, fault.Partial, "import-incomplete", "the import stopped after %d of %d certificates",
+				total.Certificates, len(all)).Do("run the same command again")
+		}
+		if err != nil || s.DryRun {
+			return err
+		}
+		var v imported
+		if err := cli.Decode(ans.Body, &v); err != nil {
+			return err
+		}
+		total = imported{v.Name, total.Certificates + v.Certificates, total.LeftOut + v.LeftOut}
+	}
+	text := fmt.Sprintf("imported %d certificates as %s\n", total.Certificates, source)
+	if len(all) == 0 {
+		text = fmt.Sprintf("removed what was imported as %s\n", source)
+	}
+	if err := s.Print(ui.View{Object: total, Text: text}); err != nil || total.LeftOut == 0 {
+		return err
+	}
+	return fault.New(fault.Partial, "left-out", "%d certificates are too large or unreadable, and are left out", total.LeftOut).
+		Do("look at the file with `csm certificate show`")
+}

@@ -1,0 +1,413 @@
+package issuance
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance/signqueue"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Issue signs and records a leaf. On Unavailable and Unknown faults ask again with the same RequestID.
+func (s *Issuance) Issue(ctx context.Context, r Request) (*Issued, error) {
+	began := s.clock.Now()
+	out, err := s.issue(ctx, &r)
+	s.observe(cmp.Or(r.Template, appTemplate.Name), err, began)
+	return out, sayWhenCapOpens(err, began)
+}
+
+func (s *Issuance) observe(template string, err error, began time.Time) {
+	if s.options.Observe == nil {
+		return
+	}
+	reason := ""
+	if err != nil {
+		reason = fault.From(err).Reason
+	}
+	s.options.Observe(template, reason, s.clock.Since(began))
+}
+
+func (s *Issuance) issue(ctx context.Context, r *Request) (*Issued, error) {
+	var o order
+	var out *Issued
+	var err error
+	for attempt := 0; attempt == 0 || s.ruledAnew(ctx, o, err, attempt); attempt++ {
+		err = s.examining(ctx, func() (err error) {
+			o, err = s.order(ctx, r)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		if r.Examined != nil {
+			r.Examined()
+		}
+		out, err = s.produce(ctx, o)
+	}
+	if err == nil && r.FromCSR {
+		out.Changes, out.Warnings = append(o.changes(), shortened(o.validity, out.life)...), o.warnings()
+	}
+	return out, err
+}
+
+// examining does what costs a processor; few do at a time.
+func (s *Issuance) examining(ctx context.Context, do func() error) error {
+	select {
+	case s.room <- struct{}{}:
+	case <-ctx.Done():
+		return fault.From(ctx.Err())
+	}
+	defer func() { <-s.room }()
+	return do()
+}
+
+// Preview is what a request would be given.
+type Preview struct {
+	Names    certificate.Names
+	Subject  string
+	Issuer   string
+	Template string
+	Changes  []Change
+	Warnings []string
+}
+
+// Validate says what Issue would refuse before it signs, and signs nothing.
+func (s *Issuance) Validate(ctx context.Context, r Request) (*Preview, error) {
+	o, err := s.order(ctx, &r)
+	if err != nil {
+		return nil, err
+	}
+	if err := o.wish.prove(); err != nil {
+		return nil, err
+	}
+	i, err := s.authorities.IssuerFor(ctx, o.authority, o.region)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := s.chainAbove(ctx, i, o); err != nil {
+		return nil, err
+	}
+	now := s.clock.Now()
+	end, err := o.template.lifetime(o.validity, now, i.Certificate.NotAfter)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.recordable(ctx, o, i); err != nil {
+		return nil, err
+	}
+	out := &Preview{Names: o.names, Subject: o.subject.CommonName, Issuer: i.Name, Template: o.template.Name}
+	if r.FromCSR {
+		out.Changes, out.Warnings = append(o.changes(), shortened(o.validity, end.Sub(now))...), o.warnings()
+	}
+	return out, nil
+}
+
+// order checks all that needs no issuer, but the proof of possession. It completes what the request decides.
+func (s *Issuance) order(ctx context.Context, r *Request) (order, error) {
+	w, err := s.wished(r)
+	if err != nil {
+		return order{}, err
+	}
+	if r.FromCSR {
+		r.complete(w)
+	}
+	book, err := s.book(ctx, r.Tenant)
+	if err != nil {
+		return order{}, err
+	}
+	t, own, err := templates(book, r.Template, r.Authority, r.Node)
+	if err != nil {
+		return order{}, err
+	}
+	if err := r.check(t); err != nil {
+		return order{}, err
+	}
+	if t.NeedsNode {
+		if err := algorithm.CheckTLS(w.public); err != nil {
+			return order{}, err
+		}
+	}
+	names, err := grant(w.names, r.Names, r.FromCSR)
+	if err != nil {
+		return order{}, err
+	}
+	cn := r.commonName(names)
+	if err := checkHost(t, names, cn); err != nil {
+		return order{}, err
+	}
+	subject := pkix.Name{CommonName: cn, Organization: []string{r.Tenant}}
+	scope := r.Node
+	if scope == "" {
+		scope = resource.Tenant(r.Tenant) + "/" + t.Name + "/" + cmp.Or(cn, certificate.Hex(certificate.Fingerprint([]byte(names.String()))))
+		if r.FromCSR {
+			subject = subjectOf(w.request.Subject.Names, cn, r.Tenant)
+		}
+	}
+	if t.Name == probeTemplate.Name { // counted apart: proving neighbours must not use up a node's own certificates
+		scope += "/probes"
+	}
+	o := order{template: t, wish: w, names: names, authority: r.Authority, region: r.Region, validity: r.Validity, due: r.Due,
+		subject: subject, actor: r.Actor, reason: r.Reason,
+		record: &clusterv1.RecordCertificate{RequestId: r.RequestID, Scope: scope, Tenant: r.Tenant, Zone: r.Zone, Node: r.Node,
+			Incarnation: r.Incarnation, Store: r.Store, Claim: r.Claim, Task: r.Task}}
+	if r.FromCSR {
+		if err := s.addNodeIdentity(ctx, &o); err != nil {
+			return order{}, err
+		}
+	}
+	if err = s.rule(ctx, book, own, &o); err == nil {
+		err = s.checkIdentities(ctx, &o)
+	}
+	if r.Key != nil { // no usage of TLS goes with a key that only encrypts (RFC 5280, 4.2.1.12)
+		o.template.Usages = nil
+	}
+	return o, err
+}
+
+// recordable asks the state what it would say to this certificate without one being signed: the hourly cap and compromised keys are its own.
+func (s *Issuance) recordable(ctx context.Context, o order, i *authority.Issuer) error {
+	serial, err := certificate.Serial(s.rand)
+	if err != nil {
+		return fault.Wrap(err, fault.Internal, "randomness", "no random bytes for a serial number")
+	}
+	c := o.record
+	spki, parent := sha256.Sum256(o.wish.spki), certificate.Fingerprint(i.Certificate.Raw)
+	c.Der, c.Serial, c.Issuer, c.IssuerSha256, c.KeySha256, c.HourlyCap = serial.Bytes(), serial.Bytes(), i.Name, parent[:], spki[:], s.cap(o.template)
+	_, err = s.log.Propose(state.OnlyTry(ctx), state.Proposal{Command: c, Actor: o.actor, Tenant: c.Tenant, Zone: c.Zone})
+	if errors.Is(err, state.ErrTried) {
+		return nil
+	}
+	return err
+}
+
+// order is a request that was found lawful.
+type order struct {
+	template          Template
+	wish              *wish
+	names             certificate.Names
+	subject           pkix.Name
+	authority, region string
+	validity          time.Duration
+	due               time.Time
+	actor, reason     string
+	record            *clusterv1.RecordCertificate
+	// above are the bytes of the CAs that are sent with the leaf.
+	above int
+	// extensions are those of the tenant's template.
+	extensions []pkix.Extension
+	// past is set where the order stands for a certificate that was issued.
+	past
+	// unreached are issuers whose key was out of reach for this order.
+	unreached map[string]bool
+}
+
+// produce signs, records and hands out. An issuer that was retired meanwhile, or a serial that is taken, costs another try. Where the key of an
+// issuer is out of reach another issuer signs; without another one it gets some seconds to come back.
+func (s *Issuance) produce(ctx context.Context, o order) (*Issued, error) {
+	o.unreached = map[string]bool{}
+	for attempt := 0; ; attempt++ {
+		before := len(o.unreached)
+		out, err := s.attempt(ctx, o)
+		if err == nil {
+			return out, nil
+		}
+		if len(o.unreached) > before {
+			attempt--
+			continue
+		}
+		again := fault.HasReason(err, "issuer-not-active") || fault.HasReason(err, "serial-used")
+		if !again {
+			return nil, err
+		}
+		if attempt == 2 { // the request is in order: this controller has not applied the change yet
+			f := fault.From(err)
+			return nil, fault.New(fault.Unavailable, f.Reason, "%s", f.Message).Do("ask again, or ask another controller")
+		}
+		s.authorities.Forget(o.authority)
+	}
+}
+
+func (s *Issuance) attempt(ctx context.Context, o order) (*Issued, error) {
+	issuer, err := s.authorities.IssuerFor(ctx, o.authority, o.region)
+	if err != nil {
+		return nil, err
+	}
+	chain, err := s.chainAbove(ctx, issuer, o)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range chain {
+		o.above += len(c.Raw)
+	}
+	done, err := s.options.Turns.Take(ctx, o.turn())
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	// Not before its turn: of a storm most are told to come back, and to prove each of them then would cost what signing it does.
+	if err := s.examining(ctx, o.wish.prove); err != nil {
+		return nil, err
+	}
+	now := s.clock.Now().UTC().Truncate(time.Second)
+	end, err := o.template.lifetime(o.validity, now, issuer.Certificate.NotAfter)
+	if err != nil {
+		return nil, err
+	}
+	der, err := s.make(ctx, o, issuer, now, end)
+	if fault.HasReason(err, "signer") {
+		o.unreached[issuer.Name] = true
+	}
+	if err != nil {
+		return nil, err
+	}
+	done() // recording it is not the signer's work
+	if err := s.awaitRecord(ctx, issuer); err != nil {
+		return nil, err
+	}
+	renew, err := drawRenewal(s.rand, now, end)
+	if err != nil {
+		return nil, fault.Wrap(err, fault.Internal, "randomness", "no random bytes for a renewal time")
+	}
+	c := o.record
+	spki, parent := sha256.Sum256(o.wish.spki), certificate.Fingerprint(issuer.Certificate.Raw)
+	c.Der, c.Issuer, c.IssuerSha256, c.KeySha256 = der.raw, issuer.Name, parent[:], spki[:]
+	c.Serial, c.Subject, c.Names = der.serial, o.subject.String(), recordNames(o.names, o.subject.CommonName)
+	c.Template, c.TemplateVersion, c.Algorithm = o.template.Name, o.template.Version, string(o.wish.algorithm)
+	c.NotBeforeMs, c.NotAfterMs, c.RenewAtMs, c.SignedAtMs = now.Add(-authority.Backdate).UnixMilli(), end.UnixMilli(), renew.UnixMilli(), now.UnixMilli()
+	c.HourlyCap = s.cap(o.template)
+	res, err := s.log.Propose(ctx, state.Proposal{Command: c, Actor: o.actor, Reason: o.reason, Tenant: c.Tenant, Zone: c.Zone, Whole: true})
+	if err != nil {
+		return nil, err // signed but unrecorded is not issued: the bytes end here
+	}
+	rec, ok := res.Reply.(*clusterv1.RecordedCertificate)
+	if !ok {
+		return nil, fmt.Errorf("issuance: a record was answered with %T", res.Reply)
+	}
+	if rec.Repeated {
+		return s.repeated(ctx, rec)
+	}
+	out := ledger.Recorded(c, o.actor, res.Index, res.Time)
+	if rec.Name != out.Name {
+		return nil, fault.New(fault.Internal, "other-record", "%s was recorded in place of %s; nothing was handed out", rec.Name, out.Name).Do("ask again with a new request id")
+	}
+	out.Names = o.names
+	return &Issued{Name: out.Name, Serial: out.Serial, Chain: append([][]byte{der.raw}, certificate.Raw(chain)...), Issuer: c.Issuer,
+		NotAfter: out.NotAfter, RenewAt: out.RenewAt, Record: out, Classical: o.template.Classical, life: end.Sub(now)}, nil
+}
+
+// turn is its place in the signer's line; who cannot repeat the request is kept none.
+func (o order) turn() signqueue.Request {
+	r := signqueue.Request{Due: o.due}
+	if o.record.RequestId != "" {
+		r.ID = o.record.Scope + " " + o.record.RequestId
+	}
+	return r
+}
+
+func (s *Issuance) cap(t Template) uint32 {
+	switch {
+	case s.options.HourlyCap < 0:
+		return 0
+	case s.options.HourlyCap > 0:
+		return uint32(s.options.HourlyCap)
+	}
+	return t.HourlyCap
+}
+
+// chainAbove is what follows the leaf, verified up to a root. A leaf that these CAs do not permit is refused: it would verify nowhere.
+func (s *Issuance) chainAbove(ctx context.Context, i *authority.Issuer, o order) ([]*x509.Certificate, error) {
+	chain, err := s.authorities.Chain(ctx, i)
+	if err != nil {
+		return nil, err
+	}
+	root := i
+	for n := 0; root.Kind != authority.Root && n < 8; n++ {
+		if root, err = s.authorities.Issuer(ctx, root.Parent); err != nil {
+			return nil, err
+		}
+	}
+	limits, err := s.verifyIssuer(i, chain, root.Certificate)
+	if err != nil {
+		return nil, err
+	}
+	return chain, limits.Check(o.names, o.subject.CommonName, o.template.Usages...)
+}
+
+type made struct{ raw, serial []byte }
+
+// make builds, rehearses, lints and signs.
+func (s *Issuance) make(ctx context.Context, o order, i *authority.Issuer, now, end time.Time) (made, error) {
+	if !o.wish.proved {
+		return made{}, fault.New(fault.Internal, "unproved", "nothing is signed for a request that its own key has not signed")
+	}
+	sig, err := algorithm.Signature(i.Certificate.PublicKey)
+	if err != nil {
+		return made{}, err
+	}
+	serial, err := certificate.Serial(s.rand)
+	if err != nil {
+		return made{}, err
+	}
+	ski, err := authority.KeyID(o.wish.spki)
+	if err != nil {
+		return made{}, err
+	}
+	tmpl := &x509.Certificate{SerialNumber: serial, Subject: o.subject, NotBefore: now.Add(-authority.Backdate), NotAfter: end,
+		KeyUsage: keyUsage(o.wish.public, o.template), ExtKeyUsage: o.template.Usages, BasicConstraintsValid: true, SubjectKeyId: ski,
+		SignatureAlgorithm: sig, DNSNames: o.names.DNS, ExtraExtensions: o.extensions}
+	if tmpl.IPAddresses, tmpl.URIs, err = o.names.X509(); err != nil {
+		return made{}, err
+	}
+	i.PointLeaf(tmpl)
+	der, err := s.sign(ctx, o.unreached[i.Name], tmpl, i, expected{template: o.template, names: o.names, spki: o.wish.spki, now: now,
+		issuer: i.Certificate, signature: sig, added: o.extensions, pointed: len(i.BaseURLs) > 0, above: o.above, actor: o.actor})
+	return made{der, serial.Bytes()}, err
+}
+
+func recordNames(n certificate.Names, cn string) []*clusterv1.CertificateName {
+	var out []*clusterv1.CertificateName
+	add := func(kind string, values ...string) {
+		for _, v := range values {
+			if v != "" {
+				out = append(out, &clusterv1.CertificateName{Kind: kind, Value: v})
+			}
+		}
+	}
+	add("dns", n.DNS...)
+	add("ip", n.IPStrings()...)
+	add("uri", n.URIs...)
+	add("cn", cn)
+	return out
+}
+
+// repeated answers with the certificate of the first time, whose issuer may be another one by now.
+func (s *Issuance) repeated(ctx context.Context, rec *clusterv1.RecordedCertificate) (*Issued, error) {
+	i, err := s.authorities.Issuer(ctx, rec.Issuer)
+	if err != nil {
+		return nil, err
+	}
+	chain, err := s.authorities.Chain(ctx, i)
+	if err != nil {
+		return nil, err
+	}
+	leaf, err := certificate.Parse(rec.Der)
+	if err != nil {
+		return nil, err
+	}
+	return &Issued{Name: rec.Name, Serial: hex.EncodeToString(leaf.SerialNumber.Bytes()), Chain: append([][]byte{rec.Der}, certificate.Raw(chain)...), Issuer: rec.Issuer,
+		NotAfter: leaf.NotAfter.UTC(), RenewAt: time.UnixMilli(rec.RenewAtMs).UTC(), Repeated: true, Classical: i.Signatures() == authority.HybridSignatures && !certificate.Hybrid(leaf.Extensions), life: leaf.NotAfter.Sub(leaf.NotBefore) - authority.Backdate}, nil
+}

@@ -1,0 +1,81 @@
+package issuance
+
+import (
+	"context"
+	"encoding/hex"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules/template"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// past is what an order knows that stands for a certificate in the ledger: when it was recorded, and its key.
+type past struct {
+	at     time.Time
+	before uint64
+	key    []byte
+}
+
+// Replayed is what the rules say to a recorded certificate.
+type Replayed struct {
+	Certificate *ledger.Certificate
+	// Template and TemplateVersion that a request would be given now.
+	Template        string
+	TemplateVersion uint32
+	// Refused says that it would not be issued, and Verdict why.
+	Refused bool
+	Verdict policy.Verdict
+}
+
+// Replay asks a book what it says to the requests behind recorded certificates. The ledger keeps certificates and not requests, so each stands for its own:
+// with its names, subject, key and lifetime, at the time when it was issued.
+func (s *Issuance) Replay(ctx context.Context, b *rules.Book, c *ledger.Certificate) (Replayed, error) {
+	out := Replayed{Certificate: c}
+	key, err := hex.DecodeString(c.KeySHA256)
+	if err != nil || len(key) != 32 {
+		return out, fault.New(fault.Internal, "bad-record", "the key of %s cannot be read", c.Name)
+	}
+	leaf, err := c.Parsed()
+	if err != nil {
+		return out, err
+	}
+	base, names := c.Template, c.Names
+	if made := b.Template(c.Template); made != nil { // what it got by its template was not asked for
+		names = made.Asked(names, template.VariablesOf(c.Tenant, c.Issuer, c.Node))
+		if made.On.Node { // no agent names a template: where it belongs decides
+			base = made.Base
+		}
+	}
+	t, own, err := templates(b, base, c.Issuer, c.Node)
+	if err != nil { // an old template of which nothing is left
+		t, own = appTemplate, nil
+	}
+	o := order{template: t, wish: &wish{algorithm: algorithm.Key(c.Algorithm)}, names: names, subject: leaf.Subject, authority: resource.Parent(c.Issuer),
+		validity: c.NotAfter.Sub(c.CreateTime).Round(time.Minute), actor: c.Actor, past: past{at: c.CreateTime, before: c.Recorded, key: key},
+		record: &clusterv1.RecordCertificate{Tenant: c.Tenant, Node: c.Node, Store: c.Store}}
+	out.Verdict, out.Refused, err = s.decide(ctx, b, own, &o)
+	if err == nil && !out.Refused && own != nil {
+		err = s.permitted(ctx, o)
+	}
+	out.Template, out.TemplateVersion = o.template.Name, o.template.Version
+	if f := fault.From(err); err != nil && (f.Code == fault.Refused || f.Code == fault.Invalid) {
+		out.Refused, out.Verdict, err = true, policy.Verdict{Reason: f.Reason, Message: f.Message, Remedy: f.Remedy}, nil
+	}
+	return out, err
+}
+
+// permitted asks the CAs above: a name that a template adds may be outside of what they are limited to.
+func (s *Issuance) permitted(ctx context.Context, o order) error {
+	i, err := s.authorities.IssuerFor(ctx, o.authority, o.region)
+	if err != nil { // an authority that signs no more says nothing about the template
+		return nil
+	}
+	_, err = s.chainAbove(ctx, i, o)
+	return err
+}

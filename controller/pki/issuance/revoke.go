@@ -1,0 +1,90 @@
+package issuance
+
+import (
+	"context"
+	"encoding/hex"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Revocation is what a revocation did, and did not do.
+type Revocation struct {
+	Name   string
+	Time   time.Time
+	Reason ledger.Reason
+	// Already: it was revoked before, at Time. Reason is the graver one of then and now.
+	Already bool
+	// Note says what a revocation does not do. Show it.
+	Note string
+}
+
+// RevocationNote is the truth about revoking a certificate that Cassandra uses.
+const RevocationNote = "The certificate is in the next revocation list, but a default Cassandra checks no revocation list: its nodes go on accepting this " +
+	"certificate until it expires. To lock its holder out now, close its database role or identity, or rotate trust away from its issuer. " +
+	"The identity of an agent or administrator is closed by revoking that agent or administrator."
+
+// Revoke revokes a certificate by its full name, for good. Revoked before, it keeps its time, and gets the new reason if that is
+// graver.
+func (s *Issuance) Revoke(ctx context.Context, name string, reason ledger.Reason, actor string) (*Revocation, error) {
+	if err := reason.Check(); err != nil {
+		return nil, err
+	}
+	tenant := resource.Segment(name, "tenants")
+	// Every release of the controller applies this command in the same way, so it works during an upgrade too.
+	r, err := state.Reply[*clusterv1.RevokedCertificate](ctx, s.log, state.Proposal{Actor: actor, Tenant: tenant,
+		Reason: reason.String(), Command: &clusterv1.RevokeCertificate{Name: name, Reason: uint32(reason)}})
+	if err != nil {
+		return nil, err
+	}
+	out := &Revocation{Name: r.Name, Time: time.UnixMilli(r.RevokedMs).UTC(), Reason: ledger.Reason(r.Reason), Already: r.Already, Note: RevocationNote}
+	if !reason.Graver(out.Reason) {
+		return out, nil
+	}
+	if _, err := s.RevokeAll(ctx, tenant, []string{name}, reason, actor); err != nil {
+		return nil, err
+	}
+	out.Reason = reason
+	return out, nil
+}
+
+// Revoked counts the certificates of a batch by what happened to them.
+type Revoked struct {
+	// Revoked now; Regraded were revoked before and got a graver reason; Unchanged were revoked before for a reason as grave.
+	Revoked, Regraded, Unchanged int
+}
+
+// Add adds another batch.
+func (r *Revoked) Add(o Revoked) {
+	r.Revoked, r.Regraded, r.Unchanged = r.Revoked+o.Revoked, r.Regraded+o.Regraded, r.Unchanged+o.Unchanged
+}
+
+// RevokeAll revokes certificates of one tenant by their full names, in batches of ledger.MaxRevocations. After an error some batches may
+// be done: doing it again is safe.
+func (s *Issuance) RevokeAll(ctx context.Context, tenant string, names []string, reason ledger.Reason, actor string) (Revoked, error) {
+	var out Revoked
+	if err := reason.Check(); err != nil {
+		return out, err
+	}
+	for some := range slices.Chunk(names, ledger.MaxRevocations) {
+		c := &clusterv1.RevokeCertificates{Tenant: tenant, Reason: uint32(reason)}
+		for _, n := range some {
+			sum, err := hex.DecodeString(resource.Last(n))
+			if err != nil {
+				return out, fault.New(fault.Invalid, "bad-name", "%.200q is no name of a certificate", n)
+			}
+			c.Sha256 = append(c.Sha256, sum)
+		}
+		r, err := state.Reply[*clusterv1.RevokedCertificates](ctx, s.log, state.Proposal{Actor: actor, Tenant: tenant, Reason: reason.String(), Command: c})
+		if err != nil {
+			return out, err
+		}
+		out.Add(Revoked{int(r.Revoked), int(r.Regraded), int(r.Unchanged)})
+	}
+	return out, nil
+}

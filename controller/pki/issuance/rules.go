@@ -1,0 +1,196 @@
+package issuance
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules/template"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Facts are what policies may look at beyond the request. They are read only for a policy that names them.
+type Facts struct {
+	// Ledger knows what was issued before.
+	Ledger *ledger.Replicated
+	// Node describes a node by its full name.
+	Node func(ctx context.Context, name string) (policy.Node, error)
+	// HasCluster says whether there is a cluster of this full name.
+	HasCluster func(ctx context.Context, name string) (bool, error)
+}
+
+// Bases gives the built-in templates that a tenant's own may stand on.
+func Bases(name string) (template.Base, bool) {
+	for _, t := range []Template{nodeTemplate, appTemplate, serverTemplate} {
+		if t.Name == name {
+			return template.Base{Name: t.Name, Usages: t.Usages, Validity: t.Validity, Max: t.Max, Min: t.Min, Node: t.NeedsNode, Keys: algorithm.Default}, true
+		}
+	}
+	return template.Base{}, false
+}
+
+// book is what applies to a tenant; empty where there are no rules, as for a certificate that is signed offline.
+func (s *Issuance) book(ctx context.Context, tenant string) (*rules.Book, error) {
+	if s.options.Rules == nil || tenant == "" {
+		return &rules.Book{Tenant: tenant}, nil
+	}
+	return s.options.Rules.For(ctx, tenant)
+}
+
+// templates finds the built-in template of a request, and the tenant's own that stands on it, nil where there is none.
+func templates(b *rules.Book, name, authority, node string) (Template, *template.Template, error) {
+	own := b.Template(name)
+	if own == nil {
+		own = template.Choose(b.Templates, name, resource.Segment(node, "clusters"), resource.Segment(authority, "authorities"))
+	}
+	if own != nil {
+		name = own.Base
+	}
+	t, err := templateOf(name)
+	return t, own, err
+}
+
+// rule completes an order by the tenant's template, and refuses it where the template or a policy does.
+func (s *Issuance) rule(ctx context.Context, b *rules.Book, own *template.Template, o *order) error {
+	v, violated, err := s.decide(ctx, b, own, o)
+	if err != nil || !violated {
+		return err
+	}
+	s.refusals.InfoContext(ctx, "certificate refused", "reason", v.Reason, "message", v.Message, "policy", v.Policy, "rule", v.Rule, "template", o.template.Name,
+		"tenant", o.record.Tenant, "node", o.record.Node, "subject", o.subject.String(), "actor", o.actor)
+	return v.Err()
+}
+
+// decide asks the one chain that says whether a certificate may be issued. Dry runs and tests of policies pass through here too, so they say
+// what a request is told.
+func (s *Issuance) decide(ctx context.Context, b *rules.Book, own *template.Template, o *order) (v policy.Verdict, violated bool, err error) {
+	o.record.Rules = b.Revision
+	if own == nil && len(b.Policies) == 0 || o.template.Name == probeTemplate.Name { // a probe shows for minutes what a port trusts
+		return v, false, nil
+	}
+	var chain []policy.Check
+	base := o.template.Name
+	if own != nil {
+		if err := o.fill(own); err != nil {
+			return v, false, err
+		}
+		chain = append(chain, own.Check)
+	}
+	ctx, cancel := context.WithTimeout(ctx, policy.Timeout)
+	defer cancel()
+	for _, p := range b.Policies {
+		chain = append(chain, func(in *policy.Input) (policy.Verdict, bool) { return p.Check(ctx, in) })
+	}
+	in, err := s.input(ctx, b, o, base)
+	if err != nil {
+		return v, false, err
+	}
+	v, violated = policy.Decide(in, chain)
+	if err := ctx.Err(); err != nil { // an interrupted rule has decided nothing
+		return policy.Verdict{}, false, fault.From(err)
+	}
+	return v, violated, nil
+}
+
+// fill puts what a template says into an order that was made for its base.
+func (o *order) fill(own *template.Template) (err error) {
+	v := template.VariablesOf(o.record.Tenant, o.authority, o.record.Node)
+	o.template.Name, o.template.Version = own.Name, own.Version
+	o.template.Usages, o.template.Validity, o.template.Max = own.Usages, own.Validity, own.Max
+	o.template.Classical = own.Classical()
+	if o.names, err = own.NamesOf(o.names, v); err != nil {
+		return err
+	}
+	o.subject = own.SubjectOf(o.subject, v)
+	if o.extensions, err = own.ExtensionsOf(v); err != nil {
+		return fault.Wrap(err, fault.Internal, "bad-template", "the extensions of template %s cannot be encoded", own.Name)
+	}
+	return checkHost(o.template, o.names, o.subject.CommonName)
+}
+
+// input is what the policies see of an order.
+func (s *Issuance) input(ctx context.Context, b *rules.Book, o *order, base string) (*policy.Input, error) {
+	c := o.record
+	in := &policy.Input{Tenant: c.Tenant, Authority: resource.Last(o.authority), Names: policy.Names{DNS: o.names.DNS, IPs: o.names.IPStrings(), URIs: o.names.URIs},
+		Key: policy.Key{Algorithm: string(o.wish.algorithm)}, Template: policy.Template{Name: o.template.Name, Base: base, Version: int64(o.template.Version)},
+		Validity: cmp.Or(o.validity, o.template.Validity), Node: policy.Node{Name: resource.Segment(c.Node, "nodes")}, Cluster: resource.Segment(c.Node, "clusters"),
+		Caller: callerOf(o.actor), Reason: o.reason, Now: cmp.Or(o.at, s.clock.Now())}
+	for _, u := range o.template.Usages {
+		in.Template.Usages = append(in.Template.Usages, certificate.UsageName(u))
+	}
+	var subject pkix.Name
+	list := o.subject.ToRDNSequence()
+	subject.FillFromRDNSequence(&list)
+	in.Subject = policy.Subject{CommonName: subject.CommonName, Organization: subject.Organization, OrganizationalUnit: subject.OrganizationalUnit}
+	return in, s.look(ctx, b, o, in)
+}
+
+// look reads the facts that a policy names.
+func (s *Issuance) look(ctx context.Context, b *rules.Book, o *order, in *policy.Input) (err error) {
+	c, facts := o.record, s.options.Facts
+	key := o.key
+	if key == nil {
+		sum := sha256.Sum256(o.wish.spki)
+		key = sum[:]
+	}
+	e := ledger.Earlier{Tenant: c.Tenant, Scope: c.Scope, RequestID: c.RequestId, Node: c.Node, Store: c.Store, CommonName: in.Subject.CommonName, Key: key, Before: o.before}
+	if b.Uses("key") && facts.Ledger != nil {
+		if in.Key.Certificates, err = facts.Ledger.KeyUses(ctx, e); err != nil {
+			return err
+		}
+	}
+	if b.Uses("previous") && facts.Ledger != nil {
+		p, err := facts.Ledger.Newest(ctx, e)
+		if err != nil {
+			return err
+		}
+		if p != nil {
+			in.Previous = policy.Previous{Exists: true, Template: p.Template, State: string(p.State), SameKey: p.KeySHA256 == certificate.Hex([32]byte(key)), Created: p.CreateTime, Expires: p.NotAfter}
+		}
+	}
+	if b.Uses("node") && c.Node != "" && facts.Node != nil {
+		in.Node, err = facts.Node(ctx, c.Node)
+	}
+	return err
+}
+
+// callerOf tells an agent from a person.
+func callerOf(actor string) policy.Caller {
+	id, err := identity.Parse(actor)
+	if err != nil {
+		return policy.Caller{Kind: "other", Name: actor}
+	}
+	return policy.Caller{Kind: string(id.Kind), Name: id.Path}
+}
+
+// ruledAnew says whether Apply refused a certificate because the rules had changed, and waits until this controller knows the new ones.
+func (s *Issuance) ruledAnew(ctx context.Context, o order, err error, attempt int) bool {
+	if !fault.HasReason(err, rules.Changed) || attempt > 2 || s.options.Rules == nil {
+		return false
+	}
+	s.options.Rules.Await(ctx, o.record.Tenant, o.record.Rules)
+	return ctx.Err() == nil
+}
+
+// carries says whether a certificate has these extensions as they are.
+func carries(c *x509.Certificate, all []pkix.Extension) bool {
+	for _, e := range all {
+		if !slices.ContainsFunc(c.Extensions, func(x pkix.Extension) bool {
+			return x.Id.Equal(e.Id) && x.Critical == e.Critical && bytes.Equal(x.Value, e.Value)
+		}) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,112 @@
+package cms_test
+
+import (
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"math/big"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys/cms"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// recipient writes a private key into a file and gives its public key and a certificate, in PEM.
+func recipient(t *testing.T, key crypto.Signer, ends time.Time) (file string, public, cert []byte) {
+	t.Helper()
+	text, err := certificate.EncodeKeyPEM(key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	file = filepath.Join(t.TempDir(), "key.pem")
+	if err := os.WriteFile(file, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	spki, err := x509.MarshalPKIXPublicKey(key.Public())
+	if err != nil {
+		t.Fatal(err)
+	}
+	tmpl := &x509.Certificate{SerialNumber: big.NewInt(7), Subject: pkix.Name{CommonName: "bob"}, NotBefore: ends.Add(-time.Hour), NotAfter: ends}
+	der, err := x509.CreateCertificate(rand.Reader, tmpl, tmpl, key.Public(), key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return file, pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: spki}), certificate.EncodeDER(der)
+}
+
+func TestOpensslOpensWhatIsSealed(t *testing.T) {
+	const secret = "-----BEGIN PRIVATE KEY-----\nnot really\n-----END PRIVATE KEY-----\n"
+	for _, alg := range algorithm.All() {
+		key, err := algorithm.Generate(alg, rand.Reader)
+		if err != nil {
+			t.Fatal(err)
+		}
+		file, public, cert := recipient(t, key, time.Now().Add(time.Hour))
+		for what, form := range map[string][]byte{"public key": public, "certificate": cert} {
+			r, err := cms.ParseRecipient(form, time.Now())
+			if err != nil {
+				t.Fatal(alg, what, err)
+			}
+			sealed, err := r.Seal([]byte(secret))
+			if err != nil {
+				t.Fatal(alg, what, err)
+			}
+			path := filepath.Join(t.TempDir(), "sealed.pem")
+			if err := os.WriteFile(path, sealed, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			args := []string{"cms", "-decrypt", "-inform", "PEM", "-in", path, "-inkey", file}
+			if what == "certificate" {
+				recip := filepath.Join(t.TempDir(), "cert.pem")
+				if err := os.WriteFile(recip, cert, 0o600); err != nil {
+					t.Fatal(err)
+				}
+				if out, err := exec.Command("openssl", append(args, "-recip", recip)...).CombinedOutput(); err != nil || string(out) != secret {
+					t.Errorf("%s, %s, named: %v: %s", alg, what, err, out)
+				}
+			}
+			if out, err := exec.Command("openssl", args...).CombinedOutput(); err != nil || string(out) != secret {
+				t.Errorf("%s, %s: %v: %s", alg, what, err, out)
+			}
+		}
+	}
+}
+
+func TestWhoCannotReceiveIsNamed(t *testing.T) {
+	weak, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, weakKey, weakCert := recipient(t, weak, time.Now().Add(time.Hour))
+	good, err := algorithm.Generate(algorithm.P384, rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	private, _, old := recipient(t, good, time.Now().Add(-time.Hour))
+	text, err := os.ReadFile(private)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for what, c := range map[string]struct {
+		data   []byte
+		reason string
+	}{
+		"a weak key": {weakKey, "weak-recipient"}, "a certificate of a weak key": {weakCert, "weak-recipient"}, "an expired certificate": {old, "recipient-expired"},
+		"a private key": {text, "private-key"}, "no key": {[]byte("hello"), "bad-recipient"}, "nothing": {nil, "bad-recipient"},
+		"a broken key": {pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: []byte{1}}), "bad-recipient"},
+	} {
+		if _, err := cms.ParseRecipient(c.data, time.Now()); !fault.HasReason(err, c.reason) {
+			t.Errorf("%s: %v", what, err)
+		}
+	}
+}

@@ -1,0 +1,157 @@
+package issuance
+
+import (
+	"context"
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring/ownkey"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// unfit is a signature of a throw-away key over nothing, made once: it has the form of one and fits no certificate. What is
+// linted never carries a signature that could be taken for an issuer's. P-256 stands in for larger curves too.
+var unfit = sync.OnceValue(func() []byte {
+	k, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		panic(err) // crypto/rand does not fail
+	}
+	sig, err := k.Sign(rand.Reader, make([]byte, 32), crypto.SHA256)
+	if err != nil {
+		panic(err)
+	}
+	return sig
+})
+
+// sign encodes the certificate of a template, adds the second signature of a hybrid issuer, puts a signature that fits nothing under the
+// very bytes that are to be signed, lints that certificate, and only then lets the issuer's key at them. What comes out is verified with the public key of the
+// issuer's certificate, so a broken token shows before anything is recorded.
+//
+// With wait, a key in an HSM that is out of reach gets some seconds to come back.
+func (s *Issuance) sign(ctx context.Context, wait bool, tmpl *x509.Certificate, i *authority.Issuer, e expected) ([]byte, error) {
+	purpose := keyring.CertificatePurpose(e.actor, tmpl)
+	how, ok := certificate.SchemeOf(tmpl.SignatureAlgorithm)
+	if !ok {
+		return nil, unmade(fmt.Errorf("nothing is signed by %s", tmpl.SignatureAlgorithm), i)
+	}
+	tbs, err := toBeSigned(tmpl, i.Certificate, how.Identifier, e.spki)
+	if err != nil {
+		return nil, unmade(err, i)
+	}
+	if !e.template.Classical {
+		if tbs, err = s.signSecond(ctx, wait, tbs, i, purpose); err != nil {
+			return nil, err
+		}
+	}
+	rehearsed, err := assemble(tbs, how.Identifier, unfit())
+	if err != nil {
+		return nil, unmade(err, i)
+	}
+	if err := s.linter.check(rehearsed, e); err != nil {
+		return nil, err
+	}
+	key, err := s.authorities.Signer(ctx, i)
+	if err != nil {
+		return nil, err
+	}
+	if !certificate.SameKey(key.Public(), i.Certificate.PublicKey) {
+		return nil, otherKey(i)
+	}
+	key = keyring.For(key, purpose)
+	h := how.Hash.New()
+	h.Write(tbs)
+	digest := h.Sum(nil)
+	var signature []byte
+	remote, verified := key.(keyring.Remote)
+	if verified && !wait {
+		signature, err = remote.SignNow(ctx, digest, how.Hash)
+	} else {
+		signature, err = key.Sign(rand.Reader, digest, how.Hash)
+	}
+	if err != nil {
+		return nil, fault.Wrap(err, fault.Unavailable, "signer", "the key of %s could not sign", i.Name).Do("try again; with a token, check that it is there and open")
+	}
+	if !verified && !ownkey.Verify(i.Certificate.PublicKey, digest, signature, how.Hash) {
+		return nil, unmade(errors.New("the signature is not one of its key"), i)
+	}
+	der, err := assemble(tbs, how.Identifier, signature)
+	if err != nil {
+		return nil, unmade(err, i)
+	}
+	return der, nil
+}
+
+// signSecond adds the post-quantum signature of a hybrid issuer, verified, to what another issuer signs as it is.
+func (s *Issuance) signSecond(ctx context.Context, wait bool, tbs []byte, i *authority.Issuer, p keyring.Purpose) ([]byte, error) {
+	key, err := s.authorities.Second(ctx, i)
+	if err != nil || key == nil {
+		return tbs, err
+	}
+	if named, err := certificate.AlternativeKey(i.Certificate); err != nil || !certificate.SameKey(key.Public(), named) {
+		return nil, otherKey(i)
+	}
+	key = keyring.For(key, p)
+	signer := crypto.Signer(key)
+	if !wait {
+		signer = keyring.Prompt(ctx, key)
+	}
+	if tbs, err = certificate.AddAlternative(tbs, signer); err != nil {
+		return nil, fault.Wrap(err, fault.Unavailable, "signer", "the post-quantum key of %s could not sign", i.Name).Do("try again; with a token, check that it is there and open")
+	}
+	return tbs, nil
+}
+
+// awaitRecord returns when the record of what an HSM or Vault signed for this issuer is committed.
+func (s *Issuance) awaitRecord(ctx context.Context, i *authority.Issuer) error {
+	key, err := s.authorities.Signer(ctx, i)
+	if err != nil {
+		return err
+	}
+	return keyring.AwaitRecord(ctx, key)
+}
+
+func otherKey(i *authority.Issuer) error {
+	return fault.New(fault.Internal, "sign", "the key of %s is not the one in its certificate; nothing was issued", i.Name).
+		Do("compare the key of this issuer with its certificate before it signs again")
+}
+
+func unmade(err error, i *authority.Issuer) error {
+	if f := fault.From(err); f.Reason != "internal" {
+		return f
+	}
+	return fault.Wrap(err, fault.Internal, "sign", "the certificate could not be made by %s; nothing was issued", i.Name).
+		Do("compare the key of this issuer with its certificate before it signs again")
+}
+
+// verifyIssuer checks the chain above the leaf, once for each issuer certificate: the leaf's own signature is verified when
+// it is made, so together the whole chain is verified without a second public-key operation per leaf.
+// It gives what the chain permits.
+func (s *Issuance) verifyIssuer(i *authority.Issuer, chain []*x509.Certificate, root *x509.Certificate) (*certificate.Limits, error) {
+	sum := certificate.Fingerprint(i.Certificate.Raw)
+	if limits, done := s.verified.Load(sum); done {
+		return limits.(*certificate.Limits), nil
+	}
+	var above []*x509.Certificate
+	if len(chain) > 1 {
+		above = chain[1:]
+	}
+	if err := certificate.VerifyChain(i.Certificate, above, []*x509.Certificate{root}, s.clock.Now()); err != nil {
+		return nil, err
+	}
+	if !i.Certificate.IsCA || i.Certificate.KeyUsage&x509.KeyUsageCertSign == 0 {
+		return nil, fault.New(fault.Internal, "not-a-ca", "the certificate of %s may not sign", i.Name)
+	}
+	limits := certificate.LimitsOf(append(slices.Clone(chain), root)...)
+	s.verified.Store(sum, limits)
+	return limits, nil
+}

@@ -1,0 +1,268 @@
+// Package rules owns the certificate templates and policies of tenants, with all their versions.
+//
+// A version is never changed, and the newest one applies. What does not compile is refused before it is proposed. The invariant: a certificate is
+// recorded only if the newest templates and policies decided it. Each signer keeps a compiled book per tenant, and Guard refuses in Apply
+// what was decided by an older one.
+package rules
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/jonboulle/clockwork"
+
+	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules/template"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Kind of a rule.
+type Kind string
+
+// The kinds.
+const (
+	Templates Kind = "template"
+	Policies  Kind = "policy"
+)
+
+// Collection of the kind in names.
+func (k Kind) Collection() string {
+	if k == Policies {
+		return "policies"
+	}
+	return "templates"
+}
+
+// Resource is the full name of a template or policy.
+func (k Kind) Resource(tenant, name string) string {
+	return resource.Tenant(tenant) + "/" + k.Collection() + "/" + name
+}
+
+// Book is what applies to a tenant at one moment, compiled. It is not changed after it was made.
+type Book struct {
+	Tenant string
+	// Revision is the index of the newest change; 0: the tenant has no rules.
+	Revision  uint64
+	Templates []*template.Template
+	Policies  []*policy.Policy
+	// warnings say, by full name, why a version that an older release accepted could not be set today.
+	warnings map[string]string
+}
+
+// Template finds one by its name; nil if there is none.
+func (b *Book) Template(name string) *template.Template {
+	for _, t := range b.Templates {
+		if t.Name == name {
+			return t
+		}
+	}
+	return nil
+}
+
+// Uses says whether a policy looks at a fact.
+func (b *Book) Uses(fact string) bool {
+	for _, p := range b.Policies {
+		if p.Uses(fact) {
+			return true
+		}
+	}
+	return false
+}
+
+// Rulebooks reads and sets them. It is safe for concurrent use.
+type Rulebooks struct {
+	store *state.Store
+	log   state.Log
+	clock clockwork.Clock
+	bases template.Bases
+
+	mu     sync.RWMutex
+	cached map[string]remembered
+}
+
+type remembered struct {
+	book    *Book
+	watch   *state.Watch
+	version uint64 // of the watch when book was read
+}
+
+// New reads the rules of a state. bases are the built-in templates.
+func New(store *state.Store, log state.Log, clock clockwork.Clock, bases template.Bases) *Rulebooks {
+	return &Rulebooks{store: store, log: log, clock: clock, bases: bases, cached: map[string]remembered{}}
+}
+
+// For gives the book of a tenant. It is read again only when the state says that it changed.
+func (r *Rulebooks) For(ctx context.Context, tenant string) (*Book, error) {
+	r.mu.RLock()
+	c, known := r.cached[tenant]
+	r.mu.RUnlock()
+	if known && c.version == c.watch.Version() {
+		return c.book, nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if c, known = r.cached[tenant]; !known {
+		r.makeRoom()
+		c.watch = r.watch(tenant)
+	} else if c.version == c.watch.Version() { // another caller was first
+		return c.book, nil
+	}
+	c.version = c.watch.Version()
+	book, err := r.read(ctx, tenant, c.book)
+	if err != nil {
+		c.watch.Close()
+		delete(r.cached, tenant)
+		return nil, err
+	}
+	c.book = book
+	r.cached[tenant] = c
+	return book, nil
+}
+
+// maxBooks bounds what is remembered: a request may name a tenant that does not exist.
+const maxBooks = 10_000
+
+func (r *Rulebooks) makeRoom() {
+	for tenant, c := range r.cached {
+		if len(r.cached) < maxBooks {
+			return
+		}
+		c.watch.Close()
+		delete(r.cached, tenant)
+	}
+}
+
+func (r *Rulebooks) watch(tenant string) *state.Watch {
+	return r.store.Watch(Templates.Resource(tenant, ""), Policies.Resource(tenant, ""))
+}
+
+// read compiles the newest version of each rule. What an older book holds in the same version is taken from there.
+func (r *Rulebooks) read(ctx context.Context, tenant string, old *Book) (*Book, error) {
+	b := &Book{Tenant: tenant, warnings: map[string]string{}}
+	var rules []Rule
+	err := r.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		if _, err := state.Found(q.QueryRowContext(ctx, `SELECT revision FROM rulebooks WHERE tenant = ?`, tenant).Scan(&b.Revision)); err != nil || b.Revision == 0 {
+			return err
+		}
+		for _, k := range []Kind{Templates, Policies} {
+			list, err := newest(ctx, q, tenant, k)
+			if err != nil {
+				return err
+			}
+			rules = append(rules, list...)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, x := range rules {
+		if old.holds(x) {
+			b.take(old, x)
+		} else if err := b.addStored(ctx, x, r.bases); ctx.Err() != nil {
+			return nil, fault.From(ctx.Err())
+		} else if err != nil {
+			return nil, fault.Wrap(err, fault.Unavailable, "rules-unreadable", "this controller cannot read version %d of %s %s", x.Version, x.Kind, x.Name).Do("update this controller, or set the %s again", x.Kind)
+		}
+	}
+	return b, nil
+}
+
+func (b *Book) holds(x Rule) bool {
+	if b == nil {
+		return false
+	}
+	if x.Kind == Templates {
+		t := b.Template(x.Name)
+		return t != nil && t.Version == x.Version
+	}
+	p := b.policy(x.Name)
+	return p != nil && p.Version == x.Version
+}
+
+func (b *Book) policy(name string) *policy.Policy {
+	for _, p := range b.Policies {
+		if p.Name == name {
+			return p
+		}
+	}
+	return nil
+}
+
+func (b *Book) take(old *Book, x Rule) {
+	b.warnings[x.resource()] = old.warnings[x.resource()]
+	if x.Kind == Templates {
+		b.Templates = append(b.Templates, old.Template(x.Name))
+	} else {
+		b.Policies = append(b.Policies, old.policy(x.Name))
+	}
+}
+
+// add compiles a version that is about to be set.
+func (b *Book) add(ctx context.Context, x Rule, bases template.Bases, exists policy.Exists) error {
+	if x.Kind == Templates {
+		return b.keepTemplate(template.Compile(x.Name, x.Version, x.Text, bases, exists))
+	}
+	return b.keepPolicy(policy.Compile(ctx, x.Name, x.Version, x.Text, exists))
+}
+
+// addStored compiles a version from the state. One that could not be set today still applies, and gets a warning.
+func (b *Book) addStored(ctx context.Context, x Rule, bases template.Bases) error {
+	err := b.add(ctx, x, bases, nil)
+	if err == nil {
+		return nil
+	}
+	b.warnings[x.resource()] = err.Error()
+	if x.Kind == Templates {
+		return b.keepTemplate(template.CompileStored(x.Name, x.Version, x.Text, bases))
+	}
+	return b.keepPolicy(policy.CompileStored(ctx, x.Name, x.Version, x.Text))
+}
+
+func (b *Book) keepTemplate(t *template.Template, err error) error {
+	if err == nil {
+		b.Templates = append(b.Templates, t)
+	}
+	return err
+}
+
+func (b *Book) keepPolicy(p *policy.Policy, err error) error {
+	if err == nil {
+		b.Policies = append(b.Policies, p)
+	}
+	return err
+}
+
+// Warning says why a version that applies could not be set today; "" if it could, or if it does not apply.
+func (r *Rulebooks) Warning(ctx context.Context, x Rule) string {
+	b, err := r.For(ctx, x.Tenant)
+	if err != nil || !b.holds(x) {
+		return ""
+	}
+	return b.warnings[x.resource()]
+}
+
+// catchUpFor is how long a signer waits for the rules by which Apply refused its certificate.
+const catchUpFor = 3 * time.Second
+
+// Await returns when this controller knows other rules than those of a revision, or after some seconds: a controller that lags must not try again by the same.
+func (r *Rulebooks) Await(ctx context.Context, tenant string, revision uint64) {
+	w := r.watch(tenant)
+	defer w.Close()
+	limit := r.clock.After(catchUpFor)
+	for {
+		if b, err := r.For(ctx, tenant); err != nil || b.Revision != revision {
+			return
+		}
+		select {
+		case <-w.C():
+		case <-limit:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}

@@ -1,0 +1,166 @@
+package template
+
+import (
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/asn1"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/config"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Template is a document that was found lawful.
+type Template struct {
+	Document
+	Name    string
+	Version uint32
+	On      Base
+	Usages  []x509.ExtKeyUsage
+	// Validity and Max are those of the base where the document has none.
+	Validity, Max time.Duration
+	Algorithms    []algorithm.Key
+	// Policies are the identifiers of certificatePolicies.
+	Policies []asn1.ObjectIdentifier
+	texts    []asn1.ObjectIdentifier
+}
+
+// Compile reads a template that is about to be set. With exists it also refuses clusters and authorities that do not exist.
+// The error is a fault of code Invalid that names the line of each mistake.
+func Compile(name string, version uint32, text string, bases Bases, exists policy.Exists) (*Template, error) {
+	return compile(config.Text[compiling], name, version, text, bases, exists)
+}
+
+// CompileStored reads a template that a release has accepted. It leaves out the checks that are newer than templates themselves.
+func CompileStored(name string, version uint32, text string, bases Bases) (*Template, error) {
+	return compile(config.Stored[compiling], name, version, text, bases, nil)
+}
+
+type reader func(name string, text []byte) (compiling, error)
+
+func compile(read reader, name string, version uint32, text string, bases Bases, exists policy.Exists) (*Template, error) {
+	t, err := read(name, []byte(text))
+	if err == nil {
+		t.respell()
+		out := &Template{Document: t.Document, Name: name, Version: version}
+		if err = out.compile(name, t.problems, bases, exists); err == nil {
+			return out, nil
+		}
+	}
+	f := *fault.From(err)
+	f.Reason = "bad-template"
+	return nil, &f
+}
+
+// compiling keeps the lines of a document for the checks that need the base.
+type compiling struct {
+	Document `yaml:",squash"`
+	problems *config.Problems
+}
+
+// Check implements config.Checker.
+func (d *compiling) Check(p *config.Problems) { d.problems = p }
+
+func (t *Template) compile(name string, p *config.Problems, bases Bases, exists policy.Exists) error {
+	if _, builtIn := bases(name); builtIn || slices.Contains(reserved, name) {
+		p.Add("base", name+" is the name of a built-in template, which cannot be changed", "choose another name, and write 'base: "+name+"'")
+		return p.Err()
+	}
+	base, ok := bases(t.Base)
+	if !ok {
+		p.Add("base", fmt.Sprintf("a template stands on a built-in one, not on %.40q", t.Base), "write 'base: application', 'base: server' or 'base: node'")
+		return p.Err()
+	}
+	t.On, t.Usages, t.Validity, t.Max = base, base.Usages, base.Validity, base.Max
+	t.checkUsages(p)
+	t.checkValidity(p)
+	t.checkKeys(p)
+	t.checkNames(p)
+	t.checkSubject(p)
+	t.checkExtensions(p)
+	t.checkReplaces(p, exists)
+	if s := t.Document.Signatures; s != "" && s != classical {
+		p.Add("signatures", fmt.Sprintf("a template cannot ask for %.40q: only its authority decides to sign twice", s), "write 'signatures: classical', or leave it out to sign as the authority does")
+	}
+	return p.Err()
+}
+
+// reserved are names that certificates carry which are not made by a template of a tenant.
+var reserved = []string{"root", "issuer", "identity", "probe"}
+
+// Choose finds the template that takes the place of a built-in one; nil: none does. One for the cluster goes before one for the authority.
+func Choose(all []*Template, base, cluster, authority string) *Template {
+	for _, t := range all {
+		if t.Base == base && cluster != "" && slices.Contains(t.Replaces.Clusters, cluster) {
+			return t
+		}
+	}
+	for _, t := range all {
+		if t.Base == base && authority != "" && slices.Contains(t.Replaces.Authorities, authority) {
+			return t
+		}
+	}
+	return nil
+}
+
+// Clash refuses a template that replaces the same as another one.
+func (t *Template) Clash(all []*Template) error {
+	for _, o := range all {
+		if o.Name == t.Name || o.Base != t.Base {
+			continue
+		}
+		for _, pair := range [][2][]string{{t.Replaces.Clusters, o.Replaces.Clusters}, {t.Replaces.Authorities, o.Replaces.Authorities}} {
+			for _, x := range pair[0] {
+				if slices.Contains(pair[1], x) {
+					return fault.New(fault.Conflict, "template-clash", "template %s replaces %s for %s already", o.Name, o.Base, x).Do("take %s out of one of the two", x)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+const classical = "classical"
+
+// Classical says that certificates carry the classical signature alone, also those of a hybrid authority.
+func (t *Template) Classical() bool { return t.Signatures == classical }
+
+// ExtensionsOf are what the template adds to a certificate.
+func (t *Template) ExtensionsOf(v Variables) ([]pkix.Extension, error) {
+	var out []pkix.Extension
+	if len(t.Policies) > 0 {
+		type information struct{ ID asn1.ObjectIdentifier }
+		var list []information
+		for _, id := range t.Policies {
+			list = append(list, information{id})
+		}
+		value, err := asn1.Marshal(list)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, pkix.Extension{Id: oidPolicies, Value: value})
+	}
+	for i, id := range t.texts {
+		value, err := asn1.MarshalWithParams(v.Expand(t.Extensions.Text[i].Value), "utf8")
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, pkix.Extension{Id: id, Value: value})
+	}
+	return out, nil
+}
+
+var oidPolicies = asn1.ObjectIdentifier{2, 5, 29, 32}
+
+// Check is the template as the first link of the chain that decides: only some keys may be allowed.
+func (t *Template) Check(in *policy.Input) (policy.Verdict, bool) {
+	if len(t.Algorithms) == 0 || slices.Contains(t.Algorithms, algorithm.Key(in.Key.Algorithm)) {
+		return policy.Verdict{}, false
+	}
+	return policy.Verdict{Reason: "key-not-allowed", Message: fmt.Sprintf("template %s takes keys of %v, not %s", t.Name, t.Algorithms, in.Key.Algorithm),
+		Remedy: fmt.Sprintf("make a %s key", t.Algorithms[0])}, true
+}

@@ -1,0 +1,174 @@
+package rules
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules/template"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Rule is one version of a template or policy.
+type Rule struct {
+	Tenant     string
+	Kind       Kind
+	Name       string
+	Version    uint32
+	Text       string
+	Actor      string
+	Reason     string
+	CreateTime time.Time
+	// Revision is the raft index that recorded it.
+	Revision uint64
+}
+
+func (x Rule) resource() string { return x.Kind.Resource(x.Tenant, x.Name) }
+
+const columns = `SELECT tenant, kind, name, version, text, actor, reason, create_time, revision FROM rules `
+
+func scan(s state.Scanner) (x Rule, err error) {
+	var at int64
+	err = s.Scan(&x.Tenant, &x.Kind, &x.Name, &x.Version, &x.Text, &x.Actor, &x.Reason, &at, &x.Revision)
+	x.CreateTime = state.Time(at)
+	return x, err
+}
+
+func newest(ctx context.Context, q state.Querier, tenant string, k Kind) ([]Rule, error) {
+	is := "="
+	if tenant == "-" { // all of them, as AIP-159 has it
+		is = "<>"
+	}
+	return state.Collect(ctx, q, scan, columns+`r WHERE tenant `+is+` ? AND kind = ? AND version = (SELECT max(version) FROM rules n WHERE n.tenant = r.tenant AND n.kind = r.kind AND n.name = r.name) ORDER BY tenant, name`, tenant, k)
+}
+
+// List gives the newest version of each template or policy of a tenant, by name; of all tenants for "-".
+func (r *Rulebooks) List(ctx context.Context, tenant string, k Kind) ([]Rule, error) {
+	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) ([]Rule, error) { return newest(ctx, q, tenant, k) })
+}
+
+// Get gives one version; the newest for 0.
+func (r *Rulebooks) Get(ctx context.Context, tenant string, k Kind, name string, version uint32) (Rule, error) {
+	list, err := state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) ([]Rule, error) {
+		return state.Collect(ctx, q, scan, columns+`WHERE tenant = ? AND kind = ? AND name = ? AND (version = ? OR ? = 0) ORDER BY version DESC LIMIT 1`, tenant, k, name, version, version)
+	})
+	if err == nil && len(list) == 0 {
+		what := ""
+		if version > 0 {
+			what = " in this version"
+		}
+		return Rule{}, fault.New(fault.NotFound, "no-"+string(k), "tenant %s has no %s %.63q%s", tenant, k, name, what).Do("see `csm %s list`", k)
+	}
+	if err != nil {
+		return Rule{}, err
+	}
+	return list[0], nil
+}
+
+// maxVersions bounds a history that is shown.
+const maxVersions = 1000
+
+// Versions gives the versions of one, the newest first.
+func (r *Rulebooks) Versions(ctx context.Context, tenant string, k Kind, name string) ([]Rule, error) {
+	if _, err := r.Get(ctx, tenant, k, name, 0); err != nil {
+		return nil, err
+	}
+	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) ([]Rule, error) {
+		return state.Collect(ctx, q, scan, columns+`WHERE tenant = ? AND kind = ? AND name = ? ORDER BY version DESC LIMIT ?`, tenant, k, name, maxVersions)
+	})
+}
+
+// Draft is the book of a tenant as it would be with another text of one rule. The error names the mistakes of the text.
+// With exists, a reference to something that does not exist is one of them.
+func (r *Rulebooks) Draft(ctx context.Context, tenant string, k Kind, name, text string, exists policy.Exists) (*Book, error) {
+	if len(text) > MaxText {
+		return nil, fault.New(fault.Invalid, "too-large", "a %s has at most %d KiB", k, MaxText>>10).Do("split it")
+	}
+	out, version, err := r.without(ctx, tenant, k, name)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, policy.Timeout)
+	defer cancel()
+	if err := out.add(ctx, Rule{Kind: k, Name: name, Text: text, Version: version + 1}, r.bases, exists); err != nil {
+		return nil, err
+	}
+	if k == Templates {
+		return out, out.Template(name).Clash(out.Templates)
+	}
+	var cost uint64
+	for _, p := range out.Policies {
+		cost += p.Cost
+	}
+	if cost > maxCost {
+		return nil, fault.New(fault.Refused, "policies-too-costly", "the policies of tenant %s together could cost %d, of at most %d", tenant, cost, maxCost).Do("remove rules, or look at fewer names in each")
+	}
+	return out, nil
+}
+
+// With is the book of a tenant as it would be if a stored version were the newest.
+func (r *Rulebooks) With(ctx context.Context, x Rule) (*Book, error) {
+	out, _, err := r.without(ctx, x.Tenant, x.Kind, x.Name)
+	if err != nil {
+		return nil, err
+	}
+	return out, out.addStored(ctx, x, r.bases)
+}
+
+// without copies the book of a tenant but for one rule, and returns the version that it leaves out; 0 if there is none.
+func (r *Rulebooks) without(ctx context.Context, tenant string, k Kind, name string) (out *Book, version uint32, err error) {
+	b, err := r.For(ctx, tenant)
+	if err != nil {
+		return nil, 0, err
+	}
+	out = &Book{Tenant: tenant, Revision: b.Revision, warnings: map[string]string{}}
+	for _, t := range b.Templates {
+		if k == Templates && t.Name == name {
+			version = t.Version
+		} else {
+			out.Templates = append(out.Templates, t)
+		}
+	}
+	for _, p := range b.Policies {
+		if k == Policies && p.Name == name {
+			version = p.Version
+		} else {
+			out.Policies = append(out.Policies, p)
+		}
+	}
+	return out, version, nil
+}
+
+// maxCost bounds what all policies of a tenant may cost for one certificate.
+const maxCost = 5 * policy.MaxCost
+
+// Set records the next version, which applies from then on. after is the newest version that the caller knows.
+func (r *Rulebooks) Set(ctx context.Context, tenant string, k Kind, name, text string, after uint32, actor string) (uint32, error) {
+	var grants []string
+	if k == Templates {
+		t, err := template.Compile(name, after+1, text, r.bases, nil)
+		if err != nil {
+			return 0, err
+		}
+		grants = t.Grants()
+	}
+	set, err := state.Reply[*clusterv1.RulesSet](ctx, r.log, state.Proposal{Actor: actor, Tenant: tenant,
+		Command: &clusterv1.SetRules{Tenant: tenant, Kind: string(k), Name: name, Text: text, After: after, Grants: grants}})
+	return set.GetVersion(), err
+}
+
+// AppliedTo names the policies that applied when a certificate was recorded, by the index that recorded it: "names version 3". Guard refuses a certificate that
+// others decided, so nothing more needs to be kept of each.
+func (r *Rulebooks) AppliedTo(ctx context.Context, tenant string, recorded uint64) ([]string, error) {
+	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) ([]string, error) {
+		return state.Collect(ctx, q, func(s state.Scanner) (string, error) {
+			var name string
+			var version uint32
+			err := s.Scan(&name, &version)
+			return fmt.Sprintf("%s version %d", name, version), err
+		}, `SELECT name, max(version) FROM rules WHERE tenant = ? AND kind = 'policy' AND revision < ? GROUP BY name ORDER BY name`, tenant, int64(recorded))
+	})
+}

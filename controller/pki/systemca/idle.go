@@ -1,0 +1,20 @@
+package systemca
+
+import (
+	"context"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Idle refuses what must not begin while a rotation of the system CA is under way.
+func Idle(ctx context.Context, q state.Querier, _ time.Time) error {
+	var name string
+	found, err := state.Found(q.QueryRowContext(ctx, `SELECT name FROM system_rotations WHERE ended_ms = 0`).Scan(&name))
+	if !found {
+		return err
+	}
+	return fault.New(fault.Refused, "rotation-runs", "the rotation %s of the system CA has not ended", resource.Last(name)).Do("finish it or roll it back: `csm rotation status --system`")
+}

@@ -1,0 +1,30 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+)
+
+// FreezeText is a freeze in a line: what, by whom, since, until, why.
+func (s *Session) FreezeText(f view.Freeze) string {
+	until := ""
+	if !f.Until.IsZero() {
+		until = " until " + s.At(f.Until)
+	}
+	return fmt.Sprintf("%s by %s %s%s: %s", f.Scope, ActorName(f.Actor), s.Ago(f.Since), until, f.Reason)
+}
+
+// Notes are the lines below a table: what stops effects, and what a person should know.
+func (s *Session) Notes(f *view.Freeze, conditions []view.Condition) string {
+	var lines []string
+	if f != nil {
+		lines = append(lines, "frozen: "+ui.OneLine(s.FreezeText(*f)))
+	}
+	for _, c := range conditions {
+		lines = append(lines, fmt.Sprintf("%s: %s\n  do:  %s", c.Severity, ui.OneLine(c.Message), ui.OneLine(c.Remedy)))
+	}
+	return strings.Join(lines, "\n")
+}

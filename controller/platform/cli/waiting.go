@@ -1,0 +1,36 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// EndsWait reports whether --wait returns at once for an obstacle. It keeps waiting behind a stop that an operator has set
+// on purpose, because a script may be about to lift it, and for a move that is about to fail with an exit code of its own.
+func EndsWait(obstacle string) bool {
+	return slices.Contains([]string{"not-onboarded", "not-taken-over", "store-blocked", "store-unread", "store-replaced",
+		"store-contested", "gave-up", "released", "agent-revoked"}, obstacle)
+}
+
+// NeedsOperator is the error of --wait for something that does not continue by itself. Its exit code is that of a timeout:
+// the request stays, and continues when the obstacle is removed.
+func NeedsOperator(name, cause, remedy string) error {
+	return fault.New(fault.Running, "still-running", "%s waits for an operator: %s", Short(name), cause).Do("%s", remedy)
+}
+
+// RiskLines prints the risks of a plan.
+func RiskLines(risks []view.Risk) string {
+	var b strings.Builder
+	for _, r := range risks {
+		label := "risk:   "
+		if r.Severity == "blocker" {
+			label = "fails:  "
+		}
+		fmt.Fprintf(&b, "%s %s  [%s]\n  do:    %s\n", label, strings.TrimPrefix(NodesCell(r.Nodes)+": "+r.Message, ": "), r.Code, r.Remedy)
+	}
+	return b.String()
+}

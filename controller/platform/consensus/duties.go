@@ -1,0 +1,143 @@
+package consensus
+
+import (
+	"net"
+	"sync"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/region"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+)
+
+// Door is where agents reach a controller.
+type Door struct {
+	Name, Region, Address string
+	// Ready says that the controller takes agents, as it said a moment ago.
+	Ready bool
+}
+
+// RegionStatus is what a region can do now and since when, as this controller sees it.
+type RegionStatus struct {
+	region.Region
+	Since time.Time
+}
+
+// regions remembers since when each region can do what it can.
+type regions struct {
+	mu      sync.Mutex
+	records map[string]region.Record
+}
+
+// duties is what this controller says of its part in the system.
+func (n *Node) duties() *clusterv1.Duties {
+	d := &clusterv1.Duties{AgentsAddress: n.cfg.Agents, Reader: n.cfg.Reader, LeaderRttUs: -1}
+	if n.cfg.Able != nil {
+		d.TakesAgents, d.Issues = n.cfg.Able()
+	}
+	if id := n.leaderID(); id == n.cfg.NodeID {
+		d.LeaderRttUs = 0
+	} else if id != "" && n.contacts.fresh(id) {
+		d.LeaderRttUs = n.contacts.rtt(id).Microseconds()
+	}
+	n.regions.mu.Lock()
+	defer n.regions.mu.Unlock()
+	now := time.Now()
+	for name, r := range n.regions.records {
+		d.Regions = append(d.Regions, &clusterv1.RegionView{Region: name, Ability: string(r.Ability), ForMs: now.Sub(r.Since).Milliseconds()})
+	}
+	return d
+}
+
+// answerOf is what a member said last; nil when it does not answer.
+func (n *Node) answerOf(m Member) *clusterv1.PingResponse {
+	if m.ID == n.cfg.NodeID {
+		return n.self()
+	}
+	if !n.contacts.fresh(m.ID) {
+		return nil
+	}
+	return n.contacts.get(m.ID).answer
+}
+
+// Doors are the controllers as agents should know them.
+func (n *Node) Doors() (out []Door) {
+	_, port, _ := net.SplitHostPort(n.cfg.Agents)
+	for _, m := range n.dir.trusted() {
+		d := Door{Name: m.Name, Region: m.Region}
+		answer := n.answerOf(m)
+		if told := n.contacts.get(m.ID).answer.GetDuties().GetAgentsAddress(); told != "" { // the last one said, although it may be away
+			d.Address = told
+		} else if host, _, err := net.SplitHostPort(m.Address); err == nil {
+			d.Address = net.JoinHostPort(host, port)
+		}
+		if m.ID == n.cfg.NodeID {
+			d.Address = n.cfg.Agents
+		}
+		if answer != nil {
+			// A program of an earlier release does not tell: it takes agents while it hears a leader.
+			d.Ready = answer.GetDuties().GetTakesAgents() || answer.GetDuties() == nil && hearsLeader(answer)
+		}
+		out = append(out, d)
+	}
+	return out
+}
+
+// RegionOf is the region of a controller; empty when there is none of that name.
+func (n *Node) RegionOf(name string) string {
+	m, _ := n.dir.find(func(m Member) bool { return m.Name == name })
+	return m.Region
+}
+
+// leaderHeard is how long ago a follower may have heard its leader to count as one that takes writes.
+const leaderHeard = 4 * time.Second
+
+func hearsLeader(a *clusterv1.PingResponse) bool {
+	return a.GetLeader() != "" && a.GetLastContactMs() >= 0 && a.GetLastContactMs() <= leaderHeard.Milliseconds()
+}
+
+// judgeRegions looks what each region can do, and learns from the others since when.
+func (n *Node) judgeRegions() []region.Region {
+	var all []region.Controller
+	var told []*clusterv1.RegionView
+	for _, m := range n.dir.trusted() {
+		c := region.Controller{Name: m.Name, Region: m.Region, Leader: m.Name == n.Leader(), LeaderRTT: -1}
+		if a := n.answerOf(m); a != nil {
+			d := a.GetDuties()
+			c.Answers, c.Writes = true, hearsLeader(a)
+			c.Issues = d.GetIssues() || d == nil // an earlier release does not tell
+			if d != nil && d.LeaderRttUs >= 0 {
+				c.LeaderRTT = time.Duration(d.LeaderRttUs) * time.Microsecond
+			}
+			if m.ID != n.cfg.NodeID {
+				told = append(told, d.GetRegions()...)
+			}
+		}
+		all = append(all, c)
+	}
+	judged, now := region.Judge(all), time.Now()
+	n.regions.mu.Lock()
+	defer n.regions.mu.Unlock()
+	was := n.regions.records
+	n.regions.records = map[string]region.Record{}
+	for _, r := range judged {
+		record := was[r.Name].Next(r.Ability, now)
+		for _, v := range told {
+			if v.GetRegion() == r.Name {
+				record = record.Heard(region.Ability(v.GetAbility()), time.Duration(v.GetForMs())*time.Millisecond, now)
+			}
+		}
+		n.regions.records[r.Name] = record
+	}
+	return judged
+}
+
+// Regions is what each region can do, by what the members answered a moment ago.
+func (n *Node) Regions() (out []RegionStatus) {
+	judged := n.judgeRegions()
+	n.regions.mu.Lock()
+	defer n.regions.mu.Unlock()
+	for _, r := range judged {
+		out = append(out, RegionStatus{Region: r, Since: n.regions.records[r.Name].Since})
+	}
+	return out
+}

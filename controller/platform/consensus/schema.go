@@ -1,0 +1,155 @@
+package consensus
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+const (
+	// schemaEvery is how often the leader looks whether the members that a change of the schema waits for are ready.
+	schemaEvery = time.Second
+	// schemaRetry is the pause after a change that was refused.
+	schemaRetry = time.Minute
+	// unfoldedAtMost is the size of the state's write-ahead log, in bytes, above which copying a table waits.
+	unfoldedAtMost = 128 << 20
+	// A large table is copied in pieces that take about pieceTime each.
+	pieceTime  = 150 * time.Millisecond
+	fewestRows = 10
+	mostRows   = 1000
+)
+
+// completeSchema brings the migrations and alterations into force that an administrator has finalized, while this controller leads.
+func (n *Node) completeSchema(ctx context.Context) {
+	w := n.store.Watch(state.UpgradeName)
+	defer w.Close()
+	for {
+		pause, problem := schemaEvery, ""
+		if err := n.advanceSchema(ctx); err != nil && ctx.Err() == nil {
+			n.cfg.Logger.Error("cannot change the schema of the state", "error", err)
+			pause, problem = schemaRetry, clip(err.Error())
+		}
+		n.schemaFailed.Store(&problem)
+		select {
+		case <-w.C():
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// advanceSchema brings into force what was finalized. A controller that could not apply a change would stop, so each waits until every
+// member knows it, again: a program may have been replaced since. What was begun goes on while one of them is away: all knew it then.
+func (n *Node) advanceSchema(ctx context.Context) error {
+	numbers, err := n.store.Finalized(ctx)
+	if err != nil || len(n.dir.trusted()) == 0 {
+		return err
+	}
+	begun, err := n.store.Begun(ctx)
+	if err != nil {
+		return err
+	}
+	if begun != 0 && !slices.Contains(numbers, begun) {
+		numbers = append([]int{begun}, numbers...)
+	}
+	for _, number := range numbers {
+		if number != begun && !n.everyMemberKnows(number) {
+			return nil // status names those that do not
+		}
+		if err := n.changeSchema(ctx, number); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// changeSchema proposes one change until nothing of it is left. Between the pieces of a large table writers have at least as much
+// time as a piece takes.
+func (n *Node) changeSchema(ctx context.Context, number int) error {
+	if err := n.store.TrySchema(number); err != nil {
+		return err
+	}
+	for rows := fewestRows; ; {
+		began := time.Now()
+		r, err := state.Reply[*clusterv1.SchemaChanged](ctx, n, state.Proposal{Command: &clusterv1.ChangeSchema{Number: uint32(number), Rows: uint32(rows)}, Actor: "system", Reason: "the upgrade was finalized"})
+		if err != nil && !fault.Is(err, fault.Unavailable) && !fault.Is(err, fault.Unknown) {
+			return err
+		}
+		if err == nil && r.GetDone() {
+			n.cfg.Logger.Info("the schema of the state was changed", "number", number, "rows", r.GetCopied())
+			return nil
+		}
+		rows = nextRows(rows, time.Since(began))
+		for pause := time.Since(began); pause > 0; {
+			select {
+			case <-time.After(pause):
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+			// A large table is copied at the pace of the disk: what is written ahead of it makes writers wait later, all at once.
+			if pause = 0; n.store.Unfolded() > unfoldedAtMost {
+				pause = 100 * time.Millisecond
+			}
+		}
+	}
+}
+
+// nextRows makes a piece larger or smaller, so that writers wait about pieceTime for it, on a fast machine as on a busy one.
+func nextRows(rows int, took time.Duration) int {
+	fitting := int(float64(rows) * float64(pieceTime) / float64(max(took, time.Millisecond)))
+	return min(max(fitting, fewestRows), 2*rows, mostRows)
+}
+
+// everyMemberKnows says whether the programs of all members answer and know a change.
+func (n *Node) everyMemberKnows(number int) bool {
+	return !slices.ContainsFunc(n.dir.trusted(), func(m Member) bool {
+		return m.ID != n.cfg.NodeID && !(n.contacts.fresh(m.ID) && slices.Contains(n.contacts.get(m.ID).answer.GetSchema(), uint32(number)))
+	})
+}
+
+// schemaProblem says why the leader cannot make a change that was finalized; else it is empty.
+func (n *Node) schemaProblem(context.Context) string {
+	if why := n.leaderSays(); why != "" {
+		return "the schema of the state cannot be changed, the old one goes on serving: " + why
+	}
+	return ""
+}
+
+// leaderSays is the leader's own word on a change that failed.
+func (n *Node) leaderSays() string {
+	leader := n.self()
+	if m, ok := n.dir.find(func(m Member) bool { return m.Name == n.Leader() }); ok && m.ID != n.cfg.NodeID {
+		leader = n.contacts.get(m.ID).answer
+	}
+	return leader.GetSchemaProblem()
+}
+
+func (n *Node) schemaProblemHere() string {
+	if p := n.schemaFailed.Load(); p != nil && n.IsLeader() {
+		return *p
+	}
+	return ""
+}
+
+// knownSchema is what this controller tells the others.
+func (n *Node) knownSchema() (out []uint32) {
+	for _, x := range n.store.Known() {
+		out = append(out, uint32(x))
+	}
+	return out
+}
+
+// schemaSince is from when on this controller has known what is not in force yet; nil when nothing is left.
+func (n *Node) schemaSince() *timestamppb.Timestamp {
+	if since := n.store.PendingSince(); !since.IsZero() {
+		return timestamppb.New(since)
+	}
+	return nil
+}

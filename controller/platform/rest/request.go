@@ -1,0 +1,255 @@
+package rest
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+	"runtime/debug"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-chi/chi/v5"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Headers of this API.
+const (
+	HeaderRequestID     = "X-Request-Id"
+	HeaderCorrelationID = "X-Correlation-Id"
+	HeaderReason        = "CSM-Reason"
+	HeaderAge           = "CSM-Age"
+	HeaderController    = "CSM-Controller"
+	HeaderIdempotency   = "Idempotency-Key"
+	// HeaderRenew tells a caller to exchange its client certificate for a newer one (POST /v1/whoami:renew).
+	HeaderRenew = "CSM-Renew"
+)
+
+// Request is what is known of one request from its first byte on.
+type Request struct {
+	id, correlation, path string
+	// Reason for the audit entry, and the key under which a repeat is the same request.
+	Reason, Idempotency string
+	body                [sha256.Size]byte
+	Caller              Caller
+	start               time.Time
+	// proposals counts the commands made so far: each gets an envelope id of its own out of the idempotency key.
+	proposals atomic.Int64
+	// applied is what this controller has applied. late says that it had not applied a command of this request when that was answered.
+	applied func() uint64
+	late    atomic.Bool
+	// saw is what it had applied when the request began.
+	saw uint64
+	// Repeated is set when a command was answered from the recorded outcome.
+	Repeated atomic.Bool
+	// Leave gives the place in the room to the next; more than once does nothing. nil where there is no room to be in.
+	Leave func()
+}
+
+// Caller is who asks. Actor is empty where no certificate is needed.
+type Caller struct {
+	Actor, Name string
+	Role        string
+	// Leaf is the client certificate.
+	Leaf *x509.Certificate
+}
+
+type requestKey struct{}
+
+// RequestOf is the request that a context belongs to; nil outside of one.
+func RequestOf(ctx context.Context) *Request {
+	r, _ := ctx.Value(requestKey{}).(*Request)
+	return r
+}
+
+// Actor of a request that was admitted.
+func Actor(ctx context.Context) string {
+	if r := RequestOf(ctx); r != nil {
+		return r.Caller.Actor
+	}
+	return ""
+}
+
+var plainID = regexp.MustCompile(`^[A-Za-z0-9._:-]{1,128}$`)
+
+// begin gives the request its ids and its answer the headers that every answer has.
+func (s *API) begin(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		q := &Request{id: rand.Text(), path: r.URL.Path, start: s.Clock.Now(), applied: s.State.Applied, saw: s.State.Applied()}
+		q.correlation = q.id
+		if c := r.Header.Get(HeaderCorrelationID); plainID.MatchString(c) {
+			q.correlation = c
+		}
+		q.Reason = strings.Map(func(c rune) rune {
+			if c < 0x20 || c == 0x7f {
+				return ' '
+			}
+			return c
+		}, r.Header.Get(HeaderReason))
+		h := w.Header()
+		h.Set(HeaderRequestID, q.id)
+		h.Set(HeaderCorrelationID, q.correlation)
+		h.Set(HeaderController, s.Name)
+		h.Set("Cache-Control", "no-store")
+		h.Set("X-Content-Type-Options", "nosniff")
+		h.Set("X-Frame-Options", "DENY")
+		h.Set("Referrer-Policy", "no-referrer")
+		h.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'")
+		h.Set("Strict-Transport-Security", "max-age=31536000")
+		h.Set("Cross-Origin-Resource-Policy", "same-origin")
+		sw := &statusWriter{ResponseWriter: w, status: http.StatusOK}
+		ctx := context.WithValue(r.Context(), requestKey{}, q)
+		if only, _ := strconv.ParseBool(r.URL.Query().Get("validateOnly")); only { // whatever the handler does, nothing of it is done
+			ctx = state.OnlyTry(ctx)
+		}
+		next.ServeHTTP(sw, r.WithContext(ctx))
+		s.Logger.LogAttrs(r.Context(), levelOf(sw.status, r.URL.Path), "request", logAttrs(q, r, sw.status, s.Clock.Since(q.start))...)
+	})
+}
+
+// bound keeps bodies small and requests short; watches have no end.
+func (s *API) bound(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if len(r.URL.RawQuery) > 8<<10 || len(r.URL.Path) > 2<<10 {
+			writeProblem(w, r, fault.New(fault.Invalid, "too-large", "the address is too long").Do("shorten the filter"))
+			return
+		}
+		r.Body = http.MaxBytesReader(w, r.Body, s.Limits.Body)
+		if IsWatch(r) {
+			next.ServeHTTP(w, r)
+			return
+		}
+		ctx, cancel := context.WithTimeout(r.Context(), s.Limits.Timeout)
+		defer cancel()
+		next.ServeHTTP(w, r.WithContext(ctx))
+	})
+}
+
+// enter lets a request into the room.
+func (s *API) enter(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !strings.HasPrefix(r.URL.Path, "/v1/") { // who asks how this controller is waits for nobody
+			next.ServeHTTP(w, r)
+			return
+		}
+		q := RequestOf(r.Context())
+		var err error
+		if q.Leave, err = s.room.enter(r.Context(), false); err != nil {
+			writeProblem(w, r, err)
+			return
+		}
+		defer func() { q.Leave() }()
+		next.ServeHTTP(w, r)
+	})
+}
+
+// IsWatch says whether a request streams changes until the client ends it.
+func IsWatch(r *http.Request) bool {
+	return r.Method == http.MethodGet && r.URL.Query().Get("watch") == "true"
+}
+
+func (s *API) recoverPanic(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		defer func() {
+			p := recover()
+			if p == nil {
+				return
+			}
+			if p == http.ErrAbortHandler {
+				panic(p)
+			}
+			s.Logger.Error("request failed", "panic", fmt.Sprint(p), "stack", string(debug.Stack()), "requestId", RequestOf(r.Context()).id)
+			writeProblem(w, r, fault.New(fault.Internal, "internal", "panic"))
+		}()
+		next.ServeHTTP(w, r)
+	})
+}
+
+func (s *API) notFound(w http.ResponseWriter, r *http.Request) {
+	writeProblem(w, r, fault.New(fault.NotFound, "no-such-path", "there is no %.200q here", r.URL.Path).Do("see /v1/openapi.json for what there is"))
+}
+
+func (s *API) methodNotAllowed(w http.ResponseWriter, r *http.Request) {
+	if c := chi.RouteContext(r.Context()); c != nil && c.Routes != nil {
+		var allowed []string
+		for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete} {
+			if c.Routes.Match(chi.NewRouteContext(), method, r.URL.Path) {
+				allowed = append(allowed, method)
+			}
+		}
+		w.Header().Set("Allow", strings.Join(allowed, ", ")) // RFC 9110, 15.5.6
+	}
+	writeProblem(w, r, fault.New(fault.Invalid, "method-not-allowed", "%s does not take %s", r.URL.Path, r.Method).Do("see /v1/openapi.json for what it takes"))
+}
+
+// Log adds to each command what the request behind it says: the correlation id, the reason, and, where the caller sent an
+// Idempotency-Key, an envelope id made of caller, path, key, body and the command's place in the request, so that a repeat is
+// answered and not run again. The domain packages behind this door are given a log wrapped so; proposals that come from
+// elsewhere pass unchanged.
+func Log(inner state.Log) state.Log { return requestLog{inner} }
+
+type requestLog struct{ inner state.Log }
+
+func (l requestLog) Propose(ctx context.Context, p state.Proposal) (state.Result, error) {
+	q := RequestOf(ctx)
+	if q == nil {
+		return l.inner.Propose(ctx, p)
+	}
+	if p.CorrelationID == "" {
+		p.CorrelationID = q.correlation
+	}
+	if p.Reason == "" {
+		p.Reason = q.Reason
+	}
+	n := q.proposals.Add(1)
+	// A certificate's request id does the same with more knowledge: it sees that the key is another.
+	if _, certificate := p.Command.(*clusterv1.RecordCertificate); p.ID == "" && q.Idempotency != "" && !certificate {
+		p.ID, p.Request = q.commandID(n), q.body[:]
+	}
+	res, err := l.inner.Propose(ctx, p)
+	if err != nil {
+		return res, err
+	}
+	if q.applied != nil && q.applied() < res.Index {
+		q.late.Store(true)
+	}
+	if res.Repeated {
+		q.Repeated.Store(true)
+	}
+	return res, nil
+}
+
+// commandID is the envelope id of the nth command of a request with an idempotency key.
+func (q *Request) commandID(n int64) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%d", q.Idempotency, n))
+	return hex.EncodeToString(sum[:16])
+}
+
+// RanAt is when an earlier try of this request ran such a command, as one of its first eight. Zero if none did. It serves requests whose
+// own effect refuses their repeat before the first command.
+func (s *API) RanAt(ctx context.Context, command proto.Message) (at time.Time, err error) {
+	q := RequestOf(ctx)
+	for n := int64(1); n <= 8 && q.Idempotency != "" && at.IsZero() && err == nil; n++ {
+		at, err = s.State.KeptAt(ctx, q.commandID(n), state.Kind(command), q.body[:])
+	}
+	return at, err
+}
+
+// Effect is the error of a change; one that was only tried and would be done has none.
+func Effect(err error) error {
+	if errors.Is(err, state.ErrTried) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,115 @@
+package describe
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/test/checks/contract"
+)
+
+// stored finds the texts that commands write into the replicated state: notes, details, and the refusals that are kept for a repeat. Those are
+// all texts of functions that get the state to change, and the refusals of functions that these call.
+func stored(source string) ([]contract.Block, error) {
+	all := functions{}
+	err := filepath.WalkDir(filepath.Join(source, "controller"), func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
+			return err
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
+		if err != nil {
+			return err
+		}
+		for _, d := range file.Decls {
+			if f, ok := d.(*ast.FuncDecl); ok && f.Body != nil {
+				k := called{file.Name.Name, f.Name.Name}
+				all[k] = append(all[k], f)
+			}
+		}
+		return nil
+	})
+	found, seen := map[string]bool{}, map[called]bool{}
+	for k, fs := range all {
+		for _, f := range fs {
+			if applies(f) {
+				texts(f.Body, found)
+				all.refusals(k, found, seen)
+			}
+		}
+	}
+	b := contract.Block{Name: "stored"}
+	for _, text := range slices.Sorted(maps.Keys(found)) {
+		b.Members = append(b.Members, contract.Member{Name: strings.ReplaceAll(strconv.Quote(text), "|", `\x7c`)}) // the files part facts by it
+	}
+	return []contract.Block{b}, err
+}
+
+// called is a function or method as a call names it: by its package and its own name.
+type called struct{ pkg, name string }
+
+type functions map[called][]*ast.FuncDecl
+
+// refusals finds those of a function and of all that it calls.
+func (all functions) refusals(k called, found map[string]bool, seen map[called]bool) {
+	if seen[k] {
+		return
+	}
+	seen[k] = true
+	for _, f := range all[k] {
+		ast.Inspect(f.Body, func(n ast.Node) bool {
+			switch n := n.(type) {
+			case *ast.Ident:
+				all.refusals(called{k.pkg, n.Name}, found, seen)
+			case *ast.SelectorExpr:
+				if x, ok := n.X.(*ast.Ident); ok {
+					all.refusals(called{x.Name, n.Sel.Name}, found, seen)
+				}
+			case *ast.CallExpr:
+				if s, ok := n.Fun.(*ast.SelectorExpr); ok && (s.Sel.Name == "New" || s.Sel.Name == "Do") {
+					for _, a := range n.Args {
+						texts(a, found)
+					}
+				}
+			}
+			return true
+		})
+	}
+}
+
+// applies says whether a function gets the state to change: a parameter or receiver of the type *state.Apply.
+func applies(f *ast.FuncDecl) bool {
+	fields := f.Type.Params.List
+	if f.Recv != nil {
+		fields = slices.Concat(f.Recv.List, fields)
+	}
+	return slices.ContainsFunc(fields, func(p *ast.Field) bool {
+		pointer, ok := p.Type.(*ast.StarExpr)
+		if !ok {
+			return false
+		}
+		name, ok := pointer.X.(*ast.SelectorExpr)
+		return ok && name.Sel.Name == "Apply"
+	})
+}
+
+// query finds SQL, which changes the state but does not stand in it.
+var query = regexp.MustCompile(`\b(SELECT|INSERT|UPDATE|DELETE|WHERE|FROM|VALUES|CONFLICT|AND|ORDER BY)\b`)
+
+func texts(body ast.Node, found map[string]bool) {
+	ast.Inspect(body, func(n ast.Node) bool {
+		if l, ok := n.(*ast.BasicLit); ok && l.Kind == token.STRING {
+			text, err := strconv.Unquote(l.Value)
+			if err == nil && strings.Contains(strings.TrimSpace(text), " ") && !query.MatchString(text) {
+				found[text] = true
+			}
+		}
+		return true
+	})
+}

@@ -1,0 +1,71 @@
+// Package layout keeps the rule by which a newcomer finds the way: a feature is one folder and one line.
+package layout
+
+import (
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const module = "github.com/cassandra-security-manager/csm/"
+
+// imports are the packages of a pattern with what they import, or with all that they depend on. Tests are left out.
+func imports(t *testing.T, field string, patterns ...string) map[string][]string {
+	t.Helper()
+	c := exec.Command("go", append([]string{"list", "-f", "{{.ImportPath}} {{join ." + field + " \" \"}}"}, patterns...)...)
+	c.Dir = "../../.."
+	out, err := c.Output()
+	if err != nil {
+		t.Fatalf("go list %s: %v", strings.Join(patterns, " "), err)
+	}
+	all := map[string][]string{}
+	for line := range strings.Lines(string(out)) {
+		words := strings.Fields(line)
+		all[strings.TrimPrefix(words[0], module)] = words[1:]
+	}
+	return all
+}
+
+// below are the packages of a controller that every feature stands on.
+var below = []string{"controller/platform/state", "controller/platform/rest", "controller/platform/cli", "controller/platform/cli/view", "controller/platform/cli/ringview", "controller/platform/feature"}
+
+func TestKitsImportNoFeature(t *testing.T) {
+	for kit, all := range imports(t, "Imports", "./controller/platform/rest", "./controller/platform/cli/...", "./controller/platform/feature") {
+		for _, i := range all {
+			if name, ours := strings.CutPrefix(i, module+"controller/"); ours && !slices.Contains(below, "controller/"+name) {
+				t.Errorf("%s imports %s: let the feature add it", kit, name)
+			}
+		}
+	}
+}
+
+func TestOnlyServerAndCsmListFeatures(t *testing.T) {
+	lists := map[string]string{"api": "controller/server", "cli": "controller/cmd/csm/commands"}
+	for path, all := range imports(t, "Imports", "./controller/...") {
+		count := map[string]int{}
+		for _, i := range all {
+			name := i[strings.LastIndexByte(i, '/')+1:]
+			for kind := range lists {
+				if strings.HasPrefix(i, module+"controller/") && strings.HasSuffix(name, kind) && name != kind && name != "agentapi" {
+					count[kind]++
+				}
+			}
+		}
+		for kind, n := range count {
+			if n > 3 && path != lists[kind] { // a feature may build on another
+				t.Errorf("%s knows the %s folders of %d features: list them in %s", path, kind, n, lists[kind])
+			}
+		}
+	}
+}
+
+func TestCsmLinksNoStateMachine(t *testing.T) {
+	for program, all := range imports(t, "Deps", "./controller/cmd/csm") {
+		for _, i := range all {
+			if strings.Contains(i, "hashicorp/raft") || strings.Contains(i, "sqlite") || i == module+"controller/platform/state" {
+				t.Errorf("%s links %s", program, i)
+			}
+		}
+	}
+}

@@ -1,0 +1,59 @@
+//go:build linux
+
+package controlplane_test
+
+import (
+	"errors"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/netlab"
+	"github.com/cassandra-security-manager/csm/test/harness/programs"
+)
+
+// TestControllersInHostsOfTheirOwnOutliveALostRegion: three regions 20 ms apart; the one of the leader is cut off, refuses writes, and catches up
+// when it is back.
+func TestControllersInHostsOfTheirOwnOutliveALostRegion(t *testing.T) {
+	t.Parallel()
+	if testing.Short() {
+		t.Skip("real programs are left out of -short runs")
+	}
+	bin := programs.Dir(t)
+	regions := []string{"eu-west", "us-east", "ap-south"}
+	l, err := netlab.New(append(regions, "office")...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(l.Close)
+	office := l.Host(4)
+	l.Shape(l.Hosts(regions...), l.Hosts(regions...), netlab.Link{Delay: 10 * time.Millisecond})
+	w := world{startIn(t, controllers.Options{Dir: t.TempDir(), Bin: bin, Place: l.Host, From: office, Regions: regions, Root: "lab"}), t}
+
+	old, err := w.Leader(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.Part(l.Hosts(old.Region), l.Hosts(regions...))
+	var names []string
+	for _, c := range w.Controllers {
+		if c == old {
+			continue
+		}
+		name, err := w.issue(t.Context(), c, request(t, c.Name+".example"))
+		if err != nil {
+			t.Fatalf("%s has a majority and issues nothing: %v", c.Name, err)
+		}
+		names = append(names, name)
+	}
+	var refused *controllers.Problem
+	if _, err := w.issue(t.Context(), old, request(t, "alone.example")); !errors.As(err, &refused) || refused.Status != http.StatusServiceUnavailable {
+		t.Errorf("%s is alone and says %v", old.Name, err)
+	}
+	l.Heal()
+	if err := w.Ready(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	w.everywhere(names)
+}

@@ -1,0 +1,42 @@
+//go:build linux
+
+package released_test
+
+import (
+	"net/http"
+	"path/filepath"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/e2e/released"
+)
+
+// TestABackupOfTheReleaseIsRestored is the worst day after an upgrade: nothing is left but a file of the release and the recovery share.
+func TestABackupOfTheReleaseIsRestored(t *testing.T) {
+	t.Parallel()
+	forEachRelease(t, restoreBackup)
+}
+
+func restoreBackup(t *testing.T, release released.Release) {
+	e := unpack(t, release, today(t))
+	files, err := filepath.Glob(filepath.Join(e.Dir, "backups", "*"))
+	if err != nil || len(files) != 1 {
+		t.Fatalf("backups %v, %v", files, err)
+	}
+	first := e.Controllers[0]
+	if out, err := first.Command(t.Context(), "reset-identity", "--yes"); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	if out, err := first.Command(t.Context(), "snapshot", "restore", files[0], "--recovery-share", e.Recovery()); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	e.must(first.Start())
+	e.login()
+	e.must(e.Wait(t.Context(), 1))
+	e.must(e.API.Do(t.Context(), http.MethodGet, "/v1/tenants/default/clusters/prod", nil, nil))
+	if err := e.API.Do(t.Context(), http.MethodGet, "/v1/tenants/default/clusters/later", nil, nil); err == nil {
+		t.Error("it holds what was written after the backup")
+	}
+	e.issuers()
+	e.signs(first, "root")
+	e.signs(first, "next")
+}

@@ -1,0 +1,101 @@
+//go:build linux
+
+// Command make makes the fixture of a release with its programs: go run ./test/e2e/released/make -release NAME, from the root of the
+// repository. The programs live 400 days ago, so that today's meet certificates of all ages; README.md says why.
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/test/e2e/released"
+	"github.com/cassandra-security-manager/csm/test/harness/clock"
+	"github.com/cassandra-security-manager/csm/test/harness/programs"
+)
+
+func main() {
+	out := flag.String("out", "test/e2e/released/testdata", "folder of the fixtures")
+	age := flag.Duration("age", 400*24*time.Hour, "how long ago the programs live")
+	name := flag.String("release", released.Latest.Name(), "the release, by its short commit")
+	flag.Parse()
+	i := slices.IndexFunc(released.All, func(r released.Release) bool { return r.Name() == *name })
+	if i < 0 {
+		fmt.Fprintf(os.Stderr, "make: %s is not in released.All\n", *name)
+		os.Exit(2)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
+	if err := run(ctx, released.All[i], *out, *age); err != nil {
+		fmt.Fprintln(os.Stderr, "make:", err)
+		os.Exit(1)
+	}
+}
+
+func run(ctx context.Context, release released.Release, out string, age time.Duration) (err error) {
+	out, err = filepath.Abs(out)
+	if err != nil {
+		return err
+	}
+	work, err := os.MkdirTemp("", "csm-released-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(work)
+	bin, err := buildShifted(ctx, release, work, age)
+	if err != nil {
+		return err
+	}
+	system := filepath.Join(work, "system")
+	if err := os.Mkdir(system, 0o700); err != nil {
+		return err
+	}
+	if err := tell(ctx, release, system, bin, age); err != nil {
+		return err
+	}
+	return released.Pack(system, filepath.Join(out, release.Name()+".tar.gz"))
+}
+
+// buildShifted builds the release with a clock that goes behind by age, and sets it.
+func buildShifted(ctx context.Context, release released.Release, work string, age time.Duration) (string, error) {
+	fmt.Println("building the release with another clock")
+	source, bin := filepath.Join(work, "source"), filepath.Join(work, "bin")
+	if err := os.Mkdir(source, 0o700); err != nil {
+		return "", err
+	}
+	if err := release.Source(ctx, ".", source); err != nil {
+		return "", err
+	}
+	if release == released.First {
+		if err := versioned(source); err != nil {
+			return "", err
+		}
+	}
+	if err := os.Chdir(source); err != nil {
+		return "", err
+	}
+	name, value, _ := strings.Cut(clock.Shift(-age), "=")
+	return bin, errors.Join(clock.Build(bin, programs.Packages...), os.Setenv(name, value))
+}
+
+// versioned lets the release's simulated Cassandras say their version: a rotation asks for it, and those of the release had none.
+func versioned(source string) error {
+	file := filepath.Join(source, "test", "fleetsim", "cassandra.go")
+	b, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	read := []byte("\tif err == nil {\n\t\th.mu.Lock()\n\t\th.inst = i\n")
+	if !bytes.Contains(b, read) {
+		return fmt.Errorf("%s is not that of the release", file)
+	}
+	return os.WriteFile(file, bytes.Replace(b, read, append([]byte("\tif err == nil {\n\t\ti.Process.Version = \"5.0.8\"\n"), read[len("\tif err == nil {\n"):]...), 1), 0o600)
+}

@@ -1,0 +1,95 @@
+//go:build linux
+
+package released
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/test/harness/programs"
+)
+
+// Release is a released commit.
+type Release string
+
+const (
+	First  Release = "92579f9a68a0f3275188752342f3aef2f3e1ab10"
+	Second Release = "0e8e2e3043163fb191a2e62b586cdf70f14133b8"
+	Latest         = Second
+)
+
+// All lists the releases, oldest first.
+var All = []Release{First, Second}
+
+// Name is the short form of the commit.
+func (r Release) Name() string { return string(r[:7]) }
+
+// Programs gives the folder with the programs of the release. The first call builds them out of the history of the repository at
+// root; they stay in its build folder, named by the commit.
+func (r Release) Programs(ctx context.Context, root string) (string, error) {
+	bin, err := filepath.Abs(filepath.Join(root, "build", "released", r.Name()))
+	if err != nil {
+		return "", err
+	}
+	if _, err := os.Stat(bin); err == nil {
+		return bin, nil
+	}
+	source, err := os.MkdirTemp("", "csm-released-")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(source)
+	if err := r.Source(ctx, root, source); err != nil {
+		return "", err
+	}
+	// Built beside and renamed, so that a folder of this name is always whole.
+	if err := os.MkdirAll(filepath.Dir(bin), 0o755); err != nil {
+		return "", err
+	}
+	half, err := os.MkdirTemp(filepath.Dir(bin), "half-")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(half)
+	if err := programs.Build(ctx, source, half); err != nil {
+		return "", fmt.Errorf("building the release %s: %w", r.Name(), err)
+	}
+	if err := os.Rename(half, bin); err != nil && !os.IsExist(err) {
+		return "", err
+	}
+	return bin, nil
+}
+
+// Source writes the release's source, as the history of the repository at root has it, into a folder.
+func (r Release) Source(ctx context.Context, root, dir string) error {
+	archive := exec.CommandContext(ctx, "git", "-C", root, "archive", "--format=tar", string(r))
+	var said bytes.Buffer
+	archive.Stderr = &said
+	tar, err := archive.Output()
+	if err != nil {
+		return r.missing(ctx, root, strings.TrimSpace(said.String()))
+	}
+	unpack := exec.CommandContext(ctx, "tar", "x", "-C", dir)
+	unpack.Stdin = bytes.NewReader(tar)
+	if out, err := unpack.CombinedOutput(); err != nil {
+		return fmt.Errorf("unpacking the release: %w: %s", err, out)
+	}
+	return nil
+}
+
+// missing says how to get a commit that this clone does not have.
+func (r Release) missing(ctx context.Context, root, said string) error {
+	get := "clone the repository with its history: these tests build the release from its commit"
+	switch out, err := exec.CommandContext(ctx, "git", "-C", root, "rev-parse", "--is-shallow-repository").Output(); {
+	case err == nil && strings.TrimSpace(string(out)) == "true":
+		get = "this clone is shallow, get the rest of the history: git fetch --unshallow"
+	case err == nil:
+		get = "get the history of the main branch: git fetch origin"
+	}
+	return fmt.Errorf("the released commit %s is not in this repository: %s (git said: %s)", r.Name(), get, said)
+}

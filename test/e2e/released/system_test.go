@@ -1,0 +1,113 @@
+//go:build linux
+
+package released_test
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/test/e2e/released"
+	"github.com/cassandra-security-manager/csm/test/harness/clock"
+	"github.com/cassandra-security-manager/csm/test/harness/programs"
+)
+
+// TestTodayGoesOnWithWhatTheReleaseStored starts today's programs on the folders of the release: controllers, agents, contexts of csm.
+func TestTodayGoesOnWithWhatTheReleaseStored(t *testing.T) {
+	t.Parallel()
+	forEachRelease(t, func(t *testing.T, release released.Release) { unpack(t, release, today(t)).goesOn() })
+}
+
+// TestTheFixtureOpensInYears is the same in a thousand days, when the issuing CAs of the fixture have ended too.
+func TestTheFixtureOpensInYears(t *testing.T) {
+	if os.Getenv("CSM_TEST_FULL") == "" {
+		t.Skip("programs with another clock are compiled anew, with all that they import: `make test-full` does it")
+	}
+	const late = 1000 * 24 * time.Hour
+	bin := t.TempDir()
+	var packages []string
+	for _, p := range programs.Packages {
+		packages = append(packages, strings.Replace(p, ".", "github.com/cassandra-security-manager/csm", 1))
+	}
+	if err := clock.Build(bin, packages...); err != nil {
+		t.Fatal(err)
+	}
+	name, value, _ := strings.Cut(clock.Shift(late), "=")
+	t.Setenv(name, value)
+	forEachRelease(t, func(t *testing.T, release released.Release) {
+		e := unpack(t, release, bin)
+		e.late = late
+		e.goesOn()
+	})
+}
+
+// goesOn opens everything in the fixture and changes something in each part.
+func (e *estate) goesOn() {
+	e.t.Helper()
+	e.start()
+	e.consistent()
+	e.remembers()
+	e.issuers()
+	for i, c := range e.Controllers {
+		e.signs(c, []string{"root", "next", "next"}[i])
+	}
+	e.csm("certificate", "revoke", strings.TrimSpace(e.csm("certificate", "search", "shop.example", "-o", "name")), "--reason", "the CA of the release signs one more list")
+	e.copied()
+	if e.release != released.First {
+		e.appliesRules()
+		e.continuesCeremony()
+	}
+	e.wake(e.Bin)
+	e.csm("rollout", "abort", "-c", released.Paused.Cluster, "--reason", "today")
+	e.consistent()
+}
+
+// remembers wants everything that the release told of its history.
+func (e *estate) remembers() {
+	e.t.Helper()
+	before, err := e.Written()
+	e.must(err)
+	after, err := e.Answers(e.t.Context())
+	e.must(err)
+	for _, l := range lost(before, after, "") {
+		e.t.Errorf("told by the release, not by today's controllers: %s", l)
+	}
+}
+
+// copied reads the backup of the release to its end.
+func (e *estate) copied() {
+	e.t.Helper()
+	var list struct{ Items []struct{ Name string } }
+	e.must(e.API.Do(e.t.Context(), http.MethodGet, "/v1/system/backups", nil, &list))
+	if len(list.Items) != 1 {
+		e.t.Fatalf("%d backups are known", len(list.Items))
+	}
+	e.csm("backup", "verify", filepath.Base(list.Items[0].Name), "--wait")
+}
+
+// appliesRules issues by the template of the release, and is refused by its policy.
+func (e *estate) appliesRules() {
+	e.t.Helper()
+	issue := func(name string) (string, error) {
+		csr, err := e.RequestFile(name)
+		e.must(err)
+		return e.Run(e.t.Context(), "certificate", "issue", "--csr", csr, "--ca", "next", "--template", "billing", "-o", "json")
+	}
+	out, err := issue("billing.example")
+	e.must(err)
+	if !strings.Contains(out, "OU=Billing") {
+		e.t.Errorf("the certificate lacks the subject of its template: %s", out)
+	}
+	if _, err := issue("billing.test"); err == nil || !strings.Contains(err.Error(), "must end in .example") {
+		e.t.Errorf("a name that the policy forbids: got %v", err)
+	}
+}
+
+// continuesCeremony verifies the ceremony folder of the release and signs with its shares.
+func (e *estate) continuesCeremony() {
+	e.t.Helper()
+	e.must(e.SignCeremonyCRL(e.t.Context(), 2, e.now()))
+}
