@@ -11,8 +11,8 @@ description: |
   csm-agent makes keys on the node, gets certificates for them, writes Cassandra's keystore and truststore, has them
   reloaded, and proves by handshakes that they are in force. It starts only once it has joined.
 overrides:
-  deb: {depends: [systemd (>= 239)]}
-  rpm: {depends: [systemd >= 239, shadow-utils]}
+  deb: {depends: [systemd]}
+  rpm: {depends: [systemd, shadow-utils]}
 deb: {compression: xz}
 rpm: {compression: xz, group: Applications/System}
 scripts:

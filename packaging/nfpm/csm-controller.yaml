@@ -11,8 +11,8 @@ description: |
   csm-controller holds the certificate authorities and the state of the fleet, together with the other controllers: they
   form one Raft quorum, and every one of them serves every request.
 overrides:
-  deb: {depends: [systemd (>= 239), libc6 (>= 2.17)]}
-  rpm: {depends: [systemd >= 239, shadow-utils, glibc >= 2.17]}
+  deb: {depends: [systemd, libc6 (>= 2.17)]}
+  rpm: {depends: [systemd, shadow-utils, glibc >= 2.17]}
 deb: {compression: xz}
 rpm: {compression: xz, group: Applications/System}
 scripts:

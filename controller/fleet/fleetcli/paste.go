@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -28,7 +29,7 @@ func (p *paste) flags(c *cobra.Command) {
 	f.DurationVar(&p.ttl, "ttl", time.Hour, "token lifetime")
 	f.StringVar(&p.mode, "mode", "observe", "what the agent may do: observe, stage or manage")
 	f.StringVar(&p.conf, "config", "/etc/cassandra/cassandra.yaml", "cassandra.yaml on the node; without this flag the agent finds it")
-	f.BoolVar(&p.script, "script", false, "print a shell script instead, for an agent whose join command has no flags")
+	f.BoolVar(&p.script, "script", false, "print a shell script that works with agents of every release (default: true unless stdout is a terminal)")
 	c.PreRunE = func(*cobra.Command, []string) error {
 		if !slices.Contains([]string{"observe", "stage", "manage"}, p.mode) {
 			return fault.New(fault.Invalid, "bad-mode", "%.40q is not a mode", p.mode).Do("use --mode observe, stage or manage")
@@ -48,7 +49,8 @@ func (p paste) lines(s *cli.Session, node, token string, again bool) (string, er
 	if len(j.Controllers) == 0 {
 		j.Controllers = agentAddresses(st)
 	}
-	if p.script {
+	// Programs that capture the output keep getting the script of the releases, which older agents need too.
+	if p.script || !s.Cmd.Flags().Changed("script") && !ui.Terminal(s.Out) {
 		return p.shellScript(j, token), nil
 	}
 	// Without --mode, running the command again does not lower a mode that was raised since.

@@ -104,7 +104,7 @@ func TestTheFirstClusterByHand(t *testing.T) {
 	u.golden("whoami", u.ok(u.run("whoami")).out)
 	u.golden("ca_create", u.ok(u.run("ca", "create", "main", "--region", "eu,us")).out)
 	u.golden("cluster_create", u.ok(u.run("cluster", "create", "prod-eu", "--ca", "main", "--cassandra-name", "ring")).out)
-	join := u.ok(u.run("cluster", "join-command", "prod-eu/n7", "--dns", "n7.example", "--ip", "10.0.0.7"))
+	join := u.ok(u.run("cluster", "join-command", "prod-eu/n7", "--script=false", "--dns", "n7.example", "--ip", "10.0.0.7"))
 	u.golden("join_command", join.out)
 	u.golden("node_list_pending", u.ok(u.run("node", "list")).out)
 	u.w.Join("tenants/default/clusters/prod-eu", "n8")

@@ -22,7 +22,7 @@ func (u user) planned(args ...string) result {
 func TestANodeIsReplacedByItsPlanAndRejoinsByOneLine(t *testing.T) {
 	u := newUser(t)
 	u.w.Join(u.w.Cluster("prod"), "n1")
-	again := u.ok(u.run("node", "rejoin", "--script", "prod/n1"))
+	again := u.ok(u.run("node", "rejoin", "prod/n1"))
 	if !strings.Contains(again.out, "csmt_") || !strings.Contains(again.out, "csm-agent") || !strings.Contains(again.out, "/etc/csm/agent.yaml || install") {
 		t.Errorf("rejoin prints %s", again.out)
 	}
