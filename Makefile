@@ -23,13 +23,13 @@ TOOL    := go tool -modfile=$(CURDIR)/test/tools/go.mod
 PACKAGES = $(shell CGO_ENABLED=0 go list ./... | grep -v /protocol/)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup prepare build programs pkcs11 cross packages packages-pkcs11 run test test-packages test-full model mutants race race-full fuzz lint proto proto-fresh java openapi bench bench-full drill-rotation drill-hsm drill-region faults contract conformance clean
+.PHONY: help setup build programs pkcs11 cross packages packages-pkcs11 run test test-e2e test-packages test-full slowest model mutants race race-full fuzz lint vuln proto proto-fresh java openapi bench bench-full drill-rotation drill-hsm drill-region faults contract conformance clean
 
 help: ## list the targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-12s %s\n", $$1, $$2}'
+	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
 
-setup: ## install what is missing (JDK 17, Maven, openssl, spin) or name the command
-	@test/setup.sh
+setup: ## install what any test needs, or name the command that does
+	@test/setup.sh full
 
 build: programs cross ## the three programs into build/bin, and the agent for linux/arm64 and windows/amd64 (FIPS=1: in FIPS 140-3 mode)
 
@@ -70,22 +70,30 @@ run: ## three regions and a real Cassandra ring: issue, install, hot-reload, pro
 	@$(BUILD) -o $(BIN)/ $(PROGRAMS) ./test/cmd/demo
 	@exec $(BIN)/demo -bin $(BIN)
 
-# Lint vets, so tests do not.
-TEST = $(GO) test -vet=off
+# Lint vets, so tests do not. A fixed seed keeps random walks from failing an unrelated change; test-full draws new ones.
+TEST  = $(GO) test -vet=off
+FIXED = RAPID_SEED=$${RAPID_SEED:-1}
+# The tiers are described in CONTRIBUTING.md. Each of them appends its times to this file.
+TIMES = build/test-times.log
+QUICK = ./agent/... ./controller/... ./shared/... ./protocol/... ./test/harness/... ./test/cmd/... ./test/faults \
+	./test/model/placement ./test/interop/conformance $$($(GO) list ./test/checks/... | grep -v /alerts)
+E2E   = ./test/checks/alerts $$($(GO) list ./test/e2e/... | grep -v /firstday)
 
-# -p 1 leaves each package the whole machine; what is compiled before it is compiled two at a time.
-prepare: setup ## what the tests share: the programs, the packages' tool and a Cassandra, so that no test's time holds them
-	@mkdir -p $(BIN) build/tools
-	@$(BUILD) -o $(BIN)/ $(PROGRAMS)
-	@$(MAKE) -s programs FIPS=1 BIN=build/fips PROGRAMS=./agent/cmd/csm-agent
-	@cd test/tools && go build -o ../../build/tools/ github.com/goreleaser/nfpm/v2/cmd/nfpm
-	@$(MAKE) -s packages-pkcs11
-	@$(GO) list -test -export ./... >/dev/null
-	@go run ./test/harness/ring/prepare
+test: ## tests in process, the checks of contract, layout and docs, and the README's trial on a real Cassandra
+	@test/setup.sh test
+	@$(GO) run ./test/harness/ring/prepare
+	$(FIXED) $(TEST) -short -timeout 15m -p 2 $(QUICK) | tee $(TIMES)
+	$(TEST) -count=1 -timeout 15m ./test/e2e/firstday | tee -a $(TIMES)
 
-test: prepare ## every test that fits into minutes, then the whole path on a real ring (make run)
-	$(TEST) -timeout 15m -p 1 ./...
+# -p 1 leaves each package the whole machine.
+test-e2e: ## real programs and components, one scenario for each feature, and the demonstration (root)
+	@test/setup.sh e2e
+	@$(GO) run ./test/harness/ring/prepare
+	$(TEST) -count=1 -timeout 15m -p 1 $(E2E) | tee -a $(TIMES)
 	CI=true $(MAKE) run
+
+slowest: ## the ten packages that took longest in the last make test and make test-e2e
+	@awk '$$3 ~ /^[0-9.]+s$$/ { printf "%6.0f s  %s\n", $$3, $$2 }' $(TIMES) | sort -rn | sed -n '1,10s#github.com/[^/]*/csm/##p'
 
 test-packages: setup ## install, upgrade, downgrade, remove and purge under a real systemd (root, systemd-nspawn, debootstrap), with a real Cassandra
 	CSM_TEST_PACKAGES=1 $(TEST) -timeout 45m -count=1 -run UnderSystemd ./test/e2e/packages
@@ -96,8 +104,9 @@ model: setup ## search the models of install and rotation, the largest too; prin
 mutants: ## take each gate of the code out in turn: the tests of its package must notice
 	CSM_TEST_MUTANTS=all $(GO) test -timeout 4h -count=1 -v -run Mutants ./test/model
 
-test-full: test test-packages ## also what takes longer: Cassandra's own polls, the lives of nodes on a real ring, long soaks
-	CSM_TEST_FULL=1 $(TEST) -timeout 60m -p 1 -count=1 ./test/... ./agent/... ./controller/pki/ceremony ./controller/fleet/... ./controller/keys/hsm ./controller/pki/systemca
+test-full: setup test-packages ## every test: fault seeds, long random walks, models, other vendors' software, mutants (hours; root)
+	CSM_TEST_FULL=1 $(TEST) -timeout 90m -p 1 -count=1 ./...
+	@$(MAKE) mutants
 	@test/fuzz.sh 30s all
 
 # Left out of `make race`: packages whose tests live by raft's timers or replay thousands of transactions, which the

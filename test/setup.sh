@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs what a Debian-like machine lacks for `make test`, or with the argument `run` for `make run`, or names the command that does.
+# Installs what a Debian-like machine lacks for one tier, or names the command that does: setup.sh run|test|e2e|full
 # Go itself must be there already, because Debian's own is too old: the message says where to start.
 set -euo pipefail
 
@@ -27,25 +27,41 @@ java_home() {
 }
 java_home >/dev/null || missing+=(openjdk-17-jdk-headless)
 command -v mvn >/dev/null 2>&1 || missing+=(maven)
-if [ "${1:-}" != run ]; then
-  command -v strace >/dev/null 2>&1 || missing+=(strace)
-  command -v openssl >/dev/null 2>&1 || missing+=(openssl)
-  command -v rpm >/dev/null 2>&1 || missing+=(rpm)
-  command -v systemd-analyze >/dev/null 2>&1 || missing+=(systemd)
-  command -v git >/dev/null 2>&1 || missing+=(git)
-  command -v ip >/dev/null 2>&1 || missing+=(iproute2)
-  command -v mkfs.ext4 >/dev/null 2>&1 || [ -x /usr/sbin/mkfs.ext4 ] || missing+=(e2fsprogs)
-  command -v spin >/dev/null 2>&1 || missing+=(spin)
-  command -v gcc >/dev/null 2>&1 || missing+=(gcc)
-  [ -e /usr/include/stdlib.h ] || missing+=(libc6-dev)
+
+# need PROGRAM PACKAGE
+need() { command -v "$1" >/dev/null 2>&1 || missing+=("$2"); }
+
+# Each tier also needs what the ones below it need.
+case "${1:-full}" in
+full)
+  need spin spin
+  need haproxy haproxy
+  [ -x /usr/sbin/mkfs.ext4 ] || need mkfs.ext4 e2fsprogs
+  ;&
+e2e)
+  need rpm rpm
+  need ip iproute2
+  need npm npm
+  need promtool prometheus
   python3 -c 'import ensurepip, venv' >/dev/null 2>&1 || missing+=(python3-venv)
-  command -v npm >/dev/null 2>&1 || missing+=(npm)
-  command -v haproxy >/dev/null 2>&1 || missing+=(haproxy)
-  command -v promtool >/dev/null 2>&1 || missing+=(prometheus)
+  ;&
+test)
+  need strace strace
+  need openssl openssl
+  need systemd-analyze systemd
+  need git git
+  need gcc gcc
+  need pkcs11-tool opensc
+  need p11-kit p11-kit
+  [ -e /usr/include/stdlib.h ] || missing+=(libc6-dev)
   [ -e /usr/lib/softhsm/libsofthsm2.so ] || missing+=(softhsm2)
-  command -v pkcs11-tool >/dev/null 2>&1 || missing+=(opensc)
-  command -v p11-kit >/dev/null 2>&1 || missing+=(p11-kit)
-fi
+  ;;
+run) ;;
+*)
+  say "usage: setup.sh run|test|e2e|full"
+  exit 2
+  ;;
+esac
 
 [ ${#missing[@]} -eq 0 ] && exit 0
 
