@@ -150,12 +150,12 @@ func (a *adoption) propose(p plan) error {
 
 // prepare sets the names and allows the agents to add our CA to the truststores. Both can be repeated.
 func (a *adoption) prepare(p plan) error {
-	why, wanted := map[string]any{"reason": a.Reason}, wantedNames(a.ring)
-	for _, n := range a.ring.Nodes {
-		if len(addedNames(n, wanted[n.Name])) == 0 {
+	why := map[string]any{"reason": a.Reason}
+	for i, names := range keptNames(a.ring) {
+		if len(names.Added) == 0 {
 			continue
 		}
-		_, err := a.Post(n.Name+":setNames", wanted[n.Name])
+		n, err := a.ring.Nodes[i], names.Set(a.Session)
 		// An agent in mode manage has refused its first certificate for the missing names. A renewal ends its back-off.
 		if err == nil && n.Agent.Mode == "manage" && n.has(store.absent) {
 			_, err = a.Post(n.Name+":renew", why)

@@ -100,15 +100,7 @@ func nodeBlocker(r ring, n node) reason {
 }
 
 func takeoverBlockers(r ring) (out []reason) {
-	// The rotation would wait forever: on such a port only a new certificate of the other CA could prove the truststore.
-	if len(r.Plan.Members) > 1 {
-		for _, x := range findings(r, func(f readiness.Concern) bool {
-			return f.Code == "no-client-auth" && strings.Contains(f.Message, "server_encryption_options")
-		}) {
-			out = append(out, reason{x.Code, x.Node, "its internode port asks for no certificate, so its trust in CSM's CA cannot be proved",
-				"set require_client_auth: true in server_encryption_options, and restart Cassandra node by node"})
-		}
-	}
+	noClientAuth := withoutClientAuth(r)
 	for _, m := range r.Plan.Members {
 		switch {
 		case m.Node == "":
@@ -116,14 +108,36 @@ func takeoverBlockers(r ring) (out []reason) {
 				"`csm cluster join-command " + cli.Short(r.Cluster.Name) + "/NODE --ip ADDRESS`"})
 		case !m.Up:
 			out = append(out, reason{"up", m.Name, "the ring reports it as down", "start it, or remove it from the ring"})
+		case slices.Contains(noClientAuth, resource.Last(m.Node)) && !m.trustsByReload():
+			out = append(out, reason{"no-client-auth", m.Name,
+				"its internode port asks for no certificate, and these controllers cannot take over such a node",
+				"upgrade all controllers, then run `csm system finalize-upgrade`"})
 		}
 	}
 	for _, x := range r.Plan.Blockers {
-		if x.Code != "ring-known" && !endsDuringAdoption(x.Code) { // missingFacts has ring-known
+		// missingFacts reports ring-known, and the loop above the upgrade.
+		if x.Code != "ring-known" && x.Code != "upgrade-not-finalized" && !endsDuringAdoption(x.Code) {
 			out = append(out, x)
 		}
 	}
 	return out
+}
+
+// withoutClientAuth lists the nodes with another CA's certificate whose internode port asks for no certificate.
+func withoutClientAuth(r ring) (names []string) {
+	for _, x := range findings(r, func(f readiness.Concern) bool {
+		return f.Code == "no-client-auth" && strings.Contains(f.Message, "server_encryption_options")
+	}) {
+		if slices.ContainsFunc(r.Nodes, func(n node) bool { return resource.Last(n.Name) == x.Node && n.has(store.foreign) }) {
+			names = append(names, x.Node)
+		}
+	}
+	return names
+}
+
+// trustsByReload reports whether the controllers accept a verified reload for the member. Earlier releases would wait forever.
+func (m member) trustsByReload() bool {
+	return slices.ContainsFunc(m.Unprovable, func(text string) bool { return strings.HasPrefix(text, "internode") })
 }
 
 // findings returns the chosen readiness findings.
@@ -142,6 +156,13 @@ func findings(r ring, choose func(readiness.Concern) bool) (out []reason) {
 // risks lists what the operator should weigh before confirming.
 func risks(r ring) []reason {
 	out := findings(r, func(f readiness.Concern) bool { return slices.Contains(riskFindings, f.Code) })
+	if len(r.Plan.Members) > 1 {
+		for _, name := range withoutClientAuth(r) {
+			out = append(out, reason{"trust-by-reload", name,
+				"the internode port asks for no certificate, so CSM verifies the truststore and its reload, but no handshake proves them",
+				"if the take-over halts, correct the cause or roll back at once; for a full proof, set require_client_auth: true first"})
+		}
+	}
 	for _, n := range r.Nodes {
 		if n.Instance.Running && n.has(store.absent) {
 			out = append(out, reason{"running-without-stores", resource.Last(n.Name),

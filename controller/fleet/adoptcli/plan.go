@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -39,7 +40,7 @@ type step struct {
 
 func makePlan(r ring) plan {
 	p := plan{Cluster: r.Cluster.Name, Authority: r.Cluster.Authority, Nodes: len(r.Nodes), Takeover: r.takeover(),
-		Names: nameChanges(r), Risks: risks(r), Blockers: blockers(r), Steps: []step{},
+		Names: fleetcli.DescribeKeptNames(keptNames(r)), Risks: risks(r), Blockers: blockers(r), Steps: []step{},
 		change: cli.Change{Verb: "adopt", Name: r.Cluster.Name, Etag: consent(r), Grave: true}}
 	p.Hash = p.change.Hash()
 	add := func(byOperator bool, format string, args ...any) {
@@ -85,9 +86,8 @@ func (p plan) needsConsent() bool { return p.Takeover || len(p.Names) > 0 }
 // Progress is left out, so the same --plan resumes an interrupted run.
 func consent(r ring) string {
 	lines := []string{r.Cluster.UID, r.Cluster.Authority, fmt.Sprint(r.takeover())}
-	wanted := wantedNames(r)
-	for _, n := range r.Nodes {
-		lines = append(lines, fmt.Sprintln(n.Name, n.Incarnation, wanted[n.Name].list()))
+	for i, names := range keptNames(r) {
+		lines = append(lines, fmt.Sprintln(names.Node, r.Nodes[i].Incarnation, names.All))
 	}
 	return strings.Join(lines, "\n")
 }

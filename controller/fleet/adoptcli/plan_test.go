@@ -16,7 +16,7 @@ func foreignRing() ring {
 		Plan: rotationPlan{Kind: "takeover"}}
 	for _, id := range []string{"n1", "n2"} {
 		n := node{Name: r.Cluster.Name + "/nodes/" + id, State: "active", Incarnation: 1, Why: "why",
-			Names: hostNames{DNS: []string{id}}, Stores: []store{{State: "foreign", LeafSha256: "theirs", Generation: 5}}}
+			Names: readiness.HostNames{DNS: []string{id}}, Stores: []store{{State: "foreign", LeafSha256: "theirs", Generation: 5}}}
 		n.Agent.Mode, n.Agent.Connected, n.Instance.Running = "observe", true, true
 		r.Nodes = append(r.Nodes, n)
 		r.Report.Nodes = append(r.Report.Nodes, nodeReport{Node: n.Name})
@@ -49,6 +49,10 @@ func TestWhatWouldFailBlocksThePlan(t *testing.T) {
 		{"no-client-auth", func(r *ring) {
 			r.Report.Nodes[0].Findings = []readiness.Concern{{Code: "no-client-auth", Message: "server_encryption_options lets anyone"}}
 		}},
+		{"", func(r *ring) {
+			r.Report.Nodes[0].Findings = []readiness.Concern{{Code: "no-client-auth", Message: "server_encryption_options lets anyone"}}
+			r.Plan.Members[0].Unprovable = []string{"internode 10.0.0.1:7000: asks for no certificate"}
+		}},
 		{"released", func(r *ring) { r.Cluster.State = "released" }},
 		{"no-nodes", func(r *ring) { r.Nodes = nil }},
 		{"not-joined", func(r *ring) { r.Nodes[0].State = "pending"; finding(r, readiness.Blocker, "not-joined") }},
@@ -78,7 +82,7 @@ func TestWhatWouldFailBlocksThePlan(t *testing.T) {
 func TestThePlanNamesKeptNamesRisksAndTheOperatorsSteps(t *testing.T) {
 	r := foreignRing()
 	r.Nodes[0].Agent.Mode = "manage"
-	r.Report.Nodes[0].MissingNames = &hostNames{DNS: []string{"cql.example"}}
+	r.Report.Nodes[0].MissingNames = &readiness.HostNames{DNS: []string{"cql.example"}}
 	finding(&r, readiness.Warning, "rsa-only-suites")
 	finding(&r, readiness.Blocker, restartFinding)
 	text := makePlan(r).text(func(words string) string { return "csm " + words })
@@ -92,7 +96,7 @@ func TestThePlanNamesKeptNamesRisksAndTheOperatorsSteps(t *testing.T) {
 
 func TestTheHashSurvivesProgressButNotAnotherRing(t *testing.T) {
 	planned := foreignRing()
-	planned.Report.Nodes[0].MissingNames = &hostNames{DNS: []string{"cql.example"}}
+	planned.Report.Nodes[0].MissingNames = &readiness.HostNames{DNS: []string{"cql.example"}}
 	hash := makePlan(planned).Hash
 	halfway := func() ring {
 		r := foreignRing()
@@ -104,7 +108,7 @@ func TestTheHashSurvivesProgressButNotAnotherRing(t *testing.T) {
 		t.Error("the hash changed with progress")
 	}
 	for name, change := range map[string]func(*ring){
-		"a name":    func(r *ring) { r.Report.Nodes[1].MissingNames = &hostNames{DNS: []string{"bank.example"}} },
+		"a name":    func(r *ring) { r.Report.Nodes[1].MissingNames = &readiness.HostNames{DNS: []string{"bank.example"}} },
 		"a host":    func(r *ring) { r.Nodes[1].Incarnation++ },
 		"the nodes": func(r *ring) { r.Nodes = r.Nodes[:1] },
 		"the CA":    func(r *ring) { r.Cluster.Authority += "2" },

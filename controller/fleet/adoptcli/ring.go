@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/shared/readiness"
 )
 
 // ring is what the controllers report of one cluster. Every decision of the package is a function of it.
@@ -23,6 +24,14 @@ type ring struct {
 
 type report struct{ Nodes []nodeReport }
 
+// nodeReport is the part of a node's readiness report that adopt uses.
+type nodeReport struct {
+	Node         string
+	Findings     []readiness.Concern
+	Unseen       []readiness.Unseen
+	MissingNames *readiness.HostNames
+}
+
 type cluster struct {
 	Name, UID, State, Authority, TrustDomain string
 	OnboardTime                              time.Time
@@ -31,7 +40,7 @@ type cluster struct {
 type node struct {
 	Name, State, Why string
 	Incarnation      uint64
-	Names            hostNames
+	Names            readiness.HostNames
 	Agent            struct {
 		Mode      string
 		Connected bool
@@ -69,6 +78,7 @@ type rotationPlan struct {
 type member struct {
 	Name, Node string
 	Up         bool
+	Unprovable []string
 }
 
 // reason is something that stops or delays the adoption, or that the operator should know.

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
@@ -31,16 +30,22 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 			return err
 		}
 		added := map[string]*readiness.HostNames{}
+		var kept []KeptNames
 		for _, n := range r.Nodes {
 			if i := slices.IndexFunc(n.Unseen, func(u readiness.Unseen) bool { return u.What == "certificates" }); i >= 0 {
 				return fault.New(fault.Unavailable, "names-unknown", "the current names of %s are not known: %s", cli.Short(n.Node), n.Unseen[i].Why).
 					Do("check that its agent is connected (`csm node list`), then run the command again")
 			}
-			if n.MissingNames != nil {
-				added[n.Node] = n.MissingNames
+			if n.MissingNames == nil {
+				continue
 			}
+			node, _, err := cli.Read[struct{ Names readiness.HostNames }](s, n.Node, nil)
+			if err != nil {
+				return err
+			}
+			added[n.Node], kept = n.MissingNames, append(kept, KeepNames(n.Node, node.Names, *n.MissingNames))
 		}
-		effects := keepNamesEffects(r.Nodes)
+		effects := DescribeKeptNames(kept)
 		if len(effects) == 0 {
 			return s.Print(ui.View{Object: added, Text: cli.Short(name) + ": no name is missing\n"})
 		}
@@ -48,38 +53,51 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 		if err := s.Confirm(cli.Change{Verb: "keep-names", Name: name, Etag: text, Effects: effects}); err != nil {
 			return err
 		}
-		if err := keepNames(s, r.Nodes); err != nil || s.DryRun {
-			return err
+		for _, n := range kept {
+			if err := n.Set(s); err != nil {
+				return err
+			}
+		}
+		if s.DryRun {
+			return nil
 		}
 		return s.Print(ui.View{Object: added, Text: text})
 	})
 }
 
-// keepNamesEffects describes what keepNames would change, one line for each node.
-func keepNamesEffects(nodes []readiness.NodeReport) (out []string) {
+// KeptNames are the names of a node after the missing ones are added. `csm cluster adopt` uses them too.
+type KeptNames struct {
+	Node string
+	All  readiness.HostNames
+	// Added are those of All that the node does not have yet.
+	Added []string
+}
+
+// KeepNames adds the missing names of a node to the names that it has.
+func KeepNames(node string, has readiness.HostNames, missing ...readiness.HostNames) KeptNames {
+	all := has
+	for _, m := range missing {
+		all = readiness.HostNames{DNS: union(all.DNS, m.DNS), IPs: union(all.IPs, m.IPs)}
+	}
+	known := func(name string) bool { return slices.Contains(has.DNS, name) || slices.Contains(has.IPs, name) }
+	return KeptNames{Node: node, All: all, Added: slices.DeleteFunc(slices.Concat(all.DNS, all.IPs), known)}
+}
+
+// DescribeKeptNames returns one line for each node that gets more names.
+func DescribeKeptNames(nodes []KeptNames) (out []string) {
 	for _, n := range nodes {
-		if n.MissingNames != nil {
-			out = append(out, fmt.Sprintf("%s: its next certificate also carries %s", cli.Short(n.Node), n.MissingNames))
+		if len(n.Added) > 0 {
+			out = append(out, fmt.Sprintf("%s: its next certificate also carries %s", cli.Short(n.Node), strings.Join(n.Added, ", ")))
 		}
 	}
 	return out
 }
 
-// keepNames adds the missing names of each node to the names that it has. It is safe to repeat after an error.
-func keepNames(s *cli.Session, nodes []readiness.NodeReport) error {
-	for _, r := range nodes {
-		if r.MissingNames == nil {
-			continue
-		}
-		n, _, err := cli.Read[view.Node](s, r.Node, nil)
-		if err != nil {
-			return err
-		}
-		body := readiness.HostNames{DNS: union(n.Names.DNS, r.MissingNames.DNS), IPs: union(n.Names.IPs, r.MissingNames.IPs)}
-		if _, err := s.Post(r.Node+":setNames", body); err != nil {
-			f := fault.From(err)
-			return fault.New(f.Code, f.Reason, "failed to set the names of %s: %s", cli.Short(r.Node), f.Message).Do("%s", f.Remedy)
-		}
+// Set stores the names. It is safe to repeat after an error.
+func (n KeptNames) Set(s *cli.Session) error {
+	if _, err := s.Post(n.Node+":setNames", n.All); err != nil {
+		f := fault.From(err)
+		return fault.New(f.Code, f.Reason, "failed to set the names of %s: %s", cli.Short(n.Node), f.Message).Do("%s", f.Remedy)
 	}
 	return nil
 }

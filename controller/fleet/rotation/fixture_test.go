@@ -122,12 +122,22 @@ func newWorldWith(t testing.TB, size int, without string, waves rotation.Waves, 
 // newWorldOf names the algorithm of the CA young too.
 func newWorldOf(t testing.TB, size int, without string, waves rotation.Waves, ofYoung algorithm.Key, cql ...bool) *world {
 	t.Helper()
-	w := &world{t: t, down: map[string]bool{}, cql: len(cql) > 0}
+	w := emptyWorld(t, statetest.New, without, waves, ofYoung)
+	w.cql = len(cql) > 0
+	w.grow(size)
+	return w
+}
+
+// emptyWorld has two CAs and a cluster without nodes, on the log that open returns.
+func emptyWorld(t testing.TB, open func(testing.TB, ...state.Module) *statetest.Log, without string, waves rotation.Waves,
+	ofYoung algorithm.Key) *world {
+	t.Helper()
+	w := &world{t: t, down: map[string]bool{}}
 	gates := []fleet.Gates{rotation.GuardWithout(without)}
 	if waves == (rotation.Rollouts{}) {
 		gates = append(gates, rollout.Gate{})
 	}
-	w.log = statetest.New(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, fleet.Guard),
+	w.log = open(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, fleet.Guard),
 		fleet.Module(gates...), joining.Module(), rollout.Module(), rotation.ModuleWithout(without, waves))
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
 	w.must(err)
@@ -153,7 +163,6 @@ func newWorldOf(t testing.TB, size int, without string, waves rotation.Waves, of
 	w.rotations = rotation.NewWithout(without, w.log.Store, w.log, w.log.Clock, waves)
 	_, err = w.fleet.CreateCluster(ctx, fleet.ClusterSpec{Name: cluster, Authority: old, Region: "eu"}, ann)
 	w.must(err)
-	w.grow(size)
 	return w
 }
 

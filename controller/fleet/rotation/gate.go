@@ -228,6 +228,8 @@ func trustProved(v View, s Store) string {
 		case p.Trusts || p.Exempt != "":
 		case p.Marker:
 			return "port " + p.Name + " asks for no certificate, and no leaf newer than its truststore was seen on it"
+		case p.ByReload:
+			return "port " + p.Name + " asks for no certificate, and no reload of the files that are in place was verified"
 		default:
 			return "no neighbour has proved that port " + p.Name + " trusts the new CA with the files that are in place"
 		}

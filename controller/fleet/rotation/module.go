@@ -72,7 +72,7 @@ func (m machine) module() state.Module {
 		Alterations: []state.Alteration{
 			{Number: rackWide, Opens: "rotations that change several nodes of a rack at once"},
 			{Number: catchingUp, Opens: "rotations that renew a node which missed an earlier one"},
-			{Number: schemaSingleTakeover, Opens: "take-overs of a single node whose internode port asks for no certificate"},
+			{Number: schemaTrustByReload, Opens: "take-overs of rings whose internode port asks for no certificate"},
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, m.applyStart)

@@ -185,6 +185,9 @@ func describe(c setting, r row, v View) RotationPlan {
 				if q.Exempt != "" {
 					x.Unprovable = append(x.Unprovable, q.Name+": "+q.Exempt)
 				}
+				if q.ByReload {
+					x.Unprovable = append(x.Unprovable, q.Name+": "+reloadCaveat(len(v.Members)))
+				}
 			}
 		}
 		p.Members = append(p.Members, x)

@@ -134,6 +134,8 @@ type Port struct {
 	Trusts bool
 	// Marker: it asks for no certificate, so a leaf that is newer than the truststore must be seen on it instead.
 	Marker bool
+	// ByReload: it asks for no certificate and cannot get a marker, so Trusts rests on a verified reload.
+	ByReload bool
 	// Exempt is why nothing can be proved here; empty when something can.
 	Exempt string
 	// CQL: applications connect to it.

@@ -105,9 +105,17 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 		return RotationPlan{}, err
 	}
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (RotationPlan, error) {
-		p, _, err := look(ctx, q, r.clock.Now(), row{cluster: w.Cluster}).plan(w, r.gates)
+		s := look(ctx, q, r.clock.Now(), row{cluster: w.Cluster})
+		p, _, err := s.plan(w, r.gates)
 		if err != nil {
 			return p, err
+		}
+		if p.Kind == Takeover {
+			v, err := s.ringView(nil)
+			if err != nil {
+				return p, err
+			}
+			p.Blockers = append(p.Blockers, needsMarker(v)...)
 		}
 		obstacles, err := planObstacles(ctx, q, r.clock.Now(), p)
 		p.Holds = append(obstacles, p.Holds...)
@@ -123,6 +131,9 @@ func (r *Rotations) Start(ctx context.Context, w Wanted, planHash string, bake t
 	}
 	hash, err := hashFrom(planHash)
 	if err != nil {
+		return Rotation{}, err
+	}
+	if err := r.refuseEndlessTakeover(ctx, w); err != nil {
 		return Rotation{}, err
 	}
 	out, err := state.Reply[*clusterv1.StartRotationReply](ctx, r.log, proposal(w.Cluster, actor, reason,
@@ -397,7 +408,7 @@ func (r *Rotations) whole(ctx context.Context, q state.Querier, x row) (Rotation
 	out.Reasons, out.Next, out.WayBack = d.Reasons, next(v, d), r.gates.wayBack(v)
 	switch d.Action {
 	case Halt:
-		out.State = "halted"
+		out.State, out.Reasons = "halted", append(out.Reasons, doubtfulTrust(v)...)
 	case Wait:
 		if !x.paused && v.Rollout.State != rolloutRunning {
 			out.State = "waiting"
@@ -406,6 +417,7 @@ func (r *Rotations) whole(ctx context.Context, q state.Querier, x row) (Rotation
 	for _, m := range v.Members {
 		out.Members = append(out.Members, m.shown())
 	}
+	out.Reasons = append(endlessTakeover(v), out.Reasons...)
 	return out, explainWaves(ctx, q, r.clock.Now(), &out)
 }
 
@@ -418,6 +430,7 @@ func (m Member) shown() MemberState {
 		x := StoreState{Name: s.Name, Leaf: s.Leaf, Moving: s.Moving, Behind: s.Behind}
 		for _, p := range s.Ports {
 			switch {
+			case p.Trusts && p.ByReload: // nothing is missing, but no handshake has shown it
 			case p.Trusts:
 				x.Trusts = append(x.Trusts, p.Name)
 			case p.Exempt == "":

@@ -66,9 +66,6 @@ func (s *sight) ringView(waves Waves) (View, error) {
 	if v.Members, v.Doubts, err = s.members(); err != nil {
 		return v, err
 	}
-	if err := s.exemptSingleNode(v.Members); err != nil {
-		return v, err
-	}
 	v.Wide = wide(s.standings)
 	if v.Signer, err = s.signer(); err != nil {
 		return v, err
@@ -171,6 +168,10 @@ func (s *sight) stores() (map[string][]Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	byReload, err := s.trustsByReload()
+	if err != nil {
+		return nil, err
+	}
 	out := map[string][]Store{}
 	var back [][]byte // anchors that the leaves of before lead to
 	proven := map[string]fleet.Proven{}
@@ -190,7 +191,7 @@ func (s *sight) stores() (map[string][]Store, error) {
 			if x.Owed, err = s.owed(missed, p); err != nil {
 				return nil, err
 			}
-			x.Ports, x.Lacks = s.ports(p)
+			x.Ports, x.Lacks = s.ports(p, byReload)
 			x.Files = s.written(p.Authority)
 			if (s.r.phase.Ended() || !x.Behind) && slices.ContainsFunc(gone, p.Holds) { // who is behind is told by its wave
 				done, err := fleet.Shrunk(s.ctx, s.q, n.Node, st.Store, s.r.generation)
@@ -244,7 +245,7 @@ func (s *sight) written(signer string) phases.Side {
 }
 
 // ports are those of a store with what is proved of their trust in the CA that comes. lacks: its anchors are not in the files.
-func (s *sight) ports(p fleet.Proven) (out []Port, lacks bool) {
+func (s *sight) ports(p fleet.Proven, byReload bool) (out []Port, lacks bool) {
 	for _, g := range p.Untrusting(s.r.after, s.r.sumsAfter) {
 		lacks = lacks || g.Code == "anchor-missing"
 	}
@@ -255,6 +256,8 @@ func (s *sight) ports(p fleet.Proven) (out []Port, lacks bool) {
 		case x.Asks:
 		case x.Kind == agentv1.PortKind_PORT_KIND_CQL:
 			q.Exempt = "asks clients for no certificate (require_client_auth: false): it trusts no CA, so there is nothing to prove"
+		case byReload && (!x.Marker || lacks): // Served holds only for the truststore with which a move was reloaded and proved
+			q.ByReload, q.Trusts = true, x.Served && !lacks
 		default: // it trusts as a client of its peers
 			q.Marker, q.Trusts = true, x.Served && x.Marker && !lacks
 		}

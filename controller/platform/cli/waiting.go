@@ -13,7 +13,7 @@ import (
 // on purpose, because a script may be about to lift it, and for a move that is about to fail with an exit code of its own.
 func EndsWait(obstacle string) bool {
 	return slices.Contains([]string{"not-onboarded", "not-taken-over", "store-blocked", "store-unread", "store-replaced",
-		"store-contested", "gave-up", "released", "agent-revoked"}, obstacle)
+		"store-contested", "gave-up", "released", "agent-revoked", "marker-impossible"}, obstacle)
 }
 
 // NeedsOperator is the error of --wait for something that does not continue by itself. Its exit code is that of a timeout:

@@ -67,11 +67,8 @@ func (m *machine) configure(n *ring.Node) {
 	text, err := os.ReadFile(n.Config)
 	must(m.t, err)
 	rest, _, _ := strings.Cut(string(text), "server_encryption_options:")
-	rest += "server_encryption_options:\n"
-	if len(m.ring.Nodes) > 1 { // adopt refuses a larger ring without it
-		rest += "  require_client_auth: true\n"
-	}
-	must(m.t, os.WriteFile(n.Config, []byte(rest+`  internode_encryption: all
+	must(m.t, os.WriteFile(n.Config, []byte(rest+`server_encryption_options:
+  internode_encryption: all
   keystore: conf/keystore.jks
   keystore_password: cassandra
   truststore: conf/truststore.jks

@@ -3,6 +3,7 @@
 package firstday
 
 import (
+	"context"
 	"crypto/x509"
 	"os"
 	"path/filepath"
@@ -42,6 +43,48 @@ func TestACassandraWithoutStoresGetsThemBeforeItsFirstStart(t *testing.T) {
 	}
 }
 
+// joinSecondNode starts the agent of n2 in mode observe. It shares the host, so it has its own agent.yaml, whose flag is returned.
+func (m *machine) joinSecondNode(controller *terminal) (configFlag string) {
+	m.t.Helper()
+	n2, address := m.ring.Nodes[1], controller.await(`--controllers (\S+)`)
+	printed := m.open("csm cluster join-command dev/n2 --ip " + n2.Address.String() + " --controllers " + address)
+	configFlag = " --config " + filepath.Join(m.home, "n2.yaml")
+	join := strings.Replace(printed.await(`^(csm-agent join (?s:.*)\nEOF\n)`), " --start", configFlag+" --start", 1)
+	m.openAt(n2, join).await(agentRuns)
+	return configFlag
+}
+
+// A take-over without client certificates assumes that a reload of the truststore alone reaches the links that a node dials.
+// Open links would hide a failure, so the first node with a new certificate restarts, and its peer has to dial it again.
+func TestAPeerDialsTheFirstNewCertificateAfterOnlyAReload(t *testing.T) {
+	fullOnly(t)
+	m := newMachine(t, 2)
+	n1, n2 := m.ring.Nodes[0], m.ring.Nodes[1]
+	m.makeStores("cql.shop.example")
+	m.startCassandra()
+	original := readStores(t, n2.Keystore)
+	controller, agent := m.startTrial()
+	m.open("csm-agent mode manage" + m.joinSecondNode(controller)).exits(0)
+	adopting := m.open("csm cluster adopt dev --bake 20s")
+	adopting.await(question)
+	roots := m.exportCA(adopting.await(printedExport), x509.NewCertPool())
+	adopting.press("dev\n")
+	adopting.await("phase reissue")
+	agent.await(`msg="store installed".* state=INSTALL_STATE_PROVEN`)
+	m.open("csm rotation pause -c dev --reason test").exits(0)
+
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	n1.Kill()
+	must(t, n1.Start())
+	must(t, n1.WaitReady(ctx))
+	must(t, m.ring.WaitUp(ctx))
+	m.served(n1, roots, "cql.shop.example")
+	if readStores(t, n2.Keystore) != original {
+		t.Error("n2 got a new certificate too, so its reload of the truststore was not tested")
+	}
+}
+
 func TestTwoNodesAreAdoptedAcrossInterruptionsAndRolledBack(t *testing.T) {
 	fullOnly(t)
 	m := newMachine(t, 2)
@@ -54,16 +97,13 @@ func TestTwoNodesAreAdoptedAcrossInterruptionsAndRolledBack(t *testing.T) {
 		t.Fatalf("the member without an agent is not named:\n%s", out)
 	}
 
-	// The second agent starts in mode observe, and has its own agent.yaml because it shares the host.
-	address := controller.await(`--controllers (\S+)`)
-	printed := m.open("csm cluster join-command dev/n2 --ip " + n2.Address.String() + " --controllers " + address)
-	config := " --config " + filepath.Join(m.home, "n2.yaml")
-	join := strings.Replace(printed.await(`^(csm-agent join (?s:.*)\nEOF\n)`), " --start", config+" --start", 1)
-	m.openAt(n2, join).await(agentRuns)
+	config := m.joinSecondNode(controller)
 
 	const adopt = "csm cluster adopt dev --bake 0s"
 	plan := m.open(adopt + " --dry-run")
 	confirmed := adopt + " --plan " + plan.await(`--plan (\w+)\n`)
+	plan.await(`n2: its next certificate also carries cql.shop.example`)
+	plan.await(`risk: +n1, n2: the internode port asks for no certificate`)
 	load := m.startLoad(m.exportCA(plan.await(printedExport), trusted))
 	adopting := m.open(confirmed)
 	adopting.await("n2: the agent is in mode observe; run `csm-agent mode manage`")

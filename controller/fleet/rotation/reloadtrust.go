@@ -1,0 +1,93 @@
+package rotation
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// schemaTrustByReload is the alteration since which a take-over needs no marker. It changes no table.
+const schemaTrustByReload = 800
+
+// trustsByReload reports whether a verified reload counts in place of a marker on internode ports that ask for no certificate.
+// A marker is a new certificate of the previous CA, which CSM cannot issue in a take-over. README.md has the argument.
+func (s *sight) trustsByReload() (bool, error) {
+	if s.r.kind != Takeover {
+		return false, nil
+	}
+	return state.InForce(s.ctx, s.q, schemaTrustByReload)
+}
+
+// reloadCaveat is what the plan says of such a port. It is part of the plan's hash.
+func reloadCaveat(members int) string {
+	if members == 1 {
+		return "asks for no certificate, and the node has no peer to dial: there is no trust to prove"
+	}
+	return "asks for no certificate (require_client_auth: false), so no handshake shows that Cassandra has loaded the new CA. " +
+		"CSM verifies the truststore and the reload on every node, then replaces the certificate of one node first"
+}
+
+func (m Member) hasPort(match func(Port) bool) bool {
+	return slices.ContainsFunc(m.Stores, func(s Store) bool { return slices.ContainsFunc(s.Ports, match) })
+}
+
+// The functions below are for readers. They change neither what Apply decides nor the hash of a plan.
+
+const notFinalized = "upgrade-not-finalized"
+
+// needsMarker returns the reason why a take-over cannot leave phase distribute before schemaTrustByReload is in force.
+func needsMarker(v View) []Reason {
+	unproved := func(m Member) bool {
+		return m.counts() && m.hasPort(func(p Port) bool { return p.Marker && !p.Trusts })
+	}
+	i := slices.IndexFunc(v.Members, unproved)
+	if v.Kind != Takeover || v.Phase != phases.Distribute || i < 0 {
+		return nil
+	}
+	return []Reason{{Code: notFinalized, Node: v.Members[i].Name,
+		Message: "has an internode port that asks for no certificate; its take-over needs a finalized upgrade of the controllers",
+		Remedy:  "upgrade all controllers, then run `csm system finalize-upgrade`"}}
+}
+
+// endlessTakeover explains a take-over that an earlier release started. Its waves ask for a marker even after the upgrade.
+func endlessTakeover(v View) []Reason {
+	asksForMarker := v.Kind == Takeover && v.Phase == phases.Distribute && strings.HasPrefix(resource.Last(v.Rollout.Name), waveRenew)
+	if !asksForMarker && len(needsMarker(v)) == 0 {
+		return nil
+	}
+	return []Reason{{Code: "marker-impossible", Obstacle: "marker-impossible",
+		Message: "an internode port asks for no certificate, and this take-over waits for a certificate that only the other CA can issue",
+		Remedy:  "run `csm rotation rollback`, finish the upgrade with `csm system finalize-upgrade`, and start the take-over again"}}
+}
+
+// refuseEndlessTakeover refuses what needsMarker names. Apply cannot: controllers of earlier releases accept that start.
+func (r *Rotations) refuseEndlessTakeover(ctx context.Context, w Wanted) error {
+	p, err := r.Plan(ctx, w)
+	if i := slices.IndexFunc(p.Blockers, func(x Reason) bool { return x.Code == notFinalized }); i >= 0 {
+		return refusal(p.Blockers[i : i+1])
+	}
+	return err
+}
+
+// doubtfulTrust warns of the nodes that may refuse their peers after a take-over has halted halfway.
+func doubtfulTrust(v View) []Reason {
+	var replaced bool
+	var doubtful []string
+	for _, m := range v.Members {
+		replaced = replaced || slices.ContainsFunc(m.Stores, func(s Store) bool { return s.Leaf == phases.After })
+		if m.counts() && m.hasPort(func(p Port) bool { return p.ByReload }) {
+			doubtful = append(doubtful, m.Node)
+		}
+	}
+	if v.Phase != phases.Reissue || !replaced || len(doubtful) == 0 {
+		return nil
+	}
+	return []Reason{{Code: "trust-by-reload",
+		Message: "no handshake has shown that " + shorts(doubtful) + " loaded the new CA; if a reload failed there, " +
+			"new connections to the nodes that already have a new certificate fail",
+		Remedy: "look for SSLFactory errors in Cassandra's log there; correct them now, or run `csm rotation rollback`"}}
+}

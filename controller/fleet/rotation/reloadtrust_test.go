@@ -1,0 +1,167 @@
+package rotation_test
+
+import (
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+)
+
+// withoutClientAuth is an onboarded ring of another CA whose internode ports ask for no certificate.
+func withoutClientAuth(w *world, size int) *world {
+	w.t.Helper()
+	for i := range size {
+		m := w.theirMember(fmt.Sprint("n", i+1), i+1)
+		m.instance.Internode = &agentv1.TLSSection{Enabled: true, Mode: "all", ClientAuth: "false"}
+		w.nodes = append(w.nodes, m)
+	}
+	w.gossip()
+	w.must(w.fleet.Onboard(ctx, cluster, "trust first", ann))
+	for _, m := range w.nodes {
+		w.must(m.move())
+	}
+	return w
+}
+
+func hasCode(reasons []rotation.Reason, code string) bool {
+	return slices.ContainsFunc(reasons, func(r rotation.Reason) bool { return r.Code == code })
+}
+
+// failMove lets a node roll its pending move back, as its agent does after a failed reload.
+func (m *member) failMove() {
+	m.w.t.Helper()
+	claim, err := m.claim(m.target().Stores[0].Move)
+	m.w.must(err)
+	m.w.must(m.done(claim, agentv1.MoveOutcome_MOVE_OUTCOME_ROLLED_BACK))
+}
+
+func TestARingWithoutClientAuthIsTakenOverGivenBackAndTakenOverAgain(t *testing.T) {
+	for size := 1; size <= 3; size++ {
+		t.Run(fmt.Sprint(size, " members"), func(t *testing.T) {
+			w := withoutClientAuth(newWorld(t, 0), size)
+			plan, err := w.rotations.Plan(ctx, w.wanted(old))
+			w.must(err)
+			for _, m := range plan.Members {
+				if len(m.Unprovable) != 1 || !strings.Contains(m.Unprovable[0], "asks for no certificate") {
+					t.Errorf("the plan says of %s: %q", m.Name, m.Unprovable)
+				}
+			}
+			r := w.start(old)
+			w.until(r.Name, phases.Reissued)
+			w.must(w.turn(r.Name))
+			w.ends(r.Name, phases.RolledBack, theirs, young)
+			w.forget()
+			w.ends(w.start(old).Name, phases.Done, old, young)
+		})
+	}
+}
+
+func TestNoLeafIsReplacedUntilEveryTruststoreIsReloaded(t *testing.T) {
+	for name, spoil := range map[string]func(*member){
+		"the anchor is gone":             func(m *member) { delete(m.trusted, old); m.files() },
+		"the file changed after reload":  func(m *member) { m.store.TruststoreSha256 = m.theirLeaf() },
+		"the owner changed the keystore": func(m *member) { m.store.LeafSha256, m.store.KeystoreSha256 = theirAnchor[:], theirAnchor[:] },
+	} {
+		for size := 2; size <= 3; size++ {
+			t.Run(fmt.Sprint(name, ", ", size, " members"), func(t *testing.T) {
+				w := withoutClientAuth(newWorldWith(t, 0, "", eager{}), size)
+				r := w.start(old)
+				w.tick()
+				for _, m := range w.nodes {
+					w.must(m.move())
+				}
+				w.tick()
+				w.tick()
+				phaseIs(t, w.get(r.Name), phases.Reissue)
+				last := w.nodes[size-1]
+				spoil(last)
+				w.must(last.report())
+				wantReason(t, w.nodes[0].move(), "gate-trust-proved")
+			})
+		}
+	}
+}
+
+func TestAFailedReloadKeepsATakeoverInDistribute(t *testing.T) {
+	w := withoutClientAuth(newWorldWith(t, 0, "", eager{}), 3)
+	r := w.start(old)
+	w.tick()
+	w.must(w.nodes[0].move())
+	w.must(w.nodes[1].move())
+	w.nodes[2].failMove()
+	w.tick()
+	w.tick()
+	phaseIs(t, w.get(r.Name), phases.Distribute)
+}
+
+func TestOneNodeGoesFirstAndAFailureAfterItWarnsOfTheOthers(t *testing.T) {
+	w := withoutClientAuth(newWorld(t, 0), 3)
+	r := w.start(old)
+	w.until(r.Name, phases.Reissue)
+	next := func() *member {
+		t.Helper()
+		for range 10 {
+			w.tick()
+			if told := slices.DeleteFunc(slices.Clone(w.nodes), func(m *member) bool { return !m.behind() }); len(told) == 1 {
+				return told[0]
+			}
+		}
+		t.Fatalf("no single node is asked to move: %+v", w.get(r.Name).Reasons)
+		return nil
+	}
+	w.must(next().move())
+	next().failMove()
+	w.tick()
+	w.tick()
+	if got := w.get(r.Name); got.State != "halted" || !hasCode(got.Reasons, "trust-by-reload") {
+		t.Fatalf("%s: %+v", got.State, got.Reasons)
+	}
+	w.must(w.turn(r.Name))
+	w.ends(r.Name, phases.RolledBack, theirs, young)
+}
+
+func TestATakeoverWithoutClientAuthIsRefusedUntilTheUpgradeIsFinalized(t *testing.T) {
+	w := withoutClientAuth(emptyWorld(t, statetest.Released, "", rotation.Rollouts{}, algorithm.P384), 2)
+	plan, err := w.rotations.Plan(ctx, w.wanted(old))
+	w.must(err)
+	if !hasCode(plan.Blockers, "upgrade-not-finalized") {
+		t.Errorf("blockers: %+v", plan.Blockers)
+	}
+	_, err = w.rotations.Start(ctx, w.wanted(old), plan.Hash, 0, "a test", ann)
+	wantReason(t, err, "gate-upgrade-not-finalized")
+	w.log.Upgrade(t)
+	w.ends(w.start(old).Name, phases.Done, old, young)
+}
+
+func TestATakeoverThatAnEarlierReleaseStartedNamesItsWayOut(t *testing.T) {
+	w := withoutClientAuth(emptyWorld(t, statetest.Released, "", rotation.Rollouts{}, algorithm.P384), 2)
+	plan, err := w.rotations.Plan(ctx, w.wanted(old))
+	w.must(err)
+	hash, err := hex.DecodeString(plan.Hash)
+	w.must(err)
+	r, err := state.Reply[*clusterv1.StartRotationReply](ctx, w.log, state.Proposal{Actor: ann, Tenant: "default",
+		Command: &clusterv1.StartRotation{Cluster: cluster, Authority: old, PlanHash: hash, Reason: "a test"}})
+	w.must(err)
+	explained := func() {
+		t.Helper()
+		w.run(8)
+		if reasons := w.get(r.Name).Reasons; reasons[0].Obstacle != "marker-impossible" {
+			t.Fatalf("reasons: %+v", reasons)
+		}
+	}
+	explained()
+	w.log.Upgrade(t)
+	explained()
+	w.must(w.turn(r.Name))
+	w.ends(r.Name, phases.RolledBack, theirs, young)
+	w.ends(w.start(old).Name, phases.Done, old, young)
+}
