@@ -62,6 +62,9 @@ func makePlan(r ring) plan {
 		}
 		add(false, "Replace the key and certificate of %s, reload, and prove each port. A node that fails is rolled back.",
 			nodeList(r, func(n node) bool { return n.has(store.foreign) }))
+		if len(r.Nodes) > 1 && len(r.Plan.Clients) > 0 {
+			add(true, "If it waits for clients after the first node, let them reconnect. `csm rotation explain` shows how to skip one.")
+		}
 		for _, c := range r.Plan.Clients {
 			p.Clients = append(p.Clients, c.Detail)
 		}

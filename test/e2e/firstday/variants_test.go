@@ -117,7 +117,12 @@ func TestTwoNodesAreAdoptedAcrossInterruptionsAndRolledBack(t *testing.T) {
 	adopting.press(ctrlC)
 	adopting.exits(130)
 
-	rollback := m.open(adopt).await(`go back: +(.*)\n`)
+	// The application keeps its connections, so the second node waits for it.
+	adopting = m.open(adopt)
+	adopting.await(`speaks TLS to n1.* was not seen to connect.*\[canary\]`)
+	m.open("csm rotation resume -c dev --except seen --reason test").exits(0)
+	rollback := adopting.await(`go back: +(.*)\n`)
+	must(t, load.Reconnect())
 	roots := m.trust(x509.NewCertPool(), filepath.Join(n1.Dir, "csm-root.pem"))
 	for _, n := range m.ring.Nodes {
 		if served, proved := m.served(n, roots, "cql.shop.example"), m.proved(n); served != proved {
