@@ -120,7 +120,7 @@ func TestTwoNodesAreAdoptedAcrossInterruptionsAndRolledBack(t *testing.T) {
 	// The application keeps its connections, so the second node waits for it.
 	adopting = m.open(adopt)
 	adopting.await(`speaks TLS to n1.* was not seen to connect.*\[canary\]`)
-	m.open("csm rotation resume -c dev --except seen --reason test").exits(0)
+	m.open("csm rotation resume -c dev --except seen,unseen --reason test --yes").exits(0)
 	rollback := adopting.await(`go back: +(.*)\n`)
 	must(t, load.Reconnect())
 	roots := m.trust(x509.NewCertPool(), filepath.Join(n1.Dir, "csm-root.pem"))
