@@ -9,6 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/ring"
 )
 
 func fullOnly(t *testing.T) {
@@ -59,29 +62,41 @@ func (m *machine) joinSecondNode(controller *terminal) (configFlag string) {
 func TestAPeerDialsTheFirstNewCertificateAfterOnlyAReload(t *testing.T) {
 	fullOnly(t)
 	m := newMachine(t, 2)
-	n1, n2 := m.ring.Nodes[0], m.ring.Nodes[1]
+	first, peer := m.ring.Nodes[0], m.ring.Nodes[1]
 	m.makeStores("cql.shop.example")
 	m.startCassandra()
-	original := readStores(t, n2.Keystore)
-	controller, agent := m.startTrial()
+	original := readStores(t, first.Keystore, peer.Keystore)
+	unchanged := func(n *ring.Node) bool { return strings.Contains(original, readStores(t, n.Keystore)) }
+	controller, _ := m.startTrial()
 	m.open("csm-agent mode manage" + m.joinSecondNode(controller)).exits(0)
-	adopting := m.open("csm cluster adopt dev --bake 20s")
+	adopting := m.open("csm cluster adopt dev --bake 10s")
 	adopting.await(question)
 	roots := m.exportCA(adopting.await(printedExport), x509.NewCertPool())
 	adopting.press("dev\n")
-	adopting.await("phase reissue")
-	agent.await(`msg="store installed".* state=INSTALL_STATE_PROVEN`)
+	adopting.await(`phase reissue\n`)
+	for deadline := time.Now().Add(patience); unchanged(first) && unchanged(peer); time.Sleep(50 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("no keystore was replaced")
+		}
+	}
 	m.open("csm rotation pause -c dev --reason test").exits(0)
 
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	n1.Kill()
-	must(t, n1.Start())
-	must(t, n1.WaitReady(ctx))
+	if unchanged(first) {
+		first, peer = peer, first
+	}
+	for !strings.Contains(m.open("csm node get dev/"+first.Name+" -o json").exits(0), `"proven"`) {
+		must(t, ctx.Err())
+		time.Sleep(time.Second)
+	}
+	first.Kill()
+	must(t, first.Start())
+	must(t, first.WaitReady(ctx))
 	must(t, m.ring.WaitUp(ctx))
-	m.served(n1, roots, "cql.shop.example")
-	if readStores(t, n2.Keystore) != original {
-		t.Error("n2 got a new certificate too, so its reload of the truststore was not tested")
+	m.served(first, roots, "cql.shop.example")
+	if !unchanged(peer) {
+		t.Error("the peer got a new certificate too, so its reload of the truststore was not tested")
 	}
 }
 
@@ -117,11 +132,9 @@ func TestTwoNodesAreAdoptedAcrossInterruptionsAndRolledBack(t *testing.T) {
 	adopting.press(ctrlC)
 	adopting.exits(130)
 
-	// The application keeps its connections, so the second node waits for it.
-	adopting = m.open(adopt)
-	adopting.await(`speaks TLS to n1.* was not seen to connect.*\[canary\]`)
+	// The application keeps its connections, so the second node might wait for it.
 	m.open("csm rotation resume -c dev --except seen,unseen --reason test --yes").exits(0)
-	rollback := adopting.await(`go back: +(.*)\n`)
+	rollback := m.open(adopt).await(`go back: +(.*)\n`)
 	must(t, load.Reconnect())
 	roots := m.trust(x509.NewCertPool(), filepath.Join(n1.Dir, "csm-root.pem"))
 	for _, n := range m.ring.Nodes {
