@@ -32,6 +32,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaultapi"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
@@ -120,7 +121,8 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	w.must(err)
 	services := server.Services{Keyring: ring, Tokens: tokens, Peers: hsmapi.NewPeers("csm1", "eu", w.Quorum), Uses: hsmlog.NewRecorder("csm1", log, w.Log.Clock),
 		Region: "eu", Store: w.Log.Store, Members: w.Quorum, Authorities: authorities, Ledger: ledger.NewReplicated(w.Log.Store, w.Log.Clock), Issuance: w.Issue, Rules: rules, Handout: serverkeys.New(w.Log.Store, log, ring, w.Log.Clock),
-		Fleet: w.Fleet, Joining: w.Joining, Rollouts: w.Rollouts, Rotations: w.Rotations, SystemCA: w.SystemCA, People: w.People, Grace: w.Grace, Unsealed: ring.Unsealed}
+		Fleet: w.Fleet, Joining: w.Joining, Rollouts: w.Rollouts, Rotations: w.Rotations, SystemCA: w.SystemCA, People: w.People, Grace: w.Grace, Unsealed: ring.Unsealed,
+		Dialer: w.Quorum, VaultUse: &vaultapi.Local{Controller: "csm1"}}
 	if change != nil {
 		change(&d, &services)
 	}
