@@ -12,30 +12,32 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Alteration changes tables that may hold rows. Every controller runs it at the same raft index, inside the transaction of its
-// batch, once an administrator has finalized the upgrade. Until then the old schema serves: handlers and queries of this release work
-// with both, and ask Apply.InForce where it makes a difference.
+// Alteration changes tables that may hold rows. Every controller runs it at the same raft index, inside the batch's
+// transaction, after an administrator has finalized the upgrade. Until then the old schema stays in use. Handlers and
+// queries must work with both schemas, and call Apply.InForce where the two differ.
 type Alteration struct {
-	// Number is unique over the migrations and alterations of all modules and never changes.
+	// Number is unique among the migrations and alterations of all modules. It never changes.
 	Number int
-	// SQL runs in one command while writers wait, so it takes no longer for a large table than for a small one: ALTER TABLE …
-	// ADD COLUMN with a constant default, or the tables and indexes that Rebuild needs. Empty where only a rule of Apply changes.
+	// SQL runs in one command and blocks writers, so its cost must not depend on the table's size. Use ALTER TABLE …
+	// ADD COLUMN with a constant default, or create the tables and indexes that Rebuild needs. SQL is empty if only a
+	// rule in Apply changes.
 	SQL string
-	// Rebuild names a table that is made anew, for what ALTER TABLE cannot do: SQL creates it as "<table>_next", with indexes of
-	// names that are free. Its rows are copied piece by piece while writers go on; then it takes the place of the old one. A
-	// column that the old table lacks gets its default. A constraint may become weaker, never stricter.
+	// Rebuild names a table to recreate, for changes that ALTER TABLE cannot make. SQL must create the new table as
+	// "<table>_next" and give its indexes unused names. The rows are copied in chunks while writes continue, and then
+	// the new table replaces the old one. New columns get their defaults. Constraints may be relaxed but never
+	// tightened.
 	Rebuild string
-	// Opens is Migration.Opens.
+	// Opens has the same meaning as Migration.Opens.
 	Opens string
 }
 
-// schemaKind is the one command whose content decides whether this program knows it.
+// schemaKind is the only command kind whose content determines whether this binary supports the command.
 var schemaKind = Kind(&clusterv1.ChangeSchema{})
 
-// copyRows is how many rows one command copies or removes: some hundredths of a second.
+// copyRows is how many rows one command copies or removes. That takes tens of milliseconds.
 const copyRows = 500
 
-// force is the set of migrations and alterations that are in force. It is never written to: a batch may still be undone.
+// force is the set of migrations and alterations in force. It is immutable, because a batch may be rolled back.
 type force []int
 
 func (f force) has(number int) bool { return slices.Contains(f, number) }
@@ -47,16 +49,16 @@ func (f force) with(numbers []int) force {
 	return append(slices.Clone(f), numbers...)
 }
 
-// InForce says whether a migration or alteration is in force at this command. All controllers say the same.
+// InForce reports whether a migration or alteration is in force at this command. All controllers get the same answer.
 func (a *Apply) InForce(number int) bool { return a.force.has(number) }
 
-// InForce says whether a migration or alteration is in force in the state that readers see.
+// InForce reports whether a migration or alteration is in force in the state that readers see.
 func (s *Store) InForce(number int) bool { return s.inForce.Load().has(number) }
 
-// Known are the numbers of all migrations and alterations that this program has, in order.
+// Known returns the sorted numbers of all migrations and alterations in this binary.
 func (s *Store) Known() []int { return s.schema.numbers() }
 
-// Pending are those of Known that still need a ChangeSchema, in order.
+// Pending returns, in order, the Known numbers that still need a ChangeSchema command.
 func (s *Store) Pending(ctx context.Context) (pending []int, err error) {
 	err = s.View(ctx, func(ctx context.Context, q Querier) error {
 		done, err := readNumbers(ctx, q, "SELECT number FROM migrations WHERE number NOT IN (SELECT number FROM schema_rebuild) ORDER BY number")
@@ -66,7 +68,7 @@ func (s *Store) Pending(ctx context.Context) (pending []int, err error) {
 	return pending, err
 }
 
-// Begun is the alteration whose table is being made anew, 0 when there is none.
+// Begun returns the number of the alteration whose table is being rebuilt, or 0 if there is none.
 func (s *Store) Begun(ctx context.Context) (number int, err error) {
 	err = s.View(ctx, func(ctx context.Context, q Querier) error {
 		return q.QueryRowContext(ctx, "SELECT coalesce(max(number), 0) FROM schema_rebuild").Scan(&number)
@@ -74,19 +76,20 @@ func (s *Store) Begun(ctx context.Context) (number int, err error) {
 	return number, err
 }
 
-// knows says whether this program has what a ChangeSchema brings into force. One that cannot be read is refused by its handler.
+// knows reports whether this binary has the change that a ChangeSchema command names. It returns true for a malformed
+// command, which the handler then rejects.
 func (s *Store) knows(command []byte) bool {
 	c := &clusterv1.ChangeSchema{}
 	return proto.Unmarshal(command, c) != nil || slices.Contains(s.Known(), int(c.Number))
 }
 
-// readForce reads what is in force: an alteration that rebuilds a table is not before all its rows are copied.
+// readForce returns the numbers in force. An alteration that rebuilds a table counts only after all rows are copied.
 func readForce(ctx context.Context, q Querier) (force, error) {
 	return readNumbers(ctx, q, "SELECT number FROM migrations WHERE number NOT IN (SELECT number FROM schema_rebuild WHERE phase = '"+copying+"') ORDER BY number")
 }
 
-// unsound marks an error that only this machine met, whatever SQLite calls it: the leader has tried the change, and the others
-// have done it.
+// unsound marks an error as local to this machine, regardless of its SQLite code. The leader has already tested the
+// change, and the other controllers have applied it.
 type unsound struct{ error }
 
 func (u unsound) Unwrap() error { return u.error }
@@ -102,7 +105,7 @@ func (s *Store) changeSchema(a *Apply, c *clusterv1.ChangeSchema) (*clusterv1.Sc
 		Do("if the other controllers work, move the folder `state` away and start this one again: it gets the state from them")}
 }
 
-// piece bounds what one command may be asked to do.
+// piece limits the number of rows that one command processes.
 func piece(rows uint32) int {
 	if rows == 0 {
 		return copyRows
@@ -144,7 +147,8 @@ func (s *Store) advance(a *Apply, number, rows int) (*clusterv1.SchemaChanged, e
 	return &clusterv1.SchemaChanged{Done: true}, nil
 }
 
-// TrySchema runs the first command that brings a migration or alteration into force and takes it back: what would fail everywhere must not enter the log.
+// TrySchema runs the first command of a migration or alteration and rolls it back. This keeps a change that would fail
+// on every controller out of the log.
 func (s *Store) TrySchema(number int) (err error) {
 	s.writing.Lock()
 	defer s.writing.Unlock()

@@ -18,11 +18,12 @@ import (
 )
 
 const (
-	// pruneEvery commands, of the oldest pruneMost outcomes those that are past their time go: more than come meanwhile.
+	// After every pruneEvery commands, prune deletes the expired outcomes among the oldest pruneMost. pruneMost is the
+	// larger number, so pruning keeps up.
 	pruneEvery, pruneMost = 64, "128"
-	// keepChanges is for how many indexes changes are listed.
+	// keepChanges is how many raft indexes back Changes can list.
 	keepChanges = 100_000
-	// maxTouched resources in one command.
+	// maxTouched is the most resources that one command may touch.
 	maxTouched = 4096
 )
 
@@ -31,9 +32,9 @@ var markerKind = Kind(&clusterv1.Marker{})
 // Apply applies one entry. See ApplyBatch.
 func (s *Store) Apply(l *raft.Log) any { return s.ApplyBatch([]*raft.Log{l})[0] }
 
-// ApplyBatch applies entries in one transaction and answers each command with a *clusterv1.Outcome (nil for entries
-// that are no commands). Entries up to Applied are skipped. A marker ends the transaction, so that its checksum stands
-// for exactly that index.
+// ApplyBatch applies entries in one transaction. It returns a *clusterv1.Outcome for each command and nil for other
+// entries. It skips entries up to Applied. A marker ends the transaction, so that its checksum covers exactly that
+// index.
 func (s *Store) ApplyBatch(logs []*raft.Log) []any { return s.ApplySteps(logs, func() {}) }
 
 // ApplySteps is ApplyBatch; step is called before each entry and before each commit.
@@ -92,16 +93,18 @@ func (s *Store) applySome(logs []*raft.Log, answers []any) (int, error) {
 	return skip + n, nil
 }
 
-// replayed answers an entry that was applied before this process began; nobody waits for it.
+// replayed is the outcome of an entry that was applied before this process started. No caller waits for it.
 var replayed = &clusterv1.Outcome{Fault: EncodeFault(fault.New(fault.Unknown, "replayed", "the entry had been applied before").Do("ask again with the same id"))}
 
-// errUndo: a command that had begun to write was refused, or had run before, and nothing can take back its part alone.
+// errUndo means that a command has written rows but was refused or is a repeat, and no savepoint exists to undo it.
 var errUndo = errors.New("a command must not stay that had written")
 
-// transact runs a batch as one transaction. A savepoint under each command makes SQLite copy every page that the command
-// changes, only to forget the copy; and nearly no command is a repeat: so without careful there are no savepoints and nobody
-// looks for repeats, and errUndo asks for the same batch again, carefully. Most refusals are found before the first write and
-// need neither. What the careful way decides is what counts, so batches may end wherever they do.
+// transact runs a batch as one transaction.
+//
+// Savepoints make SQLite copy every page that a command changes, and repeats are rare. So unless careful is set,
+// transact uses no savepoints and does not look for repeats up front. If it returns errUndo, the caller runs the batch
+// again with careful set. Most refusals happen before the first write and need no second run. The result always equals
+// that of a careful run, so batch boundaries do not affect the state.
 func (s *Store) transact(logs []*raft.Log, answers []any, careful bool) (*batch, int, error) {
 	b := &batch{store: s, w: s.current.writer, head: s.head, careful: careful}
 	n, err := b.run(logs, answers)
@@ -112,14 +115,14 @@ func (s *Store) transact(logs []*raft.Log, answers []any, careful bool) (*batch,
 	return b, n, err
 }
 
-// batch is one transaction on its way.
+// batch is a transaction in progress.
 type batch struct {
 	store   *Store
 	w       *session
 	head    head
 	touched map[string]struct{}
 	marker  bool
-	// careful puts each command under a savepoint, and asks first whether it ran before.
+	// careful gives each command a savepoint and first checks whether the command is a repeat.
 	careful bool
 }
 
@@ -128,7 +131,7 @@ func (b *batch) exec(query string, args ...any) error {
 	return err
 }
 
-// run gives an error only for what is this machine's fault, or for an entry that this program cannot know.
+// run returns an error only for errUndo, a failure of this machine, or an entry that this binary does not support.
 func (b *batch) run(logs []*raft.Log, answers []any) (n int, err error) {
 	b.w.broken = nil
 	if err := b.exec("BEGIN IMMEDIATE"); err != nil {
@@ -161,11 +164,11 @@ func (b *batch) run(logs []*raft.Log, answers []any) (n int, err error) {
 	return n, nil
 }
 
-// entry decides one command: repeat, refusal or effect.
+// entry processes one command: it returns a recorded outcome, refuses the command, or runs it.
 func (b *batch) entry(l *raft.Log) (*clusterv1.Outcome, error) {
 	e := &clusterv1.Envelope{}
 	if err := proto.Unmarshal(l.Data, e); err != nil {
-		// Every controller reads the same bytes and refuses alike; there is nothing in them to go by.
+		// Every controller reads the same bytes, so all of them refuse the entry.
 		return b.refuse(l, &clusterv1.Envelope{}, fault.New(fault.Invalid, "bad-envelope", "the entry is no envelope"))
 	}
 	if e.Stamp.IsValid() {
@@ -181,7 +184,7 @@ func (b *batch) entry(l *raft.Log) (*clusterv1.Outcome, error) {
 		return nil, err
 	}
 	late := b.head.clock > e.Deadline.AsTime().UnixMilli()
-	if b.careful || late || len(e.RequestSha256) > 0 { // else record finds a repeat
+	if b.careful || late || len(e.RequestSha256) > 0 { // otherwise record detects a repeat
 		out, taken, err := b.repeat(e)
 		if err != nil || out != nil {
 			return out, err
@@ -197,7 +200,7 @@ func (b *batch) entry(l *raft.Log) (*clusterv1.Outcome, error) {
 	return b.perform(l, e)
 }
 
-// refuse audits a command that never reached its handler. Its id stays free.
+// refuse audits a command that never reached its handler. Its ID remains unused.
 func (b *batch) refuse(l *raft.Log, e *clusterv1.Envelope, f *fault.Error) (*clusterv1.Outcome, error) {
 	out := &clusterv1.Outcome{Fault: EncodeFault(f), Index: l.Index, Time: timestamppb.New(time.UnixMilli(b.head.clock))}
 	return out, b.conclude(l, e, nil, f)
@@ -207,7 +210,7 @@ func (b *batch) apply(index uint64, e *clusterv1.Envelope) *Apply {
 	return &Apply{Index: index, Now: time.UnixMilli(b.head.clock).UTC(), Envelope: e, ctx: context.Background(), q: b.w, memory: &b.store.memory, force: b.head.force}
 }
 
-// perform runs the handler and records what came of it. A refusal leaves nothing of it but the record.
+// perform runs the handler and records the outcome. If the handler refuses, its writes are rolled back.
 func (b *batch) perform(l *raft.Log, e *clusterv1.Envelope) (*clusterv1.Outcome, error) {
 	b.store.memory.begin(e.Kind)
 	a := b.apply(l.Index, e)
@@ -256,7 +259,7 @@ func (b *batch) perform(l *raft.Log, e *clusterv1.Envelope) (*clusterv1.Outcome,
 			return nil, err
 		}
 	}
-	// First of the two, because it finds repeats: what is pruned in between would be one that nobody finds.
+	// record must run before conclude, which could prune the outcome that reveals a repeat.
 	if err := b.record(l, e, reply, refusal); err != nil {
 		return nil, err
 	}
@@ -274,8 +277,8 @@ func (b *batch) perform(l *raft.Log, e *clusterv1.Envelope) (*clusterv1.Outcome,
 	return &clusterv1.Outcome{Reply: reply, Fault: EncodeFault(answer), Index: l.Index, Time: timestamppb.New(a.Now)}, nil
 }
 
-// verdict is the fault as recorded and as answered. An error that is no fault may hold the wording of one library
-// version, so what is replicated of it is only that it happened; who waits here, and the log, get the details.
+// verdict returns the fault to record and the fault to return. The text of a plain error may depend on a library
+// version, so the replicated state records only that the command failed. The local caller and the log get the details.
 func (b *batch) verdict(l *raft.Log, e *clusterv1.Envelope, err error) (recorded, answered *fault.Error) {
 	var f *fault.Error
 	if errors.As(err, &f) {
@@ -286,8 +289,8 @@ func (b *batch) verdict(l *raft.Log, e *clusterv1.Envelope, err error) (recorded
 	return recorded, fault.Wrap(err, fault.Internal, "internal", "%s failed; nothing was done", e.Kind)
 }
 
-// crash is a panic of a handler. Nobody knows how far it got in memory, and another version may not panic at the same
-// place: so it is not an answer but the end of the process, on every controller that runs this version.
+// crash is a panic in a handler. The handler's effect on memory is unknown, and another version may not panic at the
+// same place. A crash is therefore never an outcome: it stops every controller that runs this version.
 type crash struct {
 	value any
 	stack string
@@ -308,7 +311,7 @@ func (b *batch) handle(a *Apply, e *clusterv1.Envelope) (reply []byte, err error
 	return encodeReply(m)
 }
 
-// conclude writes the audit entry, which is also where Changes reads, and prunes when its turn comes.
+// conclude writes the audit entry, which Changes also reads, and prunes after every pruneEvery commands.
 func (b *batch) conclude(l *raft.Log, e *clusterv1.Envelope, touched []Change, refusal *fault.Error) error {
 	var text strings.Builder
 	for _, c := range touched {
@@ -338,9 +341,9 @@ func (b *batch) conclude(l *raft.Log, e *clusterv1.Envelope, touched []Change, r
 	return nil
 }
 
-// prune depends on nothing but the commands before it: not on batches, nor on this machine's time.
+// prune depends only on the preceding commands, never on batch boundaries or the local clock.
 func (b *batch) prune(index uint64) error {
-	// The limit stands in the text: SQLite would compile a statement anew at each value that is bound there.
+	// The limit is a literal because SQLite recompiles a statement whenever a LIMIT parameter is bound.
 	if err := b.exec("DELETE FROM outcomes WHERE idx IN (SELECT idx FROM outcomes ORDER BY idx LIMIT "+pruneMost+") AND expires < ?",
 		b.head.clock); err != nil {
 		return err

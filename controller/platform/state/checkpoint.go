@@ -12,23 +12,23 @@ import (
 
 const (
 	checkpointEvery = time.Second
-	// restartAbove is how long the write-ahead log becomes, in pages, until writers wait a little so that it can begin anew, and restartLeft
-	// how many pages may be left to fold in or to sync by then: writers wait for each of them.
+	// restartAbove is the WAL length, in pages, above which a checkpoint briefly blocks writers to restart the WAL.
+	// restartLeft is how many pages may still need copying or syncing at that point. Writers wait for all of them.
 	restartAbove = 16_000
 	restartLeft  = 2000
-	// foldRounds is how often the rest is made smaller before that, at one checkpoint.
+	// foldRounds is how many times one checkpoint tries to shrink that remainder before it restarts the WAL.
 	foldRounds = 8
-	// restartAnyway is the length at which they wait for all of them.
+	// restartAnyway is the WAL length, in pages, above which the WAL restarts however many pages remain.
 	restartAnyway = 500_000
-	// truncateAbove is the size of the log's file, in bytes, above which the file is made small again. Up to there its old room is written
-	// again, which costs the file system less than new room.
+	// truncateAbove is the WAL file size, in bytes, above which the file is truncated. A smaller file is reused,
+	// because overwriting is cheaper for the file system than allocating.
 	truncateAbove = 128 << 20
-	// writeOutEvery is how often what the log got since then is sent to the disk. Otherwise a checkpoint would send it all at once, and the
-	// raft log, on the same disk, would wait behind it.
+	// writeOutEvery is how often new WAL pages are flushed. Otherwise a checkpoint would flush them all at once and
+	// stall the raft log on the same disk.
 	writeOutEvery = 50 * time.Millisecond
 )
 
-// writeOutLoop keeps the write-ahead log flowing to the disk. It waits for nothing: what is durable is the checkpoint's business.
+// writeOutLoop starts WAL writeback at regular intervals. It does not wait for the disk: checkpoints give durability.
 func (s *Store) writeOutLoop(ctx context.Context) {
 	tick := time.NewTicker(writeOutEvery)
 	defer tick.Stop()
@@ -47,8 +47,8 @@ func (s *Store) writeOutLoop(ctx context.Context) {
 	}
 }
 
-// checkpointLoop folds the write-ahead log into the file beside the writer, so that no commit ever does. It is the only
-// place that does: SQLite's own (wal_autocheckpoint) would make some commits a hundred times slower than others.
+// checkpointLoop checkpoints the WAL in the background, so that commits never have to. SQLite's wal_autocheckpoint is
+// off because it makes some commits a hundred times slower than others.
 func (s *Store) checkpointLoop(ctx context.Context) {
 	tick := s.clock.NewTicker(checkpointEvery)
 	defer tick.Stop()
@@ -70,7 +70,7 @@ func (s *Store) checkpointOnce(ctx context.Context) {
 	defer g.busy.Done()
 	if err := fold(ctx, g); err != nil && ctx.Err() == nil {
 		s.log.Error("failed to checkpoint the state database", "error", err)
-		// A bad disk will not get better. Close holds the lock and waits for us: then it ends by itself.
+		// A disk error is permanent, so stop the store. Use TryLock because Close holds the lock while it waits for us.
 		if badDisk(err) && s.writing.TryLock() {
 			defer s.writing.Unlock()
 			if s.failed == nil {
@@ -80,16 +80,17 @@ func (s *Store) checkpointOnce(ctx context.Context) {
 	}
 }
 
-// fold puts into the file what the log holds, beside the writers. A log that has become long begins anew: that holds writers up until the
-// last page is in the file and the file is synced, so most must be there before. It would be useless while a long reader is pinned.
+// fold copies the WAL into the database file without blocking writers, and restarts a long WAL. A restart blocks
+// writers until the last page is copied and synced, so fold copies most pages first. It skips the restart while a long
+// read transaction is pinned, because the restart could not succeed.
 func fold(ctx context.Context, g *generation) error {
 	left, done, err := checkpoint(ctx, g.check, "PASSIVE")
 	if err != nil || g.pinned.Load() > 0 || left+done <= restartAbove {
 		return err
 	}
-	// SQLite syncs the file only after the last page. While writers keep adding pages it never does, and would sync all of it with
-	// the writers waiting: seconds, after a large table was copied. Each round here syncs beside them what the round before wrote, which is
-	// less each time.
+	// SQLite syncs the file only after the last page, which it never reaches while writers keep adding pages. The
+	// restart would then sync everything with writers blocked, for seconds after a large table copy. Instead, each
+	// round syncs the previous round's pages without blocking writers, and the remainder shrinks.
 	unsynced := done
 	for round := 0; left > 0 && left+unsynced > restartLeft && round < foldRounds; round++ {
 		if err := g.file.Sync(); err != nil {
@@ -114,7 +115,7 @@ func fold(ctx context.Context, g *generation) error {
 	return err
 }
 
-// logSize is the size of the write-ahead log's file, in bytes; 0 when there is none.
+// logSize returns the size of the WAL file in bytes, or 0 if it does not exist.
 func logSize(g *generation) (int64, error) {
 	st, err := os.Stat(g.path + "-wal")
 	if errors.Is(err, fs.ErrNotExist) {
@@ -126,17 +127,17 @@ func logSize(g *generation) (int64, error) {
 	return st.Size(), nil
 }
 
-// Unfolded is how many bytes wait in the write-ahead log, about. Work that can wait, like copying a table, waits for it to become small: it
-// would else write more than the disk takes, until everything waits.
+// Unfolded returns roughly how many WAL bytes await a checkpoint. Background work, such as a table copy, should pause
+// until this is small. Otherwise it outruns the disk and stalls all writes.
 func (s *Store) Unfolded() int64 {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	n, _ := logSize(s.current) // an error shows at the next checkpoint
+	n, _ := logSize(s.current) // the next checkpoint reports any error
 	return n
 }
 
-// checkpoint gives how many pages of the log are not in the file yet, and how many are: readers may keep them out for a while, and writers
-// add to them.
+// checkpoint runs a WAL checkpoint and returns how many pages are left and how many were copied. Pages can be left
+// because readers hold them back or writers add more.
 func checkpoint(ctx context.Context, c *session, mode string) (left, done int, err error) {
 	var busy, pages int
 	if err := c.QueryRowContext(ctx, "PRAGMA wal_checkpoint("+mode+")").Scan(&busy, &pages, &done); err != nil {

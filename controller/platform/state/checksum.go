@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// keepSums is how many markers' checksums are kept; pinMost how many are computed at once.
+	// keepSums is how many marker checksums are kept. pinMost is how many may be computed at once.
 	keepSums, pinMost = 8, 2
 )
 
@@ -25,7 +25,7 @@ type checksum struct {
 	err  error
 }
 
-// checksums of the last markers, by index.
+// checksums holds the checksums of the latest markers, by index.
 type checksums struct {
 	mu      sync.Mutex
 	byIndex map[uint64]*checksum
@@ -35,7 +35,7 @@ type checksums struct {
 
 func (cs *checksums) init() { cs.byIndex = map[uint64]*checksum{} }
 
-// begin makes room for a marker's checksum; pin is false when too many are being computed.
+// begin registers a marker's checksum. pin is false if too many are already being computed.
 func (cs *checksums) begin(index uint64) (c *checksum, pin bool) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
@@ -89,9 +89,11 @@ func (s *Store) startChecksum(index uint64) {
 	}()
 }
 
-// Checksum waits for the checksum of the state as it was right after the marker at this index: SHA-256 over every table
-// that is not local and not empty, in order of names, its rows in order of the primary key. A table that only a newer program
-// has is empty as long as an older one is about, so both agree. NotFound when it is no longer kept.
+// Checksum waits for the checksum of the state right after the marker at markerIndex. It returns NotFound if that
+// checksum is no longer kept.
+//
+// The checksum is a SHA-256 over all non-local, non-empty tables in name order, with rows in primary key order. A table
+// that only a newer binary has stays empty while an older one is a member, so both versions agree.
 func (s *Store) Checksum(ctx context.Context, markerIndex uint64) (sum [32]byte, rows int64, err error) {
 	if err := s.WaitApplied(ctx, markerIndex); err != nil {
 		return sum, 0, err
@@ -176,7 +178,7 @@ func hashTable(ctx context.Context, q Querier, h *hasher, table string) (int64, 
 	if len(key) == 0 {
 		return 0, fmt.Errorf("has no primary key")
 	}
-	// The plus sign takes the declared type from the column: the driver would make a time or a bool of some.
+	// Unary plus drops the column's declared type. Otherwise the driver would convert some values to times or bools.
 	rows, err := q.QueryContext(ctx, "SELECT +"+quoteAll(columns, ", +")+" FROM "+quote(table)+" ORDER BY "+quoteAll(key, ", "))
 	if err != nil {
 		return 0, err

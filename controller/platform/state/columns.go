@@ -5,7 +5,7 @@ import (
 	"errors"
 )
 
-// Found tells an absent row from an error.
+// Found converts a Scan error into whether the row exists. sql.ErrNoRows gives false and no error.
 func Found(err error) (bool, error) {
 	if errors.Is(err, sql.ErrNoRows) {
 		return false, nil
@@ -13,7 +13,7 @@ func Found(err error) (bool, error) {
 	return err == nil, err
 }
 
-// Flag is a truth value as a column holds it.
+// Flag converts a bool to its column value, 0 or 1.
 func Flag(b bool) int {
 	if b {
 		return 1

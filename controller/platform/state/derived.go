@@ -13,21 +13,21 @@ import (
 	sqlite3 "modernc.org/sqlite/lib"
 )
 
-// Derived describes a list that is made from the rows of a resource's children, such as the nodes of a cluster. Apply keeps the list, and
-// reads a child again only after one of its rows was written. Readers read all children each time.
+// Derived describes a list built from the rows of a resource's children, such as the nodes of a cluster. Apply caches
+// the list and rereads a child only after one of its rows was written. Readers read all children every time.
 type Derived[T any] struct {
-	// Name tells the lists of one parent apart.
+	// Name distinguishes the lists of one parent.
 	Name string
-	// From names every table that Read uses, with the column that holds the full name of the child, or that of the parent.
+	// From maps every table that Read uses to the column that holds the full name of the child or of the parent.
 	From map[string]string
-	// Read gives the values of the children with names from first to last, in the order of those names. It must depend on nothing but
-	// the rows of these children and of their parent.
+	// Read returns the values of the children named first through last, in name order. It must depend only on the rows
+	// of these children and their parent.
 	Read func(ctx context.Context, q Querier, first, last string) ([]T, error)
-	// Child is the full name of the child that a value belongs to.
+	// Child returns the full name of the child that a value belongs to.
 	Child func(*T) string
 }
 
-// Of gives the values of all children. The caller owns the slice, and must not change what its values point to.
+// Of returns the values of all children. The caller owns the slice but must not modify anything its values point to.
 func (d Derived[T]) Of(ctx context.Context, q Querier, parent string) ([]T, error) {
 	all := func() ([]T, error) { return d.Read(ctx, q, parent+"/", parent+"0") } // '0' follows '/'
 	w, ok := q.(*session)
@@ -39,7 +39,7 @@ func (d Derived[T]) Of(ctx context.Context, q Querier, parent string) ([]T, erro
 		return nil, err
 	}
 	values, held := l.values.([]T)
-	l.values = nil // an error must not leave half of the list behind
+	l.values = nil // do not keep a half-updated list after an error
 	if held {
 		values, err = d.refresh(ctx, q, values, l.written)
 	} else {
@@ -60,7 +60,7 @@ func (d Derived[T]) Of(ctx context.Context, q Querier, parent string) ([]T, erro
 
 // refresh replaces the values of some children.
 func (d Derived[T]) refresh(ctx context.Context, q Querier, values []T, children map[string]bool) ([]T, error) {
-	for _, child := range slices.Sorted(maps.Keys(children)) { // in order: every controller must meet the same error first
+	for _, child := range slices.Sorted(maps.Keys(children)) { // sorted, so every controller hits the same error first
 		now, err := d.Read(ctx, q, child, child)
 		if err != nil {
 			return nil, err
@@ -73,19 +73,19 @@ func (d Derived[T]) refresh(ctx context.Context, q Querier, values []T, children
 }
 
 const (
-	// maxLists are kept: those of about a dozen rings that change at the same time.
+	// maxLists is how many lists are cached: enough for about a dozen rings that change at the same time.
 	maxLists = 128
-	// fewWritten children are always read one by one; when half of a list was written besides, one query for all is cheaper.
+	// Written children are reread one by one, up to fewWritten plus half the list. Beyond that one query is cheaper.
 	fewWritten = 8
 )
 
-// lists are the derived lists of the writer. SQLite reports each row that is written, so a handler cannot forget to.
+// lists caches the writer's derived lists. SQLite reports every written row, so handlers need not invalidate anything.
 type lists struct {
 	// kept has the most recently used list last.
 	kept []*list
-	// tables that any list was made from.
+	// tables holds every table that a cached list depends on.
 	tables map[string]bool
-	// schema is SQLite's count of changes to the schema, when the lists were made.
+	// schema is SQLite's schema_version at the time the lists were built.
 	schema int64
 	verify bool
 }
@@ -94,14 +94,15 @@ type list struct {
 	parent, name string
 	// columns is Derived.From, with positions in place of names.
 	columns map[string]int
-	// values is a []T of this size; nil when all must be read.
+	// values is a []T of length size, or nil if the whole list must be reread.
 	values any
 	size   int
 	// written are the children whose values are out of date.
 	written map[string]bool
 }
 
-// keepLists must be called before any statement is prepared: without a hook SQLite compiles DELETE without WHERE to visit no row.
+// keepLists installs the hooks that keep the cache current. Call it before preparing any statement: without a hook,
+// SQLite compiles a DELETE without WHERE so that it visits no rows.
 func (s *session) keepLists(verify bool) error {
 	s.lists = &lists{tables: map[string]bool{}, verify: verify}
 	return s.hook(s.lists.note, s.lists.forget)
@@ -124,7 +125,7 @@ func (ls *lists) forget() {
 	clear(ls.tables)
 }
 
-// find gives a list that is kept, or a new one without values.
+// find returns the cached list, or a new one without values.
 func (ls *lists) find(ctx context.Context, q Querier, parent, name string, from map[string]string) (*list, error) {
 	var schema int64
 	if err := q.QueryRowContext(ctx, `SELECT schema_version FROM pragma_schema_version`).Scan(&schema); err != nil {

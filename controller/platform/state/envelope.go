@@ -14,16 +14,16 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Bounds of a command, as PROTOCOL and state machine hold them.
+// Limits on a command, shared by the protocol and the state machine.
 const (
 	// MaxCommand is the largest command in bytes.
 	MaxCommand = 128 << 10
-	// MaxDeadline is how far ahead of the stamp a deadline counts; a later one is taken as this.
+	// MaxDeadline is the longest time from stamp to deadline. Later deadlines are capped to it.
 	MaxDeadline = 10 * time.Minute
-	// DefaultTimeout of a Proposal that names none.
+	// DefaultTimeout applies to a Proposal without a Timeout.
 	DefaultTimeout = 5 * time.Second
 
-	// envelopeVersion and kindVersion are the newest this controller knows.
+	// envelopeVersion and kindVersion are the newest versions that this controller supports.
 	envelopeVersion = 1
 	kindVersion     = 1
 	// keepOutcome is how long after its deadline a command's outcome is kept for a repeat.
@@ -47,7 +47,7 @@ func NewEnvelope(p Proposal, now time.Time) (*clusterv1.Envelope, error) {
 	}
 	id, timeout := p.ID, p.Timeout
 	if id == "" {
-		fresh, err := uuid.NewV7() // begins with the time: outcomes are then added at one end of their index
+		fresh, err := uuid.NewV7() // time-ordered, so new outcomes append to their index
 		if err != nil {
 			return nil, fmt.Errorf("draw an id: %w", err)
 		}
@@ -64,7 +64,7 @@ func NewEnvelope(p Proposal, now time.Time) (*clusterv1.Envelope, error) {
 	return e, checkBounds(e)
 }
 
-// checkBounds is deterministic: Apply refuses by it what a careless proposer put into the log.
+// checkBounds must be deterministic, because Apply also uses it to refuse invalid entries that reached the log.
 func checkBounds(e *clusterv1.Envelope) error {
 	for _, f := range []struct {
 		name     string
@@ -91,8 +91,9 @@ func checkBounds(e *clusterv1.Envelope) error {
 	return nil
 }
 
-// Check tells the leader, before anything enters the log, whether every controller like this one can apply the
-// envelope: a kind that nobody knows would stop them all. The fault is Invalid, or Refused when it is newer than us.
+// Check reports whether controllers of this version can apply the envelope. The leader calls it before appending,
+// because an unknown kind in the log would stop every controller. The fault is Invalid for a bad envelope, Refused for
+// one from a newer version, and Unavailable for a command that needs a finalized upgrade.
 func (s *Store) Check(e *clusterv1.Envelope) error {
 	if err := checkBounds(e); err != nil {
 		return err
@@ -124,7 +125,7 @@ func (s *Store) checkVersion(e *clusterv1.Envelope) *fault.Error {
 	return nil
 }
 
-// EncodeFault and DecodeFault carry a fault through the log and over the wire unchanged.
+// EncodeFault converts a fault to the form used in the log and on the wire.
 func EncodeFault(e *fault.Error) *clusterv1.Fault {
 	if e == nil {
 		return nil
@@ -140,7 +141,7 @@ func DecodeFault(f *clusterv1.Fault) *fault.Error {
 	return &fault.Error{Code: fault.Code(f.Code), Reason: f.Reason, Message: f.Message, Remedy: f.Remedy}
 }
 
-// clip makes a text fit for a bounded protobuf string.
+// clip makes s valid UTF-8 and truncates it to fit a bounded protobuf string.
 func clip(s string) string {
 	const most = 4096
 	s = strings.ToValidUTF8(s, "\uFFFD")
@@ -154,7 +155,7 @@ func clip(s string) string {
 	return s[:cut]
 }
 
-// encodeReply packs a reply with its type, so that any controller can give it back as what the handler returned.
+// encodeReply encodes a reply with its type, so that any controller can decode it to the type the handler returned.
 func encodeReply(m proto.Message) ([]byte, error) {
 	if m == nil || !m.ProtoReflect().IsValid() {
 		m = &clusterv1.Empty{}

@@ -15,15 +15,15 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// FileInfo is what a state file says of itself.
+// FileInfo is the metadata stored in a state file.
 type FileInfo struct {
 	ClusterID string
-	// NodeID is empty in a file just restored from a snapshot: the next Open takes it.
+	// NodeID is empty in a file just restored from a snapshot. The next Open sets it.
 	NodeID string
 	Format int
 	// Applied and AppliedTerm are the raft index and term of the last entry in it.
 	Applied, AppliedTerm uint64
-	// Clean is set when the last user closed it. Else Inspect has read every page of it.
+	// Clean reports whether the file was closed cleanly. If it was not, Inspect has checked every page.
 	Clean bool
 }
 
@@ -52,7 +52,7 @@ func currentGeneration(dir string) (uint64, error) {
 	return n, nil
 }
 
-// setCurrent switches to a generation that is whole and on disk.
+// setCurrent points CURRENT at a generation, which must be complete and on disk.
 func setCurrent(dir string, number uint64) error {
 	if err := syncPath(filepath.Dir(generationFile(dir, number))); err != nil {
 		return err
@@ -75,7 +75,7 @@ func syncPath(path string) error {
 	return errors.Join(f.Sync(), f.Close())
 }
 
-// removeStrays removes generations that a crash left half made or half removed.
+// removeStrays removes generations that a crash left partly created or partly removed.
 func removeStrays(dir string, current uint64, log *slog.Logger) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -92,7 +92,7 @@ func removeStrays(dir string, current uint64, log *slog.Logger) {
 	}
 }
 
-// highestGeneration is the greatest number of a folder, whole or not.
+// highestGeneration returns the highest generation number in dir, including incomplete generations.
 func highestGeneration(dir string) (highest uint64) {
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {
@@ -103,8 +103,9 @@ func highestGeneration(dir string) (highest uint64) {
 	return highest
 }
 
-// Inspect reads what the current state file says of itself, before anything opens it for use. After an unclean stop it
-// reads every page. Faults: NotFound no-state; Internal state-broken: discard it and restore a snapshot.
+// Inspect reads the metadata of the current state file before it is opened for use. After an unclean stop it checks
+// every page. It returns NotFound (no-state) if there is no state. If it returns Internal (state-broken), discard the
+// state and restore a snapshot.
 func Inspect(dir string) (FileInfo, error) {
 	number, err := currentGeneration(dir)
 	if err != nil {
@@ -139,8 +140,8 @@ func inspectFile(ctx context.Context, path string) (info FileInfo, err error) {
 	return info, err
 }
 
-// Examine reads every page of the current state file, whether it was closed cleanly or not, and says which migrations made it:
-// what a backup that was restored for a trial has to pass.
+// Examine checks every page of the current state file, even after a clean close, and returns its migrations. A trial
+// restore of a backup must pass it.
 func Examine(ctx context.Context, dir string) (info FileInfo, migrations []int, err error) {
 	number, err := currentGeneration(dir)
 	if err != nil {
@@ -196,7 +197,7 @@ func quickCheck(ctx context.Context, q Querier) error {
 	return nil
 }
 
-// broken says what to do about a file that cannot be used: the file is at fault, or the machine around it.
+// broken wraps err in a fault whose remedy depends on whether the file is corrupt or the environment is at fault.
 func broken(err error) error {
 	var f *fault.Error
 	if errors.As(err, &f) {
@@ -210,7 +211,7 @@ func broken(err error) error {
 		Do("move the folder state away; a snapshot or the other controllers give it back")
 }
 
-// belongs refuses a file that another cluster, another node or a newer program made.
+// belongs returns an error if another cluster, another controller or a newer binary created the file.
 func (i FileInfo) belongs(clusterID, nodeID string) error {
 	switch {
 	case i.ClusterID != clusterID:
@@ -226,9 +227,9 @@ func (i FileInfo) belongs(clusterID, nodeID string) error {
 	return nil
 }
 
-// Discard removes the state of a controller that is not running. The snapshots and the raft log give it back.
+// Discard removes the state of a stopped controller. The state can be rebuilt from the snapshots and the raft log.
 func Discard(dir string) error {
-	// CURRENT goes first: without it everything else is a stray.
+	// Remove CURRENT first. After that, a crash leaves only strays.
 	if err := os.Remove(filepath.Join(dir, currentFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("discard the state: %w", err)
 	}

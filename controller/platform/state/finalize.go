@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Finalizing is the migration that keeps what administrators have finalized. The first word brings it into force, so by itself it is
-// never pending.
+// Finalizing is the migration whose table records what administrators have finalized. The first finalization brings it
+// into force, so Pending never lists it.
 const Finalizing = 790
 
 const finalizedSchema = "CREATE TABLE finalized_schema (number INTEGER PRIMARY KEY) STRICT"
@@ -20,7 +20,7 @@ const finalizedSchema = "CREATE TABLE finalized_schema (number INTEGER PRIMARY K
 // UpgradeName is the resource that changes when an upgrade is finalized.
 const UpgradeName = "system/upgrade"
 
-// NotFinalized says what to do where something needs a migration or alteration that is not in force.
+// NotFinalized is the remedy for an operation that needs a migration or alteration that is not yet in force.
 const NotFinalized = "upgrade every controller (`csm upgrade plan` shows how far they are), then run `csm system finalize-upgrade`"
 
 // finalize handles FinalizeUpgrade.
@@ -37,7 +37,7 @@ func finalize(a *Apply, c *clusterv1.FinalizeUpgrade) (*clusterv1.Empty, error) 
 	return &clusterv1.Empty{}, nil
 }
 
-// Finalized are those of Pending that an administrator has let come into force.
+// Finalized returns the Pending numbers that an administrator has allowed to come into force.
 func (s *Store) Finalized(ctx context.Context) (numbers []int, err error) {
 	pending, err := s.Pending(ctx)
 	if err != nil || len(pending) == 0 {
@@ -50,7 +50,8 @@ func (s *Store) Finalized(ctx context.Context) (numbers []int, err error) {
 	return slices.DeleteFunc(numbers, func(n int) bool { return !slices.Contains(pending, n) }), err
 }
 
-// PendingSince is when a program on this controller first knew all of Pending; zero when nothing is.
+// PendingSince returns when this controller first ran a binary that knows all Pending numbers. It returns the zero time
+// if nothing is pending.
 func (s *Store) PendingSince() (since time.Time) {
 	for number, at := range *s.since.Load() {
 		if at.After(since) && !s.InForce(number) {
@@ -60,7 +61,7 @@ func (s *Store) PendingSince() (since time.Time) {
 	return since
 }
 
-// noteSince remembers from when on this controller knows what is not in force yet.
+// noteSince records when this controller first knew each change that is not yet in force.
 func noteSince(ctx context.Context, s *session, known schema, now time.Time) error {
 	if _, err := s.ExecContext(ctx, "CREATE TABLE IF NOT EXISTS local_since (number INTEGER PRIMARY KEY, since INTEGER NOT NULL) STRICT"); err != nil {
 		return err
@@ -95,7 +96,7 @@ func readSince(ctx context.Context, q Querier) (map[int]time.Time, error) {
 	return out, rows.Err()
 }
 
-// Opens says in words what works when these migrations and alterations are in force, in their order.
+// Opens describes the features that these migrations and alterations enable, migrations first.
 func (s *Store) Opens(numbers []int) (out []string) {
 	add := func(number int, words string) {
 		if words != "" && slices.Contains(numbers, number) && !slices.Contains(out, words) {
@@ -111,15 +112,15 @@ func (s *Store) Opens(numbers []int) (out []string) {
 	return out
 }
 
-// TableCopy is a table that an alteration copies while requests go on.
+// TableCopy describes a table that an alteration copies while the controller keeps serving requests.
 type TableCopy struct {
 	Table string
 	Rows  int64
-	// Bytes that the copy takes, estimated from some of the rows.
+	// Bytes is the size of the copy, estimated from a sample of rows.
 	Bytes int64
 }
 
-// Copies are the tables that have to be copied until these numbers are in force.
+// Copies returns the tables that must be copied to bring these numbers into force.
 func (s *Store) Copies(ctx context.Context, numbers []int) (out []TableCopy, err error) {
 	err = s.View(ctx, func(ctx context.Context, q Querier) error {
 		for _, c := range s.schema.alterations {
@@ -137,9 +138,10 @@ func (s *Store) Copies(ctx context.Context, numbers []int) (out []TableCopy, err
 	return out, err
 }
 
-// measure counts the rows of a table and weighs a thousand of them, with what its indexes repeat: to read a large table takes too long.
+// measure counts a table's rows and estimates its size, indexes included. It samples a thousand rows, because reading a
+// large table takes too long.
 func measure(ctx context.Context, q Querier, table string) (TableCopy, error) {
-	const sample, overhead = 1000, 12 // bytes that SQLite adds to an entry of a table or index, about
+	const sample, overhead = 1000, 12 // overhead: approximate bytes that SQLite adds per table or index entry
 	t := TableCopy{Table: table}
 	if err := q.QueryRowContext(ctx, "SELECT count(*) FROM "+quote(table)).Scan(&t.Rows); err != nil {
 		return t, err

@@ -16,29 +16,29 @@ import (
 const (
 	// readers is how many read transactions run at once.
 	readers = 8
-	// readLimit bounds a read transaction: a longer one keeps the write-ahead log from being folded in.
+	// readLimit bounds a read transaction, because a long one blocks WAL checkpoints.
 	readLimit = 5 * time.Second
-	// drainLimit is how long the readers of a replaced generation may go on.
+	// drainLimit is how long the readers of a replaced generation may keep running.
 	drainLimit = 30 * time.Second
-	// writerCache is 8 MiB, in KiB. While the file is smaller than 1 GiB most commits look through the whole cache of the writer: SQLite moves a
-	// page there for a moment to a number behind the end of the file when it balances a tree, and then looks for pages to forget. With 64 MiB
-	// that took a third of the time of applying certificates.
+	// writerCache limits the writer's page cache to 8 MiB (the pragma takes KiB). While the file is under 1 GiB, most
+	// commits scan this whole cache: to balance a b-tree, SQLite briefly renumbers a page past the end of the file, and
+	// then looks for pages to drop. With 64 MiB, that scan took a third of the time spent applying certificates.
 	writerCache = "cache_size=-8192"
 )
 
-// generation is one state file, opened: the writer, the checkpointer and the pool of readers.
+// generation is an open state file with its writer, checkpointer and reader pool.
 type generation struct {
 	number uint64
 	path   string
-	// file is the state file, to sync it. It is closed after SQLite's own handles: closing any handle of the file ends this process's locks on it,
-	// and then a sqlite3 that somebody runs on it would take the log away.
+	// file is used to sync the state file. It must be closed after SQLite's own handles, because closing any descriptor
+	// releases this process's locks on the file. A sqlite3 shell opened on it could then delete the WAL.
 	file   *os.File
 	db     *sql.DB
 	writer *session
 	check  *session
-	// free holds the readers that wait for work; a nil one is opened on first use.
+	// free holds the idle readers. A nil entry is opened on first use.
 	free chan *session
-	// pinned counts read transactions that may last: while there are any, the log cannot restart.
+	// pinned counts long-lived read transactions. The WAL cannot restart while there are any.
 	pinned atomic.Int32
 
 	life context.Context
@@ -46,7 +46,7 @@ type generation struct {
 	busy sync.WaitGroup
 }
 
-// openGeneration opens a file that belongs to us and marks it as in use.
+// openGeneration opens a state file, checks that it belongs to this controller, and marks it as in use.
 func (s *Store) openGeneration(ctx context.Context, number uint64) (*generation, head, error) {
 	path := generationFile(s.opts.Dir, number)
 	file, err := os.Open(path)
@@ -147,7 +147,7 @@ func (s *Store) take(ctx context.Context) (*generation, *session, error) {
 	}
 }
 
-// give returns a reader; one that could not end its transaction is thrown away.
+// give returns a reader to the pool. It closes a reader that failed to end its transaction.
 func (g *generation) give(r *session, spoiled bool) {
 	if spoiled {
 		r.close()
@@ -157,8 +157,8 @@ func (g *generation) give(r *session, spoiled bool) {
 	g.busy.Done()
 }
 
-// View runs fn in one read transaction: it sees the state as of one commit. It lasts at most 5 s; fn uses the context
-// it is given, closes its rows, and keeps nothing of q.
+// View runs fn in a read transaction that sees the state as of one commit and lasts at most 5 s. fn must use the
+// context it is given, close its rows, and not retain q.
 func (s *Store) View(ctx context.Context, fn func(ctx context.Context, q Querier) error) error {
 	bounded, cancel := context.WithTimeoutCause(ctx, readLimit,
 		fault.New(fault.Unavailable, "read-too-long", "the read took more than %v and was stopped", readLimit).Do("ask for a smaller page"))
@@ -186,7 +186,7 @@ func (s *Store) View(ctx context.Context, fn func(ctx context.Context, q Querier
 	return err
 }
 
-// pin opens a connection of its own and begins a read transaction that may last, as of the last commit.
+// pin opens a dedicated connection and begins a long-lived read transaction at the last commit.
 func (g *generation) pin(ctx context.Context) (*session, head, error) {
 	r, err := openSession(ctx, g.db, "query_only=1")
 	if err != nil {
@@ -222,7 +222,7 @@ func (g *generation) drain() {
 	g.end()
 }
 
-// markClean folds the log into the file, so that the next start needs no check of every page.
+// markClean marks the file as cleanly closed and checkpoints the WAL, so the next start can skip the page check.
 func (g *generation) markClean() error {
 	ctx := context.Background()
 	for _, q := range []string{"PRAGMA synchronous=FULL", "UPDATE local_meta SET clean = 1 WHERE id = 1"} {

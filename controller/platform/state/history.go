@@ -9,9 +9,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Changes lists what changed after revision since, below a prefix ending in "/" (or one name), oldest first, limit or a few
-// more: the changes of one revision stay together. The list is whole if since >= oldest; else it is not given so far back and
-// the caller must list anew.
+// Changes lists the changes after revision since, oldest first. prefix is one resource name, or a prefix that ends in
+// "/". The result may exceed limit, because the changes of one revision stay together. If since < oldest, the result is
+// incomplete and the caller must list the resources again.
 func (s *Store) Changes(ctx context.Context, prefix string, since uint64, limit int) (changes []Change, oldest uint64, err error) {
 	everything := prefix == Everything || prefix == ""
 	below := strings.HasSuffix(prefix, "/")
@@ -59,7 +59,7 @@ func parseTouched(touched string, index uint64) (out []Change) {
 // AuditFilter selects audit entries; zero fields select all.
 type AuditFilter struct {
 	Actor, Tenant, Kind string
-	// Resource: entries that touched it, or anything below it when it ends in "/".
+	// Resource selects entries that touched this resource, or anything below it if it ends in "/".
 	Resource string
 	// From and To bound the state clock: From <= time < To.
 	From, To time.Time
@@ -67,7 +67,7 @@ type AuditFilter struct {
 	Refused bool
 }
 
-// resource is what the lines "VERB name" of an entry hold: a name ends at the line's end, a prefix anywhere.
+// resource returns the substring to find in an entry's "VERB name" lines. A full name must end the line.
 func (f AuditFilter) resource() string {
 	if strings.HasSuffix(f.Resource, "/") {
 		return " " + f.Resource
@@ -75,13 +75,13 @@ func (f AuditFilter) resource() string {
 	return " " + f.Resource + "\n"
 }
 
-// AuditPage asks for a page, newest first. Token is empty for the first.
+// AuditPage selects a page of entries, newest first. Token is empty for the first page.
 type AuditPage struct {
 	Size  int
 	Token string
 }
 
-// AuditEntry is one command as it was decided.
+// AuditEntry records one command and its outcome.
 type AuditEntry struct {
 	Index                   uint64
 	Time                    time.Time

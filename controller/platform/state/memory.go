@@ -1,13 +1,13 @@
 package state
 
-// memory is what handlers read that stays as it is while commands of one kind follow each other, as they do where there are
-// many. Any other command clears it, and so does whatever sets the state back.
+// memory caches values that handlers read during a run of commands of the same kind, which is typical under load. A
+// command of another kind, a rollback or a restore clears it.
 type memory struct {
 	kind   string
 	values map[string]any
 }
 
-// maxRemembered bounds it.
+// maxRemembered is the number of cached values above which the next command clears the cache.
 const maxRemembered = 1024
 
 func (m *memory) begin(kind string) {
@@ -22,8 +22,8 @@ func (m *memory) forget() {
 	clear(m.values)
 }
 
-// Recall gives what read gave for the same key in this command or in those of the same kind right before it. Only for what
-// commands of this kind never change, and for small values: they are kept.
+// Recall calls read and caches the result under key for as long as commands of the same kind follow each other. Use it
+// only for small values that commands of this kind never change.
 func Recall[V any](a *Apply, key string, read func() (V, error)) (V, error) {
 	if v, ok := a.memory.values[key].(V); ok {
 		return v, nil

@@ -11,11 +11,11 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// Module is what a domain package hands to the state machine: its tables and its commands.
+// Module is what a domain package supplies to the state machine: its tables and its commands.
 type Module struct {
 	// Name is the package's name; unique.
 	Name string
-	// Migrations make tables, in order of their numbers.
+	// Migrations create tables. They run in order of their numbers.
 	Migrations []Migration
 	// Alterations change tables that may hold rows.
 	Alterations []Alteration
@@ -23,13 +23,14 @@ type Module struct {
 	Commands func(*Registry)
 }
 
-// Migration creates tables and indexes, and nothing else: each controller runs it when its program first opens the file. The
-// tables stay empty until the migration is in force, see HandleSince.
+// Migration may only create tables and indexes. Each controller runs it when its binary first opens the file. The
+// tables stay empty until the migration is in force; see HandleSince.
 type Migration struct {
-	// Number is unique over the migrations and alterations of all modules and never changes.
+	// Number is unique among the migrations and alterations of all modules. It never changes.
 	Number int
 	SQL    string
-	// Opens says in words what administrators can do when it is in force. Empty where it serves another one.
+	// Opens describes what administrators can do once the migration is in force. It is empty if the migration only
+	// supports another one.
 	Opens string
 }
 
@@ -42,9 +43,9 @@ type Registry struct {
 
 type handler func(a *Apply, command []byte) (proto.Message, error)
 
-// Handle registers the handler of command C. A handler is pure: no clock, randomness, network or file; the same command
-// on the same state gives the same result on every controller. It may refuse with a fault: everything it wrote
-// is then undone, the refusal is audited, and the proposer gets the fault.
+// Handle registers the handler of command C. A handler must be deterministic: it uses no clock, randomness, network or
+// file, so that it gives the same result on every controller. If it refuses with a fault, its writes are rolled back,
+// the refusal is audited, and the proposer gets the fault.
 func Handle[C proto.Message, R proto.Message](r *Registry, fn func(a *Apply, command C) (R, error)) {
 	var zero C
 	kind := string(zero.ProtoReflect().Descriptor().FullName())
@@ -63,8 +64,9 @@ func Handle[C proto.Message, R proto.Message](r *Registry, fn func(a *Apply, com
 	}
 }
 
-// HandleSince is Handle for a command that came after the first release. A controller with an older program would stop at it, so
-// it is refused until the migration or alteration of that number is in force, which is when every member knows it.
+// HandleSince is like Handle for a command added after the first release. Such a command would stop an older
+// controller, so the leader refuses it until the given migration or alteration is in force. By then every member
+// supports it.
 func HandleSince[C proto.Message, R proto.Message](r *Registry, number int, fn func(a *Apply, command C) (R, error)) {
 	Handle(r, fn)
 	if r.since == nil {
@@ -80,14 +82,14 @@ type Apply struct {
 	Index uint64
 	// Now is the state clock: max(previous, the leader's stamp). Stored as unix milliseconds.
 	Now time.Time
-	// Envelope says who, why and for which tenant.
+	// Envelope holds the command's actor, reason and tenant.
 	Envelope *clusterv1.Envelope
 
 	ctx     context.Context
 	q       querier
 	memory  *memory
 	touched []Change
-	// force is the schema as it is; entering is what this command adds to it.
+	// force is the current schema. entering is what this command adds to it.
 	force    force
 	entering []int
 }
@@ -119,10 +121,10 @@ func (a *Apply) QueryRow(query string, args ...any) *sql.Row {
 	return a.q.QueryRowContext(a.ctx, query, args...)
 }
 
-// Context and Querier let a handler share query functions with readers.
+// Context returns the context to use with Querier, so that a handler can share query functions with readers.
 func (a *Apply) Context() context.Context { return a.ctx }
 
-// Querier is the transaction as readers see it.
+// Querier returns the transaction as a Querier.
 func (a *Apply) Querier() Querier { return a.q }
 
 // Verb says what happened to a resource.
@@ -144,8 +146,9 @@ type Change struct {
 	Revision uint64
 }
 
-// Touch says that a resource (a full name, see shared/resource) changed: it is audited with the command, appears in watches
-// at revision Index, and wakes every Watch on that name or on a prefix of it ending at a slash, after commit.
+// Touch records that a resource, given by its full name (see shared/resource), has changed. The change is audited with
+// the command and appears in watches at revision Index. After commit it wakes every Watch on that name or on a prefix
+// of it that ends in a slash.
 func (a *Apply) Touch(verb Verb, resource string) {
 	a.touched = append(a.touched, Change{Resource: resource, Verb: verb, Revision: a.Index})
 }
@@ -154,42 +157,42 @@ func (a *Apply) Touch(verb Verb, resource string) {
 type Proposal struct {
 	// Command is a message with a registered handler.
 	Command proto.Message
-	// Actor is the SPIFFE ID or name of who asks. Required.
+	// Actor is the SPIFFE ID or name of the caller. Required.
 	Actor string
-	// ID makes a retry safe: the same id is answered, not run again. Random when empty.
+	// ID makes retries safe: a repeated ID returns the recorded outcome. A random ID is used if it is empty.
 	ID string
-	// Request is the SHA-256 of the request behind an idempotency key, which is in ID: the outcome is then kept for 24 hours.
+	// Request is the SHA-256 of the request if ID derives from an idempotency key. The outcome is then kept 24 hours.
 	Request []byte
 	// Tenant, Zone, CorrelationID and Reason go into the envelope as they are.
 	Tenant, Zone, CorrelationID, Reason string
-	// Timeout until the deadline; 5 s when zero, at most 10 min.
+	// Timeout sets the deadline. The default is 5 s and the maximum is 10 min.
 	Timeout time.Duration
-	// Whole says that the reply is all that the caller needs: Propose then answers before its effect can be read here, and
-	// who reads here waits first (consensus.Node.CatchUp).
+	// Whole means that the caller needs only the reply. Propose may then return before the effect is readable on this
+	// controller, so local readers must call consensus.Node.CatchUp first.
 	Whole bool
 }
 
-// Result of an applied command.
+// Result is the result of an applied command.
 type Result struct {
 	// Reply is the handler's answer, of the type it returned.
 	Reply proto.Message
-	// Index of the entry that ran it; Time of the state clock there.
+	// Index is the entry that ran the command. Time is the state clock at that entry.
 	Index uint64
 	Time  time.Time
 	// Repeated is set when the command had run before under the same id.
 	Repeated bool
 }
 
-// Log is the one write path. consensus.Node is the real one; statetest.New gives one voter without a network.
+// Log is the only write path. consensus.Node implements it, and statetest.New gives a single voter without a network.
 //
-// A returned fault of any code but Unknown and Unavailable was decided by Apply and is final. Unavailable: nothing was
-// applied. Unknown: ask again with the same ID. When it returns, the command's effect can be read through the same controller, unless the
-// reply was to be the whole of it. In a context of OnlyTry nothing is applied: the answer is ErrTried, or the fault.
+// Unavailable means that nothing was applied. Unknown means that the caller should retry with the same ID. Any other
+// fault comes from Apply and is final. When Propose returns, the effect is readable on the same controller, unless
+// Proposal.Whole is set. In an OnlyTry context nothing is applied, and Propose returns ErrTried or the fault.
 type Log interface {
 	Propose(ctx context.Context, p Proposal) (Result, error)
 }
 
-// Reply proposes and gives the typed reply.
+// Reply proposes a command and returns its typed reply.
 func Reply[R proto.Message](ctx context.Context, l Log, p Proposal) (R, error) {
 	var zero R
 	res, err := l.Propose(ctx, p)

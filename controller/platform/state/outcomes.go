@@ -17,13 +17,14 @@ import (
 )
 
 const (
-	// keepRequest is for how long the outcome of a request with an idempotency key is kept.
+	// keepRequest is how long the outcome of a request with an idempotency key is kept.
 	keepRequest = 24 * time.Hour
 	// keptQuota is how many such outcomes one actor may have.
 	keptQuota = 10_000
 )
 
-// repeat answers a command that ran before under the same id. taken says that the id belongs to another command or request.
+// repeat returns the recorded outcome of a command that already ran under the same ID. taken is set if the ID belongs
+// to another command or request, or if the actor's quota is used up.
 func (b *batch) repeat(e *clusterv1.Envelope) (out *clusterv1.Outcome, taken *fault.Error, err error) {
 	out, taken, err = b.outcome(e, `SELECT idx, kind, actor, tenant, time, reply, fault, NULL FROM outcomes WHERE id = ?`)
 	if out != nil || taken != nil || err != nil || len(e.RequestSha256) == 0 {
@@ -66,7 +67,8 @@ func (b *batch) outcome(e *clusterv1.Envelope, query string) (*clusterv1.Outcome
 	return out, nil, nil
 }
 
-// KeptAt is when a kind of command ran under the id of an idempotency key, for the request of this SHA-256. Zero if it did not.
+// KeptAt returns when a command of this kind ran under an idempotency key's ID, for the request with this SHA-256. It
+// returns the zero time if none did.
 func (s *Store) KeptAt(ctx context.Context, id, kind string, request []byte) (time.Time, error) {
 	return Read(ctx, s, func(ctx context.Context, q Querier) (time.Time, error) {
 		var at int64
@@ -75,7 +77,7 @@ func (s *Store) KeptAt(ctx context.Context, id, kind string, request []byte) (ti
 	})
 }
 
-// quota bounds what one actor can make every controller keep.
+// quota limits how many outcomes one actor can make every controller store.
 func (b *batch) quota(e *clusterv1.Envelope) (*fault.Error, error) {
 	var n int
 	err := b.w.QueryRowContext(context.Background(), "SELECT count FROM kept_counts WHERE actor = ?", e.Actor).Scan(&n)
@@ -89,9 +91,9 @@ func (b *batch) quota(e *clusterv1.Envelope) (*fault.Error, error) {
 		Do("send no Idempotency-Key where a repeat does no harm, or wait"), nil
 }
 
-// record keeps the outcome for a repeat: until the deadline can no longer be met, or for a day behind an idempotency key. A
-// refusal did nothing, so asking again later under the same key is right. An id that stands there is a repeat that nobody asked
-// for yet: errUndo.
+// record stores the outcome for retries: until shortly after the deadline, or for a day if the request has an
+// idempotency key. A refusal changed nothing, so it is not kept for a day and the key can be retried later. If the ID
+// is already recorded, the command is an undetected repeat and record returns errUndo.
 func (b *batch) record(l *raft.Log, e *clusterv1.Envelope, reply []byte, refusal *fault.Error) error {
 	if len(e.RequestSha256) > 0 && refusal == nil {
 		if err := b.exec("INSERT INTO kept_outcomes (idx, id, request, kind, actor, tenant, time, expires, reply) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
@@ -115,12 +117,12 @@ func (b *batch) record(l *raft.Log, e *clusterv1.Envelope, reply []byte, refusal
 	}
 	n, err := res.RowsAffected()
 	if err == nil && n == 0 {
-		return errUndo // it had run before
+		return errUndo // the command already ran
 	}
 	return err
 }
 
-// pruneKept ends the oldest that are past their day, and gives their actors the room back.
+// pruneKept deletes the oldest expired outcomes and frees their actors' quota.
 func (b *batch) pruneKept() error {
 	const old = "SELECT idx FROM (SELECT idx, expires FROM kept_outcomes ORDER BY idx LIMIT " + pruneMost + ") WHERE expires < ?"
 	res, err := b.w.ExecContext(context.Background(), `UPDATE kept_counts SET count = count - gone.n FROM

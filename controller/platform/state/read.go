@@ -10,15 +10,15 @@ import (
 	"time"
 )
 
-// Scanner is one row of a result; *sql.Row and *sql.Rows are some.
+// Scanner is one row of a result. *sql.Row and *sql.Rows implement it.
 type Scanner interface{ Scan(...any) error }
 
-// Viewer reads a state; *Store is one.
+// Viewer runs read transactions. *Store implements it.
 type Viewer interface {
 	View(ctx context.Context, read func(ctx context.Context, q Querier) error) error
 }
 
-// Read reads a value at one moment of the state.
+// Read calls read in one read transaction and returns its value.
 func Read[T any](ctx context.Context, v Viewer, read func(ctx context.Context, q Querier) (T, error)) (T, error) {
 	var out T
 	err := v.View(ctx, func(ctx context.Context, q Querier) (err error) {
@@ -46,7 +46,7 @@ func Collect[T any](ctx context.Context, q Querier, scan func(Scanner) (T, error
 	return out, rows.Err()
 }
 
-// ReplyAs is what a command answered, as the type that its handler gives.
+// ReplyAs returns a command's reply as type R, or err if it is not nil.
 func ReplyAs[R proto.Message](res Result, err error) (R, error) {
 	var zero R
 	if err != nil {

@@ -13,9 +13,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// A rebuild replaces a table in pieces, each a command. Triggers repeat every write to the old table in the new one, so copying
-// only has to reach the rows that were there before, in the order of the primary key. The copied table takes the other's name in
-// one command; the old one is then emptied in pieces as well, because dropping a large table touches each of its pages.
+// A rebuild replaces a table in chunks, one command each. Triggers mirror every write from the old table to the new
+// one, so the copy only has to cover existing rows, in primary key order. One command then swaps the tables. The old
+// table is also emptied in chunks, because dropping a large table touches all of its pages.
 type rebuild struct {
 	number int
 	table  string
@@ -29,7 +29,8 @@ const (
 	removing = "remove"
 )
 
-// rebuildSchema remembers how far a rebuild is; there is at most one. The cursor is the primary key of the last row copied.
+// rebuildSchema stores the progress of a rebuild. At most one runs at a time. The cursor is the primary key of the last
+// row copied.
 const rebuildSchema = `
 CREATE TABLE schema_rebuild (
 	id INTEGER PRIMARY KEY CHECK (id = 1),
@@ -53,7 +54,7 @@ func readRebuild(a *Apply) (*rebuild, error) {
 	return r, err
 }
 
-// beginRebuild lets the new table follow the old one from here on.
+// beginRebuild creates the triggers that mirror writes from the old table to the new one.
 func beginRebuild(a *Apply, c *Alteration) (*rebuild, error) {
 	r := &rebuild{number: c.Number, table: c.Rebuild, phase: copying}
 	columns, key, err := r.columns(a)
@@ -75,7 +76,7 @@ func beginRebuild(a *Apply, c *Alteration) (*rebuild, error) {
 	for _, q := range []string{
 		"CREATE TRIGGER schema_insert AFTER INSERT ON " + from + " BEGIN " + into + "END",
 		"CREATE TRIGGER schema_update AFTER UPDATE ON " + from + " WHEN NOT (" + changed + ") BEGIN UPDATE " + to + " SET " + strings.Join(sets, ", ") + " WHERE " + strings.Join(same, " AND ") + "; END",
-		// A row whose key changes may go from behind the cursor to before it, where no copy comes any more.
+		// A key change can move a row into the range that was already copied, so insert the row here.
 		"CREATE TRIGGER schema_move AFTER UPDATE ON " + from + " WHEN " + changed + " BEGIN " + remove + into + "END",
 		"CREATE TRIGGER schema_delete AFTER DELETE ON " + from + " BEGIN " + remove + "END",
 	} {
@@ -87,7 +88,7 @@ func beginRebuild(a *Apply, c *Alteration) (*rebuild, error) {
 	return r, err
 }
 
-// columns are those of the old table, which the new one has too, and its primary key.
+// columns returns the columns that both tables have, and the old table's primary key.
 func (r *rebuild) columns(a *Apply) (columns, key []string, err error) {
 	if columns, err = names(a.ctx, a.q, "SELECT name FROM pragma_table_info(?) WHERE name IN (SELECT name FROM pragma_table_info(?)) ORDER BY cid", r.table, r.next()); err != nil {
 		return nil, nil, err
@@ -101,7 +102,7 @@ func (r *rebuild) columns(a *Apply) (columns, key []string, err error) {
 	return columns, key, nil
 }
 
-// advance does the next piece, and goes on to the next phase where rows are left for it.
+// advance processes the next chunk. When the copy is complete, it swaps the tables and starts to empty the old one.
 func (r *rebuild) advance(a *Apply, rows int) (*clusterv1.SchemaChanged, error) {
 	if r.phase == copying {
 		whole, err := r.copy(a, rows)
@@ -170,7 +171,7 @@ func (r *rebuild) swap(a *Apply) error {
 	return err
 }
 
-// remove empties the old table and drops it at the end; it says whether that is done.
+// remove deletes the next rows of the old table and drops it once it is empty. It reports whether it is done.
 func (r *rebuild) remove(a *Apply, rows int) (whole bool, err error) {
 	key, err := names(a.ctx, a.q, "SELECT name FROM pragma_table_info(?) WHERE pk > 0 ORDER BY pk", r.last())
 	if err != nil {
@@ -220,7 +221,7 @@ func (r *rebuild) setCursor(a *Apply, key []any) error {
 	return nil
 }
 
-// bound is the key of the last of the next rows; nil when no more than those are left.
+// bound returns the key of the last row in the next chunk, or nil if less than a full chunk remains.
 func bound(a *Apply, table string, key []string, after []any, rows int) ([]any, error) {
 	where, args := between(key, after, nil)
 	values, pointers := make([]any, len(key)), make([]any, len(key))
@@ -234,7 +235,7 @@ func bound(a *Apply, table string, key []string, after []any, rows int) ([]any, 
 	return values, err
 }
 
-// between selects the rows behind one key and up to another; nil is no bound.
+// between builds a WHERE clause for keys in the range (after, upTo]. A nil key means no bound.
 func between(key []string, after, upTo []any) (where string, args []any) {
 	where = "1"
 	holes := "(?" + strings.Repeat(", ?", len(key)-1) + ")"

@@ -14,7 +14,8 @@ import (
 // Format is the newest state format this controller knows. A file keeps the format it was made with.
 const Format = 1
 
-// Tables of the state machine itself. Those named local_* differ between controllers and stand outside the checksum.
+// ownMigrations create the state machine's own tables. Tables named local_* differ between controllers and are excluded
+// from the checksum.
 var ownMigrations = []Migration{{Number: 1, SQL: `
 CREATE TABLE meta (
 	id INTEGER PRIMARY KEY CHECK (id = 1),
@@ -76,11 +77,12 @@ CREATE TABLE kept_counts (
 ) STRICT, WITHOUT ROWID;
 `}, {Number: 3, SQL: rebuildSchema}, {Number: Finalizing, SQL: finalizedSchema}}
 
-// first are the migrations of the first release. A new file begins with them in force, because a controller that joins may run the
-// log from its first entry; everything later comes into force by a command in that log. Never add to it.
+// first lists the migrations of the first release. They are in force in every new file, because a joining controller
+// may replay the log from its first entry. Later changes come into force through commands in the log. Never add to this
+// list.
 var first = []int{1, 2, 100, 110, 200, 300, 400, 500, 510, 530, 531, 532, 540, 541, 550, 555, 560, 570, 600, 610, 700, 718, 731}
 
-// schema is what this program knows of it, by number.
+// schema holds the migrations and alterations in this binary, sorted by number.
 type schema struct {
 	migrations  []Migration
 	alterations []Alteration
@@ -106,7 +108,7 @@ func (s schema) alteration(number int) *Alteration {
 	return nil
 }
 
-// plan puts the migrations and alterations of all modules into one list each and refuses doubles.
+// plan collects the migrations and alterations of all modules and rejects duplicates.
 func plan(modules []Module) (s schema, err error) {
 	s.migrations = slices.Clone(ownMigrations)
 	owner, named := map[int]string{}, map[string]bool{}
@@ -146,8 +148,8 @@ func plan(modules []Module) (s schema, err error) {
 	return s, nil
 }
 
-// create fills an empty file with the schema of the first release in one transaction, so that a crash leaves an empty file or a
-// whole one. Opening it adds the rest.
+// create writes the first release's schema to an empty file. It uses one transaction, so a crash leaves the file empty
+// or complete. Opening the file adds the later tables.
 func create(ctx context.Context, s *session, migrations []Migration, clusterID, nodeID string) error {
 	if _, err := s.ExecContext(ctx, "BEGIN IMMEDIATE"); err != nil {
 		return err
@@ -171,14 +173,14 @@ func create(ctx context.Context, s *session, migrations []Migration, clusterID, 
 	return err
 }
 
-// Numbers are the numbers of all migrations and alterations of these modules and of the state machine itself, in order: what says
-// whether this program can read a state.
+// Numbers returns the sorted numbers of all migrations and alterations of these modules and of the state machine
+// itself. They determine whether this binary can read a state.
 func Numbers(modules []Module) ([]int, error) {
 	s, err := plan(modules)
 	return s.numbers(), err
 }
 
-// readMigrations are those that are in force, or that began to come into force.
+// readMigrations returns the numbers that are in force or whose rebuild has started.
 func readMigrations(ctx context.Context, q Querier) ([]int, error) {
 	return readNumbers(ctx, q, "SELECT number FROM migrations ORDER BY number")
 }
@@ -199,12 +201,12 @@ func readNumbers(ctx context.Context, q Querier, query string) (have []int, err 
 	return have, rows.Err()
 }
 
-// localSchema lists the tables that this controller's program has made ahead of the command that brings them into force. They are
-// empty until then, and an older program, which does not look here, can go on with the file.
+// localSchema lists the migrations that this controller has run before they came into force. Their tables stay empty
+// until then. An older binary ignores this list and can still use the file.
 const localSchema = "CREATE TABLE IF NOT EXISTS local_migrations (number INTEGER PRIMARY KEY) STRICT"
 
-// upgrade makes the tables that this program has and the file has not, in one transaction. It refuses a file in which something
-// is in force that this program does not know.
+// upgrade creates, in one transaction, the tables that this binary defines and the file lacks. It refuses a file in
+// which an unknown change is in force.
 func upgrade(ctx context.Context, s *session, known schema, now time.Time) error {
 	force, err := readMigrations(ctx, s)
 	if err != nil {
@@ -241,7 +243,7 @@ func upgrade(ctx context.Context, s *session, known schema, now time.Time) error
 	return err
 }
 
-// run makes the tables of migrations and notes them in a table.
+// run executes migrations and records their numbers in the table named by note.
 func run(ctx context.Context, s *session, migrations []Migration, note string) error {
 	for _, m := range migrations {
 		if _, err := s.conn.ExecContext(ctx, m.SQL); err != nil {
@@ -256,9 +258,9 @@ func run(ctx context.Context, s *session, migrations []Migration, note string) e
 
 var comment = regexp.MustCompile(`--[^\n]*`)
 
-// creates says whether a migration does nothing but create tables and indexes. Each controller runs it when its program is
-// upgraded, at an index of its own: what touches rows, or the columns of a table that has some, would fork the state. That is an
-// Alteration.
+// creates reports whether a migration only creates tables and indexes. Controllers run a migration at different
+// indexes, whenever each is upgraded. Changing rows or existing columns would therefore make their states diverge, and
+// needs an Alteration.
 func (m Migration) creates() bool {
 	for statement := range strings.SplitSeq(comment.ReplaceAllString(m.SQL, ""), ";") {
 		words := strings.Fields(statement)

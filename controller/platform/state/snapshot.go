@@ -26,7 +26,7 @@ const (
 	snapshotMagic = "CSM-STATE-1\n"
 	maxHeader     = 64 << 10
 	scratchPrefix = "scratch-"
-	// backupStep is how many pages are copied between two looks at whether the store is closing.
+	// backupStep is how many pages are copied between checks for whether the store is closing.
 	backupStep = 4096
 )
 
@@ -40,12 +40,12 @@ type SnapshotInfo struct {
 	Size int64 `json:"size"`
 }
 
-// Indexed is what a snapshot store's reader or sink may also be: then the state machine makes sure that no snapshot holds
-// entries later than the index raft labelled it with, which raft would apply twice.
+// Indexed is an optional interface of a snapshot store's reader or sink. With it, the state machine checks that a
+// snapshot holds no entries beyond its raft index. Raft would apply such entries twice.
 type Indexed interface{ SnapshotIndex() uint64 }
 
-// Snapshot pins the state as of the last commit. It gives ErrNothingNewToSnapshot while raft still hands over entries
-// that the file has had since before the start: raft would label the file with an index lower than its own.
+// Snapshot pins the state as of the last commit. It returns raft.ErrNothingNewToSnapshot while raft is still replaying
+// entries that the file already holds, because raft would label the snapshot with too low an index.
 func (s *Store) Snapshot() (raft.FSMSnapshot, error) {
 	s.writing.Lock()
 	defer s.writing.Unlock()
@@ -62,10 +62,10 @@ func (s *Store) Snapshot() (raft.FSMSnapshot, error) {
 	return n, nil
 }
 
-// Pinned is the state as of one commit, held for a copy of it: for backups, and for whoever goes on with this state elsewhere.
+// Pinned is the state as of one commit, held open so that it can be copied for a backup or moved elsewhere.
 type Pinned struct{ n *snapshot }
 
-// Pin holds the state as of the last commit; commits go on meanwhile. Release it.
+// Pin holds the state as of the last commit without blocking later commits. The caller must call Release.
 func (s *Store) Pin() (*Pinned, error) {
 	s.writing.Lock()
 	defer s.writing.Unlock()
@@ -76,23 +76,23 @@ func (s *Store) Pin() (*Pinned, error) {
 	return &Pinned{n}, err
 }
 
-// Info is what is pinned; Size is not known yet.
+// Info describes the pinned state. Its Size is not yet set.
 func (p *Pinned) Info() SnapshotInfo { return p.n.info() }
 
-// Migrations are those in force in it: a program that knows them all can read it.
+// Migrations returns the migrations in force in the pinned state. A binary that knows them all can read it.
 func (p *Pinned) Migrations() []int { return p.n.migrations }
 
-// Write streams it in the form of a snapshot. It needs as much free space beside the state as the state has itself.
+// Write streams the state in snapshot format. It needs free space for a full copy in the state directory.
 func (p *Pinned) Write(w io.Writer) (SnapshotInfo, error) { return p.n.persist(w) }
 
-// Release ends the read transaction; again is harmless.
+// Release ends the read transaction. It may be called more than once.
 func (p *Pinned) Release() { p.n.Release() }
 
 func (n *snapshot) info() SnapshotInfo {
 	return SnapshotInfo{ClusterID: n.store.opts.ClusterID, Format: n.format, Applied: n.head.applied, AppliedTerm: n.head.term}
 }
 
-// pinCurrent begins a read transaction that may last; the caller holds writing.
+// pinCurrent begins a long-lived read transaction. The caller must hold s.writing.
 func (s *Store) pinCurrent() (*snapshot, error) {
 	if s.isClosed() {
 		return nil, errClosed
@@ -132,8 +132,8 @@ func (n *snapshot) Release() {
 	}
 }
 
-// Persist copies the pinned state to a file beside by SQLite's backup, page by page under the read transaction while
-// commits go on, and streams that file to the sink.
+// Persist copies the pinned state to a scratch file with SQLite's backup API, and streams that file to the sink.
+// Commits continue meanwhile.
 func (n *snapshot) Persist(sink raft.SnapshotSink) error {
 	err := checkLabel(sink, n.head.applied)
 	if err == nil {
@@ -145,7 +145,7 @@ func (n *snapshot) Persist(sink raft.SnapshotSink) error {
 	return sink.Close()
 }
 
-// checkLabel compares the index inside with the one raft labelled the snapshot with, where that can be known.
+// checkLabel checks that the applied index does not exceed raft's index for the snapshot, if source exposes that.
 func checkLabel(source any, applied uint64) error {
 	for {
 		if i, ok := source.(Indexed); ok && applied > i.SnapshotIndex() {
@@ -266,7 +266,7 @@ func openSnapshot(r io.Reader) (*snapshotReader, error) {
 	return n, nil
 }
 
-// copyTo writes the SQLite file out; an error means that what was written is worthless.
+// copyTo writes the SQLite file to w. After an error, the caller must discard the output.
 func (n *snapshotReader) copyTo(w io.Writer) error {
 	if _, err := io.CopyN(io.MultiWriter(w, n.sum), n.in, n.Info.Size); err != nil {
 		return badSnapshot(err)
@@ -281,7 +281,7 @@ func (n *snapshotReader) copyTo(w io.Writer) error {
 	return nil
 }
 
-// VerifySnapshot reads a snapshot to its end and says what is in it. Fault snapshot-broken when any bit differs.
+// VerifySnapshot reads a whole snapshot and returns its header. Any corruption gives the fault snapshot-broken.
 func VerifySnapshot(r io.Reader) (SnapshotInfo, error) {
 	n, err := openSnapshot(r)
 	if err != nil {
@@ -290,8 +290,8 @@ func VerifySnapshot(r io.Reader) (SnapshotInfo, error) {
 	return n.Info, n.copyTo(io.Discard)
 }
 
-// RestoreFile puts the state of a snapshot in the place of whatever is in dir, for a controller that is not running.
-// The file takes the node id of the next Open. A crash leaves the old state or the new one.
+// RestoreFile replaces the state in dir with a snapshot. The controller must be stopped. The next Open sets the file's
+// node ID. A crash leaves either the old state or the new one.
 func RestoreFile(ctx context.Context, dir string, r io.Reader) (FileInfo, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return FileInfo{}, fmt.Errorf("restore the state: %w", err)
@@ -308,7 +308,7 @@ func RestoreFile(ctx context.Context, dir string, r io.Reader) (FileInfo, error)
 	return info, setCurrent(dir, number+1)
 }
 
-// placeSnapshot makes a whole generation out of a snapshot; CURRENT still names the old one.
+// placeSnapshot creates a complete generation from a snapshot. It does not change CURRENT.
 func placeSnapshot(ctx context.Context, dir string, number uint64, nodeID string, r io.Reader) (info FileInfo, err error) {
 	n, err := openSnapshot(r)
 	if err != nil {
@@ -340,7 +340,7 @@ func placeSnapshot(ctx context.Context, dir string, number uint64, nodeID string
 	return adopt(ctx, path, nodeID, n.Info)
 }
 
-// adopt makes the restored file ours and checks that it is what the header said.
+// adopt sets the node ID of a restored file and checks that its content matches the snapshot header.
 func adopt(ctx context.Context, path, nodeID string, want SnapshotInfo) (info FileInfo, err error) {
 	db, err := openDB(path)
 	if err != nil {
@@ -365,8 +365,9 @@ func adopt(ctx context.Context, path, nodeID string, want SnapshotInfo) (info Fi
 	return info, err
 }
 
-// Restore replaces the state by a snapshot, for raft. The new file becomes current when it is whole on disk; readers
-// move to it at once, those of the old file may finish within 30 s. It refuses a snapshot of another cluster.
+// Restore implements raft.FSM by replacing the state with a snapshot. The new file becomes current once it is complete
+// on disk. New reads use it at once, and running reads get 30 s to finish. Restore refuses a snapshot of another
+// cluster.
 func (s *Store) Restore(r io.ReadCloser) error {
 	defer r.Close()
 	s.writing.Lock()

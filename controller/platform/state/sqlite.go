@@ -17,10 +17,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// oldest SQLite that may run: before it, a checkpoint racing a commit could lose committed pages (WAL-reset bug).
+// oldestSQLite is the minimum SQLite version. In older ones, a checkpoint racing a commit could lose committed pages
+// (the WAL-reset bug).
 var oldestSQLite = [3]int{3, 51, 3}
 
-// openDB opens the pool of a file. Each connection gets the same pragmas; a role adds its own.
+// openDB opens a connection pool with the pragmas that all connections share. openSession can add more.
 func openDB(path string) (*sql.DB, error) {
 	dsn := "file:" + (&url.URL{Path: path}).EscapedPath() + "?" + strings.Join([]string{
 		"_pragma=busy_timeout(5000)",
@@ -30,7 +31,7 @@ func openDB(path string) (*sql.DB, error) {
 		"_pragma=foreign_keys(1)",
 		"_pragma=temp_store(MEMORY)",
 		"_pragma=trusted_schema(0)",
-		"_pragma=recursive_triggers(1)", // else a row that INSERT OR REPLACE replaces runs no delete trigger, see rebuild
+		"_pragma=recursive_triggers(1)", // makes INSERT OR REPLACE fire delete triggers, which rebuild needs
 	}, "&")
 	db, err := sql.Open("sqlite", dsn)
 	if err != nil {
@@ -61,23 +62,23 @@ func checkVersion(ctx context.Context, q Querier) error {
 	return nil
 }
 
-// session is one connection with its prepared statements: parsing costs more than most statements. It serves one
-// goroutine at a time.
+// session is one connection with a cache of prepared statements, because parsing costs more than running most
+// statements. It is not safe for concurrent use.
 type session struct {
 	conn  *sql.Conn
 	stmts map[string]*sql.Stmt
-	// execs are statements of the driver itself: what package sql does for each of them costs a tenth of an insert. A
-	// session has its connection to itself, so nothing of it is needed.
+	// execs are driver-level statements that bypass database/sql, whose overhead is a tenth of an insert. This is safe
+	// because a session has exclusive use of its connection.
 	execs  map[string]driver.StmtExecContext
 	values []driver.NamedValue
-	// broken is the first error of the machine (not of the statement) that any statement met, even if a handler hid it.
+	// broken is the first machine error (see ofMachine) that any statement hit, even if a handler ignored it.
 	broken error
 	// wrote is set by every statement that may have changed something.
 	wrote bool
-	// rows are those given out since settle, when track is set.
+	// When track is set, rows collects the result sets returned since the last call to settle.
 	track bool
 	rows  []*sql.Rows
-	// lists is nil but in the writer.
+	// lists is nil except in the writer.
 	lists *lists
 }
 
@@ -108,7 +109,7 @@ func (s *session) close() error {
 	}
 	s.execs = nil
 	if s.lists != nil {
-		_ = s.hook(nil, nil) // the driver would keep them; a connection that is closed already needs nothing
+		_ = s.hook(nil, nil) // the driver would leak the hooks; an error means the connection is already closed
 	}
 	// ErrBadConn makes the pool close the connection, not keep it.
 	s.conn.Raw(func(any) error { return driver.ErrBadConn })
@@ -127,7 +128,7 @@ func (s *session) stmt(ctx context.Context, query string) *sql.Stmt {
 	}
 	st, err := s.conn.PrepareContext(ctx, query)
 	if err != nil {
-		return nil // run it unprepared: the same error comes back where the caller looks for it
+		return nil // run it unprepared, which returns the same error to the caller
 	}
 	s.stmts[query] = st
 	return st
@@ -139,26 +140,26 @@ func (s *session) note(err error) {
 	}
 }
 
-// inUse: the prepared statement is being stepped through by an outer query with the same text.
+// inUse reports whether err means that an outer query with the same text is still using the prepared statement.
 func inUse(err error) bool {
 	var e *sqlite.Error
 	return errors.As(err, &e) && e.Code()&0xff == sqlite3.SQLITE_MISUSE
 }
 
-// mark notes a statement that may write: all but plain queries.
+// mark sets s.wrote unless the statement is a plain SELECT.
 func (s *session) mark(query string) {
 	if !s.wrote && !reads(query) {
 		s.wrote = true
 	}
 }
 
-// reads tells a plain query. "WITH" may stand before an INSERT too, so it does not count.
+// reads reports whether query is a plain SELECT. WITH does not count, because it can also precede an INSERT.
 func reads(query string) bool {
 	query = strings.TrimLeft(query, " \t\n")
 	return len(query) > 6 && strings.EqualFold(query[:6], "SELECT")
 }
 
-// exec is the prepared statement of the driver; nil where there is none.
+// exec returns the driver-level prepared statement for query, or nil if there is none.
 func (s *session) exec(ctx context.Context, query string) driver.StmtExecContext {
 	if st := s.execs[query]; st != nil {
 		return st
@@ -173,7 +174,7 @@ func (s *session) exec(ctx context.Context, query string) driver.StmtExecContext
 		}
 		st, err := p.PrepareContext(ctx, query)
 		if err != nil {
-			return nil // run it unprepared: the same error comes back where the caller looks for it
+			return nil // run it unprepared, which returns the same error to the caller
 		}
 		if e, ok := st.(driver.StmtExecContext); ok && st.NumInput() < 0 {
 			s.execs[query] = e
@@ -184,7 +185,7 @@ func (s *session) exec(ctx context.Context, query string) driver.StmtExecContext
 	return s.execs[query]
 }
 
-// bind makes of arguments what package sql would make of them.
+// bind converts arguments as database/sql would.
 func (s *session) bind(args []any) ([]driver.NamedValue, error) {
 	s.values = s.values[:0]
 	for i, a := range args {
@@ -225,11 +226,11 @@ func (s *session) QueryContext(ctx context.Context, query string, args ...any) (
 	return rows, err
 }
 
-// settle closes rows that a handler left open (they would hold the read mark of the writer for ever) and notes the errors
-// of the machine that ended others early, even if the handler never asked. It tells how many were open.
+// settle closes rows that a handler left open, which would hold the writer's read mark forever, and returns their
+// number. It also records machine errors that ended a result set early, even if the handler never checked.
 func (s *session) settle() (open int) {
 	for _, r := range s.rows {
-		if _, err := r.Columns(); err == nil { // only closed rows refuse to name their columns
+		if _, err := r.Columns(); err == nil { // Columns fails only on closed rows
 			open++
 			r.Close()
 		}
@@ -267,7 +268,7 @@ func (s *session) QueryRowContext(ctx context.Context, query string, args ...any
 	return row
 }
 
-// ofSurroundings tells errors of permissions, locks, memory and disk from a file whose content is wrong.
+// ofSurroundings reports whether err comes from permissions, locks, memory or the disk, and not from a corrupt file.
 func ofSurroundings(err error) bool {
 	var e *sqlite.Error
 	if !errors.As(err, &e) {
@@ -283,7 +284,7 @@ func ofSurroundings(err error) bool {
 	return false
 }
 
-// badDisk tells an error that the next try will meet too.
+// badDisk reports whether err is an I/O or corruption error, which a retry will not fix.
 func badDisk(err error) bool {
 	var e *sqlite.Error
 	if !errors.As(err, &e) {
@@ -293,8 +294,8 @@ func badDisk(err error) bool {
 	return code == sqlite3.SQLITE_IOERR || code == sqlite3.SQLITE_CORRUPT || code == sqlite3.SQLITE_NOTADB
 }
 
-// ofMachine tells whether an error is this machine's own (disk, memory, locks, a closed connection), so that another
-// controller would not have met it. Only what SQLite decides from the statement and the rows is everybody's.
+// ofMachine reports whether err is local to this machine (disk, memory, locks, a closed connection). Only errors that
+// follow from the statement and the rows are the same on every controller.
 func ofMachine(err error) bool {
 	var e *sqlite.Error
 	if errors.As(err, &e) {

@@ -18,29 +18,29 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Options of a Store.
+// Options configures a Store.
 type Options struct {
-	// Dir is the folder of the state: generations and CURRENT. Made if absent. One process at a time.
+	// Dir holds the generations and CURRENT. Open creates it if needed. Only one process may use it at a time.
 	Dir string
-	// ClusterID and NodeID must match what the file says; an empty file takes them.
+	// ClusterID and NodeID must match the file. A new file is initialized with them.
 	ClusterID, NodeID string
-	// Modules bring tables and commands.
+	// Modules supply the tables and commands.
 	Modules []Module
-	// Clock drives the checkpointer; the real one when nil. Apply never asks it.
+	// Clock drives the checkpointer and defaults to the real clock. Apply never uses it.
 	Clock clockwork.Clock
-	// Logger; silent when nil.
+	// Logger may be nil, which disables logging.
 	Logger *slog.Logger
-	// Fatal must end the process: this machine can no longer keep its promise, and no entry since was answered.
-	// It panics when nil. If it returns, every entry from there on is answered with a fault of code Unknown.
+	// Fatal is called when this machine can no longer apply entries, before any affected entry is answered. It must end
+	// the process; the default panics. If it returns, all further entries get a fault with code Unknown.
 	Fatal func(error)
-	// Checked says that Inspect has just passed this file: Open does not read all of it once more after an unclean stop.
+	// Checked means that the file has just passed Inspect, so Open need not check it again after an unclean stop.
 	Checked bool
 	// VerifyDerived compares each Derived list with its rows whenever Apply uses it, and panics at a difference. For tests.
 	VerifyDerived bool
 }
 
-// Store is the state machine of one controller. ApplyBatch, Apply, Snapshot and Restore belong to raft's one goroutine;
-// all else may be called from anywhere.
+// Store is the state machine of one controller. Only raft's FSM goroutine may call ApplyBatch, Apply, Snapshot and
+// Restore. All other methods are safe for concurrent use.
 type Store struct {
 	opts     Options
 	log      *slog.Logger
@@ -48,9 +48,9 @@ type Store struct {
 	registry Registry
 	schema   schema
 
-	// writing is held by whoever may change the file or replace it.
+	// writing must be held to change or replace the file.
 	writing sync.Mutex
-	// step is told of each step of a batch; under writing.
+	// step is called at each step of a batch. It is guarded by writing.
 	step   func()
 	head   head
 	failed error
@@ -64,16 +64,16 @@ type Store struct {
 	applied, appliedTerm, stateClock atomic.Uint64
 	// inForce is the schema that readers see.
 	inForce atomic.Pointer[force]
-	// since is when this controller first knew what was not in force when its file was opened.
+	// since maps each change that was not in force when the file was opened to when this controller first knew it.
 	since atomic.Pointer[map[int]time.Time]
-	// delivered is the last index raft handed over since it started, applied then or long before.
+	// delivered is the last index that raft has delivered since startup, including entries that were already applied.
 	delivered atomic.Uint64
 
 	waiters waiters
 	watches watches
 	sums    checksums
 
-	// life ends when the store closes: it stops what runs in the background.
+	// life is cancelled when the store closes, which stops the background goroutines.
 	life       context.Context
 	stop       context.CancelFunc
 	background sync.WaitGroup
@@ -84,16 +84,16 @@ var _ interface {
 	raft.BatchingFSM
 } = (*Store)(nil)
 
-// head is the end of what was applied; it stands in table meta.
+// head describes the last applied entry. It is stored in the meta table.
 type head struct {
 	applied, term uint64
 	// clock is the state clock in unix milliseconds.
 	clock int64
-	// commands counts the commands ever applied: pruning happens at multiples, wherever batches begin or end.
+	// commands counts all commands ever applied. Pruning runs at fixed multiples, independent of batch boundaries.
 	commands uint64
-	// changesAfter: all changes with a greater revision are still listed.
+	// changesAfter is the revision after which all changes can still be listed.
 	changesAfter uint64
-	// force is the schema; it stands in tables of its own.
+	// force is the schema in force. It is stored in separate tables.
 	force force
 }
 
@@ -160,7 +160,7 @@ func (s *Store) register() error {
 	}
 	Handle(&s.registry, s.changeSchema)
 	HandleSince(&s.registry, Finalizing, finalize)
-	// Marker and TermStart say nothing to any domain; a module may still bring a handler of its own.
+	// Marker and TermStart do nothing by default, but a module may register its own handlers for them.
 	if s.registry.handlers[Kind(&clusterv1.Marker{})] == nil {
 		Handle(&s.registry, func(*Apply, *clusterv1.Marker) (*clusterv1.Empty, error) { return &clusterv1.Empty{}, nil })
 	}
@@ -170,7 +170,7 @@ func (s *Store) register() error {
 	return nil
 }
 
-// createFirst makes generation 1 beside and names it in CURRENT when it is whole.
+// createFirst creates generation 1 and points CURRENT at it once it is complete.
 func (s *Store) createFirst(ctx context.Context) (uint64, error) {
 	const first = 1
 	path := generationFile(s.opts.Dir, first)
@@ -195,7 +195,7 @@ func (s *Store) createFirst(ctx context.Context) (uint64, error) {
 	return first, setCurrent(s.opts.Dir, first)
 }
 
-// publish makes the head visible to readers; called after the commit that made it true.
+// publish makes the head visible to readers. Call it only after the commit.
 func (s *Store) publish() {
 	s.stateClock.Store(uint64(s.head.clock))
 	s.appliedTerm.Store(s.head.term)
@@ -212,7 +212,7 @@ func (s *Store) AppliedTerm() uint64 { return s.appliedTerm.Load() }
 // Now is the state clock: the newest stamp applied. A leader whose clock is far behind it must not stamp.
 func (s *Store) Now() time.Time { return time.UnixMilli(int64(s.stateClock.Load())).UTC() }
 
-// fail ends the process through Options.Fatal; the store applies nothing any more.
+// fail calls Options.Fatal to end the process. The store applies no further entries.
 func (s *Store) fail(err error) error {
 	if s.failed == nil {
 		s.failed = fault.Wrap(err, fault.Unknown, "state-failed", "this controller's state machine stopped")
@@ -224,7 +224,7 @@ func (s *Store) fail(err error) error {
 
 var errClosed = fault.New(fault.Unavailable, "closed", "the state is closed").Do("ask another controller")
 
-// Close marks the file as cleanly closed and folds its log into it. Readers are given up to 30 s.
+// Close marks the file as cleanly closed and checkpoints the WAL. It waits up to 30 s for readers.
 func (s *Store) Close() error {
 	s.writing.Lock()
 	defer s.writing.Unlock()

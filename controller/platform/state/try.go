@@ -11,19 +11,20 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// ErrTried is what Propose answers for a command that would be done, in a context of OnlyTry.
+// ErrTried is returned by Propose in an OnlyTry context if the command would succeed.
 var ErrTried = errors.New("the command was tried and not done")
 
 type onlyTry struct{}
 
-// OnlyTry marks a context: commands proposed in it are judged as they would be now, and never done. A dry run is then the run itself
-// up to its first command.
+// OnlyTry returns a context in which proposals are checked against the current state but never applied. A dry run thus
+// follows the real code path up to its first command.
 func OnlyTry(ctx context.Context) context.Context { return context.WithValue(ctx, onlyTry{}, true) }
 
-// OnlyTries says whether a context is marked so. Each Log asks it first.
+// OnlyTries reports whether ctx comes from OnlyTry. Every Log must check it before proposing.
 func OnlyTries(ctx context.Context) bool { return ctx.Value(onlyTry{}) != nil }
 
-// Try decides a command by the state of this controller and takes back what it wrote. It gives ErrTried, or the fault that would refuse it.
+// Try runs a command against the local state and rolls it back. It returns ErrTried if the command would succeed, and
+// otherwise the fault.
 func (s *Store) Try(p Proposal, now time.Time) error {
 	e, err := NewEnvelope(p, now)
 	if err != nil {

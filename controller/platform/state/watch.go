@@ -12,11 +12,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Everything is the name that a Watch on all resources takes.
+// Everything is the name to watch for changes to all resources.
 const Everything = "/"
 
-// Watch wakes when one of its names changed. Changes that come while nobody looks are one wake-up: read the state after
-// each. A restored snapshot wakes every watch.
+// Watch signals changes to a set of resources. Several changes may coalesce into one wake-up, so read the state after
+// each. Restoring a snapshot wakes every watch.
 type Watch struct {
 	c       chan struct{}
 	version atomic.Uint64
@@ -24,26 +24,26 @@ type Watch struct {
 	owner   *watches
 }
 
-// C delivers after commit, at most one pending wake-up. It is never closed.
+// C returns the channel that is signalled after a commit. It buffers one wake-up and is never closed.
 func (w *Watch) C() <-chan struct{} { return w.c }
 
-// Version begins at 0 and grows with each change, before any watch is woken for that change. A cache must go by it and not by C,
-// or a loop that is woken first gets the old value. Take the version, then read the state.
+// Version starts at 0 and increases with each change, before any watch is woken. A cache must use Version instead of C,
+// or a loop that wakes first could get a stale value. Read the version before reading the state.
 func (w *Watch) Version() uint64 { return w.version.Load() }
 
 // Close ends the watch; it may be called twice.
 func (w *Watch) Close() { w.owner.remove(w) }
 
-// Watch begins to watch resources by full name, or all below a prefix when the name ends in "/". What is committed after
-// it returns wakes it. Close it.
+// Watch watches resources by full name. A name that ends in "/" matches everything below it. The watch sees every
+// commit after the call returns. The caller must close it.
 func (s *Store) Watch(names ...string) *Watch {
 	w := &Watch{c: make(chan struct{}, 1), names: names, owner: &s.watches}
 	s.watches.add(w)
 	return w
 }
 
-// watches finds the waiters of a resource by its name and by each of its prefixes: the cost of a change is the depth of
-// its name and the number of those it wakes, however many others wait.
+// watches indexes watches by name or prefix. The cost of a change depends on the depth of its name and on the watches
+// that it wakes, not on the total number of watches.
 type watches struct {
 	mu     sync.RWMutex
 	byName map[string]map[*Watch]struct{}
@@ -111,7 +111,7 @@ func (ws *watches) notifyAll() {
 	ws.tell(maps.Keys(ws.byName))
 }
 
-// tell raises the versions of all watches of these names, and only then wakes them. The lock is held.
+// tell increments the versions of all watches on these names before it wakes any. The caller must hold ws.mu.
 func (ws *watches) tell(names iter.Seq[string]) {
 	for n := range names {
 		for w := range ws.byName[n] {
@@ -125,7 +125,7 @@ func (ws *watches) tell(names iter.Seq[string]) {
 	}
 }
 
-// waiters are those that wait for an index, the nearest first.
+// waiters holds the callers that wait for an index, lowest index first.
 type waiters struct {
 	mu      sync.Mutex
 	queue   waitQueue
@@ -139,8 +139,8 @@ type waiter struct {
 	at    int
 }
 
-// WaitApplied waits until Applied is at least index and the watches of what changed up to there were woken: who was answered
-// after it meets no memory of the state before. So it goes by the waiters, which come last, not by Applied.
+// WaitApplied waits until index is applied and the watches for its changes have been woken, so the caller cannot get
+// stale data from a cache afterwards. That is why it uses waiters, which are woken last, instead of Applied.
 func (s *Store) WaitApplied(ctx context.Context, index uint64) error {
 	w := s.waiters.add(index)
 	if w == nil {
@@ -162,7 +162,7 @@ func (s *Store) WaitApplied(ctx context.Context, index uint64) error {
 	}
 }
 
-// add gives nil when there is nothing to wait for.
+// add registers a waiter. It returns nil if index was already reached or the store is closed.
 func (ws *waiters) add(index uint64) *waiter {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()

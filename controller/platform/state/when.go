@@ -17,10 +17,10 @@ func AppliedAt(ctx context.Context, q Querier, revision uint64) (time.Time, erro
 	return Time(at), err
 }
 
-// RevisionAt is a revision that parts the log at a time: commands up to it were applied at that time or before, all others after it. The state
-// clock never goes back, so a few look-ups find it among any number of commands.
+// RevisionAt returns a revision that splits the log at the given time: commands up to it were applied at or before that
+// time, and all others after it. The state clock is monotonic, so a binary search works.
 func RevisionAt(ctx context.Context, q Querier, at time.Time) (uint64, error) {
-	var low, high int64 // revisions up to low are not after it, those from high on are
+	var low, high int64 // revisions <= low are not after at; revisions >= high are
 	if err := q.QueryRowContext(ctx, "SELECT coalesce(max(idx), 0) + 1 FROM audit").Scan(&high); err != nil {
 		return 0, err
 	}

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// writeOut makes the kernel begin to write a file to the disk. It promises nothing, so there is no error to tell.
+// writeOut asks the kernel to start writing a file to disk. It is best effort and ignores errors.
 func writeOut(path string) {
 	f, err := os.Open(path)
 	if err != nil {

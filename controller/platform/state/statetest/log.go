@@ -22,7 +22,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Start is where the clock of a new Log stands.
+// Start is the initial clock time of a new Log.
 var Start = time.Date(2026, time.March, 1, 12, 0, 0, 0, time.UTC)
 
 // Log is a state.Log of one voter: a proposal is stamped by Clock, encoded, applied by the real Store and decoded again.
@@ -39,13 +39,14 @@ type Log struct {
 
 var _ state.Log = (*Log)(nil)
 
-// New opens an empty state in a folder of the test, with all of the schema in force. What would end a controller panics.
+// New opens an empty state in a temporary directory, with the whole schema in force. Fatal errors panic.
 func New(t testing.TB, modules ...state.Module) *Log {
 	t.Helper()
 	return NewAt(t, Start, modules...)
 }
 
-// NewAt is New with another time on the clock, for tests with programs that go by the real one. To advance the clock by months takes seconds.
+// NewAt is like New but starts the clock at start. Use it with programs that read the real clock, because advancing the
+// fake clock by months takes seconds.
 func NewAt(t testing.TB, start time.Time, modules ...state.Module) *Log {
 	t.Helper()
 	l := open(t, start, modules...)
@@ -53,7 +54,7 @@ func NewAt(t testing.TB, start time.Time, modules ...state.Module) *Log {
 	return l
 }
 
-// Released is New in the middle of an upgrade from the first release: nothing that came after it is in force.
+// Released is like New, but only the first release's schema is in force, as in the middle of an upgrade.
 func Released(t testing.TB, modules ...state.Module) *Log {
 	t.Helper()
 	return open(t, Start, modules...)
@@ -98,8 +99,8 @@ func (l *Log) Upgrade(t testing.TB) {
 // Close closes the state before the test ends, for tests that open hundreds.
 func (l *Log) Close() { l.close() }
 
-// Walks sets how many random walks (pgregory.net/rapid) a test takes, and of how many steps, 0 for rapid's own number: usual ones, and
-// twenty times as many with CSM_TEST_FULL. Where -rapid.checks or -rapid.steps are given they hold.
+// Walks sets the number of random walks (pgregory.net/rapid) to usual, or to twenty times that with CSM_TEST_FULL.
+// steps is the length of a walk; 0 keeps rapid's default. The flags -rapid.checks and -rapid.steps take precedence.
 func Walks(t testing.TB, usual, steps int) {
 	t.Helper()
 	if os.Getenv("CSM_TEST_FULL") != "" {
@@ -114,21 +115,21 @@ func Walks(t testing.TB, usual, steps int) {
 	}
 }
 
-// Fail makes the next proposals fail with these errors, one each, before anything is applied: a log that is rude.
+// Fail makes the next proposals fail with these errors, one each, without applying anything.
 func (l *Log) Fail(errs ...error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.rude = append(l.rude, errs...)
 }
 
-// Lose makes every proposal fail with this error until it is called with nil, as one does without a quorum. Reads go on.
+// Lose simulates a lost quorum: every proposal fails with err until Lose is called with nil. Reads still work.
 func (l *Log) Lose(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.lost = err
 }
 
-// Skip leaves entries out, so that the next command lies far above the last one, as in a state that was restored.
+// Skip leaves a gap of this many entries before the next command, as in a restored state.
 func (l *Log) Skip(entries uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
