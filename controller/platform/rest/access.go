@@ -22,10 +22,13 @@ import (
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
-) // permissionOf is the key of an operation's permission in its metadata; an operation without one is open to all.
+)
+
+// permissionOf is the metadata key of an operation's permission. An operation without one is public.
 const permissionOf = "csm-permission"
 
-// admit runs before each operation: who is it, how often did he ask, may he, and how fresh must the answer be.
+// admit runs before each operation. It authenticates the caller and enforces the rate limit, the permission and the
+// requested consistency.
 func (s *API) admit(ctx huma.Context, next func(huma.Context)) {
 	r, w := humachi.Unwrap(ctx)
 	if err := s.admitted(ctx, r, w); err != nil {
@@ -48,7 +51,7 @@ func (s *API) admitted(ctx huma.Context, r *http.Request, w http.ResponseWriter)
 			}
 			if s.JudgeClock != nil && fault.Is(err, fault.Unauthenticated) {
 				if wrong := s.JudgeClock(); wrong != nil {
-					return wrong // who seems to have expired has not; another controller knows
+					return wrong // our clock is wrong, so the certificate may be valid; send the client to another controller
 				}
 			}
 			return err
@@ -83,7 +86,7 @@ func (s *API) admitted(ctx huma.Context, r *http.Request, w http.ResponseWriter)
 	return s.scopeExists(r)
 }
 
-// readBody reads the body of a caller who is known, in his own time.
+// readBody reads an authenticated caller's body. It gives up the admission slot meanwhile, because clients can be slow.
 func (s *API) readBody(q *Request, r *http.Request) error {
 	if r.ContentLength == 0 || r.Body == nil || r.Body == http.NoBody {
 		return nil
@@ -103,8 +106,8 @@ func (s *API) readBody(q *Request, r *http.Request) error {
 	return nil
 }
 
-// identify reads the Idempotency-Key. A repeat of a command must have the same body too: another body is another command.
-// Issuing goes by the key alone, because issuance itself refuses the same id with another key.
+// identify reads the Idempotency-Key. A retry must also have the same body, or it is a different command. Issuance uses
+// only the key, because it already refuses the same ID with a different public key.
 func (q *Request) identify(r *http.Request) error {
 	k := r.Header.Get(HeaderIdempotency)
 	if k == "" || r.Method != http.MethodPost {
@@ -118,7 +121,7 @@ func (q *Request) identify(r *http.Request) error {
 	return nil
 }
 
-// freshness reads "stale" (the default) or "linearizable", and says how old the state is that answers.
+// freshness applies the consistency parameter, "stale" (the default) or "linearizable", and sets the CSM-Age header.
 func (s *API) freshness(r *http.Request, w http.ResponseWriter) error {
 	switch c := r.URL.Query().Get("consistency"); c {
 	case "", "stale":
@@ -138,19 +141,19 @@ func (s *API) freshness(r *http.Request, w http.ResponseWriter) error {
 	return nil
 }
 
-// linearizeWithin is the patience of a linearizable read.
+// linearizeWithin is the timeout of a linearizable read.
 const linearizeWithin = 5 * time.Second
 
-// linearize waits until this controller has all that was written before now. It waits shorter than any client's patience, so that who lost
-// the quorum is told which controllers to start.
+// linearize waits until this controller has applied all earlier writes. It times out before any client does, so that
+// after a loss of quorum the user learns which controllers to start.
 func (s *API) linearize(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, linearizeWithin)
 	defer cancel()
 	return s.Quorum.Linearize(ctx)
 }
 
-// authenticate finds the person behind the client certificate, at each request: a revocation holds from the next one on. Only a renewal
-// takes a certificate that has expired.
+// authenticate identifies the user of the client certificate. It runs on every request, so a revocation takes effect on
+// the next one. Only a renewal accepts an expired certificate.
 func (s *API) authenticate(r *http.Request, expiredToo bool) (Caller, error) {
 	if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
 		return Caller{}, fault.New(fault.Unauthenticated, "no-certificate", "a client certificate of an administrator is needed").
@@ -168,7 +171,7 @@ func (s *API) authenticate(r *http.Request, expiredToo bool) (Caller, error) {
 	}
 	who, err := s.Guard.Authenticate(r.Context(), leaf, id)
 	if fault.HasReason(err, "unknown-admin") {
-		// A controller that has just joined knows nobody yet: it is no refusal before its state is that of the others.
+		// A controller that has just joined may not know the user yet. Catch up before refusing.
 		RequestOf(r.Context()).Leave()
 		if err := s.linearize(r.Context()); err != nil {
 			return Caller{}, err
@@ -178,7 +181,7 @@ func (s *API) authenticate(r *http.Request, expiredToo bool) (Caller, error) {
 	return who, err
 }
 
-// scopeOf is the resource or collection that a path is about: without /v1/ and the verb.
+// scopeOf returns the resource or collection in a path, without /v1/ and the verb.
 func scopeOf(path string) string {
 	name := strings.TrimPrefix(path, "/v1/")
 	if i := strings.LastIndexByte(name, ':'); i > strings.LastIndexByte(name, '/') {
@@ -201,7 +204,7 @@ func tooMany(w http.ResponseWriter, wait time.Duration) error {
 	return fault.New(fault.Exhausted, "rate-limit", "too many requests").Do("ask again in %d s", secs)
 }
 
-// callers holds a bucket for each caller; those who were silent for a while are forgotten.
+// callers holds a token bucket for each caller. Idle callers are evicted when the map is full.
 type callers struct {
 	mu     sync.Mutex
 	limits Limits
@@ -240,7 +243,7 @@ func (c *callers) get(key string, now time.Time) *bucket {
 	return b
 }
 
-// take one request out of the caller's bucket; when it is empty it says how long to wait.
+// take removes one token from the caller's bucket. If the bucket is empty, it returns how long to wait.
 func (c *callers) take(key string) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -299,7 +302,8 @@ func logAttrs(q *Request, r *http.Request, status int, took time.Duration) []slo
 		slog.String("remote", host(r.RemoteAddr)), slog.String("requestId", q.id), slog.String("correlationId", q.correlation)}
 }
 
-// renewalGrace is how long after its end a client certificate can still be renewed, as that of an agent: expired is not revoked.
+// renewalGrace is how long after expiry a client certificate can still be renewed. As for agents, expired does not mean
+// revoked.
 const renewalGrace = 180 * 24 * time.Hour
 
 func (s *API) verifierOfRenewals() *identity.Remembering {

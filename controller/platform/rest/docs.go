@@ -9,7 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 )
 
-// docs is a page made of the same document; it loads nothing from anywhere.
+// docs serves the OpenAPI document as an HTML page that loads no external resources.
 func (s *API) docs(w http.ResponseWriter, r *http.Request) {
 	type operation struct{ Method, Path, Summary, Description, Permission, ID string }
 	groups := map[string][]operation{}

@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Term is one condition of a filter: a part of AIP-160.
+// Term is one condition of a filter. Filters are a subset of AIP-160.
 type Term struct {
 	Field, Op, Value string
 }
@@ -117,10 +117,10 @@ func (p *filterParser) quoted() (string, error) {
 	return v, nil
 }
 
-// condition takes one term; ok is false when the field or the operator is not known there.
+// condition handles one term. ok is false if it does not support the field or the operator.
 type condition func(t Term) (ok bool, err error)
 
-// ApplyFilter gives each term to take; fields names what there is, for the refusal.
+// ApplyFilter parses filter and calls take for each term. fields lists the supported fields for the error message.
 func ApplyFilter(filter, fields string, take condition) error {
 	terms, err := ParseFilter(filter)
 	if err != nil {

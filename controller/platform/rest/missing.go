@@ -6,10 +6,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// missing says what it means that something was not found: err, or that this controller does not know yet. behind is what it had acknowledged
-// before the request and not applied.
+// missing handles a not-found error. It returns err, or a different error if this controller may just be lagging.
+// behind is the error from catching up before the request, if any.
 //
-// A change must not fail because another controller made its object a moment ago: when the state has moved on since the request began, it is to be tried again.
+// A write must not fail because its object was just created through another controller. So if the state has advanced
+// since the request began, missing tells the caller to try again.
 func (s *API) missing(ctx context.Context, change bool, behind, err error) (again bool, reason error) {
 	q := RequestOf(ctx)
 	switch {

@@ -23,12 +23,12 @@ const (
 	MaxPage     = 1000
 )
 
-// Read are the parameters of every read.
+// Read holds the parameters of every read request.
 type Read struct {
 	Consistency string `query:"consistency" enum:"stale,linearizable" default:"stale" doc:"stale answers from this controller, linearizable as of now"`
 }
 
-// List are the parameters of every list.
+// List holds the parameters of every list request.
 type List struct {
 	Read
 	PageSize  int    `query:"pageSize" minimum:"0" maximum:"1000" doc:"at most so many; 100 when 0"`
@@ -47,13 +47,13 @@ func (l List) Size() int {
 	return l.PageSize
 }
 
-// token is a page token: what the package below gave, bound to the question it belongs to.
+// token is a page token. It binds the domain package's own token to the query that produced it.
 type token struct {
 	Question string `json:"q"`
 	Inner    string `json:"t"`
 }
 
-// question is what must be the same on each page.
+// question hashes the parts of a list request that must not change between pages.
 func question(path string, l List) string {
 	sum := sha256.Sum256([]byte(strings.Join([]string{path, l.Filter, l.OrderBy}, "\x00")))
 	return hex.EncodeToString(sum[:8])
@@ -85,18 +85,18 @@ func openToken(q, sealed string) (string, error) {
 	return t.Inner, nil
 }
 
-// Page of a list.
+// Page is one page of a list.
 type Page[T any] struct {
 	Items         []T    `json:"items"`
 	NextPageToken string `json:"nextPageToken,omitempty" doc:"empty on the last page"`
 	Revision      uint64 `json:"revision" doc:"begin a watch after it to miss nothing"`
 }
 
-// PageOutput is the answer of a list.
+// PageOutput is the response to a list request.
 type PageOutput[T any] struct{ Body Page[T] }
 
-// Paged asks for a page with the token unwrapped, and wraps the next one. The revision is read before the items, so
-// a watch from there may repeat a change but never misses one.
+// Paged unwraps the page token, calls ask for one page, and wraps the next token. It reads the revision before the
+// items, so a watch from that revision may repeat a change but never misses one.
 func Paged[S, T any](ctx context.Context, s *API, l List, each func(S) T, ask func(token string) ([]S, string, error)) (*PageOutput[T], error) {
 	q := question(RequestOf(ctx).path, l)
 	inner, err := openToken(q, l.PageToken)
@@ -115,8 +115,8 @@ func Paged[S, T any](ctx context.Context, s *API, l List, each func(S) T, ask fu
 	return out, nil
 }
 
-// SlicePage cuts a short list that is held whole: the token is the name of the last item given. Items are in the order
-// of their names.
+// SlicePage returns one page of an in-memory list, which must be sorted by name. The token is the name of the last item
+// returned.
 func SlicePage[S any](all []S, name func(S) string, size int, token string) ([]S, string) {
 	start := 0
 	for start < len(all) && token != "" && name(all[start]) <= token {
@@ -130,7 +130,7 @@ func SlicePage[S any](all []S, name func(S) string, size int, token string) ([]S
 	return all[start:end], next
 }
 
-// One is the answer with one resource.
+// One is a response that holds one resource.
 type One[T any] struct {
 	ETag string `header:"ETag"`
 	Body T
@@ -159,10 +159,11 @@ const (
 	expiredToo  = "csm-expired-too"
 )
 
-// AnswersWhole marks an operation that answers before its effect can be read here: it answers with all of it.
+// AnswersWhole marks an operation whose response holds its complete result. The operation may respond before its effect
+// is readable on this controller.
 func AnswersWhole(op huma.Operation) huma.Operation { return mark(op, wholeAnswer, true) }
 
-// TakesExpired marks an operation that takes a client certificate for a while after its end.
+// TakesExpired marks an operation that accepts a recently expired client certificate.
 func TakesExpired(op huma.Operation) huma.Operation { return mark(op, expiredToo, true) }
 
 // errorsOf lists the problems that an operation can answer with.
@@ -187,17 +188,18 @@ func Handle[I, O any](s *API, op huma.Operation, permission string, fn func(cont
 	}
 	op.Errors = append(op.Errors, errorsOf(op, permission)...)
 	op.MaxBodyBytes = s.Limits.Body
-	// The body was read before this (readBody), within the server's ReadTimeout. huma's own limit, 5 s by default, would be set on a connection
-	// whose next byte net/http waits for already: over HTTP/1.1 it would end a request that works for longer, and all that follow on it.
+	// readBody has already read the body, within the server's ReadTimeout. huma's own timeout (5 s by default) would
+	// set a deadline on a connection that net/http is already reading. Over HTTP/1.1 that would cancel any longer
+	// request, and all later requests on the connection.
 	op.BodyReadTimeout = -1
 	_, whole := op.Metadata[wholeAnswer]
 	huma.Register(s.api, op, func(ctx context.Context, in *I) (*O, error) {
 		var behind error
-		if !whole { // that comes by the thousand, and says itself when it begins to wait
+		if !whole { // AnswersWhole operations are high-volume and release their own slot when they start to wait
 			if q := RequestOf(ctx); q != nil && q.Leave != nil {
 				q.Leave()
 			}
-			if permission != "" { // who was given a certificate by this controller finds it there
+			if permission != "" { // so that a caller can read a certificate that this controller has just issued
 				behind = s.Quorum.CatchUp(ctx)
 			}
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Problem is an error as RFC 9457 has it, with what csm needs to act: a stable reason and a remedy.
+// Problem is an RFC 9457 error, extended with the stable reason and the remedy that csm needs.
 type Problem struct {
 	Type      string              `json:"type" doc:"urn:csm:problem: and the reason"`
 	Title     string              `json:"title"`
@@ -50,7 +50,7 @@ func (p *Problem) GetHeaders() http.Header {
 	return h
 }
 
-// problemOf tells a fault. What is internal stays in the log; the request id leads there.
+// problemOf converts an error to a Problem. It hides internal details, which the request ID finds in the log.
 func problemOf(ctx context.Context, err error) *Problem {
 	f := fault.From(err)
 	p := &Problem{Type: "urn:csm:problem:" + f.Reason, Status: f.Code.HTTPStatus(), Detail: f.Message, Code: f.Code.String(), Reason: f.Reason, Remedy: f.Remedy}
@@ -79,7 +79,7 @@ func problemOf(ctx context.Context, err error) *Problem {
 	return p
 }
 
-// The hooks of huma are variables of the package; nothing else in this program uses huma.
+// huma's error hooks are global variables. Setting them is safe because this API is the program's only use of huma.
 func init() {
 	huma.NewErrorWithContext = func(c huma.Context, status int, msg string, errs ...error) huma.StatusError {
 		return foreign(c.Context(), status, msg, errs)
@@ -89,7 +89,7 @@ func init() {
 	}
 }
 
-// foreign tells an error that huma found: a body that is no JSON, a field that is missing.
+// foreign converts an error from huma, such as malformed JSON or a missing field, to a Problem.
 func foreign(ctx context.Context, status int, msg string, errs []error) huma.StatusError {
 	var p *Problem
 	for _, err := range errs {
@@ -117,7 +117,8 @@ func foreign(ctx context.Context, status int, msg string, errs []error) huma.Sta
 // Limits of a problem document. A request can hold as many mistakes as it has bytes, and any of its values may be quoted.
 const (
 	maxMistakes = 10
-	// In characters: one message or location of a mistake, and the detail, remedy or instance of a problem.
+	// Both are in characters. maxMistakeText limits a mistake's message and location. maxProblemText limits a problem's
+	// detail, remedy and instance.
 	maxMistakeText = 200
 	maxProblemText = 4000
 )
@@ -161,7 +162,7 @@ func shorten(text string, limit int) string {
 	return fmt.Sprintf("%.*s… (%d more characters)", limit, text, length-limit)
 }
 
-// writeProblem answers outside of huma.
+// writeProblem writes an error response from a handler outside huma.
 func writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	p := problemOf(r.Context(), err)
 	for k, v := range p.GetHeaders() {

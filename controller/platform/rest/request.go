@@ -36,28 +36,30 @@ const (
 	HeaderRenew = "CSM-Renew"
 )
 
-// Request is what is known of one request from its first byte on.
+// Request holds the state of one HTTP request.
 type Request struct {
 	id, correlation, path string
-	// Reason for the audit entry, and the key under which a repeat is the same request.
+	// Reason goes into the audit entry. Idempotency is the key that identifies retries of the same request.
 	Reason, Idempotency string
 	body                [sha256.Size]byte
 	Caller              Caller
 	start               time.Time
-	// proposals counts the commands made so far: each gets an envelope id of its own out of the idempotency key.
+	// proposals counts the commands proposed so far. Each derives its own envelope ID from the idempotency key.
 	proposals atomic.Int64
-	// applied is what this controller has applied. late says that it had not applied a command of this request when that was answered.
+	// applied returns this controller's applied index. late is set if a proposal of this request returned before this
+	// controller had applied it.
 	applied func() uint64
 	late    atomic.Bool
-	// saw is what it had applied when the request began.
+	// saw is the applied index at the start of the request.
 	saw uint64
 	// Repeated is set when a command was answered from the recorded outcome.
 	Repeated atomic.Bool
-	// Leave gives the place in the room to the next; more than once does nothing. nil where there is no room to be in.
+	// Leave releases the request's admission slot. It may be called more than once. It is nil for requests that bypass
+	// the admission queue.
 	Leave func()
 }
 
-// Caller is who asks. Actor is empty where no certificate is needed.
+// Caller identifies the client. Actor is empty for operations that need no certificate.
 type Caller struct {
 	Actor, Name string
 	Role        string
@@ -67,13 +69,13 @@ type Caller struct {
 
 type requestKey struct{}
 
-// RequestOf is the request that a context belongs to; nil outside of one.
+// RequestOf returns the request that ctx belongs to, or nil if there is none.
 func RequestOf(ctx context.Context) *Request {
 	r, _ := ctx.Value(requestKey{}).(*Request)
 	return r
 }
 
-// Actor of a request that was admitted.
+// Actor returns the authenticated actor of the request, or "" if there is none.
 func Actor(ctx context.Context) string {
 	if r := RequestOf(ctx); r != nil {
 		return r.Caller.Actor
@@ -83,7 +85,7 @@ func Actor(ctx context.Context) string {
 
 var plainID = regexp.MustCompile(`^[A-Za-z0-9._:-]{1,128}$`)
 
-// begin gives the request its ids and its answer the headers that every answer has.
+// begin assigns the request's IDs, sets the headers common to all responses, and logs the request.
 func (s *API) begin(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		q := &Request{id: rand.Text(), path: r.URL.Path, start: s.Clock.Now(), applied: s.State.Applied, saw: s.State.Applied()}
@@ -110,7 +112,7 @@ func (s *API) begin(next http.Handler) http.Handler {
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		sw := &statusWriter{ResponseWriter: w, status: http.StatusOK}
 		ctx := context.WithValue(r.Context(), requestKey{}, q)
-		if only, _ := strconv.ParseBool(r.URL.Query().Get("validateOnly")); only { // whatever the handler does, nothing of it is done
+		if only, _ := strconv.ParseBool(r.URL.Query().Get("validateOnly")); only { // no proposal of the handler is applied
 			ctx = state.OnlyTry(ctx)
 		}
 		next.ServeHTTP(sw, r.WithContext(ctx))
@@ -118,7 +120,7 @@ func (s *API) begin(next http.Handler) http.Handler {
 	})
 }
 
-// bound keeps bodies small and requests short; watches have no end.
+// bound limits the size and duration of requests. Watches have no timeout.
 func (s *API) bound(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if len(r.URL.RawQuery) > 8<<10 || len(r.URL.Path) > 2<<10 {
@@ -136,10 +138,10 @@ func (s *API) bound(next http.Handler) http.Handler {
 	})
 }
 
-// enter lets a request into the room.
+// enter makes a request wait for an admission slot.
 func (s *API) enter(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !strings.HasPrefix(r.URL.Path, "/v1/") { // who asks how this controller is waits for nobody
+		if !strings.HasPrefix(r.URL.Path, "/v1/") { // health checks never queue
 			next.ServeHTTP(w, r)
 			return
 		}
@@ -154,7 +156,7 @@ func (s *API) enter(next http.Handler) http.Handler {
 	})
 }
 
-// IsWatch says whether a request streams changes until the client ends it.
+// IsWatch reports whether a request streams changes until the client ends it.
 func IsWatch(r *http.Request) bool {
 	return r.Method == http.MethodGet && r.URL.Query().Get("watch") == "true"
 }
@@ -193,10 +195,10 @@ func (s *API) methodNotAllowed(w http.ResponseWriter, r *http.Request) {
 	writeProblem(w, r, fault.New(fault.Invalid, "method-not-allowed", "%s does not take %s", r.URL.Path, r.Method).Do("see /v1/openapi.json for what it takes"))
 }
 
-// Log adds to each command what the request behind it says: the correlation id, the reason, and, where the caller sent an
-// Idempotency-Key, an envelope id made of caller, path, key, body and the command's place in the request, so that a repeat is
-// answered and not run again. The domain packages behind this door are given a log wrapped so; proposals that come from
-// elsewhere pass unchanged.
+// Log wraps a state.Log so that each command carries the correlation ID and reason of its HTTP request. If the caller
+// sent an Idempotency-Key, the envelope ID is derived from the caller, path, key and the command's position in the
+// request, and the body's hash is attached. A retry then gets the recorded outcome. Domain packages behind the REST API
+// use such a log. Proposals from outside a request pass through unchanged.
 func Log(inner state.Log) state.Log { return requestLog{inner} }
 
 type requestLog struct{ inner state.Log }
@@ -213,7 +215,7 @@ func (l requestLog) Propose(ctx context.Context, p state.Proposal) (state.Result
 		p.Reason = q.Reason
 	}
 	n := q.proposals.Add(1)
-	// A certificate's request id does the same with more knowledge: it sees that the key is another.
+	// Certificates are deduplicated by their own request ID, which also detects a changed public key.
 	if _, certificate := p.Command.(*clusterv1.RecordCertificate); p.ID == "" && q.Idempotency != "" && !certificate {
 		p.ID, p.Request = q.commandID(n), q.body[:]
 	}
@@ -236,8 +238,8 @@ func (q *Request) commandID(n int64) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// RanAt is when an earlier try of this request ran such a command, as one of its first eight. Zero if none did. It serves requests whose
-// own effect refuses their repeat before the first command.
+// RanAt returns when an earlier attempt of this request ran this kind of command among its first eight, or the zero
+// time. It is for requests whose own effect would make a retry fail before its first command.
 func (s *API) RanAt(ctx context.Context, command proto.Message) (at time.Time, err error) {
 	q := RequestOf(ctx)
 	for n := int64(1); n <= 8 && q.Idempotency != "" && at.IsZero() && err == nil; n++ {
@@ -246,7 +248,7 @@ func (s *API) RanAt(ctx context.Context, command proto.Message) (at time.Time, e
 	return at, err
 }
 
-// Effect is the error of a change; one that was only tried and would be done has none.
+// Effect returns err, or nil if err only reports a successful dry run.
 func Effect(err error) error {
 	if errors.Is(err, state.ErrTried) {
 		return nil

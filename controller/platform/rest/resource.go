@@ -11,10 +11,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Etag of a revision; equal etags mean an equal resource.
+// Etag returns the ETag for a revision. Equal ETags mean that the resource is unchanged.
 func Etag(revision uint64) string { return strconv.Quote(strconv.FormatUint(revision, 10)) }
 
-// Why is the body of verbs that stop or free something.
+// Why is the request body of operations that stop or release something.
 type Why struct {
 	Reason string    `json:"reason" minLength:"1" maxLength:"1024" doc:"for the audit entry and for whoever asks why nothing moves"`
 	Until  time.Time `json:"until,omitzero" required:"false" doc:"lifted by itself then"`
@@ -29,13 +29,13 @@ type ClusterPath struct {
 // Name is the full name of the cluster.
 func (p ClusterPath) Name() string { return resource.Cluster(p.Tenant, p.Cluster) }
 
-// Created are the parameters of every creating POST.
+// Created holds the parameters of every POST that creates a resource.
 type Created struct {
 	IdempotencyKey string `header:"Idempotency-Key" maxLength:"128" doc:"the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)"`
 	ValidateOnly   bool   `query:"validateOnly" doc:"check, change nothing"`
 }
 
-// PlainList refuses what a short list does not do, instead of ignoring it.
+// PlainList rejects filters and orderings for a list that does not support them, instead of ignoring them.
 func PlainList(l List, what string) error {
 	if l.Filter != "" || (l.OrderBy != "" && l.OrderBy != "name") {
 		return fault.New(fault.Invalid, "bad-filter", "%s are neither filtered nor ordered", what).Do("leave filter and orderBy out; they come by name")
@@ -43,13 +43,13 @@ func PlainList(l List, what string) error {
 	return nil
 }
 
-// Span reads a time span of a request; empty is 0.
+// Span parses a duration in a request. The empty string gives 0.
 func Span(field, v string) (time.Duration, error) {
 	if v == "" {
 		return 0, nil
 	}
 	d, err := time.ParseDuration(v)
-	if days, ok := strings.CutSuffix(v, "d"); ok { // as filters take it
+	if days, ok := strings.CutSuffix(v, "d"); ok { // days, as in filters
 		var n int
 		n, err = strconv.Atoi(days)
 		d = time.Duration(min(n, 36500)) * 24 * time.Hour
@@ -70,7 +70,7 @@ type TenantPath struct {
 	Tenant string `path:"tenant" maxLength:"63" doc:"a tenant; - reads across all"`
 }
 
-// FullName lets a filter name clusters, nodes ("cluster/node") and authorities shortly.
+// FullName expands the short name of a cluster, node ("cluster/node") or authority in a filter.
 func FullName(tenant, field, v string) string {
 	if tenant == "" {
 		tenant = resource.DefaultTenant
@@ -91,7 +91,7 @@ func FullName(tenant, field, v string) string {
 	return v
 }
 
-// Listed answers a list that is short enough to be read whole.
+// Listed returns one page of a list that is short enough to load completely.
 func Listed[S, T any](ctx context.Context, s *API, l List, all []S, err error, each func(S) T, name func(S) string) (*PageOutput[T], error) {
 	if err != nil {
 		return nil, err
@@ -102,5 +102,5 @@ func Listed[S, T any](ctx context.Context, s *API, l List, all []S, err error, e
 	})
 }
 
-// Body is an answer without an ETag.
+// Body is a response without an ETag.
 type Body[T any] struct{ Body T }

@@ -1,10 +1,12 @@
-// Package rest is the REST door of a controller: decode, authenticate, authorise, call a domain package, encode.
+// Package rest is a controller's REST layer. It decodes, authenticates and authorises a request, calls a domain
+// package, and encodes the response.
 //
-// It owns no state and decides nothing about certificates, clusters or controllers. It refuses whoever shows no client
-// certificate of an administrator (but for liveness, readiness and version), requests that are too large or too many,
-// and parameters it does not know: a misspelt filter must not answer with everything. It keeps these promises: an error is a
-// problem document (RFC 9457) that says what to do next; the resources of README.md look the same in every list, answer and
-// event; the OpenAPI document is made from the code that serves.
+// It owns no state and makes no decisions about certificates, clusters or controllers. It refuses requests without an
+// administrator's client certificate, except for liveness, readiness and version. It also refuses oversized requests,
+// excessive request rates and unknown parameters, so that a misspelt filter cannot return everything.
+//
+// Every error is a problem document (RFC 9457) that says what to do next. A resource looks the same in every list,
+// response and event. The OpenAPI document is generated from the handlers.
 package rest
 
 import (
@@ -26,7 +28,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// AgeUnknown is the age of a state that no leader has confirmed since the start.
+// AgeUnknown is the age of a state that no leader has confirmed since startup.
 const AgeUnknown = time.Duration(math.MaxInt64)
 
 // Quorum says how fresh the state of this controller is.
@@ -36,7 +38,7 @@ type Quorum interface {
 	Age() time.Duration
 }
 
-// State is what watches, repeats and the audit list need; *state.Store is one.
+// State is what watches, idempotent retries and the audit list need. *state.Store implements it.
 type State interface {
 	Applied() uint64
 	WaitApplied(ctx context.Context, index uint64) error
@@ -46,48 +48,48 @@ type State interface {
 	Audit(ctx context.Context, f state.AuditFilter, p state.AuditPage) (entries []state.AuditEntry, next string, err error)
 }
 
-// Guardian knows who may ask for what.
+// Guardian authenticates and authorises callers.
 type Guardian interface {
-	// Authenticate finds the person behind a client certificate whose chain was verified.
+	// Authenticate identifies the user of a client certificate whose chain is already verified.
 	Authenticate(ctx context.Context, leaf *x509.Certificate, id identity.ID) (Caller, error)
-	// Allowed refuses a permission that the person's role does not hold on a resource or collection.
+	// Allowed returns an error unless the actor's role has the permission on the named resource or collection.
 	Allowed(ctx context.Context, actor, permission, name string) error
-	// RenewalDue says whether the person should exchange the client certificate for a newer one.
+	// RenewalDue reports whether the caller should renew its client certificate.
 	RenewalDue(ctx context.Context, who Caller) bool
 }
 
-// Deps are what the kit needs. All are required.
+// Deps holds the dependencies of the API. They are required unless noted otherwise.
 type Deps struct {
-	// Name of this controller, TrustDomain of the system.
+	// Name is this controller's name. TrustDomain is the system's trust domain.
 	Name, TrustDomain string
-	// Roots is the system bundle: who may be a client.
+	// Roots returns the system bundle, which client certificates must chain to.
 	Roots  func() []*x509.Certificate
 	Guard  Guardian
 	Quorum Quorum
 	State  State
 	Clock  clockwork.Clock
-	// JudgeClock says that the clock is known to be wrong. It may be nil.
+	// JudgeClock returns an error if the local clock is known to be wrong. It may be nil.
 	JudgeClock func() error
 	Logger     *slog.Logger
 	Limits     Limits
 }
 
-// Limits bound what a caller may ask. Zero values are the defaults of DefaultLimits.
+// Limits restricts requests. Zero fields take their values from DefaultLimits.
 type Limits struct {
 	// Body bounds a request's body, in bytes.
 	Body int64
-	// Timeout of one request, watches excepted.
+	// Timeout limits each request, except watches.
 	Timeout time.Duration
-	// PerSecond requests and a Burst of them for each caller; above it 429.
+	// PerSecond and Burst limit each caller's request rate. Excess requests get status 429.
 	PerSecond float64
 	Burst     int
-	// Watches open at once, for each caller.
+	// Watches is how many watches each caller may have open.
 	Watches int
-	// Bookmark is how often a silent watch says that it lives.
+	// Bookmark is how often an idle watch sends a keep-alive event.
 	Bookmark time.Duration
 }
 
-// DefaultLimits are generous for people and tools, and tight for a loop gone wild.
+// DefaultLimits returns limits that are generous for people and tools but stop a runaway loop.
 func DefaultLimits() Limits {
 	return Limits{Body: 256 << 10, Timeout: 30 * time.Second, PerSecond: 100, Burst: 300, Watches: 32, Bookmark: 15 * time.Second}
 }
@@ -123,13 +125,13 @@ type API struct {
 	renewing *identity.Remembering
 	callers  *callers
 	room     room
-	// kinds read the resources of collections that can be watched.
+	// kinds holds, for each watchable collection, a function that reads one resource.
 	kinds map[string]func(ctx context.Context, name string) (any, error)
-	// Exists refuses names below a tenant or cluster that is not there; nil refuses none.
+	// Exists returns an error if the tenant or one of the clusters does not exist. If nil, nothing is checked.
 	Exists func(ctx context.Context, tenant string, clusters []string) error
 }
 
-// Routes are those of one feature.
+// Routes registers the routes of one feature.
 type Routes func(*API)
 
 // New makes the handler of the API port. Serve it with TLSConfig.
@@ -138,7 +140,7 @@ func New(d Deps, features ...Routes) http.Handler {
 	return h
 }
 
-// OpenAPI is the OpenAPI 3.1 document of the routes, as YAML. None of them is called.
+// OpenAPI returns the OpenAPI 3.1 document of the routes as YAML. It calls no handler.
 func OpenAPI(features ...Routes) ([]byte, error) {
 	_, api := build(Deps{Clock: clockwork.NewRealClock(), Logger: slog.New(slog.DiscardHandler)}, features)
 	return api.OpenAPI().YAML()
@@ -177,15 +179,15 @@ func apiConfig() huma.Config {
 	c.OpenAPIPath = "/v1/openapi"
 	c.DocsPath = ""
 	c.SchemasPath = ""
-	c.CreateHooks = nil // no $schema links in the answers: a resource is the same wherever it is read
+	c.CreateHooks = nil // no $schema links in responses, so a resource looks the same everywhere
 	c.RejectUnknownQueryParameters = true
 	c.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"administrator": {Type: "mutualTLS", Description: "client certificate made by `csm-controller admin add NAME`"}}
 	return c
 }
 
-// TLSConfig is the TLS of the API port: 1.3, hybrid key exchange first. A client certificate is asked for, and looked at by
-// the handler, so that who has the wrong one gets an answer that says what to do instead of an alert. Browsers and tools
-// that have no hybrid key exchange yet are let in with a classical one; csm always uses a hybrid one.
+// TLSConfig returns the TLS 1.3 configuration of the API port. The handshake requests a client certificate, but the
+// handler verifies it. A client with a wrong certificate thus gets a helpful error instead of a TLS alert. Hybrid key
+// exchange is preferred and csm always uses it. Browsers and tools without it may use a classical one.
 func TLSConfig(own func() (*tls.Certificate, error)) *tls.Config {
 	c := identity.Base()
 	c.CurvePreferences = append(append([]tls.CurveID{}, identity.Hybrid...), tls.X25519, tls.CurveP384, tls.CurveP256)

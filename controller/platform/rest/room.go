@@ -10,41 +10,42 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// roomPerCore is how many requests are read at a time for each core.
+// roomPerCore is how many requests are processed at a time per core.
 const roomPerCore = 8
 
 const (
-	// freshFor is for how long the first to come is the next to be read.
+	// freshFor is how long a waiting request is served in first-in, first-out order.
 	freshFor = 5 * time.Second
-	// waitFor is the longest that one waits for a place. Some wait for half of it, so that a crowd is not sent away all at once.
+	// waitFor is the longest wait for a slot. Each request waits a random 50 to 100% of it, so that a burst is not
+	// rejected all at once.
 	waitFor = 28 * time.Second
 )
 
-// Who found no place may come again after crowdedFor and up to crowdedSpread more, drawn anew for each: those who came together do not do so
-// again, before who is on time.
+// A rejected client is told to retry after crowdedFor plus a random part of crowdedSpread. This keeps a burst from
+// returning all at once and delaying the clients that arrive on schedule.
 const (
 	crowdedFor    = 5 * time.Second
 	crowdedSpread = 55 * time.Second
 )
 
-// room lets few requests at a time be worked on: when thousands come at once and all are, what applies the log finds no processor. Who waits
-// for something else (a body, the log, the signer) leaves it, and goes before all who were not in yet when he comes back.
+// room is the admission queue. It limits concurrent requests, because thousands at once would starve the goroutine that
+// applies the log. A request releases its slot while it waits for its body, the log or the signer. When it returns, it
+// goes ahead of all new requests.
 //
-// Of those outside who came within freshFor the first is next, and only then one of the others, the newest: when there are more than can be
-// read, who was told to come at a certain time finds his turn then, not behind a crowd that waits since long, and nobody who has come in time is
-// buried under those who come after him.
+// New requests younger than freshFor are served first in, first out. Older ones follow, newest first. Under overload, a
+// client that retries at its assigned time is thus neither stuck behind an old backlog nor overtaken by later arrivals.
 type room struct {
 	mu   sync.Mutex
 	free int
-	// Those who wait, each in the order in which they came: who was in before, who has just come, and who came long ago.
+	// The queues, each in arrival order: returning requests, new requests, and requests older than freshFor.
 	inside, fresh, stale list.List // of *waiter
 }
 
 type waiter struct {
 	since time.Time
 	in    *list.List
-	place *list.Element // of in
-	turn  chan struct{} // closed when the place is given
+	place *list.Element // position in the list in
+	turn  chan struct{} // closed when the waiter gets a slot
 }
 
 func (w *waiter) stand(l *list.List) {
@@ -54,7 +55,7 @@ func (w *waiter) stand(l *list.List) {
 	w.in, w.place = l, l.PushBack(w)
 }
 
-// enter waits for a place. leave gives it to the next; more than once does nothing.
+// enter waits for a slot. again marks a returning request. leave releases the slot and may be called more than once.
 func (r *room) enter(ctx context.Context, again bool) (leave func(), err error) {
 	r.mu.Lock()
 	if r.free > 0 {
@@ -80,7 +81,7 @@ func (r *room) enter(ctx context.Context, again bool) (leave func(), err error) 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	select {
-	case <-w.turn: // just now, and nobody is there to take it
+	case <-w.turn: // the slot arrived just as we gave up, so pass it on
 		r.next()
 	default:
 		w.in.Remove(w.place)
@@ -95,7 +96,7 @@ func (r *room) leave() {
 	r.next()
 }
 
-// next gives a place away.
+// next gives a slot to the next waiter, or frees it. The caller must hold r.mu.
 func (r *room) next() {
 	for old := time.Now().Add(-freshFor); r.fresh.Len() > 0; {
 		w := r.fresh.Front().Value.(*waiter)

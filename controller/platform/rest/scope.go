@@ -7,8 +7,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// scopeExists refuses to read below a tenant or cluster that does not exist: an empty list would say that all is well to who mistyped a
-// name. Writes say so themselves, and the first one makes a tenant.
+// scopeExists refuses reads below a tenant or cluster that does not exist. An empty list would hide a mistyped name.
+// Writes do their own check, and the first write creates a tenant.
 func (s *API) scopeExists(r *http.Request) error {
 	if r.Method != http.MethodGet {
 		return nil
@@ -16,17 +16,17 @@ func (s *API) scopeExists(r *http.Request) error {
 	name := scopeOf(r.URL.Path)
 	tenant, cluster := resource.Segment(name, "tenants"), resource.Segment(name, "clusters")
 	clusters := []string{}
-	if cluster != "" && cluster != "-" && tenant != "-" && name != resource.Cluster(tenant, cluster) { // the cluster itself says so better
+	if cluster != "" && cluster != "-" && tenant != "-" && name != resource.Cluster(tenant, cluster) { // the cluster's own handler gives a better error
 		clusters = append(clusters, resource.Cluster(tenant, cluster))
 	}
-	terms, _ := ParseFilter(r.URL.Query().Get("filter")) // the operation tells what is wrong with it
+	terms, _ := ParseFilter(r.URL.Query().Get("filter")) // the handler reports a bad filter
 	for _, t := range terms {
 		if t.Field == "cluster" && t.Op == "=" && tenant != "-" {
 			clusters = append(clusters, FullName(tenant, "cluster", t.Value))
 		}
 	}
 	if name == resource.Tenant(tenant) {
-		tenant = "" // the tenant itself says so better
+		tenant = "" // the tenant's own handler gives a better error
 	}
 	if s.Exists == nil || tenant == "" && len(clusters) == 0 {
 		return nil
@@ -36,7 +36,7 @@ func (s *API) scopeExists(r *http.Request) error {
 	if !fault.Is(err, fault.NotFound) {
 		return err
 	}
-	// It may have been made a moment ago, through another controller.
+	// It may have just been created through another controller.
 	RequestOf(r.Context()).Leave()
 	if err := s.linearize(r.Context()); err != nil {
 		return err

@@ -14,20 +14,21 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-) // Event is one message of a watch.
+)
+
+// Event is one message of a watch.
 type Event struct {
 	Type     string `json:"type" enum:"ADDED,MODIFIED,DELETED,BOOKMARK,ERROR" doc:"BOOKMARK says that all up to revision was told"`
 	Revision uint64 `json:"revision" doc:"raft index; begin again after it"`
 	Object   any    `json:"object,omitempty" doc:"the resource as a read gives it now; only its name when it is gone"`
 }
 
-// Named is the object of an event whose resource is gone.
+// Named is the object of an event whose resource no longer exists.
 type Named struct {
 	Name string `json:"name"`
 }
 
-// Watchable lets a list be watched: its operation answers ?watch=true with events of the resources that belong to it.
-// collection is "" for a list of everything.
+// Watchable makes a list operation answer ?watch=true with a stream of events for the resources in its collection.
 func (s *API) Watchable(op huma.Operation) huma.Operation {
 	op.Middlewares = append(op.Middlewares, func(ctx huma.Context, next func(huma.Context)) {
 		r, w := humachi.Unwrap(ctx)
@@ -46,7 +47,7 @@ func (s *API) Watchable(op huma.Operation) huma.Operation {
 	return op
 }
 
-// member says whether a changed resource belongs to the collection whose path was asked for. "-" stands for any tenant or cluster.
+// member reports whether a changed resource belongs to the watched collection. "-" matches any tenant or cluster.
 func member(collection, name string) bool {
 	if collection == "events" || strings.HasSuffix(collection, "/events") {
 		return true
@@ -74,7 +75,7 @@ func prefixOf(collection string) string {
 	return collection + "/"
 }
 
-// maxChanges are read at once.
+// maxChanges is how many changes are read at once.
 const maxChanges = 512
 
 func (s *API) watch(w http.ResponseWriter, r *http.Request) error {
@@ -144,7 +145,8 @@ func (st *stream) begin() {
 	_ = st.flush.Flush()
 }
 
-// send tells all changes up to now, each part if the caller may still know it: a revoked administrator's watch ends here.
+// send streams all changes up to now. It rechecks the caller's permission for each batch, so revoking an administrator
+// ends their watch.
 func (st *stream) send(ctx context.Context) error {
 	limit, told := maxChanges, false
 	for {
@@ -161,7 +163,7 @@ func (st *stream) send(ctx context.Context) error {
 		}
 		whole := len(changes) < limit
 		if !whole {
-			// The last revision may go on beyond the limit: it is told with the next part.
+			// The last revision may continue past the limit, so send it with the next batch.
 			if changes = withoutLast(changes); len(changes) == 0 {
 				limit *= 2
 				continue
@@ -191,8 +193,8 @@ func (st *stream) send(ctx context.Context) error {
 	}
 }
 
-// allowed asks for the permission as it is after the changes that were read. What wakes this stream also makes the people
-// forget what they remember, in no order: so it is asked once all that had to be woken was.
+// allowed checks the permission as of the changes just read. A commit wakes this stream and invalidates the permission
+// cache in no fixed order, so allowed first waits until all watches have been woken.
 func (st *stream) allowed(ctx context.Context, upTo uint64, changes []state.Change) error {
 	if n := len(changes); n > 0 {
 		upTo = max(upTo, changes[n-1].Revision)
@@ -226,7 +228,7 @@ func (st *stream) change(ctx context.Context, c state.Change) error {
 	return st.event(e)
 }
 
-// Kind says how a resource of a collection is read, as its lists show it: watches need it.
+// Kind registers the function that reads one resource of a collection, in the form that lists show. Watches need it.
 func (s *API) Kind(collection string, read func(ctx context.Context, name string) (any, error)) {
 	s.kinds[collection] = read
 }
@@ -243,14 +245,14 @@ func (st *stream) event(e Event) error {
 	if err != nil {
 		return err
 	}
-	_ = st.flush.SetWriteDeadline(time.Now().Add(time.Minute)) // a reader that does not read holds no stream
+	_ = st.flush.SetWriteDeadline(time.Now().Add(time.Minute)) // drop a client that stops reading
 	if _, err := fmt.Fprintf(st.w, "id: %d\nevent: %s\ndata: %s\n\n", e.Revision, e.Type, b); err != nil {
 		return err
 	}
 	return st.flush.Flush()
 }
 
-// end tells why the stream ends; the client may be gone already.
+// end sends the error that ends the stream. The client may already be gone.
 func (st *stream) end(err error) {
 	_ = st.event(Event{Type: "ERROR", Revision: st.since, Object: problemOf(context.Background(), err)})
 }

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// After every pruneEvery commands, prune deletes the expired outcomes among the oldest pruneMost. pruneMost is the
+	// pruneEvery is the number of commands between prunes. Each checks the oldest pruneMost outcomes. pruneMost is the
 	// larger number, so pruning keeps up.
 	pruneEvery, pruneMost = 64, "128"
 	// keepChanges is how many raft indexes back Changes can list.

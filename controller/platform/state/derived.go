@@ -75,7 +75,7 @@ func (d Derived[T]) refresh(ctx context.Context, q Querier, values []T, children
 const (
 	// maxLists is how many lists are cached: enough for about a dozen rings that change at the same time.
 	maxLists = 128
-	// Written children are reread one by one, up to fewWritten plus half the list. Beyond that one query is cheaper.
+	// fewWritten plus half the list is how many written children are reread one by one. Beyond that one query is cheaper.
 	fewWritten = 8
 )
 

@@ -167,7 +167,7 @@ func encodeReply(m proto.Message) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(&any)
 }
 
-// DecodeOutcome turns what Apply answered into a Result, or into the fault it decided. kind names the command in errors.
+// DecodeOutcome converts an outcome of Apply into a Result or its fault. kind names the command in errors.
 func DecodeOutcome(o *clusterv1.Outcome, kind string) (Result, error) {
 	if o == nil {
 		return Result{}, fault.New(fault.Unknown, "no-outcome", "%s: the log gave no outcome", kind).Do("ask again with the same id")
