@@ -13,7 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// admission is the one service without a client certificate: a token, checked and burnt by Apply, and proof of the key.
+// admission is the only service that needs no client certificate. A caller presents a join token, which Apply checks
+// and consumes, and proves possession of its key.
 type admission struct {
 	clusterv1.UnimplementedAdmissionServiceServer
 	n *Node
@@ -34,7 +35,7 @@ func (s admission) Join(ctx context.Context, r *clusterv1.JoinRequest) (*cluster
 	if err != nil {
 		return nil, err
 	}
-	// Who was let in just now is told at once that he waits; only then do his calls wait with him.
+	// A new member learns at once that it is pending. Only its later calls wait for approval.
 	if known {
 		if m, err = s.awaitApproval(ctx, m); err != nil {
 			return nil, err
@@ -56,7 +57,7 @@ func (s admission) Join(ctx context.Context, r *clusterv1.JoinRequest) (*cluster
 	return out, nil
 }
 
-// check refuses what needs no look into the state: sizes, the request's own signature, the clock.
+// check validates what does not depend on the state: sizes, the CSR's signature and the caller's clock.
 func (s admission) check(r *clusterv1.JoinRequest) (key [32]byte, err error) {
 	if len(r.GetToken()) > 128 || len(r.GetCsr()) > 16<<10 || len(r.GetKekPublic()) > 4096 || len(r.GetAddress()) > 261 {
 		return key, fault.New(fault.Invalid, "too-large", "the join request is too large")
@@ -76,7 +77,7 @@ func (s admission) check(r *clusterv1.JoinRequest) (key [32]byte, err error) {
 	return sha256.Sum256(csr.RawSubjectPublicKeyInfo), nil
 }
 
-// admit burns the token, unless this key has done so before: then the member is known.
+// admit consumes the token. If this key has already used it, admit returns the existing member with known set.
 func (s admission) admit(ctx context.Context, r *clusterv1.JoinRequest, hash, key [32]byte) (m Member, known bool, err error) {
 	found := false
 	err = s.n.store.View(ctx, func(ctx context.Context, q state.Querier) error {
@@ -96,12 +97,13 @@ func (s admission) admit(ctx context.Context, r *clusterv1.JoinRequest, hash, ke
 	return members.FromProto(reply.Member), false, nil
 }
 
-// awaitApproval waits a while for an administrator and returns the member as it then is.
+// awaitApproval waits a limited time for an administrator's approval and returns the member, which may still be
+// pending.
 func (s admission) awaitApproval(ctx context.Context, m Member) (Member, error) {
 	w := s.n.store.Watch(resource.Controller(m.Name))
 	defer w.Close()
 	patience := s.n.cfg.tuning.joinWait
-	if end, ok := ctx.Deadline(); ok { // "not yet" arrives before the caller gives up
+	if end, ok := ctx.Deadline(); ok { // reply "pending" before the caller times out
 		patience = min(patience, time.Until(end)*3/4)
 	}
 	enough := time.NewTimer(patience)
@@ -118,7 +120,7 @@ func (s admission) awaitApproval(ctx context.Context, m Member) (Member, error) 
 				Do("wipe the data folder, and join with a new token and another name; or remove the other first: `csm system remove %s`", m.Name)
 		case err == nil && now.Trusted():
 			return now, nil
-		case err != nil && !fault.Is(err, fault.NotFound): // not found: the entry is not applied here yet, or it was removed
+		case err != nil && !fault.Is(err, fault.NotFound): // not found: not applied here yet, or removed
 			return m, err
 		}
 		select {

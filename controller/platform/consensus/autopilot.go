@@ -16,7 +16,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/placement"
 )
 
-// newAutopilot gives votes and takes them away; it runs on the leader only. It removes no controller, however long that is away.
+// newAutopilot creates the autopilot, which promotes and demotes voters and runs only on the leader. It never removes a
+// controller, however long that is unreachable.
 func (n *Node) newAutopilot() *autopilot.Autopilot {
 	return autopilot.New(n.raft, pilot{n}, autopilot.WithPromoter(promoter{n}), autopilot.WithLogger(hclogger(n.cfg.Logger, "raft")),
 		autopilot.WithUpdateInterval(time.Second), autopilot.WithReconcileInterval(time.Second))
@@ -27,7 +28,7 @@ func (n *Node) lastTerm() uint64 {
 	return t
 }
 
-// pilot is what autopilot asks us.
+// pilot implements autopilot.ApplicationIntegration.
 type pilot struct{ n *Node }
 
 func (p pilot) AutopilotConfig() *autopilot.Config {
@@ -40,7 +41,7 @@ func (pilot) NotifyState(*autopilot.State) {}
 // RemoveFailedServer is never called while CleanupDeadServers is off.
 func (pilot) RemoveFailedServer(*autopilot.Server) {}
 
-// KnownServers is the members table, never gossip: autopilot takes who is missing here for gone.
+// KnownServers returns the members table. It must not use gossip: autopilot treats a missing server as removed.
 func (p pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
 	out := map[raft.ServerID]*autopilot.Server{}
 	for _, m := range p.n.dir.trusted() {
@@ -97,7 +98,7 @@ func (promoter) GetNodeTypes(_ *autopilot.Config, s *autopilot.State) map[raft.S
 	return out
 }
 
-// FilterFailedServerRemovals lets nobody be removed: removal is an administrator's command.
+// FilterFailedServerRemovals blocks all removals. Only an administrator removes a controller.
 func (promoter) FilterFailedServerRemovals(*autopilot.Config, *autopilot.State, *autopilot.FailedServers) *autopilot.FailedServers {
 	return &autopilot.FailedServers{}
 }
@@ -143,7 +144,7 @@ func (n *Node) candidate(m Member, votes, stable bool) placement.Controller {
 	return c
 }
 
-// reads says whether a member never votes, as it said last.
+// reads reports whether a member last declared itself a reader, which never votes.
 func (n *Node) reads(m Member) bool {
 	if m.ID == n.cfg.NodeID {
 		return n.cfg.Reader
@@ -151,12 +152,12 @@ func (n *Node) reads(m Member) bool {
 	return n.contacts.get(m.ID).answer.GetDuties().GetReader()
 }
 
-// mayVote is the part of the decision that needs no question to anybody.
+// mayVote checks the conditions for voting that need no network call.
 func mayVote(m Member, caughtUp bool, offset time.Duration) bool {
 	return m.State == members.Unsealed && m.Voter && caughtUp && offset.Abs() <= MaxClockOffset
 }
 
-// matched remembers whose checksum was compared with ours a while ago, and whether it was equal.
+// matched caches, for each member, whether its state checksum matched ours.
 type matched struct {
 	mu      sync.Mutex
 	found   map[string]comparison
@@ -168,7 +169,7 @@ type comparison struct {
 	equal bool
 }
 
-// comparedFor is how long a comparison counts: a stand-by may get its vote months after it joined.
+// comparedFor is how long a comparison stays valid. It must expire: a standby may be promoted months after joining.
 const comparedFor = 10 * time.Minute
 
 func (e *matched) last(id string) (c comparison, counts bool) {
@@ -201,7 +202,7 @@ func (e *matched) begin(id string) bool {
 	return true
 }
 
-// end takes the result; nil when there is none.
+// end records the result of a comparison. equal is nil if the comparison failed.
 func (e *matched) end(id string, equal *bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -211,7 +212,7 @@ func (e *matched) end(id string, equal *bool) {
 	}
 }
 
-// compare takes one checksum of us and of a candidate, beside autopilot's rounds.
+// compare compares a candidate's state checksum with ours. It runs in the background, so autopilot is not blocked.
 func (n *Node) compare(m Member) {
 	if !n.matched.begin(m.ID) {
 		return

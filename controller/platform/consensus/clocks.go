@@ -8,31 +8,31 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// maxLeap is how far the wall clock may leap between two comparisons with the other controllers (a second apart) before the
-// next write waits for a new one. Smaller steps are what time daemons do.
+// maxLeap is how far the wall clock may jump between two comparisons with the other controllers, which are a second
+// apart. After a larger jump, writes wait for the next comparison. Time daemons routinely make smaller steps.
 const maxLeap = time.Minute
 
-// reading is a look at the wall clock beside the monotonic one, which nobody sets.
+// reading pairs the wall clock with the monotonic clock, which cannot be set.
 type reading struct{ wall, mono time.Time }
 
 func (n *Node) readClock() reading { return reading{n.cfg.Clock.Now().Round(0), time.Now()} }
 
-// leapt is how far the wall clock was set between two readings; forward is positive. Pure.
+// leapt returns how far the wall clock jumped between two readings. Forward is positive.
 func (r reading) leapt(now reading) time.Duration {
 	return now.wall.Sub(r.wall) - now.mono.Sub(r.mono)
 }
 
-// judgement says whether this controller may date writes, as of a reading of its clock.
+// judgement records whether this controller may timestamp writes, as of one clock reading.
 type judgement struct {
 	at reading
-	// unknown: no other clock was seen since the start. wrong: more clocks differ than agree.
+	// unknown means that no other clock was seen since startup. wrong is set if at least half of the clocks disagree.
 	unknown bool
 	wrong   *fault.Error
 }
 
-// judge compares what was measured (offsets of the others against the clock as it is now) and gives the next judgement.
-// Alone, there is nobody to compare with and a controller has to believe its clock. Where there are others and none
-// answers, what was judged holds from when it was: a leap since then is still noticed. Pure.
+// judge returns the next judgement, given the other controllers' offsets from our current clock. A controller that is
+// alone must trust its clock. If others exist but none answers, the old judgement stays with its old reading, so a
+// later jump is still detected.
 func judge(name string, old *judgement, now reading, offsets []time.Duration, alone bool) judgement {
 	switch differ := skewed(offsets); {
 	case differ > 0:
@@ -46,7 +46,7 @@ func judge(name string, old *judgement, now reading, offsets []time.Duration, al
 	return *old
 }
 
-// mayDate says why a write must not be dated at a reading of the clock; nil when it may. Pure.
+// mayDate returns why a write must not be timestamped at this clock reading, or nil if it may be.
 func (j judgement) mayDate(now reading) *fault.Error {
 	if j.wrong != nil {
 		return j.wrong
@@ -61,10 +61,10 @@ func (j judgement) mayDate(now reading) *fault.Error {
 	return nil
 }
 
-// mayDate says why this controller must not date a write now; nil when it may.
+// mayDate returns why this controller must not timestamp a write now, or nil if it may.
 func (n *Node) mayDate() *fault.Error { return n.judged.Load().mayDate(n.readClock()) }
 
-// clockDoubt says that the clock differs from most others', or was set a moment ago; nil when neither is known.
+// clockDoubt returns a fault if our clock is known to disagree with the others or has just jumped.
 func (n *Node) clockDoubt() *fault.Error {
 	if j := n.judged.Load(); !j.unknown {
 		return j.mayDate(n.readClock())
@@ -72,10 +72,10 @@ func (n *Node) clockDoubt() *fault.Error {
 	return nil
 }
 
-// clockWrong says that the clock differs from most others'; nil when it does not, or is not known to.
+// clockWrong returns a fault if our clock is known to disagree with the others.
 func (n *Node) clockWrong() *fault.Error { return n.judged.Load().wrong }
 
-// judgeClocks applies the rule to what was measured. An offset that was measured before a leap of our clock is corrected by it.
+// judgeClocks updates the judgement from the measured offsets, corrected for any jump of our clock since.
 func (n *Node) judgeClocks() {
 	now := n.readClock()
 	var offsets []time.Duration
@@ -101,7 +101,7 @@ func (n *Node) judgeClocks() {
 	}
 }
 
-// alone says that no other controller votes.
+// alone reports whether no other controller is a voter.
 func (n *Node) alone() bool {
 	conf := n.raft.GetConfiguration()
 	if conf.Error() != nil {
@@ -115,9 +115,9 @@ func (n *Node) alone() bool {
 	return true
 }
 
-// skewed is the rule: a leader may date writes while more measured clocks (its own among them) agree with it than differ.
-// One of three that is wrong never leads; of two nobody can tell which is wrong, so neither writes. It returns how many
-// differ when the leader must not write, else 0. Offsets are those of the other members.
+// skewed returns how many clocks disagree with ours if that forbids writes, and otherwise 0. offsets are those of the
+// other members. A leader may timestamp writes while more clocks agree with it, its own included, than disagree. So one
+// wrong clock of three never leads. With two controllers the wrong clock cannot be identified, and neither writes.
 func skewed(offsets []time.Duration) int {
 	agree, differ := 1, 0
 	for _, o := range offsets {
@@ -133,7 +133,7 @@ func skewed(offsets []time.Duration) int {
 	return differ
 }
 
-// leaderNow is the leader's clock as far as it is known: the deadline of a command is judged by it.
+// leaderNow estimates the leader's clock, which command deadlines are checked against.
 func (n *Node) leaderNow() time.Time {
 	now := n.readClock()
 	if id := n.leaderID(); id != n.cfg.NodeID && n.contacts.fresh(id) {

@@ -25,12 +25,12 @@ const (
 	WAN Profile = "wan"
 )
 
-// Identity is what this package needs to know of certificates; the callbacks are asked at each handshake, so renewal and
-// rotation need no restart.
+// Identity supplies this controller's certificates. The callbacks run at each handshake, so renewal and rotation need
+// no restart.
 type Identity struct {
-	// Certificate is the controller's own certificate, leaf first. Until the system CA exists it may answer with an error.
+	// Certificate returns the controller's chain, leaf first. It may fail until the system CA exists.
 	Certificate func() (*tls.Certificate, error)
-	// Roots is the system bundle, old and new during a rotation.
+	// Roots returns the system bundle. During a rotation it holds both the old and the new roots.
 	Roots func() []*x509.Certificate
 	// TrustDomain is "<system id>.csm".
 	TrustDomain string
@@ -38,9 +38,9 @@ type Identity struct {
 	Key [32]byte
 }
 
-// Config of one controller's part in the quorum. Zero values of the fields marked optional are good defaults.
+// Config configures a Node. The zero values of optional fields are good defaults.
 type Config struct {
-	// DataDir holds raft/ and snapshots/ (here) and state/ (controller/platform/state).
+	// DataDir holds raft/ and snapshots/, which this package owns, and state/ (controller/platform/state).
 	DataDir string
 	// ClusterID names the system, NodeID this installation (random, new after each wipe), Name the controller.
 	ClusterID, NodeID, Name string
@@ -50,7 +50,7 @@ type Config struct {
 	Advertise string
 	// Peers are cluster addresses at which a controller that moved looks for the others. Optional.
 	Peers []string
-	// Listener takes the connections of the cluster port; Open owns it from then on.
+	// Listener accepts connections on the cluster port. Open takes ownership of it.
 	Listener net.Listener
 
 	Identity Identity
@@ -58,7 +58,7 @@ type Config struct {
 	SignMember func(ctx context.Context, name string, csr []byte) (chain, bundle [][]byte, err error)
 	// Services adds gRPC services to the cluster port, for members only. Optional.
 	Services func(grpc.ServiceRegistrar)
-	// Fatal ends the process: the disk hangs, or the log cannot be trusted any more. It may not return.
+	// Fatal ends the process when the disk hangs or the log can no longer be trusted. It need not return.
 	Fatal func(error)
 
 	// KEKPublic is the public half of this controller's key-encryption key; recorded by BootstrapSingle. Optional.
@@ -67,20 +67,20 @@ type Config struct {
 	Version      string
 	FeatureLevel uint32
 
-	// Agents is the host:port at which agents reach this controller; the others tell theirs. Optional.
+	// Agents is the host:port at which agents reach this controller. Other members pass it to their agents. Optional.
 	Agents string
-	// Able says whether this controller takes agents, and whether it can use the key of an issuing CA. It must not wait. Optional.
+	// Able reports whether this controller accepts agents and can use an issuing CA's key. It must not block. Optional.
 	Able func() (takesAgents, issues bool)
-	// Reader: this controller never votes.
+	// Reader means that this controller never votes.
 	Reader bool
 
-	// Profile of timers; LAN when empty.
+	// Profile selects the raft timers. The default is LAN.
 	Profile Profile
 	// Clock is the wall clock; stamps and offsets come from it. Optional.
 	Clock  clockwork.Clock
 	Logger *slog.Logger
 
-	// Drill lets things fail here while a drill runs; see drill.go. Optional.
+	// Drill injects faults while a drill runs; see drill.go. Optional.
 	Drill Drill
 
 	// MinDiskFree is the share of free disk below which leadership is handed over and writes are refused. 0.05 when zero.
@@ -91,7 +91,7 @@ type Config struct {
 	tuning tuning
 }
 
-// tuning is what tests change: sizes small enough to be reached in seconds, and faults.
+// tuning holds what tests override: thresholds that they can reach in seconds, and hooks that inject faults.
 type tuning struct {
 	trailingLogs, snapshotThreshold uint64
 	snapshotInterval                time.Duration
@@ -100,18 +100,18 @@ type tuning struct {
 	diskFree                        func(dir string) (float64, error)
 	freeBytes                       func(dir string) (uint64, error)
 	joinWait                        time.Duration
-	// lostAfter is how long a voter may be away before a stand-by takes its place: a restart or a reboot is shorter.
+	// lostAfter is how long a voter may be unreachable before a standby replaces it. It is longer than a reboot.
 	lostAfter time.Duration
 }
 
 // Bounds of the write path; README.md says why.
 const (
-	// MaxCommand is the longest command, MaxInFlight the bytes of proposals being answered at one controller.
+	// MaxCommand is the largest command. MaxInFlight limits the pending proposals at one controller. Both are in bytes.
 	MaxCommand  = 128 << 10
 	MaxInFlight = 8 << 20
-	// DefaultTimeout of a proposal.
+	// DefaultTimeout is the default timeout of a proposal.
 	DefaultTimeout = 5 * time.Second
-	// MaxClockOffset between a member and the majority.
+	// MaxClockOffset is how far a member's clock may differ from the majority's.
 	MaxClockOffset = 10 * time.Minute
 )
 
@@ -190,7 +190,7 @@ func (t *tuning) fill() {
 	}
 }
 
-// raftConfig gives the settings that README.md argues for.
+// raftConfig returns the raft settings. README.md explains them.
 func (c *Config) raftConfig(notify chan<- bool) *raft.Config {
 	r := raft.DefaultConfig()
 	r.LocalID = raft.ServerID(c.NodeID)

@@ -17,14 +17,14 @@ import (
 
 // directory is the members table in memory, and the guard of the cluster port.
 //
-// While the table is known to be current (a leader confirmed it in the last seconds) only keys that stand in it are let
-// in. A controller that was away, or is new, cannot know who was admitted meanwhile: it lets in any controller whose
-// certificate the system CA signed, whose certificate has not expired, and whose key is not known as removed. Raft
-// itself asks for no more: votes and entries of such a peer count only within raft's own configuration.
+// While the table is known to be current (a leader confirmed it in the last few seconds), only keys in the table may
+// connect. A controller that is new or was offline cannot know which members joined meanwhile. It accepts any
+// controller with an unexpired certificate from the system CA, unless the key is known to be removed. That is safe for
+// raft, which counts a peer's votes and entries only within its own configuration.
 type directory struct {
 	identity Identity
 	now      func() time.Time
-	// current says whether a leader confirmed our table just now.
+	// current reports whether a leader has recently confirmed our table.
 	current func() bool
 
 	mu sync.RWMutex
@@ -36,7 +36,7 @@ type directory struct {
 	removed    map[[32]byte]bool
 }
 
-// reload reads the table; it reports whether anything changed.
+// reload rereads the members table.
 func (d *directory) reload(ctx context.Context, store *state.Store) error {
 	var list []Member
 	var removed map[[32]byte]bool
@@ -98,7 +98,7 @@ func addressOf(list []Member, id string) string {
 	return ""
 }
 
-// all is every member by name, pending ones too.
+// all returns every member, including pending ones, sorted by name.
 func (d *directory) all() []Member {
 	d.mu.RLock()
 	defer d.mu.RUnlock()

@@ -4,7 +4,7 @@ package consensus
 
 import "golang.org/x/sys/unix"
 
-// diskFree is the share of the file system of dir that this process may still fill.
+// diskFree returns the fraction of dir's file system that this process may still fill.
 func diskFree(dir string) (float64, error) {
 	var s unix.Statfs_t
 	if err := unix.Statfs(dir, &s); err != nil {

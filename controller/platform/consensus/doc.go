@@ -1,11 +1,11 @@
-// Package consensus is the quorum of controllers: raft and its log, the one TLS port between controllers, who belongs, who
-// leads, how a write reaches the leader and how a read knows that it is current.
+// Package consensus runs the quorum of controllers: raft and its log, the TLS port between controllers, membership,
+// leadership, write forwarding and linearizable reads.
 //
-// It owns the data folder's raft/ and snapshots/, the members table and the join tokens. It knows nothing of PKI or of the
-// commands it carries. It refuses to start on a log that lost or changed entries which had been acknowledged, to speak to a
-// controller whose key is not in the members table, and to let a leader stamp writes with a clock that the majority
-// does not share.
+// It owns raft/ and snapshots/ in the data folder, the members table and the join tokens. It knows nothing about PKI or
+// the commands that it carries. It refuses to start on a log that lost or changed acknowledged entries. It refuses
+// controllers whose keys are not in the members table. It stops a leader from timestamping writes with a clock that
+// disagrees with the majority.
 //
-// Order of a start: Prepare (the rules of package startup, before the state is opened), state.Open, Open. The very first
-// controller uses BootstrapSingle in place of Open; others call Join first.
+// To start a controller, call Prepare, state.Open and Open, in that order. The first controller calls BootstrapSingle
+// instead of Open. Later controllers call Join first.
 package consensus

@@ -9,12 +9,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Drill is what may fail here on purpose. The one implementation is controller/ops/drill/simulate, whose faults begin only by a run of a drill
-// that stands in the replicated state, and end by themselves. A wrong clock comes by Config.Clock.
+// Drill injects faults. Its only implementation is controller/ops/drill/simulate, whose faults start only from a drill
+// run in the replicated state and end automatically. Clock faults are injected through Config.Clock.
 type Drill interface {
-	// Line stands between a connection and its reader; known is told which controller is at the other end.
+	// Line wraps a connection. The caller passes the peer controller's name to known after the handshake.
 	Line(c net.Conn) (line net.Conn, known func(controller string))
-	// DiskFull says that the data folder is to be taken for full.
+	// DiskFull reports whether the data folder should be treated as full.
 	DiskFull() bool
 }
 
@@ -23,7 +23,7 @@ type noDrill struct{}
 func (noDrill) Line(c net.Conn) (net.Conn, func(string)) { return c, func(string) {} }
 func (noDrill) DiskFull() bool                           { return false }
 
-// Aside is a connection to a member that no drill disturbs. The caller closes it.
+// Aside opens a connection to a member that drills do not affect. The caller must close it.
 func (n *Node) Aside(name string) (*grpc.ClientConn, error) {
 	m, ok := n.dir.find(func(m Member) bool { return m.Name == name && m.Trusted() })
 	if !ok {

@@ -9,10 +9,10 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// Door is where agents reach a controller.
+// Door is the endpoint at which agents reach a controller.
 type Door struct {
 	Name, Region, Address string
-	// Ready says that the controller takes agents, as it said a moment ago.
+	// Ready means that the controller recently reported that it accepts agents.
 	Ready bool
 }
 
@@ -22,13 +22,13 @@ type RegionStatus struct {
 	Since time.Time
 }
 
-// regions remembers since when each region can do what it can.
+// regions records since when each region has had its current ability.
 type regions struct {
 	mu      sync.Mutex
 	records map[string]region.Record
 }
 
-// duties is what this controller says of its part in the system.
+// duties returns what this controller reports about its role in ping responses.
 func (n *Node) duties() *clusterv1.Duties {
 	d := &clusterv1.Duties{AgentsAddress: n.cfg.Agents, Reader: n.cfg.Reader, LeaderRttUs: -1}
 	if n.cfg.Able != nil {
@@ -48,7 +48,7 @@ func (n *Node) duties() *clusterv1.Duties {
 	return d
 }
 
-// answerOf is what a member said last; nil when it does not answer.
+// answerOf returns a member's latest ping response, or nil if the member is unreachable.
 func (n *Node) answerOf(m Member) *clusterv1.PingResponse {
 	if m.ID == n.cfg.NodeID {
 		return n.self()
@@ -59,13 +59,13 @@ func (n *Node) answerOf(m Member) *clusterv1.PingResponse {
 	return n.contacts.get(m.ID).answer
 }
 
-// Doors are the controllers as agents should know them.
+// Doors returns the controller endpoints to give to agents.
 func (n *Node) Doors() (out []Door) {
 	_, port, _ := net.SplitHostPort(n.cfg.Agents)
 	for _, m := range n.dir.trusted() {
 		d := Door{Name: m.Name, Region: m.Region}
 		answer := n.answerOf(m)
-		if told := n.contacts.get(m.ID).answer.GetDuties().GetAgentsAddress(); told != "" { // the last one said, although it may be away
+		if told := n.contacts.get(m.ID).answer.GetDuties().GetAgentsAddress(); told != "" { // last reported, even if now unreachable
 			d.Address = told
 		} else if host, _, err := net.SplitHostPort(m.Address); err == nil {
 			d.Address = net.JoinHostPort(host, port)
@@ -74,7 +74,7 @@ func (n *Node) Doors() (out []Door) {
 			d.Address = n.cfg.Agents
 		}
 		if answer != nil {
-			// A program of an earlier release does not tell: it takes agents while it hears a leader.
+			// Earlier releases report no duties. They accept agents while in contact with a leader.
 			d.Ready = answer.GetDuties().GetTakesAgents() || answer.GetDuties() == nil && hearsLeader(answer)
 		}
 		out = append(out, d)
@@ -88,14 +88,14 @@ func (n *Node) RegionOf(name string) string {
 	return m.Region
 }
 
-// leaderHeard is how long ago a follower may have heard its leader to count as one that takes writes.
+// leaderHeard is how recent a follower's contact with the leader must be for the follower to count as accepting writes.
 const leaderHeard = 4 * time.Second
 
 func hearsLeader(a *clusterv1.PingResponse) bool {
 	return a.GetLeader() != "" && a.GetLastContactMs() >= 0 && a.GetLastContactMs() <= leaderHeard.Milliseconds()
 }
 
-// judgeRegions looks what each region can do, and learns from the others since when.
+// judgeRegions updates each region's ability, and learns from the other members when that ability began.
 func (n *Node) judgeRegions() []region.Region {
 	var all []region.Controller
 	var told []*clusterv1.RegionView
@@ -104,7 +104,7 @@ func (n *Node) judgeRegions() []region.Region {
 		if a := n.answerOf(m); a != nil {
 			d := a.GetDuties()
 			c.Answers, c.Writes = true, hearsLeader(a)
-			c.Issues = d.GetIssues() || d == nil // an earlier release does not tell
+			c.Issues = d.GetIssues() || d == nil // earlier releases report no duties
 			if d != nil && d.LeaderRttUs >= 0 {
 				c.LeaderRTT = time.Duration(d.LeaderRttUs) * time.Microsecond
 			}
@@ -131,7 +131,7 @@ func (n *Node) judgeRegions() []region.Region {
 	return judged
 }
 
-// Regions is what each region can do, by what the members answered a moment ago.
+// Regions returns each region's ability, based on the members' latest ping responses.
 func (n *Node) Regions() (out []RegionStatus) {
 	judged := n.judgeRegions()
 	n.regions.mu.Lock()

@@ -27,7 +27,7 @@ type clients struct {
 	closed bool
 }
 
-// mayHurry lets a back-off be cut short ten times a second, however many wait for the connection.
+// mayHurry limits back-off resets to ten per second and address, however many callers wait for the connection.
 func (c *clients) mayHurry(addr string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -62,7 +62,7 @@ func (c *clients) get(addr string) (*grpc.ClientConn, error) {
 	return cc, nil
 }
 
-// keep closes connections to addresses where no member is any more.
+// keep closes connections to addresses that no member in list uses.
 func (c *clients) keep(list []Member) {
 	if len(list) == 0 {
 		return
@@ -108,7 +108,8 @@ func (n *Node) leaderAddress() string {
 	return string(addr)
 }
 
-// leaderClient is a connection to the leader that stands, or a fault at once: what was not sent was not applied.
+// leaderClient returns a ready connection to the leader, or fails fast. After a failure nothing was sent, so the write
+// is known not to be applied.
 func (n *Node) leaderClient(ctx context.Context) (*grpc.ClientConn, error) {
 	addr := n.leaderAddress()
 	if addr == "" {
@@ -121,8 +122,8 @@ func (n *Node) leaderClient(ctx context.Context) (*grpc.ClientConn, error) {
 	return cc, nil
 }
 
-// connected is the connection to an address, standing, within patience: gRPC's own back-off may just be waiting although
-// the other side is there again.
+// connected returns a ready connection to addr, waiting at most patience. It resets gRPC's back-off, which may still be
+// running although the peer is back.
 func (n *Node) connected(ctx context.Context, addr string, patience time.Duration) (*grpc.ClientConn, error) {
 	cc, err := n.clients.get(addr)
 	if err != nil {
@@ -186,7 +187,7 @@ type service struct {
 	n *Node
 }
 
-// decide is the leader's side of one forwarded write; it hops once.
+// decide handles one forwarded write on the leader. A write is never forwarded a second time.
 func (s service) decide(ctx context.Context, r *clusterv1.ForwardRequest) *clusterv1.ForwardResponse {
 	var e clusterv1.Envelope
 	var a attempt
@@ -220,7 +221,7 @@ func (s service) TransferLeadership(ctx context.Context, r *clusterv1.TransferLe
 
 const joinMethod = "/csm.cluster.v1.AdmissionService/Join"
 
-// startServices serves gRPC on the cluster port: members everything, guests Join.
+// startServices serves gRPC on the cluster port. Members may call everything, and other clients only Join.
 func (n *Node) startServices() {
 	guard := func(ctx context.Context, method string) error {
 		if method == joinMethod {
@@ -250,7 +251,7 @@ func (n *Node) startServices() {
 	go n.grpc.Serve(n.trans.Listener(transport.Aside))
 }
 
-// admits says whether the caller is a member now. A stream that lives on asks again for each thing it is asked.
+// admits returns an error unless the caller is currently a member. Forward calls it again for each request.
 func (n *Node) admits(ctx context.Context, method string) error {
 	p := transport.PeerFrom(ctx)
 	if p == nil {

@@ -10,7 +10,7 @@ import (
 const (
 	// gatherMost is the longest that a write waits for others.
 	gatherMost = 20 * time.Millisecond
-	// crowdFor is how long a number of writes at once is expected again.
+	// crowdFor is the window over which the peak number of concurrent writes is measured.
 	crowdFor = 100 * time.Millisecond
 )
 
@@ -21,16 +21,17 @@ type write struct {
 	done     func(response any, err error)
 }
 
-// gather hands writes to raft in batches. To sync, send and commit a batch costs the controllers about as much as two certificates,
-// whatever its size. A batch is full with half of the writers that were lately there at once: the other half prepares the next one meanwhile.
-// One writer alone never waits.
+// gather passes writes to raft in batches. Syncing, sending and committing a batch costs about as much as two
+// certificates, regardless of its size. A batch is full at half of the recent peak of concurrent writers, so the other
+// half can prepare the next batch meanwhile. A single writer never waits.
 type gather struct {
 	apply func(data []byte, timeout time.Duration) raft.ApplyFuture
 
 	mu    sync.Mutex
 	batch []write
 	late  *time.Timer
-	// open writes have no outcome yet. crowd is the most of them in the span that began at since, and before in the span before it.
+	// open counts writes without an outcome. crowd is its peak in the window that began at since, and before is its
+	// peak in the previous window.
 	open, crowd, before int
 	since               time.Time
 }
@@ -58,7 +59,7 @@ func (g *gather) add(w write) {
 	}
 }
 
-// release ends a batch, under mu.
+// release sends the current batch. The caller must hold g.mu.
 func (g *gather) release() {
 	if g.late != nil {
 		g.late.Stop()

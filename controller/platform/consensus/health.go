@@ -6,23 +6,23 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Health is what this controller knows of itself without asking anybody: a probe each second costs nothing.
+// Health is this controller's local view of itself. It needs no network call, so probes can poll it every second.
 type Health struct {
-	// Leader it knows; empty without one.
+	// Leader is the known leader's name, or empty if there is none.
 	Leader string
-	// Age of the state; AgeUnknown before the first tick of a leader.
+	// Age is the age of the state, or AgeUnknown before the first tick from a leader.
 	Age time.Duration
-	// Applied here, and how many entries the leader was ahead when it last answered (0 when unknown).
+	// Applied is the local applied index. Lag is how far ahead the leader was at its last response, or 0 if unknown.
 	Applied, Lag uint64
 	// DiskFree is the free share of the disk under the data folder, 0 to 1.
 	DiskFree float64
-	// ClockAhead says how far the clock of the state is ahead of this machine's: an earlier leader dated writes in the future.
+	// ClockAhead is how far the state clock is ahead of the local clock, as when an earlier leader's clock was fast.
 	ClockAhead time.Duration
 	// DiskLow, ClockWrong and ShutOut say what is wrong and what to do; nil when nothing is.
 	DiskLow, ClockWrong, ShutOut *fault.Error
-	// Moved says that the members table has another address than this controller advertises; nil when they agree.
+	// Moved is set if the members table has a different address than this controller advertises.
 	Moved *fault.Error
-	// LeaderChanges counts the leaders that were heard of since the start.
+	// LeaderChanges counts the leaders observed since startup.
 	LeaderChanges uint64
 }
 

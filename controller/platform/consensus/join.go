@@ -22,7 +22,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// JoinOptions are what a new controller says of itself.
+// JoinOptions describes a new controller and how it joins.
 type JoinOptions struct {
 	// Addresses of controllers (host:9642), tried in turn.
 	Addresses []string
@@ -38,9 +38,9 @@ type JoinOptions struct {
 	Version   string
 	// Clock is the wall clock; optional.
 	Clock clockwork.Clock
-	// Waiting is called whenever the answer is "not approved yet", with the fingerprint to compare. Optional.
+	// Waiting is called with the fingerprint to verify whenever approval is still pending. Optional.
 	Waiting func(fingerprint string)
-	// Trouble is called with each error after which the next address is tried. Optional.
+	// Trouble is called with each retryable error, before the next address is tried. Optional.
 	Trouble func(address string, err error)
 }
 
@@ -52,8 +52,8 @@ type Admission struct {
 	Members       []Member
 }
 
-// Join asks for admission until an administrator has approved it or ctx ends. A refusal is final; the same options may be
-// given again after a crash and get the same answer.
+// Join requests admission and waits until an administrator approves it or ctx ends. A refusal is final. After a crash,
+// calling Join with the same options gives the same result.
 func Join(ctx context.Context, o JoinOptions) (*Admission, error) {
 	pin, err := identity.ParsePin(o.Pin)
 	if err != nil {
@@ -100,7 +100,7 @@ func Join(ctx context.Context, o JoinOptions) (*Admission, error) {
 		}
 		select {
 		case <-ctx.Done():
-			if pending { // the other side may have heard the deadline's tick first
+			if pending { // the server may have hit the deadline first
 				return nil, o.notApproved()
 			}
 			return nil, last
@@ -115,7 +115,7 @@ func (o JoinOptions) notApproved() error {
 }
 
 func (o JoinOptions) ask(ctx context.Context, addr string, pin []byte) (*clusterv1.JoinResponse, error) {
-	var refused atomic.Pointer[fault.Error]                                                                     // why this side does not trust the other, which gRPC would tell in its own words
+	var refused atomic.Pointer[fault.Error]                                                                     // our TLS verification error, which gRPC would reword
 	cc, err := grpc.NewClient("passthrough:///"+addr, grpc.WithTransportCredentials(insecure.NewCredentials()), // the dialer below does TLS
 		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
 			c, err := dialPinned(ctx, addr, pin, o.Clock.Now)
@@ -139,7 +139,7 @@ func (o JoinOptions) ask(ctx context.Context, addr string, pin []byte) (*cluster
 	return r, fault.FromGRPC(err)
 }
 
-// dialPinned takes only a controller whose chain ends at the pinned system CA.
+// dialPinned connects to a controller and requires its chain to end at the pinned system CA.
 func dialPinned(ctx context.Context, addr string, pin []byte, now func() time.Time) (net.Conn, error) {
 	var d net.Dialer
 	raw, err := d.DialContext(ctx, "tcp", addr)
@@ -155,7 +155,7 @@ func dialPinned(ctx context.Context, addr string, pin []byte, now func() time.Ti
 			return err
 		}
 		v := identity.Verifier{Roots: func() []*x509.Certificate { return []*x509.Certificate{root} }, Kinds: []identity.Kind{identity.Controller}, Now: now,
-			// A wrong clock here must reach the server, which names it; the pin does not age.
+			// Ignore expiry: if our clock is wrong, the server should get to report that. The pin never expires.
 			IgnoreExpiry: func(*x509.Certificate) bool { return true }}
 		return v.VerifyConnection(cs)
 	}

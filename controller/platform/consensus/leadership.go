@@ -14,18 +14,18 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// leadership tells who waits that something about the leader changed.
+// leadership notifies waiters of leadership changes.
 type leadership struct {
 	ctx    context.Context
 	notify chan bool
 	// ready is the term whose TermStart this controller applied as its leader.
 	ready atomic.Uint64
-	// changes counts the leaders that were heard of.
+	// changes counts the leaders observed.
 	changes atomic.Uint64
 
 	mu      sync.Mutex
 	changed chan struct{}
-	// reign ends by end when raft names another leader, or none.
+	// reign is cancelled through end when raft reports a new leader or none.
 	reign   context.Context
 	end     context.CancelFunc
 	leading bool
@@ -70,8 +70,8 @@ func (l *leadership) succeed() {
 	l.reign, l.end = context.WithCancel(l.ctx)
 }
 
-// present ends with the reign of the present leader. What is asked of a leader ends with it: one that the network cut off, or whose
-// machine hangs, never answers, and the connection itself notices only after 13 s.
+// present returns a context that is cancelled when the leader changes. Calls to the leader use it, because a
+// partitioned or hung leader never answers and the connection takes 13 s to time out.
 func (l *leadership) present() context.Context {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -111,7 +111,7 @@ func (l *leadership) subscribe() <-chan bool {
 	return c
 }
 
-// replace leaves the newest value in a channel of one.
+// replace stores v in a channel of capacity one, dropping any older value.
 func replace(c chan bool, v bool) {
 	for {
 		select {
@@ -126,7 +126,7 @@ func replace(c chan bool, v bool) {
 	}
 }
 
-// IsLeader says that this controller leads; it may have lost leadership a moment ago.
+// IsLeader reports whether this controller is the leader. The answer may be slightly out of date.
 func (n *Node) IsLeader() bool { return n.raft.State() == raft.Leader }
 
 // LeaderCh implements Quorum.
@@ -166,7 +166,7 @@ func (n *Node) followLeadership() {
 	}
 }
 
-// lead does what a leader does besides replicating, until it no longer leads.
+// lead runs the leader's duties other than replication until ctx ends.
 func (n *Node) lead(ctx context.Context) {
 	term := n.raft.CurrentTerm()
 	n.cfg.Logger.Info("this controller leads", "term", term)
@@ -203,7 +203,7 @@ func (n *Node) lead(ctx context.Context) {
 	}
 }
 
-// startTerm applies TermStart: what earlier leaders committed is applied here once it is.
+// startTerm applies TermStart. After that, everything that earlier leaders committed is applied here.
 func (n *Node) startTerm(ctx context.Context, term uint64) bool {
 	e, err := state.NewEnvelope(state.Proposal{Command: &clusterv1.TermStart{Term: term, Leader: n.cfg.Name}, Actor: "system", Timeout: state.MaxDeadline}, later(n.cfg.Clock.Now(), n.store.Now()))
 	if err != nil {
@@ -230,8 +230,8 @@ func (n *Node) admitFirst(ctx context.Context) {
 	}
 }
 
-// reconcile makes raft's configuration follow the members table: removed ones out, approved ones in without a vote,
-// addresses as they are. Votes are the promoter's.
+// reconcile makes raft's configuration match the members table. It drops removed members, adds approved ones as
+// non-voters, and updates addresses. The promoter decides on votes.
 func (n *Node) reconcile(ctx context.Context) error {
 	if err := n.dir.reload(ctx, n.store); err != nil {
 		return err
@@ -277,7 +277,7 @@ func (n *Node) reconcile(ctx context.Context) error {
 	return nil
 }
 
-// unfit says why this controller must not take writes as a leader; nil when it may.
+// unfit returns why this controller must not accept writes as leader, or nil if it may.
 func (n *Node) unfit() *fault.Error {
 	if f := n.diskLow.Load(); f != nil {
 		return f
@@ -285,8 +285,8 @@ func (n *Node) unfit() *fault.Error {
 	return n.mayDate()
 }
 
-// handOverIfUnfit tries to give leadership away, again and again while it is not fit to lead. A clock that was set a moment
-// ago is no reason yet: it is compared within a second.
+// handOverIfUnfit tries to transfer leadership if the disk is low or the clock is wrong. A clock that has just jumped
+// does not count, because it is compared with the others within a second.
 func (n *Node) handOverIfUnfit() {
 	f := n.diskLow.Load()
 	if f == nil {
@@ -329,7 +329,7 @@ func (n *Node) TransferLeadership(ctx context.Context, name string) error {
 	return nil
 }
 
-// stamped is the envelope as it goes into the log.
+// stamped encodes an envelope for the log.
 func stamped(e *clusterv1.Envelope) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(e)
 }

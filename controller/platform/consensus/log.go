@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// hclogger sends the raft family's log lines to slog, their levels kept.
+// hclogger forwards the logs of raft and its related libraries to slog, keeping their levels.
 func hclogger(l *slog.Logger, name string) hclog.Logger {
 	level := hclog.Info
 	if l.Enabled(context.Background(), slog.LevelDebug) {

@@ -6,15 +6,15 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// watchLeader lets a follower begin an election soon after the heartbeat timeout. Raft itself looks at random moments, up to three timeouts after
-// the last heartbeat, and no election succeeds before a majority has looked.
+// watchLeader makes a follower start an election soon after the heartbeat timeout. Raft itself checks at random times,
+// up to three timeouts after the last heartbeat, and no election succeeds until a majority has checked.
 func (n *Node) watchLeader() {
 	for {
 		c := n.raft.ReloadableConfig()
 		wait := c.HeartbeatTimeout
 		if _, leader := n.raft.LeaderWithID(); leader != "" && n.raft.State() == raft.Follower {
 			if wait = time.Until(n.raft.LastContact().Add(n.silence(leader, c.HeartbeatTimeout))); wait <= 0 {
-				c.HeartbeatTimeout-- // raft compares it with the last heartbeat when it becomes shorter: a nanosecond will do
+				c.HeartbeatTimeout-- // any decrease, even 1 ns, makes raft check the last heartbeat now
 				if err := n.raft.ReloadConfig(c); err != nil {
 					n.cfg.Logger.Warn("failed to look for the leader", "error", err)
 				}
@@ -37,8 +37,8 @@ func (n *Node) silence(leader raft.ServerID, timeout time.Duration) time.Duratio
 	return silence(conf.Configuration().Servers, leader, raft.ServerID(n.cfg.NodeID), timeout)
 }
 
-// silence is how long a follower waits for a word of its leader: a third more than the timeout, because the heartbeats of a leader that is short of
-// processors come late. The voters begin one after the other: two that begin at once take each other's votes.
+// silence returns how long a follower waits to hear from its leader. That is a third more than the timeout, because a
+// CPU-starved leader sends heartbeats late. Voters are staggered by ID, because simultaneous candidates split the vote.
 func silence(servers []raft.Server, leader, own raft.ServerID, timeout time.Duration) time.Duration {
 	wait := timeout + timeout/3
 	for _, s := range servers {

@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// TokenPrefix begins every join token of a controller, so that a leaked one is recognised for what it is.
+// TokenPrefix starts every controller join token, so that a leaked token is easy to recognise.
 const TokenPrefix = "csmc_"
 
 // CreateJoinToken implements Quorum. The token is shown once: only its SHA-256 is kept.
@@ -59,7 +59,7 @@ func (n *Node) RevokeJoinToken(ctx context.Context, id, actor string) error {
 	return err
 }
 
-// Members implements Quorum: the members table as it is applied here, pending ones too.
+// Members implements Quorum. It returns the local members table, including pending members.
 func (n *Node) Members(ctx context.Context) (out []Member, err error) {
 	err = n.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		out, err = members.List(ctx, q)
@@ -91,9 +91,9 @@ func (n *Node) ReportUnsealed(ctx context.Context) error {
 	return err
 }
 
-// Remove implements Quorum. It refuses what would leave the rest without a majority that answers.
+// Remove implements Quorum. It refuses if the remaining voters would have no reachable majority.
 func (n *Node) Remove(ctx context.Context, name, actor, reason string) error {
-	all, err := n.Members(ctx) // not the directory, which follows the state a moment later
+	all, err := n.Members(ctx) // the directory can lag behind the state
 	if err != nil {
 		return err
 	}

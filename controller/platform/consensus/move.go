@@ -12,10 +12,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// followAddress makes this controller dial the caller of a ping at the address that the caller advertises. The members
-// table cannot tell that: a controller that moved needs a leader to record its address, and a leader needs the address.
+// followAddress switches to the address that the sender of a ping advertises. The members table cannot supply it: a
+// controller that moved needs a leader to record its address, and electing a leader may need that address.
 //
-// A member that still answers at its known address is not followed, so a copy of its disk cannot take its place.
+// It ignores the new address while the member still answers at the old one, so a copy of its disk cannot replace it.
 func (n *Node) followAddress(ctx context.Context, address string) {
 	peer := transport.PeerFrom(ctx)
 	if _, _, err := net.SplitHostPort(address); err != nil || len(address) > maxAddress || peer == nil {
@@ -45,7 +45,7 @@ func (n *Node) addressHolder(address, id string) string {
 	return ""
 }
 
-// unrecordedAddress explains that the members table has another address than this controller advertises. Nil if they agree.
+// unrecordedAddress returns a fault if the members table has a different address than this controller advertises.
 func (n *Node) unrecordedAddress() *fault.Error {
 	recorded := n.dir.recordedAddress(n.cfg.NodeID)
 	if recorded == "" || recorded == n.cfg.Advertise {
@@ -100,7 +100,7 @@ func (n *Node) tryRecordMove() bool {
 	return err == nil
 }
 
-// announceToPeers pings the configured peers. If all controllers moved at once, no recorded address leads to any of them.
+// announceToPeers pings the configured peers. This is needed if all controllers moved and no recorded address works.
 func (n *Node) announceToPeers() {
 	ctx, cancel := context.WithTimeout(n.ctx, 5*time.Second)
 	defer cancel()

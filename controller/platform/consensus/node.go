@@ -23,7 +23,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Node is this controller's part in the quorum. All methods may be called from anywhere at any time.
+// Node is this controller's member of the quorum. Its methods are safe for concurrent use.
 type Node struct {
 	cfg   Config
 	store *state.Store
@@ -39,18 +39,18 @@ type Node struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
-	// began is when this controller began to ask the others.
+	// began is when this controller started to probe the others.
 	began time.Time
-	// started once raft runs; closed when it no longer does.
+	// started is set once raft runs, and closed once shutdown begins.
 	started, closed atomic.Bool
 
-	// proposing bounds the bytes of proposals that wait here, appending those in our own log.
+	// proposing limits the bytes of proposals pending here. appending limits those being appended here as leader.
 	proposing, appending *semaphore.Weighted
-	// gather takes what is appended here as the leader.
+	// gather batches the entries that this controller appends as leader.
 	gather gather
-	// owed is the newest index of what was acknowledged through this controller before it could be read here.
+	// owed is the highest index acknowledged through this controller, which may not be applied here yet.
 	owed atomic.Uint64
-	// vain is up to where a reader has waited for that in vain.
+	// vain is the value of owed for which a reader last timed out.
 	vain      atomic.Uint64
 	leaders   leadership
 	verifying verifier
@@ -70,13 +70,14 @@ type Node struct {
 	freeBytes    atomic.Uint64
 }
 
-// Open starts this controller's part. The store must have been opened on what Prepare left.
+// Open starts the Node. Call Prepare before opening the store.
 func Open(ctx context.Context, cfg Config, store *state.Store) (*Node, error) {
 	return open(ctx, cfg, store, false)
 }
 
-// BootstrapSingle makes a new system of this one controller and returns when it leads, stands in the members table and has
-// the whole schema of this program in force. It may be called again after a crash; on a controller that has a log it only opens it.
+// BootstrapSingle creates a new system with this controller as its only member. It returns once the controller is the
+// leader, is in the members table, and has this binary's whole schema in force. It may be called again after a crash:
+// if a log exists, it only opens it.
 func BootstrapSingle(ctx context.Context, cfg Config, store *state.Store) (*Node, error) {
 	n, err := open(ctx, cfg, store, true)
 	if err != nil {
@@ -150,7 +151,7 @@ func open(ctx context.Context, cfg Config, store *state.Store, bootstrap bool) (
 	return n, nil
 }
 
-// checkPrepared hears the witness once more: a start that left Prepare out must not vote on a log that lost entries.
+// checkPrepared repeats the lost-tail check, so that a caller that skipped Prepare cannot vote with a truncated log.
 func (n *Node) checkPrepared(snaps raft.SnapshotStore) error {
 	list, err := snaps.List()
 	if err != nil {
@@ -169,7 +170,8 @@ func (n *Node) checkPrepared(snaps raft.SnapshotStore) error {
 	return startup.LostTail(d)
 }
 
-// batchesInFlight may be on their way to a follower. With raft's own 2, a write to another region waits for the round trip before it.
+// batchesInFlight is how many batches may be in flight to a follower. With raft's default of 2, a write to another
+// region waits for the previous round trip.
 const batchesInFlight = 16
 
 func (n *Node) startRaft(snaps raft.SnapshotStore, bootstrap bool) error {
@@ -200,7 +202,7 @@ func (n *Node) startRaft(snaps raft.SnapshotStore, bootstrap bool) error {
 			return err
 		}
 	}
-	replication := transport.Replication{NetworkTransport: n.net, AskAgain: conf.ElectionTimeout * 2 / 3} // by then the next voter has had its try, see silence
+	replication := transport.Replication{NetworkTransport: n.net, AskAgain: conf.ElectionTimeout * 2 / 3} // by then the next voter has had its turn; see silence
 	if n.raft, err = raft.NewRaft(conf, watchdog.FSM{Stepping: n.store, Dog: dog}, cached, stable, snaps, replication); err != nil {
 		return fault.Wrap(err, fault.Internal, "raft", "raft cannot start")
 	}
@@ -210,7 +212,7 @@ func (n *Node) startRaft(snaps raft.SnapshotStore, bootstrap bool) error {
 	return nil
 }
 
-// forgetHalfBootstrap lets a bootstrap be done again that a crash cut between raft's two writes (term, first entry).
+// forgetHalfBootstrap allows a bootstrap to be retried after a crash between raft's two writes (term, first entry).
 func (n *Node) forgetHalfBootstrap(snaps raft.SnapshotStore) error {
 	last, err := n.log.LastIndex()
 	if err != nil || last > 0 {
@@ -230,11 +232,11 @@ func (n *Node) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	return "", errors.New("not in the members table")
 }
 
-// lastWord is how long the connections of a removed controller stay, so that the answer to a removal that it asked for
-// itself gets out. New connections and calls of it are refused at once.
+// lastWord is how long a removed controller's connections stay open, so that a controller that removed itself gets the
+// response. Its new connections and calls are refused at once.
 const lastWord = 100 * time.Millisecond
 
-// followTable keeps the directory as the table is, and cuts off who left it.
+// followTable keeps the directory in sync with the members table and disconnects removed members.
 func (n *Node) followTable() {
 	w := n.store.Watch("system/controllers/")
 	defer w.Close()
@@ -268,7 +270,7 @@ func (n *Node) peerAddresses() map[string]string {
 	return out
 }
 
-// Close ends this controller's part: it hands leadership over if it can, then stops. The store stays open.
+// Close transfers leadership if possible and stops the Node. The store stays open.
 func (n *Node) Close() error {
 	if n.closed.Swap(true) {
 		return nil
@@ -287,7 +289,7 @@ func (n *Node) Close() error {
 	return n.stop()
 }
 
-// stop stops without a word to the others.
+// stop shuts down without transferring leadership.
 func (n *Node) stop() error {
 	n.closed.Store(true)
 	n.cancel()

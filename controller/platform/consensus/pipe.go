@@ -14,22 +14,22 @@ import (
 // maxForwards is how many writes of one follower the leader works on at once; more wait in the stream.
 const maxForwards = 4096
 
-// pipe is one stream of writes to the leader, shared by all who write here: a stream for each write costs more than the
-// write. It serves until its stream ends, and then a new one is opened.
+// pipe is a stream of writes to the leader, shared by all local writers, because a stream per write would cost more
+// than the write. When the stream ends, the next write opens a new pipe.
 type pipe struct {
 	stream grpc.BidiStreamingClient[clusterv1.ForwardRequest, clusterv1.ForwardResponse]
-	// queue has no room: what the sender has not taken was not sent.
+	// queue is unbuffered, so a request that send has not received is known to be unsent.
 	queue chan *clusterv1.ForwardRequest
 
 	mu      sync.Mutex
 	waiting map[uint64]chan *clusterv1.ForwardResponse
 	last    uint64
-	// ended is why the stream ended; done closes with it.
+	// ended is why the stream ended. It is set before done is closed.
 	ended error
 	done  chan struct{}
 }
 
-// pipe is the open one on a connection.
+// pipe returns the connection's open pipe, opening one if needed.
 func (c *clients) pipe(ctx context.Context, cc *grpc.ClientConn) (*pipe, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -59,12 +59,12 @@ func (p *pipe) open() bool {
 	}
 }
 
-// send is the only one that sends: a leader that does not read holds it up, and nobody else.
+// send is the only goroutine that writes to the stream, so a leader that stops reading blocks no caller.
 func (p *pipe) send() {
 	for {
 		select {
 		case r := <-p.queue:
-			_ = p.stream.Send(r) // an error here is the stream's end, and receive knows why
+			_ = p.stream.Send(r) // an error ends the stream, and receive reports it
 		case <-p.done:
 			return
 		}
@@ -84,13 +84,14 @@ func (p *pipe) receive() {
 		}
 		if answer := p.waiting[r.Tag]; answer != nil {
 			delete(p.waiting, r.Tag)
-			answer <- r // holds one
+			answer <- r // buffered, never blocks
 		}
 		p.mu.Unlock()
 	}
 }
 
-// ask sends one envelope and waits for its answer. sent false: the leader never saw it. Else an error leaves its outcome unknown.
+// ask sends one envelope and waits for the response. If sent is false, the leader never saw it. If sent is true, an
+// error means that the outcome is unknown.
 func (p *pipe) ask(ctx context.Context, envelope []byte) (r *clusterv1.ForwardResponse, sent bool, err error) {
 	answer := make(chan *clusterv1.ForwardResponse, 1)
 	p.mu.Lock()
@@ -120,12 +121,12 @@ func (p *pipe) ask(ctx context.Context, envelope []byte) (r *clusterv1.ForwardRe
 	}
 }
 
-// Forward implements the leader's side: every write on its own, so that a slow one holds no other up.
+// Forward implements the leader's side. It handles writes concurrently, so that a slow one does not block the others.
 func (s service) Forward(stream grpc.BidiStreamingServer[clusterv1.ForwardRequest, clusterv1.ForwardResponse]) error {
 	var busy sync.WaitGroup
 	defer busy.Wait()
 	ctx, cancel := context.WithCancel(stream.Context())
-	defer cancel() // before waiting: who asked is gone
+	defer cancel() // runs before busy.Wait, because the caller is gone
 	var sending sync.Mutex
 	room := make(chan struct{}, maxForwards)
 	for {

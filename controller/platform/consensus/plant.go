@@ -11,24 +11,24 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/wal"
 )
 
-// Seed is a state from which a quorum of one controller goes on.
+// Seed is a state from which a single controller starts a new quorum.
 type Seed struct {
 	DataDir, NodeID, Advertise string
-	// Index and Term of the newest entry in the state.
+	// Index and Term identify the last entry in the state.
 	Index, Term uint64
 	// Write streams the state in the form of a snapshot.
 	Write func(io.Writer) error
 }
 
-// Plant puts a state into the data folder of a controller that is not running, as a raft snapshot whose only voter it is. The
-// rename of the snapshot is the moment at which it counts: a crash before it leaves everything as it was, after it the rules
-// of the next start empty the log and take the state out of the snapshot. Prepare does that at once.
+// Plant installs a state in a stopped controller's data folder, as a raft snapshot with that controller as the only
+// voter. The snapshot's rename is the commit point. A crash before it keeps the old state. After it, the next Prepare
+// empties the log and restores the state from the snapshot.
 func Plant(s Seed) (err error) {
 	log, err := wal.Open(startup.LogDir(s.DataDir), nil)
 	if err != nil {
 		return err
 	}
-	// A term that nobody voted in: votes of before do not count, and terms in the log go up.
+	// Raise the stored term, so that earlier votes do not count and terms in the log keep increasing.
 	term, err := log.GetUint64(termKey)
 	if err == nil && term < s.Term {
 		err = log.SetUint64(termKey, s.Term)
@@ -40,7 +40,7 @@ func Plant(s Seed) (err error) {
 	if err != nil {
 		return err
 	}
-	_, codec := raft.NewInmemTransport("") // only its encoding of addresses is asked for
+	_, codec := raft.NewInmemTransport("") // used only to encode addresses
 	conf := raft.Configuration{Servers: []raft.Server{{Suffrage: raft.Voter, ID: raft.ServerID(s.NodeID), Address: raft.ServerAddress(s.Advertise)}}}
 	sink, err := snaps.Create(raft.SnapshotVersionMax, s.Index, s.Term, conf, s.Index, codec)
 	if err != nil {
@@ -54,7 +54,7 @@ func Plant(s Seed) (err error) {
 
 var termKey = []byte("CurrentTerm")
 
-// Term is the newest term that the log or the votes of a controller that is not running know.
+// Term returns the current raft term stored by a stopped controller.
 func Term(dataDir string) (uint64, error) {
 	log, err := wal.Open(startup.LogDir(dataDir), nil)
 	if err != nil {
@@ -64,8 +64,8 @@ func Term(dataDir string) (uint64, error) {
 	return log.GetUint64(termKey)
 }
 
-// Tail hands over the entries of a log after an index, in order, with the newest snapshot's and the log's last index: what a
-// controller that is not running holds beyond its state.
+// Tail calls take for each entry after the given index in a stopped controller's log, in order. It returns the log's
+// last index.
 func Tail(dataDir string, after uint64, take func(*raft.Log) error) (last uint64, err error) {
 	log, err := wal.Open(startup.LogDir(dataDir), nil)
 	if err != nil {

@@ -7,8 +7,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/startup"
 )
 
-// Prepare runs the rules of package startup over a data folder: call it before state.Open, and with an error do not go on.
-// Of cfg it reads DataDir, ClusterID, NodeID and Logger. The state it leaves was read whole if need be: state.Options.Checked.
+// Prepare runs the checks of package startup on a data folder. Call it before state.Open, and stop if it fails. It uses
+// only DataDir, ClusterID, NodeID and Logger from cfg. It also verifies the state file, so the caller may set
+// state.Options.Checked.
 func Prepare(ctx context.Context, cfg Config) (startup.Report, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)

@@ -16,7 +16,7 @@ import (
 const (
 	probeEvery   = time.Second
 	probeTimeout = time.Second
-	// freshFor is how long an answer says that a controller can be reached.
+	// freshFor is how long a controller counts as reachable after a response.
 	freshFor = 3 * time.Second
 )
 
@@ -24,14 +24,14 @@ const (
 type contact struct {
 	at  time.Time
 	rtt time.Duration
-	// offset of its wall clock against ours as it was at clock.
+	// offset is the member's wall clock minus ours, as of the reading in clock.
 	offset time.Duration
 	clock  reading
 	answer *clusterv1.PingResponse
 	failed error
 }
 
-// offsetAt is the offset against our clock as it is now, which may have been set since.
+// offsetAt returns the offset from our current clock, which may have jumped since the measurement.
 func (c contact) offsetAt(now reading) time.Duration { return c.offset - c.clock.leapt(now) }
 
 type contacts struct {
@@ -56,7 +56,7 @@ func (c *contacts) get(id string) contact {
 	return c.byID[id]
 }
 
-// fresh says that the member answered the last ping, a moment ago.
+// fresh reports whether the member answered the last ping, and did so within freshFor.
 func (c *contacts) fresh(id string) bool {
 	v := c.get(id)
 	return v.failed == nil && v.answer != nil && time.Since(v.at) < freshFor
@@ -86,7 +86,7 @@ func (n *Node) self() *clusterv1.PingResponse {
 	return r
 }
 
-// ping measures one member: its clock against ours in the middle of the round trip.
+// ping probes one member and measures its clock offset at the midpoint of the round trip.
 func (n *Node) ping(ctx context.Context, m Member) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -140,15 +140,14 @@ func (n *Node) probe() {
 	}
 }
 
-// refusesUs says that the member is there but does not take this controller's certificate: TLS 1.3 tells that by an alert
-// on the connection alone.
+// refusesUs reports whether the member is up but rejects our certificate. TLS 1.3 signals that only with an alert.
 func (c *contacts) refusesUs(id string) bool {
 	v := c.get(id)
 	return v.failed != nil && strings.Contains(v.failed.Error(), "remote error: tls: bad certificate")
 }
 
-// judgeRefusals notices that this controller is out: one that was removed while it led, or was away, never gets the entry
-// that says so, because nobody talks to it any more.
+// judgeRefusals detects that this controller was removed. A controller that is removed while it leads or is offline
+// never receives that entry, because the others stop talking to it.
 func (n *Node) judgeRefusals() {
 	others, answers, refuse := 0, 0, []string{}
 	for _, m := range n.dir.trusted() {
@@ -165,7 +164,7 @@ func (n *Node) judgeRefusals() {
 	}
 	old := n.shutOut.Load()
 	if 2*len(refuse) <= others {
-		if answers > 0 { // a probe that failed otherwise, now and then, says nothing new
+		if answers > 0 { // without any answer, keep the previous verdict
 			n.shutOut.Store(nil)
 		}
 		return

@@ -23,7 +23,7 @@ const (
 	refused    = clusterv1.OutcomeClass_OUTCOME_CLASS_REFUSED
 )
 
-// attempt is what one try to append an envelope came to. why is set for each class but decided.
+// attempt is the result of one try to append an envelope. why is set unless class is decided.
 type attempt struct {
 	class   clusterv1.OutcomeClass
 	outcome *clusterv1.Outcome
@@ -34,8 +34,8 @@ func missed(class clusterv1.OutcomeClass, reason, format string, args ...any) at
 	return attempt{class: class, why: fault.New(fault.Unavailable, reason, format, args...)}
 }
 
-// Propose implements state.Log. It holds the command through elections until its deadline; what was perhaps appended is
-// tried again under the same id only, so it runs at most once.
+// Propose implements state.Log. It retries across elections until the deadline. Every retry uses the same ID, so the
+// command runs at most once.
 func (n *Node) Propose(ctx context.Context, p state.Proposal) (state.Result, error) {
 	if state.OnlyTries(ctx) {
 		return state.Result{}, n.store.Try(p, n.leaderNow())
@@ -67,7 +67,7 @@ func (n *Node) Propose(ctx context.Context, p state.Proposal) (state.Result, err
 		case decided:
 			r, err := state.DecodeOutcome(a.outcome, e.Kind)
 			n.owe(r.Index)
-			if !p.Whole || err != nil { // the caller may decide anew, and must see why it was refused
+			if !p.Whole || err != nil { // after a refusal the caller may retry, and must see the state that caused it
 				_ = n.CatchUp(ctx)
 			}
 			return r, err
@@ -95,16 +95,18 @@ func (n *Node) Propose(ctx context.Context, p state.Proposal) (state.Result, err
 // catchUpLimit is how long a reader waits for this controller to have applied what was written through it.
 const catchUpLimit = 3 * time.Second
 
-// owe remembers that a write through this controller was acknowledged before it can be read here.
+// owe records the index of a write acknowledged through this controller, for CatchUp to wait for.
 func (n *Node) owe(index uint64) {
 	for held := n.owed.Load(); index > held && !n.owed.CompareAndSwap(held, index); held = n.owed.Load() {
 	}
 }
 
-// CatchUp lets whoever wrote here read here what was written: the leader has applied it, and this controller hears of that
-// with the leader's next message. A controller that stays behind answers all the same after 3 s, because the write is done;
-// the error then says so. Propose waits so by itself, so that the packages above read after it without a word more, unless
-// the proposal says that its reply is whole; the door to people waits before each answer that such a write may concern.
+// CatchUp waits until the writes acknowledged through this controller are readable here. A follower learns of a commit
+// only with the leader's next message. If it is still behind after 3 s, CatchUp returns an error, but the writes remain
+// committed.
+//
+// Propose calls CatchUp itself unless Proposal.Whole is set. The REST API calls it before each response that such a
+// write could affect.
 func (n *Node) CatchUp(ctx context.Context) error {
 	owed := n.owed.Load()
 	if n.store.Applied() >= owed {
@@ -114,7 +116,7 @@ func (n *Node) CatchUp(ctx context.Context) error {
 		if n.upTo(ctx, owed) == nil {
 			return nil
 		}
-		if ctx.Err() == nil { // cut off: one reader has waited, the next ones need not
+		if ctx.Err() == nil { // probably partitioned, so later readers need not wait again
 			n.vain.Store(owed)
 		}
 	}
@@ -131,10 +133,10 @@ func (n *Node) try(ctx context.Context, e *clusterv1.Envelope) attempt {
 	if n.IsLeader() {
 		return n.append(ctx, e)
 	}
-	return n.forward(ctx, e) // also with a full disk here: the leader keeps the write
+	return n.forward(ctx, e) // even if our disk is full: the leader stores the write
 }
 
-// gaveUp says what is known at the deadline.
+// gaveUp returns the error for a proposal that reached its deadline or was interrupted by shutdown.
 func (n *Node) gaveUp(ctx context.Context, last attempt, maybe bool, e *clusterv1.Envelope) error {
 	why := last.why
 	if why == nil || why.Reason == "no-leader" || why.Reason == "leadership-lost" || why.Reason == "leader-unreachable" || why.Reason == "timeout" {
@@ -160,10 +162,10 @@ func (n *Node) append(ctx context.Context, e *clusterv1.Envelope) attempt {
 	if !bounded {
 		deadline = time.Now().Add(DefaultTimeout)
 	}
-	// The state clock never goes back: a stamp before it would only make deadlines look passed after a failover to a
-	// slower clock.
+	// Never stamp earlier than the state clock, which does not go back. After a failover to a slower clock, deadlines
+	// would otherwise appear to have passed.
 	now := later(n.cfg.Clock.Now(), n.store.Now())
-	if unfit != nil { // a term begins with whatever clock: it must not move that of the state
+	if unfit != nil { // TermStart is allowed with a bad clock, but must not advance the state clock
 		now = n.store.Now()
 	}
 	if now.After(e.Deadline.AsTime()) {
@@ -192,7 +194,7 @@ func (n *Node) append(ctx context.Context, e *clusterv1.Envelope) attempt {
 	}
 }
 
-// attemptOf is what raft's answer to an entry means.
+// attemptOf converts raft's response for an entry to an attempt.
 func attemptOf(response any, err error) attempt {
 	o, _ := response.(*clusterv1.Outcome)
 	switch {

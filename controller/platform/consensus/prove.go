@@ -13,17 +13,18 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// Proof is what a handshake with another controller has shown.
+// Proof is what a handshake with another controller showed.
 type Proof struct {
 	Name string
 	// Leaf is the SHA-256 of the leaf that it serves to new connections.
 	Leaf [sha256.Size]byte
-	// Trusts are the SHA-256 of the roots of the system CA that its verifier uses, as it says.
+	// Trusts holds the SHA-256 of each system CA root that it reports trusting.
 	Trusts [][]byte
 }
 
-// Prove makes a new connection to every other controller, and has a call answered on it: each side has then taken the other's certificate,
-// and what it serves now was seen. Who does not answer within a second is left out. The only controller there is speaks for itself.
+// Prove opens a new connection to every other controller and completes a call on it. That shows which certificate the
+// peer now serves, and that each side accepts the other's. Controllers that do not answer within a second are omitted.
+// A sole controller returns a proof for itself.
 func (n *Node) Prove(ctx context.Context) []Proof {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -69,7 +70,7 @@ func (n *Node) prove(ctx context.Context, m Member) (p Proof, err error) {
 	return Proof{Name: m.Name, Leaf: sha256.Sum256(c.State.PeerCertificates[0].Raw), Trusts: r.GetTrusts()}, nil
 }
 
-// trusts are the roots that this controller's verifier uses now.
+// trusts returns the SHA-256 of each root that this controller currently trusts.
 func (n *Node) trusts() (out [][]byte) {
 	for _, r := range n.cfg.Identity.Roots() {
 		sum := sha256.Sum256(r.Raw)

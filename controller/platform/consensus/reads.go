@@ -13,8 +13,8 @@ import (
 
 const tickEvery = 500 * time.Millisecond
 
-// verifier asks raft once for all who wait: whoever comes while a round is under way is served by the next one, because
-// a round that began before a question cannot answer it.
+// verifier shares one raft leadership check among all waiting callers. A caller that arrives during a round waits for
+// the next one, because a check that began before a read proves nothing for it.
 type verifier struct {
 	mu      sync.Mutex
 	running bool
@@ -60,7 +60,7 @@ func (v *verifier) run(ask func() error) {
 	}
 }
 
-// readIndex is the leader's answer: its own SQLite-applied index, then proof that it still led after reading it.
+// readIndex runs on the leader. It reads the index applied to SQLite, then verifies that it is still the leader.
 func (n *Node) readIndex(ctx context.Context) (index, term uint64, err error) {
 	term = n.raft.CurrentTerm()
 	if !n.IsLeader() || n.leaders.ready.Load() != term {
@@ -126,7 +126,7 @@ func (n *Node) askIndex(ctx context.Context) (uint64, error) {
 	return r.GetIndex(), err
 }
 
-// ticks are the leader's positions that were not reached here yet, and when the newest reached one was sent.
+// ticks holds the leader's applied indexes that we have not reached yet, and the send time of the newest one we have.
 type ticks struct {
 	mu      sync.Mutex
 	waiting []tick
@@ -138,7 +138,7 @@ type tick struct {
 	sent    time.Time
 }
 
-const maxTicks = 2400 // twenty minutes behind; older ones are dropped, the age then only looks greater
+const maxTicks = 2400 // twenty minutes; dropping older ticks only overstates the age
 
 func (t *ticks) add(applied uint64, sent time.Time) {
 	t.mu.Lock()
@@ -165,11 +165,12 @@ func (t *ticks) age(applied uint64, now time.Time) time.Duration {
 	return max(now.Sub(t.reached), 0)
 }
 
-// Age implements Quorum: 0 on a leader; else the time since the newest tick whose index is reached was sent.
+// Age implements Quorum. It is 0 on the leader. On a follower it is the time since the leader sent the newest tick
+// whose index is applied here.
 func (n *Node) Age() time.Duration {
 	now := time.Now()
 	if n.raft != nil && n.IsLeader() && n.leaders.ready.Load() == n.raft.CurrentTerm() {
-		n.ticks.add(n.store.Applied(), now) // the day it stops leading, its age begins here
+		n.ticks.add(n.store.Applied(), now) // if it loses leadership, its age counts from now
 		n.ticks.age(n.store.Applied(), now)
 		return 0
 	}
@@ -198,7 +199,7 @@ func (s service) Ticks(_ *clusterv1.TicksRequest, out grpc.ServerStreamingServer
 	}
 }
 
-// followTicks listens to whoever leads.
+// followTicks receives ticks from the current leader.
 func (n *Node) followTicks() {
 	for n.ctx.Err() == nil {
 		reign := n.leaders.present()

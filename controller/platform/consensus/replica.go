@@ -25,8 +25,8 @@ func (d *directory) isRemoved(key [32]byte) bool {
 	return d.removed[key]
 }
 
-// StateAge is an upper bound of the time since the state was current. Unlike Age it is known without a leader: the state was
-// current when its last command was written, and nothing is committed without the only voter.
+// StateAge returns an upper bound on the time since the state was current. Unlike Age, it works without a leader: the
+// state was current at its last command, and a sole voter is always current.
 func (n *Node) StateAge() time.Duration {
 	age := n.Age()
 	switch {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// schemaEvery is how often the leader looks whether the members that a change of the schema waits for are ready.
+	// schemaEvery is how often the leader checks whether all members are ready for a finalized schema change.
 	schemaEvery = time.Second
 	// schemaRetry is the pause after a change that was refused.
 	schemaRetry = time.Minute
@@ -25,7 +25,7 @@ const (
 	mostRows   = 1000
 )
 
-// completeSchema brings the migrations and alterations into force that an administrator has finalized, while this controller leads.
+// completeSchema runs on the leader and brings finalized migrations and alterations into force.
 func (n *Node) completeSchema(ctx context.Context) {
 	w := n.store.Watch(state.UpgradeName)
 	defer w.Close()
@@ -45,8 +45,9 @@ func (n *Node) completeSchema(ctx context.Context) {
 	}
 }
 
-// advanceSchema brings into force what was finalized. A controller that could not apply a change would stop, so each waits until every
-// member knows it, again: a program may have been replaced since. What was begun goes on while one of them is away: all knew it then.
+// advanceSchema brings the finalized changes into force. An unknown change would stop a controller, and a binary may
+// have been replaced since finalization, so it checks again that every member knows each change. A rebuild in progress
+// continues even if a member is unreachable, because all members knew the change when it began.
 func (n *Node) advanceSchema(ctx context.Context) error {
 	numbers, err := n.store.Finalized(ctx)
 	if err != nil || len(n.dir.trusted()) == 0 {
@@ -61,7 +62,7 @@ func (n *Node) advanceSchema(ctx context.Context) error {
 	}
 	for _, number := range numbers {
 		if number != begun && !n.everyMemberKnows(number) {
-			return nil // status names those that do not
+			return nil // status lists the members that do not
 		}
 		if err := n.changeSchema(ctx, number); err != nil {
 			return err
@@ -70,8 +71,8 @@ func (n *Node) advanceSchema(ctx context.Context) error {
 	return nil
 }
 
-// changeSchema proposes one change until nothing of it is left. Between the pieces of a large table writers have at least as much
-// time as a piece takes.
+// changeSchema proposes a change repeatedly until it is complete. After each chunk of a large table, it pauses for at
+// least as long as the chunk took, to give writers time.
 func (n *Node) changeSchema(ctx context.Context, number int) error {
 	if err := n.store.TrySchema(number); err != nil {
 		return err
@@ -93,7 +94,7 @@ func (n *Node) changeSchema(ctx context.Context, number int) error {
 			case <-ctx.Done():
 				return ctx.Err()
 			}
-			// A large table is copied at the pace of the disk: what is written ahead of it makes writers wait later, all at once.
+			// Copy no faster than the disk can write. A WAL backlog would later stall all writers at once.
 			if pause = 0; n.store.Unfolded() > unfoldedAtMost {
 				pause = 100 * time.Millisecond
 			}
@@ -101,20 +102,20 @@ func (n *Node) changeSchema(ctx context.Context, number int) error {
 	}
 }
 
-// nextRows makes a piece larger or smaller, so that writers wait about pieceTime for it, on a fast machine as on a busy one.
+// nextRows sizes the next chunk so that it blocks writers for about pieceTime, however fast or busy the machine is.
 func nextRows(rows int, took time.Duration) int {
 	fitting := int(float64(rows) * float64(pieceTime) / float64(max(took, time.Millisecond)))
 	return min(max(fitting, fewestRows), 2*rows, mostRows)
 }
 
-// everyMemberKnows says whether the programs of all members answer and know a change.
+// everyMemberKnows reports whether all members are reachable and know a change.
 func (n *Node) everyMemberKnows(number int) bool {
 	return !slices.ContainsFunc(n.dir.trusted(), func(m Member) bool {
 		return m.ID != n.cfg.NodeID && !(n.contacts.fresh(m.ID) && slices.Contains(n.contacts.get(m.ID).answer.GetSchema(), uint32(number)))
 	})
 }
 
-// schemaProblem says why the leader cannot make a change that was finalized; else it is empty.
+// schemaProblem returns why the leader cannot apply a finalized change, or "" if there is no problem.
 func (n *Node) schemaProblem(context.Context) string {
 	if why := n.leaderSays(); why != "" {
 		return "the schema of the state cannot be changed, the old one goes on serving: " + why
@@ -122,7 +123,7 @@ func (n *Node) schemaProblem(context.Context) string {
 	return ""
 }
 
-// leaderSays is the leader's own word on a change that failed.
+// leaderSays returns the leader's error message for a failed schema change.
 func (n *Node) leaderSays() string {
 	leader := n.self()
 	if m, ok := n.dir.find(func(m Member) bool { return m.Name == n.Leader() }); ok && m.ID != n.cfg.NodeID {
@@ -138,7 +139,7 @@ func (n *Node) schemaProblemHere() string {
 	return ""
 }
 
-// knownSchema is what this controller tells the others.
+// knownSchema returns the schema numbers that this controller reports to the others.
 func (n *Node) knownSchema() (out []uint32) {
 	for _, x := range n.store.Known() {
 		out = append(out, uint32(x))
@@ -146,7 +147,7 @@ func (n *Node) knownSchema() (out []uint32) {
 	return out
 }
 
-// schemaSince is from when on this controller has known what is not in force yet; nil when nothing is left.
+// schemaSince returns since when this controller has known the pending changes, or nil if there are none.
 func (n *Node) schemaSince() *timestamppb.Timestamp {
 	if since := n.store.PendingSince(); !since.IsZero() {
 		return timestamppb.New(since)

@@ -11,8 +11,9 @@ import (
 // minFreeBytes is the free space that the state machine needs to apply an ordinary batch.
 const minFreeBytes = 1 << 20
 
-// spaceGuard refuses log entries while the disk has no room to apply them. The log is preallocated and would accept them;
-// the state machine would then end the process, at each start again. A controller that lags still serves reads.
+// spaceGuard refuses log entries while the disk has no space to apply them. The log is preallocated and would accept
+// them, and the state machine would then end the process on every start. A controller that only lags still serves
+// reads.
 type spaceGuard struct {
 	*wal.Log
 	n *Node

@@ -17,17 +17,17 @@ import (
 // Status is the control plane as this controller sees it.
 type Status struct {
 	ClusterID string
-	// Name of the controller that answers, and of the leader it knows; empty without one.
+	// Name is the responding controller. Leader is the leader it knows, or empty if there is none.
 	Name, Leader string
 	Term         uint64
-	// Applied by the state machine of the controller that answers.
+	// Applied is the responding controller's applied index.
 	Applied uint64
-	// Age of its state: how long ago the leader had applied no more than it has. AgeUnknown before the first tick.
+	// Age is how long ago the leader was at that index, or AgeUnknown before the first tick.
 	Age time.Duration
-	// Quorum: a majority of voters answers and there is a leader.
+	// Quorum means that there is a leader and a majority of voters is reachable.
 	Quorum  bool
 	Members []MemberStatus
-	// Problems in words, each with what to do; empty when all is well.
+	// Problems describes each problem and its remedy.
 	Problems []string
 }
 
@@ -36,21 +36,21 @@ type MemberStatus struct {
 	Name, Region, Zone, Address string
 	// RecordedAddress is set while the members table has another address than the controller advertises.
 	RecordedAddress string
-	// ID of the installation.
+	// ID identifies the installation.
 	ID string
-	// Voter says that it counts in the quorum now. State is "pending", "approved", "unsealed" (members table) or, once it
-	// takes part, "leader", "voter", "non-voter", "reader".
+	// Voter means that the member currently counts towards the quorum. State is its state in the members table
+	// ("pending", "approved", "unsealed") until it has a raft role ("leader", "voter", "non-voter", "reader").
 	Voter bool
 	State string
-	// Reachable by the controller that answers, just now.
+	// Reachable means that the responding controller can reach it now.
 	Reachable bool
-	// Applied index, and how many entries it is behind the leader (0 when unknown).
+	// Applied is its applied index. Lag is how many entries it is behind the leader, or 0 if unknown.
 	Applied, Lag uint64
 	Version      string
 	FeatureLevel uint32
 	// ClockOffset is its wall clock minus ours, +-half a round trip.
 	ClockOffset time.Duration
-	// LastContact of it with a leader; negative when never or unknown.
+	// LastContact is the time since its last contact with a leader. It is negative if unknown or if there was none.
 	LastContact time.Duration
 	DiskFree    float64
 	// KeyFingerprint is the SHA-256 of its public key, in hex.
@@ -76,9 +76,9 @@ type (
 
 // TokenSpec says what a join token for controllers may do.
 type TokenSpec struct {
-	// TTL until it expires; one hour when zero, at most 7 days.
+	// TTL is the token's lifetime. The default is one hour and the maximum is 7 days.
 	TTL time.Duration
-	// Uses; 1 when zero.
+	// Uses is how many controllers may join with the token. The default is 1.
 	Uses int
 	// Name, if set, is the only controller that may use it.
 	Name string
@@ -150,11 +150,11 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 	return s, nil
 }
 
-// goneAfter is how long a member may be silent before what it holds counts as gone; a lost ping or an election is shorter.
+// goneAfter is how long a member may be silent before it counts as down. A lost ping or an election is shorter.
 const goneAfter = 10 * time.Second
 
-// Answers says whether the controller of that name answered this one within the last 10 s. One that has not been asked
-// yet is taken to answer; one that is no member does not.
+// Answers reports whether the named controller answered within the last 10 s. It returns true for a member that has not
+// been probed yet, and false for a non-member.
 func (n *Node) Answers(name string) bool {
 	m, ok := n.dir.find(func(m Member) bool { return m.Name == name })
 	if !ok || m.ID == n.cfg.NodeID {
@@ -167,7 +167,7 @@ func (n *Node) Answers(name string) bool {
 	return time.Since(c.at) < goneAfter
 }
 
-// problems says in words what an administrator should do something about.
+// problems describes the conditions that need an administrator's attention.
 func (n *Node) problems(ctx context.Context, s Status) []string {
 	var out []string
 	if !s.Quorum {
@@ -179,7 +179,7 @@ func (n *Node) problems(ctx context.Context, s Status) []string {
 		case m.State == string(members.Pending):
 			out = append(out, fmt.Sprintf("%s waits for approval: compare its key %s, then `csm system approve %s --fingerprint …`", m.Name, m.KeyFingerprint, m.Name))
 			continue
-		case !m.Reachable && n.shutOut.Load() != nil: // told above
+		case !m.Reachable && n.shutOut.Load() != nil: // already reported above
 		case !m.Reachable:
 			out = append(out, fmt.Sprintf("%s (%s) does not answer %s: start csm-controller there, or mend the network on port 9642", m.Name, m.Address, s.Name))
 		case m.ClockOffset.Abs() > MaxClockOffset:

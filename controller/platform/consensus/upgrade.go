@@ -14,30 +14,32 @@ import (
 
 // Phases of an upgrade.
 const (
-	// UpgradeNone: the state has the schema of the newest program.
+	// UpgradeNone means that the state has the schema of the newest binary.
 	UpgradeNone = "none"
-	// UpgradeRolling: some controllers do not know the newest schema.
+	// UpgradeRolling means that some controllers do not know the newest schema or are unreachable.
 	UpgradeRolling = "rolling"
-	// UpgradeWaiting: all know it, and an administrator may finalize the upgrade.
+	// UpgradeWaiting means that all controllers know it, so an administrator may finalize the upgrade.
 	UpgradeWaiting = "waiting"
-	// UpgradeFinalizing: it was finalized, and the leader changes the schema.
+	// UpgradeFinalizing means that the upgrade was finalized and the leader is changing the schema.
 	UpgradeFinalizing = "finalizing"
 )
 
-// Upgrade is how far the controllers are on their way to the newest schema that one of them knows.
+// Upgrade describes the controllers' progress towards the newest schema that any of them knows.
 type Upgrade struct {
 	Phase string
 	// Pending are the migrations and alterations that are not in force yet.
 	Pending []int
-	// Since the first controller knew all of them while the upgrade rolls, since the last one did while it waits.
+	// Since is when the first controller knew all pending changes (UpgradeRolling), or when the last one did (later
+	// phases).
 	Since time.Time
 	// Behind names the controllers that do not know them all, Silent those that do not answer.
 	Behind, Silent []string
-	// Spare are the bytes that each controller may still write before it can no longer lead, by name. Those that do not tell are missing.
+	// Spare maps each controller to the bytes it may still write before its disk is too full to lead. Controllers that
+	// do not report free space are omitted.
 	Spare map[string]int64
 }
 
-// Upgrade tells how far the upgrade is, by the last answers of the other controllers.
+// Upgrade returns the progress of the upgrade, based on the other controllers' latest ping responses.
 func (n *Node) Upgrade(ctx context.Context) (Upgrade, error) {
 	pending, err := n.store.Pending(ctx)
 	if err != nil {
@@ -63,7 +65,7 @@ func (n *Node) Upgrade(ctx context.Context) (Upgrade, error) {
 		}
 		answer := n.contacts.get(m.ID).answer
 		answers[m.Name] = answer
-		for _, x := range answer.GetSchema() { // what a newer program than this one brings
+		for _, x := range answer.GetSchema() { // include changes that only a newer binary knows
 			if number := int(x); !slices.Contains(known, number) && !slices.Contains(u.Pending, number) {
 				u.Pending = append(u.Pending, number)
 			}
@@ -99,8 +101,8 @@ func (n *Node) Upgrade(ctx context.Context) (Upgrade, error) {
 	return u, nil
 }
 
-// FinalizeUpgrade lets everything come into force that waits now. It refuses while a controller does not know it or does not answer, and
-// while one lacks the disk space. To do it again changes nothing. In a context of state.OnlyTry it only judges.
+// FinalizeUpgrade allows all pending changes to come into force. It refuses if a controller does not know them, is
+// unreachable, or lacks disk space. It is idempotent. In a state.OnlyTry context it only runs the checks.
 func (n *Node) FinalizeUpgrade(ctx context.Context, actor, reason string) (Upgrade, error) {
 	if err := n.Linearize(ctx); err != nil {
 		return Upgrade{}, err
@@ -131,7 +133,7 @@ func (n *Node) FinalizeUpgrade(ctx context.Context, actor, reason string) (Upgra
 	return n.Upgrade(ctx)
 }
 
-// mayFinalize refuses what would stop a controller: a change that its program does not know, or one for which its disk is too small.
+// mayFinalize refuses changes that would stop a controller because its binary lacks them or its disk is too small.
 func (n *Node) mayFinalize(ctx context.Context, u Upgrade) error {
 	if len(u.Behind)+len(u.Silent) > 0 {
 		var why []string
@@ -161,7 +163,8 @@ func (n *Node) mayFinalize(ctx context.Context, u Upgrade) error {
 	return nil
 }
 
-// spare is how much of the free bytes, which are this share of a disk, may be written until only the smallest share is left.
+// spare returns how many bytes may be written before the disk's free fraction drops from share to smallest. free is the
+// current free space in bytes.
 func spare(free uint64, share, smallest float64) int64 {
 	if share <= smallest {
 		return 0
@@ -171,7 +174,7 @@ func spare(free uint64, share, smallest float64) int64 {
 
 func megabytes(n int64) string { return fmt.Sprintf("%d MB", (n+999_999)/1_000_000) }
 
-// completeNew brings the whole schema into force in a system that has just been made: there is no older program that could come back.
+// completeNew brings the whole schema into force in a new system, which has no older binary to roll back to.
 func (n *Node) completeNew(ctx context.Context) error {
 	for again := time.NewTicker(10 * time.Millisecond); ; {
 		u, err := n.Upgrade(ctx)
@@ -192,7 +195,7 @@ func (n *Node) completeNew(ctx context.Context) error {
 	}
 }
 
-// HandOver gives leadership to another controller before this one stops. It does nothing where this one does not lead or is alone.
+// HandOver transfers leadership before this controller stops. It does nothing on a follower or a sole controller.
 func (n *Node) HandOver(ctx context.Context) error {
 	if !n.IsLeader() || len(n.peerAddresses()) == 0 {
 		return nil

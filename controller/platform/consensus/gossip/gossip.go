@@ -1,5 +1,5 @@
-// Package gossip runs hashicorp/memberlist over our TLS streams: no UDP, no key of its own. What it says is a hint (who was
-// heard of, under which id, with which epoch), never an authority: the members table and raft decide.
+// Package gossip runs hashicorp/memberlist over the cluster port's TLS streams, without UDP or a key of its own. Its
+// view (which members are alive, with which ID and epoch) is only a hint. The members table and raft are authoritative.
 package gossip
 
 import (
@@ -16,15 +16,15 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// MaxMeta bounds what a controller says of itself.
+// MaxMeta is the maximum size of an encoded Meta, in bytes.
 const MaxMeta = 512
 
-// Meta is what a controller says of itself.
+// Meta is the metadata that a controller gossips about itself.
 type Meta struct {
 	ID string `json:"id"`
-	// Epoch is when it started, unix milliseconds: two of one id show a copied data folder.
+	// Epoch is its start time in unix milliseconds. Two epochs for one ID indicate a copied data folder.
 	Epoch uint64 `json:"epoch"`
-	// Hash of the members table as it has it.
+	// Hash is the hash of its members table.
 	Hash string `json:"hash,omitempty"`
 }
 
@@ -34,18 +34,18 @@ type Config struct {
 	Epoch               uint64
 	WAN                 bool
 	Logger              *slog.Logger
-	// Listener gives connections of members; Dial makes one to a member by name.
+	// Listener accepts connections from members. Dial connects to a member by name.
 	Listener net.Listener
 	Dial     func(ctx context.Context, name string) (net.Conn, error)
 }
 
-// Gossip is this controller's ear.
+// Gossip is this controller's memberlist instance.
 type Gossip struct {
 	list  *memberlist.Memberlist
 	trans *wire
 	stop  context.CancelFunc
 	done  chan struct{}
-	// changed has room for one word.
+	// changed buffers one notification.
 	changed chan struct{}
 
 	mu    sync.Mutex
@@ -53,7 +53,7 @@ type Gossip struct {
 	meta  Meta
 }
 
-// Start begins to listen and to talk.
+// Start starts gossiping.
 func Start(c Config) (*Gossip, error) {
 	g := &Gossip{meta: Meta{ID: c.ID, Epoch: c.Epoch}, done: make(chan struct{}), changed: make(chan struct{}, 1)}
 	host, port, err := net.SplitHostPort(c.Advertise)
@@ -88,7 +88,7 @@ func Start(c Config) (*Gossip, error) {
 	return g, nil
 }
 
-// resolve gives memberlist the address it insists on; connections are dialled by name through the members table.
+// resolve returns the IP address that memberlist requires. Connections do not use it: they are dialled by member name.
 func resolve(ctx context.Context, host string) net.IP {
 	if ip := net.ParseIP(host); ip != nil {
 		return ip
@@ -101,14 +101,14 @@ func resolve(ctx context.Context, host string) net.IP {
 	return net.IPv4(127, 0, 0, 1)
 }
 
-// Peers says who the other members are and where.
+// Peers sets the other members' addresses, by name.
 func (g *Gossip) Peers(addresses map[string]string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.peers = addresses
 }
 
-// meet joins members that gossip has not heard of.
+// meet periodically joins the members that memberlist does not know.
 func (g *Gossip) meet(ctx context.Context) {
 	defer close(g.done)
 	every := time.NewTicker(2 * time.Second)
@@ -123,7 +123,7 @@ func (g *Gossip) meet(ctx context.Context) {
 		g.mu.Unlock()
 		for name := range peers {
 			if !heard[name] && ctx.Err() == nil {
-				// The address only has to be one: the transport dials by name.
+				// Any valid address will do, because the transport dials by name.
 				g.list.Join([]string{name + "/" + net.JoinHostPort(g.trans.ip.String(), strconv.Itoa(g.trans.port))})
 			}
 		}
@@ -135,7 +135,7 @@ func (g *Gossip) meet(ctx context.Context) {
 	}
 }
 
-// Heard is who gossip believes alive, with what they say of themselves.
+// Heard returns the metadata of the members that gossip considers alive, by name.
 func (g *Gossip) Heard() map[string]Meta {
 	out := map[string]Meta{}
 	for _, m := range g.list.Members() {
@@ -147,7 +147,7 @@ func (g *Gossip) Heard() map[string]Meta {
 	return out
 }
 
-// Changed gets a word when what Heard tells has changed; one word may stand for many changes.
+// Changed returns a channel that is signalled when the result of Heard changes. Signals may coalesce.
 func (g *Gossip) Changed() <-chan struct{} { return g.changed }
 
 func (g *Gossip) tell() {
@@ -182,7 +182,7 @@ func (g *Gossip) NodeMeta(limit int) []byte {
 	return b
 }
 
-// The rest of memberlist.Delegate: nothing rides on gossip.
+// NotifyMsg and the following methods of memberlist.Delegate do nothing, because gossip carries no payload.
 func (*Gossip) NotifyMsg([]byte)                {}
 func (*Gossip) GetBroadcasts(int, int) [][]byte { return nil }
 func (*Gossip) LocalState(bool) []byte          { return nil }

@@ -105,7 +105,7 @@ func (w *wire) receive(c net.Conn) {
 
 var errNoName = errors.New("a peer is dialled by name only")
 
-// WriteTo and DialTimeout implement memberlist.Transport; without a name there is nobody to dial.
+// WriteTo and DialTimeout implement memberlist.Transport. They get no member name, so they cannot reach a peer.
 func (w *wire) WriteTo([]byte, string) (time.Time, error) { return time.Now(), nil }
 func (w *wire) DialTimeout(string, time.Duration) (net.Conn, error) {
 	return nil, errNoName

@@ -12,12 +12,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// EraLeap is how far above the last index a new era begins. Agents refuse to be told less than they were told before, so a
-// state that went back must be ahead of all that anybody may have heard from the one that was lost: a thousand million
-// entries are days at full load and years at rest.
+// EraLeap is how far above the last index a new era begins. Agents reject an index lower than one they have seen, so a
+// restored state must start above anything that the lost state may have sent. A billion entries last days at full load
+// and years when idle.
 const EraLeap = 1 << 30
 
-// eraSlack is how far two indexes of one log may lie apart at most: a batch, with room to spare.
+// eraSlack is the largest gap between the applied index and an entry of the same log: one batch, plus a wide margin.
 const eraSlack = 1 << 20
 
 const eraSchema = `
@@ -29,16 +29,16 @@ CREATE TABLE eras (
 	begun_ms INTEGER NOT NULL
 ) STRICT;`
 
-// Era is a beginning of this state after a restore or a recovery. A system that never had one has none.
+// Era is a new start of the state after a restore or recovery. A system that had neither has no eras.
 type Era struct {
 	Number uint64
-	// Index at which it began.
+	// Index is the raft index at which the era began.
 	Index         uint64
 	Cause, Source string
 	Begun         time.Time
 }
 
-// LastEra is the newest one; the zero Era without any.
+// LastEra returns the newest era, or the zero Era if there is none.
 func LastEra(ctx context.Context, q state.Querier) (e Era, err error) {
 	var ms int64
 	err = q.QueryRowContext(ctx, "SELECT era, idx, cause, source, begun_ms FROM eras ORDER BY era DESC LIMIT 1").Scan(&e.Number, &e.Index, &e.Cause, &e.Source, &ms)
@@ -49,8 +49,8 @@ func LastEra(ctx context.Context, q state.Querier) (e Era, err error) {
 	return e, err
 }
 
-// beginEra replaces the table by those who go on and fences everybody else by his key. It is refused where an entry follows
-// the last one closely: within a running log it would throw out members that are alive.
+// beginEra replaces the members table with the surviving members and fences the keys of all others. It is refused
+// unless its index is far above the last one, because in a running log it would evict live members.
 func beginEra(a *state.Apply, c *clusterv1.BeginEra) (*clusterv1.EraReply, error) {
 	last, err := state.Revision(a.Context(), a.Querier())
 	if err != nil {
@@ -98,7 +98,7 @@ func beginEra(a *state.Apply, c *clusterv1.BeginEra) (*clusterv1.EraReply, error
 	return &clusterv1.EraReply{Era: e.Number + 1, Removed: removed}, err
 }
 
-// fence empties the table; who does not go on may never connect again with the same key.
+// fence empties the members table and permanently bans the keys that are not in keep.
 func fence(a *state.Apply, keep map[[32]byte]bool) (removed []string, err error) {
 	all, err := List(a.Context(), a.Querier())
 	if err != nil {

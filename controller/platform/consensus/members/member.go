@@ -1,9 +1,9 @@
-// Package members owns the table of controllers that belong to the control plane and the one-time tokens by which new
-// ones ask to join. It is the authority on who may connect, replicate and vote: raft's own configuration follows it, gossip
-// never decides. A controller is known by its key (SHA-256 of its public key), not by its certificate or address.
+// Package members owns the table of controllers and the tokens with which new controllers ask to join. The table
+// decides which controllers may connect, replicate and vote. Raft's configuration follows it, and gossip has no say. A
+// controller is identified by the SHA-256 of its public key, not by its certificate or address.
 //
-// Invariants: a name, an id and a key stand in at most one row; a removed key is never admitted again; a token admits at
-// most as many keys as it has uses, and only its hash is kept.
+// Invariants: each name, ID and key appears in at most one row. A removed key is never admitted again. A token admits
+// at most as many keys as it has uses, and only its hash is stored.
 package members
 
 import (
@@ -35,21 +35,21 @@ type Member struct {
 	Key       [32]byte
 	KEKPublic []byte
 	State     State
-	// Voter says that it is wanted as a voter.
+	// Voter means that the member may be promoted to voter.
 	Voter   bool
 	Version string
 	Joined  time.Time
-	// Approved and Unsealed are zero before.
+	// Approved and Unsealed are zero until the member reaches those states.
 	Approved, Unsealed time.Time
 }
 
 // Fingerprint is the key in lower-case hex, as administrators compare it.
 func (m Member) Fingerprint() string { return hex.EncodeToString(m.Key[:]) }
 
-// Trusted says that it may connect: an administrator approved it.
+// Trusted reports whether an administrator has approved the member, so that it may connect.
 func (m Member) Trusted() bool { return m.State == Approved || m.State == Unsealed }
 
-// Token is a join token as it may be shown; the token itself is kept nowhere.
+// Token describes a join token. It is safe to show: the secret itself is not stored.
 type Token struct {
 	ID, Name         string
 	Created, Expires time.Time

@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// MaxTokenTTL bounds the life of a join token.
+// MaxTokenTTL is the maximum lifetime of a join token.
 const MaxTokenTTL = 7 * 24 * time.Hour
 
 const schema = `
@@ -67,7 +67,7 @@ func Module() state.Module {
 	}
 }
 
-// check refuses a member that cannot be one.
+// check validates a member's fields.
 func check(m Member) error {
 	if err := resource.CheckID("controller", m.Name); err != nil {
 		return err
@@ -163,7 +163,7 @@ func requestAdmission(a *state.Apply, c *clusterv1.RequestAdmission) (*clusterv1
 	return &clusterv1.MemberReply{Member: m.Proto()}, nil
 }
 
-// unused refuses a name or id in use and a key that was removed.
+// unused returns an error if the name, address or ID is taken, or if the key belonged to a removed member.
 func unused(a *state.Apply, m Member) error {
 	if other, err := Get(a.Context(), a.Querier(), m.Name); err == nil {
 		return fault.New(fault.Conflict, "name-in-use", "the controller %q exists, with another key (%s)", m.Name, other.Fingerprint()).

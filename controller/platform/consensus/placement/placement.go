@@ -1,9 +1,9 @@
-// Package placement chooses which controllers vote. It is a pure function of what the leader knows of all controllers, and it proposes one
-// change at a time.
+// Package placement chooses which controllers vote. It is a pure function of the leader's view of the controllers, and
+// proposes one change at a time.
 //
-// The voters should survive the loss of any one region, and of as many controllers as their number allows. A vote is taken away for three
-// reasons only: its controller is a reader, it is lost and another one votes in its place, or the loss of one region would stop writes and
-// another set of voters prevents that. What is not better for one of these reasons stays as it is.
+// The voters should survive the loss of any one region, and of as many controllers as their number allows. A voter is
+// demoted for only three reasons: it is a reader, it is lost and has a replacement, or another set of voters would
+// survive the loss of any region and the current set would not.
 package placement
 
 import (
@@ -11,17 +11,17 @@ import (
 	"slices"
 )
 
-// Controller is what the leader knows of one.
+// Controller is the leader's view of one controller.
 type Controller struct {
 	ID, Region string
 	Voter      bool
-	// Leader is never demoted while another choice is as good.
+	// Leader marks the leader, which is never demoted if another choice is as good.
 	Leader bool
-	// Reader: it is never to vote.
+	// Reader means that it must never vote.
 	Reader bool
-	// Fit: it answers, has its keys and has caught up, so it may get a vote now.
+	// Fit means that it is reachable, has its keys and has caught up, so it may be promoted now.
 	Fit bool
-	// Away: it does not answer. Lost: it has not for so long that it is no restart.
+	// Away means that it is unreachable. Lost means that it has been unreachable for longer than a restart takes.
 	Away, Lost bool
 }
 
@@ -29,11 +29,11 @@ type Controller struct {
 type Change struct {
 	// Promote gives a vote, Demote takes one away.
 	Promote, Demote string
-	// HandOver names the voter that is to lead, because the leader is to lose its vote.
+	// HandOver names the voter that should take over, because the leader is about to be demoted.
 	HandOver string
 }
 
-// Wanted is how many controllers should vote of so many that may.
+// Wanted returns how many of the eligible controllers should vote.
 func Wanted(eligible int) int {
 	switch {
 	case eligible >= 5:
@@ -44,8 +44,8 @@ func Wanted(eligible int) int {
 	return eligible
 }
 
-// Survives says whether a majority of these voters is left when any one region is lost. It names the regions whose loss stops writes. Voters
-// that are lost already count as such.
+// Survives returns the regions whose loss would leave these voters without a majority. An empty result means that they
+// survive the loss of any one region. Voters marked Lost count as already down.
 func Survives(voters []Controller) (critical []string) {
 	alive := map[string]int{}
 	total := 0
@@ -55,7 +55,7 @@ func Survives(voters []Controller) (critical []string) {
 			n++
 			total++
 		}
-		alive[v.Region] = n // also where none is left
+		alive[v.Region] = n // keep regions whose voters are all lost
 	}
 	for r, n := range alive {
 		if total-n < len(voters)/2+1 {
@@ -79,7 +79,7 @@ func Next(all []Controller) Change {
 	in := func(set []Controller, c Controller) bool {
 		return slices.ContainsFunc(set, func(o Controller) bool { return o.ID == c.ID })
 	}
-	// Promote first: only then may the set be larger than it should be.
+	// Promote before demoting, so that the set never shrinks below its target size.
 	if len(voters) <= len(target) {
 		for _, c := range target {
 			if !in(voters, c) {
@@ -119,7 +119,7 @@ func majority(voters []Controller) bool {
 	return n >= len(voters)/2+1
 }
 
-// needed says whether a set of voters is to be changed at all.
+// needed reports whether there is a reason to change the voters.
 func needed(voters, target []Controller) bool {
 	if len(target) == 0 {
 		return false
@@ -131,7 +131,8 @@ func needed(voters, target []Controller) bool {
 	return replaced || len(voters) < len(target) || len(Survives(voters)) > 0 && len(Survives(target)) == 0
 }
 
-// choose gives the best set of voters: the largest wanted one that survives the loss of any region; where none does, the wanted number.
+// choose returns the largest set of voters, up to Wanted, that survives the loss of any region. If there is none, it
+// returns a set of size Wanted.
 func choose(all []Controller) []Controller {
 	may := slices.DeleteFunc(slices.Clone(all), func(c Controller) bool { return c.Reader || !c.Voter && !c.Fit })
 	if len(may) == 0 {
@@ -146,8 +147,8 @@ func choose(all []Controller) []Controller {
 	return spread(may, wanted)
 }
 
-// spread takes so many controllers, each from the region that has the fewest yet. Voters stay where the choice is free, the leader first, and
-// lost ones are taken last of all.
+// spread picks n controllers, each from the region with the fewest picks so far. Ties favour reachable controllers,
+// then the leader, then current voters. Lost controllers come last.
 func spread(may []Controller, n int) (set []Controller) {
 	taken := map[string]int{}
 	rest := slices.Clone(may)

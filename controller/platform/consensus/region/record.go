@@ -2,21 +2,22 @@ package region
 
 import "time"
 
-// brief is how long a region may be without an ability for it to have had it all along: an election, a lost packet.
+// brief is the longest interruption, such as an election or a lost packet, that does not reset Record.Since.
 const brief = 10 * time.Second
 
-// Record is what is remembered of a region. The zero Record knows nothing.
+// Record is a region's ability and when it began. The zero Record means that the region was not observed yet.
 type Record struct {
 	Ability Ability
 	Since   time.Time
-	// Inherited says that the region was like this when this controller first looked: others may know since when.
+	// Inherited means that the region already had this ability when first observed, so others may know an earlier
+	// Since.
 	Inherited bool
 
-	// before is what the region could do before a change that may turn out to be brief.
+	// before is the record to restore if the latest change turns out to be brief.
 	before *Record
 }
 
-// Next is the record after another look.
+// Next returns the record after observing ability a at time now.
 func (r Record) Next(a Ability, now time.Time) Record {
 	if r.Ability == "" {
 		return Record{Ability: a, Since: now, Inherited: true}
@@ -31,7 +32,7 @@ func (r Record) Next(a Ability, now time.Time) Record {
 		return *b
 	}
 	old := r
-	if r.before != nil { // one disturbance may have several faces
+	if r.before != nil { // one interruption may pass through several abilities
 		old = *r.before
 	}
 	old.before = nil
@@ -42,9 +43,9 @@ func (r Record) Next(a Ability, now time.Time) Record {
 	return next
 }
 
-// Heard takes in how long another controller has seen the region with an ability.
+// Heard merges another controller's report that the region has had ability a for the duration lasted.
 func (r Record) Heard(a Ability, lasted time.Duration, now time.Time) Record {
-	// A second's difference is only the time that the answer took.
+	// Ignore differences of up to a second, which come from the response's delay.
 	if since := now.Add(-lasted); r.Inherited && a == r.Ability && since.Before(r.Since.Add(-time.Second)) {
 		r.Since = since
 	}

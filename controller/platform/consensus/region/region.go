@@ -1,6 +1,6 @@
-// Package region judges what each region of controllers can do now, and remembers since when. It decides nothing and stores nothing:
-// each controller judges by what the others answered a moment ago, and one that was restarted learns from them since when a region
-// has been as it is.
+// Package region works out what each region of controllers can currently do, and since when. It only reports and
+// persists nothing. Each controller uses the others' latest ping responses, and after a restart learns from them when
+// each region's ability began.
 package region
 
 import (
@@ -14,13 +14,13 @@ type Ability string
 
 // The abilities, the least first.
 const (
-	// None: no controller of the region answers.
+	// None means that no controller in the region answers.
 	None Ability = "unreachable"
-	// Read: they serve what they know, revocation lists too, and take no writes: they reach no leader.
+	// Read means that they serve their local state, including revocation lists, but reach no leader and cannot write.
 	Read Ability = "read-only"
-	// Write: they take writes, and reach no key of an issuing CA.
+	// Write means that they accept writes but cannot use an issuing CA's key.
 	Write Ability = "writing"
-	// Issue: they sign certificates too.
+	// Issue means that they also sign certificates.
 	Issue Ability = "issuing"
 )
 
@@ -29,13 +29,13 @@ var order = []Ability{None, Read, Write, Issue}
 // Less says whether a region with this ability can do less than one with the other.
 func (a Ability) Less(o Ability) bool { return slices.Index(order, a) < slices.Index(order, o) }
 
-// Controller is one controller as it was last heard.
+// Controller is the last reported status of one controller.
 type Controller struct {
 	Name, Region string
 	Leader       bool
-	// Answers says that it was heard just now. The rest counts only then.
+	// Answers means that it responded recently. Leader and the fields below count only if it did.
 	Answers bool
-	// Writes: it hears a leader. Issues: it can use the key of an issuing CA.
+	// Writes means that it is in contact with a leader. Issues means that it can use an issuing CA's key.
 	Writes, Issues bool
 	// LeaderRTT is its round trip to the leader; negative when unknown.
 	LeaderRTT time.Duration
@@ -53,11 +53,11 @@ func (c Controller) ability() Ability {
 	return Issue
 }
 
-// Region is what its controllers can do.
+// Region summarises the controllers of one region.
 type Region struct {
 	Name    string
 	Ability Ability
-	// Controllers of it, and how many of them answer.
+	// Controllers is how many controllers the region has. Answering is how many of them respond.
 	Controllers, Answering int
 	// Leader is the name of the controller that leads, when it is one of the region.
 	Leader string

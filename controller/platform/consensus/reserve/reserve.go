@@ -1,5 +1,5 @@
-// Package reserve keeps a file in the data folder whose only purpose is to occupy disk space. A controller that starts on a
-// full disk gives a part of it back, because SQLite and raft must write a little before they can serve reads.
+// Package reserve keeps a file in the data folder whose only purpose is to occupy disk space. A controller that starts
+// on a full disk frees part of it, because SQLite and raft must write a little before they can serve reads.
 //
 // The file holds no data, and removing it loses nothing. It is never made where it would bring the disk close to full.
 package reserve
@@ -14,8 +14,8 @@ import (
 const (
 	// Size of the full reserve, in bytes.
 	Size = 16 << 20
-	// startBytes is the free space that one start gets. What fills the disk may take that too, so the rest is kept for
-	// further starts.
+	// startBytes is the space freed for one start. Whatever filled the disk may consume that too, so the rest is kept
+	// for later starts.
 	startBytes = 4 << 20
 	// keepFree is the share of the disk that must stay free after the reserve is made: twice the limit for writes.
 	keepFree = 0.10

@@ -1,8 +1,8 @@
-// Package startup decides, before raft starts, whether this controller may take part with what its disk holds, and heals what
-// can be healed without asking anybody: rules (a) to (f), each a function here. It keeps one invariant: a controller whose log
-// lost or changed an entry that it had acknowledged never votes again under its old id.
+// Package startup checks, before raft starts, whether this controller's disk contents are safe to use, and repairs what
+// it can locally. It keeps one invariant: a controller whose log lost or changed an acknowledged entry never votes
+// again under its old ID.
 //
-// Each rule is a function of its own; Prepare runs them in order. Nothing else may have the folders open.
+// The checks are rules (a) to (f), which Prepare runs. Nothing else may have the folders open meanwhile.
 package startup
 
 import (
@@ -19,15 +19,16 @@ type Log interface {
 
 // Report says what was found and done.
 type Report struct {
-	// FirstIndex and LastIndex of the log; 0 when it is empty.
+	// FirstIndex and LastIndex are the log's bounds, or 0 if it is empty.
 	FirstIndex, LastIndex uint64
 	// SnapshotIndex is the newest good snapshot; 0 without one.
 	SnapshotIndex uint64
-	// Applied by the state that will be opened.
+	// Applied is the applied index of the state that will be opened.
 	Applied uint64
 	// MovedSnapshots are folders of bad snapshots that were moved away.
 	MovedSnapshots []string
-	// LogReset: the log lay before the snapshot and was emptied. Restored: the state was made anew from the snapshot.
-	// Discarded: the state was thrown away; the log gives it back.
+	// LogReset means that the log ended before the snapshot or conflicted with it, and was emptied. Restored means that
+	// the state was restored from the snapshot. Discarded means that the state was deleted and will be rebuilt from the
+	// log.
 	LogReset, Restored, Discarded bool
 }

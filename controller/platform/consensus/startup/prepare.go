@@ -17,7 +17,7 @@ import (
 func LogDir(dataDir string) string   { return filepath.Join(dataDir, "raft") }
 func StateDir(dataDir string) string { return filepath.Join(dataDir, "state") }
 
-// Prepare runs the rules. It is called before the state and raft are opened; an error means that neither may be.
+// Prepare runs the rules. Call it before opening the state and raft. If it fails, open neither.
 func Prepare(ctx context.Context, dataDir, clusterID, nodeID string, logger *slog.Logger) (Report, error) {
 	var r Report
 	log, err := wal.Open(LogDir(dataDir), nil)
@@ -43,7 +43,7 @@ func Prepare(ctx context.Context, dataDir, clusterID, nodeID string, logger *slo
 	if err := ScanLog(log, r.SnapshotIndex+1); err != nil {
 		return r, err
 	}
-	// The witness of a lost tail is heard before the log may be emptied.
+	// Check for a lost tail before ResetLog can empty the log.
 	d, err := look(log, snap, dataDir)
 	if err != nil {
 		return r, err
@@ -83,7 +83,7 @@ func look(log Log, snap *raft.SnapshotMeta, dataDir string) (d Disk, err error) 
 	return d, nil
 }
 
-// settle does what the verdict says.
+// settle keeps, restores or discards the state, as Judge decides.
 func settle(ctx context.Context, r *Report, d Disk, store *raft.FileSnapshotStore, dataDir, clusterID, nodeID string, logger *slog.Logger) error {
 	verdict, why, err := Judge(d, clusterID, nodeID)
 	if err != nil {

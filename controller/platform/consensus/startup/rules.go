@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// ScanLog is rule (a): every record from index from on can be read, is what was written, stands where it belongs, and
-// no term goes backwards. raft itself would stop in the middle of its work, or worse, hand a changed command to the state.
+// ScanLog is rule (a). It checks that every record starting at index from is readable, matches its checksum and has the
+// right index, and that terms never decrease. Otherwise raft would fail while running, or apply a corrupted command.
 func ScanLog(log Log, from uint64) error {
 	first, err := log.FirstIndex()
 	if err != nil {
@@ -35,9 +35,9 @@ func ScanLog(log Log, from uint64) error {
 	return nil
 }
 
-// ResetLog is rule (c): a log that ends before the snapshot (a crash between taking in a snapshot and resetting the log), or
-// that holds another entry at its index, is emptied: appending after the snapshot would be refused as non-monotonic and
-// this controller could never lead.
+// ResetLog is rule (c). It empties a log that ends before the snapshot or has a different term at the snapshot's index.
+// The former happens after a crash between installing a snapshot and resetting the log. Without the reset, appends
+// would be refused as non-monotonic and this controller could never lead.
 func ResetLog(log Log, snap *raft.SnapshotMeta) (bool, error) {
 	first, err := log.FirstIndex()
 	if err != nil {
@@ -66,12 +66,12 @@ func ResetLog(log Log, snap *raft.SnapshotMeta) (bool, error) {
 	return true, nil
 }
 
-// Disk is what rules (d) to (f) judge.
+// Disk is the input of rules (d) to (f).
 type Disk struct {
-	// State is what the state file says of itself; StateErr why it cannot be used at all (broken, absent).
+	// State is the state file's metadata. StateErr is set if the file is missing or unusable.
 	State    state.FileInfo
 	StateErr error
-	// First and Last of the log; both 0 when it is empty.
+	// First and Last are the log's bounds, or 0 if it is empty.
 	First, Last uint64
 	// Snapshot is the newest good one; nil without one.
 	Snapshot *raft.SnapshotMeta
@@ -89,8 +89,9 @@ const (
 	Empty   Verdict = "empty"
 )
 
-// LostTail is rule (e). raft-wal cannot tell a batch whose end rotted from one that was never finished, and shortens the log
-// without a word; the state, which applies only what a majority stored, is the witness.
+// LostTail is rule (e). raft-wal cannot tell a corrupted last batch from an unfinished one, and silently truncates the
+// log. The state applies only committed entries, so an applied index beyond the log's end proves that entries were
+// lost.
 func LostTail(d Disk) error {
 	end := d.Last
 	if d.Snapshot != nil {
@@ -126,12 +127,12 @@ func Judge(d Disk, clusterID, nodeID string) (Verdict, string, error) {
 		return Keep, "", nil
 	case d.Snapshot != nil:
 		return Restore, why, nil
-	default: // the log begins at 1 or is empty: the gap rule above saw to it
+	default: // the gap check above ensures that the log is empty or begins at 1
 		return Empty, why, nil
 	}
 }
 
-// mine refuses a folder that was copied from another controller: two of one id would both vote.
+// mine refuses a folder copied from another controller, because two controllers would then vote under one ID.
 func mine(i state.FileInfo, clusterID, nodeID string) error {
 	if i.ClusterID != clusterID {
 		return fault.New(fault.Refused, "other-cluster", "the state belongs to system %q, this controller to %q", i.ClusterID, clusterID).
@@ -144,7 +145,7 @@ func mine(i state.FileInfo, clusterID, nodeID string) error {
 	return nil
 }
 
-// unusable says why the state file cannot go on with this log; empty when it can (rule d).
+// unusable is rule (d). It returns why the state file cannot continue with this log, or "" if it can.
 func unusable(d Disk, snapIndex uint64) string {
 	if d.StateErr != nil {
 		return d.StateErr.Error()

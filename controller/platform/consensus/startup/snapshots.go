@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Retain is how many snapshots are kept: the newest, and one more should its file rot.
+// Retain is how many snapshots are kept: the newest, and one more in case it is corrupted.
 const Retain = 2
 
 // Snapshots opens the snapshot store of a data folder (its sub-folder snapshots).
@@ -26,8 +26,8 @@ func Snapshots(dataDir string, logger hclog.Logger) (*raft.FileSnapshotStore, er
 	return s, nil
 }
 
-// PickSnapshot is rule (b): the newest snapshot whose content matches its checksum; newer ones that do not are moved to
-// snapshots-bad, because raft would take the index of a bad one for granted.
+// PickSnapshot is rule (b). It returns the newest snapshot that matches its checksum. It moves newer, corrupt ones to
+// snapshots-bad, because raft would trust their index.
 func PickSnapshot(dataDir string, store *raft.FileSnapshotStore) (best *raft.SnapshotMeta, moved []string, err error) {
 	dir := filepath.Join(dataDir, "snapshots")
 	if moved, err = moveUnlisted(dataDir, dir); err != nil {

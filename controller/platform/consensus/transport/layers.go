@@ -51,7 +51,7 @@ type streamLayer struct {
 	t *Transport
 }
 
-// StreamLayer is raft's way out and in.
+// StreamLayer returns the layer through which raft dials and accepts connections.
 func (t *Transport) StreamLayer() raft.StreamLayer { return streamLayer{t.lists[Raft], t} }
 
 func (s streamLayer) Dial(addr raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
@@ -83,7 +83,7 @@ func PeerFrom(ctx context.Context) *Peer {
 	return nil
 }
 
-// Credentials tell gRPC that its connections come with TLS done.
+// Credentials tells gRPC that its connections have already completed the TLS handshake.
 type Credentials struct{}
 
 func (Credentials) handshake(c net.Conn) (net.Conn, credentials.AuthInfo, error) {
@@ -112,11 +112,11 @@ func (Credentials) Info() credentials.ProtocolInfo {
 func (k Credentials) Clone() credentials.TransportCredentials { return k }
 func (Credentials) OverrideServerName(string) error           { return nil }
 
-// Client makes the gRPC connection to an address; it connects when first used and again after each loss, within a
-// second: a failover waits for nobody's back-off.
+// Client returns a gRPC connection to addr. It connects on first use. Its reconnect back-off is at most a second, so
+// that it does not delay a failover.
 func (t *Transport) Client(addr string) (*grpc.ClientConn, error) { return t.ClientOf(GRPC, addr) }
 
-// ClientOf is Client by one of the protocols that carry gRPC.
+// ClientOf is like Client but takes the protocol, GRPC or Aside.
 func (t *Transport) ClientOf(protocol, addr string) (*grpc.ClientConn, error) {
 	return grpc.NewClient("passthrough:///"+addr,
 		grpc.WithTransportCredentials(Credentials{}),

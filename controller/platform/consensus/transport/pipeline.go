@@ -7,13 +7,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Replication is raft's own transport, with pipelines that close at the first entry that a follower does not take.
+// Replication wraps raft's transport so that a pipeline closes as soon as a follower rejects an entry.
 //
-// hashicorp/raft 1.8 stops reading a pipeline's answers at that point. If two more requests were sent meanwhile, the sender waits for the
-// reader for ever: heartbeats go on, and the follower gets no entry until another leader is elected.
+// hashicorp/raft 1.8 stops reading a pipeline's responses at that point. If two more requests were sent meanwhile, the
+// sender blocks forever. Heartbeats continue, but the follower gets no entries until another leader is elected.
 type Replication struct {
 	*raft.NetworkTransport
-	// AskAgain is how long after a refused pre-vote it is requested once more; less than the election timeout.
+	// AskAgain is the delay before a refused pre-vote is retried. It must be less than the election timeout.
 	AskAgain time.Duration
 }
 
@@ -33,13 +33,13 @@ type pipeline struct {
 	answers chan raft.AppendFuture
 	closed  chan struct{}
 	once    sync.Once
-	// told is the commit index that the follower was last given, at toldAt.
+	// told is the commit index last sent to the follower, at time toldAt.
 	told   uint64
 	toldAt time.Time
 }
 
-// commitEvery is how often a follower is told what is committed while entries keep coming. It applies all of that in one transaction.
-// Without entries raft tells it after 50 to 100 ms.
+// commitEvery is how often a follower gets a new commit index while entries keep coming, so that it applies them in one
+// transaction. Without entries, raft sends the index after 50 to 100 ms.
 const commitEvery = 50 * time.Millisecond
 
 // AppendEntries is called by one goroutine.

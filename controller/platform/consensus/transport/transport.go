@@ -1,8 +1,8 @@
 // Package transport is the one port between controllers: TLS 1.3 with hybrid key exchange and certificates on both sides,
 // split by ALPN into raft's streams, gossip's streams and gRPC.
 //
-// It keeps one invariant: a connection stands only as long as the guard lets its key in; Recheck closes at once what the
-// guard no longer does. A client without a certificate reaches gRPC only, where the one open service lets it in.
+// It keeps one invariant: a connection stays open only while the guard allows its key, and Recheck closes the others. A
+// client without a certificate can reach only gRPC, where only the admission service accepts it.
 package transport
 
 import (
@@ -26,7 +26,7 @@ const (
 	Raft   = "csm-raft/1"
 	Gossip = "csm-gossip/1"
 	GRPC   = "h2"
-	// Aside is gRPC between members that no drill disturbs: by it a drill is ended at once.
+	// Aside is gRPC between members that drills do not affect. It is used to stop a drill immediately.
 	Aside = "csm-aside/1"
 )
 
@@ -44,7 +44,7 @@ type Peer struct {
 	Key [32]byte
 }
 
-// Guard decides who may connect.
+// Guard decides which peers may connect.
 type Guard interface {
 	// Verify checks a leaf-first chain.
 	Verify(chain []*x509.Certificate) (Peer, error)
@@ -60,12 +60,12 @@ type Config struct {
 	// Advertise is the address at which the others reach this controller.
 	Advertise   string
 	Certificate func() (*tls.Certificate, error)
-	// Roots are sent at the end of the chain, so that a joiner who holds only their pin can check the whole.
+	// Roots are appended to the chain, so that a joining controller that has only the pin can verify it.
 	Roots  func() []*x509.Certificate
 	Guard  Guard
 	Logger *slog.Logger
-	// Line wraps each connection, so that a drill can hold back what arrives on it (controller/ops/drill/simulate). The transport calls known with the
-	// name of the other controller after the handshake. Optional.
+	// Line wraps each connection, so that a drill can delay incoming data (controller/ops/drill/simulate). The
+	// transport calls known with the peer controller's name after the handshake. Optional.
 	Line func(c net.Conn) (line net.Conn, known func(controller string))
 }
 
@@ -83,7 +83,7 @@ type Transport struct {
 	wg     sync.WaitGroup
 }
 
-// New starts to accept.
+// New returns a Transport that is already accepting connections.
 func New(cfg Config) *Transport {
 	if cfg.Line == nil {
 		cfg.Line = func(c net.Conn) (net.Conn, func(string)) { return c, func(string) {} }
@@ -111,7 +111,7 @@ func New(cfg Config) *Transport {
 	return t
 }
 
-// own is the certificate with the roots at its end.
+// own returns this controller's chain with the roots appended.
 func (t *Transport) own() (*tls.Certificate, error) {
 	c, err := t.cfg.Certificate()
 	if err != nil || t.cfg.Roots == nil {
@@ -203,8 +203,8 @@ func (t *Transport) handshake(raw net.Conn) (*Conn, error) {
 	return c, nil
 }
 
-// Dial opens a connection of a protocol to the controller at an address. If a key is known for the address, only that
-// key is taken.
+// Dial connects to the controller at addr with the given protocol. If the guard knows a key for addr, the peer must
+// have that key.
 func (t *Transport) Dial(ctx context.Context, protocol, addr string) (*Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
@@ -317,18 +317,18 @@ type Conn struct {
 	State tls.ConnectionState
 	Peer  *Peer
 	t     *Transport
-	// leaves closes the connection of a guest that stays for too long.
+	// leaves closes the connection of a client without a certificate after guestStay.
 	leaves *time.Timer
 }
 
-// Close closes the TCP connection without waiting for the other side to take TLS's goodbye.
+// Close closes the TCP connection directly, because sending TLS close_notify could block.
 func (c *Conn) Close() error {
 	c.t.mu.Lock()
 	if _, have := c.t.conns[c]; have {
 		delete(c.t.conns, c)
 		if c.Peer == nil {
 			c.t.guests--
-			c.leaves.Stop() // it would keep the connection's buffers in memory, and a join token in them
+			c.leaves.Stop() // a running timer would keep the connection's buffers, and any join token, in memory
 		}
 	}
 	c.t.mu.Unlock()

@@ -1,6 +1,6 @@
-// Package wal opens raft's log on hashicorp/raft-wal with what that library leaves open: a checksum over each record (it
-// returns a flipped bit inside a record without an error), a codec id that survives a reopen, and a meta store
-// whose lock is waited for a bounded time and which is closed.
+// Package wal opens raft's log with hashicorp/raft-wal and adds what that library lacks: a checksum on each record
+// (raft-wal returns a corrupted record without an error), a codec ID that survives reopening, and a meta store that has
+// a lock timeout and gets closed.
 package wal
 
 import (
@@ -14,13 +14,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// CodecID stands in the header of each segment file and in the meta store.
+// CodecID is stored in the header of each segment file and in the meta store.
 const CodecID uint64 = 1<<16 + 0xC5A1
 
-// ErrChanged says that a record is not what was written.
+// ErrChanged means that a record is corrupt.
 var ErrChanged = errors.New("the record's checksum does not match")
 
-// maxField bounds what a broken length can make us allocate: the largest entry is a command of 128 KiB twice in an envelope.
+// maxField limits the allocation that a corrupt length can cause. The largest valid entry is an envelope with two parts
+// of 128 KiB.
 const maxField = 4 << 20
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -103,7 +104,7 @@ func (d *decoder) step(n int) {
 	d.b = d.b[n:]
 }
 
-// bytes copies: raft-wal uses the buffer again.
+// bytes returns a copy, because raft-wal reuses the buffer.
 func (d *decoder) bytes() []byte {
 	n := d.uvarint()
 	if d.bad || n > uint64(len(d.b)) || n > maxField {

@@ -7,8 +7,9 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// files makes a sync of the log cheap. raft-wal reserves the room of a segment, but a file system notes in its journal when reserved room is
-// written for the first time: each sync would then wait until the journal, and with it what other files have to write, is on the disk.
+// files makes log syncs cheap by writing zeros ahead of the data. raft-wal preallocates each segment, but the file
+// system journals the first write to preallocated space. Each sync would then wait for the journal, and with it for
+// other files' pending writes.
 type files struct{ *fs.FS }
 
 func (f files) Create(dir, name string, size uint64) (types.WritableFile, error) {
@@ -26,7 +27,7 @@ func (f files) OpenWriter(dir, name string) (types.WritableFile, error) {
 	}
 	size := int64(0)
 	if o, ok := w.(*os.File); ok {
-		if st, err := o.Stat(); err == nil { // without a size nothing is written ahead
+		if st, err := o.Stat(); err == nil { // without a size, no zeros are written ahead
 			size = st.Size()
 		}
 	}
@@ -37,24 +38,24 @@ func (f files) OpenWriter(dir, name string) (types.WritableFile, error) {
 type file struct {
 	types.WritableFile
 	size int64
-	// written is up to where something was written, be it zeros.
+	// written is the offset up to which data or zeros were written.
 	written int64
-	// fresh is a file whose first sync must also sync the folder.
+	// fresh marks a new file, whose first sync must also sync the folder.
 	fresh bool
 }
 
-// ahead is how much is written at once.
+// ahead is how many bytes of zeros are written at once.
 const ahead = 1 << 20
 
 var zeros [ahead]byte
 
-// WriteAt writes zeros behind the data now and then, where the next data will be.
+// WriteAt writes b. If that extends the written region, it also writes zeros where the next data will go.
 func (f *file) WriteAt(b []byte, at int64) (int, error) {
 	n, err := f.WritableFile.WriteAt(b, at)
 	if end := at + int64(n); err == nil && end > f.written {
 		f.written = end
 		if more := min(ahead, f.size-end); more > 0 {
-			if _, err := f.WritableFile.WriteAt(zeros[:more], end); err == nil { // else the next data will meet the error
+			if _, err := f.WritableFile.WriteAt(zeros[:more], end); err == nil { // the next write reports any error
 				f.written += more
 			}
 		}

@@ -28,8 +28,8 @@ var (
 	metaKey      = []byte("state")
 )
 
-// meta is raft-wal's meta store over bbolt: the list of segments, and raft's term and vote. Opened before the WAL, with a
-// bounded wait for the lock (raft-wal's own waits for ever), and closed by us (raft-wal never closes it).
+// meta is raft-wal's meta store on bbolt. It holds the segment list and raft's term and vote. We open it ourselves with
+// a lock timeout, because raft-wal's store waits forever. We also close it, because raft-wal never does.
 type meta struct{ db *bbolt.DB }
 
 func openMeta(dir string) (*meta, error) {
@@ -61,7 +61,7 @@ func openBolt(path string) (*bbolt.DB, error) {
 	return db, nil
 }
 
-// createMeta makes the file whole under another name: a crash leaves no half-made one.
+// createMeta builds the file under a temporary name and renames it, so a crash leaves no partial file.
 func createMeta(dir, path string) error {
 	tmp := path + ".tmp"
 	if err := os.RemoveAll(tmp); err != nil {

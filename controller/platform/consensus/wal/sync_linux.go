@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// syncData leaves the time of the last change to the file system.
+// syncData uses fdatasync, which avoids flushing the modification time.
 func syncData(f types.WritableFile) error {
 	o, ok := f.(interface{ Fd() uintptr })
 	if !ok {

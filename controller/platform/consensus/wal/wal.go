@@ -52,10 +52,10 @@ func Open(dir string, logger hclog.Logger) (*Log, error) {
 	return &Log{WAL: w, meta: m}, nil
 }
 
-// Remedy of every damage that makes a controller's log unfit to vote on.
+// Remedy is the remedy for any damage that makes it unsafe for a controller to vote with its log.
 const Remedy = "remove this controller from the system, wipe its data folder and let it join again under a new id; the others hold everything"
 
-// blocked tells a disk that takes nothing apart from a log that is broken: the former loses nothing.
+// blocked returns a fault if err means that the disk is full or not writable. Unlike corruption, that loses no data.
 func blocked(err error, dir string) *fault.Error {
 	switch {
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
@@ -82,9 +82,9 @@ func (f filer) RecoverTail(i types.SegmentInfo) (types.SegmentWriter, error) {
 	return f.SegmentFiler.RecoverTail(i)
 }
 
-// Open also reads a segment that a truncation closed. raft-wal 0.4.0 marks such a segment as sealed without writing its
-// index ("sealed segment has no index block", hashicorp/raft-wal issue 31): after each conflict with a new leader the
-// log could not be read again after a restart. Its frames are all there, so it is read as an unsealed one is.
+// Open can also read a segment that was sealed by a truncation. raft-wal 0.4.0 seals such a segment without writing its
+// index ("sealed segment has no index block", hashicorp/raft-wal issue 31). After a conflict with a new leader, the log
+// would be unreadable on restart. The frames are intact, so Open reads the segment as if it were unsealed.
 func (f filer) Open(i types.SegmentInfo) (types.SegmentReader, error) {
 	if i.IndexStart != 0 {
 		i.Codec = CodecID

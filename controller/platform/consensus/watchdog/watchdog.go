@@ -1,6 +1,6 @@
-// Package watchdog notices a disk that hangs: a leader whose disk no longer answers would keep its followers calm by
-// heartbeats for ever and acknowledge nothing (hashicorp/raft issue 503). Work that is under way for longer than the
-// limit ends the process, so that another controller leads.
+// Package watchdog detects a hung disk. A leader with a hung disk would keep sending heartbeats but never commit
+// (hashicorp/raft issue 503). If an operation exceeds the time limit, the watchdog ends the process so that another
+// controller can lead.
 package watchdog
 
 import (
@@ -38,14 +38,14 @@ func New(ctx context.Context, limit time.Duration, bite func(error)) *Dog {
 	return d
 }
 
-// Begin says that an operation has begun; call what it returns when it has ended.
+// Begin starts to time an operation. Call end when the operation finishes.
 func (d *Dog) Begin(what string) (end func()) {
 	_, end = d.steps(what)
 	return end
 }
 
-// steps is Begin for an operation of many parts: each part has the whole limit. A machine that is short of processors is slow at all of
-// them and hangs at none; to end there would leave its work to the others, which have no more.
+// steps is like Begin, but each call to step restarts the limit. A CPU-starved machine is slow at every step without
+// hanging. Stopping it would only move its load to equally busy controllers.
 func (d *Dog) steps(what string) (step, end func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -85,8 +85,8 @@ func (d *Dog) run(ctx context.Context) {
 	}
 }
 
-// forgive gives all that is under way more time: as much as the dog itself came late to look. Where it finds no processor, nobody does,
-// and no disk is to blame.
+// forgive extends all running operations by the watchdog's own scheduling delay. That delay means that the process is
+// short of CPU, not that the disk hangs.
 func (d *Dog) forgive(late time.Duration) {
 	if late <= 0 {
 		return
@@ -116,10 +116,10 @@ type Log struct {
 	Dog *Dog
 }
 
-// StoreLog and StoreLogs are raft.LogStore, watched.
+// StoreLog implements raft.LogStore under the watchdog.
 func (l Log) StoreLog(e *raft.Log) error { return l.StoreLogs([]*raft.Log{e}) }
 
-// StoreLogs appends, watched.
+// StoreLogs implements raft.LogStore under the watchdog.
 func (l Log) StoreLogs(es []*raft.Log) error {
 	defer l.Dog.Begin("writing the raft log")()
 	err := l.LogStore.StoreLogs(es)
@@ -144,7 +144,7 @@ func (l Log) stuck(err error) {
 	l.Dog.bite(fault.Wrap(err, fault.Unavailable, "log-failed", "the raft log cannot be written").Do("free space in data_dir or repair its disk, then start the controller again"))
 }
 
-// IsMonotonic says that the log takes no gaps; raft then empties it after it took in a snapshot.
+// IsMonotonic reports whether the log rejects gaps. If so, raft empties it after installing a snapshot.
 func (l Log) IsMonotonic() bool {
 	m, ok := l.LogStore.(raft.MonotonicLogStore)
 	return ok && m.IsMonotonic()
@@ -156,38 +156,38 @@ type Stable struct {
 	Dog *Dog
 }
 
-// Set is raft.StableStore, watched.
+// Set implements raft.StableStore under the watchdog.
 func (s Stable) Set(key, val []byte) error {
 	defer s.Dog.Begin("writing raft's vote")()
 	return s.StableStore.Set(key, val)
 }
 
-// SetUint64 is raft.StableStore, watched.
+// SetUint64 implements raft.StableStore under the watchdog.
 func (s Stable) SetUint64(key []byte, val uint64) error {
 	defer s.Dog.Begin("writing raft's term")()
 	return s.StableStore.SetUint64(key, val)
 }
 
-// Stepping is a state machine that says when it goes on to the next entry of a batch.
+// Stepping is a state machine that reports its progress through a batch.
 type Stepping interface {
 	raft.BatchingFSM
 	ApplySteps(logs []*raft.Log, step func()) []any
 }
 
-// FSM watches the state machine's batches. Restore is not watched: taking in a large snapshot may take its time.
+// FSM watches the state machine's batches. Restore is not watched, because a large snapshot can take long to install.
 type FSM struct {
 	Stepping
 	Dog *Dog
 }
 
-// ApplyBatch is raft.BatchingFSM, watched.
+// ApplyBatch implements raft.BatchingFSM under the watchdog.
 func (f FSM) ApplyBatch(logs []*raft.Log) []any {
 	step, end := f.Dog.steps("applying the raft log")
 	defer end()
 	return f.ApplySteps(logs, step)
 }
 
-// Apply is raft.FSM, watched.
+// Apply implements raft.FSM under the watchdog.
 func (f FSM) Apply(l *raft.Log) any {
 	defer f.Dog.Begin("applying the raft log")()
 	return f.Stepping.Apply(l)
