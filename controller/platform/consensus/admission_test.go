@@ -21,7 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity/identitytest"
 )
 
-// door is a system of one controller, at which others ask to be let in.
+// door is a single-controller system that other controllers ask to join.
 type door struct {
 	*world
 	a   *box
@@ -81,7 +81,7 @@ func (g door) anExpiredToken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	<-time.After(time.Until(info.Expires) + time.Millisecond) // to its end, which the token tells
+	<-time.After(time.Until(info.Expires) + time.Millisecond) // wait until the token expires
 	_, err = g.ask(t, g.box("b").joinOptions(s, g.a))
 	wantReason(t, err, fault.Refused, "token-expired")
 }
@@ -176,7 +176,7 @@ func (g door) oneNameForTwo(t *testing.T) {
 		t.Fatalf("neither got the name: %v", errs)
 	}
 	wantReason(t, errs[second], fault.Conflict, "name-in-use")
-	// The key that was compared by a person is the one that is let in; the other stays outside, and may come under its own name.
+	// Only the key that the administrator verified is admitted. The other may join under its own name.
 	_, err := g.a.node.Approve(g.ctx, "twice", Member{Key: boxes[second].fingerprint()}.Fingerprint(), "tester")
 	wantReason(t, err, fault.Refused, "fingerprint-differs")
 	if _, err := g.a.node.Approve(g.ctx, "twice", Member{Key: boxes[first].fingerprint()}.Fingerprint(), "tester"); err != nil {
@@ -239,7 +239,7 @@ func (g door) whoWaits(t *testing.T) {
 	wantReason(t, err, fault.Running, "not-approved")
 	short, cancel = context.WithTimeout(g.ctx, 500*time.Millisecond)
 	defer cancel()
-	_, err = Join(short, o) // given again, it goes on
+	_, err = Join(short, o) // a repeated Join resumes
 	wantReason(t, err, fault.Running, "not-approved")
 	if len(told) == 0 {
 		t.Error("nobody said that it waits")
@@ -300,10 +300,10 @@ func (g door) strangersAndOldTLS(t *testing.T) {
 	}
 }
 
-// speaks says whether the port keeps a connection of a protocol with this certificate open: with TLS 1.3 a refusal comes
-// after the client's handshake.
+// speaks reports whether the port keeps a connection with this protocol and certificate open. In TLS 1.3 a refusal
+// arrives after the client's handshake.
 //
-// A refusal may take its time on a busy machine; silence for as long as patience means that it is open.
+// A refusal can be slow on a busy machine, so the connection counts as open only after patience has passed.
 func speaks(addr, protocol string, as *box, patience time.Duration) bool {
 	cfg := identity.Base()
 	cfg.InsecureSkipVerify = true

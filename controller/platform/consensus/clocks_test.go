@@ -53,7 +53,7 @@ func clocked(t *testing.T) (*world, map[string]*offsetClock) {
 	return w, clocks
 }
 
-// A write that is dated wrongly cannot be taken back: the clock of the state never goes back.
+// A wrong timestamp is permanent, because the state clock never goes back.
 func TestALeaderWhoseClockIsSetDatesNotASingleWriteWithIt(t *testing.T) {
 	t.Parallel()
 	w, clocks := clocked(t)
@@ -90,7 +90,7 @@ func TestTheTermOfAControllerWithAWrongClockDoesNotMoveTheStatesClock(t *testing
 	clocks[b.name].by.Store(int64(400 * 24 * time.Hour))
 	w.eventually("it knows", func() bool { return b.node.clockWrong() != nil })
 	began := w.leader().node.raft.CurrentTerm()
-	// Leadership is pushed onto it; it hands it over again, and what it wrote meanwhile is the beginning of its term.
+	// Force leadership onto it. It hands leadership back, having written only TermStart.
 	w.eventually("it has led", func() bool {
 		if l := w.leader(); l != b {
 			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)

@@ -72,8 +72,8 @@ func TestThreeControllersJoinAndEachTakesWrites(t *testing.T) {
 	}
 }
 
-// comesLate: a controller that does not get what it has acknowledged says so. Of its readers one waits for it, and one that gives up
-// early does not count.
+// comesLate checks that a controller reports acknowledged writes that it has not applied. Only the first reader waits
+// for them, and a reader that cancels early does not count.
 func (n *Node) comesLate(t *testing.T) {
 	t.Helper()
 	n.owe(n.store.Applied() + 1_000_000)
@@ -176,7 +176,7 @@ func TestWithoutAQuorumAWriteIsRefusedInTimeAndSaysWhatToStart(t *testing.T) {
 		s, _ := alone.node.Status(context.Background())
 		return strings.Count(strings.Join(s.Problems, "\n"), "does not answer") == 2
 	})
-	// Nobody brings the quorum back meanwhile: a write that went on after its own deadline would never be answered.
+	// The quorum stays lost, so a write that ignored its deadline would never return.
 	refused := make(chan error, 1)
 	go func() { refused <- alone.write("half", time.Second) }()
 	var err error
@@ -351,7 +351,7 @@ func TestAHungDiskUnderTheLeaderEndsItAndAnotherLeads(t *testing.T) {
 	case <-time.After(patience):
 		t.Fatal("the watchdog does not bite")
 	}
-	// The process would end here; its connections do.
+	// A real process would exit here. Simulate that by closing its connections.
 	l.node.trans.Close()
 	w.led("another controller leads", func() bool {
 		for _, b := range w.boxes {
@@ -422,7 +422,7 @@ func TestALeaderWithAWrongClockOrALowDiskHandsOver(t *testing.T) {
 	late := w.leader()
 	clocks[late.name].by.Store(int64(11 * time.Minute))
 	w.eventually("who has the wrong clock leads no longer", func() bool { return !late.node.IsLeader() && w.leader() != late })
-	late.mustWrite("through-another") // a follower with a wrong clock may still ask: the leader dates
+	late.mustWrite("through-another") // a follower with a wrong clock may still forward, because the leader stamps the write
 	s, _ := w.leader().node.Status(context.Background())
 	if !strings.Contains(strings.Join(s.Problems, "\n"), "the clock of "+late.name) {
 		t.Errorf("status says nothing of the clock: %q", s.Problems)

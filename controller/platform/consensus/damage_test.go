@@ -69,7 +69,7 @@ func TestADamagedDiskIsRefusedOrHealed(t *testing.T) {
 			scribble(t, a.dir, newest(t, a.dir)+"/state.bin", 100, 10)
 		}, "raft-log-gap", nil},
 		{"a crash came between the snapshot and the reset of the log", func(t *testing.T) {
-			truncate(t, a.dir, 14) // the log ends before the snapshot, as that of one who had been away
+			truncate(t, a.dir, 14) // the log ends before the snapshot, as after a long outage
 			remove(t, a.dir, "state")
 		}, "", func(r startup.Report) bool { return r.LogReset && r.Restored && r.LastIndex == 0 }},
 	} {
@@ -101,7 +101,7 @@ func TestADamagedDiskIsRefusedOrHealed(t *testing.T) {
 			got := a.written()
 			last := 20
 			if r.LogReset {
-				last = 10 // alone in the world, it has what its snapshot has; in a quorum the others fill up the rest
+				last = 10 // alone it has only its snapshot; in a quorum the others would supply the rest
 			}
 			for i := range last {
 				if !got[fmt.Sprintf("write-%02d", i)] {
@@ -201,7 +201,7 @@ func behead(t *testing.T, dir string) {
 	withLog(t, dir, func(l *wal.Log, first, _ uint64) error { return l.DeleteRange(first, list[0].Index) })
 }
 
-// dirty makes the state look like after a crash, so that all of it is read at the next start.
+// dirty makes the state look as if it had crashed, so that the next start checks every page.
 func dirty(t *testing.T, dir string) {
 	t.Helper()
 	s, err := state.Open(context.Background(), state.Options{Dir: startup.StateDir(dir), ClusterID: "testsystem", NodeID: nodeOf(t, dir), Modules: []state.Module{Module()}})

@@ -68,7 +68,7 @@ func TestAnAdvertisedAddressNeverDisplacesAControllerThatAnswers(t *testing.T) {
 		t.Errorf("b answers at %s, and a dials it at %s", b.addr, got)
 	}
 	b.kill()
-	a.kill() // after its restart it has never heard b, and need not wait for a silence
+	a.kill() // after a restart a has no recent answer from b, so it need not wait for one to expire
 	a.start()
 	w.eventually("a hears c and not b", func() bool { return !a.node.Answers("b") && a.node.contacts.fresh(c.nodeID) })
 	for _, refused := range []string{a.addr, c.addr, "", "no-port"} {

@@ -65,7 +65,7 @@ func TestTheSchemaChangesWhenAnAdministratorSaysSo(t *testing.T) {
 	a.upgradeTo(nextRelease)
 	b.upgradeTo(nextRelease)
 	a.mustWrite("two")
-	for _, x := range boxes { // the older program says so too
+	for _, x := range boxes { // the older binary reports it too
 		w.eventually(x.name+" says that c runs an older program", func() bool {
 			u := x.upgrade()
 			return u.Phase == UpgradeRolling && slices.Equal(u.Behind, []string{"c"}) && len(u.Silent) == 0 && !u.Since.IsZero()
@@ -85,7 +85,7 @@ func TestTheSchemaChangesWhenAnAdministratorSaysSo(t *testing.T) {
 	if _, err := b.node.FinalizeUpgrade(state.OnlyTry(t.Context()), "ann", "a trial"); err != nil {
 		t.Error(err)
 	}
-	c.kill() // the way back is open
+	c.kill() // a rollback is still possible
 	c.more = nil
 	c.start()
 	c.mustWrite("three")
@@ -94,7 +94,7 @@ func TestTheSchemaChangesWhenAnAdministratorSaysSo(t *testing.T) {
 	if a.store.InForce(flagged) || b.store.InForce(flagged) {
 		t.Fatal("the schema changed without a word")
 	}
-	for range 2 { // to say it again changes nothing
+	for range 2 { // finalizing is idempotent
 		if err := b.finalize(); err != nil {
 			t.Fatal(err)
 		}
@@ -158,12 +158,12 @@ func TestAnAlterationThatFailsIsTriedByTheLeaderAndToldByAll(t *testing.T) {
 	w.identical(boxes[0], 2)
 }
 
-// anew makes the table of join tokens anew.
+// anew rebuilds the table of join tokens.
 var anew = []state.Module{{Name: "next", Alterations: []state.Alteration{{Number: flagged, Rebuild: "controller_join_tokens", SQL: `CREATE TABLE controller_join_tokens_next (
 	id TEXT PRIMARY KEY, hash BLOB NOT NULL, name TEXT NOT NULL, created_ms INTEGER NOT NULL, expires_ms INTEGER NOT NULL, uses INTEGER NOT NULL, used INTEGER NOT NULL, created_by TEXT NOT NULL) STRICT`}}}}
 
-// Whoever is away has known of the change when it began: to wait for it again would leave the state between two schemas. It goes on without a
-// word too, as it does after an older leader that needed none.
+// An unreachable member knew the change when it began, and waiting for it would leave the state between two schemas.
+// The rebuild also continues without a finalization, as after an older leader that required none.
 func TestATableThatIsBeingMadeAnewIsFinishedWhileAMemberIsAway(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -200,7 +200,7 @@ func TestANewLeaderGoesOnWithWhatWasFinalized(t *testing.T) {
 	}
 	old := w.leader()
 	w.eventually("all know it", func() bool { return old.upgrade().Phase == UpgradeWaiting })
-	// The word is there and a part of the table is copied when the leader dies.
+	// The leader dies after the upgrade is finalized and part of the table is copied.
 	for _, c := range []proto.Message{&clusterv1.ChangeSchema{Number: flagged, Rows: 1}, &clusterv1.FinalizeUpgrade{Numbers: []uint32{flagged, flagged + 1}}} {
 		if _, err := old.node.Propose(t.Context(), state.Proposal{Command: c, Actor: "ann", Timeout: patience}); err != nil {
 			t.Fatal(err)

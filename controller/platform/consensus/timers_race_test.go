@@ -2,6 +2,6 @@
 
 package consensus
 
-// timers of the controllers of a test: the race detector slows them tenfold, so that those of a LAN would elect again and
-// again.
+// timers is the raft profile for tests. The race detector slows controllers tenfold, so LAN timers would cause constant
+// elections.
 const timers = WAN

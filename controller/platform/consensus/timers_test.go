@@ -2,5 +2,5 @@
 
 package consensus
 
-// timers of the controllers of a test.
+// timers is the raft profile for tests.
 const timers = LAN

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// votes are the names of those that vote, as a controller sees them.
+// votes returns the names of the voters, as this controller sees them.
 func (b *box) votes() map[string]bool {
 	out := map[string]bool{}
 	s, err := b.node.Status(context.Background())

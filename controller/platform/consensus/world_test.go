@@ -53,11 +53,11 @@ type box struct {
 	from, to           time.Time
 	tune               tuning
 	ca                 *identitytest.Authority
-	// peers are where it looks for the others after it moved.
+	// peers are the addresses at which it looks for the others after it moved.
 	peers []string
 	// reader never votes.
 	reader bool
-	// more is what a newer release has beside Module.
+	// more holds the modules that a newer release adds to Module.
 	more []state.Module
 
 	mu    sync.Mutex
@@ -174,7 +174,7 @@ func (b *box) start() {
 	}
 }
 
-// kill stops without a word to the others.
+// kill stops the controller without notifying the others.
 func (b *box) kill() { b.end((*Node).stop) }
 func (b *box) end(how func(*Node) error) {
 	if b.node != nil {
@@ -232,7 +232,7 @@ func (w *world) cluster(names ...string) []*box {
 	return out
 }
 
-// join takes the whole way: token, approval by fingerprint, certificate, start, unsealed.
+// join runs the whole procedure: token, approval by fingerprint, certificate, start and unsealing.
 func (b *box) join(first *box) {
 	t := b.w.t
 	t.Helper()
@@ -266,11 +266,10 @@ func (b *box) join(first *box) {
 	b.w.eventually(b.name+" reports that it is unsealed", func() bool { err = b.node.ReportUnsealed(ctx); return err == nil })
 }
 
-// patience bounds every wait for what will come however slow the machine is: it tells a test that hangs, never one that
-// is slow.
+// patience bounds every wait. It is long enough that only a hung test reaches it, not a slow one.
 const patience = 3 * time.Minute
 
-// eventually asks again and again what nothing tells of: gossip, raft's own log, another controller's answer.
+// eventually polls a condition that has no notification, such as gossip, raft's log or another controller's response.
 func (w *world) eventually(what string, ok func() bool) {
 	w.t.Helper()
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
@@ -281,7 +280,7 @@ func (w *world) eventually(what string, ok func() bool) {
 	w.never(what)
 }
 
-// led waits for something about who leads: it asks when any controller has heard of a change.
+// led waits for a condition on leadership. It rechecks whenever any controller observes a change.
 func (w *world) led(what string, ok func() bool) {
 	w.t.Helper()
 	late := time.After(patience)
@@ -373,7 +372,7 @@ func (b *box) written() map[string]bool {
 	return out
 }
 
-// reads waits until this controller has applied what another one has by now.
+// reads waits until this controller has applied everything that the other one has applied so far.
 func (b *box) reads(of *box) {
 	b.w.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)

@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 )
 
-// bodies of the operations that need more than a reason. More than one is tried where one of them would be refused.
+// bodies holds request bodies for the operations that need more than a reason. Some have several, to cover a refusal.
 var bodies = map[string][]string{
 	"addCrossCertificate":       {`{"chain":"nothing"}`},
 	"addAnchor":                 {`{"pem":"nothing","owner":"pki","reason":"x","expireTime":"2026-05-01T00:00:00Z"}`},
@@ -36,7 +36,7 @@ var bodies = map[string][]string{
 	"startSystemRotation":       {`{"planHash":"` + strings.Repeat("0", 64) + `","reason":"x"}`},
 }
 
-// last are the operations after which the others would have nothing to work on.
+// last lists the operations that must run last, because they remove what the others need.
 var last = []string{"suspendNode", "resumeNode", "removeNode", "forgetNode", "releaseCluster", "forgetCluster", "removeController", "retireIssuer"}
 
 func TestEveryChangeIsRefusedByItsDryRunOrDone(t *testing.T) {

@@ -20,7 +20,7 @@ import (
 
 const day = 24 * time.Hour
 
-// renewalBody is a request of a certificate's own key.
+// renewalBody returns a renewal request for the certificate's own key.
 func renewalBody(t *testing.T, c tls.Certificate) string {
 	der, err := certificate.NewRequest(c.PrivateKey.(crypto.Signer), certificate.Names{})
 	if err != nil {

@@ -224,7 +224,8 @@ func TestWhatIsNotThereYetIsNotSaidToBeMissing(t *testing.T) {
 	c.ok(200, c.get("/livez"))
 }
 
-// A controller that has just joined knows no administrator: who is unknown to it is asked to come again, or elsewhere, until it knows all.
+// A controller that has just joined knows no administrators. Until it has caught up, it tells unknown callers to retry
+// or to use another controller.
 func TestNobodyIsUnknownBeforeTheStateIsHere(t *testing.T) {
 	w := resttest.New(t, nil)
 	eve := w.Identity(identity.AdminID(resttest.TrustDomain, "eve"))
@@ -520,7 +521,7 @@ func TestAWatchTellsEachChangeAndGoesOnWhereItStopped(t *testing.T) {
 	c.refused(400, "bad-since", c.get("/v1/events?watch=true&since=yesterday"))
 }
 
-// forgetful answers as a state whose list of changes was cut.
+// forgetful is a state whose older changes were pruned.
 type forgetful struct{ rest.State }
 
 func (f forgetful) Changes(ctx context.Context, prefix string, since uint64, limit int) ([]state.Change, uint64, error) {
@@ -550,7 +551,7 @@ func TestTheWatchOfARevokedAdministratorEnds(t *testing.T) {
 	}
 }
 
-// meanwhile does something just before a stream reads its first part.
+// meanwhile calls do just before a stream reads a batch of changes.
 type meanwhile struct {
 	rest.State
 	do func()

@@ -66,7 +66,7 @@ func TestWhoWasInTheRoomGoesFirstAndThenTheFreshAndTheNewest(t *testing.T) {
 				}
 				order = append(order, who)
 				leave()
-				leave() // gives no second place
+				leave() // must not free a second slot
 			}()
 			synctest.Wait()
 		}

@@ -16,7 +16,7 @@ func TestWhoSaysNothingMoreStandsInNobodysWay(t *testing.T) {
 	c := as(t, w, &w.Ada)
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	for range 20 * runtime.GOMAXPROCS(0) { // more than there is room for
+	for range 20 * runtime.GOMAXPROCS(0) { // more than there are slots
 		body, end := io.Pipe()
 		defer end.Close()
 		req, err := http.NewRequest(http.MethodPost, w.Server.URL+"/v1/tenants/default/certificates:issue", body)
@@ -35,7 +35,7 @@ func TestWhoSaysNothingMoreStandsInNobodysWay(t *testing.T) {
 				t.Errorf("an empty order: %d", resp.StatusCode)
 			}
 		})
-		if _, err := end.Write([]byte(" ")); err != nil { // the request is there, its body does not end
+		if _, err := end.Write([]byte(" ")); err != nil { // the request has arrived, but its body never ends
 			t.Fatal(err)
 		}
 	}

@@ -16,12 +16,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// The domain of these tests is a yard of crates. A StringValue is a statement on the table crates. The next release gives crates a
-// colour, and lets two owners use the same label.
+// These tests use a table of crates. A StringValue is an SQL statement on that table. The next release adds a colour
+// and lets two owners use the same label.
 
 const (
-	colour  = 9301 // a column more
-	relabel = 9302 // the table made anew
+	colour  = 9301 // adds a column
+	relabel = 9302 // rebuilds the table
 )
 
 func crates(alterations ...state.Alteration) state.Module {
@@ -67,7 +67,7 @@ func (m *machine) add(owner, label string) error {
 	return m.sql("INSERT INTO crates (owner, label, size) VALUES ('%s', '%s', 1)", owner, label)
 }
 
-// change brings a number into force, so many rows at a time, and does something between the pieces.
+// change brings a number into force in chunks of rows, and calls between after each chunk but the last.
 func (m *machine) change(number, rows uint32, between func()) {
 	m.t.Helper()
 	for {
@@ -102,7 +102,7 @@ func TestTheOldSchemaServesUntilTheCommandAndTheNewOneAfterIt(t *testing.T) {
 	if n := m.count("SELECT count(*) FROM sqlite_schema WHERE name LIKE '%\\_next' ESCAPE '\\' OR name LIKE '%\\_last' ESCAPE '\\' OR type = 'trigger'"); n != 0 {
 		t.Errorf("%d tables and triggers are left", n)
 	}
-	m.change(colour, 0, nil) // again is harmless
+	m.change(colour, 0, nil) // repeating it is harmless
 	for _, n := range m.pending() {
 		if n == colour || n == relabel {
 			t.Errorf("%d is still pending", n)
@@ -152,8 +152,8 @@ func TestAnOlderProgramGoesOnUntilTheChangeAndIsRefusedAfterIt(t *testing.T) {
 	}
 }
 
-// Whatever is written while a table is made anew, the result is that of the same writes without it, on every controller, however its
-// batches are cut and wherever it was stopped and restored.
+// Writes during a rebuild give the same result as without it, on every controller, regardless of batch boundaries,
+// restarts and restores.
 func TestARebuildLosesNoWrite(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		m, plain := newYard(t), newYard(t)
@@ -229,7 +229,7 @@ func TestARowWhoseKeyChangesDuringARebuildIsNotLost(t *testing.T) {
 	if _, err := decide(m.Apply(m.entry(proposal(&clusterv1.ChangeSchema{Number: relabel, Rows: 1}, "first piece")))); err != nil {
 		t.Fatal(err)
 	}
-	if err := m.sql("UPDATE crates SET owner = 'ann' WHERE owner = 'dan'"); err != nil { // from behind the cursor to before it
+	if err := m.sql("UPDATE crates SET owner = 'ann' WHERE owner = 'dan'"); err != nil { // moves rows into the range that was already copied
 		t.Fatal(err)
 	}
 	m.change(relabel, 1, nil)

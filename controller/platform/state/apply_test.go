@@ -136,7 +136,7 @@ func TestEntriesThatAreNoCommandsOnlyMoveTheIndex(t *testing.T) {
 	if m.Applied() != 11 || m.AppliedTerm() != 3 {
 		t.Errorf("applied %d in term %d", m.Applied(), m.AppliedTerm())
 	}
-	// Delivered again after a restart: skipped, answered in number, never run twice.
+	// Entries redelivered after a restart are skipped. Each gets an answer, and none runs twice.
 	if again := m.ApplyBatch([]*raft.Log{at(a, 2), b, at(m.entry(proposal(wrapperspb.String("c"), "")), 12)}); len(again) != 3 {
 		t.Errorf("%d answers", len(again))
 	} else if _, err := decide(again[2]); err != nil {

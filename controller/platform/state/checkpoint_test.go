@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
-// Writers wait when the log begins anew, so a checkpoint does that only when it has become long; and its file stays no larger than usual.
+// Restarting the WAL blocks writers, so a checkpoint restarts only a long one. The file must not keep growing.
 func TestALongLogBeginsAnew(t *testing.T) {
 	m := open(t, t.TempDir())
 	size := func() int64 {

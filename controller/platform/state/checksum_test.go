@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// commands draws what a cluster might see: good, refused, repeated, late, failing and rubbish entries.
+// commands draws a random mix of valid, refused, repeated, late, failing and malformed entries.
 func commands(t *rapid.T, m *machine) []*raft.Log {
 	var logs []*raft.Log
 	for range rapid.IntRange(1, 100).Draw(t, "entries") {
@@ -63,7 +63,7 @@ func TestTheSameLogGivesTheSameStateHoweverItIsCut(t *testing.T) {
 		var n, k int64
 		busy := fault.New(fault.Exhausted, "", "not yet asked")
 		for err, err2 := error(busy), error(nil); fault.Is(err, fault.Exhausted) || fault.Is(err2, fault.Exhausted); {
-			marker := one.entry(proposal(&clusterv1.Marker{}, "")) // those drawn above may still be computed
+			marker := one.entry(proposal(&clusterv1.Marker{}, "")) // the checksums of earlier markers may still be running
 			one.Apply(marker)
 			two.Apply(marker)
 			a, n, err = one.Checksum(context.Background(), marker.Index)
@@ -83,7 +83,7 @@ func TestAChecksumStandsForTheStateRightAfterItsMarker(t *testing.T) {
 	a := one.entry(proposal(wrapperspb.String("a"), ""))
 	marker := one.entry(proposal(&clusterv1.Marker{}, ""))
 	after := one.entry(proposal(wrapperspb.String("after"), ""))
-	one.ApplyBatch([]*raft.Log{a, marker, after}) // the marker stands in the middle of a batch
+	one.ApplyBatch([]*raft.Log{a, marker, after}) // the marker is in the middle of a batch
 	two.ApplyBatch([]*raft.Log{a, marker})
 	x, rows, err := one.Checksum(context.Background(), marker.Index)
 	y, _, err2 := two.Checksum(context.Background(), marker.Index)

@@ -23,7 +23,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// numbered is entry i of a log that every process of these tests can write down by itself.
+// numbered returns entry i of a deterministic log, which every test process can reproduce.
 func numbered(m *machine, i uint64) *raft.Log {
 	m.index = i - 1
 	var c proto.Message = wrapperspb.Bytes(bytes.Repeat([]byte{byte(i)}, int(i*37%3000)))
@@ -60,7 +60,7 @@ func sameAsLog(t *testing.T, m *machine) {
 
 const crashDir = "STATE_TEST_CRASH_DIR"
 
-// TestMain is the victim of the kill test when its folder is given.
+// TestMain runs as the kill test's child process if crashDir is set.
 func TestMain(m *testing.M) {
 	if dir := os.Getenv(crashDir); dir != "" {
 		victim(dir)
@@ -113,7 +113,7 @@ func TestAKilledProcessLosesNothingThatItAnswered(t *testing.T) {
 			}
 			last, _ = strconv.ParseUint(number, 10, 64)
 			if n == 5+round*9 {
-				cmd.Process.Kill() // in the middle of whatever it is doing; what it printed before dying still comes
+				cmd.Process.Kill() // at an arbitrary point; its earlier output can still be read
 			}
 		}
 		cmd.Wait()
@@ -136,8 +136,7 @@ func copyTree(t *testing.T, from, to string) {
 	}
 }
 
-// A crash of the machine leaves the file as of the last checkpoint and any part of the log written since, with anything
-// behind it.
+// A power cut leaves the file as of the last checkpoint, and any prefix of the WAL followed by arbitrary bytes.
 func TestAPowerCutLosesASuffixAndNeverThePrefix(t *testing.T) {
 	dir := t.TempDir()
 	m := open(t, dir)
@@ -167,7 +166,7 @@ func TestAPowerCutLosesASuffixAndNeverThePrefix(t *testing.T) {
 	for range 12 {
 		at := dice.IntN(len(wal) + 1)
 		tail := wal[:at:at]
-		if dice.IntN(2) == 0 { // sectors that were never written hold what was there before
+		if dice.IntN(2) == 0 { // unwritten sectors keep their old content
 			rubbish := make([]byte, dice.IntN(9000))
 			for i := range rubbish {
 				rubbish[i] = byte(dice.Uint32())

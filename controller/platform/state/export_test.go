@@ -18,7 +18,7 @@ func (s *Store) LimitPages(n int) error {
 	return s.current.writer.conn.QueryRowContext(ctx, "PRAGMA max_page_count="+strconv.Itoa(pages+n)).Scan(&now)
 }
 
-// Tamper writes past the log, as a defect would.
+// Tamper changes the state without a log entry, as a bug would.
 func (s *Store) Tamper(query string) error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
@@ -26,7 +26,7 @@ func (s *Store) Tamper(query string) error {
 	return err
 }
 
-// Checkpoint folds the log in as the background does each second.
+// Checkpoint runs the checkpoint that the background loop runs every second.
 func (s *Store) Checkpoint() { s.checkpointOnce(context.Background()) }
 
 // Path is the file in use.

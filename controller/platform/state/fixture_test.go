@@ -19,8 +19,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// The domain of these tests is a shelf of boxes: a StringValue puts a box there, a BytesValue fills box "big",
-// an Int64Value takes boxes away, a BoolValue does what a handler must not.
+// These tests use a table of boxes. A StringValue adds a box, a BytesValue fills box "big", an Int64Value removes
+// boxes, and a BoolValue makes the handler misbehave.
 
 const cluster = "0123456789abcdef"
 
@@ -118,7 +118,7 @@ func tryOpen(t testing.TB, dir string, change func(*state.Options)) (*machine, e
 	m := &machine{t: t, dir: dir, now: start}
 	o := state.Options{Dir: dir, ClusterID: cluster, NodeID: "n1", Modules: []state.Module{boxes()},
 		Logger: slog.New(slog.DiscardHandler), Fatal: func(err error) { m.fatal = err },
-		Clock: clockwork.NewFakeClock()} // nothing is folded in but by Checkpoint
+		Clock: clockwork.NewFakeClock()} // so that only Checkpoint runs checkpoints
 	if change != nil {
 		change(&o)
 	}

@@ -15,8 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// FuzzApply: whatever stands in an entry, it is answered with an outcome, or the state machine stops because the entry is
-// newer than it. Nothing else stops it, and the store goes on.
+// FuzzApply checks that every entry gets an outcome. Only an entry from a newer version may stop the state machine.
 func FuzzApply(f *testing.F) {
 	e, err := state.NewEnvelope(proposal(wrapperspb.String("a"), "seed"), start)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// labels has one label: a StringValue sets it, a BoolValue answers with it out of its memory, and true makes it fail after that.
+// labels stores one label. A StringValue sets it. A BoolValue returns it through Recall, or fails afterwards if true.
 func labels(reads *int) state.Module {
 	return state.Module{
 		Name:       "labels",
@@ -61,7 +61,7 @@ func TestWhatIsRecalledIsForgottenAtEveryOtherCommand(t *testing.T) {
 	want("one", 1)
 	m.mustDo(wrapperspb.String("two"))
 	want("two", 2)
-	// In one batch: what a refused command wrote is undone, and so is what was recalled meanwhile.
+	// Within a batch, a refusal rolls back the command's writes and any values cached meanwhile.
 	batch := []*raft.Log{m.entry(proposal(wrapperspb.Bool(false), "")), m.entry(proposal(wrapperspb.String("three"), "")),
 		m.entry(proposal(wrapperspb.Bool(false), "")), m.entry(proposal(wrapperspb.String("forbidden"), "")), m.entry(proposal(wrapperspb.Bool(false), ""))}
 	answers := m.ApplyBatch(batch)
@@ -89,7 +89,7 @@ func TestARepeatInTheSameBatchIsAnswered(t *testing.T) {
 	}
 }
 
-// A repeat whose outcome is past its time is found as long as that outcome is there, also by the command that prunes it.
+// A repeat is detected as long as its expired outcome exists, even by the command that prunes that outcome.
 func TestARepeatIsFoundByTheCommandThatPrunesItsOutcome(t *testing.T) {
 	one, two := open(t, t.TempDir()), open(t, t.TempDir())
 	logs := []*raft.Log{one.entry(proposal(wrapperspb.Bytes([]byte("first")), "same"))}
@@ -98,7 +98,7 @@ func TestARepeatIsFoundByTheCommandThatPrunesItsOutcome(t *testing.T) {
 		logs = append(logs, one.entry(proposal(wrapperspb.Bytes([]byte("x")), "")))
 	}
 	logs = append(logs, one.entry(proposal(wrapperspb.Bytes([]byte("first")), "same")),
-		one.entry(proposal(wrapperspb.String("forbidden"), ""))) // refused after it wrote: its batch is done again, carefully
+		one.entry(proposal(wrapperspb.String("forbidden"), ""))) // refused after writing, so its batch runs again with savepoints
 	for _, l := range logs {
 		one.Apply(l)
 	}

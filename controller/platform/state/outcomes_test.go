@@ -26,7 +26,7 @@ func TestAnIdempotencyKeyStandsForOneRequestForADay(t *testing.T) {
 		t.Fatal(err)
 	}
 	m.now = m.now.Add(23 * time.Hour)
-	for range 128 { // time enough for what is short-lived to go
+	for range 128 { // enough commands to prune the short-lived outcomes
 		m.mustDo(wrapperspb.Bytes(nil))
 	}
 	again, err := m.keyed("another box, as a client's random part may be", "key", "request")

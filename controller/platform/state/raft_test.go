@@ -118,7 +118,7 @@ func TestUnderRealRaftARestartSkipsWhatTheFileHasAndABackupOfAHigherIndexIsResto
 		t.Fatalf("%d boxes, applied %d", n, v.m.Applied())
 	}
 
-	// A backup of a cluster that had come to index 1,000,000.
+	// A backup of a cluster that had reached index 1,000,000.
 	old := open(t, t.TempDir())
 	old.index = 999_999
 	old.mustDo(wrapperspb.String("from the old cluster"))

@@ -310,7 +310,7 @@ func TestARestoredFileBelongsToWhoOpensItFirst(t *testing.T) {
 	if info, err := state.Inspect(dir); err != nil || info.Applied != 2 {
 		t.Errorf("%+v, %v", info, err)
 	}
-	// And a whole one replaces even a broken state.
+	// A valid snapshot replaces even a broken state.
 	if err := os.WriteFile(filepath.Join(dir, "CURRENT"), []byte("77\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -150,11 +150,11 @@ func TestTheAuditLogIsPagedAndFiltered(t *testing.T) {
 	}
 }
 
-// A loop that is woken asks a cache, which has a watch of its own. If that one learnt of the change later, the loop would sleep on
-// with the old answer.
+// A woken loop reads a cache that has its own watch. If the cache saw the change later, the loop would get the old
+// value and go back to sleep.
 func TestEveryWatchHasCountedAChangeBeforeAnyIsWoken(t *testing.T) {
 	m := open(t, t.TempDir())
-	caches := make([]*state.Watch, 100_000) // so many that the loop runs while they are told
+	caches := make([]*state.Watch, 100_000) // enough that the loop runs while they are being notified
 	for i := range caches {
 		caches[i] = m.Watch("tenants/default/boxes/")
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// hall is where members find each other by name.
+// hall maps member names to addresses.
 type hall struct {
 	mu sync.Mutex
 	at map[string]string

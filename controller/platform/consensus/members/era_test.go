@@ -96,7 +96,7 @@ func TestANewEraShutsOutWhoeverDoesNotGoOnAndVoidsTokens(t *testing.T) {
 		}
 	}
 	check(members.Era{Number: 1, Cause: "recover"}, 1)
-	if err := leap(t, l, era("csm2", 1)); err != nil { // who was shut out comes back by a recovery on its side: its key counts again
+	if err := leap(t, l, era("csm2", 1)); err != nil { // a recovery on the fenced controller makes its key valid again
 		t.Fatal(err)
 	}
 	check(members.Era{Number: 2, Cause: "recover"}, 2)

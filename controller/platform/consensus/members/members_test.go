@@ -21,7 +21,7 @@ type table struct {
 	t *testing.T
 }
 
-// newTable holds csm1, which was there first.
+// newTable returns a table whose first member is csm1.
 func newTable(t *testing.T) table {
 	w := table{statetest.New(t, members.Module()), t}
 	w.ok(w.do(&clusterv1.AdmitFirst{Member: member("csm1").Proto()}))
@@ -59,7 +59,7 @@ func (w table) get(name string) members.Member {
 	return m
 }
 
-// token makes one with so many uses, for one controller only when it is named.
+// token creates a join token. If name is set, only that controller may use it.
 func (w table) token(id string, uses uint32, name string) {
 	w.t.Helper()
 	w.ok(w.do(&clusterv1.CreateControllerToken{Id: id, Hash: hash(id), TtlMs: time.Hour.Milliseconds(), Uses: uses, Name: name}))

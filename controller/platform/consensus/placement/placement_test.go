@@ -133,7 +133,8 @@ func TestTheRegionsWhoseLossStopsWritesAreNamed(t *testing.T) {
 	}
 }
 
-// Every system of up to nine controllers in up to five regions comes to rest in a set that survives the loss of a region if there is one.
+// For random systems of up to nine controllers in up to five regions, placement converges on a set that survives the
+// loss of a region, if one exists.
 func TestWhereverAVoterSetCanSurviveTheLossOfARegionOneIsReached(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	kinds := []string{"+", "+", "+", "-", "-", "!", "~", "x", "r", "R"}
@@ -151,7 +152,7 @@ func TestWhereverAVoterSetCanSurviveTheLossOfARegionOneIsReached(t *testing.T) {
 		settle(t, all)
 		voters := voting(all)
 		if slices.ContainsFunc(voters, func(c Controller) bool { return c.Away }) {
-			continue // the votes of those that answer may all be needed until they are back
+			continue // all reachable voters may be needed until the others return
 		}
 		if len(Survives(voters)) > 0 && possible(all) || slices.ContainsFunc(voters, func(c Controller) bool { return c.Reader }) {
 			t.Fatalf("%s came to rest with %+v", have, voters)

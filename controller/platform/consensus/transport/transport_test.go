@@ -64,8 +64,8 @@ func member(t *testing.T, ca *identitytest.Authority, name string) controller {
 	return listen(t, ca, ca.Certificate(identity.ControllerID(domain, name)))
 }
 
-// reaches says whether a byte gets from a connection to the listener of its protocol and back. TLS 1.3 lets a client
-// finish before the server has looked at its certificate, so a finished handshake says nothing.
+// reaches reports whether a byte makes a round trip between a connection and its protocol's listener. In TLS 1.3 the
+// client finishes before the server checks its certificate, so a completed handshake proves nothing.
 func reaches(t *testing.T, c net.Conn, to controller, protocol string) bool {
 	t.Helper()
 	served := make(chan struct{})
@@ -120,7 +120,7 @@ func TestWhoIsNoMemberIsRefused(t *testing.T) {
 		"an administrator":                ca.Certificate(identity.AdminID(domain, "ada")),
 	} {
 		for _, protocol := range []string{transport.Raft, transport.GRPC} {
-			// Towards a member, and a member towards it.
+			// Test both directions: dialling a member, and being dialled by one.
 			if dial(t, listen(t, ca, cert), member(t, ca, "csm1"), protocol) {
 				t.Errorf("%s got in by %s", what, protocol)
 			}
@@ -198,7 +198,7 @@ func TestARemovedMemberIsCutOffAtOnce(t *testing.T) {
 	}
 }
 
-// isClosed tells a connection that was cut from one that was waited for in vain.
+// isClosed reports whether err means a closed connection and not a timeout.
 func isClosed(err error) bool {
 	n, ok := err.(net.Error)
 	return !ok || !n.Timeout()

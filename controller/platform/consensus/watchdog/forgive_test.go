@@ -14,7 +14,7 @@ func TestADogThatWasKeptFromLookingForgives(t *testing.T) {
 		t.Fatal("ten seconds are not too long")
 	}
 	d.forgive(-time.Second)
-	d.forgive(8 * time.Second) // of which it was kept from looking for eight
+	d.forgive(8 * time.Second) // the watchdog itself was delayed for eight of those seconds
 	if w, late := d.oldest(now); late {
 		t.Errorf("late: %+v", w)
 	}

@@ -15,7 +15,7 @@ import (
 
 const limit = 3 * time.Second
 
-// watch runs a test under a clock of its own and says how often, and after which time, the dog bit.
+// watch runs do under a fake clock and returns the watchdog's errors and when it last fired.
 func watch(t *testing.T, do func(d *watchdog.Dog)) (bites []error, after time.Duration) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -59,7 +59,7 @@ func TestWorkThatEndsInTimeBitesNobody(t *testing.T) {
 	}
 }
 
-// laborious takes long for a batch, and not for any entry of it.
+// laborious is slow over a whole batch, but stays within the limit for each entry.
 type laborious struct{ watchdog.Stepping }
 
 func (laborious) ApplySteps(logs []*raft.Log, step func()) []any {
