@@ -7,11 +7,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// maxFacts is the most bytes of one encoded fact; a command has room for 128 KiB in all.
+// maxFacts is the size limit of encoded instance facts, in bytes. A whole command is limited to 128 KiB.
 const maxFacts = 48 << 10
 
-// EncodeFacts gives the bytes to store: without the agent's clock, which always changes, and with as many findings
-// as there is room for.
+// EncodeFacts encodes facts for storage. It drops the agent's clock, which changes in every report. If the instance
+// facts are too large, it keeps only the first 16 findings.
 func EncodeFacts(agent *agentv1.AgentFacts, instance *agentv1.InstanceFacts) (a, i []byte, err error) {
 	if agent != nil {
 		agent = proto.CloneOf(agent)
@@ -22,7 +22,7 @@ func EncodeFacts(agent *agentv1.AgentFacts, instance *agentv1.InstanceFacts) (a,
 	if instance == nil {
 		instance = &agentv1.InstanceFacts{}
 	}
-	if instance.Ring != nil || instance.Health != nil || len(instance.Clients.GetSeen()) > 0 { // they are kept apart from the node
+	if instance.Ring != nil || instance.Health != nil || len(instance.Clients.GetSeen()) > 0 { // these are stored separately
 		instance = proto.CloneOf(instance)
 		instance.Ring, instance.Health = nil, nil
 		if instance.Clients != nil {

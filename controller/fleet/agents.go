@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Caller is an agent by its identity, as the state at hand knows it.
+// Caller is an authenticated agent, as this controller's state knows it.
 type Caller struct {
 	UID         string
 	Incarnation uint64
@@ -23,11 +23,11 @@ type Caller struct {
 	Cluster     string
 	State       string
 	Reason      string
-	// Ended is the agent's last stream if the state counts it as ended, else empty.
+	// Ended is the agent's last stream if the state records it as ended, and empty otherwise.
 	Ended string
 }
 
-// Allowed refuses an agent that may cause nothing: suspended, revoked or replaced.
+// Allowed returns an error if the agent is suspended, revoked or replaced.
 func (c Caller) Allowed() error {
 	switch c.State {
 	case Active:
@@ -40,7 +40,8 @@ func (c Caller) Allowed() error {
 		Do("let the host join again: `csm cluster join-command %s --rejoin`", resource.Short(c.Node))
 }
 
-// Caller finds the agent of an identity. An unknown one is Unauthenticated: it may be of an older or a newer state.
+// Caller looks up the agent with the given identity. An unknown identity is Unauthenticated: it may belong to an older
+// or a newer state.
 func (f *Fleet) Caller(ctx context.Context, uid string, incarnation uint64) (Caller, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (Caller, error) { return caller(ctx, q, uid, incarnation) })
 }
@@ -59,7 +60,7 @@ func caller(ctx context.Context, q state.Querier, uid string, incarnation uint64
 	return c, nil
 }
 
-// Report is what an agent says of itself, its Cassandra and its stores.
+// Report holds the facts that an agent sends about itself, its Cassandra and its stores.
 type Report struct {
 	UID         string
 	Incarnation uint64
@@ -68,8 +69,7 @@ type Report struct {
 	Stores      []*agentv1.StoreFacts
 }
 
-// Encode gives the command's form of a report; equal reports have equal bytes, so a caller can keep quiet about
-// what has not changed.
+// Encode converts the report to a command. Equal reports encode to equal bytes, so callers can skip unchanged reports.
 func (r Report) Encode() (*clusterv1.AgentReported, error) {
 	agent, instance, err := EncodeFacts(r.Agent, r.Instance)
 	if err != nil {
@@ -95,8 +95,8 @@ func (r Report) Encode() (*clusterv1.AgentReported, error) {
 	return c, nil
 }
 
-// Connected records that this controller holds the agent's stream. The fault agent-suspended says that the agent may
-// cause nothing, which may have been found out just now (a copied state folder).
+// Connected records that this controller holds the agent's stream. It returns the fault agent-suspended if the agent is
+// suspended. This report itself causes a suspension if it reveals a copied state folder.
 func (f *Fleet) Connected(ctx context.Context, report *clusterv1.AgentReported, controller, stream string) error {
 	return f.tell(ctx, report, func(c *clusterv1.AgentReported) proto.Message {
 		return &clusterv1.AgentConnected{Report: c, Controller: controller, Stream: stream}
@@ -108,7 +108,8 @@ func (f *Fleet) Reported(ctx context.Context, report *clusterv1.AgentReported) e
 	return f.tell(ctx, report, func(c *clusterv1.AgentReported) proto.Message { return c })
 }
 
-// tell proposes a report without the view of the ring if that is known; with it when it turns out not to be.
+// tell proposes a report. It omits a ring view that the state already has, and proposes the full report if Apply asks
+// for the view.
 func (f *Fleet) tell(ctx context.Context, report *clusterv1.AgentReported, command func(*clusterv1.AgentReported) proto.Message) error {
 	short, err := f.withoutKnownRing(ctx, report)
 	if err != nil {
@@ -135,13 +136,13 @@ func (f *Fleet) Disconnected(ctx context.Context, uid string, incarnation uint64
 	return err
 }
 
-// Link is a stream that the state believes to be open.
+// Link is a stream that the state records as open.
 type Link struct {
 	Node, UID, Stream string
 	Incarnation       uint64
 }
 
-// LinksOf are the streams that the state believes a controller to hold.
+// LinksOf returns the streams that the state records as open on a controller.
 func (f *Fleet) LinksOf(ctx context.Context, controller string) ([]Link, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]Link, error) {
 		return state.Collect(ctx, q, func(r state.Scanner) (l Link, err error) {
@@ -165,14 +166,14 @@ func (f *Fleet) Resume(ctx context.Context, node, reason, actor string) error {
 	return f.setState(ctx, node, Active, reason, actor)
 }
 
-// ResumeMachine lets a suspended agent act again on one of the machines that came with its identity, named by the beginning
-// of its hash in hex; the other is refused from then on.
+// ResumeMachine resumes a suspended agent on one of the machines that used its identity, and refuses the other from
+// then on. keep is a prefix of the machine's hash, in hex.
 func (f *Fleet) ResumeMachine(ctx context.Context, node, keep, reason, actor string) error {
 	_, err := f.propose(ctx, node, actor, reason, &clusterv1.SetAgentState{Node: node, State: Active, Reason: reason, Keep: keep})
 	return err
 }
 
-// Revoke ends an agent's identity for good; the host may only join again. The certificates of the node stay valid.
+// Revoke permanently revokes an agent's identity, so the host has to join again. The node's certificates stay valid.
 func (f *Fleet) Revoke(ctx context.Context, node, reason, actor string) error {
 	return f.setState(ctx, node, Revoked, reason, actor)
 }
@@ -216,7 +217,7 @@ func setAgent(a *state.Apply, n nodeRow, to, reason string) error {
 	if to == Active {
 		reason = ""
 	}
-	// A resumed agent begins with a clean sheet: the copy, if there was one, is noticed again.
+	// Resuming resets the machine hash and the start counter. A copy that still exists is detected again.
 	if _, err := a.Exec(`UPDATE agents SET state = ?, reason = ?, connected = 0, machine = CASE WHEN ? THEN NULL ELSE machine END, counter = CASE WHEN ? THEN 0 ELSE counter END
 		WHERE uid = ? AND incarnation = ?`, to, reason, to == Active, to == Active, n.uid, n.incarnation); err != nil {
 		return err
@@ -225,7 +226,7 @@ func setAgent(a *state.Apply, n nodeRow, to, reason string) error {
 		return err
 	}
 	if to == Revoked {
-		// Nobody is left to report: the claim ends, and whoever waits for this node waits no longer.
+		// A revoked agent cannot report. End its claim so that other nodes stop waiting for it.
 		if _, err := a.Exec(`UPDATE moves SET state = ?, closed_ms = ?, detail = 'the agent was revoked' WHERE node = ? AND state = ?`,
 			moveLapsed, a.Now.UnixMilli(), n.name, moveOpen); err != nil {
 			return err
@@ -240,7 +241,7 @@ func setAgent(a *state.Apply, n nodeRow, to, reason string) error {
 	return nil
 }
 
-// EndIdentity revokes the identity of a node's agent, unless that has happened.
+// EndIdentity revokes the identity of a node's agent, unless it is already revoked.
 func EndIdentity(a *state.Apply, node, reason string) error {
 	n, err := readNode(a, node)
 	if err != nil || n.agent.state == Revoked {
@@ -282,7 +283,8 @@ func applyAgentDisconnected(a *state.Apply, c *clusterv1.AgentDisconnected) (*cl
 	return &clusterv1.Empty{}, nil
 }
 
-// report writes down what an agent says, unless it shows that two use one identity. What begins a stream is taken as it is.
+// report records an agent's facts, or suspends the agent if they show that two hosts share its identity. The first
+// report of a stream (begins) is never discarded as stale.
 func report(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clusterv1.AgentReportedReply, nodeRow, error) {
 	n, err := nodeOfAgent(a, c.GetUid(), c.GetIncarnation())
 	if err != nil {
@@ -337,7 +339,7 @@ func report(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clusterv1
 	return &clusterv1.AgentReportedReply{Node: n.name, RingWanted: wanted}, n, nil
 }
 
-// copied says why two hosts or two processes seem to use one state folder, or nothing.
+// copied returns the evidence that two hosts or processes share one state folder, or "" if there is none.
 func copied(known agentRow, says *agentv1.AgentFacts) string {
 	switch {
 	case len(known.machine) > 0 && len(says.Machine) > 0 && !bytes.Equal(known.machine, says.Machine):
@@ -348,14 +350,14 @@ func copied(known agentRow, says *agentv1.AgentFacts) string {
 	return ""
 }
 
-// AgentIdentity is the agent of a node whose identity was not revoked.
+// AgentIdentity identifies an agent that is not revoked.
 type AgentIdentity struct {
 	Node, UID   string
 	Incarnation uint64
 	Connected   bool
 }
 
-// Agents lists the agents of all nodes, in the order of their nodes' names: those that may act, and suspended ones.
+// Agents lists all active and suspended agents, sorted by node name.
 func Agents(ctx context.Context, q state.Querier) ([]AgentIdentity, error) {
 	return state.Collect(ctx, q, func(r state.Scanner) (x AgentIdentity, err error) {
 		return x, r.Scan(&x.Node, &x.UID, &x.Incarnation, &x.Connected)

@@ -10,20 +10,20 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// aheadFor is how long a refused agent counts. It asks each controller every few seconds, so a longer silence means that
-// another controller has accepted it, or that it was stopped.
+// aheadFor is how long a refused agent stays in NodesAhead. An agent retries each controller every few seconds, so a
+// longer silence means that another controller accepted it or that it was stopped.
 const aheadFor = 3 * time.Minute
 
-// aheadNodes holds, by node, when its agent last came with a generation that this state never had. It is not replicated:
-// each controller hears these agents itself.
+// aheadNodes records when each node's agent last presented a generation that this state never had. It is not
+// replicated, because these agents contact every controller.
 type aheadNodes struct {
 	mu   sync.Mutex
 	seen map[string]time.Time
 }
 
-// IsAhead reports whether the agent of a node has seen a later generation than its target has now, and remembers the answer
-// for NodesAhead. Generations never decrease, so the state was then rolled back. The caller must first make sure that this
-// controller does not merely lag.
+// IsAhead reports whether a node's agent has seen a higher generation than its current target, and remembers the answer
+// for NodesAhead. Generations never decrease, so true means that the state was rolled back. The caller must first make
+// sure that this controller is not just lagging.
 func (f *Fleet) IsAhead(ctx context.Context, node string, highest uint64) (bool, error) {
 	generation, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (uint64, error) {
 		return targetGeneration(ctx, q, node)

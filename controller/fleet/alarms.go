@@ -6,7 +6,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// HistoryKept is how long ended moves, tokens and requests stay in the replicated state.
+// HistoryKept is how long finished moves, tokens and requests stay in the replicated state.
 const HistoryKept = 90 * 24 * time.Hour
 
 // RaiseAlarm records a security event about a resource.

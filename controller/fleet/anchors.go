@@ -12,8 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// withdrawnSchema: anchors of ours that nodes are to trust no longer. Their certificates are kept, because the way back adds
-// them again and a node that was away for long is told by name what must go.
+// withdrawnSchema holds our anchors that nodes must stop trusting. They are kept because a rollback adds them again,
+// and because a node that was offline for a long time needs to know which anchors to remove.
 const withdrawnSchema = `
 CREATE TABLE withdrawn_anchors (
 	trust_domain TEXT NOT NULL,
@@ -24,15 +24,15 @@ CREATE TABLE withdrawn_anchors (
 ) STRICT, WITHOUT ROWID;
 `
 
-// maxWithdrawn is how many anchors a target names as withdrawn, the newest first.
+// maxWithdrawn limits the withdrawn anchors in a target. The newest come first.
 const maxWithdrawn = 64
 
-// MaxBundle is how many anchors of ours a trust domain may hold: more would no longer fit the wire, and each one is a CA
-// that can speak for every node.
+// MaxBundle limits our anchors in one trust domain. More would not fit in a message, and each anchor is a CA that can
+// impersonate every node.
 const MaxBundle = 16
 
-// AddAnchors adds anchors (DER) to a cluster's trust domain and tells its nodes, but asks no store to move: who opens a wave
-// raises its stores. It says how many were new. One that was withdrawn is so no longer.
+// AddAnchors adds anchors (DER) to a cluster's trust domain, notifies its nodes and returns the number of new anchors.
+// It moves no store: that happens when a wave opens. Adding a withdrawn anchor restores it.
 func AddAnchors(a *state.Apply, cluster string, ders [][]byte) (added int64, err error) {
 	trust, err := trustDomainOf(a, cluster)
 	if err != nil {
@@ -58,9 +58,9 @@ func AddAnchors(a *state.Apply, cluster string, ders [][]byte) (added int64, err
 	return added, bundleMoved(a, cluster, trust)
 }
 
-// WithdrawAnchors takes anchors, named by their SHA-256, out of a trust domain and names them to its nodes as those
-// that must go. No store is asked to move: that is a wave's business. Repeated it does nothing. It refuses what is no anchor
-// of the domain, and to leave none; whether a living leaf still chains to one of them is the caller's gate.
+// WithdrawAnchors removes anchors, identified by SHA-256, from a trust domain and lists them as withdrawn in the nodes'
+// targets. It moves no store: that happens when a wave opens. It is idempotent. It refuses to remove an unknown anchor
+// or the last one. The caller must check that no leaf in use still chains to these anchors.
 func WithdrawAnchors(a *state.Apply, trust string, sums [][]byte) error {
 	var cluster string
 	if ok, err := state.Found(a.QueryRow(`SELECT name FROM clusters WHERE trust_domain = ?`, trust).Scan(&cluster)); err != nil {
@@ -102,7 +102,7 @@ func WithdrawAnchors(a *state.Apply, trust string, sums [][]byte) error {
 	return bundleMoved(a, cluster, trust)
 }
 
-// ClustersTrusting names the clusters whose nodes are told to trust one of these anchors (SHA-256), in every tenant.
+// ClustersTrusting returns the clusters, in all tenants, whose bundle contains one of these anchors (SHA-256).
 func ClustersTrusting(ctx context.Context, q state.Querier, sums [][]byte) (out []string, err error) {
 	for _, sum := range sums {
 		names, err := state.Collect(ctx, q, state.Text, `SELECT c.name FROM clusters c JOIN trust_anchors t ON t.trust_domain = c.trust_domain WHERE t.sha256 = ? ORDER BY c.name LIMIT 1000`, sum)
@@ -139,12 +139,13 @@ func bundleMoved(a *state.Apply, cluster, trust string) error {
 	return clusterMoved(a, cluster)
 }
 
-// Withdrawn are the SHA-256 of the anchors of a trust domain that must go, the newest first.
+// Withdrawn returns the SHA-256 of each withdrawn anchor of a trust domain, newest first.
 func Withdrawn(ctx context.Context, q state.Querier, trust string) ([][]byte, error) {
 	return state.Collect(ctx, q, state.Bytes, `SELECT sha256 FROM withdrawn_anchors WHERE trust_domain = ? ORDER BY withdrawn DESC, sha256 LIMIT ?`, trust, maxWithdrawn)
 }
 
-// Shrunk says whether a store has made a move that takes anchors away since a generation. What it holds still is somebody else's.
+// Shrunk reports whether a store has completed a shrink move at generation since or later. If so, CSM did not put any
+// remaining withdrawn anchor there.
 func Shrunk(ctx context.Context, q state.Querier, node, store string, since uint64) (bool, error) {
 	var n int
 	err := q.QueryRowContext(ctx, `SELECT count(*) FROM moves WHERE node = ? AND store = ? AND kind = ? AND outcome IN (?,?) AND generation >= ?`, node, store,
@@ -152,7 +153,7 @@ func Shrunk(ctx context.Context, q state.Querier, node, store string, since uint
 	return n > 0, err
 }
 
-// Renewed says whether a store has taken a new leaf after a time.
+// Renewed reports whether a store installed a new leaf after the given time.
 func Renewed(ctx context.Context, q state.Querier, node, store string, after time.Time) (bool, error) {
 	var n int
 	err := q.QueryRowContext(ctx, `SELECT count(*) FROM moves WHERE node = ? AND store = ? AND outcome IN (?,?) AND after_sha256 = issued_sha256 AND closed_ms > ?`, node, store,
@@ -160,12 +161,12 @@ func Renewed(ctx context.Context, q state.Querier, node, store string, after tim
 	return n > 0, err
 }
 
-// trustAlone says whether a move leaves the leaf as it is.
+// trustAlone reports whether a move of this kind leaves the leaf unchanged.
 func trustAlone(k agentv1.MoveKind) bool {
 	return k == agentv1.MoveKind_MOVE_KIND_TRUST || k == agentv1.MoveKind_MOVE_KIND_SHRINK
 }
 
-// shrinks refuses to take trust away where no anchor was withdrawn.
+// shrinks refuses a shrink move if no anchor was withdrawn.
 func shrinks(a *state.Apply, n nodeRow, kind agentv1.MoveKind) error {
 	if kind != agentv1.MoveKind_MOVE_KIND_SHRINK {
 		return nil

@@ -20,14 +20,14 @@ const (
 	moveLapsed = "lapsed"
 )
 
-// Failures of one store within a day after which no further claim is granted until a person asks for a renewal.
+// After maxFailures within failureWindow, a store gets no more claims until an operator requests a renewal.
 const (
 	maxFailures   = 5
 	failureWindow = 24 * time.Hour
 )
 
-// Claim asks for the right to change a store. The fault's reason says which gate said no; "wave-busy" is answered
-// with a signal on WaveSignal when it is worth asking again.
+// Claim requests permission to change a store. The reason of a fault names the gate that refused. After "wave-busy",
+// WaveSignal fires when a retry may succeed.
 func (f *Fleet) Claim(ctx context.Context, uid string, r *agentv1.ClaimMoveRequest) (claim string, expires time.Time, err error) {
 	if r.GetRequestId() == "" {
 		return "", time.Time{}, fault.New(fault.Invalid, "no-request-id", "a claim needs a request id")
@@ -96,7 +96,7 @@ func (g gates) applyClaimMove(a *state.Apply, c *clusterv1.ClaimMove) (*clusterv
 	return grant(a, c, n, s, alone)
 }
 
-// claimedBefore answers a repeat of the request.
+// claimedBefore returns the existing claim if the request is a retry, and nil if it is new.
 func claimedBefore(a *state.Apply, n nodeRow, r *agentv1.ClaimMoveRequest) (*clusterv1.ClaimMoveReply, error) {
 	var claim, st, store string
 	var generation uint64
@@ -114,7 +114,7 @@ func claimedBefore(a *state.Apply, n nodeRow, r *agentv1.ClaimMoveRequest) (*clu
 	return &clusterv1.ClaimMoveReply{Claim: claim, ExpiresMs: expires}, nil
 }
 
-// mayAct asks what stands above the request: the agent's own ceiling, its HOLD file, and freezes.
+// mayAct runs the checks that apply to every request: the agent's mode, its HOLD file, cluster release and freezes.
 func mayAct(a *state.Apply, n nodeRow) error {
 	switch {
 	case n.agent.mode != agentv1.Mode_MODE_MANAGE:
@@ -134,7 +134,7 @@ func mayAct(a *state.Apply, n nodeRow) error {
 	return z.refusal()
 }
 
-// requestFits compares what the agent wants to do with what is wished and known of the store. Pure.
+// requestFits checks a claim against the store's desired and reported state. It is pure.
 func requestFits(n nodeRow, s storeRow, r *agentv1.ClaimMoveRequest) error {
 	switch {
 	case r.Generation < s.generation:
@@ -163,8 +163,8 @@ func requestFits(n nodeRow, s storeRow, r *agentv1.ClaimMoveRequest) error {
 	return nil
 }
 
-// budget stops a store that fails again and again at the same wish. A move refused before anything was written is no
-// failure of the node's: the cap on certificates bounds those.
+// budget stops a store that keeps failing at the same generation. Moves refused before any write do not count; the
+// limit on issued certificates bounds those.
 func budget(a *state.Apply, n nodeRow, s storeRow) error {
 	failed, err := countFailures(a.Context(), a.Querier(), n.name, s.store, s.generation, a.Now)
 	if err != nil || failed < maxFailures {
@@ -182,8 +182,8 @@ func countFailures(ctx context.Context, q state.Querier, node, store string, gen
 	return failed, err
 }
 
-// ownClaim ends a claim that the agent can no longer know of, because it has started again or the claim expired, and
-// refuses a second one beside a living one.
+// ownClaim lapses the node's open claim if it has expired or the agent has restarted. Otherwise it refuses a second
+// claim.
 func ownClaim(a *state.Apply, n nodeRow) error {
 	var claim string
 	var counter uint64
@@ -207,11 +207,12 @@ func lapse(a *state.Apply, claim, why string) error {
 	return err
 }
 
-// longAbsence is the alteration since which a site that was off for months comes back side by side. It changes no table.
+// longAbsence is the alteration that lets stopped nodes renew expired certificates in parallel, for example after a
+// site was off for months. It changes no table.
 const longAbsence = 557
 
-// sideBySide: no running ring depends on a store that is written before Cassandra's first start, or whose certificate expired while
-// Cassandra is stopped, because no peer would take that node back with it. Such installs need no wave.
+// sideBySide reports whether an install may run in parallel, outside any wave. That is safe if no running ring depends
+// on the store: Cassandra has not started yet, or it is stopped and peers would reject its expired certificate.
 func sideBySide(a *state.Apply, n nodeRow, s storeRow, r *agentv1.ClaimMoveRequest) bool {
 	if n.running {
 		return false
@@ -222,8 +223,8 @@ func sideBySide(a *state.Apply, n nodeRow, s storeRow, r *agentv1.ClaimMoveReque
 	return r.Kind == agentv1.MoveKind_MOVE_KIND_RENEW && a.InForce(longAbsence) && s.expired(a.Now)
 }
 
-// waveFree refuses while another node of the cluster is on the move, or has moved and is not proved. A lapsed claim
-// under which a certificate was handed out counts as not proved: nobody knows what that node serves.
+// waveFree refuses while another node of the cluster is moving, or has moved and is not proved. A lapsed claim that was
+// issued a certificate counts as not proved, because it is unknown what that node serves.
 func waveFree(ctx context.Context, q state.Querier, node, cluster string, now int64) error {
 	b, err := blocker(ctx, q, node, cluster, now)
 	if err != nil || b == nil {
@@ -232,8 +233,8 @@ func waveFree(ctx context.Context, q state.Querier, node, cluster string, now in
 	return b.refusal()
 }
 
-// WaveFree says whether a claim of the node would find the wave free. When it would not, retry is when that changes by
-// time alone; zero when only an event can change it.
+// WaveFree reports whether the node could claim without waiting for another node. If not, retry is when the blocking
+// claim expires, or zero if only an event can unblock the node.
 func (f *Fleet) WaveFree(ctx context.Context, node, cluster string) (free bool, retry time.Time, err error) {
 	free, err = state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (bool, error) {
 		b, err := blocker(ctx, q, node, cluster, f.clock.Now().UnixMilli())
@@ -245,7 +246,7 @@ func (f *Fleet) WaveFree(ctx context.Context, node, cluster string) (free bool, 
 	return free, retry, err
 }
 
-// blocking says which node the others wait for.
+// blocking describes the node that other nodes wait for.
 type blocking struct {
 	node     string
 	since    time.Time
@@ -262,10 +263,10 @@ func (b *blocking) refusal() error {
 		Do("wait: the controller says when it is worth asking again")
 }
 
-// blockers remembers the first blocking node of each cluster during one read: finding that there is none reads the whole ring.
+// blockers caches the first blocking node of each cluster during one read, because finding none scans the whole ring.
 type blockers map[string]*blocking
 
-// of gives what blocker gives.
+// of returns the same result as blocker, using the cache.
 func (known blockers) of(ctx context.Context, q state.Querier, node, cluster string, now int64) (b *blocking, err error) {
 	b, ok := known[cluster]
 	if !ok {
@@ -316,7 +317,7 @@ func grant(a *state.Apply, c *clusterv1.ClaimMove, n nodeRow, s storeRow, alone 
 			return nil, err
 		}
 	}
-	// What needs no certificate of us may take effect as soon as it is claimed.
+	// A move that needs no new certificate can take effect as soon as it is claimed.
 	if trustAlone(r.Kind) || r.Kind == agentv1.MoveKind_MOVE_KIND_GIVE_BACK {
 		if _, err := a.Exec(`UPDATE stores SET unproved = 1 WHERE name = ?`, s.name); err != nil {
 			return nil, err
@@ -326,7 +327,7 @@ func grant(a *state.Apply, c *clusterv1.ClaimMove, n nodeRow, s storeRow, alone 
 	return &clusterv1.ClaimMoveReply{Claim: c.Claim, ExpiresMs: expires}, nil
 }
 
-// OpenClaim is what a certificate may be issued under.
+// OpenClaim is a claim under which a certificate may be issued.
 type OpenClaim struct {
 	Claim       string
 	Node        string
@@ -340,11 +341,12 @@ type OpenClaim struct {
 	Authority   string
 	Region      string
 	TrustDomain string
-	// Due is when the leaf in place ends; zero: there is none of ours to last until then.
+	// Due is when the installed leaf expires. It is zero unless the move renews one of our leaves.
 	Due time.Time
 }
 
-// OpenClaim reads a claim that is open at this controller's state; NotFound when it is not, or not yet.
+// OpenClaim reads an open claim from this controller's state. It returns NotFound if the claim has ended or is not
+// applied here yet.
 func (f *Fleet) OpenClaim(ctx context.Context, claim string) (OpenClaim, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (OpenClaim, error) {
 		o := OpenClaim{Claim: claim}

@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// CreateCluster makes a cluster whose nodes get certificates of spec.Authority and trust its anchors.
+// CreateCluster creates a cluster whose nodes get certificates from spec.Authority and trust its anchors.
 func (f *Fleet) CreateCluster(ctx context.Context, spec ClusterSpec, actor string) (Cluster, error) {
 	tenant, id := resource.Segment(spec.Name, "tenants"), resource.Segment(spec.Name, "clusters")
 	if spec.Name != resource.Cluster(tenant, id) {
@@ -44,8 +44,8 @@ func (f *Fleet) CreateCluster(ctx context.Context, spec ClusterSpec, actor strin
 	return f.GetCluster(ctx, spec.Name)
 }
 
-// GrowTrust reads the authority's anchors again and adds the new ones to the cluster's trust domain; each store of the
-// cluster is then asked to move, one node at a time. Anchors are never taken away here: that is a rotation's last step.
+// GrowTrust adds the authority's new anchors to the cluster's trust domain. Each store then moves, one node at a time.
+// GrowTrust never removes anchors; only the last step of a rotation does.
 func (f *Fleet) GrowTrust(ctx context.Context, cluster, actor string) (Cluster, error) {
 	c, err := f.GetCluster(ctx, cluster)
 	if err != nil {
@@ -140,7 +140,7 @@ func contains(all [][]byte, one []byte) bool {
 	return false
 }
 
-// NoCluster refuses the name of a cluster that does not exist.
+// NoCluster returns the error for a cluster that does not exist.
 func NoCluster(name string) error {
 	return fault.New(fault.NotFound, "no-cluster", "there is no cluster %.200q", name).Do("see `csm cluster list`")
 }

@@ -9,19 +9,19 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Condition is something about a cluster or a node that a person should know, as long as it is so.
+// Condition is a current fact about a cluster or node that an operator should know.
 type Condition struct {
 	// Type is a stable kebab-case word.
 	Type     string `json:"type" doc:"agent-away, agent-suspended, held, not-managed, store-failed, store-contested, store-rolled-back, leaf-expires, leaf-revoked, expires-frozen, removal-proposed, copied-state, the code of an obstacle, or the code of a finding"`
 	Severity string `json:"severity" enum:"error,warning,info"`
-	// Resource that it is about.
+	// Resource is the name of the affected resource.
 	Resource string    `json:"resource"`
 	Message  string    `json:"message"`
 	Remedy   string    `json:"remedy,omitempty"`
 	Since    time.Time `json:"since,omitzero"`
 }
 
-// conditions of a cluster or node, from what stands in the state now.
+// conditions returns the conditions of a cluster or node that arise from freezes, removals and copied identities.
 func conditions(ctx context.Context, q state.Querier, name string, z *Freeze, now time.Time) ([]Condition, error) {
 	var out []Condition
 	if z != nil {
@@ -47,14 +47,14 @@ func conditions(ctx context.Context, q state.Querier, name string, z *Freeze, no
 	return out, err
 }
 
-// expiry sums up which stores of a scope a freeze would let expire.
+// expiry summarises the stores of a scope that would expire during a freeze.
 type expiry struct {
 	stores int
 	first  time.Time
 	node   string
 }
 
-// condition is the alarm in words; nil when nothing expires.
+// condition describes the expiry as a Condition. It returns nil if nothing expires.
 func (e expiry) condition(name string, z Freeze, now time.Time) *Condition {
 	if e.stores == 0 {
 		return nil

@@ -14,9 +14,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Two machines with one identity: a cloned image, or a stolen state folder.
+// This file handles two machines that share one identity, because of a cloned image or a stolen state folder.
 
-// noteCopies writes down which machines came with one identity, so that a person can say which of them stays.
+// noteCopies records the machines that used one identity, so that an operator can choose which to keep.
 func noteCopies(a *state.Apply, n nodeRow, says *agentv1.AgentFacts, instance *agentv1.InstanceFacts) error {
 	var encoded []byte
 	if err := a.QueryRow(`SELECT instance FROM nodes WHERE name = ?`, n.name).Scan(&encoded); err != nil {
@@ -41,7 +41,7 @@ func noteCopies(a *state.Apply, n nodeRow, says *agentv1.AgentFacts, instance *a
 	return nil
 }
 
-// copies is the condition of a node whose identity was seen on more than one machine; nil when it was not.
+// copies returns the copied-state condition if the node's identity was seen on several machines, and nil otherwise.
 func copies(ctx context.Context, q state.Querier, node string) (*Condition, error) {
 	var since int64
 	list, err := state.Collect(ctx, q, func(r state.Scanner) (string, error) {
@@ -64,7 +64,7 @@ func copies(ctx context.Context, q state.Querier, node string) (*Condition, erro
 			"If the copy may be a theft: `csm node rejoin %s` makes a new identity, and both old ones end", resource.Short(node), resource.Short(node))}, nil
 }
 
-// pin lets only one of the machines go on that came with an identity. keep is the beginning of its hash, in hex.
+// pin binds a shared identity to one machine. keep is a prefix of that machine's hash, in hex.
 func pin(a *state.Apply, n nodeRow, keep string) error {
 	machines, err := state.Collect(a.Context(), a.Querier(), state.Bytes, `SELECT machine FROM agent_copies WHERE uid = ? AND incarnation = ? ORDER BY machine`, n.uid, n.incarnation)
 	if err != nil {
@@ -84,7 +84,7 @@ func pin(a *state.Apply, n nodeRow, keep string) error {
 	return err
 }
 
-// theCopy refuses the machine that was not kept, and leaves the one that was alone.
+// theCopy refuses a report if the identity is pinned to another machine. The pinned machine is not affected.
 func theCopy(a *state.Apply, n nodeRow, says *agentv1.AgentFacts) error {
 	var pinned bool
 	if err := a.QueryRow(`SELECT pinned FROM agents WHERE uid = ? AND incarnation = ?`, n.uid, n.incarnation).Scan(&pinned); err != nil {

@@ -8,11 +8,11 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// Counts are the numbers behind the metrics of the fleet, by cluster and never by certificate: 600 nodes must not become 600 series.
+// Counts holds the values of the fleet's metrics. They are per cluster, so that 600 nodes do not create 600 series.
 type Counts struct {
-	// Agents by state: "connected" and "disconnected" are active ones; "pending", "suspended" and "revoked" are what they say.
+	// Agents counts agents by state: "connected" or "disconnected" if active, else "pending", "suspended" or "revoked".
 	Agents map[Subject]int
-	// Expiring counts the stores whose leaf ends within a window: "expired", "24h", "7d", "21d". A store stands in the narrowest one.
+	// Expiring counts stores by the narrowest window in which their leaf expires: "expired", "24h", "7d" or "21d".
 	Expiring map[Subject]int
 	// Alarms by kind.
 	Alarms map[string]int
@@ -20,16 +20,16 @@ type Counts struct {
 	Freezes []Freeze
 }
 
-// Subject is what is counted, of which cluster (empty for the whole system).
+// Subject is the key of a count. Cluster is empty for the whole system.
 type Subject struct{ Cluster, What string }
 
-// windows of Counts.Expiring, the narrowest first.
+// windows are the windows of Counts.Expiring, narrowest first.
 var windows = []struct {
 	name string
 	d    time.Duration
 }{{"expired", 0}, {"24h", 24 * time.Hour}, {"7d", 7 * 24 * time.Hour}, {"21d", 21 * 24 * time.Hour}}
 
-// Count reads the present numbers.
+// Count reads the current counts.
 func (f *Fleet) Count(ctx context.Context) (Counts, error) {
 	now := f.clock.Now()
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (t Counts, err error) {
@@ -86,18 +86,18 @@ func expiring(ctx context.Context, q state.Querier, now time.Time) (map[Subject]
 	return out, err
 }
 
-// Failure is a proof that did not succeed (Port and Verdict), or a move that was rolled back (neither).
+// Failure is a failed proof, or a rolled-back move if Port and Verdict are empty.
 type Failure struct{ Cluster, Port, Verdict string }
 
-// Mark says up to where failures were counted.
+// Mark is the position up to which failures were counted.
 type Mark struct {
 	recorded uint64
 	closedMs int64
 }
 
-// Failures counts those after a mark, and gives the next mark. The zero Mark counts none: what happened before this controller
-// started was counted by those that ran. What can fail in a cluster that has nodes is there with 0: who watches a counter sees no
-// increase in one that appears with its first count.
+// Failures counts the failures after a mark and returns the next mark. The zero Mark counts none, because other
+// controllers counted what happened before this one started. Every possible failure of a cluster with nodes has an
+// entry, even if 0: monitoring sees no increase in a counter that first appears with a non-zero value.
 func (f *Fleet) Failures(ctx context.Context, after Mark) (out map[Failure]int, next Mark, err error) {
 	err = f.read.View(ctx, func(ctx context.Context, q state.Querier) error {
 		if out, err = possible(ctx, q); err != nil {
@@ -130,7 +130,7 @@ func (f *Fleet) Failures(ctx context.Context, after Mark) (out map[Failure]int, 
 	return out, next, err
 }
 
-// possible is each failure that a cluster with nodes can have, with 0.
+// possible returns a zero count for each failure that a cluster with nodes can have.
 func possible(ctx context.Context, q state.Querier) (map[Failure]int, error) {
 	clusters, err := state.Collect(ctx, q, func(r state.Scanner) (c string, err error) { return c, r.Scan(&c) }, `SELECT DISTINCT cluster FROM nodes`)
 	out := map[Failure]int{}
@@ -145,7 +145,7 @@ func possible(ctx context.Context, q state.Querier) (map[Failure]int, error) {
 	return out, err
 }
 
-// AgentsByController counts the agents that are connected to each controller. Those of one that does not answer are not.
+// AgentsByController counts the connected agents of each reachable controller.
 func (f *Fleet) AgentsByController(ctx context.Context) (map[string]int, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (map[string]int, error) {
 		out := map[string]int{}

@@ -13,8 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// CycleLinks asks a node to end its old connections. The answer is the wish's generation: it is fulfilled when the node's links say that they
-// are cycled up to it.
+// CycleLinks asks a node to close its old connections and returns the request's generation. The request is done when
+// the node reports that it has cycled its links up to that generation.
 func (f *Fleet) CycleLinks(ctx context.Context, node, reason, actor string) (uint64, error) {
 	r, err := state.ReplyAs[*clusterv1.CycleLinksReply](f.propose(ctx, node, actor, reason, &clusterv1.CycleLinks{Node: node, Reason: reason}))
 	if err != nil {
@@ -23,7 +23,7 @@ func (f *Fleet) CycleLinks(ctx context.Context, node, reason, actor string) (uin
 	return r.Generation, nil
 }
 
-// MayCycleLinks says whether CycleLinks would be refused now, and why.
+// MayCycleLinks returns the error with which CycleLinks would be refused now, or nil.
 func (f *Fleet) MayCycleLinks(ctx context.Context, node string) error {
 	_, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (struct{}, error) {
 		n, ok, err := scanNode(q.QueryRowContext(ctx, nodeColumns+` WHERE n.name = ?`, node))
@@ -47,8 +47,9 @@ func applyCycleLinks(a *state.Apply, c *clusterv1.CycleLinks) (*clusterv1.CycleL
 	return &clusterv1.CycleLinksReply{Generation: w.Generation, UntilMs: w.Until.UnixMilli()}, nil
 }
 
-// WishCycle asks a node to cycle its links; in Apply. A wish that is still open is given again. It refuses a node that could not do it, and a second
-// node of a cluster: a pair of nodes that is cut for a moment must have every other way.
+// WishCycle asks a node to cycle its links, or returns the request that is still open. It runs in Apply. It refuses a
+// node that cannot cycle. It also refuses while another node of the cluster is cycling, because two nodes that are
+// briefly disconnected need all their other connections.
 func WishCycle(a *state.Apply, node, reason string) (ring.LinkWish, error) {
 	n, err := readNode(a, node)
 	if err != nil {
@@ -76,7 +77,7 @@ func WishCycle(a *state.Apply, node, reason string) (ring.LinkWish, error) {
 	return w, nil
 }
 
-// mayCycle refuses what could not come to a good end, and gives the node's links.
+// mayCycle returns the node's links, or an error if cycling them cannot succeed.
 func mayCycle(ctx context.Context, q state.Querier, n nodeRow, now time.Time) (l ring.NodeLinks, err error) {
 	if n.incarnation == 0 {
 		return l, fault.New(fault.Refused, "no-agent", "no agent has joined for %s", resource.Short(n.name)).Do("let it join: `csm cluster join-command %s`", resource.Short(n.name))

@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Enrolment is a join that was allowed, by any method. incarnation is the one that it ends.
+// Enrolment is an approved join, by any method. Incarnation is the incarnation that it replaces.
 type Enrolment struct {
 	Node, UID       string
 	Incarnation     uint64
@@ -16,7 +16,7 @@ type Enrolment struct {
 	Facts           *agentv1.AgentFacts
 	Agent, Instance []byte
 	Running         bool
-	// replaces: another Cassandra takes the place of the node's former one.
+	// Replaces is true if a different Cassandra instance replaces the node's previous one.
 	Replaces bool
 }
 
@@ -65,12 +65,13 @@ func SameRing(a *state.Apply, cluster string, i *agentv1.InstanceFacts) error {
 		Do("check cluster_name in cassandra.yaml and the cluster that the agent is to join")
 }
 
-// remembering is the alteration since which a Cassandra that runs on while its agent joins again is known by what was proved of it: it
-// would else hold a rotation that has given out leaves, and be held by it. It changes no table.
+// remembering is the alteration that keeps a node's proofs if its agent rejoins while Cassandra keeps running. Without
+// the proofs, the node and a rotation that has issued leaves would block each other. It changes no table.
 const remembering = 559
 
-// replace ends what the node's former incarnation was: its identity, its claims, and what was known of its files, unless the same
-// Cassandra goes on with them. What does not fit the files that the new agent reports is forgotten then.
+// replace ends the node's previous incarnation: it revokes the identity, lapses the claims and deletes the store
+// records. If the same Cassandra keeps running, the store records stay, and those that contradict the new agent's
+// report are dropped later.
 func replace(a *state.Apply, e Enrolment) error {
 	if e.Incarnation == 0 {
 		return nil
@@ -93,7 +94,7 @@ func replace(a *state.Apply, e Enrolment) error {
 
 func forgetFiles(a *state.Apply, e Enrolment) error {
 	if e.Running && !e.Replaces && a.InForce(remembering) {
-		// The new agent has no record of the files: it is to write them once more, by no plan.
+		// The new agent has no record of the files, so it has to write them again, outside any plan.
 		_, err := a.Exec(`UPDATE stores SET generation = ?, reason = 'joined again', wish_move = 0, plan_hash = NULL WHERE node = ?`, a.Index, e.Node)
 		return err
 	}

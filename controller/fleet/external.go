@@ -17,9 +17,9 @@ import (
 // maxAnchors bounds the external anchors of one cluster.
 const maxAnchors = 32
 
-// Anchor is a CA that a trust domain knows: one of its authority's ("authority"), which its nodes are to trust, or one that
-// CSM does not own ("external"), by whose certificates nodes may join. CSM never writes an external anchor into a
-// truststore and never takes one out.
+// Anchor is a CA of a trust domain. Kind "authority" is an anchor of the cluster's authority, which nodes must trust.
+// Kind "external" is a CA that CSM does not own, whose certificates nodes may use to join. CSM never adds an external
+// anchor to a truststore and never removes one.
 type Anchor struct {
 	Name        string    `json:"name"`
 	TrustDomain string    `json:"trustDomain"`
@@ -37,12 +37,12 @@ type Anchor struct {
 	Revision    uint64    `json:"revision"`
 	PEM         string    `json:"pem"`
 
-	// Cluster and Certificate are for who verifies chains.
+	// Cluster and Certificate are for callers that verify chains.
 	Cluster     string            `json:"-"`
 	Certificate *x509.Certificate `json:"-"`
 }
 
-// TrustDomain is the trust between the nodes of one cluster.
+// TrustDomain holds the anchors of one cluster.
 type TrustDomain struct {
 	Name     string   `json:"name"`
 	Cluster  string   `json:"cluster"`
@@ -51,7 +51,7 @@ type TrustDomain struct {
 	Revision uint64   `json:"revision"`
 }
 
-// AnchorSpec registers a CA that is not ours.
+// AnchorSpec describes an external CA to register.
 type AnchorSpec struct {
 	Certificate *x509.Certificate
 	Owner       string
@@ -60,8 +60,8 @@ type AnchorSpec struct {
 	Rule        Rule
 }
 
-// AddAnchor registers an external anchor for the cluster behind a trust domain. Registered again it gets the new owner,
-// reason, expiry and rule.
+// AddAnchor registers an external anchor in a trust domain. Registering it again updates its owner, reason, expiry and
+// rule.
 func (f *Fleet) AddAnchor(ctx context.Context, trustDomain string, spec AnchorSpec, actor string) (Anchor, error) {
 	if err := spec.check(f.clock.Now()); err != nil {
 		return Anchor{}, err
@@ -86,7 +86,8 @@ func (s AnchorSpec) check(now time.Time) error {
 	switch c := s.Certificate; {
 	case c == nil:
 		return fault.New(fault.Invalid, "no-anchor", "no certificate is given").Do("give the CA certificate in PEM")
-	// Of version 1 there are no extensions to say it. Java and OpenSSL take such a root as an anchor, so rings run with it.
+	// A version 1 root has no extension that marks it as a CA. Java and OpenSSL accept it as an anchor, so some rings
+	// use one.
 	case (!c.IsCA || !c.BasicConstraintsValid) && (c.Version >= 3 || !certificate.SelfSigned(c)):
 		return fault.New(fault.Refused, "anchor-not-ca", "%s is no CA certificate", certificate.Subject(c)).Do("register the CA that signed the nodes' certificates, not one of them")
 	case !now.Before(c.NotAfter):
@@ -102,7 +103,7 @@ func (s AnchorSpec) check(now time.Time) error {
 	return nil
 }
 
-// RemoveAnchor ends the registration; who has joined by it stays, and no truststore changes.
+// RemoveAnchor unregisters an external anchor. Nodes that joined with it stay, and no truststore changes.
 func (f *Fleet) RemoveAnchor(ctx context.Context, name, reason, actor string) error {
 	_, err := f.propose(ctx, name, actor, reason, &clusterv1.RemoveExternalAnchor{Name: name, Reason: reason})
 	return err
@@ -141,7 +142,7 @@ func (f *Fleet) trustDomains(ctx context.Context, where string, args ...any) ([]
 	})
 }
 
-// anchorsOf gives the authority's anchors, then the external ones.
+// anchorsOf returns the authority's anchors, then the external ones.
 func (f *Fleet) anchorsOf(ctx context.Context, q state.Querier, trust string) ([]Anchor, error) {
 	own, err := state.Collect(ctx, q, func(r state.Scanner) (Anchor, error) {
 		a := Anchor{TrustDomain: trust, Kind: "authority", State: "active"}
@@ -164,7 +165,7 @@ func (a *Anchor) read(der []byte) error {
 	a.Name = resource.Anchor(a.TrustDomain, a.SHA256)
 	c, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil // an anchor that cannot be shown is still one
+		return nil // list the anchor even if it cannot be parsed
 	}
 	a.Certificate, a.Subject, a.NotAfter, a.PEM = c, certificate.Subject(c), c.NotAfter.UTC(), string(certificate.EncodePEM(c))
 	return nil
@@ -207,14 +208,14 @@ func (f *Fleet) GetAnchor(ctx context.Context, name string) (Anchor, error) {
 	return Anchor{}, NoAnchor(name)
 }
 
-// JoinAnchors are the external anchors by which an agent may join the cluster that it names, by full name or id.
+// JoinAnchors returns the external anchors with which an agent may join a cluster, given by full name or ID.
 func (f *Fleet) JoinAnchors(ctx context.Context, cluster string) ([]Anchor, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]Anchor, error) {
 		return f.external(ctx, q, `cluster = ?1 OR substr(cluster, -length(?2)) = ?2`, cluster, "/clusters/"+cluster)
 	})
 }
 
-// NoAnchor refuses the name of an external anchor that does not exist.
+// NoAnchor returns the error for an external anchor that does not exist.
 func NoAnchor(name string) error {
 	return fault.New(fault.NotFound, "no-anchor", "there is no external anchor %.300q", name).Do("see `csm trust get`")
 }

@@ -11,12 +11,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// NodeFacts is what a node's agent told, as it told it, for reports that judge all of it.
+// NodeFacts holds the facts that a node's agent reported, unchanged, for reports that evaluate all of them.
 type NodeFacts struct {
 	Name, State, StateReason string
 	Connected                bool
 	Transition               time.Time
-	// Names are those that its next certificate carries, and Authority is that of its cluster.
+	// Names are the names of the node's next certificate. Authority is the cluster's authority.
 	Names     Names
 	Authority string
 	// Agent and Instance are nil before the first join.
@@ -25,8 +25,8 @@ type NodeFacts struct {
 	Stores   []*agentv1.StoreFacts
 }
 
-// Facts reads what the agents of a cluster told, by name, in two queries however many nodes there are. A cluster that does
-// not exist is an error.
+// Facts returns the facts of a cluster's nodes, sorted by name. The number of queries does not depend on the number of
+// nodes. It returns an error if the cluster does not exist.
 func (f *Fleet) Facts(ctx context.Context, cluster string) ([]NodeFacts, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]NodeFacts, error) {
 		cs, err := f.clusters(ctx, q, `c.name = ?`, 1, cluster)

@@ -1,13 +1,14 @@
-// Package fleet owns what the control plane knows and wants of Cassandra: clusters, their nodes and incarnations, the
-// one-time tokens by which agents join, the agents' identities, the wish for each store with its generation, the claims
-// under which a node may change, the proofs that neighbours give, and freezes.
+// Package fleet owns the observed and the desired state of Cassandra. This covers clusters, nodes and their
+// incarnations, one-time join tokens, agent identities, each store's target and generation, claims, proofs and freezes.
 //
-// It refuses every effect that is not claimed, and every claim of an agent that is suspended, replaced, not in mode
-// manage, held, frozen, behind, or whose files are not those it last reported. It keeps these invariants: at most one
-// node of a cluster is on the move (installs before Cassandra's first start excepted), a move counts as proven only by
-// the eyes of a neighbour while there is one, generations never go back, and a token makes one identity for one key.
+// A node may change only under a claim. Fleet refuses a claim if the agent is suspended, replaced, not in mode manage,
+// held, frozen or on an old generation, or if its files differ from its last report. It keeps these invariants:
+//   - At most one node of a cluster moves at a time, except for installs before Cassandra's first start.
+//   - If a node has a neighbour, only a neighbour can prove its move.
+//   - Generations never decrease.
+//   - A token creates one identity for one key.
 //
-// All decisions are made inside Apply by pure handlers; the methods of Fleet only form commands and read.
+// Pure handlers in Apply make all decisions. The methods of Fleet only propose commands and read.
 package fleet
 
 import (
@@ -30,19 +31,19 @@ import (
 // Reader reads the replicated state; *state.Store is one.
 type Reader = state.Viewer
 
-// Anchors gives the trust anchors (DER) of an authority, by its full name.
+// Anchors returns the trust anchors (DER) of the authority with the given full name.
 type Anchors func(ctx context.Context, authority string) ([][]byte, error)
 
-// Defaults of what is asked without a figure.
+// Default time limits.
 const (
-	// ClaimTTL is how long a node may be on the move before its claim lapses, one that waits for its Cassandra's own look at the files
-	// longer (claimTTL).
+	// ClaimTTL is how long a move may take before its claim lapses. A node that waits for Cassandra to poll its files
+	// gets longer; see claimTTL.
 	ClaimTTL = 15 * time.Minute
 	// ProofTTL is how long a prober has to answer.
 	ProofTTL = 20 * time.Second
 )
 
-// Fleet forms commands and reads. It holds no state of its own but a cache of encoded trust bundles.
+// Fleet proposes commands and reads the state. It holds only caches and observations that are not replicated.
 type Fleet struct {
 	ahead aheadNodes
 
@@ -55,7 +56,7 @@ type Fleet struct {
 	regions func(controller string) string
 	revoked func(ctx context.Context, q state.Querier, sha256 []byte) (bool, error)
 
-	// targets holds a place for each target that is being read.
+	// targets is a semaphore that limits concurrent reads of targets.
 	targets chan struct{}
 
 	mu      sync.Mutex
@@ -68,39 +69,40 @@ type bundle struct {
 	anchors [][]byte
 }
 
-// New makes a Fleet. anchors is asked when a cluster is created and when its trust is to grow.
+// New returns a Fleet. It calls anchors when a cluster is created and in GrowTrust.
 func New(read Reader, log state.Log, clock clockwork.Clock, anchors Anchors) *Fleet {
 	return &Fleet{read: read, log: log, clock: clock, rand: rand.Reader, anchors: anchors, targets: make(chan struct{}, targetsAtOnce), bundles: map[string]bundle{}}
 }
 
-// Holders sets who knows whether a controller answers. A stream that is held by one that does not counts as lost: a
-// controller that died cannot say that its streams ended, and an agent that died with it never says so either. It is set
-// before the first read; without it every controller is taken to answer.
+// Holders sets the function that reports whether a controller is reachable. A stream on an unreachable controller
+// counts as lost, because a dead controller cannot report that its streams ended. Call Holders before the first read.
+// By default every controller counts as reachable.
 func (f *Fleet) Holders(answers func(controller string) bool) { f.answers = answers }
 
 func (f *Fleet) holds(controller string) bool { return f.answers == nil || f.answers(controller) }
 
-// Regions sets who knows the region of a controller. It is set before the first read; without it no region is known.
+// Regions sets the function that returns a controller's region. Call it before the first read. By default no region is
+// known.
 func (f *Fleet) Regions(of func(controller string) string) { f.regions = of }
 
-// Revocations sets who knows whether a certificate was revoked. It is set before the first read; without it none was.
+// Revocations sets the function that reports whether a certificate is revoked. Call it before the first read. By
+// default no certificate counts as revoked.
 func (f *Fleet) Revocations(revoked func(ctx context.Context, q state.Querier, sha256 []byte) (bool, error)) {
 	f.revoked = revoked
 }
 
-// propose sends a command about a resource, whose tenant it is.
 func (f *Fleet) propose(ctx context.Context, name, actor, reason string, c proto.Message) (state.Result, error) {
 	return Propose(ctx, f.log, name, actor, reason, c)
 }
 
-// Propose sends a command about a resource, and names its tenant.
+// Propose proposes a command about the named resource, on behalf of that resource's tenant.
 func Propose(ctx context.Context, log state.Log, name, actor, reason string, c proto.Message) (state.Result, error) {
 	return log.Propose(ctx, state.Proposal{Command: c, Actor: actor, Tenant: resource.Segment(name, "tenants"), Reason: reason})
 }
 
 func (f *Fleet) id() (string, error) { return NewID(f.rand) }
 
-// NewID gives 26 lower-case characters out of 16 random bytes.
+// NewID returns 16 random bytes as 26 lower-case base32 characters.
 func NewID(random io.Reader) (string, error) {
 	b := make([]byte, 16)
 	if _, err := io.ReadFull(random, b); err != nil {

@@ -12,8 +12,8 @@ import (
 // forgetting is the alteration since which nodes and clusters can be forgotten. It changes no table.
 const forgetting = 558
 
-// Forget takes a node that was removed, or a cluster without nodes, out of every list. Its certificates, moves and audit entries stay, and
-// the identities of its agents stay revoked.
+// Forget deletes a removed node, or a cluster without nodes, from every list. Its certificates, moves and audit entries
+// stay, and its agents' identities stay revoked.
 func (f *Fleet) Forget(ctx context.Context, name, reason, actor string) error {
 	if reason == "" {
 		return fault.NoReason()
@@ -22,10 +22,11 @@ func (f *Fleet) Forget(ctx context.Context, name, reason, actor string) error {
 	return err
 }
 
-// ofNode and ofCluster are the tables that hold nothing else than what is known of a node or cluster now, by the column that names it.
+// ofNode and ofCluster list the tables that hold only the current state of a node or cluster. Their rows are selected
+// by the column "node" or "cluster".
 var (
 	ofNode = []string{"stores", "port_proofs", "ring_health", "ring_seen", "link_wishes", "removals", "clients_seen", "clients_looked", "node_tokens", "join_requests"}
-	// nodes come first: while there is one, nothing of its cluster goes.
+	// A cluster's rows are deleted only after all its nodes are forgotten.
 	ofCluster = []string{"cluster_lives", "ring_looks", "ring_views", "external_anchors", "node_tokens", "join_requests"}
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Freeze lets no effect begin in a scope (System, a tenant, a cluster or a node) until it is lifted, or until a time
-// when until is not zero. Frozen is not blind: reports and probes go on.
+// Freeze stops new changes in a scope (System, a tenant, a cluster or a node). It lasts until it is lifted or, if until
+// is not zero, until that time. Reports and probes continue.
 func (f *Fleet) Freeze(ctx context.Context, scope, reason string, until time.Time, actor string) error {
 	if err := checkScope(scope); err != nil {
 		return err
@@ -41,7 +41,7 @@ func (f *Fleet) Unfreeze(ctx context.Context, scope, reason, actor string) error
 	return err
 }
 
-// ListFreezes reads the freezes in force, by scope, each with what expires under it.
+// ListFreezes returns the active freezes, sorted by scope, each with the stores that expire during it.
 func (f *Fleet) ListFreezes(ctx context.Context) ([]Freeze, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]Freeze, error) {
 		now := f.clock.Now()
@@ -98,13 +98,14 @@ func noTenant(name string) error {
 	return fault.New(fault.NotFound, "no-tenant", "there is no tenant %.200q with a cluster", name).Do("see `csm cluster list -T -` for all clusters")
 }
 
-// expireMargin: what expires within a freeze, or so shortly after it that a renewal may come too late.
+// expireMargin extends a freeze when looking for expiring stores: a renewal just after the freeze may come too late.
 const expireMargin = 24 * time.Hour
 
-// noEnd is how far ahead a freeze without an end is looked at: the repair floor, below which a node is red.
+// noEnd is how far to look ahead for a freeze without an end. It equals the repair floor, below which a node is
+// unhealthy.
 const noEnd = 21 * 24 * time.Hour
 
-// expiringUnder finds the stores that CSM wrote, within a scope, that a freeze lets expire.
+// expiringUnder finds the stores in a scope that CSM wrote and that would expire during a freeze.
 func expiringUnder(ctx context.Context, q state.Querier, scope string, z Freeze, now time.Time) (e expiry, err error) {
 	limit := now.Add(noEnd)
 	if !z.Until.IsZero() {
@@ -120,8 +121,8 @@ func expiringUnder(ctx context.Context, q state.Querier, scope string, z Freeze,
 	return e, err
 }
 
-// WatchFreezes records an alarm for each freeze under which more expires than was said before. The leader calls it now and
-// then: time passes without commands.
+// WatchFreezes raises an alarm for each freeze under which more stores expire than its last alarm reported. The leader
+// calls it periodically, because the number can grow without any command.
 func (f *Fleet) WatchFreezes(ctx context.Context) error {
 	list, err := f.ListFreezes(ctx)
 	if err != nil {
@@ -144,7 +145,7 @@ func (f *Fleet) WatchFreezes(ctx context.Context) error {
 	return nil
 }
 
-// alarmed is how many expiring stores the newest alarm of this freeze spoke of.
+// alarmed returns the number of expiring stores in the newest alarm of a freeze.
 func alarmed(ctx context.Context, q state.Querier, z Freeze) (n int, err error) {
 	_, err = state.Found(q.QueryRowContext(ctx, `SELECT stores FROM freeze_alarms WHERE scope = ? AND since_ms = ?`, z.Scope, z.Since.UnixMilli()).Scan(&n))
 	return n, err
@@ -163,7 +164,7 @@ func applyAlarmFreeze(a *state.Apply, c *clusterv1.AlarmFreeze) (*clusterv1.Empt
 	return &clusterv1.Empty{}, nil
 }
 
-// alarmFreeze says what will expire under a freeze, when it is more than was said.
+// alarmFreeze raises an alarm if more stores expire during a freeze than its last alarm reported.
 func alarmFreeze(a *state.Apply, z Freeze) error {
 	e, err := expiringUnder(a.Context(), a.Querier(), z.Scope, z, a.Now)
 	if err != nil {
@@ -208,7 +209,7 @@ func checkScope(scope string) error {
 	return fault.New(fault.Invalid, "bad-scope", "%.200q cannot be frozen", scope).Do("name %q, a tenant, a cluster or a node", System)
 }
 
-// scopes are the names by which a node can be frozen, narrowest first.
+// scopes returns the scopes that can freeze a node, narrowest first.
 func scopes(node string) []string {
 	cluster := resource.Parent(node)
 	return []string{node, cluster, resource.Parent(cluster), System}
@@ -223,7 +224,7 @@ func scanFreeze(r state.Scanner) (f Freeze, err error) {
 	return f, err
 }
 
-// frozen finds the freeze in force on a node or cluster at a time, the widest first; nil when there is none.
+// frozen returns the widest freeze that applies to a node or cluster at the given time, or nil.
 func frozen(ctx context.Context, q state.Querier, name string, now int64) (*Freeze, error) {
 	scopes := scopesOf(name)
 	args := make([]any, 0, len(scopes)+1)
@@ -239,7 +240,7 @@ func frozen(ctx context.Context, q state.Querier, name string, now int64) (*Free
 	return &f, nil
 }
 
-// scopesOf are the scopes whose freeze reaches a name.
+// scopesOf returns the scopes whose freezes apply to a name.
 func scopesOf(name string) []string {
 	list := []string{System, resource.Tenant(resource.Segment(name, "tenants"))}
 	for s := name; s != ""; s = resource.Parent(s) {
@@ -248,16 +249,16 @@ func scopesOf(name string) []string {
 	return list
 }
 
-// Freezes are those in force, the widest scope first: for those who ask about many names.
+// Freezes lists the active freezes, widest scope first, for callers that check many names.
 type Freezes []Freeze
 
-// FreezesAt reads them.
+// FreezesAt reads the freezes that are active at the given time.
 func FreezesAt(ctx context.Context, q state.Querier, now time.Time) (Freezes, error) {
 	return state.Collect(ctx, q, func(r state.Scanner) (Freeze, error) { return scanFreeze(r) },
 		freezeColumns+` WHERE active = 1 AND (until_ms = 0 OR until_ms > ?) ORDER BY length(scope), scope`, now.UnixMilli())
 }
 
-// On is the freeze in force on a node or cluster, nil when there is none.
+// On returns the freeze that applies to a node or cluster, or nil.
 func (z Freezes) On(name string) *Freeze {
 	if len(z) == 0 {
 		return nil
@@ -271,7 +272,7 @@ func (z Freezes) On(name string) *Freeze {
 	return nil
 }
 
-// Thawed refuses what must not begin while the whole system is frozen.
+// Thawed returns an error while the whole system is frozen.
 func Thawed(ctx context.Context, q state.Querier, now time.Time) error {
 	z, err := frozen(ctx, q, System, now.UnixMilli())
 	if err != nil || z == nil {
@@ -307,7 +308,7 @@ func applySetFreeze(a *state.Apply, c *clusterv1.SetFreeze) (*clusterv1.Empty, e
 	return &clusterv1.Empty{}, alarmFreeze(a, Freeze{Scope: c.Scope, Since: a.Now.Truncate(time.Millisecond), Until: state.Time(c.UntilMs)})
 }
 
-// scopeExists refuses to freeze what is not there: a mistyped name must not look like safety.
+// scopeExists refuses a scope that does not exist, so that a mistyped freeze does not appear to succeed.
 func scopeExists(a *state.Apply, scope string) error {
 	var n int
 	var err error
@@ -333,7 +334,7 @@ func scopeExists(a *state.Apply, scope string) error {
 	return err
 }
 
-// mayJoin asks the freezes above a node that is about to become a new incarnation.
+// mayJoin refuses a join while the node is frozen.
 func mayJoin(a *state.Apply, node string) error {
 	z, err := frozen(a.Context(), a.Querier(), node, a.Now.UnixMilli())
 	if err != nil || z == nil {

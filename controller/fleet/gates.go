@@ -16,35 +16,35 @@ type Moving struct {
 	Kind          agentv1.MoveKind
 	Generation    uint64
 	PlanHash      []byte
-	// Outcome and Detail are told by Moved.
+	// Outcome and Detail are set only in calls to Moved.
 	Outcome agentv1.MoveOutcome
 	Detail  string
 }
 
-// Gates are asked in Apply by those who know more of a move than the node it is on: rollouts and rotations. They are pure
-// but for the tables that they own.
+// Gates lets packages that coordinate many nodes (rollouts and rotations) take part in moves. Its methods run in Apply
+// and are pure, except for the tables that they own.
 type Gates interface {
-	// MayMove is asked by each claim, after what fleet itself asks. owned: the caller has weighed how many may move at once,
-	// and one node at a time is not asked besides.
+	// MayMove is called for each claim, after fleet's own checks. If owned is true, the gate has limited how many nodes
+	// move at once, and fleet skips its rule of one node at a time.
 	MayMove(a *state.Apply, m Moving) (owned bool, err error)
-	// Moved is told the outcome of a claim, when the store's row says it already.
+	// Moved receives the outcome of a claim, after the store's row is updated.
 	Moved(a *state.Apply, m Moving) error
-	// MayRaise is asked before a person, or trust that grows, raises a store's generation. store is empty and node the cluster
-	// when all its stores are meant. RaiseStore asks nobody.
+	// MayRaise is called before an operator or GrowTrust raises a store's generation. For all stores of a cluster, node
+	// is the cluster's name and store is empty. RaiseStore does not call it.
 	MayRaise(a *state.Apply, node, store string) error
 }
 
-// TrustGates is what one of the Gates may be besides: it knows which authorities are to be trusted by now.
+// TrustGates is an optional interface of Gates. It knows which authorities a store must trust by now.
 type TrustGates interface {
-	// TrustToProve names the authorities whose certificates each port of the store that asks for client certificates must
-	// accept, beside the neighbour's own: those whose anchors came with the wave that raised the store, or before. A store
-	// whose wave has not opened has none of them to prove.
+	// TrustToProve returns the authorities whose certificates the store must accept, besides the neighbour's own, on
+	// each port that asks for client certificates. These are the authorities whose anchors came with the wave that
+	// raised the store, or earlier. It returns none if the store's wave has not opened.
 	TrustToProve(a *state.Apply, node, store string) (authorities []string, err error)
 }
 
 type gates []Gates
 
-// trustToProve names the authorities, sorted, each once.
+// trustToProve returns the authorities of all gates, sorted and without duplicates.
 func (g gates) trustToProve(a *state.Apply, node, store string) (out []string, err error) {
 	for _, x := range g {
 		t, ok := x.(TrustGates)

@@ -14,9 +14,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Guard is asked in Apply before a node's certificate becomes an issued one. It refuses what is not under an open claim
-// of that node, and every name that the node may not carry; and it remembers which leaf the claim was given.
-// An agent's own identity passes while its agent is active; certificates for neither pass.
+// Guard runs in Apply before a certificate is recorded as issued. A node's certificate needs an open claim of that node
+// and may carry only the node's names. Guard records the leaf in the claim. An agent's identity certificate passes
+// while the agent is active. Certificates for neither a node nor an agent always pass.
 func Guard(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	if c.GetNode() == "" {
 		return identityAllowed(a, c.GetIdentity())
@@ -59,7 +59,7 @@ func Guard(a *state.Apply, c *clusterv1.RecordCertificate) error {
 		return err
 	}
 	if m.alone && m.kind != agentv1.MoveKind_MOVE_KIND_FIRST {
-		// From here on the node may serve the new leaf: others wait until that is proved or undone.
+		// The node may serve the new leaf from now on. Other nodes wait until it is proved or rolled back.
 		if _, err := a.Exec(`UPDATE stores SET unproved = 1 WHERE name = ?`, resource.Store(m.node, m.store)); err != nil {
 			return err
 		}
@@ -88,7 +88,7 @@ func identityAllowed(a *state.Apply, spiffe string) error {
 	return err
 }
 
-// namesAllowed compares with what the node may carry now: its names, and the SPIFFE ID that says its full name.
+// namesAllowed accepts only the node's current names and the SPIFFE ID of its full name.
 func namesAllowed(a *state.Apply, n nodeRow, names []*clusterv1.CertificateName) error {
 	var column string
 	if err := a.QueryRow(`SELECT names FROM nodes WHERE name = ?`, n.name).Scan(&column); err != nil {

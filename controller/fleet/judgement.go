@@ -12,19 +12,20 @@ import (
 // show these conditions.
 
 const (
-	// awayFor is how long an agent may be without a stream: a restart, or a move to another controller, is shorter.
-	// With summaryFor it makes less than a minute until every view names the agent.
+	// awayFor is how long an agent may be without a stream. A restart or a switch to another controller takes less.
+	// Together with summaryFor, every view shows a missing agent within a minute.
 	awayFor = 40 * time.Second
-	// lateFor and urgentFor are what is left of a certificate when its renewal has failed for weeks, and when a person must act today.
+	// lateFor and urgentFor are remaining lifetimes of a certificate. At lateFor, renewal has failed for weeks. At
+	// urgentFor, an operator must act today.
 	lateFor, urgentFor = 21 * 24 * time.Hour, 7 * 24 * time.Hour
 )
 
-// judgement finds one kind of problem. Pure.
+// judgement finds one kind of problem. It is pure.
 type judgement func(n Node, now time.Time) []Condition
 
 var judgements = []judgement{judgeIdentity, judgeAgent, judgeMode, judgeStore, judgeLeaf, judgeObstacles, judgeFinding}
 
-// judge lists what is wrong with a node, the worst first. A node that was removed on purpose has no problems.
+// judge lists the problems of a node. A node that was removed on purpose has none.
 func judge(n Node, now time.Time) (out []Condition) {
 	if n.State == Revoked {
 		return nil
@@ -35,7 +36,7 @@ func judge(n Node, now time.Time) (out []Condition) {
 	return out
 }
 
-// worstFirst sorts conditions; those of one severity keep their order.
+// worstFirst sorts conditions by severity. The sort is stable.
 func worstFirst(cs []Condition) {
 	rank := map[string]int{"error": 0, "warning": 1, "info": 2}
 	slices.SortStableFunc(cs, func(a, b Condition) int { return rank[a.Severity] - rank[b.Severity] })
@@ -70,7 +71,7 @@ func judgeAgent(n Node, now time.Time) []Condition {
 	return []Condition{c}
 }
 
-// judgeMode finds a node that CSM managed and that nobody renews any more.
+// judgeMode reports a node that is held, or that has a CSM certificate which its agent no longer renews.
 func judgeMode(n Node, _ time.Time) []Condition {
 	if n.Agent.Hold != "" {
 		return []Condition{n.condition("held", "warning", "run `csm-agent release` on the node when the agent may act again", "a HOLD file stops the agent: %s", n.Agent.Hold)}
@@ -106,7 +107,7 @@ func judgeStore(n Node, _ time.Time) (out []Condition) {
 	return out
 }
 
-// judgeLeaf leaves out what a freeze holds back: the condition expires-frozen tells of that.
+// judgeLeaf reports certificates that expire soon. It skips frozen nodes, which get the condition expires-frozen.
 func judgeLeaf(n Node, now time.Time) (out []Condition) {
 	if n.Frozen != nil {
 		return nil
@@ -128,7 +129,7 @@ func judgeLeaf(n Node, now time.Time) (out []Condition) {
 	return out
 }
 
-// judgeFinding are the errors that the agent found on its host: in cassandra.yaml, in the stores, on the disk, in agent.yaml.
+// judgeFinding reports the errors that the agent found in cassandra.yaml, agent.yaml, the stores or the disk.
 func judgeFinding(n Node, _ time.Time) (out []Condition) {
 	for _, f := range n.Instance.Findings {
 		if f.Blocks && n.Agent.Mode == "manage" {

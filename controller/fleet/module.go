@@ -5,8 +5,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Module brings the tables and commands of this package (migrations 500 to 559). asked are those above it who have a say
-// in what moves.
+// Module returns the tables and commands of this package (migrations 500 to 559). asked are the gates of higher
+// packages that take part in moves.
 func Module(asked ...Gates) state.Module {
 	g := gates(asked)
 	return state.Module{
@@ -53,7 +53,7 @@ func Module(asked ...Gates) state.Module {
 	}
 }
 
-// Times are unix milliseconds. "changed" is the index of the newest entry that changed what an agent is told.
+// Times are Unix milliseconds. "changed" is the index of the newest log entry that changed an agent's target.
 const schema = `
 CREATE TABLE clusters (
 	name TEXT PRIMARY KEY,
@@ -239,13 +239,13 @@ CREATE TABLE fleet_alarms (
 ) STRICT;
 `
 
-// tokenAges: each new token deletes a few old ones, which must be found without reading all.
+// tokenAges adds indexes, so that each new token can delete a few old ones without a table scan.
 const tokenAges = `
 CREATE INDEX node_tokens_expiry ON node_tokens (expires_ms, name);
 CREATE INDEX node_token_uses_time ON node_token_uses (used_ms);
 `
 
-// freezeSchema: what the newest alarm of a freeze spoke of.
+// freezeSchema holds the number of expiring stores in each freeze's newest alarm.
 const freezeSchema = `
 CREATE TABLE freeze_alarms (
 	scope TEXT PRIMARY KEY,

@@ -12,27 +12,30 @@ import (
 
 // MoveRequest asks for a move of one store: it raises the store's generation and says what the move does.
 type MoveRequest struct {
-	// Node is a full name, Store the short one of its store.
+	// Node is the node's full name. Store is the store's short name.
 	Node, Store string
 	// Move is the kind of move; unspecified: the agent decides by what the store lacks.
 	Move agentv1.MoveKind
-	// Authority signs the next leaves of the store, until another wish names another: a full name. Empty: who signs stays.
+	// Authority is the full name of the authority that signs the store's leaves, until another request changes it.
+	// Empty keeps the current authority.
 	Authority string
-	// TakeOver lets the leaf of another CA be replaced, if the store holds one and has taken our anchors: Move is then that kind.
+	// TakeOver allows replacing another CA's leaf. If the store holds one, Move becomes a take-over. The store must
+	// already have our anchors.
 	TakeOver bool
-	// PlanHash is that of the rollout that asks; nil when none does.
+	// PlanHash identifies the plan of the requesting rollout. It is nil outside a rollout.
 	PlanHash []byte
-	// Reason is for people.
+	// Reason is shown to operators.
 	Reason string
 }
 
-// RaiseStore makes a store move: its generation becomes this entry's index. To be used in Apply only. It asks no gate: the
-// claim does.
+// RaiseStore requests a move by setting the store's generation to this log entry's index. Call it only in Apply. It
+// checks no gate; the claim does.
 func RaiseStore(a *state.Apply, w MoveRequest) (generation uint64, err error) {
 	return a.Index, raise(a, w)
 }
 
-// SetAuthority says who signs the next leaves of a store, and moves nothing. Empty: the cluster's authority.
+// SetAuthority sets the authority that signs a store's next leaves, without moving the store. Empty selects the
+// cluster's authority.
 func SetAuthority(a *state.Apply, node, store, authority string) error {
 	res, err := a.Exec(`UPDATE stores SET wish_authority = ? WHERE name = ?`, authority, resource.Store(node, store))
 	if err != nil {
@@ -44,8 +47,8 @@ func SetAuthority(a *state.Apply, node, store, authority string) error {
 	return noStore(node, store)
 }
 
-// Withdraw takes back a wish that no claim has taken up: the store's generation, and who signs for it, become what they were.
-// While a move is open, or the wish is another by now, nothing is taken back: withdrawn is false.
+// Withdraw cancels an unclaimed move request and restores the store's previous generation and authority. It returns
+// false and changes nothing if a move is open or the request was completed or superseded.
 func Withdraw(a *state.Apply, node, store string, generation, before uint64, authority string) (withdrawn bool, err error) {
 	res, err := a.Exec(`UPDATE stores SET generation = ?, reason = 'taken back', wish_move = 0, plan_hash = NULL, wish_authority = ? WHERE name = ? AND generation = ? AND installed < generation
 		AND NOT EXISTS (SELECT 1 FROM moves m WHERE m.node = ? AND m.store = ? AND m.state = ? AND m.expires_ms > ?)`,
@@ -86,7 +89,7 @@ func raise(a *state.Apply, w MoveRequest) error {
 	return nodeMoved(a, w.Node)
 }
 
-// nodeMoved tells a node's agent to look again.
+// nodeMoved signals a node's agent that its target changed.
 func nodeMoved(a *state.Apply, node string) error {
 	if _, err := a.Exec(`UPDATE nodes SET changed = ?, updated_ms = ?, revision = ? WHERE name = ?`, a.Index, a.Now.UnixMilli(), a.Index, node); err != nil {
 		return err
@@ -100,7 +103,7 @@ func noStore(node, store string) error {
 	return fault.New(fault.NotFound, "no-store", "%s has no store %.63q", resource.Short(node), store).Do("its agent reports stores when it has connected: `csm node get %s`", resource.Short(node))
 }
 
-// claimFits refuses a claim that differs from the pending request of the store. Pure.
+// claimFits refuses a claim that differs from the store's pending request. It is pure.
 func claimFits(n nodeRow, s storeRow, r *agentv1.ClaimMoveRequest) error {
 	pending := s.installed < s.generation
 	first := r.Kind == agentv1.MoveKind_MOVE_KIND_FIRST && s.installed == 0
@@ -110,7 +113,7 @@ func claimFits(n nodeRow, s storeRow, r *agentv1.ClaimMoveRequest) error {
 	case pending && len(s.plan) > 0 && len(r.PlanHash) == 0:
 		return fault.New(fault.Stale, "plan-missing", "store %s of %s moves by a rollout, and the claim does not name its plan", s.store, resource.Short(n.name)).
 			Do("wait for the newest target; an agent too old to know plans must be updated")
-	case s.back() && r.Kind == agentv1.MoveKind_MOVE_KIND_TRUST: // it lies there already, and is to be proved
+	case s.back() && r.Kind == agentv1.MoveKind_MOVE_KIND_TRUST: // the previous leaf is already back and only needs a proof
 	case pending && s.move != agentv1.MoveKind_MOVE_KIND_UNSPECIFIED && r.Kind != s.move && !first:
 		return fault.New(fault.Refused, "other-move", "store %s of %s is to make a %s move, not %s", s.store, resource.Short(n.name), kindName(s.move), kindName(r.Kind)).
 			Do("wait for the newest target, then claim what it says")
@@ -118,10 +121,10 @@ func claimFits(n nodeRow, s storeRow, r *agentv1.ClaimMoveRequest) error {
 	return nil
 }
 
-// authorityOf is who signs the next leaf of a store s of a cluster c.
+// authorityOf is the SQL expression for the authority that signs the next leaf of store s in cluster c.
 const authorityOf = `coalesce(nullif(s.wish_authority, ''), c.authority)`
 
-// authorityFits refuses a leaf that another authority signed than the one that is to.
+// authorityFits refuses a leaf that was not signed by the store's authority.
 func authorityFits(a *state.Apply, m moveRow, issuer string) error {
 	var want string
 	if err := a.QueryRow(`SELECT `+authorityOf+` FROM stores s JOIN nodes n ON n.name = s.node JOIN clusters c ON c.name = n.cluster WHERE s.name = ?`,

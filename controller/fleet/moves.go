@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Complete ends a claim with its outcome. Reported again with the same outcome it is answered again.
+// Complete closes a claim with its outcome. Repeating the same outcome succeeds.
 func (f *Fleet) Complete(ctx context.Context, uid string, incarnation uint64, r *agentv1.ReportMoveRequest) error {
 	c := &clusterv1.CompleteMove{Uid: uid, Incarnation: incarnation, Claim: r.Claim, Outcome: r.Outcome, BeforeSha256: r.BeforeSha256, AfterSha256: r.AfterSha256,
 		Proofs: r.Proofs, Detail: r.Detail, TookMs: r.Took.AsDuration().Milliseconds()}
@@ -38,7 +38,7 @@ type moveRow struct {
 	opened                    uint64
 	expires, issuedRenewAt    int64
 	issued, plan              []byte
-	issuer                    string // of what was issued under the claim, and the SHA-256 of its certificate
+	issuer                    string // issuer of the claim's leaf; issuerSum is the SHA-256 of its certificate
 	issuerSum                 []byte
 	outcome                   agentv1.MoveOutcome
 }
@@ -54,7 +54,7 @@ func readMove(a *state.Apply, claim string) (m moveRow, err error) {
 }
 
 func (g gates) applyCompleteMove(a *state.Apply, c *clusterv1.CompleteMove) (*clusterv1.Empty, error) {
-	// A suspended agent may still say what became of its move: the truth is worth having.
+	// A suspended agent may still report its move, because the outcome is worth recording.
 	n, err := nodeOfAgent(a, c.Uid, c.Incarnation)
 	if err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func (g gates) applyCompleteMove(a *state.Apply, c *clusterv1.CompleteMove) (*cl
 		PlanHash: m.plan, Outcome: c.Outcome, Detail: c.Detail})
 }
 
-// notSuperseded refuses the late report of a claim after which the node has claimed again: it would overwrite newer truth.
+// notSuperseded refuses a late report if the node has claimed the store again since. It would overwrite newer state.
 func notSuperseded(a *state.Apply, m moveRow) error {
 	var newer int
 	if err := a.QueryRow(`SELECT count(*) FROM moves WHERE node = ? AND store = ? AND opened > ?`, m.node, m.store, m.opened).Scan(&newer); err != nil {
@@ -129,7 +129,7 @@ func movedFacts(c *clusterv1.CompleteMove, m moveRow) (*agentv1.StoreFacts, erro
 	return &s, nil
 }
 
-// settled is what an outcome makes of a store.
+// settled is the state of a store after a move.
 type settled struct {
 	state     agentv1.InstallState
 	installed uint64
@@ -141,13 +141,13 @@ type settled struct {
 	keptDone  bool
 }
 
-// outcome decides what a report makes of the store. Pure.
+// outcome computes the state of a store from a move's report. It is pure.
 func outcome(n nodeRow, m moveRow, s storeRow, c *clusterv1.CompleteMove) (settled, error) {
 	t := settled{state: s.state, installed: s.installed, wanted: s.wanted, proven: s.proven, unproved: m.unprovedBefore, keptDone: s.keptDone}
 	if m.kind == agentv1.MoveKind_MOVE_KIND_GIVE_BACK || s.back() && trustAlone(m.kind) {
 		return givenBack(n, m, s, c, t)
 	}
-	if trustAlone(m.kind) && len(s.wanted) == 0 { // CSM never gave this store a leaf
+	if trustAlone(m.kind) && len(s.wanted) == 0 { // CSM never issued a leaf for this store
 		return trusted(n, m, s, c, t)
 	}
 	switch c.Outcome {
@@ -179,8 +179,8 @@ func outcome(n nodeRow, m moveRow, s storeRow, c *clusterv1.CompleteMove) (settl
 	return t, nil
 }
 
-// stillContested keeps a store contested that the agent calls so, whether before the late report of a move or with it: a
-// contested store gets no claim, so the move is one from before. What went wrong for good outranks it.
+// stillContested keeps a store contested if the agent reported that before or with a move's report. A contested store
+// gets no claim, so the move is older than the conflict. The state failed takes precedence.
 func stillContested(to agentv1.InstallState, s storeRow, facts *agentv1.StoreFacts) agentv1.InstallState {
 	const contested = agentv1.InstallState_INSTALL_STATE_CONTESTED
 	if to != agentv1.InstallState_INSTALL_STATE_FAILED && (s.state == contested || facts.GetState() == contested) {
@@ -191,9 +191,9 @@ func stillContested(to agentv1.InstallState, s storeRow, facts *agentv1.StoreFac
 
 func closeMove(a *state.Apply, n nodeRow, c *clusterv1.CompleteMove, m moveRow, s storeRow, facts *agentv1.StoreFacts, t settled) error {
 	now := a.Now.UnixMilli()
-	if facts != nil && facts.Age >= s.age() { // a report that was kept over a restart comes after newer facts
+	if facts != nil && facts.Age >= s.age() { // a report saved across a restart arrives after newer facts
 		if c.Outcome == agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED {
-			t.state = stillContested(believable(facts, s), s, facts) // nothing was written: the files are what the agent says they are
+			t.state = stillContested(believable(facts, s), s, facts) // nothing was written, so use the state that the agent reports
 		}
 		if err := writeFacts(a, n, facts, c.Store, t.state); err != nil {
 			return err
@@ -210,7 +210,7 @@ func closeMove(a *state.Apply, n nodeRow, c *clusterv1.CompleteMove, m moveRow, 
 	}
 	for i, p := range c.Proofs {
 		if p.GetProber() != "" && p.GetProber() != n.name {
-			continue // what others saw they have told themselves
+			continue // other probers report their own proofs
 		}
 		if err := recordOwn(a, n, m, i, p, c.AfterSha256); err != nil {
 			return err
@@ -231,7 +231,7 @@ func closeMove(a *state.Apply, n nodeRow, c *clusterv1.CompleteMove, m moveRow, 
 	return nil
 }
 
-// forgetMoves prunes what ended long ago, a few at a time.
+// forgetMoves deletes a few moves that ended more than HistoryKept ago.
 func forgetMoves(a *state.Apply, cluster string) error {
 	old := a.Now.Add(-HistoryKept).UnixMilli()
 	const which = `SELECT claim FROM moves WHERE cluster = ? AND closed_ms > 0 AND closed_ms < ? ORDER BY closed_ms, claim LIMIT 10`

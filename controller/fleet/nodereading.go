@@ -26,7 +26,7 @@ func newNodeReading(ctx context.Context, q state.Querier, now time.Time) (r *nod
 	return r, err
 }
 
-// load adds what the state alone says of a node: stores, freeze, newest move, and the life of its cluster.
+// load adds the data that comes only from the state: stores, freeze, newest move and the cluster's lifecycle.
 func (r *nodeReading) load(ctx context.Context, n *Node) (err error) {
 	if n.Stores, err = storeViews(ctx, r.q, n.Name); err != nil {
 		return err
@@ -55,7 +55,7 @@ func (r *nodeReading) load(ctx context.Context, n *Node) (err error) {
 	return err
 }
 
-// assess adds the conditions of a node, and what they are judged by.
+// assess adds a node's conditions and the data that they are based on.
 func (r *nodeReading) assess(ctx context.Context, n *Node) (err error) {
 	if n.Agent.Connected && !r.f.holds(n.Agent.Controller) {
 		n.Agent.Connected, n.Agent.orphaned = false, true
@@ -69,14 +69,14 @@ func (r *nodeReading) assess(ctx context.Context, n *Node) (err error) {
 	if n.Conditions, err = conditions(ctx, r.q, n.Name, n.Frozen, r.now); err != nil {
 		return err
 	}
-	if n.life.released == 0 { // what was let go on purpose has no problems
+	if n.life.released == 0 { // a released cluster has no problems to report
 		n.Conditions = append(n.Conditions, judge(*n, r.now)...)
 	}
 	worstFirst(n.Conditions)
 	return nil
 }
 
-// complete adds all that the API shows of a node.
+// complete adds everything that the API shows for a node.
 func (r *nodeReading) complete(ctx context.Context, n *Node) (err error) {
 	if err := r.assess(ctx, n); err != nil {
 		return err

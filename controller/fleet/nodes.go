@@ -11,13 +11,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// nodeRow is a node with the agent of its current incarnation, as Apply decides by it.
+// nodeRow is a node and the agent of its current incarnation, as Apply reads them.
 type nodeRow struct {
 	name, cluster, uid string
 	incarnation        uint64
 	running            bool
 	agent              agentRow
-	ringMoved          bool // the report at hand brought another view of the ring
+	ringMoved          bool // the current report changed the node's view of the ring
 }
 
 type agentRow struct {
@@ -35,7 +35,8 @@ func readNode(a *state.Apply, name string) (nodeRow, error) {
 	return n, err
 }
 
-// Incarnation is the present one of a node, 0 before the first join. A node that there is not is refused.
+// Incarnation returns a node's current incarnation, which is 0 before the first join. It returns an error if the node
+// does not exist.
 func Incarnation(a *state.Apply, node string) (uint64, error) {
 	n, err := readNode(a, node)
 	return n.incarnation, err
@@ -68,7 +69,7 @@ func nodeOfAgent(a *state.Apply, uid string, incarnation uint64) (nodeRow, error
 	return n, nil
 }
 
-// activeAgent is nodeOfAgent that also refuses a suspended one.
+// activeAgent is like nodeOfAgent, but also refuses a suspended agent.
 func activeAgent(a *state.Apply, uid string, incarnation uint64) (nodeRow, error) {
 	n, err := nodeOfAgent(a, uid, incarnation)
 	if err != nil {
@@ -82,9 +83,8 @@ func oldIncarnation(n nodeRow, incarnation uint64) error {
 		Do("this host is no longer that node; if it should be, let it join anew: `csm cluster join-command %s --rejoin`", resource.Short(n.name))
 }
 
-// SetNames replaces what the node's certificates may carry. It holds for the next certificate at once; no store moves
-// until it is asked to (RequestRenewal) or its renewal is due, because a name more or less is no reason for a reload
-// that nobody expects.
+// SetNames replaces the names of the node's certificates, starting with the next one. No store moves until
+// RequestRenewal is called or a renewal is due, because a name change should not cause an unexpected reload.
 func (f *Fleet) SetNames(ctx context.Context, node string, names Names, actor string) error {
 	names, err := names.Normalise()
 	if err != nil {
@@ -117,8 +117,8 @@ func applySetNodeNames(a *state.Apply, c *clusterv1.SetNodeNames) (*clusterv1.Em
 	return &clusterv1.Empty{}, nil
 }
 
-// RequestRenewal asks a node's store (all of them when store is empty) to move; it does so when the wave reaches it.
-// The answer is the generation that its stores will have.
+// RequestRenewal asks a node's store to move, or all its stores if store is empty. The move happens when it is the
+// node's turn. RequestRenewal returns the stores' new generation.
 func (f *Fleet) RequestRenewal(ctx context.Context, node, store, reason, actor string) (uint64, error) {
 	if reason == "" {
 		reason = "renewal asked for"

@@ -20,7 +20,7 @@ type Obstacle struct {
 	Remedy  string `json:"remedy" doc:"what the operator must do"`
 }
 
-// Codes of obstacles that other packages tell apart.
+// Obstacle codes that other packages check for.
 const (
 	NotOnboarded  = "not-onboarded"
 	NotTakenOver  = "not-taken-over"
@@ -33,7 +33,7 @@ func obstacle(code, remedy, format string, args ...any) *Obstacle {
 	return &Obstacle{Code: code, Message: fmt.Sprintf(format, args...), Remedy: remedy}
 }
 
-// obstacles lists those of a node in the order in which an operator should remove them. Pure.
+// obstacles lists a node's obstacles in the order in which an operator should remove them. It is pure.
 func obstacles(n Node) (out []Obstacle) {
 	if o := membershipObstacle(n); o != nil {
 		return []Obstacle{*o}
@@ -61,7 +61,7 @@ func membershipObstacle(n Node) *Obstacle {
 	return nil
 }
 
-// stopObstacle finds a stop that an operator has set on purpose. A freeze with an end is none: it ends by itself.
+// stopObstacle finds a stop that an operator set on purpose. A freeze with an end time is not an obstacle.
 func stopObstacle(n Node) *Obstacle {
 	switch z := n.Frozen; {
 	case z != nil && z.Until.IsZero():
@@ -125,7 +125,7 @@ func foreignStore(n Node, s Store) *Obstacle {
 
 const trustsBoth = "trusts our CA beside its own; its certificate is that of another CA"
 
-// lastingRefusals are the reasons of refused moves that a retry does not change.
+// lastingRefusals are the reasons for refusing a move that a retry cannot fix.
 var lastingRefusals = []string{"key-not-allowed", "key-unsupported", "name-not-allowed", "wrong-names", "no-way-back", "store-unreadable",
 	"store-unwritable"}
 
@@ -144,7 +144,7 @@ func failingStore(n Node, s Store) *Obstacle {
 	return nil
 }
 
-// lastMoveOf returns the newest move of the node if it is an unsuccessful attempt at what the store still lacks.
+// lastMoveOf returns the node's newest move if it was an unsuccessful attempt at the store's current generation.
 func (n Node) lastMoveOf(s Store) *Move {
 	if m := n.last; m != nil && m.Store == resource.Last(s.Name) && m.Generation == s.Generation {
 		return m

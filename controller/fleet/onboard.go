@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Onboard lets the stores of a cluster that CSM did not write take our anchors, one node at a time: trust first. Their
-// leaves stay in service, and the anchors that others put there stay too.
+// Onboard lets CSM add our anchors to the cluster's foreign stores, one node at a time (trust first). Their leaves and
+// their existing anchors stay in place.
 func (f *Fleet) Onboard(ctx context.Context, cluster, reason, actor string) error {
 	if reason == "" {
 		return fault.NoReason()
@@ -20,8 +20,8 @@ func (f *Fleet) Onboard(ctx context.Context, cluster, reason, actor string) erro
 	return err
 }
 
-// Release lets a cluster go: its agents change nothing any more, no certificate is issued for its nodes, nobody can join.
-// It is final for the cluster of this name.
+// Release stops managing a cluster: its agents make no more changes, its nodes get no certificates, and no node can
+// join. This is final for the cluster name.
 func (f *Fleet) Release(ctx context.Context, cluster, reason, actor string) error {
 	if reason == "" {
 		return fault.NoReason()
@@ -30,8 +30,8 @@ func (f *Fleet) Release(ctx context.Context, cluster, reason, actor string) erro
 	return err
 }
 
-// trustFirst refuses every change of a store that holds somebody else's leaf, but two: our anchors are added beside theirs
-// once a person has onboarded the cluster, and a rotation that a person has started takes the leaf over. Pure.
+// trustFirst refuses changes to a store that holds another CA's leaf, with two exceptions. Our anchors may be added
+// after an operator has onboarded the cluster, and a rotation may take over the leaf. It is pure.
 func trustFirst(n nodeRow, s storeRow, l life, kind agentv1.MoveKind) error {
 	takeOver := kind == agentv1.MoveKind_MOVE_KIND_TAKE_OVER
 	switch {
@@ -51,8 +51,9 @@ func trustFirst(n nodeRow, s storeRow, l life, kind agentv1.MoveKind) error {
 	return nil
 }
 
-// theirs says whether the leaf in the files is somebody else's: they were reported as foreign, or there is a leaf and CSM
-// never gave one. What CSM gave is its own whoever reports it: an agent that has lost its state folder knows nothing of it.
+// theirs reports whether the installed leaf belongs to another CA: the files were reported as foreign, or they hold a
+// leaf and CSM never issued one. A leaf that CSM issued is always ours, even if an agent that lost its state folder
+// reports it as foreign.
 func (s storeRow) theirs() bool {
 	return !s.given && (s.state == agentv1.InstallState_INSTALL_STATE_FOREIGN ||
 		len(s.leaf) > 0 && len(s.wanted) == 0 && (s.installed > 0 || s.state == agentv1.InstallState_INSTALL_STATE_FAILED))
@@ -97,7 +98,7 @@ func applyReleaseCluster(a *state.Apply, c *clusterv1.ReleaseCluster) (*clusterv
 	return &clusterv1.Empty{}, clusterMoved(a, c.Cluster)
 }
 
-// clusterMoved tells every agent of the cluster to look again.
+// clusterMoved signals every agent of the cluster that its target changed.
 func clusterMoved(a *state.Apply, cluster string) error {
 	if _, err := a.Exec(`UPDATE clusters SET changed = ?, updated_ms = ?, revision = ? WHERE name = ?`, a.Index, a.Now.UnixMilli(), a.Index, cluster); err != nil {
 		return err
@@ -107,7 +108,7 @@ func clusterMoved(a *state.Apply, cluster string) error {
 	return nil
 }
 
-// life is whether a cluster was onboarded trust first, and whether it was let go; times in unix milliseconds, 0 if not.
+// life records when a cluster was onboarded and released, in Unix milliseconds. 0 means never.
 type life struct {
 	onboarded, released int64
 	releaser, reason    string
@@ -123,7 +124,7 @@ func (l life) refusal(cluster string) error {
 		Do("nothing on its nodes is changed any more; to manage it again, create a cluster of another name and let its nodes join that")
 }
 
-// live fills in whether the cluster was onboarded, and whether it was let go.
+// live fills in Onboarded and Released.
 func (c *Cluster) live(ctx context.Context, q state.Querier) error {
 	l, err := lifeOf(ctx, q, c.Name)
 	if err != nil {

@@ -15,13 +15,13 @@ import (
 
 // PreviousLeaf is the certificate of another CA that a take-over replaced in a store, and what the node's agent reports of its copy.
 type PreviousLeaf struct {
-	// Leaf is the SHA-256 that was written down when the take-over was claimed.
+	// Leaf is the SHA-256 that was recorded when the take-over was claimed.
 	Leaf []byte
-	// Held is the one that the agent keeps, whole and readable; empty when none.
+	// Held is the SHA-256 of the agent's copy. It is empty if the agent has no intact copy.
 	Held []byte
-	// Until is until when it puts that back: some days before its end.
+	// Until is the latest time at which the agent restores the copy, some days before it expires.
 	Until time.Time
-	// Anchor is the SHA-256 of the anchor that it leads to.
+	// Anchor is the SHA-256 of the anchor that the leaf chains to.
 	Anchor []byte
 }
 
@@ -33,7 +33,7 @@ func previousLeafOf(leaf []byte, f *agentv1.StoreFacts) *PreviousLeaf {
 	return k
 }
 
-// Gone says why the leaf cannot be put back at a time; empty when it can. Pure.
+// Gone returns why the leaf cannot be restored at the given time, or "" if it can. It is pure.
 func (k *PreviousLeaf) Gone(now time.Time) string {
 	switch {
 	case len(k.Held) == 0:
@@ -48,7 +48,7 @@ func (k *PreviousLeaf) Gone(now time.Time) string {
 	return ""
 }
 
-// Holds says whether the truststore of the store, as it was reported, holds an anchor.
+// Holds reports whether the store's reported truststore contains an anchor.
 func (p Proven) Holds(anchor []byte) bool { return contains(p.anchors, anchor) }
 
 // rememberLeaf records the current certificate before a take-over replaces it.
@@ -63,7 +63,7 @@ func forgetPreviousLeaf(a *state.Apply, store string) error {
 	return err
 }
 
-// ForgetPreviousLeaves lets the agents of a cluster delete the certificates that they kept of another CA.
+// ForgetPreviousLeaves lets a cluster's agents delete their saved certificates from another CA.
 func ForgetPreviousLeaves(a *state.Apply, cluster string) error {
 	if _, err := a.Exec(`UPDATE stores SET kept_done = 1 WHERE kept_sha256 IS NOT NULL AND node IN (SELECT name FROM nodes WHERE cluster = ?)`, cluster); err != nil {
 		return err
@@ -71,17 +71,18 @@ func ForgetPreviousLeaves(a *state.Apply, cluster string) error {
 	return clusterMoved(a, cluster)
 }
 
-// goesBack says whether a store is asked to take back the leaf that it had before a take-over, and has not yet.
+// goesBack reports whether the store still has to restore the leaf that it had before a take-over.
 func (s storeRow) goesBack() bool {
 	return s.move == agentv1.MoveKind_MOVE_KIND_GIVE_BACK && len(s.kept) > 0 && !s.keptDone && s.installed < s.generation && !s.theirs()
 }
 
-// back says whether that leaf lies in the files already, although nobody has reported how it came there.
+// back reports whether the previous leaf is already installed, although no move has reported that.
 func (s storeRow) back() bool {
 	return s.move == agentv1.MoveKind_MOVE_KIND_GIVE_BACK && len(s.kept) > 0 && !s.keptDone && s.installed < s.generation && bytes.Equal(s.leaf, s.kept)
 }
 
-// givenBack decides what the report of such a move makes of a store: it is another CA's again, by the leaf that was there before. Pure.
+// givenBack computes the state of a store after a give-back move. On success the store is foreign again and holds its
+// previous leaf. It is pure.
 func givenBack(n nodeRow, m moveRow, s storeRow, c *clusterv1.CompleteMove, t settled) (settled, error) {
 	switch c.Outcome {
 	case agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN, agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN:

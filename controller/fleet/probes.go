@@ -13,10 +13,10 @@ import (
 // TemplateProbe is the template of a certificate that a prober offers to a neighbour's port.
 const TemplateProbe = "probe"
 
-// MaxProbeLife is how long such a certificate may live.
+// MaxProbeLife is the maximum lifetime of a probe certificate.
 const MaxProbeLife = time.Hour
 
-// ProbeTask is what a prober's certificate may be issued for.
+// ProbeTask is a proof task for which a probe certificate may be issued.
 type ProbeTask struct {
 	Task        string
 	Prober      string
@@ -26,7 +26,8 @@ type ProbeTask struct {
 	Names       Names
 }
 
-// OpenProbe reads a task that names an authority and is open; NotFound when it is not, or not yet.
+// OpenProbe reads an open task that names an authority. It returns NotFound if the task has ended or is not applied
+// here yet.
 func (f *Fleet) OpenProbe(ctx context.Context, task string) (ProbeTask, error) {
 	now := f.clock.Now().UnixMilli()
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (ProbeTask, error) {
@@ -44,8 +45,8 @@ func (f *Fleet) OpenProbe(ctx context.Context, task string) (ProbeTask, error) {
 	})
 }
 
-// probeAllowed is the guard of a prober's certificate: for an open task of its own, of the authority that the task names, with
-// the prober's own names, for minutes. No claim is needed: nothing on any node changes by it.
+// probeAllowed guards probe certificates. One must be short-lived, belong to an open task of the prober, come from the
+// task's authority and carry only the prober's names. It needs no claim, because it changes nothing on any node.
 func probeAllowed(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	t, ok, err := readTask(a, c.Task)
 	if err != nil {

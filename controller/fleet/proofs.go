@@ -19,11 +19,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Present says whether the stream of a node's agent is open, as far as the caller knows. controller is who holds it
-// according to the state, empty when nobody does.
+// Present reports whether the stream of a node's agent is open, as far as the caller knows. controller holds the stream
+// according to the state, and is empty if none does.
 type Present func(node, controller string) bool
 
-// RequestProofs gives a neighbour the task of proving each port. tasks is empty when nobody can be asked now.
+// RequestProofs asks a neighbour to prove each port. tasks is empty if no prober is available now.
 func (f *Fleet) RequestProofs(ctx context.Context, c Caller, r *agentv1.RequestProofsRequest, present Present) (tasks []string, prober string, err error) {
 	if len(r.Ports) == 0 || len(r.LeafSha256) == 0 {
 		return nil, "", fault.New(fault.Invalid, "nothing-to-prove", "name the ports and the leaf that should be served there")
@@ -46,7 +46,7 @@ func (f *Fleet) RequestProofs(ctx context.Context, c Caller, r *agentv1.RequestP
 	return out.Tasks, out.Prober, nil
 }
 
-// maxPresent is how many probers are named to Apply, those first that were asked least recently.
+// maxPresent limits the candidate probers in a command. The least recently asked come first.
 const maxPresent = 64
 
 func (f *Fleet) probers(ctx context.Context, node, cluster string, present Present) ([]string, error) {
@@ -70,9 +70,9 @@ func (f *Fleet) probers(ctx context.Context, node, cluster string, present Prese
 	})
 }
 
-// neighbours are the other nodes of a cluster that count: the agent's identity is good, it may act, and it has a store
-// with a certificate to prove with: ours, or, where the cluster was onboarded, the one in use. Whether one is there right now is another question: a neighbour that is
-// away is no reason to believe a node's own word.
+// neighbours is the SQL that selects the other nodes of a cluster that can act as probers. A neighbour's agent is
+// active and in mode manage. It has a certificate to probe with: ours or, in an onboarded cluster, the one in use. It
+// need not be connected, because an offline neighbour is no reason to accept a node's own proof.
 const neighbours = `FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
 	WHERE n.cluster = ? AND n.name <> ? AND g.state = ? AND g.mode = ? AND EXISTS (SELECT 1 FROM stores s WHERE s.node = n.name AND (s.installed > 0 AND s.wanted_sha256 IS NOT NULL
 		OR s.leaf_sha256 IS NOT NULL AND EXISTS (SELECT 1 FROM cluster_lives l WHERE l.cluster = n.cluster AND l.onboarded_ms > 0)))`
@@ -123,7 +123,7 @@ func (g gates) applyAskProofs(a *state.Apply, c *clusterv1.AskProofs) (*clusterv
 	return &clusterv1.AskProofsReply{Prober: prober, Tasks: tasks, NeighbourExists: exists}, err
 }
 
-// asking is what one prober is asked for.
+// asking is a request to one prober.
 type asking struct {
 	node                 nodeRow
 	store, claim, prober string
@@ -134,11 +134,11 @@ type asking struct {
 	ttl                  int64    // milliseconds
 }
 
-// maxAuthorities is how many authorities beside the neighbour's own are proved on a port at once.
+// maxAuthorities limits the authorities proved on a port at once, not counting the neighbour's own.
 const maxAuthorities = 4
 
-// ask gives the prober a task for each port, and one more for each authority that must be trusted there: their ids are
-// those of the ports with a number behind.
+// ask creates a task for each port, and one more for each authority that the port must trust. The ID of such a task is
+// the port's task ID with a numeric suffix.
 func ask(a *state.Apply, q asking) (tasks []string, err error) {
 	if len(q.trust) > maxAuthorities {
 		return nil, fault.New(fault.Refused, "too-many-authorities", "%d authorities are to be trusted by store %s of %s, at most %d are proved at once", len(q.trust), q.store, resource.Short(q.node.name), maxAuthorities).
@@ -173,8 +173,8 @@ func ask(a *state.Apply, q asking) (tasks []string, err error) {
 	return tasks, nil
 }
 
-// asksFor says which kinds of ports of a node ask for client certificates, as its cassandra.yaml was reported. What is not
-// known counts as asking: then it must be proved.
+// asksFor returns a function that reports whether a kind of port asks for client certificates, according to the node's
+// cassandra.yaml. An unknown setting counts as asking, so trust must be proved.
 func asksFor(a *state.Apply, node string) (func(agentv1.PortKind) bool, error) {
 	var b []byte
 	if err := a.QueryRow(`SELECT instance FROM nodes WHERE name = ?`, node).Scan(&b); err != nil {
@@ -195,8 +195,8 @@ func asksOf(i *agentv1.InstanceFacts, k agentv1.PortKind) bool {
 	return s == nil || s.ClientAuth != "false"
 }
 
-// chooseProber takes the neighbour that is present, was asked least under this claim, and has rested longest: one that
-// did not answer gets its turn last.
+// chooseProber picks the connected neighbour with the fewest tasks under this claim, and among those the least recently
+// asked. A prober that did not answer is therefore tried last.
 func chooseProber(a *state.Apply, n nodeRow, claim string, present []string) (string, error) {
 	type neighbour struct {
 		name string
@@ -229,8 +229,8 @@ func chooseProber(a *state.Apply, n nodeRow, claim string, present []string) (st
 	return best.name, nil
 }
 
-// alone gives the node itself when it is the whole of its ring, as it says itself: nobody else can prove it, and there is no
-// peer that could be cut off. Otherwise nobody.
+// alone returns the node's name if it reports being the only member of its ring, and "" otherwise. Such a node may
+// prove itself: there is no other prober, and no peer that could be cut off.
 func alone(a *state.Apply, n nodeRow) (string, error) {
 	ring, err := ring.Of(a.Context(), a.Querier(), n.cluster)
 	if err != nil || len(ring.Doubts) > 0 || len(ring.Members) != 1 || ring.Members[0].Node != n.name {
@@ -239,7 +239,7 @@ func alone(a *state.Apply, n nodeRow) (string, error) {
 	return n.name, nil
 }
 
-// RecordProof writes down what a prober saw.
+// RecordProof records a prober's result.
 func (f *Fleet) RecordProof(ctx context.Context, uid string, incarnation uint64, task string, p *agentv1.Proof) error {
 	_, err := f.propose(ctx, "", agentActor(uid, incarnation), "", &clusterv1.RecordProof{Task: task, Uid: uid, Incarnation: incarnation, Proof: p})
 	return err
@@ -283,7 +283,7 @@ func applyRecordProof(a *state.Apply, c *clusterv1.RecordProof) (*clusterv1.Empt
 	return &clusterv1.Empty{}, nil
 }
 
-// taskRow is a proof that somebody was asked for.
+// taskRow is a proof task.
 type taskRow struct {
 	claim, node, store, prober, authority string
 	leaf                                  []byte
@@ -299,7 +299,7 @@ func readTask(a *state.Apply, task string) (t taskRow, ok bool, err error) {
 	return t, ok, err
 }
 
-// recordOwn keeps what a node saw of itself beside what its neighbours saw.
+// recordOwn stores a node's proof of itself next to its neighbours' proofs.
 func recordOwn(a *state.Apply, n nodeRow, m moveRow, i int, p *agentv1.Proof, leaf []byte) error {
 	_, err := a.Exec(`INSERT INTO proof_tasks (task, claim, node, store, prober, kind, address, port, leaf_sha256, asked, asked_ms, deadline_ms, recorded, verdict, served_sha256, took_ms, detail, time_ms, asks, issuer_sha256, anchor_sha256)
 		VALUES (?,?,?,?,?,?,?,?,?,?,?,0,?,?,?,?,?,?,?,?,?) ON CONFLICT DO NOTHING`, fmt.Sprintf("%s-own-%d", m.claim, i), m.claim, n.name, m.store, n.name,
@@ -308,10 +308,10 @@ func recordOwn(a *state.Apply, n nodeRow, m moveRow, i int, p *agentv1.Proof, le
 	return err
 }
 
-// proved refuses an outcome that calls itself proven and is not: each TLS port of the store needs the proof of a
-// neighbour for this leaf under this claim, with the neighbour's own certificate and, where the port asks for one, with one
-// of each authority that is to be trusted by now. While there is no neighbour, the node's own proof of the leaf is all there is;
-// where it is the whole ring, it proves its trust itself as well.
+// proved refuses the outcome "proven" if a proof is missing. Each TLS port of the store needs a neighbour's proof of
+// this leaf under this claim. A port that asks for client certificates also needs a proof for each authority that it
+// must trust by now. A node without a neighbour proves its own leaf. If it is the whole ring, it also proves its own
+// trust.
 func (g gates) proved(a *state.Apply, n nodeRow, c *clusterv1.CompleteMove, m moveRow, s storeRow, facts *agentv1.StoreFacts) error {
 	ports, err := portsOf(a, s.name, facts)
 	if err != nil {
@@ -348,7 +348,7 @@ func (g gates) proved(a *state.Apply, n nodeRow, c *clusterv1.CompleteMove, m mo
 		if err != nil {
 			return err
 		}
-		if !asks(p.Kind) || !exists && self == "" { // without a neighbour, and not alone, nobody can be asked: gates that need it hold
+		if !asks(p.Kind) || !exists && self == "" { // no neighbour, yet not alone: no prober exists, so gates that need trust stay closed
 			continue
 		}
 		for _, authority := range trust {
@@ -362,7 +362,7 @@ func (g gates) proved(a *state.Apply, n nodeRow, c *clusterv1.CompleteMove, m mo
 	return nil
 }
 
-// servedRight: a neighbour was answered with the leaf, and the chain that came with it leads to the issuer that signed it.
+// servedRight checks that a neighbour was served the leaf, with a chain that leads to the leaf's issuer.
 func servedRight(a *state.Apply, n nodeRow, m moveRow, p *agentv1.Port, leaf []byte) error {
 	if good, err := saw(a, m, p, leaf, "", ""); err != nil || !good {
 		if err == nil {
@@ -386,7 +386,7 @@ func notProved(n nodeRow, p *agentv1.Port, what string) error {
 		Do("ask for proofs and wait for them, or report the move as unproven")
 }
 
-// portsOf are the ports that the store was reported with, before and now: leaving one out does not prove it.
+// portsOf returns the store's recorded ports plus those in facts, so that omitting a port cannot skip its proof.
 func portsOf(a *state.Apply, store string, facts *agentv1.StoreFacts) ([]*agentv1.Port, error) {
 	var b []byte
 	if err := a.QueryRow(`SELECT facts FROM stores WHERE name = ?`, store).Scan(&b); err != nil {
@@ -418,7 +418,7 @@ func samePort(x, y *agentv1.Port) bool {
 	return x.GetKind() == y.GetKind() && x.GetAddress() == y.GetAddress() && x.GetPort() == y.GetPort()
 }
 
-// saw says whether somebody else was answered with the leaf, or self, where the node is alone.
+// saw reports whether another node was served the leaf. The node's own proof counts only if self names it.
 func saw(a *state.Apply, m moveRow, p *agentv1.Port, leaf []byte, authority, self string) (bool, error) {
 	var n int
 	err := a.QueryRow(`SELECT count(*) FROM proof_tasks WHERE claim = ? AND (prober <> ? OR prober = ?) AND kind = ? AND address = ? AND port = ? AND leaf_sha256 = ? AND verdict = ? AND authority = ?`,
@@ -435,7 +435,7 @@ func selfSaw(proofs []*agentv1.Proof, p *agentv1.Port, leaf []byte) bool {
 	return false
 }
 
-// OpenTasks are the proofs that a node is asked for and has not given, oldest first.
+// OpenTasks returns a prober's unanswered tasks, oldest first.
 func (f *Fleet) OpenTasks(ctx context.Context, prober string) ([]*agentv1.ProofTask, error) {
 	now := f.clock.Now().UnixMilli()
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]*agentv1.ProofTask, error) {
@@ -449,7 +449,8 @@ func (f *Fleet) OpenTasks(ctx context.Context, prober string) ([]*agentv1.ProofT
 	})
 }
 
-// ProofCursor is where the results that a node may still need begin: at its open claim, else now.
+// ProofCursor returns the index after which a node may still need proof results: the start of its open claim, or else
+// its newest result.
 func (f *Fleet) ProofCursor(ctx context.Context, node string) (uint64, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (after uint64, err error) {
 		err = q.QueryRowContext(ctx, `SELECT coalesce((SELECT max(opened) FROM moves WHERE node = ?1 AND state = 'open'), (SELECT max(recorded) FROM proof_tasks WHERE node = ?1), 0)`, node).Scan(&after)
@@ -457,9 +458,9 @@ func (f *Fleet) ProofCursor(ctx context.Context, node string) (uint64, error) {
 	})
 }
 
-// Results returns the answers to a node's proof tasks that were recorded after an index, oldest first, and the index of the
-// last. The only node of a ring is its own prober and waits for these answers too. Rows without a deadline are no tasks:
-// the node sent them with its report.
+// Results returns the results of a node's proof tasks that were recorded after an index, oldest first, and the index of
+// the last one. The only node of a ring is its own prober and also waits for these results. Rows without a deadline are
+// not tasks: the node sent them with its report.
 func (f *Fleet) Results(ctx context.Context, node string, after uint64) ([]*agentv1.ProofResult, uint64, error) {
 	last := after
 	out, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]*agentv1.ProofResult, error) {

@@ -15,8 +15,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// provenSchema: what is proved of each port now, by whose certificate (authority; empty: that in use), and with which
-// truststore in the files. marker: the leaf was new with this proof, so Cassandra has read both files since they were written.
+// provenSchema holds the current proofs of each port, with the hash of the truststore at the time. authority issued the
+// offered certificate; it is empty for the prober's own. marker means that the leaf was new in this proof, so Cassandra
+// has read both files since they were written.
 const provenSchema = `
 CREATE TABLE port_proofs (
 	node TEXT NOT NULL,
@@ -37,36 +38,37 @@ CREATE TABLE port_proofs (
 ) STRICT, WITHOUT ROWID;
 `
 
-// Proven is what is proved of a store now. What was proved once and has been contradicted since is not in it.
+// Proven holds the current proofs of a store. It omits proofs that were contradicted later.
 type Proven struct {
 	Node, Store string
 	Incarnation uint64
-	// Generation that is installed.
+	// Generation is the installed generation.
 	Generation uint64
-	// Leaf that each port was seen to serve and that the files hold; nil when one of the two is not so. Authority is whose
-	// leaf it is, by the record of what was issued; empty when it is not one of ours.
+	// Leaf is the installed leaf if every port was seen to serve it, and nil otherwise. Authority issued the installed
+	// leaf according to our records; it is empty for another CA's leaf.
 	Leaf      []byte
 	Authority string
 	Ports     []PortProven
-	// Kept is the leaf of another CA that ours took the place of; nil when there was none, or nobody wants it back.
+	// Kept is the other CA's leaf that ours replaced. It is nil if there was none or it is no longer needed.
 	Kept *PreviousLeaf
 
 	anchors [][]byte // in the truststore, as reported
 }
 
-// PortProven is what is proved of one TLS port.
+// PortProven holds the current proofs of one TLS port.
 type PortProven struct {
 	Kind    agentv1.PortKind
 	Address string
 	Port    uint32
-	// Asks says whether the port asks for client certificates: where it does not, nobody's certificate proves trust.
+	// Asks is true if the port asks for client certificates. If it does not, no offered certificate can prove trust.
 	Asks bool
-	// Served: a neighbour was answered with the leaf in the files. Anchor is the SHA-256 of the anchor that its chain led to.
+	// Served is true if a neighbour was served the installed leaf. Anchor is the SHA-256 of its chain's anchor.
 	Served bool
 	Anchor []byte
-	// Marker: the leaf was new when it was seen with the truststore in the files, which was therefore read with it or after it.
+	// Marker is true if the leaf was new when it was seen with the current truststore. That shows that Cassandra has
+	// read this truststore.
 	Marker bool
-	// Accepted holds, by authority, when and by whom a certificate of it was seen to be accepted with the truststore in the files.
+	// Accepted holds, by authority, the proof that the port accepted its certificate with the current truststore.
 	Accepted map[string]Accepted
 }
 
@@ -78,10 +80,10 @@ type Accepted struct {
 	Time       time.Time
 }
 
-// Gap is something that is not proved, as a stable word and in words.
+// Gap is a missing proof, with a stable code and a message.
 type Gap struct{ Code, Message string }
 
-// ProvenOf reads what is proved of a store; in Apply q is the transaction.
+// ProvenOf reads the current proofs of a store. In Apply, q is the transaction.
 func ProvenOf(ctx context.Context, q state.Querier, node, store string) (Proven, error) {
 	all, err := readProven(ctx, q, node, node)
 	if err != nil {
@@ -95,7 +97,7 @@ func ProvenOf(ctx context.Context, q state.Querier, node, store string) (Proven,
 	return Proven{Node: node, Store: store}, noStore(node, store)
 }
 
-// ProvenIn reads what is proved of every store of a cluster, by the store's full name.
+// ProvenIn reads the current proofs of every store of a cluster, keyed by the store's full name.
 func ProvenIn(ctx context.Context, q state.Querier, cluster string) (map[string]Proven, error) {
 	all, err := provenStores.Of(ctx, q, cluster)
 	out := make(map[string]Proven, len(all))
@@ -195,9 +197,9 @@ func (p *Proven) take(x proofRow, leaf []byte) {
 	}
 }
 
-// Untrusting says what lacks until it is proved that each port of the store trusts an authority, whose anchors are given by
-// their SHA-256: on a port that asks for client certificates one of the authority's must have been accepted, on another one
-// a leaf must have been seen that is newer than the truststore. None: it is proved.
+// Untrusting returns the proofs that are missing to show that every port trusts an authority. anchors are the SHA-256
+// of the authority's anchors. A port that asks for client certificates must have accepted one from the authority. Any
+// other port must have served a leaf that is newer than the truststore.
 func (p Proven) Untrusting(authority string, anchors [][]byte) (gaps []Gap) {
 	if len(p.Ports) == 0 {
 		return []Gap{{"no-ports", fmt.Sprintf("store %s of %s has no TLS port", p.Store, resource.Short(p.Node))}}
@@ -219,7 +221,7 @@ func (p Proven) Untrusting(authority string, anchors [][]byte) (gaps []Gap) {
 	return gaps
 }
 
-// Serving says what lacks until it is proved that each port serves a leaf of an authority. None: it is proved.
+// Serving returns the proofs that are missing to show that every port serves a leaf of an authority.
 func (p Proven) Serving(authority string) []Gap {
 	switch {
 	case p.Leaf == nil:
@@ -230,7 +232,7 @@ func (p Proven) Serving(authority string) []Gap {
 	return nil
 }
 
-// keepProofs takes over what was proved under a claim that ended as proven. After a failure nothing counts any more.
+// keepProofs saves the proofs of a move that ended as proven. A failed move invalidates all proofs of the store.
 func keepProofs(a *state.Apply, n nodeRow, c *clusterv1.CompleteMove, m moveRow) error {
 	switch c.Outcome {
 	case agentv1.MoveOutcome_MOVE_OUTCOME_FAILED:
@@ -240,7 +242,7 @@ func keepProofs(a *state.Apply, n nodeRow, c *clusterv1.CompleteMove, m moveRow)
 		return nil
 	}
 	marker := len(m.issued) > 0 && bytes.Equal(m.issued, c.AfterSha256)
-	// A neighbour's proof comes after the node's own, and so takes its place.
+	// Neighbours' proofs sort after the node's own, so they overwrite them.
 	tasks, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT task FROM proof_tasks WHERE claim = ? AND leaf_sha256 = ? AND verdict = ? AND recorded > 0
 		ORDER BY prober <> node, recorded, task`, m.claim, c.AfterSha256, int(agentv1.Verdict_VERDICT_ACCEPTED))
 	if err != nil {
@@ -254,8 +256,8 @@ func keepProofs(a *state.Apply, n nodeRow, c *clusterv1.CompleteMove, m moveRow)
 	return nil
 }
 
-// keepProof remembers an accepted proof beside the truststore and generation that the store has now. A marker stays one
-// while the same leaf is seen with the same truststore.
+// keepProof saves an accepted proof with the store's current truststore and generation. A marker stays set while the
+// same leaf is seen with the same truststore.
 func keepProof(a *state.Apply, task, node, store string, marker bool) error {
 	_, err := a.Exec(`INSERT INTO port_proofs (node, store, kind, address, port, authority, generation, truststore_sha256, leaf_sha256, anchor_sha256, marker, prober, proved, proved_ms)
 		SELECT t.node, s.store, t.kind, t.address, t.port, t.authority, s.installed, s.truststore_sha256, t.leaf_sha256, t.anchor_sha256, ?, t.prober, ?, ?
@@ -268,16 +270,16 @@ func keepProof(a *state.Apply, task, node, store string, marker bool) error {
 	return err
 }
 
-// forgetProofs takes away what was proved with another truststore than the given one; nil: all.
+// forgetProofs deletes the proofs made with any other truststore, or all proofs if truststore is nil.
 func forgetProofs(a *state.Apply, node, store string, truststore []byte) error {
 	_, err := a.Exec(`DELETE FROM port_proofs WHERE node = ? AND store = ? AND (truststore_sha256 IS NULL OR ? IS NULL OR truststore_sha256 <> ?)`,
 		node, store, nullable(truststore), nullable(truststore))
 	return err
 }
 
-// AskAgain asks a neighbour, in Apply, to prove the ports of a store once more as it is now, without a move of it: with the
-// neighbour's own certificate, and with one of each authority. It says who was asked; empty when nobody can be. What is
-// proved stays so until an answer contradicts it.
+// AskAgain asks a neighbour to prove a store's ports again without a move, with its own certificate and with one from
+// each authority. It runs in Apply and returns the prober, or "" if none is available. Existing proofs stay valid until
+// a result contradicts them.
 func AskAgain(a *state.Apply, node, store string, authorities []string) (prober string, err error) {
 	n, err := readNode(a, node)
 	if err != nil {
@@ -318,11 +320,11 @@ func AskAgain(a *state.Apply, node, store string, authorities []string) (prober 
 	return prober, err
 }
 
-// judgeAgain takes over the answer to a question that was asked outside of a move.
+// judgeAgain applies the result of a task that was created outside a move.
 func judgeAgain(a *state.Apply, task string, t taskRow, p *agentv1.Proof) error {
 	s, known, err := readStore(a, t.node, t.store)
 	if err != nil || !known || !bytes.Equal(s.leaf, t.leaf) {
-		return err // it was asked about files that are no longer there
+		return err // the files have changed since the task was created
 	}
 	drop := func(authority string) error {
 		_, err := a.Exec(`DELETE FROM port_proofs WHERE node = ? AND store = ? AND kind = ? AND address = ? AND port = ? AND (? = '' OR authority = ?)`,
@@ -340,5 +342,5 @@ func judgeAgain(a *state.Apply, task string, t taskRow, p *agentv1.Proof) error 
 		}
 		return RaiseAlarm(a, "served-contradicts", t.node, fmt.Sprintf("%s was seen by %s to serve another leaf on port %d than it reports", resource.Short(t.node), resource.Short(t.prober), t.port.Port))
 	}
-	return nil // silence says nothing
+	return nil // an inconclusive result changes nothing
 }

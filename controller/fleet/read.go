@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// HasCluster says whether there is a cluster, and reads nothing else of it.
+// HasCluster reports whether a cluster exists, without loading it.
 func (f *Fleet) HasCluster(ctx context.Context, name string) (bool, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (bool, error) { return hasCluster(ctx, q, name) })
 }
@@ -86,7 +86,7 @@ func (f *Fleet) clusters(ctx context.Context, q state.Querier, where string, lim
 	return list, err
 }
 
-// connected counts the nodes of a cluster whose stream is held by a controller that answers.
+// connected counts the nodes of a cluster that have a stream to a reachable controller.
 func (f *Fleet) connected(ctx context.Context, q state.Querier, cluster string) (int, error) {
 	type held struct {
 		controller string
@@ -106,7 +106,7 @@ func (f *Fleet) connected(ctx context.Context, q state.Querier, cluster string) 
 	return sum, err
 }
 
-// GetNode reads one node with its stores, its open claim and why it is as it is.
+// GetNode reads one node with its stores, its open claim and an explanation of its state.
 func (f *Fleet) GetNode(ctx context.Context, name string) (Node, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (Node, error) {
 		ns, err := f.nodes(ctx, q, (*nodeReading).complete, `n.name = ?`, 1, name)
@@ -120,7 +120,8 @@ func (f *Fleet) GetNode(ctx context.Context, name string) (Node, error) {
 	})
 }
 
-// ListNodes reads the nodes of a cluster, by name; of all clusters of a tenant when cluster ends in "/-" as AIP-159 has it.
+// ListNodes reads the nodes of a cluster, sorted by name. If cluster ends in "/-", it reads all clusters of the tenant
+// (AIP-159).
 func (f *Fleet) ListNodes(ctx context.Context, cluster string, p Page) (list []Node, next string, err error) {
 	where, arg := `n.cluster = ?`, cluster
 	if resource.Last(cluster) == "-" {
@@ -242,8 +243,8 @@ func storeViews(ctx context.Context, q state.Querier, node string) ([]Store, err
 		FROM stores WHERE node = ? ORDER BY store`, int(agentv1.InstallState_INSTALL_STATE_FOREIGN), node)
 }
 
-// ListMoves reads the newest moves of a node or of a whole cluster, with their proofs. before is the name of the
-// claim after which to go on, empty at first.
+// ListMoves reads the moves of a node or cluster with their proofs, newest first. The page token is the last claim of
+// the previous page.
 func (f *Fleet) ListMoves(ctx context.Context, parent string, p Page) (list []Move, next string, err error) {
 	column := "m.cluster"
 	if resource.Segment(parent, "nodes") != "" {

@@ -14,7 +14,7 @@ import (
 // MaxReloadDelay is the longest delay between a write and its effect that a node may report: Cassandra checks its files every ten minutes.
 const MaxReloadDelay = 30 * time.Minute
 
-// Reload is how a node's Cassandra is made to read its stores again.
+// Reload describes how a node's Cassandra reloads its stores.
 type Reload struct {
 	Way    string    `json:"way,omitempty" doc:"auto, nodetool, jmx, command, or poll: Cassandra is left to look at its files by itself"`
 	Within float64   `json:"withinSeconds,omitempty" doc:"how long after a write the files may take to be in force, where no command loads them"`
@@ -39,8 +39,8 @@ func reloadDelay(i *agentv1.InstanceFacts) time.Duration {
 	return min(max(i.GetReload().GetWithin().AsDuration(), 0), MaxReloadDelay)
 }
 
-// claimTTL is how long a claim of the node lives: where Cassandra's own look at its files has to be waited for, as long as that may take
-// forth, and back.
+// claimTTL returns the lifetime of a node's claim. If Cassandra polls its files, this includes two reload delays: one
+// for the install and one for a rollback.
 func (f *Fleet) claimTTL(ctx context.Context, node string) (time.Duration, error) {
 	var i agentv1.InstanceFacts
 	b, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (b []byte, err error) {
@@ -53,7 +53,7 @@ func (f *Fleet) claimTTL(ctx context.Context, node string) (time.Duration, error
 	return ClaimTTL + 2*reloadDelay(&i), err
 }
 
-// ReloadDelays are the nodes of a cluster whose Cassandra loads files only by its own check, with the longest delay.
+// ReloadDelays returns the maximum reload delay of each node in a cluster whose Cassandra only polls its files.
 func ReloadDelays(ctx context.Context, q state.Querier, cluster string) (map[string]time.Duration, error) {
 	out := map[string]time.Duration{}
 	_, err := state.Collect(ctx, q, func(r state.Scanner) (struct{}, error) {

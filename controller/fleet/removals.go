@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// removalsSchema: nodes that their peers' gossip no longer holds, and the machines that were seen with one identity.
+// removalsSchema holds the nodes that left their peers' gossip, and the machines that shared one identity.
 const removalsSchema = `
 CREATE TABLE removals (
 	node TEXT PRIMARY KEY,
@@ -31,7 +31,7 @@ CREATE TABLE agent_copies (
 ) STRICT, WITHOUT ROWID;
 `
 
-// removal is a node that is gone from the ring by its peers' word.
+// removal is a node that has left the ring, according to its peers.
 type removal struct {
 	node, hostID string
 	witnesses    []string
@@ -61,9 +61,9 @@ func removals(ctx context.Context, q state.Querier, name string) ([]removal, err
 	}, `SELECT node, host_id, witnesses, since_ms FROM removals WHERE node = ?1 OR cluster = ?1 ORDER BY node`, name)
 }
 
-// proposeRemovals compares what the peers see with the nodes there are, and writes down what has changed. It removes
-// nothing: that is a person's word. by is the node that has told what it sees: while it sees everybody, nobody is gone, and what all
-// others see does not matter. A ring of hundreds that starts tells of itself hundreds of times.
+// proposeRemovals compares the peers' views with the known nodes and updates the proposed removals. Only an operator
+// removes a node. by is the node that just reported. If it sees every node and no removal is proposed, the other views
+// are not read. This matters when a ring of hundreds of nodes starts and sends hundreds of reports.
 func proposeRemovals(a *state.Apply, cluster, by string) error {
 	hosts := map[string]string{}
 	names, err := state.Collect(a.Context(), a.Querier(), func(r state.Scanner) (string, error) {
@@ -120,7 +120,7 @@ func proposeRemovals(a *state.Apply, cluster, by string) error {
 	return RaiseAlarm(a, "removal-proposed", cluster, strings.Join(said, "; "))
 }
 
-// dropRemoval forgets a proposal: the node is seen again, or was removed or replaced.
+// dropRemoval deletes a proposed removal after the node was seen again, removed or replaced.
 func dropRemoval(a *state.Apply, node string) error {
 	res, err := a.Exec(`DELETE FROM removals WHERE node = ?`, node)
 	if err != nil {

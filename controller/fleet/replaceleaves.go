@@ -15,8 +15,8 @@ type Leaf struct {
 	SHA256      []byte
 }
 
-// ReplaceLeaves asks for a new certificate wherever one of these is still in place and no newer one was asked for. It gives the nodes that were
-// asked. A node that may not be asked now, because a rollout has it for example, is asked the next time.
+// ReplaceLeaves requests a renewal for each of these leaves that is still installed and has no pending move. It returns
+// the nodes that it asked. A node that cannot renew now, for example during a rollout, is left for the next call.
 func (f *Fleet) ReplaceLeaves(ctx context.Context, leaves []Leaf, reason, actor string) (asked []string, err error) {
 	for _, l := range leaves {
 		n, problem := f.GetNode(ctx, l.Node)

@@ -10,9 +10,9 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// What people and other packages ask of a ring; package ring holds what its members say.
+// This file holds the queries and commands about a ring. Package ring stores what the members report.
 
-// Health says how a cluster's ring is, from this controller's state.
+// Health returns the health of a cluster's ring from this controller's state.
 func (f *Fleet) Health(ctx context.Context, cluster string) (ring.RingHealth, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (ring.RingHealth, error) {
 		if err := clusterIs(ctx, q, cluster); err != nil {
@@ -30,7 +30,7 @@ func clusterIs(ctx context.Context, q state.Querier, cluster string) error {
 	return err
 }
 
-// Clients reads them from this controller's state.
+// Clients returns the clients seen in a cluster from this controller's state.
 func (f *Fleet) Clients(ctx context.Context, cluster string) (ring.SeenClients, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (ring.SeenClients, error) {
 		if err := clusterIs(ctx, q, cluster); err != nil {
@@ -40,8 +40,8 @@ func (f *Fleet) Clients(ctx context.Context, cluster string) (ring.SeenClients, 
 	})
 }
 
-// AskHealth has every agent of a cluster look at its ring now. An answer to this question, or a newer one, carries at least
-// the number that is returned.
+// AskHealth asks every agent of a cluster to check its ring now. Answers to this request, or to a later one, carry at
+// least the returned number.
 func AskHealth(a *state.Apply, cluster string) (look uint64, err error) {
 	if err := scopeExists(a, cluster); err != nil {
 		return 0, err
@@ -51,7 +51,7 @@ func AskHealth(a *state.Apply, cluster string) (look uint64, err error) {
 	return look, err
 }
 
-// AskHealth asks as the function of this name does, by a command of its own.
+// AskHealth proposes a command that runs the function AskHealth.
 func (f *Fleet) AskHealth(ctx context.Context, cluster, actor string) (look uint64, err error) {
 	r, err := state.ReplyAs[*clusterv1.AskedHealth](f.propose(ctx, cluster, actor, "", &clusterv1.AskHealth{Cluster: cluster}))
 	return r.GetLook(), err
@@ -62,7 +62,7 @@ func applyAskHealth(a *state.Apply, c *clusterv1.AskHealth) (*clusterv1.AskedHea
 	return &clusterv1.AskedHealth{Look: look}, err
 }
 
-// withoutKnownRing leaves the body of a view out that the state holds.
+// withoutKnownRing omits the ring view from a report if the state already has it.
 func (f *Fleet) withoutKnownRing(ctx context.Context, c *clusterv1.AgentReported) (*clusterv1.AgentReported, error) {
 	if len(c.Ring) == 0 {
 		return c, nil
@@ -76,7 +76,7 @@ func (f *Fleet) withoutKnownRing(ctx context.Context, c *clusterv1.AgentReported
 	return c, nil
 }
 
-// reporter is the node for those who write down what its agent says of the ring.
+// reporter identifies the node to package ring.
 func (n nodeRow) reporter() ring.Reporter {
 	return ring.Reporter{Node: n.name, Cluster: n.cluster, Incarnation: n.incarnation}
 }

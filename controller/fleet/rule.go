@@ -12,7 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Rule says which names a node that proves possession may get without a person's approval. The zero Rule: none.
+// Rule defines which names a node that proves possession may get without an operator's approval. The zero Rule allows
+// none.
 type Rule struct {
 	DNS        []string `json:"dns,omitempty" maxItems:"64" doc:"patterns of DNS names, label by label; * stands for any part of one label"`
 	Networks   []string `json:"networks,omitempty" maxItems:"64" doc:"networks of addresses, like 10.1.0.0/16"`
@@ -20,10 +21,10 @@ type Rule struct {
 	AnySource  bool     `json:"anySource,omitempty" doc:"the join may come from an address that is not one of the node's"`
 }
 
-// EnoughPeers is how many peers' gossip must know an address.
+// EnoughPeers is the number of peers that must have an address in their gossip.
 const EnoughPeers = 2
 
-// Normalise gives the rule's one form, or refuses it.
+// Normalise validates the rule and returns its canonical form.
 func (r Rule) Normalise() (Rule, error) {
 	out := Rule{FirstNodes: r.FirstNodes, AnySource: r.AnySource}
 	for _, d := range r.DNS {
@@ -65,5 +66,5 @@ func RuleFromColumn(column string) (r Rule, err error) {
 	return r, nil
 }
 
-// All are the DNS names, then the addresses.
+// All returns the DNS names, then the addresses.
 func (n Names) All() []string { return slices.Concat(n.DNS, n.IPs) }

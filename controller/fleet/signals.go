@@ -6,9 +6,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Signals are names that wake streams and are no resources: nothing under them can be read.
+// Signals are names that wake streams. They are not resources and cannot be read.
 
-// TargetSignals are the names whose change may change what a node is told.
+// TargetSignals returns the signals that fire when a node's target may have changed.
 func TargetSignals(node string) []string {
 	var out []string
 	for _, scope := range scopes(node) {
@@ -17,13 +17,13 @@ func TargetSignals(node string) []string {
 	return out
 }
 
-// ProofSignal wakes when a node is asked to probe, or when a proof of it was recorded.
+// ProofSignal returns the signal that fires when a node is asked to probe, or when a proof of it is recorded.
 func ProofSignal(node string) string { return node + "/proofs" }
 
-// WaveSignal wakes when a claim of the cluster ended: who was refused may ask again.
+// WaveSignal returns the signal that fires when a claim in the cluster ends. Refused agents may then retry.
 func WaveSignal(cluster string) string { return cluster + "/wave" }
 
-// AgentSignal wakes when an agent's identity was suspended, resumed or revoked.
+// AgentSignal returns the signal that fires when an agent is suspended, resumed or revoked.
 func AgentSignal(uid string) string { return agentSignal(uid) }
 
 func agentSignal(uid string) string             { return "system/agentSignals/" + uid }

@@ -14,45 +14,45 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Standing is how a node stands, for those who decide over many: it may be asked in Apply and by readers.
+// Standing is the status of a node, for code that coordinates many nodes. Both Apply and readers may use it.
 type Standing struct {
 	Node        string
 	Incarnation uint64
 	// Agent is Active, Suspended, Revoked or Pending; Mode and Hold as it last reported.
 	Agent, Mode, Hold string
 	Connected         bool
-	// Running is the agent's word about its Cassandra.
+	// Running is true if the agent reports that Cassandra is running.
 	Running          bool
 	Datacenter, Rack string
-	// Met: this incarnation has told of a ring that it is in, once at least.
+	// Met is true if this incarnation has ever reported being in a ring.
 	Met bool
-	// Internode and CQL are the TLS sections of cassandra.yaml as the agent read them; nil when it told of none.
+	// Internode and CQL are the TLS sections of cassandra.yaml, or nil if the agent reported none.
 	Internode, CQL *agentv1.TLSSection
-	// Waits is until when its move waits for Cassandra's own look at its files; zero where it waits for none.
+	// Waits is until when the node's move waits for Cassandra to poll its files. It is zero if the move is not waiting.
 	Waits  time.Time
 	Stores []StoreStanding
 	// Claim is its open move, nil without one.
 	Claim *ClaimStanding
 }
 
-// StoreStanding is how a store stands.
+// StoreStanding is the status of a store.
 type StoreStanding struct {
 	Store                 string
 	Generation, Installed uint64
 	State                 agentv1.InstallState
-	// Move is what the newest generation asks for while it is not installed; unspecified: the agent decides.
+	// Move is the kind of the pending move. If it is unspecified, the agent decides.
 	Move agentv1.MoveKind
-	// Theirs: the leaf is another CA's.
+	// Theirs is true if the leaf belongs to another CA.
 	Theirs bool
-	// Unproved: it may serve what nobody has proved yet.
+	// Unproved is true if the store may be in service with a change that is not proved yet.
 	Unproved bool
-	// Proven: the leaf in the files is the one that was proved last.
+	// Proven is true if the installed leaf is the last one that was proved.
 	Proven bool
-	// Authority signs its next leaf; Named is the one that a wish named, empty when that is the cluster's.
+	// Authority signs the store's next leaf. Named is the authority set by a move request, or empty for the cluster's.
 	Authority, Named string
-	// Kept: a leaf of ours took the place of another CA's here, which may be wanted back.
+	// Kept is true if our leaf replaced another CA's leaf, which a rollback may restore.
 	Kept bool
-	// NotAfter is the end of the leaf in the files, zero when it is not known.
+	// NotAfter is when the installed leaf expires, or zero if unknown.
 	NotAfter time.Time
 }
 
@@ -62,14 +62,14 @@ type ClaimStanding struct {
 	Since, Until time.Time
 }
 
-// Connected says whether the agent of a node, as this incarnation, is connected to a controller.
+// Connected reports whether the agent of this incarnation of a node is connected to a controller.
 func Connected(ctx context.Context, q state.Querier, node string, incarnation uint64) (bool, error) {
 	var n int
 	err := q.QueryRowContext(ctx, `SELECT count(*) FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE n.name = ? AND n.incarnation = ? AND g.connected = 1`, node, incarnation).Scan(&n)
 	return n > 0, err
 }
 
-// Standings reads how the nodes of a cluster stand, by name.
+// Standings reads the status of a cluster's nodes, sorted by name.
 func Standings(ctx context.Context, q state.Querier, cluster string, now time.Time) ([]Standing, error) {
 	out, err := standings.Of(ctx, q, cluster)
 	if err != nil {
@@ -93,7 +93,7 @@ func Standings(ctx context.Context, q state.Querier, cluster string, now time.Ti
 	return out, err
 }
 
-// StandingOf finds a node in what Standings gave; nil when it is not there.
+// StandingOf finds a node in the result of Standings. It returns nil if the node is absent.
 func StandingOf(all []Standing, node string) *Standing {
 	i, ok := sort.Find(len(all), func(i int) int { return strings.Compare(node, all[i].Node) })
 	if !ok {

@@ -81,7 +81,7 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 	return t, recheck, err
 }
 
-// lived tells of a cluster that was let go, and which stores may only take trust.
+// lived adds to a target whether the cluster was released, and which stores may change only their trust.
 func lived(ctx context.Context, q state.Querier, cluster string, t *agentv1.Target) error {
 	l, err := lifeOf(ctx, q, cluster)
 	if err != nil {
@@ -113,8 +113,8 @@ func storeTargets(ctx context.Context, q state.Querier, node string, n Names) ([
 	}, `SELECT store, generation, renew_at_ms, coalesce(wanted_sha256, CASE WHEN `+givenLeaf+` THEN leaf_sha256 END), reason, wish_move, plan_hash, kept_sha256, kept_done FROM stores WHERE node = ? ORDER BY store`, node)
 }
 
-// targetGeneration is the index of the newest entry that changed what the node is told: it never goes back, because
-// each of its parts only grows.
+// targetGeneration returns the index of the newest log entry that changed the node's target. It never decreases,
+// because each of its parts only grows.
 func targetGeneration(ctx context.Context, q state.Querier, node string) (g uint64, err error) {
 	s := scopes(node)
 	err = q.QueryRowContext(ctx, `SELECT max(coalesce((SELECT changed FROM nodes WHERE name = ?), 0), coalesce((SELECT changed FROM clusters WHERE name = ?), 0),
@@ -123,7 +123,7 @@ func targetGeneration(ctx context.Context, q state.Querier, node string) (g uint
 	return g, err
 }
 
-// bundle gives the anchors of a trust domain, read once per version.
+// bundle returns the anchors of a trust domain. It reads them once per version.
 func (f *Fleet) bundle(ctx context.Context, q state.Querier, trust string, version uint64) ([][]byte, error) {
 	f.mu.Lock()
 	b, ok := f.bundles[trust]

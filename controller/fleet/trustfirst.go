@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// trusted decides what the report of a trust-first move makes of a store: it stays another CA's, and its leaf must be the
-// one that was there before. Pure.
+// trusted computes the state of a store after a trust-first move. The store stays foreign, and its leaf must be
+// unchanged. It is pure.
 func trusted(n nodeRow, m moveRow, s storeRow, c *clusterv1.CompleteMove, t settled) (settled, error) {
 	t.state = agentv1.InstallState_INSTALL_STATE_FOREIGN
 	switch c.Outcome {

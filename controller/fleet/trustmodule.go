@@ -2,7 +2,7 @@ package fleet
 
 import "github.com/cassandra-security-manager/csm/controller/platform/state"
 
-// trustCommands are those about anchors of other CAs, and about taking a ring over and releasing it.
+// trustCommands registers the commands for external anchors, onboarding and release.
 func trustCommands(r *state.Registry) {
 	state.Handle(r, applyAddExternalAnchor)
 	state.Handle(r, applyRemoveExternalAnchor)

@@ -6,8 +6,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 )
 
-// Names are the subject alternative names that a node's certificates carry: DNS names in lower case and addresses in
-// canonical form, each list sorted and without repeats. The node's SPIFFE ID is added by who signs.
+// Names are the subject alternative names of a node's certificates: DNS names in lower case and addresses in canonical
+// form. Each list is sorted and has no duplicates. The issuer adds the node's SPIFFE ID.
 type Names struct {
 	DNS []string `json:"dns,omitempty" doc:"DNS names"`
 	IPs []string `json:"ips,omitempty" doc:"IP addresses"`
@@ -35,14 +35,14 @@ type Cluster struct {
 	Revision      uint64      `json:"revision"`
 }
 
-// Release says who let a cluster go.
+// Release records who released a cluster from management, when and why.
 type Release struct {
 	Actor  string    `json:"actor"`
 	Reason string    `json:"reason"`
 	Time   time.Time `json:"time"`
 }
 
-// ClusterSpec asks for a cluster.
+// ClusterSpec describes a cluster to create.
 type ClusterSpec struct {
 	Name          string
 	CassandraName string
@@ -50,7 +50,7 @@ type ClusterSpec struct {
 	Region        string
 }
 
-// Node is one Cassandra node, which is neither its name nor its address.
+// Node is one Cassandra node. Its UID identifies it, not its name or address.
 type Node struct {
 	Name        string `json:"name"`
 	UID         string `json:"uid"`
@@ -59,7 +59,7 @@ type Node struct {
 	State       string `json:"state" enum:"pending,active,suspended,revoked" doc:"state of the agent's identity"`
 	StateReason string `json:"stateReason,omitempty"`
 	Names       Names  `json:"names" doc:"what its certificates carry"`
-	// Generation of its target; UpdateTime of any change.
+	// Generation is the generation of the node's target.
 	Generation uint64          `json:"generation"`
 	Agent      AgentView       `json:"agent"`
 	Instance   Instance        `json:"instance"`
@@ -69,14 +69,14 @@ type Node struct {
 	Frozen     *Freeze         `json:"frozen,omitempty"`
 	Conditions []Condition     `json:"conditions,omitempty"`
 	Obstacle   *Obstacle       `json:"obstacle,omitempty" doc:"the first thing that an operator must do before its certificates can change"`
-	// Why says in a sentence what the node is waiting for, or that it is as it should be.
+	// Why explains in one sentence what the node is waiting for, or that it is up to date.
 	Why        string    `json:"why"`
 	CreateTime time.Time `json:"createTime"`
 	UpdateTime time.Time `json:"updateTime"`
 	Revision   uint64    `json:"revision"`
 
 	life life
-	// last is the newest move if it has ended without success; failures counts those that the budget of its store counts.
+	// last is the newest move, if it ended without success. failures counts against that store's failure budget.
 	last     *Move
 	failures int
 }
@@ -89,7 +89,7 @@ const (
 	Revoked   = "revoked"
 )
 
-// AgentView is what is known of a node's agent.
+// AgentView describes a node's agent.
 type AgentView struct {
 	Version    string `json:"version,omitempty"`
 	Protocol   uint32 `json:"protocol,omitempty"`
@@ -99,17 +99,17 @@ type AgentView struct {
 	Hold       string `json:"hold,omitempty" doc:"reason of a local HOLD file"`
 	Connected  bool   `json:"connected" doc:"its stream is open, and the controller that holds it answers"`
 	Controller string `json:"controller,omitempty" doc:"controller that holds, or last held, its stream"`
-	// Region of the agent, and how it knows; WhyController says both with the controller's region.
+	// Region is the agent's region and RegionSource its origin. WhyController relates both to the controller's region.
 	Region        string    `json:"region,omitempty" doc:"region whose controllers it prefers"`
 	RegionSource  string    `json:"regionSource,omitempty" doc:"how it knows its region: config (agent.yaml), datacenter, nearest"`
 	WhyController string    `json:"whyController,omitempty" doc:"why it uses this controller"`
 	Transition    time.Time `json:"transitionTime,omitzero" doc:"when it last connected or disconnected"`
 	Joined        time.Time `json:"joinTime,omitzero"`
-	chooses       bool      // it tells of its region, although it may have none
-	orphaned      bool      // the controller that held its stream does not answer
+	chooses       bool      // the agent reports its choice of region, which may be empty
+	orphaned      bool      // the controller that held its stream is unreachable
 }
 
-// Instance is what the agent understood of Cassandra.
+// Instance describes Cassandra as the agent detected it.
 type Instance struct {
 	ClusterName      string    `json:"clusterName,omitempty"`
 	HostID           string    `json:"hostId,omitempty"`
@@ -127,7 +127,7 @@ type Instance struct {
 	Reload           *Reload   `json:"reload,omitempty" doc:"how Cassandra is made to read its stores again"`
 }
 
-// Finding is something wrong or worth knowing on a node, with its remedy.
+// Finding is a problem or a notable fact on a node, with its remedy.
 type Finding struct {
 	Code     string `json:"code"`
 	Severity string `json:"severity"`
@@ -137,16 +137,16 @@ type Finding struct {
 	Blocks   bool   `json:"blocks,omitempty" doc:"the agent does not write the store because of it"`
 }
 
-// Store is the wish for one keystore and truststore pair, and what is there.
+// Store is the desired and the actual state of one keystore and truststore pair.
 type Store struct {
 	Name   string `json:"name"`
 	Format string `json:"format,omitempty" enum:"pkcs12,jks,pem"`
 	State  string `json:"state" doc:"absent, foreign, installed-unproven, proven, rolled-back, contested, moving, failed"`
-	// Generation wanted and installed; a store whose installed generation is lower moves.
+	// Generation is the desired generation. The store has to move while Installed is lower.
 	Generation uint64 `json:"generation"`
 	Installed  uint64 `json:"installed"`
 	Reason     string `json:"reason,omitempty" doc:"why the newest generation was made"`
-	// Leaf that should be in place, the one that is, and the last one that a neighbour proved.
+	// Wanted is the desired leaf, Leaf the installed one, and Proven the last one that a neighbour proved.
 	Wanted         string    `json:"wantedSha256,omitempty"`
 	Leaf           string    `json:"leafSha256,omitempty"`
 	Proven         string    `json:"provenSha256,omitempty"`
@@ -158,9 +158,9 @@ type Store struct {
 	TruststoreHash string    `json:"truststoreSha256,omitempty"`
 	Ports          []Port    `json:"ports,omitempty"`
 	Detail         string    `json:"detail,omitempty"`
-	// Revoked: the certificate in place was revoked.
+	// Revoked is true if the installed certificate is revoked.
 	Revoked bool `json:"revoked,omitempty" doc:"the certificate in place was revoked"`
-	// Unproved: a renewal was handed out and its proof is outstanding; other nodes of the cluster wait for it.
+	// Unproved is true while a renewal awaits its proof. Other nodes of the cluster wait for that proof.
 	Unproved bool `json:"unproved,omitempty"`
 
 	foreign  bool     // the files hold no leaf that CSM issued for this store
@@ -176,7 +176,7 @@ type Port struct {
 	Port    uint32 `json:"port"`
 }
 
-// Move is one claim and what became of it.
+// Move is a claim and its outcome.
 type Move struct {
 	Claim       string    `json:"claim"`
 	Node        string    `json:"node"`
@@ -215,20 +215,20 @@ type Proof struct {
 	Time      time.Time `json:"time,omitzero"`
 }
 
-// Freeze says that no effect may begin in a scope.
+// Freeze stops new changes from starting in a scope.
 type Freeze struct {
 	Scope  string    `json:"scope" doc:"system, or the name of a tenant, cluster or node"`
 	Actor  string    `json:"actor"`
 	Reason string    `json:"reason"`
 	Since  time.Time `json:"since"`
 	Until  time.Time `json:"until,omitzero" doc:"zero: until it is lifted"`
-	// Expiring stores: those that CSM wrote and that end within the freeze, or, where it has no end, within 21 days.
+	// Expiring counts the stores written by CSM that expire during the freeze, or within 21 days if it has no end.
 	Expiring    int       `json:"expiring,omitempty" doc:"stores that expire under it; said by the status of the system"`
 	FirstExpiry time.Time `json:"firstExpireTime,omitzero"`
 	Alarm       string    `json:"alarm,omitempty" doc:"what will expire under it, in words"`
 }
 
-// Alarm is something that should not have been seen.
+// Alarm is a recorded security event.
 type Alarm struct {
 	Revision uint64    `json:"revision"`
 	Kind     string    `json:"kind" doc:"token-reused, copied-state, expires-frozen, removal-proposed"`
@@ -237,11 +237,11 @@ type Alarm struct {
 	Time     time.Time `json:"time"`
 }
 
-// Page asks for a part of a list: Size entries (100 when 0, at most 1000) after Token.
+// Page selects part of a list: Size entries (100 if 0, at most 1000) after Token.
 type Page struct {
 	Size  int
 	Token string
 }
 
-// System is the scope of a freeze of everything.
+// System is the scope that freezes everything.
 const System = "system"

@@ -8,10 +8,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// policy is one possible answer to "why does this node not move": the first that applies is given.
+// policy is one possible answer to "why is this node not moving?". The first non-empty answer is used.
 type policy func(n Node, b *blocking, now time.Time) string
 
-// why explains where a node stands, in one sentence. Pure.
+// why explains a node's state in one sentence. It is pure.
 func why(n Node, b *blocking, now time.Time) string {
 	said := "the agent is about to claim its move"
 	for _, p := range []policy{whyGone, whyMembership, whyAgent, whyFailed, whyMoving, whyObstacle, whyTurnedBack, whyForeign, whyNothing,
@@ -28,7 +28,7 @@ func why(n Node, b *blocking, now time.Time) string {
 	return said
 }
 
-// whyGone tells of a node whose peers no longer see it; its agent may well be there.
+// whyGone describes a node that its peers no longer see. Its agent may still be connected.
 func whyGone(n Node, _ *blocking, _ time.Time) string {
 	for _, c := range n.Conditions {
 		if c.Type == "removal-proposed" {
@@ -111,7 +111,8 @@ func whyTurnedBack(n Node, b *blocking, now time.Time) string {
 	return ""
 }
 
-// rolledBack says why the last install of a store was rolled back. A store with another CA's leaf keeps the state foreign.
+// rolledBack reports whether and why the last install of a store was rolled back. A store with another CA's leaf keeps
+// the state foreign, so its last move decides.
 func (n Node) rolledBack(s Store) (detail string, is bool) {
 	if m := n.lastMoveOf(s); m != nil && m.Outcome == "rolled-back" && s.State == "foreign" {
 		return m.Detail, true
@@ -119,7 +120,7 @@ func (n Node) rolledBack(s Store) (detail string, is bool) {
 	return s.Detail, s.State == "rolled-back"
 }
 
-// moves tells whether a store of the node is due for a new certificate.
+// moves reports whether a store of the node has a pending move or is due for renewal.
 func moves(n Node, now time.Time) bool {
 	return slices.ContainsFunc(n.Stores, func(s Store) bool {
 		return s.Installed < s.Generation || (!s.RenewAt.IsZero() && !now.Before(s.RenewAt))
@@ -139,7 +140,7 @@ func whyNothing(n Node, _ *blocking, now time.Time) string {
 	return ""
 }
 
-// whyUnproved tells of a node that has its certificates and lacks a proof.
+// whyUnproved describes a node that has its certificates but lacks a proof.
 func whyUnproved(n Node, _ *blocking, now time.Time) string {
 	if moves(n, now) {
 		return ""
@@ -147,7 +148,7 @@ func whyUnproved(n Node, _ *blocking, now time.Time) string {
 	return worst(n, "installed; a neighbour has not proved it yet")
 }
 
-// worst is what is wrong with the node, or else the given words.
+// worst returns the message of the node's worst problem, or the fallback if it has none.
 func worst(n Node, or string) string {
 	if len(n.Conditions) > 0 && n.Conditions[0].Severity != "info" {
 		return n.Conditions[0].Message
@@ -175,7 +176,7 @@ func whyWave(_ Node, b *blocking, _ time.Time) string {
 	return "waits for " + resource.Short(b.node) + ", which is on the move"
 }
 
-// whyRefused tells what the agent itself holds against what it is told, as it said when it last tried.
+// whyRefused returns the agent's reason for refusing its last move.
 func whyRefused(n Node, _ *blocking, _ time.Time) string {
 	for _, s := range n.Stores {
 		if m := n.lastMoveOf(s); m != nil && m.Outcome == "refused" {

@@ -9,7 +9,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// word turns MODE_MANAGE into "manage": the words that people see are the names of the wire without their prefix.
+// word turns MODE_MANAGE into "manage". Users see protobuf enum names without their prefix.
 func word(name, prefix string) string {
 	w := strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(name, prefix)), "_", "-")
 	if w == "unspecified" {
