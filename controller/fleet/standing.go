@@ -102,7 +102,7 @@ func StandingOf(all []Standing, node string) *Standing {
 	return &all[i]
 }
 
-// standings have no claims, which end by time.
+// standings omits claims, because they expire without a command.
 var standings = state.Derived[Standing]{Name: "standings", Read: readStandings, Child: func(s *Standing) string { return s.Node },
 	From: map[string]string{"clusters": "name", "nodes": "name", "agents": "node", "ring_seen": "node", "stores": "node"}}
 
@@ -144,7 +144,7 @@ func readStandings(ctx context.Context, q state.Querier, first, last string) ([]
 	return out, nil
 }
 
-// Told is the generation of the newest wish for a store.
+// Told returns the desired generation of a store.
 func Told(ctx context.Context, q state.Querier, node, store string) (generation uint64, known bool, err error) {
 	known, err = state.Found(q.QueryRowContext(ctx, `SELECT generation FROM stores WHERE node = ? AND store = ?`, node, store).Scan(&generation))
 	return generation, known, err
@@ -167,18 +167,19 @@ func scanStanding(r state.Scanner) (s Standing, err error) {
 	return s, nil
 }
 
-// FrozenAt finds the freeze in force on a node or cluster, nil when there is none.
+// FrozenAt returns the freeze that applies to a node or cluster at the given time, or nil.
 func FrozenAt(ctx context.Context, q state.Querier, name string, now time.Time) (*Freeze, error) {
 	return frozen(ctx, q, name, now.UnixMilli())
 }
 
-// Words are the freeze in one sentence.
+// Words describes the freeze in one sentence.
 func (z *Freeze) Words() string { return fault.From(z.refusal()).Message }
 
-// Remedy says how to lift it.
+// Remedy explains how to lift the freeze.
 func (z *Freeze) Remedy() string { return fault.From(z.refusal()).Remedy }
 
-// Took is how long a move of this cluster has taken from claim to proof lately: the mean of the newest twenty that were proved, first installs left out; zero without any.
+// Took returns the mean time from claim to proof of the cluster's 20 newest proven moves, excluding first installs. It
+// returns zero if there are none.
 func Took(ctx context.Context, q state.Querier, cluster string) (time.Duration, error) {
 	var ms float64
 	err := q.QueryRowContext(ctx, `SELECT coalesce(avg(ms), 0) FROM (SELECT closed_ms - opened_ms AS ms FROM moves WHERE cluster = ? AND closed_ms > 0 AND outcome = ? AND kind <> ? ORDER BY closed_ms DESC LIMIT 20)`,
@@ -186,18 +187,18 @@ func Took(ctx context.Context, q state.Querier, cluster string) (time.Duration, 
 	return time.Duration(ms) * time.Millisecond, err
 }
 
-// ClusterExists refuses the name of a cluster that there is not.
+// ClusterExists returns an error if the cluster does not exist.
 func ClusterExists(a *state.Apply, cluster string) error { return scopeExists(a, cluster) }
 
 // SignalWave wakes the nodes of a cluster whose claims were refused.
 func SignalWave(a *state.Apply, cluster string) { signalWave(a, cluster) }
 
-// Trust is what a cluster's nodes are to trust and who signs for them.
+// Trust holds a cluster's anchors and the authority that signs for its nodes.
 type Trust struct {
 	TrustDomain, Authority, Region string
-	// Anchors are the SHA-256 of those of ours.
+	// Anchors are the SHA-256 of our anchors.
 	Anchors [][]byte
-	// Released: the cluster was let go.
+	// Released is true if the cluster is no longer managed.
 	Released bool
 }
 
@@ -219,7 +220,7 @@ func TrustOf(ctx context.Context, q state.Querier, cluster string) (t Trust, err
 	return t, err
 }
 
-// SetClusterAuthority says who signs for stores of which no wish says otherwise. No store moves by it.
+// SetClusterAuthority sets the default authority of a cluster's stores. It moves no store.
 func SetClusterAuthority(a *state.Apply, cluster, authority string) error {
 	_, err := a.Exec(`UPDATE clusters SET authority = ?, updated_ms = ?, revision = ? WHERE name = ?`, authority, a.Now.UnixMilli(), a.Index, cluster)
 	a.Touch(state.Updated, cluster)

@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// storeRow is the wish for a store and what is there, as Apply decides by it.
+// storeRow is the desired and the actual state of a store, as Apply reads it.
 type storeRow struct {
 	name, store           string
 	generation, installed uint64
@@ -20,23 +20,23 @@ type storeRow struct {
 	keystore, truststore  []byte
 	wanted, leaf, proven  []byte
 	unproved              bool
-	// given: the leaf in the files was issued for this store, perhaps to an earlier incarnation of the node.
+	// given is true if the installed leaf was issued for this store, possibly to an earlier incarnation of the node.
 	given bool
-	move  agentv1.MoveKind // what the newest generation asks for
-	plan  []byte           // of the rollout that raised it
+	move  agentv1.MoveKind // kind of move that the newest generation requests
+	plan  []byte           // plan hash of the rollout that requested it
 	facts []byte           // as the agent encoded them
-	kept  []byte           // leaf of another CA that ours took the place of
-	// keptDone: nobody wants that leaf back any more.
+	kept  []byte           // another CA's leaf that ours replaced
+	// keptDone is true once that leaf is no longer needed.
 	keptDone bool
 }
 
-// expired says whether the certificate in the files has ended.
+// expired reports whether the installed certificate has expired.
 func (s storeRow) expired(now time.Time) bool {
 	var f agentv1.StoreFacts
 	return proto.Unmarshal(s.facts, &f) == nil && f.NotAfter.IsValid() && f.NotAfter.AsTime().Before(now)
 }
 
-// age is that of the facts that are held, 0 when there are none.
+// age returns the Age of the stored facts, or 0 if there are none.
 func (s storeRow) age() uint64 {
 	var f agentv1.StoreFacts
 	if proto.Unmarshal(s.facts, &f) != nil {
@@ -45,8 +45,8 @@ func (s storeRow) age() uint64 {
 	return f.Age
 }
 
-// givenLeaf says of a row of stores whether its leaf was issued under a claim for this store. Moves are kept for 90 days after
-// their end, as long as a node's certificate lives.
+// givenLeaf is the SQL condition that a store's leaf was issued under a claim for that store. Moves are kept for 90
+// days after they end, which is the lifetime of a node's certificate.
 const givenLeaf = `EXISTS (SELECT 1 FROM moves m WHERE m.node = stores.node AND m.store = stores.store AND m.issued_sha256 = stores.leaf_sha256)`
 
 func readStore(a *state.Apply, node, store string) (s storeRow, ok bool, err error) {
@@ -56,10 +56,10 @@ func readStore(a *state.Apply, node, store string) (s storeRow, ok bool, err err
 	return s, ok, err
 }
 
-// reportStores writes down which stores there are. A store seen for the first time becomes a wish; one that
-// cassandra.yaml no longer names is forgotten unless it is on the move.
+// reportStores records a node's stores. A new store gets its first generation. A store that cassandra.yaml no longer
+// names is deleted, unless it is moving.
 //
-// Facts older than those that came with a move's report are passed over, unless a stream begins with them.
+// Facts that are older than those in a move's report are ignored, except in the first report of a stream.
 func reportStores(a *state.Apply, n nodeRow, encoded [][]byte, begins bool) error {
 	if len(encoded) == 0 {
 		return nil
@@ -104,8 +104,7 @@ func reportStore(a *state.Apply, n nodeRow, s *agentv1.StoreFacts, facts []byte,
 	return !known, writeFacts(a, n, s, facts, believable(s, held))
 }
 
-// believable is the state that a report may put a store into. A report alone proves nothing: only what a move proved
-// counts as proven.
+// believable returns the state that a report may set. Only a move can make a store proven, never a report alone.
 func believable(s *agentv1.StoreFacts, held storeRow) agentv1.InstallState {
 	if s.State == agentv1.InstallState_INSTALL_STATE_PROVEN && (len(held.proven) == 0 || !bytes.Equal(held.proven, s.LeafSha256)) {
 		return agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN
@@ -113,7 +112,7 @@ func believable(s *agentv1.StoreFacts, held storeRow) agentv1.InstallState {
 	return s.State
 }
 
-// writeFacts takes what the agent says of the files. Trust that was proved with another truststore is proved no longer.
+// writeFacts records the agent's facts about a store. It deletes the proofs that were made with another truststore.
 func writeFacts(a *state.Apply, n nodeRow, s *agentv1.StoreFacts, facts []byte, to agentv1.InstallState) error {
 	if err := forgetProofs(a, n.name, s.Store, s.TruststoreSha256); err != nil {
 		return err

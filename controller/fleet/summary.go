@@ -16,18 +16,18 @@ type Trouble struct {
 	Type     string `json:"type" doc:"type of the nodes' condition"`
 	Severity string `json:"severity" enum:"error,warning,info"`
 	Nodes    int    `json:"nodes" doc:"how many nodes have it"`
-	// First is the condition of the first of them by name.
+	// First is the condition of the first such node by name.
 	First Condition `json:"first" doc:"the condition of the first node by name"`
 }
 
 const (
-	// summaryFor is how old a summary may be. Judging every node of a large fleet takes seconds, so it is done at most a twentieth of the
-	// time.
+	// summaryFor is how long a summary is cached. Judging every node of a large fleet takes seconds, so the cache time
+	// grows to keep that work under 1/summaryShare of the time.
 	summaryFor, summaryShare = 10 * time.Second, 20
 	summaryPage              = 500
 )
 
-// summary is the last one made.
+// summary caches the latest summary.
 type summary struct {
 	mu       sync.Mutex
 	troubles []Trouble
@@ -35,7 +35,7 @@ type summary struct {
 	until    time.Time
 }
 
-// Troubles sums up what is wrong with the nodes of all clusters, the worst first. It may be some seconds old.
+// Troubles summarises the problems of all nodes, worst first. The result may be a few seconds old.
 func (f *Fleet) Troubles(ctx context.Context) ([]Trouble, error) {
 	troubles, _, err := f.sums(ctx)
 	return troubles, err
@@ -54,7 +54,7 @@ func (f *Fleet) sums(ctx context.Context) ([]Trouble, map[string]int, error) {
 	if began.Before(f.summary.until) {
 		return f.summary.troubles, f.summary.versions, nil
 	}
-	ctx = context.WithoutCancel(ctx) // a caller that gives up finds the summary when it asks again; each page has its own time limit
+	ctx = context.WithoutCancel(ctx) // finish even if the caller gives up, so its retry finds the summary; each page has a timeout
 	var all []Node
 	versions := map[string]int{}
 	for after := ""; ; {
@@ -83,7 +83,7 @@ func (f *Fleet) sums(ctx context.Context) ([]Trouble, map[string]int, error) {
 	return f.summary.troubles, versions, nil
 }
 
-// sumUp counts the conditions of nodes, which come in order of their names. A node counts once for each type. Pure.
+// sumUp counts the conditions of nodes, which must be sorted by name. A node counts once per type. It is pure.
 func sumUp(nodes []Node) []Trouble {
 	type key struct{ cluster, kind, severity string }
 	found := map[key]*Trouble{}

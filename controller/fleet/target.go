@@ -15,12 +15,12 @@ import (
 // TemplateNode is the template of a node's certificate.
 const TemplateNode = "node"
 
-// targetsAtOnce is half of the state's readers. A freeze wakes thousands of streams at once; they wait here, so that other reads do not
-// wait behind them and run into their time limit.
+// targetsAtOnce is half of the state's readers. A freeze wakes thousands of streams at once. They queue here, so that
+// other reads do not time out behind them.
 const targetsAtOnce = 4
 
-// Target reads what a node should have. recheck is when it changes by time alone (a freeze that ends), zero if never.
-// The anchors are shared between the targets of a cluster: they are not to be changed.
+// Target reads the desired state of a node. recheck is when the target changes without a command (a freeze ends), or
+// zero. Callers must not modify the anchors, which all targets of a cluster share.
 func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, recheck time.Time, err error) {
 	select {
 	case f.targets <- struct{}{}:

@@ -1,5 +1,5 @@
-// Package readiness makes the first-day report of a cluster: it brings together what the agents told (package fleet) and
-// what their scans found (package ledger) and has shared/readiness judge it. It changes nothing and keeps nothing.
+// Package readiness builds the first-day report of a cluster. It combines the agents' facts (package fleet) with their
+// scan results (package ledger), and passes them to shared/readiness for evaluation. It changes and stores nothing.
 package readiness
 
 import (
@@ -34,15 +34,16 @@ type Sources struct {
 	Rules  *rules.Rulebooks
 }
 
-// pageSize of the inventory; a page of certificates is all that is in memory beside what is kept of them.
+// pageSize is the page size for reading the inventory. Only one page of raw certificates is in memory at a time.
 const pageSize = 1000
 
-// Cluster reports on a cluster by its full name, as of now. The certificate of a CA that lies on each node is read once.
+// Cluster reports on the cluster with the given full name, as of now. A CA certificate that is on every node is parsed
+// only once.
 func (s Sources) Cluster(ctx context.Context, cluster string, now time.Time) (readiness.Report, error) {
 	return s.report(ctx, cluster, "", now)
 }
 
-// report assumes that authority signs the next certificates; empty is the cluster's own.
+// report assumes that authority signs the next certificates. Empty selects the cluster's authority.
 func (s Sources) report(ctx context.Context, cluster, authority string, now time.Time) (readiness.Report, error) {
 	all, err := s.Fleet.Facts(ctx, cluster)
 	if err != nil {
@@ -89,7 +90,7 @@ func (s Sources) report(ctx context.Context, cluster, authority string, now time
 	return readiness.Judge(nodes, now), nil
 }
 
-// allowedKeys are those of the template for the nodes of a cluster; nil when it does not limit them.
+// allowedKeys returns the key algorithms that the cluster's node template allows, or nil if it sets no limit.
 func (s Sources) allowedKeys(ctx context.Context, cluster, authority string) ([]algorithm.Key, error) {
 	if s.Rules == nil {
 		return nil, nil

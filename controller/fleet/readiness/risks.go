@@ -16,7 +16,7 @@ type Risk struct {
 	Nodes []string `json:"nodes,omitempty" doc:"full names"`
 }
 
-// Codes of the findings that concern each new certificate, and of those that concern a change of the CA too.
+// Codes of the findings that apply to every new certificate, and of those that apply only if the CA changes.
 var (
 	ofNewCertificates = []string{"names-required", "names-lost", "names-not-keepable", "link-address-lost", "link-address-missing",
 		"rsa-only-suites", "key-not-allowed", "peer-needs-rsa", "store-read-at-start", "jmx-node-keystore"}
@@ -26,16 +26,16 @@ var (
 // Change is what a plan would do.
 type Change struct {
 	Cluster string
-	// Authority signs the new certificates; empty is the cluster's own.
+	// Authority signs the new certificates. Empty selects the cluster's authority.
 	Authority string
-	// Nodes get new certificates; full names.
+	// Nodes are the full names of the nodes that get new certificates.
 	Nodes []string
-	// NewCA says that the certificates lead to another root than today.
+	// NewCA is true if the new certificates chain to a different root.
 	NewCA bool
 }
 
 // Risks compares what the nodes serve and need with what a change would give them. It never fails, because an emergency
-// rotation needs its plan while the inventory is unavailable: what it cannot compare is a risk too.
+// rotation needs a plan even if the inventory is unavailable. Anything that it cannot compare is reported as a risk.
 func (s Sources) Risks(ctx context.Context, c Change, now time.Time) (out []Risk) {
 	notCompared := func(why string) readiness.Concern {
 		return readiness.Concern{Severity: readiness.Warning, Code: "not-compared", Message: "the current names were not compared: " + why,

@@ -17,15 +17,15 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// What is kept of clients: per node the newest, and none that was not seen for long.
+// Limits on stored clients: each node keeps only its newest ones, and none that was last seen long ago.
 const (
 	maxClientsPerNode = 400
 	clientKept        = 30 * 24 * time.Hour
 )
 
-// Client is an application, or several, on one address that speak CQL to a cluster in one way.
+// Client is one or more applications that connect to a cluster over CQL from one address with the same settings.
 type Client struct {
-	// Address is without a port.
+	// Address has no port.
 	Address       string `json:"address"`
 	User          string `json:"user,omitempty" doc:"role that it logged in as; anonymous without a login"`
 	Driver        string `json:"driver,omitempty"`
@@ -34,43 +34,43 @@ type Client struct {
 	TLS string `json:"tls,omitempty" doc:"version of TLS; absent in plaintext"`
 	// Protocol is the version of the native protocol.
 	Protocol int `json:"protocol"`
-	// Connections are those that the nodes counted when they last looked.
+	// Connections is the number of connections that the nodes last counted.
 	Connections int `json:"connections"`
-	// Nodes saw it, by name.
+	// Nodes are the nodes that saw the client, sorted by name.
 	Nodes []string `json:"nodes"`
-	// First and Last are when it was seen, by the state's clock.
+	// First and Last are when the client was first and last seen, by the state's clock.
 	First time.Time `json:"firstSeenTime"`
 	Last  time.Time `json:"lastSeenTime"`
-	// Sights are the same by node, for gates.
+	// Sights holds the observations per node, for gates.
 	Sights []ClientSight `json:"-"`
 }
 
-// ClientSight is what one node saw of a client.
+// ClientSight is one node's observation of a client.
 type ClientSight struct {
 	Node string
 	Last time.Time
-	// FreshLeaf is the SHA-256 of the node's leaf when a connection was last seen that was made since that leaf is served; empty when
-	// none was.
+	// FreshLeaf is the SHA-256 of the newest leaf of the node under which the client was seen to open a connection. It
+	// is empty if no such connection was seen.
 	FreshLeaf []byte
 }
 
-// Look is when a node last looked for clients, and why it saw none.
+// Look records when a node last listed its clients, or why it could not.
 type Look struct {
 	Node string    `json:"node"`
 	Time time.Time `json:"time,omitzero"`
-	// Reason is a stable word and Unseen a sentence; empty when clients could be seen.
+	// Reason is a stable code and Unseen a message. Both are empty if the clients could be listed.
 	Reason string `json:"reason,omitempty"`
 	Unseen string `json:"unseen,omitempty"`
-	// Truncated: the node had more clients than are told.
+	// Truncated is true if the node had more clients than it reported.
 	Truncated bool `json:"truncated,omitempty"`
-	// FreshUnseen is why the node cannot tell which connections were made since its leaf is served.
+	// FreshUnseen explains why the node cannot tell which connections were opened under its current leaf.
 	FreshUnseen string `json:"freshUnseen,omitempty" doc:"why connections from before the node's newest leaf cannot be told from those made since"`
 }
 
-// SeenClients is who speaks CQL to a cluster.
+// SeenClients lists the CQL clients of a cluster.
 type SeenClients struct {
 	Clients []Client `json:"clients"`
-	// Looks has one entry for each enrolled node; one that never told has no time.
+	// Looks has one entry for each enrolled node. Its Time is zero if the node never reported.
 	Looks []Look `json:"looks"`
 }
 
@@ -119,7 +119,7 @@ func ReportClients(a *state.Apply, n Reporter, c *clusterv1.AgentReported) error
 	return err
 }
 
-// freshUnseen says why a node that sees its clients cannot tell new connections from old ones.
+// freshUnseen explains why a node that can list its clients cannot tell new connections from old ones.
 func freshUnseen(f *agentv1.ClientFacts) string {
 	switch {
 	case f.Unseen != "" || len(f.LeafSha256) > 0:
@@ -130,13 +130,13 @@ func freshUnseen(f *agentv1.ClientFacts) string {
 	return f.FreshUnseen
 }
 
-// clientKey tells clients apart.
+// clientKey identifies a client.
 type clientKey struct {
 	address, user, driver, version, tls string
 	protocol                            int
 }
 
-// clientRow is what one node saw of one client.
+// clientRow is one node's record of one client.
 type clientRow struct {
 	clientKey
 	ClientSight
@@ -178,7 +178,7 @@ func readClientLooks(ctx context.Context, q state.Querier, first, last string) (
 		FROM nodes n LEFT JOIN clients_looked l ON l.node = n.name WHERE n.name BETWEEN ? AND ? AND n.incarnation > 0 ORDER BY n.name`, first, last)
 }
 
-// Clients says who was seen to speak CQL to a cluster in the last thirty days, plaintext first, then the newest.
+// Clients returns the CQL clients seen in a cluster in the last 30 days: plaintext clients first, then newest first.
 func Clients(ctx context.Context, q state.Querier, cluster string) (SeenClients, error) {
 	nodes, err := clientRows.Of(ctx, q, cluster)
 	if err != nil {
@@ -188,7 +188,7 @@ func Clients(ctx context.Context, q state.Querier, cluster string) (SeenClients,
 	return SeenClients{Clients: joinClients(nodes), Looks: looks}, err
 }
 
-// joinClients sums up what the nodes saw of each client. Pure.
+// joinClients merges the nodes' records of each client. It is pure.
 func joinClients(nodes [][]clientRow) (out []Client) {
 	at := map[clientKey]int{}
 	for _, rows := range nodes {

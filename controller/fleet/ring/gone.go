@@ -1,7 +1,7 @@
 package ring
 
-// Gone finds former members that two peers no longer see and no peer sees, with these witnesses.
-// A node that sees itself in its ring is not gone. Pure.
+// Gone returns the former members that at least two views lack and no view contains, each with up to three witnesses. A
+// node that sees itself in its ring is not gone. Gone is pure.
 func Gone(views []View, hosts map[string]string) map[string][]string {
 	out := map[string][]string{}
 	sights := sightsOf(views)
@@ -18,7 +18,8 @@ func Gone(views []View, hosts map[string]string) map[string][]string {
 	return out
 }
 
-// SeesAll says whether a view that counts contains all these hosts. Then Gone finds none, whatever others see.
+// SeesAll reports whether the view counts and contains all these hosts. If so, Gone finds none, regardless of other
+// views.
 func (v View) SeesAll(hosts map[string]string) bool {
 	if !v.Counts {
 		return false

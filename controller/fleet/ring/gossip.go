@@ -7,8 +7,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Gossip counts the enrolled nodes of a cluster besides one, and for each address how many of them see a member there. Where
-// the host id of who asks is known, the member must have it too.
+// Gossip counts a cluster's active nodes other than besides and, for each address, how many of them see a member there.
+// If hostID is not empty, the member must also have that host ID.
 func Gossip(ctx context.Context, q state.Querier, cluster, besides, hostID string, addresses []string) (enrolled int, seenBy map[string]int, err error) {
 	if err := q.QueryRowContext(ctx, `SELECT count(*) FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE n.cluster = ? AND n.name <> ? AND g.state = 'active'`,
 		cluster, besides).Scan(&enrolled); err != nil {

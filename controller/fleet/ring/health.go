@@ -10,78 +10,79 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// RingHealth is how a ring is, as its members see each other.
+// RingHealth is the health of a ring as its members report it.
 type RingHealth struct {
 	Cluster string `json:"cluster"`
-	// Look is the newest question that was asked; 0 if none was.
+	// Look is the number of the newest health request, or 0 if there was none.
 	Look uint64 `json:"look"`
-	// Asked is when.
+	// Asked is the time of that request.
 	Asked time.Time `json:"askTime,omitzero"`
-	// Members are all that somebody sees or that are enrolled, by node and address.
+	// Members lists every enrolled node and every member of any view, sorted by node and host ID.
 	Members []MemberHealth `json:"members"`
-	// SingleReplica are keyspaces with data of one replica, as any node tells.
+	// SingleReplica lists the keyspaces that any node reports as having a single replica.
 	SingleReplica []string `json:"singleReplica,omitempty"`
 }
 
-// MemberHealth is what is known of one member: what the others say of it, and what its own agent says it is busy with.
+// MemberHealth holds what other nodes report about a member, and the operations that its own agent reports.
 type MemberHealth struct {
 	// Node is the full name; empty when it is not enrolled.
 	Node string `json:"node,omitempty"`
-	// HostID and Address are the ring's; empty when nobody sees it.
+	// HostID and Address come from the ring. They are empty if no node sees the member.
 	HostID  string `json:"hostId,omitempty"`
 	Address string `json:"address,omitempty"`
-	// Witnesses are other nodes whose view of the ring counts now, by name: all that hold something against this member or
-	// have read a range of it, and of the others the few that told last.
+	// Witnesses are other nodes whose view counts, sorted by name. The list has every node that reports a problem with
+	// this member or probed one of its ranges. Of the rest it has only the few that reported last.
 	Witnesses []Witness `json:"witnesses"`
-	// Works is what is under way on the member as its own agent tells, and Unseen why that is not known. Look and Seen are
-	// that answer's.
+	// Works lists the operations running on the member, as its agent reports them. Unseen explains why they are
+	// unknown. Look and Seen belong to that report.
 	Works  []Work    `json:"works,omitempty"`
 	Unseen string    `json:"unseen,omitempty"`
 	Look   uint64    `json:"look"`
 	Seen   time.Time `json:"seenTime,omitzero"`
-	// Outside: it is enrolled, and no member as far as anybody can tell: it has left the ring, or never owned a token. Nobody waits for it.
+	// Outside is true if the node is enrolled but not a member: it left the ring or never owned a token. Gates do not
+	// wait for it.
 	Outside bool `json:"-"`
 }
 
-// Work is something that a node must not be disturbed in.
+// Work is an operation that must not be interrupted.
 type Work struct {
 	// Kind is stream, repair, bootstrap, decommission, move or drain.
 	Kind   string `json:"kind"`
 	Detail string `json:"detail,omitempty"`
 }
 
-// Witness is what another node says of a member.
+// Witness is another node's report about a member.
 type Witness struct {
 	Node string `json:"node"`
-	// Lacks: it does not see the member at all. Otherwise Up and State are what its gossip says.
+	// Lacks is true if the witness does not see the member. Otherwise Up and State come from its gossip.
 	Lacks bool   `json:"lacks,omitempty"`
 	Up    bool   `json:"up"`
 	State string `json:"state,omitempty" enum:"normal,joining,leaving,moving,unknown"`
-	// Look and Seen are of its newest answer; zero if it never told of health.
+	// Look and Seen belong to the witness's newest health report. They are zero if it never sent one.
 	Look uint64    `json:"look"`
 	Seen time.Time `json:"seenTime,omitzero"`
-	// Probe is what it read of a range of this member; nil when it did not read one. Unprobed says why, where it could read
-	// none at all.
+	// Probe is the witness's read of one of this member's ranges, or nil. Unprobed explains why the witness could not
+	// read any range.
 	Probe    *RangeProbe `json:"probe,omitempty"`
 	Unprobed string      `json:"unprobed,omitempty"`
 }
 
-// RangeProbe is the read of one token of a table, of which the member is the first replica.
+// RangeProbe is a read of one token of a table for which the member is the first replica.
 type RangeProbe struct {
 	Table   string        `json:"table"`
 	Token   int64         `json:"token,string"`
 	Answers []ProbeAnswer `json:"answers"`
 }
 
-// ProbeAnswer is how that read ended at one consistency level.
+// ProbeAnswer is the result of a RangeProbe at one consistency level.
 type ProbeAnswer struct {
 	Consistency string `json:"consistency"`
 	OK          bool   `json:"ok"`
 	Error       string `json:"error,omitempty"`
 }
 
-// Health says how a cluster's ring is. It is read from the state alone, so it may be asked inside Apply (a.Context(),
-// a.Querier()) as well as in a view.
+// Health returns the health of a cluster's ring. It reads only the state, so it works both inside Apply (with
+// a.Context() and a.Querier()) and in a view.
 func Health(ctx context.Context, q state.Querier, cluster string) (RingHealth, error) {
 	h := RingHealth{Cluster: cluster}
 	var asked int64
@@ -123,7 +124,7 @@ func Health(ctx context.Context, q state.Querier, cluster string) (RingHealth, e
 	return h, nil
 }
 
-// membersOf are the enrolled nodes and whatever else a view that counts holds. Pure.
+// membersOf returns the enrolled nodes and all other members of the views that count. It is pure.
 func membersOf(views []View, enrolled []string) []MemberHealth {
 	byNode, byID := make(map[string]*MemberHealth, len(enrolled)), make(map[string]*MemberHealth, len(enrolled))
 	var out []*MemberHealth
@@ -159,20 +160,20 @@ func membersOf(views []View, enrolled []string) []MemberHealth {
 	return members
 }
 
-// enoughContent is how many witnesses are told that hold nothing against a member. Two are asked for; in a ring of a thousand all of
-// them would be a million.
+// enoughContent limits the listed witnesses that report no problem with a member. Gates need two. Without a limit, a
+// ring of 1,000 nodes would have a million entries.
 const enoughContent = 6
 
-// tellers are who may tell of members, so that each member costs by what is said of it and not by the size of the ring.
+// tellers indexes the witnesses, so that the cost per member depends on the reports about it, not on the ring's size.
 type tellers struct {
 	sights ringSights
 	self   map[string]string // host id of each node
-	// sightOf is the number of the sight that a node has.
+	// sightOf maps each node to its index in sights.
 	sightOf map[string]int
 	all     map[string]told
-	// newest of each sight, those that told last first.
+	// newest lists the nodes of each sight, most recent report first.
 	newest [][]string
-	// probed are the nodes that have read a range of a member, with what they read, by its host id.
+	// probed holds the range probes, by the member's host ID and then by the probing node.
 	probed map[string]map[string]*agentv1.RangeProbe
 }
 
@@ -214,7 +215,7 @@ func (t tellers) told(node string) told {
 	return told{}
 }
 
-// of says what the others say of a member. Pure.
+// of returns the witnesses of a member. It is pure.
 func (t tellers) of(m MemberHealth) (out []Witness) {
 	for i, s := range t.sights {
 		x, sees := s.byID[m.HostID]
@@ -263,7 +264,7 @@ func worksOf(h *agentv1.HealthFacts) (out []Work) {
 	return out
 }
 
-// ProbeOf is what an agent tells of a range, as people and gates read it.
+// ProbeOf converts an agent's range probe for users and gates.
 func ProbeOf(p *agentv1.RangeProbe) *RangeProbe {
 	out := &RangeProbe{Table: p.Table, Token: p.Token}
 	for _, a := range p.Answers {

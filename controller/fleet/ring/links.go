@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// linksSchema: the newest wish of a node to cycle its links. The name of the wish is its generation.
+// LinksSchema holds each node's newest request to cycle its links. The generation identifies the request.
 const LinksSchema = `
 CREATE TABLE link_wishes (
 	node TEXT PRIMARY KEY,
@@ -28,13 +28,14 @@ CREATE TABLE link_wishes (
 CREATE INDEX link_wishes_cluster ON link_wishes (cluster, node);
 `
 
-// CycleFor is how long a node has to cycle its links. A node that streams longer is asked again.
+// CycleFor is how long a node has to cycle its links. A node that streams for longer needs a new request.
 const CycleFor = time.Hour
 
-// NodeLinks are the internode connections of a node that live on certificates of before its last reload, as its agent sees them.
+// NodeLinks are a node's internode connections that still use certificates from before its last reload, as its agent
+// reports them.
 type NodeLinks struct {
 	Node string `json:"-"`
-	// Unseen is empty exactly when Old is what the kernel says: a gate may count on it then.
+	// Unseen is empty if and only if Old comes from the kernel. Only then may a gate rely on Old.
 	Unseen     string    `json:"unseen,omitempty" doc:"why they are not known"`
 	Old        uint32    `json:"old" doc:"how many there are, in both directions"`
 	Peers      []string  `json:"peers,omitempty" doc:"addresses at the other end"`
@@ -49,7 +50,7 @@ type NodeLinks struct {
 	Wish       *LinkWish `json:"wish,omitempty" doc:"the newest wish to cycle them"`
 }
 
-// LinkWish asks a node to end its old connections, one peer after the other.
+// LinkWish asks a node to close its old connections, one peer at a time.
 type LinkWish struct {
 	Generation uint64    `json:"generation"`
 	Actor      string    `json:"actor"`
@@ -58,12 +59,12 @@ type LinkWish struct {
 	Until      time.Time `json:"untilTime"`
 }
 
-// Open says whether the request to close connections is still pending.
+// Open reports whether the request to close connections is still pending.
 func (l *NodeLinks) Open(now time.Time) bool {
 	return l.Wish != nil && l.Cycled < l.Wish.Generation && now.Before(l.Wish.Until)
 }
 
-// LinksFrom reads an agent's report of its old connections; nil without one.
+// LinksFrom converts an agent's report of its old connections. It returns nil if f is nil.
 func LinksFrom(node string, f *agentv1.LinkFacts) *NodeLinks {
 	if f == nil {
 		return nil
@@ -83,12 +84,12 @@ func LinksFrom(node string, f *agentv1.LinkFacts) *NodeLinks {
 	return l
 }
 
-// unknownLinks stand for a node whose agent does not tell.
+// unknownLinks is the placeholder for a node whose agent reports no links.
 func unknownLinks(node string) *NodeLinks {
 	return &NodeLinks{Node: node, Unseen: "its agent has not told of them"}
 }
 
-// Links are those of each node of a cluster that has joined, by name; for gates, in Apply or out of it.
+// Links returns the links of each joined node of a cluster, sorted by name. Gates may call it inside or outside Apply.
 func Links(ctx context.Context, q state.Querier, cluster string) ([]NodeLinks, error) {
 	return nodeLinks.Of(ctx, q, cluster)
 }
@@ -131,7 +132,7 @@ func readLinks(ctx context.Context, q state.Querier, first, last string) ([]Node
 	return out, nil
 }
 
-// WishOf reads the newest request to close a node's old connections; nil without one.
+// WishOf returns the newest request to close a node's old connections, or nil.
 func WishOf(ctx context.Context, q state.Querier, node string, incarnation uint64) (*LinkWish, error) {
 	var w LinkWish
 	var wished, until int64

@@ -15,10 +15,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// healthSchema: what each node last read of its ring, and the clients that it saw. "look" is the question that was answered:
-// the index of the entry that asked it, so that whoever asks needs no clock to know a fresh answer. "seen_ms" is when the
-// answer was recorded. "fresh_leaf" is the leaf of the node when a connection of the client was last seen that was made since that leaf
-// is served, at "fresh_ms".
+// HealthSchema holds each node's latest health report and the clients that it saw.
+//   - "look" is the log index of the request that the report answers, so freshness can be checked without a clock.
+//   - "seen_ms" is when the report was recorded.
+//   - "fresh_leaf" is the node's newest leaf under which the client was seen to open a connection, at "fresh_ms".
 const HealthSchema = `
 CREATE TABLE ring_health (
 	node TEXT PRIMARY KEY,
@@ -80,9 +80,10 @@ func TakeHealth(c *clusterv1.AgentReported, i *agentv1.InstanceFacts) (err error
 	return nil
 }
 
-// answerable leaves out the answers that say nothing of the ring. Where every replica of a range has answered (ALL), "unavailable" at a
-// lower level is not of a replica but of the strategy: agents of the first release ask SimpleStrategy for LOCAL_QUORUM in several data
-// centres, where some ranges can never have it. It is done before the command is formed, so that controllers of both releases apply the same.
+// answerable drops the probe results that say nothing about the ring's health. If every replica of a range answered
+// (ALL), then "unavailable" at a lower level comes from the replication strategy. Agents of the first release read
+// SimpleStrategy tables at LOCAL_QUORUM across data centres, which some ranges can never satisfy. The filter runs
+// before the command is proposed, so that controllers of both releases apply the same data.
 func answerable(h *agentv1.HealthFacts) *agentv1.HealthFacts {
 	out := proto.CloneOf(h)
 	for _, p := range out.Probes {
@@ -93,7 +94,7 @@ func answerable(h *agentv1.HealthFacts) *agentv1.HealthFacts {
 	return out
 }
 
-// ReportHealth stores what a node reports of its ring, if it has changed. An equal report keeps its time.
+// ReportHealth stores a node's health report if it has changed. An identical report keeps the earlier timestamp.
 func ReportHealth(a *state.Apply, n Reporter, c *clusterv1.AgentReported) error {
 	if len(c.Health) == 0 {
 		return nil
@@ -107,7 +108,7 @@ func ReportHealth(a *state.Apply, n Reporter, c *clusterv1.AgentReported) error 
 	if err := proto.Unmarshal(c.Health, &h); err != nil {
 		return fault.Wrap(err, fault.Invalid, "bad-facts", "the health of the ring cannot be read")
 	}
-	// An agent cannot answer a question that was not asked yet.
+	// An agent cannot answer a request that has not been made yet.
 	asked, err := LookOf(a.Context(), a.Querier(), n.Cluster)
 	if err != nil {
 		return err
@@ -121,25 +122,25 @@ func ReportHealth(a *state.Apply, n Reporter, c *clusterv1.AgentReported) error 
 	return err
 }
 
-// LookOf is the number of the newest question about a cluster's ring; 0 without one.
+// LookOf returns the number of a cluster's newest health request, or 0 if there is none.
 func LookOf(ctx context.Context, q state.Querier, cluster string) (look uint64, err error) {
 	_, err = state.Found(q.QueryRowContext(ctx, `SELECT look FROM ring_looks WHERE cluster = ?`, cluster).Scan(&look))
 	return look, err
 }
 
-// LookAgain is how old the newest question must be before something that waits for the ring asks again: what agents tell by
-// themselves is up to ten minutes old, and a member that is back must not be waited for that long.
+// LookAgain is the minimum time between health requests from an operation that waits for the ring. Unrequested reports
+// can be ten minutes old, which is too long to wait for a member that has recovered.
 const LookAgain = time.Minute
 
-// MayLookAgain says whether the last question about a cluster's ring is that old.
+// MayLookAgain reports whether a cluster's last health request is at least LookAgain old.
 func MayLookAgain(ctx context.Context, q state.Querier, cluster string, now time.Time) (bool, error) {
 	var asked int64
 	_, err := state.Found(q.QueryRowContext(ctx, `SELECT asked_ms FROM ring_looks WHERE cluster = ?`, cluster).Scan(&asked))
 	return now.Sub(state.Time(asked)).Abs() >= LookAgain, err
 }
 
-// LookTook is how long the agents of a cluster took to answer the newest question about their ring; zero: nobody was asked, or
-// it cannot be told any more.
+// LookTook returns how long a cluster's agents took to answer the newest health request. It returns zero if there was
+// no request or the duration is no longer known.
 func LookTook(ctx context.Context, q state.Querier, cluster string) (time.Duration, error) {
 	var ms int64
 	_, err := state.Found(q.QueryRowContext(ctx, `SELECT coalesce(max(h.seen_ms) - l.asked_ms, 0) FROM ring_looks l JOIN ring_health h ON h.cluster = l.cluster AND h.look = l.look WHERE l.cluster = ?
@@ -147,25 +148,27 @@ func LookTook(ctx context.Context, q state.Querier, cluster string) (time.Durati
 	if d := time.Duration(ms) * time.Millisecond; d > 0 && d < LookAgain {
 		return d, err
 	}
-	return 0, err // a later, unasked answer carries the same number
+	return 0, err // later periodic reports carry the same number and hide the duration
 }
 
-// LookSignal wakes when an agent has answered the newest question about its ring. It is no resource.
+// LookSignal fires when an agent answers the newest health request. It is not a resource.
 const LookSignal = "signals/looks"
 
-// Ask writes down a question about a cluster's ring. An answer to this one, or a newer one, carries at least the number that is returned.
+// Ask records a health request for a cluster. Answers to this request, or to a later one, carry at least the returned
+// number.
 func Ask(a *state.Apply, cluster string) (look uint64, err error) {
 	_, err = a.Exec(`INSERT INTO ring_looks (cluster, look, actor, asked_ms) VALUES (?,?,?,?) ON CONFLICT (cluster) DO UPDATE SET
 		look = excluded.look, actor = excluded.actor, asked_ms = excluded.asked_ms`, cluster, a.Index, a.Envelope.GetActor(), a.Now.UnixMilli())
 	return a.Index, err
 }
 
-// told is what one node last said of its ring's health.
+// told is a node's latest health report.
 type told struct {
 	node string
 	look uint64
 	seen time.Time
-	// counts: it is of the present incarnation, and of an agent that is active and connected now.
+	// counts is true if the report is from the current incarnation, whose agent is active and connected and whose
+	// Cassandra is running.
 	counts bool
 	facts  *agentv1.HealthFacts
 }

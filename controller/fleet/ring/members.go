@@ -21,41 +21,41 @@ import (
 type Membership struct {
 	// Witnesses are the nodes whose views count, by full name.
 	Witnesses []string `json:"witnesses"`
-	// Members are all that any witness sees, by host id.
+	// Members lists every member that any witness sees, sorted by host ID.
 	Members []Member `json:"members"`
-	// Doubts say why the list cannot be relied on; without any, two nodes at least tell the same, or the only one of a ring of one.
+	// Doubts explain why the list is unreliable. If there are none, at least two nodes agree, or the ring has one node.
 	Doubts []Doubt `json:"doubts,omitempty"`
-	// Coordinators are enrolled nodes that own no token, so that no witness lists them. They speak with every member all the same, and must
-	// trust what the ring trusts. Whether they are up only their agents know.
+	// Coordinators are enrolled nodes that own no token, so no witness lists them. They still connect to every member
+	// and must trust what the ring trusts. Only their agents know whether they are up.
 	Coordinators []Member `json:"-"`
 }
 
-// Member is a member of the ring, with the node of CSM that it is.
+// Member is a member of the ring, with the matching CSM node.
 type Member struct {
 	HostID  string `json:"hostId"`
 	Address string `json:"address"`
-	// Up: nobody else who may witness sees it down, and somebody sees it up.
+	// Up is true if at least one witness sees the member up and none sees it down.
 	Up    bool   `json:"up"`
 	State string `json:"state" enum:"normal,joining,leaving,moving,unknown"`
-	// Node is its full name, empty when CSM does not know the member; Incarnation of that node.
+	// Node is the node's full name, or empty if CSM does not know the member. Incarnation belongs to that node.
 	Node        string `json:"node,omitempty"`
 	Incarnation uint64 `json:"incarnation,omitempty"`
-	// Active: the agent's identity is good and it may act (mode manage).
+	// Active is true if the agent is active and in mode manage.
 	Active bool `json:"active"`
-	// Version of Cassandra as its agent reported it.
+	// Version is the Cassandra version that the agent reported.
 	Version    string `json:"version,omitempty"`
 	Datacenter string `json:"datacenter,omitempty"`
 	Rack       string `json:"rack,omitempty"`
 }
 
-// Doubt is one reason why the members are not known for certain.
+// Doubt is one reason why the membership is uncertain.
 type Doubt struct {
 	Code    string `json:"code" enum:"no-views,few-views,views-differ,two-of-one"`
 	Message string `json:"message"`
 }
 
-// Of reads the members of a cluster's ring as its peers report them. It is for gates: what is not agreed by the views
-// that count is a doubt, never an absence. It may be asked in Apply and by readers.
+// Of reads the members of a cluster's ring as its nodes report them, for gates. If the views that count disagree about
+// a member, Of lists the member and adds a Doubt. Both Apply and readers may call it.
 func Of(ctx context.Context, q state.Querier, cluster string) (Membership, error) {
 	views, err := Views(ctx, q, cluster)
 	if err != nil {
@@ -73,7 +73,7 @@ func Of(ctx context.Context, q state.Querier, cluster string) (Membership, error
 	return r, nil
 }
 
-// enrolledNode is a node that CSM knows, with the host id that it last said.
+// enrolledNode is a node that CSM knows, with the host ID that it last reported.
 type enrolledNode struct {
 	name, hostID, version, dc, rack string
 	incarnation                     uint64
@@ -107,7 +107,7 @@ func readEnrolled(ctx context.Context, q state.Querier, first, last string) ([]e
 	return out, rows.Err()
 }
 
-// ringFrom joins what the witnesses see with whom CSM knows. Pure.
+// ringFrom joins the witnesses' views with the enrolled nodes. It is pure.
 func ringFrom(views []View, known []enrolledNode) Membership {
 	var r Membership
 	seen := make(map[string]netip.Addr, len(views))
@@ -139,7 +139,7 @@ func ringFrom(views []View, known []enrolledNode) Membership {
 	return r
 }
 
-// failures says why nodes could not list the ring: the first of them, in its own words, stands for the rest.
+// failures explains why nodes could not list the ring, quoting only the first node's error.
 func failures(views []View) string {
 	failed := slices.DeleteFunc(slices.Clone(views), func(v View) bool { return v.failed == "" })
 	if len(failed) == 0 {
@@ -148,7 +148,7 @@ func failures(views []View) string {
 	return fmt.Sprintf("; %d could not list it, as %s says: %s", len(failed), resource.Short(failed[0].Node), failed[0].failed)
 }
 
-// memberFrom says what the others know of one member; known are the nodes that say they are it.
+// memberFrom completes a member from the witnesses' views. known are the nodes that claim its host ID.
 func memberFrom(m Member, size int, sights ringSights, known []enrolledNode) (Member, []Doubt) {
 	var doubts []Doubt
 	var twins []string
@@ -170,8 +170,8 @@ func memberFrom(m Member, size int, sights ringSights, known []enrolledNode) (Me
 	return m, doubts
 }
 
-// gossiped is the worst that the witnesses say of a member: one who sees it down, or not settled, is believed. A member's own
-// word counts only in a ring of one.
+// gossiped returns the worst status that any witness reports for a member: one report of down or unsettled is enough. A
+// member's own view counts only in a ring of one.
 func gossiped(sights ringSights, m Member, size int) (up bool, st string) {
 	st = "unknown"
 	asked := 0

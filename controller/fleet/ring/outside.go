@@ -6,19 +6,19 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Leavers is the migration from which on nobody waits for nodes that are outside of the ring. Before it is in force, controllers of the
-// first release decide too, and those wait.
+// Leavers is the migration after which gates stop waiting for nodes outside the ring. Until it is in force, gates must
+// decide like controllers of the first release, which wait.
 const Leavers = 556
 
 const LeaversSchema = `CREATE INDEX ring_seen_host ON ring_seen (cluster, host_id);`
 
-// MindsLeavers says whether nodes outside of the ring are told apart from its members.
+// MindsLeavers reports whether the Leavers migration is in force.
 func MindsLeavers(ctx context.Context, q state.Querier) (bool, error) {
 	return state.InForce(ctx, q, Leavers)
 }
 
-// coordinators are the enrolled nodes that serve and own no token (join_ring: false). `nodetool status` lists nodes by their tokens, so no view
-// has them, their own neither. Pure.
+// coordinators returns the enrolled nodes that serve clients but own no token (join_ring: false). `nodetool status`
+// lists nodes by token, so they appear in no view, not even their own. It is pure.
 func coordinators(views []View, known []enrolledNode) (out []Member) {
 	alone := map[string]bool{}
 	for _, v := range views {
@@ -34,7 +34,7 @@ func coordinators(views []View, known []enrolledNode) (out []Member) {
 	return out
 }
 
-// outsiders knows which enrolled nodes are no members of their ring.
+// outsiders identifies the enrolled nodes that are not members of their ring.
 type outsiders struct {
 	inForce bool
 	revoked map[string]bool
@@ -55,7 +55,7 @@ func readJoined(ctx context.Context, q state.Querier, first, last string) ([]joi
 		WHERE n.name BETWEEN ? AND ? AND n.incarnation > 0 ORDER BY n.name`, first, last)
 }
 
-// joinedIn names the nodes of a cluster whose agents have joined, and knows which of them are outside of the ring.
+// joinedIn returns the names of a cluster's joined nodes, and the data to tell which are outside the ring.
 func joinedIn(ctx context.Context, q state.Querier, cluster string) (names []string, o outsiders, err error) {
 	nodes, err := joinedNodes.Of(ctx, q, cluster)
 	if err != nil {
@@ -71,8 +71,9 @@ func joinedIn(ctx context.Context, q state.Querier, cluster string) (names []str
 	return names, o, err
 }
 
-// is says whether a node is no member: no view that counts has it, its own neither. One that was a member must be missed by two others, or
-// a person has removed it: a single view may be that of a node that is cut off.
+// is reports whether a node is outside the ring: no view that counts contains it, not even its own. A former member
+// must also be missing from two other views, or have been removed by an operator. One view is not enough, because it
+// may come from a partitioned node.
 func (o outsiders) is(m MemberHealth) bool {
 	if !o.inForce || m.Node == "" || m.Address != "" {
 		return false

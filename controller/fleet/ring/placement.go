@@ -7,16 +7,17 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Placement says how the replicas of a ring are spread over racks, as its members tell.
+// Placement describes how a ring's replicas are spread over racks, as its members report it.
 type Placement struct {
-	// Replicas is how many racks a data centre must have so that none holds two replicas of the same data; 0: nobody has told.
+	// Replicas is the number of racks that a data centre needs so that no rack holds two replicas of the same data. It
+	// is 0 if no member has reported.
 	Replicas int
-	// Scattered are keyspaces whose replicas stand anywhere, several in one rack too.
+	// Scattered lists the keyspaces that ignore racks and may have several replicas in one.
 	Scattered []string
 }
 
-// PlacementOf joins what those members have told that are heard now. A member may have read the keyspaces before another was made, so the
-// most that any of them tells counts.
+// PlacementOf merges the reports of the connected members. It takes the maximum, because a member may have read the
+// keyspaces before a new one was created.
 func PlacementOf(ctx context.Context, q state.Querier, cluster string) (p Placement, err error) {
 	all, err := toldOf(ctx, q, cluster)
 	if err != nil {

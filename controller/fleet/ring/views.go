@@ -1,8 +1,9 @@
-// Package ring holds what the members of a Cassandra ring say of each other: who is a member, how healthy the ring is, which clients it has,
-// and which internode connections still use old certificates.
+// Package ring stores what the members of a Cassandra ring report about each other: membership, health, clients, and
+// the internode connections that still use old certificates.
 //
-// Agents report, and nothing here decides about a node: gates read it, inside Apply or outside. It keeps this invariant: only the report of an
-// active, connected agent whose Cassandra runs and sees itself in the ring counts as evidence.
+// The package makes no decisions about nodes. Gates read it, inside or outside Apply. It keeps this invariant: a report
+// counts as evidence only if its agent is active and connected, and its Cassandra is running and sees itself in the
+// ring.
 package ring
 
 import (
@@ -20,7 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// ringSchema: a view is held once, however many nodes see the same. "seen_ms" is when a node began to see it.
+// ViewsSchema stores each distinct view once, however many nodes share it. "seen_ms" is when a node first reported it.
 const ViewsSchema = `
 CREATE TABLE ring_views (
 	cluster TEXT NOT NULL,
@@ -47,20 +48,20 @@ type Peer struct {
 	state   agentv1.RingState
 }
 
-// View is what one node's Cassandra says of the ring.
+// View is the ring as one node's Cassandra sees it.
 type View struct {
 	Node, hostID string
-	// counts: the agent is active and connected, its Cassandra runs, and the view is whole and holds the node itself. Only
-	// such a view is evidence.
+	// Counts is true if the view is evidence: the agent is active and connected, its Cassandra is running, and the view
+	// is complete and contains the node itself.
 	Counts  bool
 	Members []Peer
-	// failed is why the node could not list the ring, as it says.
+	// failed is the node's error message if it could not list the ring.
 	failed string
-	// sight is shared by all nodes that see the same; nil where only members are given.
+	// sight is shared by all nodes with the same view. It is nil if only Members was set.
 	sight *ringSight
 }
 
-// ringSight is what several nodes see alike, by host id.
+// ringSight is a member list that several nodes share, indexed by host ID.
 type ringSight struct {
 	members []Peer
 	byID    map[string]Peer
@@ -74,8 +75,8 @@ func sightOf(members []Peer) *ringSight {
 	return s
 }
 
-// ringSights are the views that count, each different one with the nodes that have it. A ring of a thousand has one or two: what
-// costs by view costs little.
+// ringSights lists the distinct views that count, each with the nodes that share it. Even a ring of 1,000 nodes has
+// only one or two, so work per view is cheap.
 type ringSights []*seenBy
 
 type seenBy struct {
@@ -102,7 +103,7 @@ func sightsOf(views []View) (out ringSights) {
 	return out
 }
 
-// others are the nodes of a sight but for one, which may be none of them.
+// others returns the nodes that share the view, except but.
 func (s *seenBy) others(but string) []string {
 	i, ok := slices.BinarySearch(s.nodes, but)
 	if !ok {
@@ -111,10 +112,11 @@ func (s *seenBy) others(but string) []string {
 	return slices.Concat(s.nodes[:i], s.nodes[i+1:])
 }
 
-// any says whether there are nodes of a sight but for one.
+// any reports whether a node other than but shares the view.
 func (s *seenBy) any(but string) bool { return len(s.nodes) > 1 || s.nodes[0] != but }
 
-// witnesses are the nodes, but for one, by whether they see a member.
+// witnesses splits the nodes, except but, into those that see a member and those that do not. If no view lacks the
+// member, see has at most one node.
 func (all ringSights) witnesses(id, but string) (see, lack []string) {
 	var with, without []*seenBy
 	for _, s := range all {
@@ -124,7 +126,7 @@ func (all ringSights) witnesses(id, but string) (see, lack []string) {
 			without = append(without, s)
 		}
 	}
-	if len(without) == 0 { // the usual case: whether anybody sees it is all that is asked
+	if len(without) == 0 { // usual case: callers only need to know that some node sees it
 		for _, s := range with {
 			for _, n := range s.nodes {
 				if n != but {
@@ -147,7 +149,8 @@ func (all ringSights) witnesses(id, but string) (see, lack []string) {
 
 func (v View) has(match func(Peer) bool) bool { return slices.ContainsFunc(v.Members, match) }
 
-// Witnesses are the nodes whose views count, except one, by whether they see a member. Pure.
+// Witnesses splits the nodes whose views count, except but, into those that see a matching member and those that do
+// not. It is pure.
 func Witnesses(views []View, but string, match func(Peer) bool) (see, lack []string) {
 	for _, v := range views {
 		switch {
@@ -161,7 +164,7 @@ func Witnesses(views []View, but string, match func(Peer) bool) (see, lack []str
 	return see, lack
 }
 
-// Views reads what the nodes of a cluster see, by name of node. Equal views are decoded once.
+// Views reads the views of a cluster's nodes, sorted by node name. Equal views are decoded once.
 func Views(ctx context.Context, q state.Querier, cluster string) ([]View, error) {
 	rows, err := viewRows.Of(ctx, q, cluster)
 	if err != nil {
@@ -170,7 +173,7 @@ func Views(ctx context.Context, q state.Querier, cluster string) ([]View, error)
 	return withMembers(ctx, q, rows)
 }
 
-// ViewOf is what one node sees; nil when it has told nothing.
+// ViewOf returns one node's view, or nil if it has reported none.
 func ViewOf(ctx context.Context, q state.Querier, node string) (*View, error) {
 	rows, err := readViewRows(ctx, q, node, node)
 	if err != nil {
@@ -183,7 +186,7 @@ func ViewOf(ctx context.Context, q state.Querier, node string) (*View, error) {
 	return &views[0], nil
 }
 
-// viewRow is a view that names its members by their hash.
+// viewRow is a view that refers to its member list by hash.
 type viewRow struct {
 	view    View
 	cluster string
@@ -200,7 +203,7 @@ func readViewRows(ctx context.Context, q state.Querier, first, last string) ([]v
 		FROM ring_seen s JOIN nodes n ON n.name = s.node JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE s.node BETWEEN ? AND ? ORDER BY s.node`, first, last)
 }
 
-// withMembers reads each different list of members once: a row for each node would carry a thousand of them.
+// withMembers loads each distinct member list once. Loading it per node would repeat up to 1,000 members in each row.
 func withMembers(ctx context.Context, q state.Querier, rows []viewRow) ([]View, error) {
 	type decoded struct {
 		sight  *ringSight
@@ -245,7 +248,7 @@ func members(v *agentv1.RingView) []Peer {
 	return out
 }
 
-// hostIDText is a host id as Cassandra writes it; empty when it is none.
+// hostIDText formats a host ID as Cassandra does. It returns "" if b is not 16 bytes long.
 func hostIDText(b []byte) string {
 	if len(b) != 16 {
 		return ""
@@ -254,7 +257,7 @@ func hostIDText(b []byte) string {
 	return h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
 }
 
-// TakeView moves the view out of the facts that are kept with the node.
+// TakeView encodes the ring view into the command, separately from the facts that are stored with the node.
 func TakeView(c *clusterv1.AgentReported, i *agentv1.InstanceFacts) error {
 	if i.GetRing() == nil {
 		return nil
@@ -268,21 +271,22 @@ func TakeView(c *clusterv1.AgentReported, i *agentv1.InstanceFacts) error {
 	return nil
 }
 
-// Held says whether the state holds the view of a report already: all nodes of a ring see the same, and one of them tells it.
+// Held reports whether the state already has the report's view. The nodes of a ring usually share one view, so only one
+// of them needs to send it.
 func Held(ctx context.Context, q state.Querier, c *clusterv1.AgentReported) (held bool, err error) {
 	err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM ring_views v JOIN agents g ON g.uid = ? AND g.incarnation = ? JOIN nodes n ON n.name = g.node AND n.cluster = v.cluster WHERE v.sha256 = ?)`,
 		c.Uid, c.Incarnation, c.RingSha256).Scan(&held)
 	return held, err
 }
 
-// Reporter is a node whose agent reports, with the incarnation that it has now.
+// Reporter is a reporting node with its current incarnation.
 type Reporter struct {
 	Node, Cluster string
 	Incarnation   uint64
 }
 
-// ReportView stores what a node sees of its ring. wanted: the state does not hold that view any more.
-// moved: it is another one than before.
+// ReportView stores a node's view of its ring. wanted is true if the report omitted a view that the state no longer
+// has. moved is true if the view changed.
 func ReportView(a *state.Apply, n Reporter, c *clusterv1.AgentReported, hostID string) (wanted, moved bool, err error) {
 	var was []byte
 	var wasID string
@@ -290,7 +294,7 @@ func ReportView(a *state.Apply, n Reporter, c *clusterv1.AgentReported, hostID s
 		return false, false, err
 	}
 	if hostID == "" {
-		hostID = wasID // a node that is down is still who it was
+		hostID = wasID // a node that is down keeps its host ID
 	}
 	if len(c.RingSha256) == 0 || string(was) == string(c.RingSha256) && wasID == hostID {
 		return false, false, nil

@@ -10,42 +10,42 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// HealthReason is why a node's neighbourhood is not well enough to touch the node: a stable word and a sentence.
+// HealthReason explains why the ring is not healthy enough to change a node, with a stable code and a message.
 type HealthReason struct {
 	Code string `json:"code"`
 	Text string `json:"text"`
 }
 
-// Need is what a gate asks of a ring's health.
+// Need holds a gate's requirements for health reports.
 type Need struct {
-	// Look is the question that must have been answered, as AskHealth gave it; 0 takes any answer.
+	// Look is the health request that reports must answer, as returned by AskHealth. 0 accepts any report.
 	Look uint64
-	// After is the oldest answer that counts, by the state's clock; zero takes any.
+	// After is the time of the oldest acceptable report, by the state's clock. Zero accepts any report.
 	After time.Time
-	// Probe asks that ranges were read. Without it a node whose Cassandra nobody can log in to is judged by gossip alone.
+	// Probe requires range reads. Without it, gossip alone decides if agents cannot log in to Cassandra.
 	Probe bool
-	// Without are members, by host id, that need not tell: they are down, and who asks bears that.
+	// Without lists the host IDs of members that need not report, because they are down and the caller tolerates that.
 	Without []string
 }
 
 func (n Need) any() bool { return n.Look > 0 || !n.After.IsZero() || n.Probe }
 
-// tells says whether a member is asked what it sees of the others.
+// tells reports whether a member is expected to report on the others.
 func (n Need) tells(m *MemberHealth) bool {
 	return !m.unborn() && !m.Outside && !slices.Contains(n.Without, m.HostID)
 }
 
-// Weighed is what holds any node of a ring, worked out once for those who ask about many.
+// Weighed is the evaluated health of a ring, computed once for callers that check many nodes.
 type Weighed struct {
 	need  Need
 	nodes map[string]*MemberHealth
-	tell  int // members that tell of the others
+	tell  int // number of members that report on the others
 	ring  []HealthReason
 	// strangers are members without an agent.
 	strangers []string
 }
 
-// Weigh works out what the need makes of the ring as it was told.
+// Weigh evaluates the reported health against need.
 func (h RingHealth) Weigh(need Need) Weighed {
 	w := Weighed{need: need, nodes: make(map[string]*MemberHealth, len(h.Members))}
 	for i := range h.Members {
@@ -65,10 +65,11 @@ func (h RingHealth) Weigh(need Need) Weighed {
 	return w
 }
 
-// Holds says why this node must not be touched now; empty when nothing holds it. Two others must see it up and normal (one
-// other in a ring of two), every other member must be up and normal in their eyes, the ranges that they read of any member
-// must have answered at every quorum, and neither the node nor a member is at work that a change could break. A ring of
-// one has no other eyes. Pure.
+// Holds returns the reasons why a node must not be changed now. It is pure. There are none if all of these are true:
+//   - Two other nodes see the node up and normal (one in a ring of two, none in a ring of one).
+//   - The witnesses see every other member up and normal.
+//   - Every probed range answered at every quorum level.
+//   - Neither the node nor any member runs an operation that a change could break.
 func (w Weighed) Holds(node string) (out []HealthReason) {
 	say := func(code, text string, args ...any) {
 		out = append(out, HealthReason{code, fmt.Sprintf(text, args...)})
@@ -88,7 +89,7 @@ func (w Weighed) Holds(node string) (out []HealthReason) {
 	}
 	probed := 0
 	for _, x := range fresh {
-		if x.Probe != nil { // without answers there was nothing that a healthy ring would answer
+		if x.Probe != nil { // counts even without answers: a healthy ring had nothing to answer
 			probed++
 		}
 	}
@@ -108,7 +109,7 @@ func (w Weighed) Holds(node string) (out []HealthReason) {
 	return out
 }
 
-// mute names members that can never tell, because they have no agent.
+// mute names the members that cannot report because they have no agent.
 func (w Weighed) mute() string {
 	if len(w.strangers) == 0 {
 		return ""
@@ -116,7 +117,7 @@ func (w Weighed) mute() string {
 	return fmt.Sprintf("; %s cannot tell: no agent", strings.Join(first(w.strangers, 3), ", "))
 }
 
-// held is what its witnesses and its own work say against a member.
+// held returns the problems of a member, from its witnesses and its own operations.
 func (m *MemberHealth) held(need Need) (out []HealthReason) {
 	say := func(code, text string, args ...any) {
 		out = append(out, HealthReason{code, fmt.Sprintf(text, args...)})
@@ -125,7 +126,7 @@ func (m *MemberHealth) held(need Need) (out []HealthReason) {
 	return append(out, m.busy(need)...)
 }
 
-// busy is what its own agent says that it is at work on.
+// busy returns a reason if the member's agent reports running operations.
 func (m *MemberHealth) busy(need Need) []HealthReason {
 	if len(m.Works) == 0 || need.Look > 0 && m.Look < need.Look {
 		return nil
@@ -133,7 +134,8 @@ func (m *MemberHealth) busy(need Need) []HealthReason {
 	return []HealthReason{{"busy", fmt.Sprintf("%s is at work: %s", m.name(), works(m.Works))}}
 }
 
-// unborn: enrolled, and no member yet: its Cassandra has never started, so it has no host id and nobody can see it.
+// unborn reports whether a node is enrolled but not yet a member. Its Cassandra has never started, so it has no host ID
+// and is in no view.
 func (m MemberHealth) unborn() bool { return m.Node != "" && m.HostID == "" }
 
 func (m MemberHealth) name() string {
@@ -146,7 +148,7 @@ func (m MemberHealth) name() string {
 	return m.HostID + " (not enrolled)"
 }
 
-// fresh are the witnesses whose answer is what is asked for.
+// fresh returns the witnesses whose reports are recent enough for need.
 func (m MemberHealth) fresh(need Need) []Witness {
 	stale := func(w Witness) bool {
 		return w.Look < need.Look || w.Seen.Before(need.After) || w.Seen.IsZero() && need.any()
@@ -157,7 +159,7 @@ func (m MemberHealth) fresh(need Need) []Witness {
 	return slices.DeleteFunc(slices.Clone(m.Witnesses), stale)
 }
 
-// judge says what the witnesses hold against a member.
+// judge calls say for each problem that the witnesses report about a member.
 func (m MemberHealth) judge(witnesses []Witness, say func(code, text string, args ...any)) {
 	var down, lack, moving, failed []string
 	for _, w := range witnesses {
@@ -170,7 +172,7 @@ func (m MemberHealth) judge(witnesses []Witness, say func(code, text string, arg
 			moving = append(moving, fmt.Sprintf("%s says %s", resource.Short(w.Node), w.State))
 		}
 		for _, a := range w.answers() {
-			if !a.OK && a.Consistency != "ALL" { // ALL is told, and decides nothing: one member down is said by gossip
+			if !a.OK && a.Consistency != "ALL" { // ALL is only informational: gossip already reports a member that is down
 				failed = append(failed, fmt.Sprintf("%s at %s: %s", resource.Short(w.Node), a.Consistency, a.Error))
 			}
 		}

@@ -37,7 +37,8 @@ func applyStart(a *state.Apply, c *clusterv1.StartRollout) (*clusterv1.RolloutRe
 	return &clusterv1.RolloutReply{Rollout: name}, err
 }
 
-// Begin starts a rollout that is a part of something greater, whose plan was looked at there. To be used in Apply only.
+// Begin starts a rollout on behalf of an owner, such as a rotation, whose plan was already reviewed. Call it only in
+// Apply.
 func Begin(a *state.Apply, s Spec) (name string, err error) {
 	if s.Owner == "" {
 		return "", fault.New(fault.Internal, "no-owner", "a rollout begun in Apply needs an owner")
@@ -108,7 +109,7 @@ func begin(a *state.Apply, p Plan) (string, error) {
 	return name, advance(a, &r)
 }
 
-// standing is how the stores of a cluster stand, by full name.
+// standing indexes the status of a cluster's stores by full name.
 func standing(nodes []fleet.Standing) map[string]fleet.StoreStanding {
 	out := map[string]fleet.StoreStanding{}
 	for _, n := range nodes {
@@ -127,7 +128,7 @@ func applyAdvance(a *state.Apply, c *clusterv1.AdvanceRollout) (*clusterv1.Rollo
 	return &clusterv1.RolloutReply{Rollout: r.name}, advance(a, &r)
 }
 
-// advance decides once and does it. It may be asked by anybody at any time.
+// advance makes one decision and carries it out. It is safe to call at any time.
 func advance(a *state.Apply, r *row) error {
 	if !live(r.state) {
 		return nil
@@ -173,7 +174,8 @@ func advance(a *state.Apply, r *row) error {
 	return nil
 }
 
-// ask lets the agents look at their ring before a wave begins, and decides again: where none can tell, it goes on at once.
+// ask requests a health check before a wave begins, and then decides again. If no agent reports health, the rollout
+// continues at once.
 func ask(a *state.Apply, r *row, f Facts) (err error) {
 	if r.look, err = fleet.AskHealth(a, r.spec.Cluster); err != nil {
 		return err
@@ -185,7 +187,7 @@ func ask(a *state.Apply, r *row, f Facts) (err error) {
 	return advance(a, r)
 }
 
-// summary is the last word of a rollout.
+// summary returns the final note of a rollout.
 func summary(f Facts) string {
 	n := map[string]int{}
 	for _, x := range f.Nodes {
@@ -201,8 +203,8 @@ func summary(f Facts) string {
 	return out
 }
 
-// forgetGone lets go of nodes that are no longer what the plan was made for (who joined anew got its certificate there), and of
-// those that have nothing to do any more.
+// forgetGone drops the stores whose node no longer matches the plan, and those with nothing left to do. A node that
+// rejoined got its certificate when it joined.
 func forgetGone(a *state.Apply, r *row, from sources) error {
 	for _, g := range gone(*r, from.stores, from.nodes) {
 		if g.idle {
@@ -217,7 +219,7 @@ func forgetGone(a *state.Apply, r *row, from sources) error {
 	return nil
 }
 
-// forgetFailed takes back what stores that failed were told: they keep what they have, and do not go on trying by themselves.
+// forgetFailed withdraws the requests of failed stores, so that they keep their files and stop retrying.
 func forgetFailed(a *state.Apply, stores []storeRow) error {
 	for _, x := range stores {
 		if x.state != storeFailed && x.state != storeBroken {
@@ -233,12 +235,12 @@ func forgetFailed(a *state.Apply, stores []storeRow) error {
 type goneStore struct {
 	storeRow
 	why string
-	// idle: the node is what it was, and what it was told is taken back.
+	// idle is true if the node still matches the plan, so its request must be withdrawn.
 	idle bool
 }
 
-// gone are the stores whose node is another by now, and those that had claimed their move when it was called off and ended the
-// claim without moving. Pure.
+// gone returns the stores to drop from the rollout. Either their node no longer matches the plan, or their move was
+// cancelled and any claim ended without a change. It is pure.
 func gone(r row, stores []storeRow, nodes []fleet.Standing) (out []goneStore) {
 	byName := standingOf(nodes)
 	for _, x := range stores {
@@ -265,14 +267,14 @@ func gone(r row, stores []storeRow, nodes []fleet.Standing) (out []goneStore) {
 
 func moving(x storeRow, n fleet.Standing) bool { return n.Claim != nil && n.Claim.Store == x.store }
 
-// waits says whether a node has neither begun nor done what it was told. Pure.
+// waits reports whether a node has neither started nor finished its requested move. It is pure.
 func waits(x storeRow, n fleet.Standing) bool {
 	x.state = storeOpen
 	phase, _ := phaseOf(x, n)
 	return phase == Told
 }
 
-// asked says whether what a store is to do is still what this rollout asked it for last, and is not done. Pure.
+// asked reports whether this rollout's last request for the store is still current and not yet installed. It is pure.
 func asked(n fleet.Standing, x storeRow) bool {
 	return slices.ContainsFunc(n.Stores, func(s fleet.StoreStanding) bool {
 		return s.Store == x.store && s.Generation == x.generation && s.Installed < x.generation
@@ -288,13 +290,13 @@ func has(n fleet.Standing, store string) bool {
 	return false
 }
 
-// moves are what the stores of a kind are to do.
+// moves maps each kind of rollout to the kind of move that its stores make.
 var moves = map[string]agentv1.MoveKind{
 	Renew: agentv1.MoveKind_MOVE_KIND_RENEW, Leaf: agentv1.MoveKind_MOVE_KIND_RENEW, Trust: agentv1.MoveKind_MOVE_KIND_TRUST, Shrink: agentv1.MoveKind_MOVE_KIND_SHRINK,
 	Back: agentv1.MoveKind_MOVE_KIND_GIVE_BACK,
 }
 
-// open lets nodes begin: their stores' generations are raised.
+// open lets nodes begin by raising their stores' generations.
 func open(a *state.Apply, r *row, from sources, nodes []string) error {
 	now := standing(from.nodes)
 	for _, x := range from.stores {
@@ -327,7 +329,7 @@ func open(a *state.Apply, r *row, from sources, nodes []string) error {
 	return err
 }
 
-// Verbs by which a rollout is stopped or goes on.
+// Verbs that stop or continue a rollout.
 const (
 	Pause    = "pause"
 	Resume   = "resume"
@@ -346,7 +348,7 @@ func applySet(a *state.Apply, c *clusterv1.SetRollout) (*clusterv1.RolloutReply,
 	return &clusterv1.RolloutReply{Rollout: r.name}, set(a, &r, c.Verb, c.Reason)
 }
 
-// SetState pauses, resumes, aborts or rolls back the rollout of an owner. To be used in Apply only.
+// SetState pauses, resumes, aborts or rolls back a rollout on behalf of its owner. Call it only in Apply.
 func SetState(a *state.Apply, name, verb, reason string) error {
 	r, err := readRow(a.Context(), a.Querier(), name)
 	if err != nil {
@@ -355,7 +357,7 @@ func SetState(a *state.Apply, name, verb, reason string) error {
 	return set(a, &r, verb, reason)
 }
 
-// set is the table of what may follow what.
+// set applies a verb if the rollout's state allows it.
 func set(a *state.Apply, r *row, verb, reason string) error {
 	note := fmt.Sprintf("%s (%s)", reason, actorOf(a))
 	allowed := map[string][]string{Pause: {Running, RollingBack}, Resume: {Paused, Halted}, AbortIt: {Running, Paused, Halted, RollingBack}, Rollback: {Running, Paused, Halted, Aborting, Aborted, Done}}
@@ -383,8 +385,9 @@ func set(a *state.Apply, r *row, verb, reason string) error {
 	return rollback(a, r, note)
 }
 
-// resume lets it go on: what failed is tried again, and the failures until now are forgiven. What a store that failed was told is
-// taken back until its turn comes: an abort meanwhile would else leave it behind, as nothing that was begun.
+// resume continues a rollout: it retries failed stores and resets the failure count. A failed store's request is
+// withdrawn until its turn comes. Otherwise an abort in between would treat the store as not started and leave the
+// request in place.
 func resume(a *state.Apply, r *row) error {
 	stores, err := storesOf(a.Context(), a.Querier(), r.name)
 	if err != nil {
@@ -412,8 +415,8 @@ func resume(a *state.Apply, r *row) error {
 	return advance(a, r)
 }
 
-// Excuse says which members its owner has set aside by now, by host id and by full name of the node. What has ended stays as it
-// is. To be used in Apply only.
+// Excuse sets the members that the rollout's owner has set aside, by host ID and by full node name. It does nothing to
+// a rollout that has ended. Call it only in Apply.
 func Excuse(a *state.Apply, name string, members []string) error {
 	r, err := readRow(a.Context(), a.Querier(), name)
 	if err != nil || !live(r.state) || slices.Equal(r.spec.Aside, members) {
@@ -431,15 +434,15 @@ func Excuse(a *state.Apply, name string, members []string) error {
 	return advance(a, &r)
 }
 
-// forgetLook has the ring looked at again before anything begins.
+// forgetLook forces a new health check before the next wave begins.
 func forgetLook(a *state.Apply, r *row) error {
 	r.lookWave = -1
 	_, err := a.Exec(`UPDATE rollouts SET look_wave = -1 WHERE name = ?`, r.name)
 	return err
 }
 
-// withdraw takes back what no node has taken up: pending stores are let go, told ones are as if they had never been. Who is on the
-// move ends that first.
+// withdraw cancels the moves that no node has claimed. It drops pending stores and restores the generation of stores
+// that were already told. Open moves run to their end.
 func withdraw(a *state.Apply, r *row) error {
 	stores, err := storesOf(a.Context(), a.Querier(), r.name)
 	if err != nil {
@@ -458,7 +461,7 @@ func withdraw(a *state.Apply, r *row) error {
 		switch {
 		case err != nil:
 			return err
-		case x.state == storePending && asked(byName.of(x.node), x) && !back: // it had begun before its turn to go back came
+		case x.state == storePending && asked(byName.of(x.node), x) && !back: // its move began before its turn to roll back
 			err = setStore(a, r.name, x, storeOpen, x.detail)
 		case x.state == storePending || x.state == storeOpen && back:
 			err = setStore(a, r.name, x, storeGone, "not begun: it was aborted")
@@ -470,8 +473,8 @@ func withdraw(a *state.Apply, r *row) error {
 	return nil
 }
 
-// rollback takes back what has not begun, and lets the nodes that moved move once more, in reverse order, to a leaf of the
-// authority that signed for them before. The keys of before are not used again.
+// rollback cancels the moves that have not begun. Nodes that moved then move again, in reverse order, to a new leaf
+// from their previous authority. Previous keys are not reused.
 func rollback(a *state.Apply, r *row, note string) error {
 	if r.spec.Kind == Trust || r.spec.Kind == Shrink || r.spec.Kind == Back {
 		return fault.New(fault.Refused, "no-rollback", "a rollout of kind %s goes back by the rotation that it is a step of", r.spec.Kind).Do("use `csm rotation rollback`")
@@ -491,12 +494,12 @@ func rollback(a *state.Apply, r *row, note string) error {
 	if err := a.QueryRow(`SELECT coalesce(max(wave), 0) FROM rollout_stores WHERE rollout = ?`, r.name).Scan(&top); err != nil {
 		return err
 	}
-	// What is written and not proved goes back too; what failed is back already, or needs a person.
+	// Unproved stores roll back too. Failed stores have already rolled back, or need an operator.
 	if _, err := a.Exec(`UPDATE rollout_stores SET state = ?, since_ms = ? WHERE rollout = ? AND state IN (?,?)`, storePending, a.Now.UnixMilli(), r.name, storeDone, storeOpen); err != nil {
 		return err
 	}
 	for _, t := range []string{"rollout_stores", "rollout_waves"} {
-		// In two steps: the waves' numbers are unique.
+		// Renumber in two steps, because wave numbers are unique.
 		if _, err := a.Exec(`UPDATE `+t+` SET wave = -1 - wave WHERE rollout = ?`, r.name); err != nil {
 			return err
 		}
@@ -527,8 +530,8 @@ func contains(all []string, s string) bool {
 	return false
 }
 
-// due is what the leader has to ask for: rollouts that would not simply go on waiting for what they wait for, and clusters whose
-// rollouts wait for the ring while nobody has looked at it for a while.
+// due is the leader's pending work: rollouts whose decision has changed, and clusters that need a new health check
+// because a rollout waits for their ring.
 type due struct{ rollouts, clusters []string }
 
 func dueNow(ctx context.Context, q state.Querier, now time.Time) (out due, err error) {

@@ -8,14 +8,14 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// calendar is when nodes may begin. All of it is UTC: a plan means the same wherever it is read.
+// calendar defines when nodes may begin. All times are UTC, so a plan means the same everywhere.
 type calendar struct {
 	start     time.Time
 	windows   []window
 	blackouts []blackout
 }
 
-// window is a span of the day on some days of the week; one that ends before it begins ends on the next day.
+// window is a time span on some days of the week. If to is before from, it ends on the next day.
 type window struct {
 	days     [7]bool
 	from, to time.Duration
@@ -97,7 +97,7 @@ func clockOf(s string) (time.Duration, bool) {
 	return time.Duration(hh)*time.Hour + time.Duration(mm)*time.Minute, ok && len(h) == 2 && len(m) == 2 && err1 == nil && err2 == nil && hh >= 0 && hh <= 24 && mm >= 0 && mm < 60 && hh*60+mm <= 24*60
 }
 
-// on says whether a time lies in a window.
+// on reports whether t is inside the window.
 func (w window) on(t time.Time) bool {
 	t = t.UTC()
 	midnight := time.Date(t.Year(), t.Month(), t.Day(), 0, 0, 0, 0, time.UTC)
@@ -108,7 +108,7 @@ func (w window) on(t time.Time) bool {
 	return w.days[day] && since >= w.from || w.days[(day+6)%7] && since < w.to
 }
 
-// closed says why nothing may begin at a time, and until when; nil when it may.
+// closed returns why no node may begin at t, and until when. It returns nil if nodes may begin.
 func (c calendar) closed(t time.Time) *Reason {
 	if t.Before(c.start) {
 		return &Reason{Code: "scheduled", Message: "it begins at " + stamp(c.start), Until: c.start, Remedy: "wait, or abort it and start it without --at"}
@@ -136,7 +136,8 @@ func (c calendar) closed(t time.Time) *Reason {
 	return r
 }
 
-// opens finds the next time, in steps of a minute, at which something may begin; false when there is none within 5 weeks.
+// opens returns the next time at which a node may begin, in steps of one minute. It returns false if there is none
+// within 5 weeks.
 func (c calendar) opens(t time.Time) (time.Time, bool) {
 	end := t.AddDate(0, 0, 35)
 	if t.Before(c.start) {

@@ -9,23 +9,24 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Reason says what is waited for, or why it stopped: the same words in explain, in why, in a refused claim and in metrics.
+// Reason explains what a rollout is waiting for or why it stopped. Explain, why, refused claims and metrics all use the
+// same words.
 type Reason struct {
 	// Code is a stable kebab-case word.
 	Code string `json:"code"`
-	// Node that it is about; empty: all.
+	// Node is the affected node, or empty for all nodes.
 	Node    string `json:"node,omitempty"`
 	Message string `json:"message"`
-	// Remedy is what to do about it, if anything.
+	// Remedy is what an operator can do, if anything.
 	Remedy string `json:"remedy,omitempty"`
 	// Obstacle is set for readers only, never in Apply.
 	Obstacle string `json:"obstacle,omitempty" doc:"set when only an operator can end it: the code of the node's obstacle"`
-	// Since when this node stands so; Until when it ends by time alone.
+	// Since is when the reason began. Until is when it ends by itself.
 	Since time.Time `json:"since,omitzero"`
 	Until time.Time `json:"until,omitzero"`
 }
 
-// OfRing says whether it is about what the members of the ring say of each other: that is as old as their last look.
+// OfRing reports whether the reason comes from the members' reports, which are only as recent as the last health check.
 func (r Reason) OfRing() bool {
 	return strings.HasPrefix(r.Code, "ring-") || slices.Contains([]string{"member-down", "agent-away", "member-unseen", "up", "settled", "replica-down", "quorum-failed", "busy", "health-unknown", "health-unprobed"}, r.Code)
 }
@@ -33,34 +34,34 @@ func (r Reason) OfRing() bool {
 // Phases of a node in a rollout.
 const (
 	Pending  = "pending"  // its turn has not come
-	Told     = "told"     // its wish is raised, its agent has not claimed yet
+	Told     = "told"     // its generation is raised, but its agent has not claimed yet
 	Moving   = "moving"   // a claim is open
-	Unproved = "unproved" // written, and nobody has proved it yet
+	Unproved = "unproved" // written, but not proved yet
 	Proved   = "proved"
-	Failed   = "failed" // it went back by itself, or could not
-	Gone     = "gone"   // it is no longer the node that the plan was made for
+	Failed   = "failed" // it rolled back, or failed to
+	Gone     = "gone"   // it no longer matches the plan
 )
 
-// Node is one node of a rollout, as far as deciding goes.
+// Node holds the facts about one node that decisions depend on.
 type Node struct {
 	Name   string
 	Wave   int
 	Phase  string
 	Since  time.Time
 	Detail string
-	// Broken: it could go neither forward nor back.
+	// Broken is true if both the install and its rollback failed.
 	Broken bool
-	// Fallen: it was proved in this rollout, and what is in its files now was not.
+	// Fallen is true if the node was proved in this rollout but now holds an unproved leaf.
 	Fallen bool
-	// Unable says why its agent cannot move now, Frozen why it may not.
+	// Unable explains why the agent cannot move now. Frozen describes the freeze that stops it.
 	Unable, Frozen string
-	// Waits is until when its move waits for Cassandra's own look at its files; zero where it waits for none.
+	// Waits is until when the node's move waits for Cassandra to poll its files. It is zero if the move is not waiting.
 	Waits time.Time
-	// Canary: it is one of the first.
+	// Canary is true for nodes of the canary wave.
 	Canary bool
-	// Ring is what its neighbours hold against touching it.
+	// Ring lists the health problems that block this node.
 	Ring []Reason
-	// Later: others of its wave come first, so nobody has been asked about it.
+	// Later is true if other nodes of the wave come first, so this node's health was not evaluated.
 	Later bool
 }
 
@@ -69,48 +70,48 @@ type Facts struct {
 	Now   time.Time
 	Spec  Spec
 	State string
-	// Note is why it is paused, halted or aborting.
+	// Note explains why the rollout is paused, halted or aborting.
 	Note  string
 	Nodes []Node
-	// Failures so far, those that a resume forgave not counted.
+	// Failures counts the failures since the start or the last resume.
 	Failures int
-	// Outside are nodes that are on the move, or unproved, without this rollout.
+	// Outside lists the nodes that are moving or unproved outside this rollout.
 	Outside []Reason
-	// Down, Unsettled and Unknown are what the ring's members say of each other.
+	// Down, Unsettled and Unknown come from the members' views of the ring.
 	Down, Unsettled, Unknown []Reason
-	// away are the members, by host id, that tell nothing of the ring now: how many of them a plan bears is a gate's question.
+	// away lists the host IDs of members that cannot report now. A gate decides how many of them the plan tolerates.
 	away []string
-	// Freeze of the cluster or above.
+	// Freeze is the freeze of the cluster or a wider scope, if any.
 	Freeze *Reason
-	// Looked: the neighbours were asked how the ring is, for the wave that is about to begin.
+	// Looked is true if a health check was requested for the next wave.
 	Looked bool
-	// gone: some node is no longer the one that the plan was made for, and the rows do not say so yet.
+	// gone is true if a node no longer matches the plan and the rows do not reflect that yet.
 	gone bool
 }
 
-// Do is what comes next.
+// Do is the kind of an Action.
 type Do string
 
-// What may come next.
+// Kinds of actions.
 const (
 	Wait   Do = "wait"
-	Look   Do = "look" // agents are asked to look at the ring now
+	Look   Do = "look" // ask the agents to check the ring now
 	Open   Do = "open"
 	Halt   Do = "halt"
 	Finish Do = "finish"
-	Abort  Do = "abort" // nothing of it is on the move any more
+	Abort  Do = "abort" // all moves of an aborting rollout have ended
 )
 
-// Action is the decision.
+// Action is the result of decide.
 type Action struct {
 	Do Do
-	// Nodes that begin now.
+	// Nodes are the nodes that begin now.
 	Nodes []string
-	// Why it halts.
+	// Why is the reason for a halt.
 	Why string
 }
 
-// decide says what comes next, and what is waited for. Pure.
+// decide returns the next action and the reasons for waiting. It is pure.
 func decide(f Facts) (Action, []Reason) {
 	switch f.State {
 	case Paused, Halted:
@@ -172,7 +173,7 @@ func decide(f Facts) (Action, []Reason) {
 	return Action{Do: Open, Nodes: open}, nil
 }
 
-// stopped says why a rollout that does not run does not.
+// stopped explains why a rollout is not running.
 func (f Facts) stopped() []Reason {
 	r := Reason{Code: f.State, Message: f.State + ": " + f.Note}
 	switch f.State {
@@ -186,7 +187,7 @@ func (f Facts) stopped() []Reason {
 	return []Reason{r}
 }
 
-// mustHalt says why nothing further may begin until a person has looked; empty when it may.
+// mustHalt returns why the rollout must halt for an operator, or "" if it may continue.
 func (f Facts) mustHalt() string {
 	for _, n := range f.Nodes {
 		switch {
@@ -211,7 +212,7 @@ func (f Facts) lastFailure() string {
 	return ""
 }
 
-// wave is the first that is not at its end, -1 when all are; begun: some node of it has begun.
+// wave returns the first unfinished wave, or -1 if all are finished. begun is true if a node of that wave has begun.
 func (f Facts) wave() (wave int, begun bool) {
 	wave = -1
 	for _, n := range f.Nodes {
@@ -230,7 +231,7 @@ func (n Node) atEnd() bool { return n.Phase == Proved || n.Phase == Failed || n.
 
 func (n Node) flying() bool { return n.Phase == Told || n.Phase == Moving || n.Phase == Unproved }
 
-// width is how many nodes may be on the move at once now.
+// width returns how many nodes may move at once now.
 func (f Facts) width() int {
 	if !f.Spec.Gradual {
 		return f.Spec.Width
@@ -253,7 +254,7 @@ func (f Facts) inFlight() (k int) {
 	return k
 }
 
-// underWay says what the nodes do that have begun.
+// underWay describes the nodes that have begun and not finished.
 func (f Facts) underWay() (out []Reason) {
 	for _, n := range f.Nodes {
 		r := Reason{Node: n.Name, Since: n.Since}
@@ -277,14 +278,14 @@ func (f Facts) underWay() (out []Reason) {
 			continue
 		}
 		if f.State == Aborting && n.Phase == Told {
-			continue // its wish is taken back
+			continue // its request is withdrawn
 		}
 		out = append(out, r)
 	}
 	return out
 }
 
-// atClaim says what the claim of a node that was told would be refused for, if any was.
+// atClaim returns the reasons for which claims by nodes in phase Told would be refused now.
 func (f Facts) atClaim() (out []Reason) {
 	for _, n := range f.Nodes {
 		if n.Phase == Told {
@@ -297,7 +298,7 @@ func (f Facts) atClaim() (out []Reason) {
 	return out
 }
 
-// baking is the rest after the wave before.
+// baking returns a reason while the pause after the previous wave lasts.
 func (f Facts) baking(wave int) []Reason {
 	var last time.Time
 	for _, n := range f.Nodes {
@@ -312,7 +313,7 @@ func (f Facts) baking(wave int) []Reason {
 	return []Reason{{Code: "baking", Message: "the wave before rests until " + end.UTC().Format("15:04:05 UTC"), Since: last, Until: end, Remedy: "wait: it goes on by itself"}}
 }
 
-// held says why a node whose turn it is cannot begin.
+// held returns why a node cannot begin although it is its turn.
 func (n Node) held() []Reason {
 	switch {
 	case n.Frozen != "":
@@ -324,10 +325,10 @@ func (n Node) held() []Reason {
 	return n.Ring
 }
 
-// gate says why no further node may begin now; none when it has nothing against it.
+// gate returns the reasons why no more nodes may begin now.
 type gate func(f Facts) []Reason
 
-// gates in the order in which they are told.
+// gates are listed in the order in which their reasons are shown.
 var gates = []gate{
 	func(f Facts) []Reason {
 		c, err := calendarOf(f.Spec)
@@ -367,8 +368,8 @@ func (f Facts) gated() (out []Reason) {
 	return out
 }
 
-// unavailable counts the members that are down, and the nodes that have moved and are not proved. Who is on the move is what
-// the width counts.
+// unavailable blocks if more than MaxUnavailable nodes are down or unproved. Moving nodes count against the width
+// instead.
 func unavailable(f Facts) []Reason {
 	out := slices.Clone(f.Down)
 	for _, n := range f.Nodes {
@@ -382,7 +383,7 @@ func unavailable(f Facts) []Reason {
 	return out
 }
 
-// key tells apart what is waited for, without the times.
+// key identifies a set of reasons, ignoring their times.
 func key(reasons []Reason) string {
 	var out []string
 	for _, r := range reasons {

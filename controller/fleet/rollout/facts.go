@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// sources are the rows behind facts.
+// sources are the rows from which Facts were built.
 type sources struct {
 	stores []storeRow
 	nodes  []fleet.Standing
@@ -55,8 +55,8 @@ func factsOf(ctx context.Context, q state.Querier, r row, now time.Time) (Facts,
 	return f, sources{stores, nodes}, nil
 }
 
-// onTheWayBack leaves out what the way back may be the cure of: members that are down or away, and a ring whose members see each
-// other differently. What goes on by itself (a bootstrap, a repair), a freeze, and one node after the other hold as ever. Pure.
+// onTheWayBack drops the reasons that a rollback may fix: members that are down or unreachable, and views that
+// disagree. Running operations (a bootstrap, a repair), freezes and the width still apply. It is pure.
 func (f *Facts) onTheWayBack() {
 	f.Down, f.Unknown = nil, nil
 	for i := range f.Nodes {
@@ -65,8 +65,8 @@ func (f *Facts) onTheWayBack() {
 	}
 }
 
-// look reads what the neighbours of the nodes that are next say of the ring. Where no agent has ever told (it may not log in,
-// or list nothing), gossip as it was reported is all there is.
+// look reads the health reports about the nodes that move next. If no agent has ever reported health, for example
+// because it cannot log in, only the reported gossip is used.
 func (f *Facts) look(ctx context.Context, q state.Querier, r row) error {
 	wave, begun := f.wave()
 	f.Looked = r.lookWave == wave
@@ -89,8 +89,8 @@ func (f *Facts) look(ctx context.Context, q state.Querier, r row) error {
 	for _, n := range next {
 		for _, x := range weighed.Holds(n.Name) {
 			switch {
-			case x.Code == "replica-down" || x.Code == "ring-moving": // weighed by the gates, which know how many may be down
-			case x.Code == "health-unknown" && (need.Look == 0 || begun): // nobody tells; or it was looked at when the wave began
+			case x.Code == "replica-down" || x.Code == "ring-moving": // the gates handle these and know how many may be down
+			case x.Code == "health-unknown" && (need.Look == 0 || begun): // no agent reports, or it was checked when the wave began
 			default:
 				n.Ring = append(n.Ring, Reason{Code: x.Code, Node: n.Name, Message: x.Text, Remedy: remedies[x.Code]})
 			}
@@ -99,8 +99,8 @@ func (f *Facts) look(ctx context.Context, q state.Querier, r row) error {
 	return nil
 }
 
-// candidates are the nodes of a wave that may begin next: those that were told, and a few more than there are places. What
-// comes later in a large rack is not looked at yet.
+// candidates returns the nodes of a wave that may begin next: those in phase Told, and a few more pending nodes than
+// the width. It marks the rest of a large rack as Later.
 func (f *Facts) candidates(wave int) (out []*Node) {
 	places := f.Spec.Width + 4
 	for i := range f.Nodes {
@@ -128,7 +128,7 @@ func tells(h ring.RingHealth) bool {
 	return false
 }
 
-// nodesOf joins the stores of a rollout with how they stand: a node is as far as the store of it that is least so. Pure.
+// nodesOf joins a rollout's stores with their status. A node has the phase of its least advanced store. It is pure.
 func nodesOf(stores []storeRow, nodes []fleet.Standing, canary bool) (out []Node) {
 	byName := standingOf(nodes)
 	out = slices.Grow(out, len(stores))
@@ -161,7 +161,7 @@ func standingOf(nodes []fleet.Standing) standings {
 	return out
 }
 
-// of is the zero value for a node that does not exist any more.
+// of returns a node's status, or the zero value if the node no longer exists.
 func (s standings) of(node string) fleet.Standing {
 	if n := s[node]; n != nil {
 		return *n
@@ -169,7 +169,7 @@ func (s standings) of(node string) fleet.Standing {
 	return fleet.Standing{}
 }
 
-// phaseOf reads off the store how far it is.
+// phaseOf derives a store's phase from its status.
 func phaseOf(x storeRow, n fleet.Standing) (phase string, fallen bool) {
 	var s fleet.StoreStanding
 	for _, st := range n.Stores {
@@ -196,14 +196,14 @@ func phaseOf(x storeRow, n fleet.Standing) (phase string, fallen bool) {
 	return Told, false
 }
 
-// worse of two stores of one node.
+// worse merges the states of two stores of one node, keeping the worse one.
 func worse(a, b Node) Node {
 	order := map[string]int{Failed: 0, Unproved: 1, Moving: 2, Told: 3, Pending: 4, Gone: 5, Proved: 6}
 	out := a
 	if order[b.Phase] < order[a.Phase] {
 		out = b
 	}
-	// One store done and the other not begun: the node is under way.
+	// If one store is done and the other has not begun, the node is in progress.
 	if (a.Phase == Proved && b.Phase == Pending) || (a.Phase == Pending && b.Phase == Proved) {
 		out.Phase = Told
 	}
@@ -211,7 +211,7 @@ func worse(a, b Node) Node {
 	return out
 }
 
-// surroundings reads what lies outside of the rollout: the ring, freezes, others that move.
+// surroundings reads the facts from outside the rollout: the ring, freezes and other moves.
 func (f *Facts) surroundings(ctx context.Context, q state.Querier, nodes []fleet.Standing) error {
 	z, err := fleet.FrozenAt(ctx, q, f.Spec.Cluster, f.Now)
 	if err != nil {
@@ -229,7 +229,7 @@ func (f *Facts) surroundings(ctx context.Context, q state.Querier, nodes []fleet
 	return nil
 }
 
-// ring turns what the members say of each other, and what agents say of their own Cassandra, into reasons. Pure.
+// ring turns the ring's membership and the agents' own status into reasons. It is pure.
 func (f *Facts) ring(r ring.Membership, nodes []fleet.Standing) {
 	for _, d := range r.Doubts {
 		f.Unknown = append(f.Unknown, Reason{Code: "ring-" + d.Code, Message: d.Message, Remedy: remedies["ring-"+d.Code]})
@@ -260,7 +260,7 @@ func (f *Facts) ring(r ring.Membership, nodes []fleet.Standing) {
 	}
 }
 
-// others finds nodes that move, or are not proved, without this rollout. Pure.
+// others finds the nodes that are moving or unproved outside this rollout. It is pure.
 func (f *Facts) others(nodes []fleet.Standing) {
 	mine := map[string]bool{}
 	for _, n := range f.Nodes {
@@ -287,7 +287,7 @@ func (f *Facts) others(nodes []fleet.Standing) {
 	}
 }
 
-// first: an install before Cassandra's first start endangers no ring.
+// first reports whether a node is installing before Cassandra's first start, which cannot harm the ring.
 func first(n fleet.Standing) bool {
 	for _, s := range n.Stores {
 		if s.State != agentv1.InstallState_INSTALL_STATE_ABSENT && s.State != agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN {

@@ -13,18 +13,18 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Gate is asked by each claim of the fleet, and told each outcome: it implements fleet.Gates.
+// Gate implements fleet.Gates. It checks each claim and receives each outcome.
 type Gate struct{}
 
-// refusalsBorne: a move refused by its node before anything was written is tried again so often before it is a failure.
+// refusalsBorne is the number of times a node may refuse a move, before any write, until the move counts as failed.
 const refusalsBorne = 3
 
-// notYet begin the details of moves that were refused by nobody's failure, and that come again by themselves: one that had no turn at
-// the signer, and one whose node was reloaded as often as it may be in an hour.
+// notYet lists the detail prefixes of refusals that are not failures and that the agent retries: the signer was busy,
+// or the node used up its hourly reload budget.
 var notYet = []string{"signer-busy: ", "reload-budget: "}
 
-// MayMove lets a store of a rollout move when its wave is open, and asks every gate again at that moment. A renewal that is
-// due by its time needs no wave.
+// MayMove lets a store of a rollout move if its wave is open, and checks every gate again at that moment. A scheduled
+// renewal needs no wave.
 func (Gate) MayMove(a *state.Apply, m fleet.Moving) (owned bool, err error) {
 	r, err := liveRow(a.Context(), a.Querier(), m.Cluster)
 	if err != nil || r == nil {
@@ -57,8 +57,8 @@ func (Gate) MayMove(a *state.Apply, m fleet.Moving) (owned bool, err error) {
 	return true, nil
 }
 
-// mayBegin says why a node that was told may not begin after all. Who has written and only wants to be proved may always:
-// the others wait for that. Pure.
+// mayBegin returns why a node in phase Told may not begin after all. A node that only needs a proof may always begin,
+// because the others wait for that proof. It is pure.
 func mayBegin(f Facts, node string) []Reason {
 	busy := 0
 	for i := range f.Nodes {
@@ -99,7 +99,7 @@ func sentences(reasons []Reason) string {
 	return strings.Join(out, "; ")
 }
 
-// Moved counts, and goes on in the same transaction.
+// Moved records the outcome and advances the rollout in the same transaction.
 func (Gate) Moved(a *state.Apply, m fleet.Moving) error {
 	r, err := liveRow(a.Context(), a.Querier(), m.Cluster)
 	if err != nil || r == nil {
@@ -117,7 +117,7 @@ func (Gate) Moved(a *state.Apply, m fleet.Moving) error {
 	return advance(a, r)
 }
 
-// settle writes down what became of one store.
+// settle records the outcome of one store's move.
 func settle(a *state.Apply, r *row, x storeRow, m fleet.Moving) error {
 	to := ""
 	switch m.Outcome {
@@ -148,7 +148,7 @@ func settle(a *state.Apply, r *row, x storeRow, m fleet.Moving) error {
 	return err
 }
 
-// MayRaise keeps people, and trust that grows, from moving what a rollout is about to move.
+// MayRaise stops operators and GrowTrust from moving a store that a rollout is about to move.
 func (Gate) MayRaise(a *state.Apply, node, store string) error {
 	cluster := node
 	if store != "" {
@@ -169,13 +169,14 @@ func (Gate) MayRaise(a *state.Apply, node, store string) error {
 	return refused
 }
 
-// holds says whether a rollout is about to move a store, or moves it.
+// holds reports whether the rollout is moving a store or is about to.
 func (r row) holds(ctx context.Context, q state.Querier, node, store string) (bool, error) {
 	x, err := storeOf(ctx, q, r.name, node, store)
 	return err == nil && x != nil && x.state != storeGone && x.state != storeDone, err
 }
 
-// Holds says whether a rollout that is under way is about to move a store, or moves it: who raises it meanwhile takes it away.
+// Holds reports whether an active rollout is moving a store or is about to. Raising that store's generation would
+// override the rollout's request.
 func Holds(ctx context.Context, q state.Querier, cluster, node, store string) (bool, error) {
 	r, err := liveRow(ctx, q, cluster)
 	if err != nil || r == nil {

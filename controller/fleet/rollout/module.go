@@ -2,7 +2,7 @@ package rollout
 
 import "github.com/cassandra-security-manager/csm/controller/platform/state"
 
-// Module brings the tables and commands of this package (migrations 560 to 569).
+// Module returns the tables and commands of this package (migrations 560 to 569).
 func Module() state.Module {
 	return state.Module{
 		Name:       "rollout",
@@ -15,7 +15,8 @@ func Module() state.Module {
 	}
 }
 
-// Times are unix milliseconds. "spec" is a cluster/v1 RolloutSpec. "awaits" is the key of what is waited for since "awaits_ms".
+// Times are Unix milliseconds. "spec" is a cluster/v1 RolloutSpec. "awaits" is the key of the reasons that the rollout
+// has waited for since "awaits_ms".
 const schema = `
 CREATE TABLE rollouts (
 	name TEXT PRIMARY KEY,

@@ -11,9 +11,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// The functions of this file are for readers. Apply stores and returns the words of decide, which every release must share.
+// The functions in this file are only for readers. Apply stores and returns the messages of decide, which must be the
+// same in every release.
 
-// Explain is Get, with the true cause in each reason that only an operator can end. Those reasons come first.
+// Explain is like Get, but names the root cause in each reason that needs an operator. Those reasons come first.
 func Explain(ctx context.Context, q state.Querier, name string, now time.Time) (Rollout, error) {
 	r, err := Get(ctx, q, name, now)
 	if err != nil {
@@ -39,7 +40,8 @@ func waitsForAgent(r Reason) bool {
 	return r.Node != "" && slices.Contains([]string{"told", "agent", "frozen", "unproved", "other-unproved"}, r.Code)
 }
 
-// withObstacles keeps the codes of the reasons, which scripts and alerts match. Pure.
+// withObstacles rewrites the reasons that have an obstacle. It keeps their codes, which scripts and alerts match. It is
+// pure.
 func withObstacles(reasons []Reason, kind string, obstacles map[string][]fleet.Obstacle) []Reason {
 	var first, rest []Reason
 	for _, r := range reasons {

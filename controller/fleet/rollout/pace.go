@@ -10,15 +10,15 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// recent is how many nodes say how long the next one will take, outliers how many of them do not count, the slowest: a node
-// that was frozen or held when its turn came says nothing of the others.
+// The time estimate uses the last recent nodes and ignores the slowest outliers among them. A node that was frozen or
+// held during its turn is not representative.
 const (
 	recent   = 20
 	outliers = 2
 )
 
-// moveTook is how long nodes have lately held their places in rollouts of this ring, one as a rule and the slowest: from being told
-// until proved, those of the same kind of rollout before others. Where no rollout ran, its moves by themselves say it; zero when there were none.
+// moveTook returns the typical and the longest recent time from request to proof in this ring's rollouts, preferring
+// rollouts of the same kind. If no rollout ran, it uses individual moves. It returns zero if there were none.
 func moveTook(ctx context.Context, q state.Querier, s Spec) (one, slowest time.Duration, err error) {
 	took, err := state.Collect(ctx, q, func(r state.Scanner) (d time.Duration, err error) {
 		var ms int64
@@ -36,7 +36,7 @@ func moveTook(ctx context.Context, q state.Querier, s Spec) (one, slowest time.D
 	return one, one, err
 }
 
-// typical is the mean and the longest of all but the outliers; zero of none.
+// typical returns the mean and the maximum, excluding outliers. Both are zero if took is empty.
 func typical(took []time.Duration) (mean, longest time.Duration) {
 	sorted := slices.Sorted(slices.Values(took))
 	sorted = sorted[:len(sorted)-outliers*len(sorted)/recent]

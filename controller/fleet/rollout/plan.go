@@ -17,10 +17,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// usualMove is what a move is taken to last while none was seen: claim, key, certificate, reload, proof by a neighbour.
+// usualMove is the assumed duration of a move before any was measured: claim, key, certificate, reload and proof.
 const usualMove = 20 * time.Second
 
-// usualLook is what a look at the ring is taken to last while none was seen: agents pause, list the ring by nodetool, and read by CQL.
+// usualLook is the assumed duration of a health check before any was measured: the agents pause, list the ring with
+// nodetool, and read over CQL.
 const usualLook = 10 * time.Second
 
 // Plan says which node goes in which wave, why, and how long it will take.
@@ -28,43 +29,43 @@ type Plan struct {
 	Spec
 	BakeSeconds float64 `json:"bakeSeconds"`
 	Waves       []Wave  `json:"waves"`
-	// Left are the nodes that do not take part, with the reason.
+	// Left lists the excluded nodes, with reasons.
 	Left []Left `json:"left,omitempty"`
-	// Now would hold it if it began at once; it begins all the same, and waits.
+	// Now lists what would block the rollout if it started now. It can still start, and then waits.
 	Now []Reason `json:"now,omitempty"`
-	// Seconds from its begin to its end if nothing holds it, and when that would be.
+	// Seconds is the estimated duration if nothing blocks the rollout. End is the estimated end.
 	Seconds float64   `json:"seconds"`
 	End     time.Time `json:"endTime"`
-	// Hash is what start takes.
+	// Hash is the value to pass to Start.
 	Hash string `json:"planHash"`
 }
 
-// Wave is a group of nodes that go before the next group does.
+// Wave is a group of nodes that finishes before the next group begins.
 type Wave struct {
 	Title string   `json:"title"`
 	Why   string   `json:"why"`
 	Nodes []Member `json:"nodes"`
 }
 
-// Member is a node that takes part.
+// Member is a node that the plan includes.
 type Member struct {
 	Node        string   `json:"node"`
 	Incarnation uint64   `json:"incarnation"`
 	Stores      []string `json:"stores"`
 	Datacenter  string   `json:"datacenter,omitempty"`
 	Rack        string   `json:"rack,omitempty"`
-	// generations of its stores, in their order: a plan made before somebody else moved them is stale.
+	// generations has one entry per store. If another request moves a store, the plan becomes stale.
 	generations []uint64
 }
 
-// Left is a node that does not take part.
+// Left is a node that the plan excludes.
 type Left struct {
 	Node   string `json:"node"`
 	Why    string `json:"why"`
 	Remedy string `json:"remedy,omitempty" doc:"what an operator must do so that it can take part"`
 }
 
-// planned makes the plan of the state.
+// planned builds a plan from the current state.
 func planned(ctx context.Context, q state.Querier, s Spec, now time.Time) (Plan, error) {
 	nodes, err := fleet.Standings(ctx, q, s.Cluster, now)
 	if err != nil {
@@ -86,14 +87,17 @@ func planned(ctx context.Context, q state.Querier, s Spec, now time.Time) (Plan,
 	return p, nil
 }
 
-// Pace is how long things lasted lately: the move of one node from being told until it is proved, since it takes a place for so long, and one look of all agents at their ring. Zero: not known.
-// Slowest is the longest of those moves: a wave ends with it. Settles are the nodes that wait for Cassandra's own look at their files, at most so long.
+// Pace holds recently measured durations. Zero means unknown.
+//   - Move is the typical time from request to proof, during which a node occupies a slot.
+//   - Slowest is the longest such time. A wave ends with its slowest move.
+//   - Look is the time of one health check by all agents.
+//   - Settles is the maximum reload delay of each node that waits for Cassandra to poll its files.
 type Pace struct {
 	Move, Slowest, Look time.Duration
 	Settles             map[string]time.Duration
 }
 
-// paceOf reads how long things lasted lately.
+// paceOf reads the recently measured durations.
 func paceOf(ctx context.Context, q state.Querier, s Spec) (p Pace, err error) {
 	if p.Move, p.Slowest, err = moveTook(ctx, q, s); err != nil {
 		return p, err
@@ -105,7 +109,7 @@ func paceOf(ctx context.Context, q state.Querier, s Spec) (p Pace, err error) {
 	return p, err
 }
 
-// Make makes a plan of how the nodes stand. Pure.
+// Make builds a plan from the nodes' status. It is pure.
 func Make(s Spec, nodes []fleet.Standing, now time.Time, pace Pace) (Plan, error) {
 	if err := s.check(); err != nil {
 		return Plan{}, err
@@ -128,7 +132,7 @@ func Make(s Spec, nodes []fleet.Standing, now time.Time, pace Pace) (Plan, error
 		m := Member{Node: n.Node, Incarnation: n.Incarnation, Datacenter: n.Datacenter, Rack: n.Rack}
 		for _, st := range n.Stores {
 			if s.Kind == Back && !st.Kept {
-				continue // it has its own leaf, or the one of before already
+				continue // it has no previous leaf to restore, or has already restored it
 			}
 			m.Stores = append(m.Stores, st.Store)
 			m.generations = append(m.generations, st.Generation)
@@ -154,8 +158,8 @@ func firstLeft(l []Left) string {
 	return fmt.Sprintf(": %s: %s", resource.Short(l[0].Node), l[0].Why)
 }
 
-// leftOut says why a node takes no part. A renewal goes without who cannot move now; a step of a rotation counts every
-// member, so who cannot move holds it instead of being forgotten.
+// leftOut returns why a node is excluded, or "". A renewal skips nodes that cannot move now. A rotation step includes
+// them, so that they block the step instead of being forgotten.
 func leftOut(s Spec, n fleet.Standing) string {
 	switch {
 	case n.Agent == fleet.Pending || n.Incarnation == 0:
@@ -177,7 +181,7 @@ func leftOut(s Spec, n fleet.Standing) string {
 	return unable(n)
 }
 
-// unable says why the agent of a node cannot move now; empty when it can.
+// unable returns why a node's agent cannot move now, or "" if it can.
 func unable(n fleet.Standing) string {
 	switch {
 	case n.Agent != fleet.Active:
@@ -192,7 +196,8 @@ func unable(n fleet.Standing) string {
 	return ""
 }
 
-// waves puts the canary first, then one rack after the other; trust goes by data centre, because it endangers no quorum.
+// waves puts the canary first, then one rack per wave. A trust rollout uses one data centre per wave, because it cannot
+// break a quorum.
 func waves(s Spec, in []Member) []Wave {
 	slices.SortFunc(in, func(a, b Member) int {
 		return cmp.Or(cmp.Compare(a.Datacenter, b.Datacenter), cmp.Compare(a.Rack, b.Rack), cmp.Compare(a.Node, b.Node))
@@ -219,7 +224,8 @@ func waves(s Spec, in []Member) []Wave {
 	return out
 }
 
-// times says how long it takes: before each wave a look at the ring, then rounds of its width, then the rest, within windows only.
+// times estimates the duration. Each wave has a health check, rounds of Width nodes, and the bake time. Rounds begin
+// only inside the windows.
 func (p *Plan) times(now time.Time, pace Pace) {
 	move := cmp.Or(pace.Move, usualMove)
 	slowest, look := cmp.Or(pace.Slowest, move), cmp.Or(pace.Look, usualLook)
@@ -246,7 +252,8 @@ func (p *Plan) times(now time.Time, pace Pace) {
 	p.End, p.Seconds = t, t.Sub(now).Seconds()
 }
 
-// waits is how long a wave's nodes wait for Cassandra's own look at their files: as a rule one of the two looks that may be needed.
+// waits estimates how long a wave waits for Cassandra to poll its files. Usually one of the two possible polls is
+// enough.
 func (p Pace) waits(w Wave) (longest time.Duration) {
 	for _, m := range w.Nodes {
 		longest = max(longest, p.Settles[m.Node]/2)
@@ -254,7 +261,8 @@ func (p Pace) waits(w Wave) (longest time.Duration) {
 	return longest
 }
 
-// hash covers all that a plan will do, not when or how long: who looks at the same plan a minute later sees the same hash.
+// hash covers everything that the plan does, but not the time estimates. The same plan has the same hash a minute
+// later.
 func (p Plan) hash() string {
 	type member struct {
 		Node        string
@@ -275,7 +283,7 @@ func (p Plan) hash() string {
 		}
 		c.Waves = append(c.Waves, ms)
 	}
-	b, _ := json.Marshal(c) // of strings, numbers and times in UTC: it cannot fail
+	b, _ := json.Marshal(c) // cannot fail for strings, numbers and UTC times
 	sum := sha256.Sum256(b)
 	return hex.EncodeToString(sum[:])
 }

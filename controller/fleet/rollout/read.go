@@ -8,31 +8,31 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Rollout is what people see of one.
+// Rollout is the user's view of a rollout.
 type Rollout struct {
 	Name string `json:"name"`
 	Spec Spec   `json:"spec"`
-	// BakeSeconds is the rest between waves.
+	// BakeSeconds is the pause between waves.
 	BakeSeconds float64 `json:"bakeSeconds"`
 	State       string  `json:"state" enum:"running,paused,halted,aborting,aborted,rolling-back,rolled-back,done"`
-	// Note says why it is paused, halted or aborted, or how it ended.
+	// Note explains why the rollout is paused, halted or aborted, or how it ended.
 	Note     string `json:"note,omitempty"`
 	PlanHash string `json:"planHash"`
 	Reason   string `json:"reason"`
 	Creator  string `json:"creator"`
-	// Back: the nodes that moved go back.
+	// Back is true once a rollback has started.
 	Back     bool       `json:"back,omitempty"`
 	Failures int        `json:"failures"`
 	Waves    []WaveView `json:"waves"`
-	// Awaits is what it waits for, since when.
+	// Awaits lists what the rollout has been waiting for since AwaitsSince.
 	Awaits      []Reason  `json:"awaits,omitempty"`
 	AwaitsSince time.Time `json:"awaitsSince,omitzero"`
-	// Next says what happens when that is over.
+	// Next describes what happens when the wait ends.
 	Next       string    `json:"next,omitempty"`
 	CreateTime time.Time `json:"createTime"`
 	StateTime  time.Time `json:"stateTime"`
 	EndTime    time.Time `json:"endTime,omitzero"`
-	// ExpectedEnd is when it would be at its end if nothing held it, while it runs; lists leave it out.
+	// ExpectedEnd is the estimated end of a running rollout if nothing blocks it. Lists omit it.
 	ExpectedEnd time.Time `json:"expectedEndTime,omitzero"`
 	Revision    uint64    `json:"revision"`
 }
@@ -55,10 +55,10 @@ type NodeView struct {
 	Detail     string    `json:"detail,omitempty"`
 }
 
-// Live says whether it is under way.
+// Live reports whether the rollout is active.
 func (r Rollout) Live() bool { return live(r.State) }
 
-// Get reads a rollout with what it waits for at that time. It may be asked in Apply and by readers.
+// Get reads a rollout and what it is waiting for at the given time. Both Apply and readers may call it.
 func Get(ctx context.Context, q state.Querier, name string, now time.Time) (Rollout, error) {
 	r, err := readRow(ctx, q, name)
 	if err != nil {
@@ -102,7 +102,7 @@ func viewOf(ctx context.Context, q state.Querier, r row, now time.Time) (Rollout
 	return v, err
 }
 
-// settled leaves out of a rollout that has ended what its nodes do since.
+// settled resets each node's phase to what it was when the rollout ended, ignoring later moves.
 func settled(f *Facts, stores []storeRow) {
 	words := map[string]string{storePending: Pending, storeOpen: Unproved, storeDone: Proved, storeFailed: Failed, storeBroken: Failed, storeGone: Gone}
 	of := map[string]string{}
@@ -135,7 +135,7 @@ func waveState(nodes []NodeView) string {
 	return "open"
 }
 
-// next says what comes when nothing is waited for any more. Pure.
+// next describes what happens when the current wait ends. It is pure.
 func next(f Facts, act Action) string {
 	switch f.State {
 	case Paused, Halted:
@@ -181,7 +181,7 @@ func shortAll(names []string) string {
 	return out
 }
 
-// Get reads one.
+// Get reads a rollout, with its obstacles and its expected end.
 func (r *Rollouts) Get(ctx context.Context, name string) (out Rollout, err error) {
 	err = r.read.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		now := r.clock.Now()
@@ -195,7 +195,7 @@ func (r *Rollouts) Get(ctx context.Context, name string) (out Rollout, err error
 	return out, err
 }
 
-// expected is when a rollout that runs would be at its end: as a plan of what has not ended yet. Pure.
+// expected estimates the end of a running rollout by planning its unfinished nodes. It is pure.
 func expected(r Rollout, now time.Time, pace Pace) time.Time {
 	p := Plan{Spec: r.Spec}
 	for _, w := range r.Waves {
@@ -213,7 +213,7 @@ func expected(r Rollout, now time.Time, pace Pace) time.Time {
 	return p.End.Truncate(time.Second)
 }
 
-// List reads the rollouts of a cluster, those of a tenant with "-" for the cluster, the newest first, at most limit.
+// List reads up to limit rollouts of a cluster, newest first. The cluster ID "-" selects all clusters of the tenant.
 func (r *Rollouts) List(ctx context.Context, cluster string, limit int) (out []Rollout, err error) {
 	err = r.read.View(ctx, func(ctx context.Context, q state.Querier) error {
 		where, arg := `WHERE cluster = ?`, cluster
@@ -233,7 +233,7 @@ func (r *Rollouts) List(ctx context.Context, cluster string, limit int) (out []R
 	return out, err
 }
 
-// Part is what a rollout that is under way says of one node.
+// Part is one node's status in an active rollout.
 type Part struct {
 	Rollout string   `json:"rollout"`
 	State   string   `json:"state"`
@@ -242,7 +242,8 @@ type Part struct {
 	Awaits  []Reason `json:"awaits,omitempty"`
 }
 
-// PartOf finds the rollout that a node takes part in now, with what the node waits for; nil when there is none.
+// PartOf returns a node's status in the active rollout and what it is waiting for. It returns nil if the node is in no
+// active rollout.
 func (r *Rollouts) PartOf(ctx context.Context, cluster, node string) (part *Part, err error) {
 	err = r.read.View(ctx, func(ctx context.Context, q state.Querier) error {
 		x, err := liveRow(ctx, q, cluster)
@@ -265,7 +266,7 @@ func (r *Rollouts) PartOf(ctx context.Context, cluster, node string) (part *Part
 	return part, err
 }
 
-// relevant are the reasons that a node waits for: all of them before its turn, its own while it is under way.
+// relevant returns the reasons that affect a node: all of them before its turn, and its own once it has begun.
 func relevant(all []Reason, n NodeView) (out []Reason) {
 	for _, r := range all {
 		if n.Phase == Pending || r.Node == n.Node || n.Phase != Proved && n.Phase != Gone && r.Node == "" {
@@ -275,14 +276,14 @@ func relevant(all []Reason, n NodeView) (out []Reason) {
 	return out
 }
 
-// Progress is what metrics need of one rollout under way.
+// Progress holds the metrics data of one active rollout.
 type Progress struct {
 	Cluster, State string
 	Since          time.Time
 	Awaits         []Reason
 }
 
-// InProgress reads those under way.
+// InProgress reads the active rollouts.
 func (r *Rollouts) InProgress(ctx context.Context) (out []Progress, err error) {
 	err = r.read.View(ctx, func(ctx context.Context, q state.Querier) error {
 		rows, err := state.Collect(ctx, q, scanRow, rowColumns+`WHERE end_ms = 0 ORDER BY name`)

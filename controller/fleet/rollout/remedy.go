@@ -1,6 +1,6 @@
 package rollout
 
-// remedies say what a person does about the ring when it does not pass by itself, by the code of the reason.
+// remedies maps a reason's code to what an operator should do if the ring does not recover by itself.
 var remedies = map[string]string{
 	"busy": "wait: `nodetool netstats` and `compactionstats` show it. A repair schedule that never rests (Reaper) must pause for as long as the rollout takes",
 	"quorum-failed": "see which replica does not answer: `nodetool status` and its log; `csm cluster health` shows each read. " +

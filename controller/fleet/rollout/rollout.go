@@ -1,12 +1,14 @@
-// Package rollout owns changes of many nodes: the plan in waves, its run, and when the next node may begin.
+// Package rollout changes many nodes in waves. It plans the waves, runs them, and decides when the next node may begin.
 //
-// It refuses a plan that the state has left behind, a second rollout on one ring, and every claim of a store whose turn has
-// not come. It keeps these invariants: nothing begins while a member of the ring is down, unsettled or unproved beyond what
-// the plan bears; never more nodes are on the move than the plan's width; a failure beyond the budget halts all that has
-// not begun; what is stopped takes back the wishes that no node has taken up.
+// It refuses a stale plan, a second rollout on the same ring, and any claim by a store whose turn has not come. It
+// keeps these invariants:
+//   - No node begins while more members are down, unsettled or unproved than the plan tolerates.
+//   - No more nodes move at once than the plan's width.
+//   - A failure beyond the budget halts all moves that have not begun.
+//   - An abort or a rollback withdraws the requests that no node has claimed.
 //
-// What comes next is decided by a pure function of facts; Apply reads the facts from the state alone, so it does not matter
-// who asks.
+// A pure function of the facts decides the next step. Apply reads those facts only from the state, so the result does
+// not depend on the caller.
 package rollout
 
 import (
@@ -29,8 +31,8 @@ const (
 	Renew  = "renew"  // a new leaf of the same authority
 	Trust  = "trust"  // anchors are added
 	Leaf   = "leaf"   // a new leaf of another authority
-	Shrink = "shrink" // anchors go
-	Back   = "back"   // the leaf of another CA that was kept at a take-over
+	Shrink = "shrink" // anchors are removed
+	Back   = "back"   // restores the other CA's leaf that a take-over saved
 )
 
 // States of a rollout.
@@ -45,7 +47,7 @@ const (
 	Done        = "done"
 )
 
-// live says whether a rollout in this state still owns its stores.
+// live reports whether a rollout in this state still owns its stores.
 func live(st string) bool {
 	switch st {
 	case Running, Paused, Halted, Aborting, RollingBack:
@@ -54,42 +56,42 @@ func live(st string) bool {
 	return false
 }
 
-// Spec is what is asked for.
+// Spec describes a requested rollout.
 type Spec struct {
 	Cluster string `json:"cluster"`
 	Kind    string `json:"kind" enum:"renew,trust,leaf,shrink,back"`
-	// Nodes by short name; empty: each that can.
+	// Nodes are short node names. Empty selects every node that can move.
 	Nodes []string `json:"nodes,omitempty"`
-	// Width is how many nodes of a wave may be on the move at once.
+	// Width is how many nodes of a wave may move at once.
 	Width int `json:"width"`
 	// MaxUnavailable is how many members may be down or unproved while further nodes begin.
 	MaxUnavailable int `json:"maxUnavailable"`
 	// Canary is how many nodes make up the first wave.
 	Canary int `json:"canary"`
-	// Bake is the rest between two waves.
+	// Bake is the pause between two waves.
 	Bake time.Duration `json:"-"`
-	// FailureBudget is how many failed nodes do not halt it.
+	// FailureBudget is how many nodes may fail without halting the rollout.
 	FailureBudget int `json:"failureBudget"`
-	// Windows are when nodes may begin, Blackouts when none may.
+	// Windows are the times when nodes may begin. Blackouts are the times when none may.
 	Windows   []string `json:"windows,omitempty"`
 	Blackouts []string `json:"blackouts,omitempty"`
-	// Start: nothing begins before.
+	// Start is the earliest time at which a node may begin.
 	Start time.Time `json:"startTime,omitzero"`
-	// Authority signs the leaves of kind leaf.
+	// Authority signs the new leaves in a rollout of kind leaf.
 	Authority string `json:"authority,omitempty"`
-	// Owner is the rotation that it is a part of.
+	// Owner is the rotation that this rollout belongs to, if any.
 	Owner string `json:"owner,omitempty"`
-	// Undo: it takes back what its owner has done. Members that are down, and a ring that does not agree on itself, do not hold it:
-	// they may be so because of what is taken back.
+	// Undo marks a rollout that reverts its owner's changes. Members that are down and views that disagree do not block
+	// it, because those changes may be the cause.
 	Undo bool `json:"undo,omitempty"`
-	// Aside are the members that its owner has set aside while they are down, by host id and by full name of the node: nothing
-	// waits for them.
+	// Aside lists the members that the owner has set aside while they are down, by host ID and by full node name. The
+	// rollout does not wait for them.
 	Aside []string `json:"setAside,omitempty"`
-	// Gradual: it begins with one node at a time, and never more are on the move at once than it has proved.
+	// Gradual starts with one node at a time, and never moves more nodes at once than it has proved.
 	Gradual bool `json:"gradual,omitempty"`
 }
 
-// Usual gives the figures of a kind: trust may go wide, leaves go one after the other.
+// Usual returns the default spec of a kind. Trust changes run in parallel; leaves change one node at a time.
 func Usual(cluster, kind string) Spec {
 	s := Spec{Cluster: cluster, Kind: kind, Width: 1, Canary: 1, Bake: time.Minute}
 	if kind == Trust {
@@ -104,7 +106,7 @@ const (
 	maxBake  = 7 * 24 * time.Hour
 )
 
-// check refuses what no plan can be made of.
+// check validates the spec.
 func (s Spec) check() error {
 	switch {
 	case s.Kind != Renew && s.Kind != Trust && s.Kind != Leaf && s.Kind != Shrink && s.Kind != Back:
@@ -153,14 +155,14 @@ func specOf(w *clusterv1.RolloutSpec) Spec {
 // Reader reads the replicated state; *state.Store is one.
 type Reader = state.Viewer
 
-// Rollouts forms commands and reads. It holds no state.
+// Rollouts proposes commands and reads the state. It holds no state itself.
 type Rollouts struct {
 	read  Reader
 	log   state.Log
 	clock clockwork.Clock
 }
 
-// New makes Rollouts.
+// New returns a Rollouts.
 func New(read Reader, log state.Log, clock clockwork.Clock) *Rollouts {
 	return &Rollouts{read: read, log: log, clock: clock}
 }
@@ -169,7 +171,7 @@ func (r *Rollouts) propose(ctx context.Context, cluster, actor, reason string, c
 	return state.Reply[*clusterv1.RolloutReply](ctx, r.log, state.Proposal{Command: c, Actor: actor, Tenant: resource.Segment(cluster, "tenants"), Reason: reason})
 }
 
-// Plan makes the plan of the state as this controller knows it, and changes nothing.
+// Plan builds a plan from this controller's state. It changes nothing.
 func (r *Rollouts) Plan(ctx context.Context, s Spec) (Plan, error) {
 	var p Plan
 	err := r.read.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
@@ -181,7 +183,8 @@ func (r *Rollouts) Plan(ctx context.Context, s Spec) (Plan, error) {
 	return p, err
 }
 
-// Start begins the rollout of a plan; hash is that of the plan, and a plan that the state has left behind is refused as stale.
+// Start starts a rollout. hash is the hash of its plan. Start refuses the plan as stale if the state no longer produces
+// that hash.
 func (r *Rollouts) Start(ctx context.Context, s Spec, hash []byte, reason, actor string) (name string, err error) {
 	if reason == "" {
 		return "", fault.NoReason()
@@ -193,7 +196,7 @@ func (r *Rollouts) Start(ctx context.Context, s Spec, hash []byte, reason, actor
 	return out.GetRollout(), err
 }
 
-// Set pauses, resumes, aborts or rolls back.
+// Set pauses, resumes, aborts or rolls back a rollout.
 func (r *Rollouts) Set(ctx context.Context, name, verb, reason, actor string) error {
 	if reason == "" {
 		return fault.NoReason()
@@ -202,8 +205,8 @@ func (r *Rollouts) Set(ctx context.Context, name, verb, reason, actor string) er
 	return err
 }
 
-// Watch lets each rollout that is under way decide anew, if it would not decide to wait for what it waits for already. The
-// leader calls it now and then: time passes without commands, and agents report what no rollout is told of.
+// Watch advances each active rollout whose decision has changed. The leader calls it periodically, because neither the
+// passing of time nor an agent's report advances a rollout.
 func (r *Rollouts) Watch(ctx context.Context) error {
 	var due due
 	err := r.read.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
@@ -224,7 +227,7 @@ func (r *Rollouts) Watch(ctx context.Context) error {
 	return err
 }
 
-// Name of a rollout of a cluster.
+// nameOf returns the full name of a rollout.
 func nameOf(cluster, id string) string { return cluster + "/rollouts/" + id }
 
 func noRollout(name string) error {

@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// States of a store within a rollout; what lies between open and done is read off the store itself.
+// States of a store in a rollout. The phases between open and done are derived from the store itself.
 const (
 	storePending = "pending"
 	storeOpen    = "open"
@@ -25,7 +25,7 @@ const (
 	storeGone    = "gone"
 )
 
-// row is a rollout as it is held.
+// row is a stored rollout.
 type row struct {
 	name, state                         string
 	back                                bool
@@ -35,7 +35,7 @@ type row struct {
 	failures                            int
 	awaitsMs, createdMs, stateMs, endMs int64
 	revision                            uint64
-	// look is the newest question about the ring that was asked for a wave, lookWave which one.
+	// look is the newest health request of the rollout, and lookWave the wave that it was made for.
 	look     uint64
 	lookWave int
 }
@@ -55,7 +55,7 @@ func scanRow(s state.Scanner) (r row, err error) {
 	return r, nil
 }
 
-// readRow reads a rollout; noRollout when there is none.
+// readRow reads a rollout. It returns noRollout if there is none.
 func readRow(ctx context.Context, q state.Querier, name string) (row, error) {
 	r, err := scanRow(q.QueryRowContext(ctx, rowColumns+`WHERE name = ?`, name))
 	if errors.Is(err, sql.ErrNoRows) {
@@ -64,7 +64,7 @@ func readRow(ctx context.Context, q state.Querier, name string) (row, error) {
 	return r, err
 }
 
-// liveRow finds the rollout of a cluster that is under way; nil when there is none.
+// liveRow returns a cluster's active rollout, or nil.
 func liveRow(ctx context.Context, q state.Querier, cluster string) (*row, error) {
 	r, err := scanRow(q.QueryRowContext(ctx, rowColumns+`WHERE cluster = ? AND end_ms = 0`, cluster))
 	if errors.Is(err, sql.ErrNoRows) {
@@ -80,8 +80,8 @@ type storeRow struct {
 	incarnation                     uint64
 	datacenter, rack, state, detail string
 	generation, before              uint64
-	authority                       string // who signed before
-	named                           string // whom a wish had named before; empty: the cluster's
+	authority                       string // the authority that signed before the rollout
+	named                           string // the authority set by an earlier request; empty for the cluster's
 	refusals                        int
 	sinceMs                         int64
 }
@@ -108,7 +108,7 @@ func storesOf(ctx context.Context, q state.Querier, rollout string) ([]storeRow,
 	return out, err
 }
 
-// storeOf finds one store of a rollout; nil when it has no part in it.
+// storeOf returns one store of a rollout, or nil if the rollout does not include it.
 func storeOf(ctx context.Context, q state.Querier, rollout, node, store string) (*storeRow, error) {
 	x, err := scanStore(q.QueryRowContext(ctx, storeColumns+`WHERE rollout = ? AND node = ? AND store = ?`, rollout, node, store))
 	if errors.Is(err, sql.ErrNoRows) {
@@ -122,7 +122,7 @@ func setStore(a *state.Apply, rollout string, x storeRow, st, detail string) err
 	return err
 }
 
-// setState moves a rollout to a state, with the words that explain it.
+// setState sets a rollout's state and the note that explains it.
 func setState(a *state.Apply, r *row, st, note string) error {
 	r.state, r.note, r.stateMs = st, note, a.Now.UnixMilli()
 	if !live(st) {
