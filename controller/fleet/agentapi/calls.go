@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// ClaimMove asks Apply. Who finds the wave busy is told over its stream when it is worth asking again.
+// ClaimMove proposes a claim. If the wave is busy, the agent's stream later tells it when to retry.
 func (s *Server) ClaimMove(ctx context.Context, r *agentv1.ClaimMoveRequest) (*agentv1.ClaimMoveResponse, error) {
 	c := callerOf(ctx)
 	if r.Incarnation != c.Incarnation {
@@ -33,8 +33,8 @@ func (s *Server) ClaimMove(ctx context.Context, r *agentv1.ClaimMoveRequest) (*a
 	return &agentv1.ClaimMoveResponse{Claim: claim, Expires: timestamppb.New(expires)}, nil
 }
 
-// IssueCertificate signs under the caller's open claim. The certificate carries the names that fleet allows the node;
-// a request that asks for any other is refused whole.
+// IssueCertificate signs a certificate under the caller's open claim. It carries the names that fleet allows for the
+// node. A request for any other name is refused entirely.
 func (s *Server) IssueCertificate(ctx context.Context, r *agentv1.IssueCertificateRequest) (*agentv1.IssueCertificateResponse, error) {
 	c := callerOf(ctx)
 	if r.RequestId == "" {
@@ -61,7 +61,7 @@ func (s *Server) IssueCertificate(ctx context.Context, r *agentv1.IssueCertifica
 		if err != nil {
 			return nil, err
 		}
-		if emergency { // what is in place lasts, but must go
+		if emergency { // the installed leaf has not expired, but must be replaced now
 			due = time.Time{}
 		}
 	}
@@ -73,7 +73,7 @@ func (s *Server) IssueCertificate(ctx context.Context, r *agentv1.IssueCertifica
 	return &agentv1.IssueCertificateResponse{Chain: out.Chain, RenewAt: timestamppb.New(out.RenewAt), Certificate: out.Name, Classical: out.Classical}, nil
 }
 
-// allowed gives the names of the certificate: those of the node, and its SPIFFE ID.
+// allowed returns the names of the certificate: the node's names and its SPIFFE ID. It refuses a request for others.
 func (s *Server) allowed(node string, held fleet.Names, asked certificate.Names) (certificate.Names, error) {
 	names, err := held.Certificate()
 	if err != nil {
@@ -87,7 +87,7 @@ func (s *Server) allowed(node string, held fleet.Names, asked certificate.Names)
 	return names, nil
 }
 
-// RequestProofs gives a neighbour tasks; their results come over Sync.
+// RequestProofs assigns proof tasks to a neighbour. The results arrive over Sync.
 func (s *Server) RequestProofs(ctx context.Context, r *agentv1.RequestProofsRequest) (*agentv1.RequestProofsResponse, error) {
 	tasks, prober, err := s.Fleet.RequestProofs(ctx, callerOf(ctx).Caller, r, s.present)
 	if err != nil {
@@ -96,7 +96,7 @@ func (s *Server) RequestProofs(ctx context.Context, r *agentv1.RequestProofsRequ
 	return &agentv1.RequestProofsResponse{Tasks: tasks, Prober: prober}, nil
 }
 
-// IssueProbe signs what an open task of the caller is answered with.
+// IssueProbe signs the probe certificate for one of the caller's open tasks.
 func (s *Server) IssueProbe(ctx context.Context, r *agentv1.IssueProbeRequest) (*agentv1.IssueProbeResponse, error) {
 	c := callerOf(ctx)
 	t, err := fresh(ctx, s, func() (fleet.ProbeTask, error) { return s.Fleet.OpenProbe(ctx, r.Task) })
@@ -122,7 +122,7 @@ func (s *Server) IssueProbe(ctx context.Context, r *agentv1.IssueProbeRequest) (
 	return &agentv1.IssueProbeResponse{Chain: out.Chain}, nil
 }
 
-// ReportProof records what this agent saw of its neighbour.
+// ReportProof records the result of the caller's probe of a neighbour.
 func (s *Server) ReportProof(ctx context.Context, r *agentv1.ReportProofRequest) (*agentv1.ReportProofResponse, error) {
 	c := callerOf(ctx)
 	if err := s.Fleet.RecordProof(ctx, c.UID, c.Incarnation, r.Task, r.Proof); err != nil {
@@ -140,7 +140,7 @@ func (s *Server) ReportMove(ctx context.Context, r *agentv1.ReportMoveRequest) (
 	return &agentv1.ReportMoveResponse{}, nil
 }
 
-// ReportInventory replaces what this node's scan found.
+// ReportInventory replaces the results of this node's scan.
 func (s *Server) ReportInventory(ctx context.Context, r *agentv1.ReportInventoryRequest) (*agentv1.ReportInventoryResponse, error) {
 	c := callerOf(ctx)
 	seen := make([]ledger.Seen, 0, len(r.Found))

@@ -13,17 +13,19 @@ import (
 )
 
 const (
-	// handshakesPerCore is how many are on the way at a time for each core. When thousands of agents come at once and all are worked on,
-	// none is done before its agent gives up, and all of the work is lost. It is as many because peers are far away.
+	// handshakesPerCore limits concurrent handshakes. Without a limit, thousands of agents that arrive at once would
+	// all time out before any handshake finished. The limit is this high because peers are far away.
 	handshakesPerCore = 16
-	// handshakeTurn is how long one counts: a peer that says nothing more stands in the way for no longer.
+	// handshakeTurn is how long a handshake occupies its slot at most, so that a stalled peer cannot block others.
 	handshakeTurn = 2 * time.Second
-	// handshakeWait is how long a peer waits for its turn; then it is better off with another controller. Waiting costs nothing, coming
-	// again costs a connection, a ClientHello and a place in the line. Agents give up a quarter of a minute later.
+	// handshakeWait is how long a peer waits for a slot before it should try another controller. Waiting is free, while
+	// a retry costs a connection, a ClientHello and the place in the queue. Agents give up 15 seconds later.
 	handshakeWait = 45 * time.Second
-	// helloWait is how long a peer may take to send its ClientHello, shakeWait how long for the rest once it is its turn.
+	// helloWait limits the time to send the ClientHello. shakeWait limits the rest of the handshake, once it has a
+	// slot.
 	helloWait, shakeWait = 10 * time.Second, 20 * time.Second
-	// startWait is how long after the start peers wait for a leader: where all controllers were started, they elect one within seconds.
+	// startWait is how long after startup peers wait for a leader. Controllers that start together elect one within
+	// seconds.
 	startWait, lookAgain = 15 * time.Second, 250 * time.Millisecond
 	// The first record of a TLS connection is a ClientHello (RFC 8446, 5.1).
 	recordHeader, maxHello, handshakeRecord = 5, 1 << 14, 22
@@ -35,15 +37,15 @@ var (
 	errNoTLS   = errors.New("this is no TLS handshake")
 )
 
-// door begins handshakes in the order in which peers come, so many at a time as can be done with soon. A peer takes its turn when it has
-// sent a whole ClientHello: who says nothing stands in nobody's way.
+// door queues TLS handshakes in arrival order and runs only as many at once as can finish quickly. A peer joins the
+// queue after it has sent a complete ClientHello, so a silent peer blocks no other.
 type door struct {
 	credentials.TransportCredentials
 	turns  chan struct{}
 	opened time.Time
 	ready  func() bool
 	done   <-chan struct{}
-	// met is told what became of each.
+	// met receives the result of each handshake.
 	met func(result string)
 }
 
@@ -51,20 +53,20 @@ func newDoor(c credentials.TransportCredentials, ready func() bool, done <-chan 
 	return door{c, make(chan struct{}, handshakesPerCore*runtime.GOMAXPROCS(0)), time.Now(), ready, done, met}
 }
 
-// Clone is of credentials.TransportCredentials.
+// Clone implements credentials.TransportCredentials.
 func (d door) Clone() credentials.TransportCredentials {
 	d.TransportCredentials = d.TransportCredentials.Clone()
 	return d
 }
 
-// ServerHandshake is of credentials.TransportCredentials. gRPC closes the connection after an error.
+// ServerHandshake implements credentials.TransportCredentials. gRPC closes the connection after an error.
 func (d door) ServerHandshake(c net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	conn, info, err := d.shake(c)
 	d.met(resultOf(info, err))
 	return conn, info, err
 }
 
-// resultOf is the label of a metric.
+// resultOf returns the metric label for a handshake's result.
 func resultOf(info credentials.AuthInfo, err error) string {
 	switch {
 	case errors.Is(err, errCrowded):
@@ -109,7 +111,7 @@ func (d door) shake(c net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	return d.TransportCredentials.ServerHandshake(&begun{Conn: c, hello: hello})
 }
 
-// leader waits until this controller can do something for a peer: not for long, and only soon after its start.
+// leader returns an error unless this controller is ready. During the first startWait after startup, it waits for that.
 func (d door) leader() error {
 	for !d.ready() {
 		if time.Since(d.opened) >= startWait {
@@ -139,7 +141,7 @@ func firstRecord(c net.Conn) ([]byte, error) {
 	return record, err
 }
 
-// begun is a connection of which the ClientHello has been read.
+// begun is a connection that replays the ClientHello that was already read from it.
 type begun struct {
 	net.Conn
 	hello []byte

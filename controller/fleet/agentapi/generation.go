@@ -8,12 +8,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// catchUp is how long a stream waits for the entry that its agent has already seen. Even the leader may apply an entry
-// later than the follower that told the agent.
+// catchUp is how long a stream waits for a log entry that its agent has already seen. Even the leader may apply an
+// entry later than the follower that sent it to the agent.
 const catchUp = 10 * time.Second
 
-// checkGeneration refuses an agent that has seen a later target than the state has. The agent would ignore each target and
-// renew nothing. A controller that only lags catches up first.
+// checkGeneration refuses an agent that has seen a newer target than the state has. Such an agent would ignore every
+// target and renew nothing. A controller that is only lagging catches up first.
 func (s *Server) checkGeneration(ctx context.Context, node string, highest uint64) error {
 	if highest > s.Store.Applied() {
 		if err := s.awaitIndex(ctx, highest); err != nil {

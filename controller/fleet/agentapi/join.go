@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// Join takes evidence for an identity. All that can be checked without the state is checked before a command is spent.
+// Join exchanges evidence for an identity. It runs every check that needs no state before it proposes a command.
 func (s *Server) Join(ctx context.Context, r *agentv1.JoinRequest) (*agentv1.JoinResponse, error) {
 	methods := map[string]func(context.Context, *agentv1.JoinRequest, *x509.CertificateRequest) (joining.Joined, string, error){
 		joining.MethodToken: s.byToken, joining.MethodPossession: s.byPossession}
@@ -61,8 +61,8 @@ func (s *Server) byToken(ctx context.Context, r *agentv1.JoinRequest, csr *x509.
 	return j, joinID(sum, key), err
 }
 
-// knownToken keeps strangers from spending commands. A token that was made a moment ago on another controller is known
-// once this one has caught up.
+// knownToken refuses an unknown token, so that unauthenticated peers cannot cause commands. It catches up with the
+// leader first, because another controller may have just created the token.
 func (s *Server) knownToken(ctx context.Context, sum [sha256.Size]byte) error {
 	known, err := s.Joining.TokenKnown(ctx, sum)
 	if err != nil || known {
@@ -82,14 +82,14 @@ func keyHash(csr *x509.CertificateRequest) [sha256.Size]byte {
 	return sha256.Sum256(csr.RawSubjectPublicKeyInfo)
 }
 
-// joinID makes the request id of a join out of token and key: a lost reply is answered the same.
+// joinID derives the request ID of a join from the token and the key, so that a retry gets the same reply.
 func joinID(token, key [sha256.Size]byte) string {
 	sum := sha256.Sum256(append(token[:], key[:]...))
 	return "join-" + hex.EncodeToString(sum[:20])
 }
 
-// RenewIdentity signs a new key for the caller's identity. Apply is not asked: the incarnation stays, and the
-// identity was found good a moment ago; issuance records what it signs.
+// RenewIdentity signs a new key for the caller's identity. It needs no fleet command: the incarnation stays the same,
+// admit has just checked the identity, and issuance records what it signs.
 func (s *Server) RenewIdentity(ctx context.Context, r *agentv1.RenewIdentityRequest) (*agentv1.RenewIdentityResponse, error) {
 	c := callerOf(ctx)
 	csr, err := certificate.ParseTLSRequest(r.Csr)
@@ -107,7 +107,8 @@ func (s *Server) RenewIdentity(ctx context.Context, r *agentv1.RenewIdentityRequ
 	return &agentv1.RenewIdentityResponse{Chain: chain, Bundle: bundle}, nil
 }
 
-// sameTime refuses a peer whose clock is off: certificates and deadlines would mean different things to both.
+// sameTime refuses a peer whose clock is off by more than MaxSkew. The two sides would disagree about validity periods
+// and deadlines.
 func (s *Server) sameTime(says *timestamppb.Timestamp) error {
 	if says == nil {
 		return fault.New(fault.Invalid, "no-clock", "the agent did not send its time")

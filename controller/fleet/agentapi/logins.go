@@ -10,20 +10,21 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// A login that is asked for can mean a new user in Cassandra, so an agent may ask less often than for other things: loginBurst times at once, then
-// loginsPerSecond.
+// Each login request can create a user in Cassandra, so it has a stricter rate limit than other calls: a burst of
+// loginBurst, then loginsPerSecond.
 const (
 	loginsPerSecond = 0.1
 	loginBurst      = 10
 )
 
-// Logins lends logins of Cassandra; *vault.Client is it.
+// Logins leases Cassandra logins. *vault.Client implements it.
 type Logins interface {
 	LeaseLogin(ctx context.Context, cluster, held string) (vault.Lease, error)
 	ReturnLogin(ctx context.Context, cluster, lease string) error
 }
 
-// LeaseLogin lends a login of the caller's cluster. It is in no state and in no log; Vault alone keeps account of it.
+// LeaseLogin leases a login for the caller's cluster. The login is not written to the state or the log; only Vault
+// tracks it.
 func (s *Server) LeaseLogin(ctx context.Context, r *agentv1.LeaseLoginRequest) (*agentv1.LeaseLoginResponse, error) {
 	c := callerOf(ctx)
 	if s.Logins == nil {
@@ -42,7 +43,7 @@ func (s *Server) LeaseLogin(ctx context.Context, r *agentv1.LeaseLoginRequest) (
 	return &agentv1.LeaseLoginResponse{Lease: l.ID, Username: l.Username, Password: l.Password.Reveal(), Lasts: durationpb.New(l.Lasts)}, nil
 }
 
-// ReturnLogin ends a login of the caller's cluster.
+// ReturnLogin ends the lease of a login for the caller's cluster.
 func (s *Server) ReturnLogin(ctx context.Context, r *agentv1.ReturnLoginRequest) (*agentv1.ReturnLoginResponse, error) {
 	c := callerOf(ctx)
 	if s.Logins == nil {

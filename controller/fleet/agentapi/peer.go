@@ -27,7 +27,7 @@ import (
 
 type callerKey struct{}
 
-// caller is the agent that calls; set by admit for every call but Join.
+// caller is the calling agent. admit sets it for every call except Join.
 type caller struct {
 	fleet.Caller
 	id   identity.ID
@@ -37,7 +37,7 @@ type caller struct {
 
 func callerOf(ctx context.Context) caller { c, _ := ctx.Value(callerKey{}).(caller); return c }
 
-// admit knows the caller and decides whether the call may be made at all.
+// admit authenticates the caller and decides whether it may make the call.
 func (s *Server) admit(ctx context.Context, method string) (context.Context, error) {
 	host, info := s.transport(ctx)
 	now := s.Clock.Now()
@@ -76,7 +76,7 @@ func (s *Server) admit(ctx context.Context, method string) (context.Context, err
 	if err != nil {
 		return ctx, err
 	}
-	// A suspended agent may open a stream to hear why, and may say what became of a move.
+	// A suspended agent may open a stream to learn the reason, and may report the outcome of a move.
 	if err := c.Allowed(); err != nil && (c.State != fleet.Suspended || !forSuspended[method]) {
 		return ctx, err
 	}
@@ -124,7 +124,7 @@ type known struct {
 
 func (k known) Context() context.Context { return k.ctx }
 
-// guardUnary turns what leaves a handler into a fault, and a panic into one: no request of a peer ends a controller.
+// guardUnary converts a handler's error or panic into a fault, so that no request can crash the controller.
 func (s *Server) guardUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (out any, err error) {
 	defer func() { err = s.outcome(ctx, info.FullMethod, recover(), err) }()
 	return next(ctx, req)
@@ -159,7 +159,7 @@ type limits struct {
 	held map[string]*rate.Limiter
 }
 
-// maxLimiters bounds the memory that strangers can make us use.
+// maxLimiters bounds the memory that unauthenticated peers can consume.
 const maxLimiters = 20000
 
 func (l *limits) allow(key string, now time.Time, perSecond float64, burst int) error {
@@ -177,7 +177,7 @@ func (l *limits) allow(key string, now time.Time, perSecond float64, burst int) 
 	return nil
 }
 
-// makeRoom forgets the buckets that are full again, which say nothing; all of them when that is not enough.
+// makeRoom deletes the full buckets, which hold no information. If that is not enough, it deletes all buckets.
 func (l *limits) makeRoom(now time.Time) {
 	if l.held == nil {
 		l.held = map[string]*rate.Limiter{}

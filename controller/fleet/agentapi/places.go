@@ -12,26 +12,28 @@ import (
 )
 
 const (
-	// A controller must have been away for placeLost, or back for placeBack, before agents are told: not each restart is worth a message to
-	// thousands, and one that has just come back has its former agents to greet first.
+	// Agents are told about a controller only after it has been down for placeLost or up for placeBack. A short restart
+	// is not worth thousands of messages, and a controller that has just returned must first accept its previous
+	// agents.
 	placeLost, placeBack = 10 * time.Second, 30 * time.Second
-	// Agents of other regions go back one at a time: all that are here would take returnSpan, and none follows sooner than returnPause,
-	// which is a small part of the handshakes that a controller can do.
+	// Agents from other regions return one at a time, spread over returnSpan. They are at least returnPause apart on
+	// average, which uses a small part of a controller's handshake capacity.
 	returnSpan, returnPause = time.Minute, 250 * time.Millisecond
-	// returnAgain is when an agent that is still here is asked again: it may reach no controller of its own region.
+	// returnAgain is the delay before a remaining agent is asked again. It may be unable to reach its own region.
 	returnAgain = 2 * time.Minute
 )
 
-// places are the controllers as agents are told of them. Under the server's lock.
+// places is the list of controllers that agents are sent. The server's lock guards it.
 type places struct {
 	told []*agentv1.ControllerPlace
-	// differs is since when a controller has been other than told, by name.
+	// differs records, by controller name, since when its readiness has differed from told.
 	differs map[string]time.Time
-	// lastTurn is the newest moment that was given to an agent that goes back.
+	// lastTurn is the latest return time that was assigned to an agent.
 	lastTurn time.Time
 }
 
-// settle gives what agents are to be told, and whether that is new: what is ready must have stayed so for a while. Pure but for p.differs.
+// settle returns the list to send to agents, and whether it changed. A change of readiness takes effect only after it
+// has lasted for a while. settle modifies only p.differs.
 func (p *places) settle(now []*agentv1.ControllerPlace, at time.Time) (next []*agentv1.ControllerPlace, changed bool) {
 	differs := map[string]time.Time{}
 	for _, place := range now {
@@ -55,11 +57,11 @@ func (p *places) settle(now []*agentv1.ControllerPlace, at time.Time) (next []*a
 	return next, !slices.EqualFunc(next, p.told, func(a, b *agentv1.ControllerPlace) bool { return proto.Equal(a, b) })
 }
 
-// turn gives an agent the moment at which it goes back. jitter is drawn from [0, 1).
+// turn assigns an agent the time at which it returns to its region. jitter is in [0, 1).
 func (p *places) turn(now time.Time, agents int, jitter float64) time.Time {
 	pause := max(returnSpan/time.Duration(max(agents, 1)), returnPause)
 	pause = time.Duration(float64(pause) * (0.5 + jitter))
-	// Not before this controller has noticed that those of the region are gone, should that be why the agent is here.
+	// The agent may be here because its region is down. Leave this controller time to notice that.
 	if soonest := now.Add(placeLost); p.lastTurn.Before(soonest) {
 		p.lastTurn = soonest
 	}
@@ -67,7 +69,7 @@ func (p *places) turn(now time.Time, agents int, jitter float64) time.Time {
 	return p.lastTurn
 }
 
-// Places tells the agents where the controllers are. It is called again and again with the list as it is now.
+// Places updates the list of controllers that agents are sent. Call it periodically with the current list.
 func (s *Server) Places(now []*agentv1.ControllerPlace) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,7 +83,8 @@ func (s *Server) Places(now []*agentv1.ControllerPlace) {
 	}
 }
 
-// fitting gives as many places as an agent accepts that does not know them, those of its region first.
+// fitting builds the message of controllers, with those of the agent's region first. It shortens the list to the size
+// that an agent accepts for a message type that it does not know.
 func fitting(all []*agentv1.ControllerPlace, region, from string, back bool) *agentv1.SyncResponse {
 	own := func(c *agentv1.ControllerPlace) bool { return c.Region == region }
 	all = slices.Concat(slices.DeleteFunc(slices.Clone(all), func(c *agentv1.ControllerPlace) bool { return !own(c) }), slices.DeleteFunc(slices.Clone(all), own))
@@ -94,8 +97,8 @@ func fitting(all []*agentv1.ControllerPlace, region, from string, back bool) *ag
 	}
 }
 
-// homeOf says whether an agent of that region belongs to other controllers than this one, and whether one of those takes agents, and has for a
-// while. Pure.
+// homeOf reports whether an agent of the region belongs to other controllers (elsewhere), and whether one of those has
+// been ready for a while (open). It is pure.
 func (p *places) homeOf(region, here string) (elsewhere, open bool) {
 	for _, c := range p.told {
 		if c.Region != region || region == "" {
@@ -110,7 +113,8 @@ func (p *places) homeOf(region, here string) (elsewhere, open bool) {
 	return elsewhere, open
 }
 
-// controllers tells the agent where the controllers are when it does not know, and gives it a turn to go back if it belongs elsewhere.
+// controllers sends the list of controllers if it has changed. If the agent belongs to another region, it also
+// schedules the agent's return.
 func (p *pusher) controllers(context.Context) error {
 	p.s.mu.Lock()
 	told := p.s.places.told
@@ -133,7 +137,7 @@ func (p *pusher) controllers(context.Context) error {
 	return nil
 }
 
-// goBack tells an agent that it is its turn to go back to its region. While no controller there takes agents it gets another turn.
+// goBack tells an agent to return to its region. If no controller there is ready, it schedules another attempt.
 func (p *pusher) goBack(ctx context.Context) error {
 	p.s.mu.Lock()
 	told := p.s.places.told

@@ -15,8 +15,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/possession"
 )
 
-// byPossession checks that the caller holds the key that Cassandra uses today: its chain verifies to an anchor that was
-// registered for the cluster, and the leaf's key signed for this connection and this new key. Fleet decides the rest.
+// byPossession checks that the caller holds Cassandra's current key. The chain must verify against an anchor registered
+// for the cluster, and the leaf's key must have signed this connection and the new key. Package joining decides the
+// rest.
 func (s *Server) byPossession(ctx context.Context, r *agentv1.JoinRequest, csr *x509.CertificateRequest) (joining.Joined, string, error) {
 	none := joining.Joined{}
 	p := r.GetPossession()
@@ -48,8 +49,8 @@ func (s *Server) byPossession(ctx context.Context, r *agentv1.JoinRequest, csr *
 	return j, joinID(inUse, key), err
 }
 
-// anchorFor finds the registered anchor that the chain verifies against. One that was registered a moment ago on another
-// controller is known once this one has caught up.
+// anchorFor finds the registered anchor that the chain verifies against. If the cluster has none, it catches up with
+// the leader first, because another controller may have just registered one.
 func (s *Server) anchorFor(ctx context.Context, cluster string, chain []*x509.Certificate) (fleet.Anchor, error) {
 	anchors, err := s.Fleet.JoinAnchors(ctx, cluster)
 	if err == nil && len(anchors) == 0 {
@@ -63,7 +64,8 @@ func (s *Server) anchorFor(ctx context.Context, cluster string, chain []*x509.Ce
 	return chooseAnchor(anchors, cluster, chain, s.Clock.Now())
 }
 
-// chooseAnchor takes the anchor that the chain verifies against, the one that lasts longest of several. Pure.
+// chooseAnchor returns the anchor that the chain verifies against. Among several, it picks the one whose registration
+// expires last. It is pure.
 func chooseAnchor(anchors []fleet.Anchor, cluster string, chain []*x509.Certificate, now time.Time) (fleet.Anchor, error) {
 	leaf := chain[0]
 	if !now.Before(leaf.NotAfter) {

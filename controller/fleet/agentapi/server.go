@@ -1,10 +1,14 @@
-// Package agentapi serves the agents' protocol (csm.agent.v1) over mutual TLS: it knows a caller by its certificate,
-// asks fleet whether that identity still holds, hands each request to fleet, issuance or the ledger, and keeps one
-// stream per agent on which targets, proof tasks and results are pushed the moment they change.
+// Package agentapi serves the agent protocol (csm.agent.v1) over mutual TLS. It identifies a caller by its certificate,
+// checks with fleet that the identity is still valid, and passes each request to fleet, issuance or the ledger. It
+// keeps one stream per agent and pushes targets, proof tasks and results as soon as they change.
 //
-// It decides nothing about moves: Apply does. It refuses calls without an identity (Join alone excepted), identities that
-// are suspended, revoked, replaced or expired, clocks that are more than ten minutes off, messages out of bounds, and
-// more calls than a peer may make. What it keeps is soft: which streams are open here, and when each was last heard.
+// Apply, not this package, decides about moves. This package refuses:
+//   - calls without an identity, except Join;
+//   - identities that are suspended, revoked, replaced or expired;
+//   - clocks that are more than ten minutes off;
+//   - messages that exceed their bounds, and calls that exceed the rate limit.
+//
+// It holds only soft state: the streams that are open here, and when each last received a message.
 package agentapi
 
 import (
@@ -35,55 +39,59 @@ import (
 
 // Limits of the port.
 const (
-	// MaxMessage is the most bytes of a request; MaxInventory of an inventory.
+	// MaxMessage limits a request and MaxInventory an inventory, in bytes.
 	MaxMessage   = 1 << 20
 	MaxInventory = 4 << 20
 	// MaxSkew is how far an agent's clock may be off.
 	MaxSkew = 10 * time.Minute
-	// RenewalGrace is how long after its expiry an identity may still be renewed: expired is not revoked.
+	// RenewalGrace is how long after its expiry an identity may still be renewed. Expiry is not revocation.
 	RenewalGrace = 180 * 24 * time.Hour
-	// ConnectionAge closes connections after an hour, 10 % more or less, so that agents spread again.
+	// ConnectionAge closes connections after an hour, give or take 10%, so that agents rebalance across controllers.
 	ConnectionAge = time.Hour
 )
 
-// Issuer signs, through the one door; *issuance.Issuance is it.
+// Issuer signs all certificates. *issuance.Issuance implements it.
 type Issuer interface {
 	Issue(ctx context.Context, r issuance.Request) (*issuance.Issued, error)
 	// IssueIdentity signs a system identity for the key of csr. The same request id gets the same answer.
 	IssueIdentity(ctx context.Context, id identity.ID, csr []byte, actor, requestID string) (chain, bundle [][]byte, err error)
 }
 
-// Deps are what a Server works with.
+// Deps are the dependencies of a Server.
 type Deps struct {
 	Fleet   *fleet.Fleet
 	Joining *joining.Joining
 	Store   *state.Store
 	Log     state.Log
 	Issuer  Issuer
-	// Linearize waits until this controller has applied all that was acknowledged before; nil where there is one only.
+	// Linearize waits until this controller has applied every acknowledged write. It may be nil with a single
+	// controller.
 	Linearize func(ctx context.Context) error
-	// Tickets seals session tickets and opens those of every controller; nil where sessions are not resumed.
+	// Tickets encrypts session tickets and decrypts those of every controller. Nil disables session resumption.
 	Tickets func() *tls.Config
-	// Ready says whether this controller can do something for an agent; who comes while it cannot is sent away before any handshake. nil is
-	// always.
+	// Ready reports whether this controller can serve agents. While it cannot, peers are refused before the handshake.
+	// Nil means always ready.
 	Ready func() bool
-	// Met is told what became of each handshake: full, resumed, failed, crowded or no-leader. May be nil.
+	// Met receives the result of each handshake: full, resumed, failed, crowded or no-leader. It may be nil.
 	Met func(result string)
-	// Grace says whether identities may be renewed that expired longer ago than RenewalGrace; nil is no.
+	// Grace reports whether identities that expired more than RenewalGrace ago may be renewed. Nil means no.
 	Grace func() bool
-	// SystemCA says what agents are to do about their identities, and is told what is seen of them; nil in a system whose CA stays.
+	// SystemCA tells agents what to do during a rotation of the system CA, and records their progress. It is nil if the
+	// system CA never rotates.
 	SystemCA SystemCA
-	// RetiredRoots of the system CA: whoever comes with an identity of one is told what to do, and nothing else. May be nil.
+	// RetiredRoots returns the retired roots of the system CA. An agent with an identity from one of them gets only an
+	// error that explains what to do. It may be nil.
 	RetiredRoots func() []*x509.Certificate
-	// Emergency says whether the certificates of a cluster are replaced because their CA must not be relied on any more; nil is never.
+	// Emergency reports whether a cluster's certificates are being replaced because their CA is no longer trustworthy.
+	// Nil means never.
 	Emergency func(ctx context.Context, cluster string) (bool, error)
-	// Logins of Cassandra for agents; nil where this controller has none.
+	// Logins provides Cassandra logins for agents. It is nil if this controller has none.
 	Logins Logins
 	// Controller is this controller's name, TrustDomain the system's.
 	Controller  string
 	TrustDomain string
 	Clock       clockwork.Clock
-	// Jitter draws from [0, 1); nil draws anew each time.
+	// Jitter returns a number in [0, 1). Nil selects a random one for each call.
 	Jitter func() float64
 	Logger *slog.Logger
 }
@@ -99,7 +107,7 @@ type Server struct {
 	// rollbackLog keeps thousands of refused agents from filling the log.
 	rollbackLog rate.Sometimes
 
-	// roots of the system CA; set with the port's TLS.
+	// roots returns the roots of the system CA. TLSConfig sets it.
 	roots func() []*x509.Certificate
 
 	mu       sync.Mutex
@@ -109,7 +117,7 @@ type Server struct {
 	farewell sync.WaitGroup
 }
 
-// New makes a Server.
+// New returns a Server.
 func New(d Deps) *Server {
 	if d.Clock == nil {
 		d.Clock = clockwork.NewRealClock()
@@ -142,8 +150,9 @@ func New(d Deps) *Server {
 		rollbackLog: rate.Sometimes{Interval: time.Minute}}
 }
 
-// TLSConfig is the port's TLS: a joiner comes without a certificate, everyone else's must be an agent's of this system.
-// own should send the system CA as the last certificate of its chain, so that a joiner can check its pin.
+// TLSConfig returns the port's TLS configuration. A joining agent has no certificate; every other peer needs an agent
+// certificate of this system. The chain from own should end with the system CA, so that a joining agent can check its
+// pin.
 func (s *Server) TLSConfig(own func() (*tls.Certificate, error), roots func() []*x509.Certificate) *tls.Config {
 	s.roots = roots
 	v := identity.Verifier{
@@ -159,14 +168,15 @@ func (s *Server) TLSConfig(own func() (*tls.Certificate, error), roots func() []
 	return c
 }
 
-// GRPCServer is the port's server with this service registered. Call Close before its GracefulStop: streams are long.
+// GRPCServer returns the port's server with this service registered. Call Close before its GracefulStop, because
+// streams are long-lived.
 func (s *Server) GRPCServer(tlsConfig *tls.Config, more ...grpc.ServerOption) *grpc.Server {
 	opts := []grpc.ServerOption{
 		grpc.Creds(newDoor(credentials.NewTLS(tlsConfig), s.Ready, s.stop, s.Met)),
 		grpc.MaxRecvMsgSize(MaxInventory),
 		grpc.MaxConcurrentStreams(32),
 		grpc.ConnectionTimeout(startWait + helloWait + handshakeWait + shakeWait),
-		// gRPC's own 32 kB each way would be most of what an agent at rest costs.
+		// gRPC's default of 32 kB each way would be most of an idle agent's memory.
 		grpc.ReadBufferSize(4 << 10), grpc.WriteBufferSize(8 << 10),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionAge: ConnectionAge, MaxConnectionAgeGrace: 30 * time.Second, Time: 30 * time.Second, Timeout: 30 * time.Second}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 10 * time.Second, PermitWithoutStream: true}),
@@ -190,7 +200,8 @@ func (s *Server) Close() {
 	s.farewell.Wait()
 }
 
-// LastSeen is when an agent was last heard on a stream of this controller; false when it has none here.
+// LastSeen returns when an agent last sent a message on its stream to this controller. It returns false if the agent
+// has no stream here.
 func (s *Server) LastSeen(node string) (time.Time, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -207,7 +218,7 @@ func (s *Server) Streams() int {
 	return len(s.sessions)
 }
 
-// present is fleet.Present: our own streams are known better than the state knows them.
+// present implements fleet.Present. For its own streams, this controller is more up to date than the state.
 func (s *Server) present(node, controller string) bool {
 	if controller == s.Controller || controller == "" {
 		_, here := s.LastSeen(node)
@@ -216,8 +227,8 @@ func (s *Server) present(node, controller string) bool {
 	return true
 }
 
-// fresh reads, and reads once more after everything acknowledged has been applied here: what another controller has just
-// granted must not be refused because this one is behind.
+// fresh calls read and, if that fails, catches up with the leader and calls it again. A lagging controller must not
+// refuse what another one has just granted.
 func fresh[T any](ctx context.Context, s *Server, read func() (T, error)) (T, error) {
 	v, err := read()
 	if err == nil {

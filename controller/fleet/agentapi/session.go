@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// farewellDelay is how long a node may be without a stream here before that is worth a command: a reconnect is not a
-// transition.
+// farewellDelay is how long a node may be without a stream before that is recorded. A quick reconnect is not worth a
+// command.
 const farewellDelay = 5 * time.Second
 
 // session is one open stream.
@@ -24,24 +24,25 @@ type session struct {
 	ended chan struct{}
 	// away is closed when the agent should go to another controller.
 	away chan struct{}
-	// wave is poked when the node was refused because the wave was busy; planned says that it claimed by an open wave of a plan.
+	// wave is signalled when a claim was refused because the wave was busy. planned is true if that claim named a plan.
 	wave    chan struct{}
 	planned atomic.Bool
-	// places is poked when the controllers, or the agent's region, are others than it was told.
+	// places is signalled when the list of controllers or the agent's region changes.
 	places chan struct{}
-	// system is poked when the agent is to be told about the system CA; trusts are the roots that it uses, as it said last.
+	// system is signalled when the agent needs an update about the system CA. trusts holds the roots that it last
+	// reported.
 	system chan struct{}
 	trusts atomic.Pointer[[][]byte]
 	told   told
-	// checked names the roots under which the identity was found good last; under the server's lock.
+	// checked names the roots against which the identity was last verified. The server's lock guards it.
 	checked string
-	// noted is what was last told the state of it; under the server's lock.
+	// noted is what was last recorded in the state about this session. The server's lock guards it.
 	noted note
-	// retired is closed when the root of its identity is trusted no more.
+	// retired is closed when the root of the agent's identity is no longer trusted.
 	retired chan struct{}
 }
 
-// open registers a stream of an agent that says which roots of the system CA it trusts.
+// open registers an agent's stream. trusts are the roots of the system CA that the agent trusts.
 func (s *Server) open(c caller, trusts [][]byte) (*session, error) {
 	var id [12]byte
 	if _, err := rand.Read(id[:]); err != nil {
@@ -66,8 +67,8 @@ var errClosing = fault.New(fault.Unavailable, "closing", "this controller is goi
 
 var errAway = fault.New(fault.Unavailable, "no-quorum", "this controller has heard of no leader for a while").Do("connect to another")
 
-// SendAway ends the open streams and says how many there were. A controller without a quorum has nothing to tell, and who
-// comes back gets in only when it can write.
+// SendAway ends all open streams and returns their number. A controller without a quorum has no updates to send, and
+// agents can reconnect only once it can write again.
 func (s *Server) SendAway() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -79,7 +80,7 @@ func (s *Server) SendAway() int {
 	return n
 }
 
-// closeSession takes the stream off the list. When no other follows within a while, the state is told.
+// closeSession unregisters a stream. If no new stream follows within farewellDelay, it records the disconnect.
 func (s *Server) closeSession(x *session, connected bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -101,7 +102,7 @@ func (s *Server) closeSession(x *session, connected bool) {
 	})
 }
 
-// lost tells the state that a stream is gone, unless the node has another one here.
+// lost records that a stream has ended, unless the node has another one here.
 func (s *Server) lost(l fleet.Link) {
 	if _, back := s.LastSeen(l.Node); back {
 		return
@@ -113,10 +114,11 @@ func (s *Server) lost(l fleet.Link) {
 	}
 }
 
-// afterlife is how long after the start of a controller the agents of its former life have to come back.
+// afterlife is how long agents have to reconnect after their controller restarts.
 const afterlife = time.Minute
 
-// forgetFormerLife tells the state about streams that this controller held when it ended and that came back to nobody.
+// forgetFormerLife records the end of streams that this controller held before its restart, if their agents have not
+// reconnected.
 func (s *Server) forgetFormerLife() {
 	t := s.Clock.NewTimer(afterlife)
 	defer t.Stop()
@@ -135,7 +137,7 @@ func (s *Server) forgetFormerLife() {
 	}
 }
 
-// waits remembers that a node was refused because the wave was busy, and whether it claimed by a plan.
+// waits notes that a node's claim was refused because the wave was busy, and whether the claim named a plan.
 func (s *Server) waits(node string, planned bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -25,10 +25,11 @@ import (
 // Protocol is the newest version of the agents' protocol that this controller speaks.
 const Protocol = 1
 
-// reportPause is the least time between two recorded reports of one agent; what comes between is kept, newest first.
+// reportPause is the minimum time between two recorded reports of one agent. Of the reports in between, only the newest
+// is kept.
 const reportPause = time.Second
 
-// pusher is the life of one stream: everything is sent and remembered by its one goroutine.
+// pusher holds the state of one stream. Only the stream's goroutine uses it and sends on the stream.
 type pusher struct {
 	s      *Server
 	x      *session
@@ -40,7 +41,7 @@ type pusher struct {
 
 	lastTarget sum
 	generation uint64 // of lastTarget
-	// region is the agent's own, as it says; lastPlaces is what it was last told of the controllers.
+	// region is the region that the agent reports. lastPlaces is the hash of the last list of controllers sent to it.
 	region     string
 	lastPlaces sum
 	tasks      map[string]bool
@@ -48,19 +49,19 @@ type pusher struct {
 	waits      waiting
 	reported   sum
 	pending    *clusterv1.AgentReported
-	answered   uint64 // the newest question about the ring that was answered
+	answered   uint64 // the newest health request that the agent answered
 	reportedAt time.Time
-	// at is when something is due by time alone, by what it is.
+	// at holds the due time of each scheduled action, by name.
 	at map[string]time.Time
 }
 
-// sum stands for a message that is only compared: ten thousand streams would keep ten thousand of them.
+// sum is the hash of a message that is only compared. It saves keeping a full message for each of 10,000 streams.
 type sum [sha256.Size]byte
 
 func sumOf(m proto.Message) sum {
 	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
 	if err != nil {
-		return sum{} // text that is not UTF-8: no message that was received or read from the state has any
+		return sum{} // only invalid UTF-8 fails, which no received or stored message contains
 	}
 	return sha256.Sum256(b)
 }
@@ -120,7 +121,7 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 
 // dismiss tells an agent why it may not act, and ends its stream.
 func (s *Server) dismiss(stream agentv1.AgentService_SyncServer, c fleet.Caller, err error) error {
-	// The agent learns the same from the error; a stream that is gone already needs no word.
+	// Ignore a send error: the returned error carries the same information, and a closed stream needs no message.
 	_ = stream.Send(&agentv1.SyncResponse{Message: &agentv1.SyncResponse_Control{Control: &agentv1.Control{Suspended: true, Reason: c.Reason, ServerTime: timestamppb.New(s.Clock.Now())}}})
 	return err
 }
@@ -140,7 +141,7 @@ type received struct {
 	err error
 }
 
-// receive hands over what the agent sends; it ends with the stream.
+// receive forwards the agent's messages until the stream ends.
 func (p *pusher) receive(ctx context.Context) <-chan received {
 	c := make(chan received)
 	go func() {
@@ -232,7 +233,8 @@ func (p *pusher) received(ctx context.Context, r received) error {
 	if err != nil {
 		return err
 	}
-	// One that turns back to what was recorded before one that was not is recorded: a move may have told the other meanwhile.
+	// Skip an unchanged report only if none is pending. If the facts changed and changed back, record them again: a
+	// move's report may have stored the intermediate facts.
 	if sumOf(report) == p.reported && p.pending == nil {
 		return nil
 	}
@@ -243,8 +245,8 @@ func (p *pusher) received(ctx context.Context, r received) error {
 	return p.report(ctx)
 }
 
-// report records the newest facts, not more often than reportPause. Without a quorum it is tried again: a stream is worth
-// more than a fact.
+// report records the newest facts, at most once per reportPause. Without a quorum it retries later, because keeping the
+// stream matters more than one report.
 func (p *pusher) report(ctx context.Context) error {
 	if p.pending == nil {
 		return nil
@@ -273,7 +275,7 @@ func (p *pusher) send(c *agentv1.Control) error {
 	return p.stream.Send(&agentv1.SyncResponse{Message: &agentv1.SyncResponse_Control{Control: c}})
 }
 
-// target pushes the wish when it differs from what was last pushed.
+// target pushes the node's target if it differs from the last one pushed.
 func (p *pusher) target(ctx context.Context) error {
 	t, recheck, err := p.s.Fleet.Target(ctx, p.x.Node)
 	if err != nil {
@@ -281,7 +283,7 @@ func (p *pusher) target(ctx context.Context) error {
 	}
 	if now := certificates(p.x.Node, t.Stores); slices.ContainsFunc(now, func(c string) bool { return !slices.Contains(p.leaves, c) }) {
 		p.watch(now)
-		if t, recheck, err = p.s.Fleet.Target(ctx, p.x.Node); err != nil { // again: it may have been revoked before the watch
+		if t, recheck, err = p.s.Fleet.Target(ctx, p.x.Node); err != nil { // read again: a leaf may have been revoked before the watch began
 			return err
 		}
 	}
@@ -294,7 +296,8 @@ func (p *pusher) target(ctx context.Context) error {
 	return p.stream.Send(&agentv1.SyncResponse{Message: &agentv1.SyncResponse_Target{Target: t}})
 }
 
-// watch wakes the stream when the node's target may have changed, and when one of these certificates is revoked: the target says so.
+// watch wakes the stream when the node's target may have changed. That includes the revocation of one of these
+// certificates, which the target reports.
 func (p *pusher) watch(leaves []string) {
 	if p.watches.target != nil {
 		p.watches.target.Close()
@@ -302,7 +305,7 @@ func (p *pusher) watch(leaves []string) {
 	p.watches.target, p.leaves = p.s.Store.Watch(append(fleet.TargetSignals(p.x.Node), leaves...)...), leaves
 }
 
-// certificates are the names of those in a node's stores.
+// certificates returns the resource names of the leaves in a node's stores.
 func certificates[S interface{ GetLeafSha256() []byte }](node string, stores []S) (names []string) {
 	for _, s := range stores {
 		if leaf := s.GetLeafSha256(); len(leaf) > 0 {
@@ -312,7 +315,7 @@ func certificates[S interface{ GetLeafSha256() []byte }](node string, stores []S
 	return names
 }
 
-// proofs pushes what this agent is asked to prove, and what others have proved of it.
+// proofs pushes the agent's proof tasks, and the results of other nodes' probes of it.
 func (p *pusher) proofs(ctx context.Context) error {
 	tasks, err := p.s.Fleet.OpenTasks(ctx, p.x.Node)
 	if err != nil {
@@ -345,7 +348,7 @@ func (p *pusher) proofs(ctx context.Context) error {
 	return nil
 }
 
-// agent ends the stream of an identity that no longer holds.
+// agent ends the stream if the agent's identity is no longer valid.
 func (p *pusher) agent(ctx context.Context) error {
 	c, err := p.s.Fleet.Caller(ctx, p.x.UID, p.x.Incarnation)
 	if err != nil {
@@ -354,13 +357,13 @@ func (p *pusher) agent(ctx context.Context) error {
 	if err := c.Allowed(); err != nil {
 		return p.s.dismiss(p.stream, c, err)
 	}
-	if c.Ended == p.x.stream { // suspended and resumed between two looks: only a new stream counts as connected
+	if c.Ended == p.x.stream { // suspended and resumed between two checks: only a new stream counts as connected
 		return fault.New(fault.Unavailable, "stream-ended", "the agent was suspended and resumed").Do("connect again")
 	}
 	return nil
 }
 
-// due gives the channel of the earliest thing that is due by time alone; nil when there is none.
+// due returns a channel that fires when the earliest scheduled action is due, or nil if there is none.
 func (p *pusher) due() <-chan time.Time {
 	var first time.Time
 	for _, t := range p.at {
@@ -380,7 +383,7 @@ func (p *pusher) due() <-chan time.Time {
 	return p.timer.Chan()
 }
 
-// timed does what is due.
+// timed runs the scheduled actions that are due.
 func (p *pusher) timed(ctx context.Context) error {
 	now := p.s.Clock.Now()
 	for what, do := range map[string]func(context.Context) error{"report": p.report, "freeze": p.target, "wave": p.wave, "return": p.goBack} {

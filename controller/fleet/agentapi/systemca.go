@@ -21,30 +21,31 @@ type SystemCA interface {
 	Saw(ctx context.Context, by string, keep bool, seen []systemca.Sighting) error
 }
 
-// told is what an agent was told on its stream, so that it is told once. Of the stream's goroutine alone.
+// told records what was sent on a stream about the system CA, so that it is sent only once. Only the stream's goroutine
+// uses it.
 type told struct {
 	bundle [sha256.Size]byte
 	signer string
 }
 
-// note is what of a session was told the state: what it said of its roots, during which rotation.
+// note is what was recorded in the state about a session: the roots that the agent reported, and during which rotation.
 type note struct {
 	rotation string
 	trusts   *[][]byte
 	at       time.Time
 }
 
-// noteAgain is when a session is looked up in the state again, should that have lost it.
+// noteAgain is the interval at which a session is reported again, in case the state has lost the record.
 const noteAgain = 30 * time.Second
 
-// renewalPause is the time that each agent adds to the span over which all of them renew: 50 a second.
+// renewalPause is the time per agent in the span over which all agents renew. It allows 50 renewals a second.
 const renewalPause = 20 * time.Millisecond
 
-// shortest is the least of such spans.
+// shortestSpan is the minimum length of that span.
 const shortestSpan = 2 * time.Second
 
-// Succeed does what a change of the system CA asks of this port: it tells what was seen of the agents that are connected here, and wakes
-// the streams that have something to say or no right to go on.
+// Succeed does this port's part of a system CA rotation. It records the status of the agents connected here, wakes the
+// streams that need an update, and ends those whose root is retired.
 func (s *Server) Succeed(ctx context.Context, w systemca.Wish) error {
 	s.mu.Lock()
 	var seen []systemca.Sighting
@@ -82,7 +83,7 @@ func (s *Server) Succeed(ctx context.Context, w systemca.Wish) error {
 	return nil
 }
 
-// system tells the agent which roots to trust, and to renew when another one signs.
+// system tells the agent which roots to trust, and asks it to renew when the signing root changes.
 func (p *pusher) system(ctx context.Context) error {
 	if p.s.SystemCA == nil {
 		return nil
@@ -112,12 +113,12 @@ func (p *pusher) system(ctx context.Context) error {
 	return p.send(c)
 }
 
-// asked says whether an agent is to renew now.
+// asked reports whether an agent must renew now.
 func asked(x *session, w systemca.Wish) bool {
 	return w.Moves(systemca.Agents) && w.Due(x.id.String(), x.cert)
 }
 
-// same says whether an agent trusts just the roots that it is to trust.
+// same reports whether an agent trusts exactly the wanted roots.
 func same(trusts, wanted [][]byte) bool {
 	if len(trusts) != len(wanted) {
 		return false
@@ -130,7 +131,8 @@ func same(trusts, wanted [][]byte) bool {
 	return true
 }
 
-// current refuses a leaf of a root that is trusted no more. Its handshake was let through so that it can be told why.
+// current refuses a leaf whose root is no longer trusted. The handshake accepted it only so that the agent can learn
+// why.
 func (s *Server) current(leaf *x509.Certificate) error {
 	if len(s.RetiredRoots()) == 0 {
 		return nil
@@ -147,7 +149,7 @@ func errRetired() *fault.Error {
 	return fault.New(fault.Unauthenticated, "identity-retired", "the identity of this agent is of a root of the system CA that is trusted no more")
 }
 
-// withNode adds the way back, with the node's name if it is known.
+// withNode adds the remedy to err, with the node's name if it is known.
 func (s *Server) withNode(ctx context.Context, err error, uid string, incarnation uint64) error {
 	name := "NODE"
 	if c, known := s.Fleet.Caller(ctx, uid, incarnation); known == nil {

@@ -10,16 +10,16 @@ import (
 )
 
 const (
-	// turnPause is the time between two nodes of one cluster that look whether they may claim: were all of a thousand waiting
-	// nodes told of each move that ends, each of them would claim and all but one be refused.
+	// turnPause staggers the waiting nodes of a cluster. If 1,000 of them were woken whenever a move ends, all would
+	// claim and all but one would be refused.
 	turnPause = 125 * time.Millisecond
-	// plannedPause is when a node whose wave of a plan is open, and which a gate held, asks again without a word.
+	// plannedPause is the retry delay, without a signal, for a node whose wave is open but whose claim a gate refused.
 	plannedPause = 5 * time.Second
-	// wavePause is when a waiting node looks again without a word.
+	// wavePause is the delay after which a waiting node checks again without a signal.
 	wavePause = 20 * time.Second
 )
 
-// turns hands out the moments at which the waiting nodes of a cluster look, first come first.
+// turns assigns the times at which the waiting nodes of a cluster check the wave, in arrival order.
 type turns struct {
 	mu   sync.Mutex
 	last map[string]time.Time // by cluster
@@ -39,17 +39,17 @@ func (t *turns) next(cluster string, now time.Time) time.Time {
 	return turn
 }
 
-// waiting is what a stream knows of a claim that was refused because the wave was busy.
+// waiting is a stream's record of a claim that was refused because the wave was busy.
 type waiting struct {
 	is bool
-	// planned: the wave of a plan is open for the node. Its gates are others than those of a move of one's own, and no more
-	// nodes wait at once than the wave is wide.
+	// planned is true if the node is in an open wave of a plan. Other gates then apply than for an individual move, and
+	// no more nodes wait at once than the wave's width.
 	planned bool
-	// turn is when the node may look; zero when it has none.
+	// turn is when the node may check the wave, or zero if it has no turn yet.
 	turn time.Time
 }
 
-// refused begins to wait.
+// refused starts waiting after a refused claim.
 func (p *pusher) refused(ctx context.Context) error {
 	p.waits.is, p.waits.planned = true, p.x.planned.Load()
 	if p.waits.planned {
@@ -59,7 +59,7 @@ func (p *pusher) refused(ctx context.Context) error {
 	return p.wave(ctx)
 }
 
-// wave tells a node that was refused that it may ask again.
+// wave tells a refused node when it may claim again.
 func (p *pusher) wave(ctx context.Context) error {
 	delete(p.at, "wave")
 	if !p.waits.is {

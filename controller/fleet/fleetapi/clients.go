@@ -10,27 +10,27 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
-// Clients is who was seen to speak CQL to a cluster.
+// Clients lists the CQL clients seen in a cluster.
 type Clients struct {
 	Name string `json:"name"`
 	ring.SeenClients
 }
 
-// RingHealth is how a cluster's ring is, and what holds each of its nodes from being touched.
+// RingHealth is the health of a cluster's ring, and what blocks changes to each node.
 type RingHealth struct {
 	Name string `json:"name"`
 	ring.RingHealth
-	// Held has an entry for each enrolled node that must not be touched now.
+	// Held has an entry for each enrolled node that must not be changed now.
 	Held []Held `json:"held"`
 }
 
-// Held is a node that must not be touched, and why.
+// Held is a node that must not be changed now, with the reasons.
 type Held struct {
 	Node    string              `json:"node"`
 	Reasons []ring.HealthReason `json:"reasons"`
 }
 
-// Asked is a question to the agents of a cluster.
+// Asked identifies a health request to the agents of a cluster.
 type Asked struct {
 	Look uint64 `json:"look" doc:"answers to this question carry at least this number"`
 }

@@ -38,7 +38,7 @@ func frozenState(z *fleet.Freeze) string {
 	return "active"
 }
 
-// frozenETag holds the freeze too, which is no change of the resource itself, so its revision does not show it.
+// frozenETag includes the freeze in the ETag, because a freeze does not change the resource's revision.
 func frozenETag(revision uint64, z *fleet.Freeze) string {
 	if z == nil {
 		return rest.Etag(revision)
@@ -56,7 +56,7 @@ type JoinTokenBody struct {
 	Rejoin bool     `json:"rejoin,omitempty" doc:"replace a node that has joined before: its incarnation counts up, the old identity is revoked"`
 }
 
-// JoinToken is what is known of a token; Token is set in the answer that made it and never again.
+// JoinToken describes a token. Secret is set only in the response that created it.
 type JoinToken struct {
 	joining.Token
 	Secret string `json:"token,omitempty" doc:"shown once"`

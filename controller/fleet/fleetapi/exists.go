@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// allExist refuses a tenant or clusters that are not there, with the name that was probably meant. An empty tenant is not looked for.
+// allExist refuses a tenant or cluster that does not exist, and suggests a similar name. It skips an empty tenant.
 func (s *api) allExist(ctx context.Context, tenant string, clusters []string) error {
 	if tenant != "" {
 		if err := s.tenantExists(ctx, tenant); err != nil {
@@ -27,7 +27,7 @@ func (s *api) allExist(ctx context.Context, tenant string, clusters []string) er
 	return nil
 }
 
-// tenantExists: a tenant begins with its first authority.
+// tenantExists refuses an unknown tenant. A tenant exists once it has an authority or a cluster.
 func (s *api) tenantExists(ctx context.Context, tenant string) error {
 	if tenant == "-" || tenant == resource.DefaultTenant {
 		return nil

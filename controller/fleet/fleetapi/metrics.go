@@ -20,7 +20,8 @@ var (
 	rolledBack   = feature.Desc("csm_agent_rollbacks_total", "Installs that were rolled back, since this controller started.", "cluster")
 )
 
-// metrics are figures by cluster, never by node. Every controller gives the same ones; alert rules take the maximum.
+// metrics returns metrics per cluster, never per node. Every controller reports the same values, so alert rules take
+// the maximum.
 func (d Deps) metrics() []feature.Metrics {
 	failed := &failures{fleet: d.Fleet}
 	return []feature.Metrics{
@@ -60,7 +61,7 @@ func (d Deps) troubles(ctx context.Context, to chan<- prometheus.Metric) error {
 	return err
 }
 
-// failures sums failures up: their records are pruned, counters never go back.
+// failures accumulates failure counts in memory, because the records are pruned and counters must never decrease.
 type failures struct {
 	fleet *fleet.Fleet
 
@@ -69,7 +70,7 @@ type failures struct {
 	sums map[fleet.Failure]int
 }
 
-// collect adds what failed since the last scrape, so that this scrape shows it already.
+// collect adds the failures since the last scrape before it reports the totals.
 func (f *failures) collect(ctx context.Context, to chan<- prometheus.Metric) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -22,9 +22,9 @@ type Node struct {
 	fleet.Node
 	ETag   string            `json:"etag"`
 	Labels map[string]string `json:"labels,omitempty"`
-	// Rollout that it takes part in now; only where one node is read.
+	// Rollout is the node's active rollout. It is set only when a single node is read.
 	Rollout *rollout.Part `json:"rollout,omitempty"`
-	// Rotation that its ring is in now.
+	// Rotation is the active rotation of the node's ring.
 	Rotation *rotation.RotationPart `json:"rotation,omitempty"`
 }
 
@@ -38,7 +38,7 @@ type NodePath struct {
 
 func (p NodePath) name() string { return resource.Node(p.Tenant, p.Cluster, p.Node) }
 
-// Renewal says what was asked for: each store whose installed generation is lower moves when its turn comes.
+// Renewal is the response to a renewal request. Each store with a lower installed generation moves when its turn comes.
 type Renewal struct {
 	Node       Node   `json:"node"`
 	Generation uint64 `json:"generation" doc:"the renewal is done when each store has it installed and proven"`
@@ -50,18 +50,18 @@ type RenewBody struct {
 	Reason string `json:"reason,omitempty" maxLength:"1024"`
 }
 
-// CycleLinksBody asks for old connections to be ended.
+// CycleLinksBody asks a node to close its old connections.
 type CycleLinksBody struct {
 	Reason string `json:"reason,omitempty" maxLength:"1024"`
 }
 
-// NamesBody are names to carry.
+// NamesBody holds the names for a node's certificates.
 type NamesBody struct {
 	DNS []string `json:"dns,omitempty" maxItems:"64"`
 	IPs []string `json:"ips,omitempty" maxItems:"64"`
 }
 
-// ReasonBody says why.
+// ReasonBody holds the reason for a request.
 type ReasonBody struct {
 	Reason string `json:"reason,omitempty" maxLength:"1024" doc:"for the audit entry"`
 }
@@ -164,7 +164,7 @@ func (s *api) nodes() {
 	s.moves()
 }
 
-// matches refuses when the node is no longer what the caller saw.
+// matches refuses a request if the node has changed since the caller read it.
 func (s *api) matches(ctx context.Context, node, etagWanted string) error {
 	n, err := s.Fleet.GetNode(ctx, node)
 	if err != nil {
@@ -213,7 +213,7 @@ func (s *api) oneNode(ctx context.Context, name string) (*rest.One[Node], error)
 	return &rest.One[Node]{ETag: out.ETag, Body: out}, err
 }
 
-// Move is one claim and what became of it, with its proofs.
+// Move is a claim with its outcome and proofs.
 type Move = fleet.Move
 
 func (s *api) moves() {
@@ -250,7 +250,7 @@ func (s *api) moves() {
 		})
 }
 
-// underWay adds to a node what the rollout and the rotation that it takes part in say of it.
+// underWay adds the node's status in its active rollout and rotation.
 func (s *api) underWay(ctx context.Context, n *Node) (err error) {
 	if n.Rollout, err = s.Rollouts.PartOf(ctx, n.Cluster, n.Name); err != nil {
 		return err
@@ -259,7 +259,7 @@ func (s *api) underWay(ctx context.Context, n *Node) (err error) {
 		n.Why += "; rollout " + resource.Last(p.Rollout) + " (" + p.State + "), wave " + p.Wave + ": " + p.Phase
 		for _, r := range p.Awaits {
 			switch {
-			case r.Obstacle != "" && r.Node == n.Name: // the node has said it
+			case r.Obstacle != "" && r.Node == n.Name: // already in the node's own Why
 			case r.Obstacle != "" || r.Code == rollout.Halted || r.Code == rollout.Paused:
 				n.Why += "; " + r.Message + "; " + r.Remedy
 			default:
@@ -274,7 +274,7 @@ func (s *api) underWay(ctx context.Context, n *Node) (err error) {
 	n.Why += "; rotation " + resource.Last(p.Rotation) + " (" + p.State + "), phase " + string(p.Phase)
 	for _, r := range p.Reasons {
 		if r.Code == "waves" && n.Rollout != nil {
-			continue // said of the rollout already
+			continue // already reported for the rollout
 		}
 		n.Why += "; " + strings.TrimSpace(r.Node+" "+r.Message)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/readiness"
 )
 
-// Readiness is how a cluster stands before CSM manages it, or at any later time.
+// Readiness is the readiness report of a cluster, before or after CSM starts to manage it.
 type Readiness struct {
 	Name string `json:"name"`
 	readiness.Report

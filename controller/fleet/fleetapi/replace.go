@@ -26,7 +26,7 @@ type ReplaceBody struct {
 	Reason string `json:"reason" minLength:"1" maxLength:"1024"`
 }
 
-// RejoinBody asks for a token by which the same host joins again.
+// RejoinBody requests a token with which the same host joins again.
 type RejoinBody struct {
 	TTL string `json:"ttl,omitempty" doc:"how long the token lives; default 1h" example:"1h"`
 }
@@ -52,7 +52,7 @@ func (s *api) resumeNode() {
 		})
 }
 
-// nodeTokens are the verbs whose answer is a token, shown once.
+// nodeTokens registers the verbs that return a token.
 func (s *api) nodeTokens() {
 	const base = "/v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}"
 	rest.Handle(s.API, huma.Operation{OperationID: "replaceNode", Method: http.MethodPost, Path: base + ":replace", Tags: []string{"nodes"},
@@ -97,7 +97,7 @@ func (s *api) nodeTokens() {
 		})
 }
 
-// shownOnce is the answer that holds a token: a repeated request cannot have it again.
+// shownOnce builds a response that contains a token. It refuses a repeated request, because a token is shown only once.
 func shownOnce(ctx context.Context, secret string, t joining.Token, err error) (*rest.Body[JoinToken], error) {
 	if err == nil && rest.RequestOf(ctx).Repeated.Load() {
 		err = fault.New(fault.Conflict, "token-shown", "this request made a token before, and a token is shown once").

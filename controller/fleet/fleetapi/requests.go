@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// JoinRequest is a join that no rule covers; a person decides.
+// JoinRequest is a join that needs an operator's decision.
 type JoinRequest struct {
 	joining.JoinRequest
 	ETag string `json:"etag"`
@@ -32,7 +32,7 @@ type RequestPath struct {
 
 func (p RequestPath) name() string { return resource.JoinRequest(p.Tenant, p.Request) }
 
-// Word is a decision's reason; it may be left out of an approval.
+// Word holds the reason for a decision. It is optional for an approval.
 type Word struct {
 	Reason string `json:"reason,omitempty" maxLength:"1024" doc:"for the audit entry, and for the agent that is denied"`
 }
@@ -100,7 +100,7 @@ func oneRequest(r joining.JoinRequest, err error) (*rest.One[JoinRequest], error
 	return &rest.One[JoinRequest]{ETag: rest.Etag(r.Revision), Body: joinRequestOf(r)}, err
 }
 
-// pendingFor finds the request of a node. Of several a person must choose: two hosts want to be the same node.
+// pendingFor finds a node's pending request. If several hosts ask to be the same node, an operator must choose.
 func (s *api) pendingFor(ctx context.Context, tenant, node string) (joining.JoinRequest, error) {
 	all, err := s.Joining.ListJoinRequests(ctx, tenant)
 	if err != nil {

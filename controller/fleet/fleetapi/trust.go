@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// TrustDomainPath is the path of what belongs to a trust domain.
+// TrustDomainPath is the path of a trust domain.
 type TrustDomainPath struct {
 	rest.TenantPath
 	TrustDomain string `path:"trustDomain" maxLength:"63"`
@@ -42,7 +42,7 @@ type AnchorBody struct {
 	Rule    fleet.Rule `json:"rule,omitempty" required:"false" doc:"which names a node may get without a person's approval; without it each join is asked"`
 }
 
-// TrustDomain is the trust between the nodes of one cluster.
+// TrustDomain holds the anchors of one cluster.
 type TrustDomain struct {
 	fleet.TrustDomain
 	ETag string `json:"etag"`
@@ -52,7 +52,7 @@ func trustDomainOf(d fleet.TrustDomain) TrustDomain {
 	return TrustDomain{TrustDomain: d, ETag: rest.Etag(d.Revision)}
 }
 
-// anchorOf is an anchor as it stands within its trust domain too.
+// anchorOf returns an anchor unchanged, so that it looks the same alone as within its trust domain.
 func anchorOf(a fleet.Anchor) fleet.Anchor { return a }
 
 func (s *api) trust() {

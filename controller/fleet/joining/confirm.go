@@ -19,31 +19,31 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// newcomer is who comes with a token, as far as the ring can tell.
+// newcomer describes a node that joins with a token, and what the ring knows about it.
 type newcomer struct {
 	addresses []string
-	// running: its Cassandra runs, so that its peers must know it. hostID is what it says of itself, formerID what the node's
-	// incarnation before it was; both may be unknown.
+	// running is true if its Cassandra is running, so its peers must know it. hostID is the host ID that it reports,
+	// and formerID that of the node's previous incarnation. Both may be empty.
 	running          bool
 	hostID, formerID string
-	// asked are the nodes whose view of the ring counts. seenBy are how many of them see the newcomer at an address, held is who
-	// else they see there.
+	// asked lists the nodes whose view of the ring counts. For each address, seenBy counts those that see the newcomer
+	// there, and held is any other member that they see there.
 	asked  []string
 	seenBy map[string]int
 	held   map[string]ring.Peer
 }
 
-// judge says why the ring has nothing against the newcomer, or, by its doubts, why a person must decide. Pure.
+// judge returns how the join was confirmed, or the doubts that an operator must decide on. It is pure.
 //
-// A ring that cannot be asked, because fewer than two of its nodes tell how they see it, leaves the token alone to decide. So does a
-// Cassandra that has not run yet, at an address that nobody has: no peer can know it.
+// The token alone decides if fewer than two nodes report a view of the ring. It also decides if Cassandra has not
+// started yet and no member has its address, because no peer can know such a node.
 func (n newcomer) judge() (confirmation string, doubts []string) {
 	if len(n.asked) < fleet.EnoughPeers {
 		return fmt.Sprintf("by the token alone: %d peers can be asked, %d are needed", len(n.asked), fleet.EnoughPeers), nil
 	}
 	for _, i := range n.addresses {
 		if i == "127.0.0.1" && len(n.addresses) > 1 {
-			continue // where links on one machine come from, and the address of no member
+			continue // source address of connections within one machine, not a member's address
 		}
 		held, other := n.held[i]
 		switch k := n.seenBy[i]; {
@@ -61,7 +61,7 @@ func (n newcomer) judge() (confirmation string, doubts []string) {
 	return "by the token alone: its Cassandra has not run yet, and no peer sees another one there", doubts
 }
 
-// is says whether a member at one of its addresses is the newcomer itself.
+// is reports whether a member at one of the newcomer's addresses is the newcomer itself.
 func (n newcomer) is(m ring.Peer) bool {
 	switch {
 	case n.hostID != "":
@@ -86,7 +86,7 @@ func shorts(names []string) (out []string) {
 	return out
 }
 
-// newcomerOf gathers what the decision needs.
+// newcomerOf reads the facts that judge needs.
 func newcomerOf(ctx context.Context, q state.Querier, t tokenRow, names fleet.Names, i *agentv1.InstanceFacts) (n newcomer, err error) {
 	n = newcomer{addresses: names.IPs, running: i.Running, hostID: i.HostId, seenBy: map[string]int{}, held: map[string]ring.Peer{}}
 	if n.formerID, err = ring.HostIDOf(ctx, q, t.node); err != nil {
@@ -115,7 +115,7 @@ func newcomerOf(ctx context.Context, q state.Querier, t tokenRow, names fleet.Na
 	return n, nil
 }
 
-// tokenAsking is a join by a token as the queue keeps it. The names are those of the node, which the token is bound to.
+// tokenAsking converts a token join to the form that the queue stores. The names are those of the token's node.
 func tokenAsking(ctx context.Context, q state.Querier, c *clusterv1.JoinNode, t tokenRow) (x petition, names fleet.Names, err error) {
 	x = petition{method: MethodToken, cluster: t.cluster, node: t.node, token: t.name, attested: "{}", key: c.KeySha256, cassandraKey: []byte{}, peer: c.Peer, instance: c.Instance, id: c.Id}
 	if err := q.QueryRowContext(ctx, `SELECT names FROM nodes WHERE name = ?`, t.node).Scan(&x.names); err != nil {
@@ -125,7 +125,7 @@ func tokenAsking(ctx context.Context, q state.Querier, c *clusterv1.JoinNode, t 
 	return x, names, err
 }
 
-// confirmed says how the ring confirms who joins by a token; waits is the answer where a person must.
+// confirmed returns how a token join was confirmed. If an operator must decide, it returns the reply in waits instead.
 func confirmed(a *state.Apply, c *clusterv1.JoinNode, t tokenRow, i *agentv1.InstanceFacts) (how string, waits *clusterv1.JoinNodeReply, err error) {
 	x, names, err := tokenAsking(a.Context(), a.Querier(), c, t)
 	if err != nil {
@@ -152,7 +152,8 @@ func confirmed(a *state.Apply, c *clusterv1.JoinNode, t tokenRow, i *agentv1.Ins
 	return "", waits, err
 }
 
-// approvedToken says whether a person's word covers this key and this token: it then outlives the token's end.
+// approvedToken reports whether an operator approved this key and token. An approval stays valid after the token
+// expires.
 func approvedToken(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (bool, error) {
 	x, _, err := tokenAsking(a.Context(), a.Querier(), c, t)
 	if err != nil {
@@ -162,7 +163,7 @@ func approvedToken(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (bool, err
 	return asked && r.approves(x, a.Now), err
 }
 
-// heldByAnother answers a key that comes with a token for which another key waits already.
+// heldByAnother refuses a key if requests of other keys already hold the token's remaining uses.
 func heldByAnother(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNodeReply, error) {
 	var n int
 	if err := a.QueryRow(`SELECT count(*) FROM join_requests WHERE token = ? AND key_sha256 <> ? AND state IN (?, ?)`, t.name, c.KeySha256, requestPending, requestApproved).Scan(&n); err != nil || t.used+n < t.uses {
@@ -174,7 +175,7 @@ func heldByAnother(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv
 	return &clusterv1.JoinNodeReply{Refused: state.EncodeFault(refused)}, err
 }
 
-// tokenWaits gives the answer to a repeat that would change nothing: it costs no command.
+// tokenWaits answers an unchanged retry of a queued join without proposing a command.
 func (j *Joining) tokenWaits(ctx context.Context, c *clusterv1.JoinNode) error {
 	waits, err := state.Read(ctx, j.read, func(ctx context.Context, q state.Querier) (error, error) {
 		t, known, err := tokenOf(ctx, q, c.TokenSha256)

@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// uncovered are the names that the rule does not cover.
+// uncovered returns the names that the rule does not cover.
 func uncovered(r fleet.Rule, n fleet.Names) (out fleet.Names) {
 	for _, d := range n.DNS {
 		if !slices.ContainsFunc(r.DNS, func(p string) bool { return matches(p, d) }) {
@@ -41,24 +41,26 @@ func matches(pattern, name string) bool {
 	return true
 }
 
-// claimant is everything that a join by possession is judged by.
+// claimant holds the facts for judging a join by possession.
 type claimant struct {
-	// Names asked for; those that Cassandra's certificate of today carries; those recorded for the node by a person, if any.
+	// names are requested, attested are in Cassandra's current certificate, and recorded were set by an operator, if
+	// any.
 	names, attested, recorded fleet.Names
-	// peer is the address that asked.
+	// peer is the source address of the request.
 	peer string
-	// incarnation of the node that exists by that name, 0 when none has joined.
+	// incarnation belongs to the existing node of that name. It is 0 if none has joined.
 	incarnation uint64
-	// sharedWith is another node that joined with the same key of Cassandra's.
+	// sharedWith is another node that joined with the same Cassandra key.
 	sharedWith string
-	// taken are addresses and DNS names that another node of the cluster has.
+	// taken maps addresses and DNS names to the other nodes of the cluster that have them.
 	taken map[string]string
-	// enrolled nodes besides this one; seenBy says how many of their gossip views know an address.
+	// enrolled counts the other enrolled nodes. seenBy counts, per address, those whose gossip contains it.
 	enrolled int
 	seenBy   map[string]int
 }
 
-// doubts says why a person must decide; none: the rule and the peers cover it. Pure.
+// doubts returns the reasons why an operator must decide. There are none if the rule and the peers cover the join. It
+// is pure.
 func doubts(rule fleet.Rule, c claimant) (out []string) {
 	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	if c.incarnation > 0 {
@@ -95,7 +97,7 @@ func doubts(rule fleet.Rule, c claimant) (out []string) {
 	}
 	for _, i := range c.names.IPs {
 		if i == "127.0.0.1" && len(c.names.IPs) > 1 {
-			continue // where links on one machine come from, and the address of no member
+			continue // source address of connections within one machine, not a member's address
 		}
 		if k := c.seenBy[i]; k < fleet.EnoughPeers {
 			say("%s is known to the gossip of %d enrolled peers, %d are needed", i, k, fleet.EnoughPeers)
@@ -104,7 +106,8 @@ func doubts(rule fleet.Rule, c claimant) (out []string) {
 	return out
 }
 
-// loopback addresses name no single host: rings on one machine carry them side by side.
+// loopback reports whether name is a loopback address. Such an address identifies no single host: nodes on one machine
+// share it.
 func loopback(name string) bool {
 	a, err := netip.ParseAddr(name)
 	return err == nil && a.IsLoopback()

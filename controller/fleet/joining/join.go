@@ -22,20 +22,20 @@ const (
 	MethodPossession = "possession"
 )
 
-// JoinSpec is evidence that was checked as far as it can be outside Apply.
+// JoinSpec is a token join that has passed every check that is possible outside Apply.
 type JoinSpec struct {
 	Token string
 	// Key is the SHA-256 of the SubjectPublicKeyInfo whose possession was proved.
 	Key [sha256.Size]byte
-	// Cluster is what the agent believes: a full name or an id.
+	// Cluster is the cluster that the agent names, by full name or ID.
 	Cluster  string
 	Agent    *agentv1.AgentFacts
 	Instance *agentv1.InstanceFacts
-	// Peer is the address that asked.
+	// Peer is the source address of the request.
 	Peer string
 }
 
-// Joined says which identity to sign. Repeated: the same token and key had joined before.
+// Joined is the identity to sign. Repeated is true if the same token and key have joined before.
 type Joined struct {
 	Node        string
 	UID         string
@@ -44,8 +44,9 @@ type Joined struct {
 	Repeated    bool
 }
 
-// Join burns a token for a key. The same token and key again give the same answer. Where the ring can be asked and does not confirm
-// the addresses, the fault "approval-pending" says why a person must: the same agent asks again.
+// Join redeems a token for a key. Repeating the same token and key returns the same result. If the ring has enough
+// views and does not confirm the addresses, Join returns the fault "approval-pending", and the agent retries until an
+// operator decides.
 func (j *Joining) Join(ctx context.Context, s JoinSpec) (Joined, error) {
 	sum, err := HashToken(s.Token)
 	if err != nil {
@@ -121,13 +122,13 @@ func applyJoinNode(a *state.Apply, c *clusterv1.JoinNode) (*clusterv1.JoinNodeRe
 	return burn(a, c, t)
 }
 
-// UnknownToken refuses a token that does not exist here.
+// UnknownToken returns the error for a token that does not exist here.
 func UnknownToken() error {
 	return fault.New(fault.Unauthenticated, "token-unknown", "this join token is not known here").
 		Do("check that it was copied whole and is of this system; make one with `csm cluster join-command`")
 }
 
-// joinedBefore answers a repeat whose first answer was lost.
+// joinedBefore answers a retry whose first reply was lost.
 func joinedBefore(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNodeReply, error) {
 	var uid, agentState string
 	var incarnation uint64
@@ -143,8 +144,9 @@ func joinedBefore(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1
 	return &clusterv1.JoinNodeReply{Node: t.node, Uid: uid, Incarnation: incarnation, Token: t.name, Repeated: true}, nil
 }
 
-// alarmReused refuses a used token that comes with another key: either the token was copied, or the host lost its
-// key before it was told its identity. The answer is a refusal that is recorded.
+// alarmReused refuses a used token that comes with another key, and raises an alarm. Either the token was copied, or
+// the host lost its key before it received its identity. The refusal is part of the reply, so that the alarm is
+// committed.
 func alarmReused(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNodeReply, error) {
 	err := fleet.RaiseAlarm(a, "token-reused", t.node, "a used join token came again with another key from "+c.Peer)
 	refused := fault.New(fault.Refused, "token-used", "this join token was used before, by another key").
@@ -152,7 +154,7 @@ func alarmReused(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.
 	return &clusterv1.JoinNodeReply{Refused: state.EncodeFault(refused)}, err
 }
 
-// burn uses the token: the node's next incarnation begins, and an older identity ends.
+// burn redeems the token. It starts the node's next incarnation and revokes the previous identity.
 func burn(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNodeReply, error) {
 	var agent agentv1.AgentFacts
 	var instance agentv1.InstanceFacts
@@ -209,7 +211,7 @@ func keyReused() error {
 	return fault.New(fault.Refused, "key-reused", "this key is already the identity of another agent").Do("let the agent make a new key: one state folder for each Cassandra")
 }
 
-// twinKey says whether an agent has this key already.
+// twinKey reports whether an agent already has this key.
 func twinKey(a *state.Apply, key []byte) (bool, error) {
 	var n int
 	err := a.QueryRow(`SELECT count(*) FROM agents WHERE key_sha256 = ?`, key).Scan(&n)

@@ -1,8 +1,8 @@
-// Package joining lets nodes in: by one-time tokens, by proof that the agent holds the key that Cassandra uses today, or by a person's
-// approval if neither is enough.
+// Package joining admits nodes: by a one-time token, by proof that the agent holds Cassandra's current key, or by an
+// operator's approval if neither is enough.
 //
-// It refuses a node that could be an impostor, or stores its request for a person to decide. It keeps these invariants: a token makes one identity
-// for one key, and an approval covers exactly what was asked.
+// It refuses a node that could be an impostor, or queues its request for an operator. It keeps two invariants: a token
+// creates one identity for one key, and an approval covers exactly what was requested.
 package joining
 
 import (
@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Joining forms commands and reads. It holds no state of its own.
+// Joining proposes commands and reads the state. It holds no state itself.
 type Joining struct {
 	read  state.Viewer
 	log   state.Log
@@ -25,7 +25,7 @@ type Joining struct {
 	rand  io.Reader
 }
 
-// New makes a Joining.
+// New returns a Joining.
 func New(read state.Viewer, log state.Log, clock clockwork.Clock) *Joining {
 	return &Joining{read: read, log: log, clock: clock, rand: rand.Reader}
 }
@@ -36,7 +36,7 @@ func (j *Joining) propose(ctx context.Context, name, actor, reason string, c pro
 
 func (j *Joining) id() (string, error) { return fleet.NewID(j.rand) }
 
-// Module brings the commands of this package. Its tables are those of migrations 500 and 510 of package fleet.
+// Module returns the commands of this package. Migrations 500 and 510 of package fleet create its tables.
 func Module() state.Module {
 	return state.Module{Name: "joining", Commands: func(r *state.Registry) {
 		state.Handle(r, applyCreateNodeToken)

@@ -18,18 +18,19 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// challengeKept is how long a used challenge is remembered: far longer than the connection lives that it is bound to.
+// challengeKept is how long a used challenge is remembered. It far exceeds the lifetime of the connection that the
+// challenge is bound to.
 const challengeKept = 24 * time.Hour
 
 // PossessionSpec is a proof of possession whose signature and chain were checked.
 type PossessionSpec struct {
-	// Anchor is the external anchor that the chain was verified against; it says the cluster.
+	// Anchor is the external anchor that the chain was verified against. It determines the cluster.
 	Anchor fleet.Anchor
-	// Key is the SHA-256 of the SubjectPublicKeyInfo of the new key, CassandraKey that of the key in use.
+	// Key and CassandraKey are the SHA-256 of the SubjectPublicKeyInfo of the new key and of Cassandra's current key.
 	Key, CassandraKey [sha256.Size]byte
-	// Challenge is what bound the signature to the connection.
+	// Challenge binds the signature to the connection.
 	Challenge [sha256.Size]byte
-	// NotAfter of the certificate in use, and the names it carries.
+	// NotAfter and Attested are the expiry and the names of Cassandra's current certificate.
 	NotAfter time.Time
 	Attested fleet.Names
 	// Node and Names are what the agent asks for.
@@ -41,14 +42,15 @@ type PossessionSpec struct {
 	Peer     string
 }
 
-// JoinByPossession gives an identity to who holds Cassandra's key, if the anchor's rule and the gossip of two peers cover the
-// names, or if a person approved it. Else the fault "approval-pending" says why not yet: the same agent asks again.
+// JoinByPossession creates an identity for the holder of Cassandra's key, if the anchor's rule and the gossip of two
+// peers cover the names, or if an operator approved the join. Otherwise it returns the fault "approval-pending" with
+// the reasons, and the agent retries.
 func (j *Joining) JoinByPossession(ctx context.Context, s PossessionSpec) (Joined, error) {
 	c, err := j.possessionCommand(s)
 	if err != nil {
 		return Joined{}, err
 	}
-	// Who waits for a person asks again and again: that costs no command while nothing has changed.
+	// An agent that waits for approval retries often. Answer without a command while nothing has changed.
 	waits, err := state.Read(ctx, j.read, func(ctx context.Context, q state.Querier) (error, error) {
 		return possessionWaits(ctx, q, c, j.clock.Now())
 	})
@@ -147,7 +149,7 @@ func applyJoinByPossession(a *state.Apply, c *clusterv1.JoinByPossession) (*clus
 	return possess(a, c, &instance)
 }
 
-// possessionWaits gives the answer to a repeat that would change nothing.
+// possessionWaits returns the answer to a retry that would change nothing.
 func possessionWaits(ctx context.Context, q state.Querier, c *clusterv1.JoinByPossession, now time.Time) (error, error) {
 	x, err := possessionAsking(c)
 	if err != nil {
@@ -164,7 +166,7 @@ func possessionWaits(ctx context.Context, q state.Querier, c *clusterv1.JoinByPo
 	return stillPending(ctx, q, x, now, func() ([]string, error) { return doubtsOf(ctx, q, c, parsed) })
 }
 
-// anchorInForce finds the rule of the anchor, or refuses one that was removed or has ended.
+// anchorInForce returns the anchor's rule. It refuses an anchor whose registration was removed or has expired.
 func anchorInForce(a *state.Apply, c *clusterv1.JoinByPossession) (fleet.Rule, error) {
 	var rule string
 	var expires int64
@@ -190,7 +192,7 @@ func leafExpired(end time.Time) error {
 		Do("join this node by a token: `csm cluster join-command`")
 }
 
-// possessedBefore answers a repeat whose first answer was lost: the same new key and the same key of Cassandra's.
+// possessedBefore answers a retry whose first reply was lost. A retry has the same new key and the same Cassandra key.
 func possessedBefore(a *state.Apply, c *clusterv1.JoinByPossession) (*clusterv1.JoinNodeReply, error) {
 	var uid, node, st string
 	var incarnation uint64
@@ -208,7 +210,8 @@ func possessedBefore(a *state.Apply, c *clusterv1.JoinByPossession) (*clusterv1.
 	return &clusterv1.JoinNodeReply{Node: node, Uid: uid, Incarnation: incarnation, Repeated: true}, nil
 }
 
-// useChallenge records what bound the evidence. The same evidence with another key is a replay: a refusal that is recorded.
+// useChallenge records the challenge of a proof. The same challenge with another key is a replay, which it refuses with
+// an alarm.
 func useChallenge(a *state.Apply, c *clusterv1.JoinByPossession) (*clusterv1.JoinNodeReply, error) {
 	if len(c.Challenge) != sha256.Size {
 		return nil, fault.New(fault.Invalid, "no-challenge", "the evidence is bound to nothing")
@@ -234,7 +237,7 @@ func useChallenge(a *state.Apply, c *clusterv1.JoinByPossession) (*clusterv1.Joi
 	return nil, err
 }
 
-// doubtsOf gathers what the pure decision needs.
+// doubtsOf reads the facts that doubts needs and calls it.
 func doubtsOf(ctx context.Context, q state.Querier, c *clusterv1.JoinByPossession, rule fleet.Rule) ([]string, error) {
 	node := c.Cluster + "/nodes/" + c.Node
 	w := claimant{names: fleet.NamesFromWire(c.Names), attested: fleet.NamesFromWire(c.Attested), peer: c.Peer, taken: map[string]string{}}
@@ -286,7 +289,7 @@ func takenNames(ctx context.Context, q state.Querier, cluster, node string, take
 	return rows.Err()
 }
 
-// possess gives the identity: the node is made if it is new, and a request that was decided is done with.
+// possess creates the identity. It also creates the node if it is new, and closes the agent's join request.
 func possess(a *state.Apply, c *clusterv1.JoinByPossession, instance *agentv1.InstanceFacts) (*clusterv1.JoinNodeReply, error) {
 	var agent agentv1.AgentFacts
 	if err := proto.Unmarshal(c.Agent, &agent); err != nil {
@@ -306,7 +309,7 @@ func possess(a *state.Apply, c *clusterv1.JoinByPossession, instance *agentv1.In
 		_, err = a.Exec(`INSERT INTO nodes (name, cluster, uid, incarnation, names, running, changed, created_ms, updated_ms, revision) VALUES (?,?,?,0,?,0,?,?,?,?)`,
 			node, c.Cluster, uid, column, a.Index, now, now, a.Index)
 		a.Touch(state.Created, node)
-	default: // the names asked for are the recorded ones, some of them, or a person's word
+	default: // the requested names are all recorded ones, or an operator approved them
 		_, err = a.Exec(`UPDATE nodes SET names = ? WHERE name = ?`, column, node)
 	}
 	if err != nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Replace gives a node's name to another host: the old identity ends now, names (if any) become those of the new host, and
-// a token for it is made. All of it happens in one command or not at all.
+// Replace gives a node's name to another host. It revokes the old identity now, sets the new host's names if any are
+// given, and creates a token for it. One command does all of this atomically.
 func (j *Joining) Replace(ctx context.Context, node string, names fleet.Names, ttl time.Duration, reason, actor string) (secret string, t Token, err error) {
 	if reason == "" {
 		return "", Token{}, fault.NoReason()
@@ -38,7 +38,7 @@ func (j *Joining) Replace(ctx context.Context, node string, names fleet.Names, t
 	return secret, t, err
 }
 
-// tokenCommand makes the secret of a token and the command that makes the token known.
+// tokenCommand generates a token's secret and the command that registers the token.
 func (j *Joining) tokenCommand(cluster string, spec TokenSpec) (secret string, c *clusterv1.CreateNodeToken, err error) {
 	if spec.TTL == 0 {
 		spec.TTL = DefaultTokenTTL
@@ -100,8 +100,8 @@ func applyReplaceNode(a *state.Apply, c *clusterv1.ReplaceNode) (*clusterv1.Empt
 	return &clusterv1.Empty{}, fleet.EndIdentity(a, node, "its host is replaced: "+c.Reason)
 }
 
-// sameHost compares the host id of who joins again with that of the incarnation before it, where both are known: who
-// rejoins is the same Cassandra, who replaces is another one.
+// sameHost compares the joining node's host ID with that of the previous incarnation, if both are known. A rejoin must
+// have the same host ID, and a replacement a different one.
 func sameHost(a *state.Apply, t tokenRow, hostID string) error {
 	was, err := ring.HostIDOf(a.Context(), a.Querier(), t.node)
 	if err != nil || was == "" || hostID == "" || !t.rejoin {

@@ -20,7 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// States of a request to join. An approved one is "joined" once the agent came back for its identity.
+// States of a join request. An approved request becomes "joined" when the agent returns for its identity.
 const (
 	requestPending  = "pending"
 	requestApproved = "approved"
@@ -31,12 +31,13 @@ const (
 const (
 	// maxPending bounds the queue of one cluster.
 	maxPending = 500
-	// ApprovalTTL is how long an approval waits for its agent, PendingTTL how long a request outlives its agent's last attempt.
+	// ApprovalTTL is how long an approval stays valid. PendingTTL is how long a request is kept after its agent's last
+	// attempt.
 	ApprovalTTL = 24 * time.Hour
 	PendingTTL  = 7 * 24 * time.Hour
 )
 
-// JoinRequest is a join that the rule does not cover: a person decides.
+// JoinRequest is a join that needs an operator's decision.
 type JoinRequest struct {
 	Name         string      `json:"name"`
 	Cluster      string      `json:"cluster"`
@@ -62,14 +63,15 @@ type JoinRequest struct {
 	Revision     uint64      `json:"revision"`
 }
 
-// requestRow is a request as Apply decides by it.
+// requestRow is a request as Apply reads it.
 type requestRow struct {
 	name, method, cluster, node, anchor, token, names, state, decider, reason, doubts string
 	cassandraKey                                                                      []byte
 	decided, seen                                                                     int64
 }
 
-// petition is a join as the queue keeps it, by whatever method. names and attested are columns; id is what a new request is called.
+// petition is a join of either method, as the queue stores it. names and attested are in column format. id is used if a
+// new request is created.
 type petition struct {
 	method, cluster, node, anchor, token, names, attested, peer, id string
 	key, cassandraKey, instance                                     []byte
@@ -96,12 +98,12 @@ func requestOfKey(ctx context.Context, q state.Querier, key []byte) (requestRow,
 	return scanRequest(q.QueryRowContext(ctx, requestColumns+` WHERE key_sha256 = ?`, key))
 }
 
-// same says whether the agent asks for what the request says.
+// same reports whether the agent still asks for what the request records.
 func (r requestRow) same(x petition) bool {
 	return r.method == x.method && r.cluster == x.cluster && r.node == x.node && r.anchor == x.anchor && r.token == x.token && r.names == x.names && bytes.Equal(r.cassandraKey, x.cassandraKey)
 }
 
-// approves says whether a person's word covers exactly this join, and still does.
+// approves reports whether an unexpired approval covers exactly this join.
 func (r requestRow) approves(x petition, now time.Time) bool {
 	return r.state == requestApproved && r.same(x) && now.UnixMilli() < r.decided+ApprovalTTL.Milliseconds()
 }
@@ -123,7 +125,8 @@ func clipped(all []string, n int) []string {
 	return all
 }
 
-// stillPending gives the answer to a repeat that would change nothing; nil when a command is worth it. doubts are those of now.
+// stillPending returns the answer to a retry that would change nothing, or nil if a command is needed. doubts computes
+// the current doubts.
 func stillPending(ctx context.Context, q state.Querier, x petition, now time.Time, doubts func() ([]string, error)) (error, error) {
 	r, ok, err := requestOfKey(ctx, q, x.key)
 	if err != nil || !ok || !r.same(x) {
@@ -132,7 +135,7 @@ func stillPending(ctx context.Context, q state.Querier, x petition, now time.Tim
 	if r.state == requestDenied {
 		return r.denied(), nil
 	}
-	// Once a day the attempt is recorded, so that a request whose agent still asks is not forgotten.
+	// Record an attempt once a day, so that the request is not deleted while its agent still retries.
 	if r.state != requestPending || now.Sub(state.Time(r.seen)) > 24*time.Hour {
 		return nil, nil
 	}
@@ -146,7 +149,7 @@ func stillPending(ctx context.Context, q state.Querier, x petition, now time.Tim
 	return r.pending(why), nil
 }
 
-// queue writes the request down for a person. The refusal is part of a reply: the request stays.
+// queue stores the request for an operator. The refusal is part of the reply, so that the request is committed.
 func queue(a *state.Apply, x petition, held requestRow, why []string) (*clusterv1.JoinNodeReply, error) {
 	encoded, err := json.Marshal(why)
 	if err != nil {
@@ -187,7 +190,7 @@ func roomFor(a *state.Apply, cluster string, now int64) error {
 	return nil
 }
 
-// closeRequest ends the request of an agent that has joined.
+// closeRequest marks the request of an agent as joined.
 func closeRequest(a *state.Apply, key []byte) error {
 	r, ok, err := requestOfKey(a.Context(), a.Querier(), key)
 	if err != nil || !ok {
@@ -198,7 +201,8 @@ func closeRequest(a *state.Apply, key []byte) error {
 	return err
 }
 
-// DecideJoin approves or denies a request. Of two that decide at once the second is told what the first said.
+// DecideJoin approves or denies a request. If two operators decide at once, the second gets an error that names the
+// first decision.
 func (j *Joining) DecideJoin(ctx context.Context, name string, approve bool, reason, actor string) (JoinRequest, error) {
 	if !approve && reason == "" {
 		return JoinRequest{}, fault.New(fault.Invalid, "no-reason", "give a reason").Do("add --reason")

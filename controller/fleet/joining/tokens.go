@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Lives of tokens: that of one for which none is asked, and the longest.
+// The default and the maximum lifetime of a token.
 const (
 	DefaultTokenTTL = time.Hour
 	MaxTokenTTL     = 30 * 24 * time.Hour
@@ -25,19 +25,21 @@ const tokenPrefix = "csmt_"
 // tokenBytes is the length of the random part of a token.
 const tokenBytes = 32
 
-// TokenSpec asks for a join token. Node is the short name of the node that it is bound to, Names what that node's
-// certificates may carry (needed when the node is new; must equal what is recorded when it is not, or be empty).
+// TokenSpec describes a join token to create. Node is the short name of the node that the token is bound to. Names are
+// the names of that node's certificates. A new node needs them; for an existing node they must be empty or equal the
+// recorded ones.
 type TokenSpec struct {
 	Node  string
 	Names fleet.Names
-	// TTL 0 is DefaultTokenTTL; Uses 0 is 1.
+	// TTL defaults to DefaultTokenTTL, and Uses to 1.
 	TTL  time.Duration
 	Uses int
-	// Rejoin allows a node that has joined before to be replaced: incarnation + 1, the old identity is revoked.
+	// Rejoin lets a node that has joined before join again. That starts its next incarnation and revokes the old
+	// identity.
 	Rejoin bool
 }
 
-// Token is what is known of a join token, which is never the token itself.
+// Token describes a join token. It never contains the secret.
 type Token struct {
 	Name   string      `json:"name"`
 	Node   string      `json:"node"`
@@ -47,15 +49,15 @@ type Token struct {
 	Used   int         `json:"used"`
 	State  string      `json:"state" enum:"open,used,expired,revoked"`
 	Rejoin bool        `json:"rejoin,omitempty"`
-	// Confirmed is how the addresses of who joined by it last were confirmed.
+	// Confirmed explains how the addresses of the token's latest join were confirmed.
 	Confirmed string    `json:"confirmed,omitempty" doc:"how the addresses of who joined by it were confirmed: by the gossip of peers, by a person, or by the token alone, and why"`
 	Creator   string    `json:"creator"`
 	Created   time.Time `json:"createTime"`
 	Expires   time.Time `json:"expireTime"`
 }
 
-// CreateToken makes a join token for a node of the cluster, and the node if it is new. The secret is given once, here;
-// only its SHA-256 is kept.
+// CreateToken creates a join token for a node of the cluster, and the node itself if it is new. The secret is returned
+// only here; the state keeps only its SHA-256.
 func (j *Joining) CreateToken(ctx context.Context, cluster string, spec TokenSpec, actor string) (secret string, t Token, err error) {
 	if err := resource.CheckID("node", spec.Node); err != nil {
 		return "", Token{}, err
@@ -76,13 +78,13 @@ func (j *Joining) CreateToken(ctx context.Context, cluster string, spec TokenSpe
 	return secret, t, err
 }
 
-// RevokeToken makes a token useless; who has joined by it stays.
+// RevokeToken invalidates a token. Nodes that joined with it stay.
 func (j *Joining) RevokeToken(ctx context.Context, name, actor string) error {
 	_, err := j.propose(ctx, name, actor, "", &clusterv1.RevokeNodeToken{Name: name})
 	return err
 }
 
-// HashToken gives what the state knows a token by, or refuses what cannot be one.
+// HashToken returns the SHA-256 under which the state stores a token. It refuses a malformed token.
 func HashToken(secret string) ([sha256.Size]byte, error) {
 	body, ok := strings.CutPrefix(secret, tokenPrefix)
 	raw, err := base64.RawURLEncoding.Strict().DecodeString(body)
@@ -139,7 +141,8 @@ func (j *Joining) tokens(ctx context.Context, q state.Querier, where string, arg
 		FROM node_tokens t JOIN nodes n ON n.name = t.node WHERE `+where+` ORDER BY t.created_ms DESC, t.name LIMIT 1000`, args...)
 }
 
-// TokenKnown says whether the state at hand knows the token: an unknown one costs no command.
+// TokenKnown reports whether this controller's state has the token, so that callers can refuse an unknown one without a
+// command.
 func (j *Joining) TokenKnown(ctx context.Context, sum [sha256.Size]byte) (bool, error) {
 	return state.Read(ctx, j.read, func(ctx context.Context, q state.Querier) (bool, error) {
 		var n int
@@ -180,7 +183,7 @@ func applyCreateNodeToken(a *state.Apply, c *clusterv1.CreateNodeToken) (*cluste
 	return &clusterv1.Empty{}, nil
 }
 
-// tokenNode makes the node that the token is bound to, or checks that the token may be made for the one there is.
+// tokenNode creates the token's node, or checks that the existing node may get a token.
 func tokenNode(a *state.Apply, c *clusterv1.CreateNodeToken, node string) error {
 	names := fleet.NamesFromWire(c.Names)
 	column, err := names.Column()
