@@ -18,7 +18,7 @@ import (
 
 const shrink = agentv1.MoveKind_MOVE_KIND_SHRINK
 
-// bundler stands where a rotation stands: a text adds it as an anchor, bytes withdraw them as one.
+// bundler stands in for a rotation. A string command adds an anchor, and a bytes command withdraws one.
 func bundler() state.Module {
 	return state.Module{Name: "bundler", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, c *wrapperspb.StringValue) (*clusterv1.Empty, error) {

@@ -90,7 +90,7 @@ func TestEachGateRefusesAClaimByItsName(t *testing.T) {
 	}
 }
 
-// An agent that has lost its state folder takes the files for somebody else's; the controllers know that they gave them.
+// An agent that lost its state folder reports the files as foreign, but the controllers know that they issued them.
 func TestFilesThatWereGivenAreOursWhoeverReportsThem(t *testing.T) {
 	w := newWorld(t)
 	m := w.ring("n1", "n2")["n1"]

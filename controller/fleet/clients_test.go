@@ -17,7 +17,7 @@ func client(last int, user, tls string) *agentv1.SeenClient {
 	return &agentv1.SeenClient{Address: []byte{10, 9, byte(last >> 8), byte(last)}, User: user, Driver: "java-driver", DriverVersion: "4.17", Tls: tls, Protocol: 5, Connections: 2}
 }
 
-// noticed lets a node report the clients that it sees now.
+// noticed makes a node report its current clients.
 func (m *member) noticed(f *agentv1.ClientFacts) {
 	m.w.t.Helper()
 	m.w.log.Clock.Advance(time.Minute)
@@ -51,7 +51,7 @@ func TestAClientIsToldOnceWithTheNodesThatSawIt(t *testing.T) {
 		t.Errorf("looks %+v", s.Looks)
 	}
 	first := s.Clients[0].Last
-	nodes["n1"].must(nodes["n1"].connect()) // the same facts again are no new sight
+	nodes["n1"].must(nodes["n1"].connect()) // identical facts are not a new observation
 	if again := w.seen().Clients[0].Last; !again.Equal(first) {
 		t.Errorf("an old sight was counted again: %s, %s", first, again)
 	}

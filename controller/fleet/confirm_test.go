@@ -10,7 +10,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// third is a token of n3 at 10.0.0.3, and who comes with it.
+// third returns a token join for n3 at 10.0.0.3.
 func (w *world) third(i *agentv1.InstanceFacts) joining.JoinSpec {
 	w.t.Helper()
 	s := w.spec(w.token("n3", joining.TokenSpec{Names: fleet.Names{DNS: []string{"n3.example"}, IPs: []string{"10.0.0.3"}}}), "key of n3")
@@ -90,7 +90,7 @@ func TestWhoComesWithATokenIsConfirmedByThePeersThatCanBeAsked(t *testing.T) {
 	}
 }
 
-// queued is a third node that waits for a person.
+// queued is a third node that waits for approval.
 func (w *world) queued() (joining.JoinSpec, joining.JoinRequest) {
 	w.t.Helper()
 	w.peers(1, 2)
@@ -163,7 +163,7 @@ func TestATokenThatOneKeyWaitsForTakesNoOther(t *testing.T) {
 	w := newWorld(t)
 	s, _ := w.queued()
 	thief := s
-	thief.Key, thief.Instance = keyOf("a thief's key"), &agentv1.InstanceFacts{ClusterName: "ring"} // says that it does not run
+	thief.Key, thief.Instance = keyOf("a thief's key"), &agentv1.InstanceFacts{ClusterName: "ring"} // claims that its Cassandra is not running
 	_, err := w.Join(ctx, thief)
 	wantReason(t, err, "token-held")
 	alarms, err := w.Alarms(ctx, 10)

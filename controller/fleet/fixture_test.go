@@ -28,7 +28,7 @@ var (
 	everywhere = func(string, string) bool { return true }
 )
 
-// recorder stands where the ledger stands: it asks the guard and keeps nothing.
+// recorder stands in for the ledger. It calls the guard and stores nothing.
 func recorder() state.Module {
 	return state.Module{Name: "recorder", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, c *clusterv1.RecordCertificate) (*clusterv1.RecordedCertificate, error) {
@@ -51,7 +51,7 @@ func newWorld(t testing.TB) *world {
 	return worldOf(t, fleet.Module(), recorder(), bundler())
 }
 
-// newWorldWith is a world with somebody above the fleet.
+// newWorldWith returns a world whose fleet uses the given gate.
 func newWorldWith(t testing.TB, g *above) *world {
 	t.Helper()
 	return worldOf(t, fleet.Module(g), recorder(), g.module())
@@ -129,7 +129,7 @@ func (m *member) connect() error {
 	return m.w.Connected(ctx, r, "c1", fmt.Sprint(m.stream))
 }
 
-// say reports on the stream that is open.
+// say sends a report on the open stream.
 func (m *member) say() error {
 	r, err := fleet.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance, Stores: []*agentv1.StoreFacts{m.store}}.Encode()
 	m.must(err)
@@ -176,7 +176,7 @@ func (w *world) propose(c *clusterv1.RecordCertificate) error {
 
 func leafOf(der string) []byte { s := sha256.Sum256([]byte(der)); return s[:] }
 
-// write takes a certificate under the claim and makes it the one in the files.
+// write gets a certificate under the claim and installs it.
 func (m *member) write(claim, der string) {
 	m.w.t.Helper()
 	m.must(m.w.propose(m.record(claim, der)))
@@ -188,7 +188,7 @@ func (m *member) report(claim string, outcome agentv1.MoveOutcome, proofs ...*ag
 	return m.w.Complete(ctx, m.uid, m.incarnation, &agentv1.ReportMoveRequest{Claim: claim, Outcome: outcome, Store: m.store, AfterSha256: m.store.LeafSha256, Proofs: proofs})
 }
 
-// ask requests proofs and gives the tasks.
+// ask requests proofs and returns the tasks.
 func (m *member) ask(claim string) ([]string, string) {
 	m.w.t.Helper()
 	tasks, prober, err := m.w.RequestProofs(ctx, fleet.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
@@ -213,7 +213,7 @@ func (w *world) installed(node string) *member {
 	return m
 }
 
-// ring is some nodes whose Cassandra runs and that proved each other.
+// ring returns running nodes that have proved each other.
 func (w *world) ring(nodes ...string) map[string]*member {
 	w.t.Helper()
 	out := map[string]*member{}

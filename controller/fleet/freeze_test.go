@@ -118,7 +118,7 @@ func TestAFreezeWithAnEndLetsThoseBeWhoLiveLonger(t *testing.T) {
 	}
 }
 
-// Those who ask about many names read the freezes once: they must hear what each claim hears.
+// Freezes, which is read once for many names, must agree with the check of each claim.
 func TestFreezesReadOnceSayTheSame(t *testing.T) {
 	w := newWorld(t)
 	n1, n2 := w.joined("n1"), w.joined("n2")

@@ -9,7 +9,7 @@ import (
 
 var judged = time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
 
-// wellNode has nothing to find.
+// wellNode returns a node without problems.
 func wellNode() Node {
 	return Node{Name: "tenants/default/clusters/prod/nodes/n1", Cluster: "tenants/default/clusters/prod", State: Active,
 		Agent:  AgentView{Mode: "manage", Connected: true, Transition: judged.Add(-time.Hour)},

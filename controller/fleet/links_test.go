@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// tellsLinks has the agent report what it knows of connections.
+// tellsLinks makes the agent report its connections.
 func (m *member) tellsLinks(l *agentv1.LinkFacts) {
 	m.w.t.Helper()
 	m.instance.Links = l

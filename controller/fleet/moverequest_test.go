@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// above stands where a rollout stands: a command raises a store by RaiseStore, and the gates answer as they are told.
+// above stands in for a rollout. Its command calls RaiseStore, and its gates return the configured answers.
 type above struct {
 	wish    fleet.MoveRequest
 	refuse  error
@@ -94,7 +94,7 @@ func TestAWishIsClaimedAsItIsOrNotAtAll(t *testing.T) {
 		t.Fatalf("who stands above was told %v", g.told)
 	}
 
-	// What is done is no wish any more: a renewal by time needs no plan.
+	// The request is done, so a scheduled renewal needs no plan.
 	if _, err := m.claim(renew); err != nil {
 		t.Fatal(err)
 	}
@@ -141,7 +141,7 @@ func TestOnlyTheAuthorityOfTheWishMaySign(t *testing.T) {
 	c.Issuer = resource.Issuer(next, "eu")
 	m.must(w.propose(c))
 
-	// A person's wish for a renewal does not say who signs, so it stays.
+	// An operator's renewal request names no authority, so the authority stays.
 	if _, err := w.RequestRenewal(ctx, m.name, "", "again", ann); err != nil {
 		t.Fatal(err)
 	}

@@ -93,7 +93,7 @@ func TestWhatStopsARenewalIsNamedWithItsCommand(t *testing.T) {
 		{"", "", "", func(w *world, m *member) {
 			m.must(w.Freeze(ctx, cluster, "audit", w.log.Clock.Now().Add(time.Hour), ann))
 		}},
-		// An agent that has lost its state folder calls our own leaf foreign, and takes it on by itself.
+		// An agent that lost its state folder reports our leaf as foreign, and adopts it without an operator.
 		{"", "", "", func(_ *world, m *member) { m.store.State = agentv1.InstallState_INSTALL_STATE_FOREIGN }},
 	} {
 		t.Run(c.code, func(t *testing.T) {

@@ -129,7 +129,7 @@ func TestEachProofThatIsNoneIsRefused(t *testing.T) {
 	wantReason(t, w.RecordProof(ctx, by.uid, 1, tasks[0], accepted(m.store.Ports[0], leafOf("old"))), "proof-contradicts")
 	m.must(w.RecordProof(ctx, by.uid, 1, tasks[0], &agentv1.Proof{Verdict: agentv1.Verdict_VERDICT_UNKNOWN}))
 	m.must(w.RecordProof(ctx, by.uid, 1, tasks[1], accepted(m.store.Ports[1], m.store.LeafSha256)))
-	m.must(w.RecordProof(ctx, by.uid, 1, tasks[0], good)) // the first answer stands
+	m.must(w.RecordProof(ctx, by.uid, 1, tasks[0], good)) // the first result is kept
 	wantReason(t, m.report(c, proven), "not-proved")
 	results, last, err := w.Results(ctx, m.name, 0)
 	if err != nil || len(results) < 2 || last == 0 {

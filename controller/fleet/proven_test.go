@@ -19,7 +19,8 @@ import (
 
 const next = "tenants/default/authorities/next"
 
-// trusting is a gate that lets everything move and names what is to be trusted. A number asks again for the proofs of n1.
+// trusting is a gate that allows every move and lists the authorities to trust. A number command requests new proofs of
+// n1.
 type trusting struct{ list []string }
 
 func (g *trusting) MayMove(*state.Apply, fleet.Moving) (bool, error)            { return false, nil }
@@ -72,7 +73,7 @@ func (m *member) proven() fleet.Proven {
 	return p
 }
 
-// untrusting are the codes of what lacks.
+// untrusting returns the codes of the missing proofs.
 func (m *member) untrusting() (codes []string) {
 	for _, g := range m.proven().Untrusting(next, [][]byte{anchorTwo()}) {
 		codes = append(codes, g.Code)
@@ -80,7 +81,7 @@ func (m *member) untrusting() (codes []string) {
 	return codes
 }
 
-// answer records what the prober saw of each open task of m.
+// answer records the prober's result for each open task of m.
 func (m *member) answer(r map[string]*member, p func(t *agentv1.ProofTask) *agentv1.Proof) {
 	m.w.t.Helper()
 	for _, by := range r {
@@ -170,7 +171,7 @@ func TestATrustProofIsTakenAwayByWhatContradictsIt(t *testing.T) {
 		if len(m.untrusting()) != 2 {
 			t.Errorf("lacking %v", m.untrusting())
 		}
-		m.grows() // put back by the agent: what Cassandra has read meanwhile nobody knows
+		m.grows() // restored by the agent: it is unknown what Cassandra read in between
 		m.must(m.connect())
 		if len(m.untrusting()) != 2 {
 			t.Errorf("lacking %v", m.untrusting())
@@ -256,7 +257,7 @@ func TestAPortThatAsksForNoCertificateNeedsAMarkerLeaf(t *testing.T) {
 	if got := m.untrusting(); len(got) != 1 || got[0] != "marker-not-proved" {
 		t.Fatalf("lacking %v", got)
 	}
-	// A leaf under the old authority, whose served fingerprint shows that both files were read anew.
+	// Serving a new leaf of the old authority shows that Cassandra read both files again.
 	c, err := m.claim(renew)
 	m.must(err)
 	m.must(w.propose(m.record(c, "marker")))
@@ -286,7 +287,7 @@ func TestALyingNodeIsContradictedByItsNeighbour(t *testing.T) {
 	})
 	own := []*agentv1.Proof{accepted(m.store.Ports[0], m.store.LeafSha256), accepted(m.store.Ports[1], m.store.LeafSha256)}
 	wantReason(t, m.report(c, proven, own...), "not-proved")
-	m.must(m.connect()) // its files are what it says: that alone proves nothing
+	m.must(m.connect()) // a matching report alone proves nothing
 	if p := m.proven(); p.Leaf != nil {
 		t.Errorf("proven = %+v", p)
 	}

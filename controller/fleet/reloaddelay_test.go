@@ -12,8 +12,8 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// A node whose Cassandra looks at its files by itself alone is on the move for as long as that may take, forth and back; no node can
-// ask for more than Cassandra's looks may take.
+// If Cassandra only polls its files, a claim lasts long enough for an install and a rollback. MaxReloadDelay caps the
+// delay that a node can report.
 func TestAClaimLivesForAsLongAsANodesFilesMayTakeToBeInForce(t *testing.T) {
 	for within, want := range map[time.Duration]time.Duration{0: fleet.ClaimTTL, 21 * time.Minute: fleet.ClaimTTL + 42*time.Minute, 24 * time.Hour: fleet.ClaimTTL + 2*fleet.MaxReloadDelay,
 		-time.Hour: fleet.ClaimTTL} {

@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// tells lets a node report how it finds the others: what it answers at each quorum, and what it is busy with.
+// tells makes a node report its probes of other members and its own running operations.
 func (m *member) tells(look uint64, probes map[int]string, works ...string) {
 	m.w.t.Helper()
 	m.w.log.Clock.Advance(time.Second)
@@ -166,7 +166,7 @@ func TestWhatHoldsANode(t *testing.T) {
 	}
 }
 
-// An agent of the first release asks what no ring of two data centres can answer for each range.
+// An agent of the first release probes at a level that some ranges of a ring with two data centres cannot satisfy.
 func TestWhatTheStrategyCannotAnswerHoldsNobody(t *testing.T) {
 	w, nodes, look := threeHealthy(t)
 	told := func(all bool) {
@@ -192,7 +192,7 @@ func TestWhoIsDownAndBorneNeedNotTell(t *testing.T) {
 		t.Fatal(err)
 	}
 	nodes["n1"].tells(look, map[int]string{2: ""})
-	nodes["n2"].tells(look, map[int]string{1: ""}) // n3 answers no more
+	nodes["n2"].tells(look, map[int]string{1: ""}) // n3 stops answering
 	h := w.health()
 	if why := h.Weigh(ring.Need{Look: look}).Holds(cluster + "/nodes/n1"); !slices.Contains(codesOf(why), "health-unknown") {
 		t.Errorf("one of two others has told, and: %v", why)
@@ -211,7 +211,7 @@ func TestWhatNobodyCouldReadHoldsNothingUnlessAskedFor(t *testing.T) {
 	for _, n := range nodes {
 		n.tells(look, nil)
 	}
-	nodes["n2"].tells(look, map[int]string{1: "ALL"}) // one replica did not answer: gossip says who is down
+	nodes["n2"].tells(look, map[int]string{1: "ALL"}) // one replica did not answer: gossip reports which one is down
 	if why := w.health().Weigh(ring.Need{Look: look}).Holds(cluster + "/nodes/n1"); len(why) > 0 {
 		t.Errorf("held: %v", why)
 	}
@@ -272,7 +272,8 @@ func TestAnAnswerCannotBeToAQuestionThatWasNotAsked(t *testing.T) {
 	}
 }
 
-// A ring that has shrunk is as healthy as before: who was decommissioned holds nobody, whether a person has removed it or not.
+// A ring that has shrunk is still healthy. A decommissioned node blocks no other, whether or not an operator removed
+// it.
 func TestWhoHasLeftTheRingHoldsNobody(t *testing.T) {
 	w := newWorld(t)
 	nodes := w.ring("n1", "n2", "n3", "n4")
@@ -289,7 +290,7 @@ func TestWhoHasLeftTheRingHoldsNobody(t *testing.T) {
 	if why := held("n1"); len(why) > 0 {
 		t.Fatalf("four healthy nodes: %v", why)
 	}
-	tell(1, 2, 3) // nodetool decommission on n4, whose Cassandra then ends
+	tell(1, 2, 3) // nodetool decommission on n4, whose Cassandra then stops
 	nodes["n4"].instance.Running = false
 	nodes["n4"].must(nodes["n4"].connect())
 	if why := held("n1"); len(why) > 0 {
@@ -322,7 +323,7 @@ func TestWhoHasLeftTheRingHoldsNobody(t *testing.T) {
 	}
 }
 
-// A node that only coordinates (join_ring: false) is listed by nobody, itself included.
+// A coordinator-only node (join_ring: false) is in no view, not even its own.
 func TestANodeWithoutTokensMayBeTouched(t *testing.T) {
 	w := newWorld(t)
 	nodes := w.ring("n1", "n2", "n3", "n4")
@@ -351,7 +352,7 @@ func TestANodeWithoutTokensMayBeTouched(t *testing.T) {
 	}
 }
 
-// A wave waits for the answers: the leader looks when there is one, not a second later.
+// A wave waits for health reports, so a report must wake the leader at once, not a second later.
 func TestAnAnswerToTheNewestQuestionWakesWhoWaits(t *testing.T) {
 	w, nodes, look := threeHealthy(t)
 	answers := w.log.Store.Watch(ring.LookSignal)

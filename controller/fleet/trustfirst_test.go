@@ -42,7 +42,7 @@ func TestFilesOfAnotherCATakeTrustAndNothingElse(t *testing.T) {
 	one.must(err)
 	_, err = two.claim(trustOnly)
 	wantReason(t, err, "wave-busy")
-	if s := one.view().Stores[0]; !s.Unproved { // it needs no certificate: from now on its truststore may be another one
+	if s := one.view().Stores[0]; !s.Unproved { // the move needs no certificate, so the truststore may change from now on
 		t.Errorf("a claim of trust is open, and the store counts as proved: %+v", s)
 	}
 	wantReason(t, one.report(c, agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN), "not-proved")
@@ -75,7 +75,7 @@ func TestALeafThatChangedUnderATrustMoveIsNotTaken(t *testing.T) {
 	}
 }
 
-// The report of a move may be late: what the agent has called contested since is so until the agent says otherwise.
+// A move's report may arrive late. A store that became contested since stays so until the agent reports otherwise.
 func TestALateReportDoesNotHideThatAStoreIsContested(t *testing.T) {
 	for _, outcome := range []agentv1.MoveOutcome{agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN, agentv1.MoveOutcome_MOVE_OUTCOME_ROLLED_BACK, agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED} {
 		w := newWorld(t)
@@ -97,7 +97,7 @@ func TestALateReportDoesNotHideThatAStoreIsContested(t *testing.T) {
 	}
 }
 
-// What a stream had still to tell when a move was reported does not undo what came with that report.
+// Older facts that were still queued on the stream must not overwrite those in a move's report.
 func TestFactsOlderThanAReportArePassedOver(t *testing.T) {
 	w := newWorld(t)
 	m := w.foreign("n1")
@@ -118,7 +118,7 @@ func TestFactsOlderThanAReportArePassedOver(t *testing.T) {
 			t.Errorf("after facts of age %d the truststore is %s", say.age, got)
 		}
 	}
-	m.store.Age, m.store.TruststoreSha256 = 0, before // a stream begins with what is true
+	m.store.Age, m.store.TruststoreSha256 = 0, before // the first report of a stream is always accepted
 	m.must(m.connect())
 	if got := m.view().Stores[0].TruststoreHash; got != hex.EncodeToString(before) {
 		t.Errorf("a new stream says %s", got)

@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// walk is a random life of a ring: whatever agents and people do in whatever order, the gates hold.
+// walk is a random history of a ring. The gates must hold for any sequence of actions by agents and operators.
 type walk struct {
 	*world
 	nodes       []*member
@@ -25,7 +25,7 @@ type walk struct {
 
 func (k *walk) pick(t *rapid.T) *member { return rapid.SampledFrom(k.nodes).Draw(t, "node") }
 
-// holders are the nodes that are on the move, or have moved and are not proved, and are not revoked.
+// holders returns the unrevoked nodes that are moving, or have moved and are not proved.
 func (k *walk) holders() map[string]bool {
 	out := map[string]bool{}
 	for _, m := range k.nodes {
@@ -60,7 +60,7 @@ func (k *walk) claim(t *rapid.T) {
 	k.claims[m] = c
 }
 
-// issue asks for a certificate and, when it is given, puts it into the files.
+// issue requests a certificate and installs it if it is issued.
 func (k *walk) issue(t *rapid.T) {
 	m := k.pick(t)
 	k.serial++
@@ -127,7 +127,7 @@ func (k *walk) people(t *rapid.T) {
 	}
 }
 
-// again starts the agent again, or lets it report what is in its files.
+// again restarts the agent, or makes it report its files.
 func (k *walk) again(t *rapid.T) {
 	m := k.pick(t)
 	if rapid.Bool().Draw(t, "restart") {

@@ -30,7 +30,7 @@ func TestTwoAgentsJoinInstallAndProveEachOther(t *testing.T) {
 	if t1.Node != one.node || len(t1.Stores) != 1 || len(t1.Anchors) != 1 || t1.Stores[0].LeafSha256 != nil {
 		t.Fatalf("target = %v", t1)
 	}
-	one.firstInstall(t1) // side by side, before Cassandra's first start
+	one.firstInstall(t1) // in parallel, before Cassandra's first start
 	two.firstInstall(t2)
 	one.hello.Instance.Running = true
 	one.facts()
@@ -257,7 +257,7 @@ func TestWhoWasRefusedBecauseTheWaveWasBusyIsToldWhenItIsFree(t *testing.T) {
 	_, err = two.claim(t2, agentv1.MoveKind_MOVE_KIND_FIRST)
 	wantReason(t, err, "wave-busy")
 	w.must(one.report(claim, agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED))
-	w.log.Clock.Advance(time.Second) // it looked once when it was refused, and the next turn is a little later
+	w.log.Clock.Advance(time.Second) // it checked once when it was refused; its next turn is a little later
 	two.claimsOpen()
 	_, err = two.claim(t2, agentv1.MoveKind_MOVE_KIND_FIRST)
 	w.must(err)
@@ -406,14 +406,14 @@ func TestStreamsOfAControllersFormerLifeAreForgotten(t *testing.T) {
 	w := newWorld(t).listen()
 	a := w.join("n1")
 	a.open()
-	w.server.Close() // the controller ends without a word: nothing is recorded
+	w.server.Close() // the controller stops without recording anything
 	if n, err := w.fleet.GetNode(t.Context(), a.node); err != nil || !n.Agent.Connected {
 		t.Fatalf("connected = %v, %v", n.Agent.Connected, err)
 	}
 	w.reopen().comesToBeDisconnected(a.node, 61*time.Second)
 }
 
-// comesToBeDisconnected lets time pass in steps until the state knows that the node has no stream.
+// comesToBeDisconnected advances the clock in steps until the state records the node as disconnected.
 func (w *world) comesToBeDisconnected(node string, step time.Duration) {
 	w.t.Helper()
 	watch := w.log.Store.Watch(node)

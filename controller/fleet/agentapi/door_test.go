@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	// work is how long slow works on a hello.
+	// work is how long slow takes to process a hello.
 	work  = time.Second
 	hello = "\x16\x03\x01\x00\x02hi"
 )
 
-// slow works on a hello and then waits for one more byte.
+// slow processes a hello and then waits for one more byte.
 type slow struct {
 	credentials.TransportCredentials
 }
@@ -34,7 +34,7 @@ func (slow) ServerHandshake(c net.Conn) (net.Conn, credentials.AuthInfo, error) 
 	return c, nil, err
 }
 
-// visit is a peer that sends something, and how it ended.
+// visit connects a peer that sends says, and returns the handshake's result.
 func visit(t *testing.T, d credentials.TransportCredentials, says string) <-chan error {
 	mine, theirs := net.Pipe()
 	t.Cleanup(func() { mine.Close() })
@@ -57,7 +57,7 @@ func TestManyPeersShakeHandsInTurn(t *testing.T) {
 		met := make(chan string, 100_000)
 		d := newDoor(slow{}, func() bool { return ready }, stop, func(r string) { met <- r }).Clone()
 		turns := cap(d.(door).turns)
-		for range 3 * turns { // whoever sends nothing or half a hello stands in nobody's way
+		for range 3 * turns { // peers that send nothing or half a hello block no other peer
 			visit(t, d, "")
 			visit(t, d, hello[:6])
 		}
@@ -66,7 +66,7 @@ func TestManyPeersShakeHandsInTurn(t *testing.T) {
 		if err := <-visit(t, d, hello+"!"); err != nil || time.Since(began) != work {
 			t.Fatalf("after %s: %v", time.Since(began), err)
 		}
-		for range turns { // who says nothing after it, not for long
+		for range turns { // peers that stall after the hello block others only briefly
 			visit(t, d, hello)
 		}
 		synctest.Wait()
@@ -78,7 +78,7 @@ func TestManyPeersShakeHandsInTurn(t *testing.T) {
 			t.Errorf("who speaks no TLS: %v", err)
 		}
 
-		// More come than can be served: as many as can are served, the others told to go, and none waits for longer.
+		// More peers arrive than can be served. The surplus is refused, and no peer waits longer than handshakeWait.
 		rounds := int(handshakeWait / work)
 		var all []<-chan error
 		for range 2 * rounds * turns {
@@ -104,7 +104,7 @@ func TestManyPeersShakeHandsInTurn(t *testing.T) {
 		for len(met) > 0 {
 			seen[<-met]++
 		}
-		// Who says nothing is not kept for ever: 6 and 1 for each turn, and the one without TLS.
+		// Silent peers time out: 6 plus 1 per slot. The peer without TLS fails too.
 		if seen["crowded"] != gone || seen["full"] < served || seen["failed"] != 7*turns+1 {
 			t.Errorf("counted %v", seen)
 		}
@@ -125,7 +125,7 @@ func TestManyPeersShakeHandsInTurn(t *testing.T) {
 		if err := <-last; !errors.Is(err, errClosing) {
 			t.Errorf("while it goes down: %v", err)
 		}
-		time.Sleep(shakeWait + 2*work) // those at work end
+		time.Sleep(shakeWait + 2*work) // let the running handshakes finish
 	})
 }
 

@@ -41,11 +41,11 @@ import (
 const (
 	cluster = "tenants/default/clusters/prod"
 	ann     = "ann"
-	// patience is how long a test waits for what must come at once.
+	// patience is how long a test waits for something that should happen at once.
 	patience = 20 * time.Second
 )
 
-// world is one controller without a network to others: the real state, CA, door, fleet, and this API on a TLS port.
+// world is a single controller with the real state, CA, issuance and fleet, and this API on a TLS port.
 type world struct {
 	t       testing.TB
 	log     *statetest.Log
@@ -96,7 +96,7 @@ func newWorld(t testing.TB) *world {
 
 func clock(w *world) *timestamppb.Timestamp { return timestamppb.New(w.log.Clock.Now()) }
 
-// reopen makes another server of the same controller.
+// reopen creates a new server for the same controller.
 func (w *world) reopen() *world {
 	w.server = agentapi.New(agentapi.Deps{Fleet: w.fleet, Joining: w.joining, Store: w.log.Store, Log: w.log, Issuer: w.door, Controller: "c1", TrustDomain: w.domain, Clock: w.log.Clock})
 	return w.listen()
@@ -145,7 +145,7 @@ func (w *world) identity(id identity.ID) *tls.Certificate {
 	return &tls.Certificate{Certificate: chain, PrivateKey: k}
 }
 
-// client speaks to the port with a certificate, or without one.
+// client connects to the port. own may be nil.
 func (w *world) client(own *tls.Certificate) agentv1.AgentServiceClient {
 	w.t.Helper()
 	var mine func() (*tls.Certificate, error)
@@ -173,13 +173,13 @@ func (w *world) token(node string) string {
 	return secret
 }
 
-// joinRequest is a lawful one.
+// joinRequest returns a valid join request.
 func (w *world) joinRequest(node string, k crypto.Signer) *agentv1.JoinRequest {
 	return &agentv1.JoinRequest{Method: "token", Evidence: []byte(w.token(node)), Csr: w.csr(k, nil, nil), Cluster: "prod",
 		Agent: &agentv1.AgentFacts{Clock: timestamppb.New(w.log.Clock.Now())}, Instance: &agentv1.InstanceFacts{ClusterName: "ring"}}
 }
 
-// agent speaks the protocol as csm-agent does, without a Cassandra: what it says that it serves is what it was issued.
+// agent speaks the protocol like csm-agent, without a Cassandra. It reports serving whatever it was issued.
 type agent struct {
 	w       *world
 	node    string
@@ -228,7 +228,7 @@ func (a *agent) dial() {
 		make(chan *agentv1.Control, 64), make(chan error, 1)
 	a.places = make(chan *agentv1.Controllers, 64)
 	targets, tasks, results, control, places, ended := a.targets, a.tasks, a.results, a.control, a.places, a.ended
-	// A stream that was refused before Hello says io.EOF here and why at Recv.
+	// If the stream was refused before Hello, Send returns io.EOF and Recv returns the reason.
 	if err := s.Send(&agentv1.SyncRequest{Message: &agentv1.SyncRequest_Hello{Hello: a.hello}}); !errors.Is(err, io.EOF) {
 		a.w.must(err)
 	}
@@ -268,7 +268,7 @@ func next[T any](t testing.TB, c <-chan T, what string) T {
 
 func (a *agent) target() *agentv1.Target { a.w.t.Helper(); return next(a.w.t, a.targets, "target") }
 
-// targetWith waits for a target that is as it should be.
+// targetWith waits for a target that satisfies ok.
 func (a *agent) targetWith(what string, ok func(*agentv1.Target) bool) *agentv1.Target {
 	a.w.t.Helper()
 	for {
@@ -287,7 +287,7 @@ func (a *agent) claim(t *agentv1.Target, kind agentv1.MoveKind) (string, error) 
 	return r.GetClaim(), err
 }
 
-// install asks for a certificate under the claim and makes it the one in the files.
+// install requests a certificate under the claim and installs it.
 func (a *agent) install(claim string) *agentv1.IssueCertificateResponse {
 	a.w.t.Helper()
 	r, err := a.call.IssueCertificate(a.w.t.Context(), &agentv1.IssueCertificateRequest{Claim: claim, RequestId: a.id(), Store: "node", Csr: a.w.csr(a.w.key(), nil, nil)})

@@ -10,7 +10,7 @@ func TestAnAgentThatHasSeenALaterStateIsRefusedAndReported(t *testing.T) {
 	w := newWorld(t).listen()
 	a := w.join("n1")
 	generation := a.open().Generation
-	w.join("n2") // the log is now longer than what n1 has seen, as on a busy system that was put back
+	w.join("n2") // the log is now longer than what n1 has seen, as on a busy system after a restore
 
 	a.hello.HighestGeneration = generation + 1
 	a.dial()

@@ -14,7 +14,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// logins stands for a Vault, which test/e2e/logins has.
+// logins is a fake Vault. test/e2e/logins uses a real one.
 type logins struct{ asked []string }
 
 func (l *logins) LeaseLogin(_ context.Context, cluster, held string) (vault.Lease, error) {

@@ -28,17 +28,18 @@ func rejoin(w *world, node string) error {
 	return err
 }
 
-// newPort opens the same controller on another port, with a certificate that is good now.
+// newPort opens the same controller on another port, with a currently valid certificate.
 func newPort(w *world) *world {
 	again := *w
 	again.server = nil
 	return again.reopen()
 }
 
-// Whatever a stranger sends to Join is answered by a fault that is not a defect, or by an identity.
+// Join answers any input with an identity or with a fault that is not an internal error.
 func FuzzJoin(f *testing.F) {
 	w := newWorld(f)
-	// A token that nobody made and a request that is none: what lies behind both is slow to reach and tested elsewhere.
+	// Seed with an unknown token and a malformed CSR. The code behind these checks is slow to reach and tested
+	// elsewhere.
 	stranger, noRequest := w.joinRequest("n1", w.key()), w.joinRequest("n1", w.key())
 	stranger.Evidence, noRequest.Csr = []byte("csmt_"+strings.Repeat("A", 43)), noRequest.Csr[:40]
 	for _, r := range []*agentv1.JoinRequest{stranger, noRequest} {
@@ -58,7 +59,7 @@ func FuzzJoin(f *testing.F) {
 	})
 }
 
-// Whatever an agent says of itself on its stream is taken or refused, and nothing breaks.
+// Any report on a stream is either accepted or refused cleanly.
 func FuzzReport(f *testing.F) {
 	w := newWorld(f)
 	j, err := w.server.Join(f.Context(), w.joinRequest("n1", w.key()))

@@ -49,7 +49,7 @@ func (w *world) signed(tpl, parent *x509.Certificate, pub any, key crypto.Signer
 	return c
 }
 
-// leaf is what a node uses today; it carries its name and lives for d.
+// leaf returns a node's current key and certificate, with the given name and lifetime.
 func (w *world) leaf(ca oldCA, name string, d time.Duration) (crypto.Signer, *x509.Certificate) {
 	w.t.Helper()
 	k, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -58,7 +58,7 @@ func (w *world) leaf(ca oldCA, name string, d time.Duration) (crypto.Signer, *x5
 	return k, w.signed(&x509.Certificate{SerialNumber: big.NewInt(2), DNSNames: []string{name}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(d)}, ca.cert, k.Public(), ca.key)
 }
 
-// line is one connection whose exporter is known.
+// line is a connection with a known TLS exporter value.
 type line struct {
 	agentv1.AgentServiceClient
 	binding possession.Binding
@@ -92,7 +92,7 @@ func (w *world) line() *line {
 	return l
 }
 
-// proof is a lawful request over the line.
+// proof returns a valid join request that is bound to the connection.
 func (w *world) proof(l *line, key crypto.Signer, leaf *x509.Certificate) *agentv1.JoinRequest {
 	w.t.Helper()
 	csr := w.csr(w.key(), nil, nil)

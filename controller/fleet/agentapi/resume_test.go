@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// slowReader reads nothing while it is locked, like a controller that is behind or busy.
+// slowReader blocks reads while it is locked, like a lagging or busy controller.
 type slowReader struct {
 	state.Viewer
 	sync.Mutex

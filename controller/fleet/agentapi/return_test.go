@@ -21,7 +21,7 @@ func TestAnAgentOfAnotherRegionIsToldWhereToGoAndWhen(t *testing.T) {
 		t.Errorf("at first: %v", got)
 	}
 	next(t, at.places, "list")
-	w.server.Places(list(true)) // it is back, and agents hear of it when it has stayed
+	w.server.Places(list(true)) // it is back, and agents are told once it has stayed up
 	w.log.Clock.Advance(31 * time.Second)
 	w.server.Places(list(true))
 	if got := next(t, stray.places, "list"); !got.Places[0].Ready || got.Return {
@@ -32,7 +32,7 @@ func TestAnAgentOfAnotherRegionIsToldWhereToGoAndWhen(t *testing.T) {
 	if got := next(t, stray.places, "word to go"); !got.Return {
 		t.Errorf("in its turn: %v", got)
 	}
-	at.hello.Agent.Choice = &agentv1.ControllerChoice{Region: "us", Source: "nearest"} // found out since: it is where it belongs
+	at.hello.Agent.Choice = &agentv1.ControllerChoice{Region: "us", Source: "nearest"} // the agent has since found that this is its own region
 	at.facts()
 	w.log.Clock.Advance(time.Hour)
 	select {

@@ -19,7 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// successor is a change of the system CA with one controller.
+// successor is a rotation of the system CA with one controller.
 type successor struct {
 	*world
 	*systemca.Rotations
@@ -47,12 +47,12 @@ func (w *world) succeed() *successor {
 	return s
 }
 
-// renewed gives the controller an identity of the root that signs.
+// renewed gives the controller an identity from the signing root.
 func (s *successor) renewed() {
 	s.leaf = sha256.Sum256(s.identity(identity.ControllerID(s.domain, "c1")).Certificate[0])
 }
 
-// follow takes the roots of the state; the controller is seen with them, and the leader looks.
+// follow loads the roots from the state, records that the controller trusts them, and runs the leader's check.
 func (s *successor) follow() phases.Phase {
 	s.t.Helper()
 	ctx := s.t.Context()
@@ -71,8 +71,8 @@ func (s *successor) follow() phases.Phase {
 	return r.Phase
 }
 
-// An agent that was away for longer than its identity may be renewed comes back under a grace in any phase before the retire, by the root that
-// signs then; after it, a grace does not bring it back, and it is told what does.
+// An agent that was offline for longer than RenewalGrace can return under a grace in any phase before retire, and
+// renews with the current signing root. After retire a grace no longer helps, and the error names the remedy.
 func TestAnIdentityThatExpiredLongAgoComesBackInTheMiddleOfARotation(t *testing.T) {
 	w := newWorld(t).listen()
 	a := w.join("n1")
@@ -99,7 +99,7 @@ func TestAnIdentityThatExpiredLongAgoComesBackInTheMiddleOfARotation(t *testing.
 			t.Errorf("%s: %d roots, %v", what, len(r.Bundle), err)
 		}
 	}
-	if p := s.follow(); p != phases.Reissue { // it is away: it does not hold distribute
+	if p := s.follow(); p != phases.Reissue { // an offline agent does not block distribute
 		t.Fatalf("phase %s", p)
 	}
 	comesBack("reissue", w.roots[1])

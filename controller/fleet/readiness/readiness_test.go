@@ -30,7 +30,7 @@ func (f facts) Facts(context.Context, string) ([]fleet.NodeFacts, error) {
 	return f, nil
 }
 
-// inventory gives two entries a page, whatever is asked for.
+// inventory returns two entries per page, regardless of the requested size.
 type inventory struct {
 	all   []ledger.Found
 	fails bool

@@ -9,7 +9,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// large is a ring of n members in which each sees all, but for the last, who has not heard of the first yet.
+// large returns a ring of n members that all see each other, except that the last does not see the first yet.
 func large(n int) (views []View, known []enrolledNode, all map[string]told) {
 	var members []Peer
 	all = map[string]told{}
@@ -48,7 +48,7 @@ func witnessed(views []View, known []enrolledNode, all map[string]told) []Member
 	return members
 }
 
-// What is said of each member must not grow with the ring, but for what is held against it.
+// The witnesses of a member must not grow with the ring, except for those that report a problem.
 func TestALargeRingIsToldInFewWords(t *testing.T) {
 	views, known, all := large(300)
 	r := ringFrom(views, known)
@@ -71,12 +71,12 @@ func TestALargeRingIsToldInFewWords(t *testing.T) {
 			t.Errorf("%s has %d witnesses, %d of which lack it", m.Node, n, lacks)
 		}
 	}
-	if probed != 1500-1 { // what the last one reads of the first is not told: it does not see it
+	if probed != 1500-1 { // the last node does not see the first, so its probe of it is omitted
 		t.Errorf("%d of 1500 probes are told", probed)
 	}
 }
 
-// A ring of a thousand: go test ./controller/fleet -run - -bench Thousand.
+// Run with: go test ./controller/fleet/ring -run - -bench Thousand.
 func BenchmarkARingOfAThousand(b *testing.B) {
 	views, known, all := large(1000)
 	b.Run("members", func(b *testing.B) {

@@ -74,7 +74,7 @@ func TestTheRingIsWhatItsPeersAgreeUpon(t *testing.T) {
 	}
 }
 
-// What proposeRemovals leaves out rests on it: where one who counts sees everybody, nobody is gone by anybody's word.
+// The shortcut in proposeRemovals relies on this: if one view that counts has every node, Gone finds none.
 func TestWhileOneSeesEverybodyNobodyIsGone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		ids := []string{"1", "2", "3", "4", "5"}

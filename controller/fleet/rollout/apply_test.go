@@ -39,7 +39,7 @@ func TestARolloutGoesWaveByWave(t *testing.T) {
 	w.nodes[0].write(c)
 	w.nodes[0].prove(c)
 	w.nodes[0].must(w.nodes[0].report(c, proven))
-	w.want(name, rollout.Running, "proved", "told", "pending") // the report itself went on
+	w.want(name, rollout.Running, "proved", "told", "pending") // the report itself advanced the rollout
 	w.nodes[1].move()
 	w.nodes[2].move()
 	w.want(name, rollout.Done, "proved", "proved", "proved")
@@ -112,17 +112,17 @@ func TestUnsafeCommandsAreRefusedHoweverTheyAreAsked(t *testing.T) {
 		wantReason(t, raw(c), reason)
 	}
 	name := w.start(w.spec())
-	// Asked to advance a hundred times, it tells nobody more.
+	// Advancing a hundred times starts no further node.
 	for range 100 {
 		if _, err := w.log.Propose(ctx, state.Proposal{Command: &clusterv1.AdvanceRollout{Rollout: name}, Actor: ann}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	w.want(name, rollout.Running, "told", "pending")
-	// Nobody moves what a rollout is to move.
+	// An operator cannot move a store that a rollout is about to move.
 	_, err = w.fleet.RequestRenewal(ctx, w.nodes[1].name, "", "now", ann)
 	wantReason(t, err, "in-rollout")
-	// A node whose wave is not open may not take trust, even by the plan's hash.
+	// A node whose wave is not open may not change its trust, even with the plan's hash.
 	r := &agentv1.ClaimMoveRequest{Node: w.nodes[1].name, Incarnation: 1, Store: "node", Generation: w.nodes[1].target().Generation, Kind: agentv1.MoveKind_MOVE_KIND_TRUST,
 		KeystoreSha256: w.nodes[1].store.KeystoreSha256, TruststoreSha256: w.nodes[1].store.TruststoreSha256, RequestId: "early"}
 	_, _, err = w.fleet.Claim(ctx, w.nodes[1].uid, r)
@@ -137,7 +137,7 @@ func TestUnsafeCommandsAreRefusedHoweverTheyAreAsked(t *testing.T) {
 	}
 }
 
-// What peers say of a member that is back is ten minutes old unless somebody asks them.
+// Without a health request, reports about a member that has recovered can be ten minutes old.
 func TestWhoWaitsForTheRingHasItLookedAtAgain(t *testing.T) {
 	w := newWorld(t, "r1", "r2", "r3")
 	look := func() uint64 {
@@ -193,7 +193,7 @@ func TestTheRingHoldsTheWave(t *testing.T) {
 		w.gossip(func([]byte, *agentv1.RingMember) {})
 		w.tick()
 		w.want(name, rollout.Running, "told", "pending", "pending")
-		// It happens between telling and claiming: the claim is refused too.
+		// The change happens between the request and the claim. The claim is refused too.
 		w.gossip(func(id []byte, m *agentv1.RingMember) {
 			if string(id) == string(last.id) {
 				change(m)
@@ -252,7 +252,7 @@ func TestAFailureHaltsAndAResumeTriesAgain(t *testing.T) {
 	w.nodes[0].move()
 	w.nodes[1].back(rolledBack)
 	w.want(name, rollout.Halted, "proved", "failed", "pending")
-	_, err := w.nodes[1].claim(renew) // it does not try on by itself
+	_, err := w.nodes[1].claim(renew) // it may not retry by itself
 	wantReason(t, err, "wave-busy")
 	if err := w.rollouts.Set(ctx, name, "resume", "put right", ann); err != nil {
 		t.Fatal(err)
@@ -435,7 +435,7 @@ func TestNothingWaitsForWhoIsSetAsideWhileItIsDown(t *testing.T) {
 	w.gossip(func([]byte, *agentv1.RingMember) {})
 	away.must(w.fleet.Disconnected(ctx, away.uid, away.incarnation, fmt.Sprint(away.streams)))
 	_, err = w.nodes[1].claim(renew)
-	wantReason(t, err, "wave-busy") // it is up, and nobody tells how it is
+	wantReason(t, err, "wave-busy") // it is up, but no agent reports its status
 	w.gossip(func(id []byte, x *agentv1.RingMember) { x.Up = string(id) != string(away.id) })
 	w.nodes[1].move()
 	w.want(name, rollout.Done, "proved", "proved", "gone")
@@ -517,7 +517,7 @@ func TestAPlanCountsANodeFromBeingToldUntilItIsProved(t *testing.T) {
 	w := newWorld(t, "r1", "r2", "r3")
 	name := w.start(w.spec())
 	for _, n := range w.nodes {
-		w.log.Clock.Advance(40 * time.Second) // its agent is slow to hear
+		w.log.Clock.Advance(40 * time.Second) // its agent is slow to receive the request
 		c, err := n.claim(renew)
 		n.must(err)
 		w.log.Clock.Advance(5 * time.Second)

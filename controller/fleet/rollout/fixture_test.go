@@ -40,7 +40,7 @@ var (
 	everywhere = func(string, string) bool { return true }
 )
 
-// recorder stands where the ledger stands: it asks the fleet's guard.
+// recorder stands in for the ledger. It calls fleet's guard.
 func recorder() state.Module {
 	return state.Module{Name: "recorder", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, c *clusterv1.RecordCertificate) (*clusterv1.RecordedCertificate, error) {
@@ -49,7 +49,7 @@ func recorder() state.Module {
 	}}
 }
 
-// world is a ring whose agents do what a test says, over the real state machine.
+// world is a ring of scripted agents on the real state machine.
 type world struct {
 	t        testing.TB
 	log      *statetest.Log
@@ -140,7 +140,7 @@ func (w *world) join(node, rack string, id int) *member {
 	return m
 }
 
-// gossip lets every running node report the ring, each member as change makes it in the eyes of all.
+// gossip makes every running node report the same view, after applying change to each member.
 func (w *world) gossip(change func(id []byte, m *agentv1.RingMember)) {
 	w.t.Helper()
 	var v agentv1.RingView
@@ -177,7 +177,7 @@ func (m *member) target() *agentv1.StoreTarget {
 	return t.Stores[0]
 }
 
-// wants says whether its agent would move by a raised generation.
+// wants reports whether the node has a raised generation to install.
 func (m *member) wants() bool {
 	n, err := m.w.fleet.GetNode(ctx, m.name)
 	m.must(err)
@@ -204,7 +204,7 @@ func (m *member) record(claim, authority, der string) error {
 	return err
 }
 
-// write takes a certificate of whoever is to sign, and puts it into the files.
+// write gets a certificate from the store's authority and installs it.
 func (m *member) write(claim string) {
 	m.w.t.Helper()
 	m.w.serial++
@@ -243,7 +243,7 @@ func (m *member) prove(claim string) {
 	}
 }
 
-// move is a whole move that ends well.
+// move runs a complete, successful move.
 func (m *member) move() {
 	m.w.t.Helper()
 	c, err := m.claim(agentv1.MoveKind_MOVE_KIND_RENEW)
@@ -253,7 +253,7 @@ func (m *member) move() {
 	m.must(m.report(c, proven))
 }
 
-// back is a move that its node undoes.
+// back runs a move that ends with the given unsuccessful outcome.
 func (m *member) back(outcome agentv1.MoveOutcome) {
 	m.w.t.Helper()
 	c, err := m.claim(agentv1.MoveKind_MOVE_KIND_RENEW)
@@ -304,7 +304,7 @@ func (w *world) tick() {
 	}
 }
 
-// phases of the nodes, in their order.
+// phases returns the phases of the nodes, in order.
 func (w *world) phases(name string) (out []string) {
 	w.t.Helper()
 	by := map[string]string{}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// What a decision over a large ring reads: it is asked in Apply at each claim and each look of the leader.
+// Apply reads these facts for each claim, and the leader for each periodic check.
 func BenchmarkTheFactsOfARingOf600(b *testing.B) {
 	racks := make([]string, 600)
 	for i := range racks {

@@ -14,21 +14,22 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// walk is a random life of a ring under rollouts: whatever agents, people, gossip and time do in whatever order, the gates hold.
+// walk is a random history of a ring with rollouts. The gates must hold for any sequence of actions by agents and
+// operators, gossip changes and clock steps.
 type walk struct {
-	// renewals are the generations that a person asked for. An abort gives such a wish back to its store.
+	// renewals are the generations that an operator requested. An abort restores such a request.
 	renewals map[uint64]bool
 	*world
 	claims map[*member]string
 	width  int
 	name   string // of the newest rollout
-	said   string // what all say of one member: well, down or joining
+	said   string // what all nodes report about one member: well, down or joining
 	frozen bool
 }
 
 func (k *walk) pick(t *rapid.T) *member { return rapid.SampledFrom(k.nodes).Draw(t, "node") }
 
-// sane ends the walk at what no test provokes.
+// sane fails the walk on an internal error.
 func (k *walk) sane(t *rapid.T, err error) bool {
 	if err != nil && fault.Is(err, fault.Internal) {
 		t.Fatal(err)
@@ -51,7 +52,7 @@ func (k *walk) start(t *rapid.T) {
 	}
 }
 
-// claim is the one place where something begins: what let it begin is looked at here.
+// claim is the only step that starts a move, so it checks that the gates allowed it.
 func (k *walk) claim(t *rapid.T) {
 	m := k.pick(t)
 	raised := m.wants()
@@ -73,9 +74,9 @@ func (k *walk) claim(t *rapid.T) {
 	}
 	k.claims[m] = c
 	if !raised || phase != "told" || !before.Live() {
-		return // a renewal by time: fleet's own walk looks at that
+		return // a scheduled renewal: fleet's own walk covers that
 	}
-	// The way back may be the cure of who is down.
+	// A rollback may be what brings a member back up.
 	bad := k.said == "joining" || k.said == "down" && before.State != rollout.RollingBack
 	if bad || k.frozen || before.State != rollout.Running && before.State != rollout.RollingBack {
 		t.Fatalf("%s was let go: a member is %s, frozen %v, %s", m.name, k.said, k.frozen, before.State)
@@ -145,7 +146,7 @@ func (k *walk) neighbours(t *rapid.T) {
 	})
 }
 
-// advance is asked by anybody, for any rollout, at any time.
+// advance advances the rollout at a random time, as the leader or as any other caller.
 func (k *walk) advance(t *rapid.T) {
 	if rapid.Bool().Draw(t, "by the leader") || k.name == "" {
 		k.sane(t, k.rollouts.Watch(ctx))
