@@ -3,9 +3,10 @@
 //
 // A node may change only under a claim. Fleet refuses a claim if the agent is suspended, replaced, not in mode manage,
 // held, frozen or on an old generation, or if its files differ from its last report. It keeps these invariants:
-//   - At most one node of a cluster moves at a time, except for installs before Cassandra's first start.
+//   - At most one node of a cluster moves at a time. The exceptions are rollouts, which have their own width, and
+//     installs that no running ring depends on (see sideBySide).
 //   - If a node has a neighbour, only a neighbour can prove its move.
-//   - Generations never decrease.
+//   - The generation of a node's target never decreases.
 //   - A token creates one identity for one key.
 //
 // Pure handlers in Apply make all decisions. The methods of Fleet only propose commands and read.
