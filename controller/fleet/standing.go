@@ -14,45 +14,45 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Standing is how a node stands, for those who decide over many: it may be asked in Apply and by readers.
+// Standing is the status of a node, for code that coordinates many nodes. Both Apply and readers may use it.
 type Standing struct {
 	Node        string
 	Incarnation uint64
 	// Agent is Active, Suspended, Revoked or Pending; Mode and Hold as it last reported.
 	Agent, Mode, Hold string
 	Connected         bool
-	// Running is the agent's word about its Cassandra.
+	// Running is true if the agent reports that Cassandra is running.
 	Running          bool
 	Datacenter, Rack string
-	// Met: this incarnation has told of a ring that it is in, once at least.
+	// Met is true if this incarnation has ever reported being in a ring.
 	Met bool
-	// Internode and CQL are the TLS sections of cassandra.yaml as the agent read them; nil when it told of none.
+	// Internode and CQL are the TLS sections of cassandra.yaml, or nil if the agent reported none.
 	Internode, CQL *agentv1.TLSSection
-	// Waits is until when its move waits for Cassandra's own look at its files; zero where it waits for none.
+	// Waits is until when the node's move waits for Cassandra to poll its files. It is zero if the move is not waiting.
 	Waits  time.Time
 	Stores []StoreStanding
 	// Claim is its open move, nil without one.
 	Claim *ClaimStanding
 }
 
-// StoreStanding is how a store stands.
+// StoreStanding is the status of a store.
 type StoreStanding struct {
 	Store                 string
 	Generation, Installed uint64
 	State                 agentv1.InstallState
-	// Move is what the newest generation asks for while it is not installed; unspecified: the agent decides.
+	// Move is the kind of the pending move. If it is unspecified, the agent decides.
 	Move agentv1.MoveKind
-	// Theirs: the leaf is another CA's.
+	// Theirs is true if the leaf belongs to another CA.
 	Theirs bool
-	// Unproved: it may serve what nobody has proved yet.
+	// Unproved is true if the store may be in service with a change that is not proved yet.
 	Unproved bool
-	// Proven: the leaf in the files is the one that was proved last.
+	// Proven is true if the installed leaf is the last one that was proved.
 	Proven bool
-	// Authority signs its next leaf; Named is the one that a wish named, empty when that is the cluster's.
+	// Authority signs the store's next leaf. Named is the authority set by a move request, or empty for the cluster's.
 	Authority, Named string
-	// Kept: a leaf of ours took the place of another CA's here, which may be wanted back.
+	// Kept is true if our leaf replaced another CA's leaf, which a rollback may restore.
 	Kept bool
-	// NotAfter is the end of the leaf in the files, zero when it is not known.
+	// NotAfter is when the installed leaf expires, or zero if unknown.
 	NotAfter time.Time
 }
 
@@ -62,14 +62,14 @@ type ClaimStanding struct {
 	Since, Until time.Time
 }
 
-// Connected says whether the agent of a node, as this incarnation, is connected to a controller.
+// Connected reports whether the agent of this incarnation of a node is connected to a controller.
 func Connected(ctx context.Context, q state.Querier, node string, incarnation uint64) (bool, error) {
 	var n int
 	err := q.QueryRowContext(ctx, `SELECT count(*) FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE n.name = ? AND n.incarnation = ? AND g.connected = 1`, node, incarnation).Scan(&n)
 	return n > 0, err
 }
 
-// Standings reads how the nodes of a cluster stand, by name.
+// Standings reads the status of a cluster's nodes, sorted by name.
 func Standings(ctx context.Context, q state.Querier, cluster string, now time.Time) ([]Standing, error) {
 	out, err := standings.Of(ctx, q, cluster)
 	if err != nil {
@@ -93,7 +93,7 @@ func Standings(ctx context.Context, q state.Querier, cluster string, now time.Ti
 	return out, err
 }
 
-// StandingOf finds a node in what Standings gave; nil when it is not there.
+// StandingOf finds a node in the result of Standings. It returns nil if the node is absent.
 func StandingOf(all []Standing, node string) *Standing {
 	i, ok := sort.Find(len(all), func(i int) int { return strings.Compare(node, all[i].Node) })
 	if !ok {
@@ -102,7 +102,7 @@ func StandingOf(all []Standing, node string) *Standing {
 	return &all[i]
 }
 
-// standings have no claims, which end by time.
+// standings omits claims, because they expire without a command.
 var standings = state.Derived[Standing]{Name: "standings", Read: readStandings, Child: func(s *Standing) string { return s.Node },
 	From: map[string]string{"clusters": "name", "nodes": "name", "agents": "node", "ring_seen": "node", "stores": "node"}}
 
@@ -144,7 +144,7 @@ func readStandings(ctx context.Context, q state.Querier, first, last string) ([]
 	return out, nil
 }
 
-// Told is the generation of the newest wish for a store.
+// Told returns the desired generation of a store.
 func Told(ctx context.Context, q state.Querier, node, store string) (generation uint64, known bool, err error) {
 	known, err = state.Found(q.QueryRowContext(ctx, `SELECT generation FROM stores WHERE node = ? AND store = ?`, node, store).Scan(&generation))
 	return generation, known, err
@@ -167,18 +167,19 @@ func scanStanding(r state.Scanner) (s Standing, err error) {
 	return s, nil
 }
 
-// FrozenAt finds the freeze in force on a node or cluster, nil when there is none.
+// FrozenAt returns the freeze that applies to a node or cluster at the given time, or nil.
 func FrozenAt(ctx context.Context, q state.Querier, name string, now time.Time) (*Freeze, error) {
 	return frozen(ctx, q, name, now.UnixMilli())
 }
 
-// Words are the freeze in one sentence.
+// Words describes the freeze in one sentence.
 func (z *Freeze) Words() string { return fault.From(z.refusal()).Message }
 
-// Remedy says how to lift it.
+// Remedy explains how to lift the freeze.
 func (z *Freeze) Remedy() string { return fault.From(z.refusal()).Remedy }
 
-// Took is how long a move of this cluster has taken from claim to proof lately: the mean of the newest twenty that were proved, first installs left out; zero without any.
+// Took returns the mean time from claim to proof of the cluster's 20 newest proven moves, excluding first installs. It
+// returns zero if there are none.
 func Took(ctx context.Context, q state.Querier, cluster string) (time.Duration, error) {
 	var ms float64
 	err := q.QueryRowContext(ctx, `SELECT coalesce(avg(ms), 0) FROM (SELECT closed_ms - opened_ms AS ms FROM moves WHERE cluster = ? AND closed_ms > 0 AND outcome = ? AND kind <> ? ORDER BY closed_ms DESC LIMIT 20)`,
@@ -186,18 +187,18 @@ func Took(ctx context.Context, q state.Querier, cluster string) (time.Duration, 
 	return time.Duration(ms) * time.Millisecond, err
 }
 
-// ClusterExists refuses the name of a cluster that there is not.
+// ClusterExists returns an error if the cluster does not exist.
 func ClusterExists(a *state.Apply, cluster string) error { return scopeExists(a, cluster) }
 
 // SignalWave wakes the nodes of a cluster whose claims were refused.
 func SignalWave(a *state.Apply, cluster string) { signalWave(a, cluster) }
 
-// Trust is what a cluster's nodes are to trust and who signs for them.
+// Trust holds a cluster's anchors and the authority that signs for its nodes.
 type Trust struct {
 	TrustDomain, Authority, Region string
-	// Anchors are the SHA-256 of those of ours.
+	// Anchors are the SHA-256 of our anchors.
 	Anchors [][]byte
-	// Released: the cluster was let go.
+	// Released is true if the cluster is no longer managed.
 	Released bool
 }
 
@@ -219,7 +220,7 @@ func TrustOf(ctx context.Context, q state.Querier, cluster string) (t Trust, err
 	return t, err
 }
 
-// SetClusterAuthority says who signs for stores of which no wish says otherwise. No store moves by it.
+// SetClusterAuthority sets the default authority of a cluster's stores. It moves no store.
 func SetClusterAuthority(a *state.Apply, cluster, authority string) error {
 	_, err := a.Exec(`UPDATE clusters SET authority = ?, updated_ms = ?, revision = ? WHERE name = ?`, authority, a.Now.UnixMilli(), a.Index, cluster)
 	a.Touch(state.Updated, cluster)
