@@ -14,10 +14,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
 
-// maxAddresses bounds the URLs in each certificate: every one makes every handshake longer by some 130 bytes.
+// maxAddresses limits the URLs in each certificate. Each URL adds about 130 bytes to every handshake.
 const maxAddresses = 3
 
-// checkPKI looks at pki_url: one address, or several with commas between them; and at pki_max_state_age.
+// checkPKI validates pki_url (one or more comma-separated addresses) and pki_max_state_age.
 func (c *Config) checkPKI(p *config.Problems) {
 	if c.PKIMaxStateAge < time.Minute {
 		p.Add("pki_max_state_age", fmt.Sprintf("%s is too short", c.PKIMaxStateAge), "use 1m or more, so that an election does not stop OCSP")
@@ -42,8 +42,9 @@ func (c *Config) pkiURLs() (out []string) {
 	return out
 }
 
-// addresses are the base URLs for certificates of an issuer that is made now. They stay for its life, so they must not be those of one
-// controller: without pki_url they name several members. Before there are others, join_peers names them.
+// addresses returns the base URLs that a new issuer writes into its certificates. They are fixed for the issuer's
+// lifetime, so they must not depend on one controller. Without pki_url they name several members, or join_peers if
+// there are no other members yet.
 func (c *Config) addresses(all []members.Member) []string {
 	if urls := c.pkiURLs(); len(urls) > 0 {
 		return urls
@@ -54,7 +55,7 @@ func (c *Config) addresses(all []members.Member) []string {
 			hosts = append(hosts, host)
 		}
 	}
-	for _, m := range all { // another region first: it lives when this one does not
+	for _, m := range all { // prefer other regions, which survive an outage of this one
 		if m.Trusted() && !regions[m.Region] {
 			regions[m.Region] = true
 			add(m.Address)
@@ -77,7 +78,8 @@ func (c *Config) addresses(all []members.Member) []string {
 	return urls
 }
 
-// addressesIn reads the members in a state; when it cannot, join_peers has to do.
+// addressesIn returns a function that calls addresses with the members in store. If the read fails, it falls back to
+// join_peers.
 func (c *Config) addressesIn(store *state.Store) func(context.Context) []string {
 	return func(ctx context.Context) []string {
 		var all []members.Member

@@ -18,22 +18,22 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// adminDoor is a Unix socket in the data folder (mode 0700): who can reach it owns this controller's disk and with it its keys
-// already. It takes the few commands that make administrators, so that there is a way in without one, and
-// opens a controller whose custodians cannot log in.
+// adminDoor is a Unix socket in the data folder (mode 0700). Any user who can reach it already has this controller's
+// disk and keys. It serves the commands that manage administrators, so that access can be regained without one. It also
+// unseals a controller whose custodians cannot log in.
 type adminDoor struct {
 	s    *Server
 	l    net.Listener
 	http *http.Server
 }
 
-// adminRequest and adminResponse are what goes over the socket, as JSON.
+// adminRequest and adminResponse are the JSON messages on the socket.
 type adminRequest struct {
 	Name   string `json:"name"`
 	Role   string `json:"role,omitempty"`
 	CSR    []byte `json:"csr,omitempty"`
 	Reason string `json:"reason,omitempty"`
-	// Shares of custodians, who open this controller.
+	// Shares are the custodians' shares that unseal this controller.
 	Shares []string `json:"shares,omitempty"`
 }
 
@@ -87,8 +87,8 @@ func (d *adminDoor) run(ctx context.Context) error {
 	return err
 }
 
-// withRole takes requests that name a role. A controller that still runs the program before roles would read past the name and make an
-// administrator; it does not know this path.
+// withRole is the path for requests that name a role. A release without roles would ignore the field and create an
+// administrator. It does not know this path, so it refuses the request instead.
 const withRole = "/people"
 
 const localActor = "local-administrator"
@@ -136,7 +136,7 @@ func (d *adminDoor) unseal(ctx context.Context, req adminRequest) (adminResponse
 	return adminResponse{}, d.s.keeper.Load().OpenHere(ctx, localActor, req.Shares)
 }
 
-// Unseal opens the running controller of this data folder by shares of its custodians.
+// Unseal uses custodians' shares to unseal the controller that runs on this data folder.
 func Unseal(ctx context.Context, cfg Config, shares []string) error {
 	_, err := callAdminDoor(ctx, dataDir(cfg.DataDir), unsealPath, adminRequest{Shares: shares})
 	return err
@@ -175,7 +175,7 @@ func callAdminDoor(ctx context.Context, d dataDir, path string, req adminRequest
 	return res, nil
 }
 
-// AdminResult says what `admin add` made.
+// AdminResult describes what `admin add` created.
 type AdminResult struct {
 	Name string `json:"name"`
 	Role string `json:"role"`
@@ -183,8 +183,8 @@ type AdminResult struct {
 	Pin  string `json:"pin"`
 }
 
-// AddAdmin makes a key here, has the running controller of this data folder sign it, and writes both to out. An empty role is the one that
-// the person has, or admin for a new name.
+// AddAdmin generates a key, has the controller that runs on this data folder certify it, and writes key and certificate
+// to out. An empty role means the person's current role, or admin for a new name.
 func AddAdmin(ctx context.Context, cfg Config, name, role, out string) (AdminResult, error) {
 	if err := refuseExisting(out); err != nil {
 		return AdminResult{}, err
@@ -212,7 +212,7 @@ func AddAdmin(ctx context.Context, cfg Config, name, role, out string) (AdminRes
 	return AdminResult{Name: resource.Admin(name), Role: role, File: out, Pin: pinOf(own[0], roots)}, writeAdmin(out, key, chain, roots)
 }
 
-// RevokeAdmin closes every door to a person.
+// RevokeAdmin revokes all access of a person.
 func RevokeAdmin(ctx context.Context, cfg Config, name, reason string) error {
 	_, err := callAdminDoor(ctx, dataDir(cfg.DataDir), "/admins/revoke", adminRequest{Name: name, Reason: reason})
 	return err

@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// addAdmin signs the request of a person and records who it is.
+// addAdmin signs a person's certificate request and records the person.
 func addAdmin(ctx context.Context, dom *domain, trustDomain, name string, role access.Role, csr []byte, actor string) (chain, bundle [][]byte, err error) {
 	req, err := certificate.ParseTLSRequest(csr)
 	if err != nil {
@@ -49,7 +49,8 @@ func admit(ctx context.Context, p *access.People, name string, role access.Role,
 	return err
 }
 
-// roleOf is the role that was asked for, or the one that the person has: a new file for a viewer must not make it an administrator.
+// roleOf returns the requested role, or else the person's current one. Issuing a new file for a viewer must not make
+// the viewer an administrator.
 func roleOf(ctx context.Context, p *access.People, name, asked string) (access.Role, error) {
 	if asked != "" {
 		return access.ParseRole(asked)

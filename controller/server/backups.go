@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )
 
-// backups makes and verifies the backups of this controller.
+// backups returns the service that creates and verifies this controller's backups.
 func (s *Server) backups(kek *keyring.KEK) (*backup.Backups, error) {
 	o, err := s.cfg.Backup.Options()
 	if err != nil {

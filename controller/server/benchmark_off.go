@@ -4,7 +4,7 @@ package server
 
 import "github.com/cassandra-security-manager/csm/controller/platform/rest"
 
-// Only a program built with the tag benchmark lets P-256 and an unlimited load through.
+// Only a build with the benchmark tag allows P-256 and unlimited load.
 const (
 	benchmark = false
 	hourlyCap = 0

@@ -7,8 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
-// This program measures: P-256 is let through beside what is safe, and neither the hourly cap nor the rate limit of the API stops
-// the load. It is never installed.
+// A benchmark build also allows P-256, and disables the hourly cap and the API rate limit. It is never installed.
 const (
 	benchmark = true
 	hourlyCap = -1

@@ -108,7 +108,7 @@ func DefaultConfig() Config {
 	}
 }
 
-// Check tells every problem of the configuration (config.Checker) and derives what was left open.
+// Check reports every problem in the configuration and fills in derived values. It implements config.Checker.
 func (c *Config) Check(p *config.Problems) {
 	for _, id := range []struct{ key, value string }{{"name", c.Name}, {"region", c.Region}, {"zone", c.Zone}} {
 		if resource.CheckID(id.key, id.value) != nil {
@@ -145,7 +145,7 @@ func (c *Config) ClusterAddress() string {
 	return net.JoinHostPort(c.Advertise, port(c.Listen.Cluster))
 }
 
-// A system identity lives 30 days and is renewed at two thirds of that.
+// A system identity is valid for 30 days and is renewed after two thirds of that time.
 const (
 	identityLifetime = 30 * 24 * time.Hour
 	identityRenewAt  = identityLifetime * 2 / 3

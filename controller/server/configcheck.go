@@ -77,11 +77,11 @@ func addFault(p *config.Problems, key string, err error) {
 // maxSocketPath is the longest path of a Unix socket on Linux, in bytes (unix(7)).
 const maxSocketPath = 107
 
-// CheckStart is the part of `config check` that other commands do not need: what stops `run` or `join`. It changes nothing and
-// asks no HSM and no Vault.
+// CheckStart finds what would stop `run` or `join`. It is the part of `config check` that other commands do not need.
+// It changes nothing and contacts neither an HSM nor Vault.
 //
-// A file may be checked on another host than its own. So what depends on the host is a problem only where data_dir holds a
-// controller, and a warning elsewhere.
+// A file may be checked on a host that it is not meant for. Host-dependent findings are therefore problems only if
+// data_dir holds a controller, and warnings otherwise.
 func (c *Config) CheckStart(problems, warnings *config.Problems) {
 	d := dataDir(c.DataDir)
 	if over := len(d.socket()) - maxSocketPath; over > 0 {
@@ -117,7 +117,7 @@ func (c *Config) checkHost(p *config.Problems) {
 		if _, err := netip.ParseAddr(host); err != nil {
 			continue
 		}
-		// Not the configured port: the running controller holds that.
+		// Probe port 0, because the running controller holds the configured port.
 		probe, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
 		if err == nil {
 			probe.Close()

@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// identityHolder gives the controller's current certificate and the system bundle to every listener; both may change
-// while running, and no handshake waits for it.
+// identityHolder supplies the controller's current certificate and the system bundle to every listener. Both can be
+// replaced at run time without blocking a handshake.
 type identityHolder struct {
 	dir     dataDir
 	key     crypto.Signer
@@ -43,8 +43,8 @@ func (h *identityHolder) set(chain, bundle, cross []*x509.Certificate) {
 	for _, c := range chain {
 		cert.Certificate = append(cert.Certificate, c.Raw)
 	}
-	// The system CA goes last, so that a joiner who holds only its pin can check the whole: with two roots, by the certificates that
-	// lead from each to the other.
+	// Append the system CA, so that a joining controller that has only the pin can verify the chain. While there are
+	// two roots, it needs the cross-certificates for that.
 	for _, root := range slices.Concat(cross, bundle) {
 		if !slices.ContainsFunc(chain, root.Equal) {
 			cert.Certificate = append(cert.Certificate, root.Raw)
@@ -70,7 +70,7 @@ func (h *identityHolder) replace(chain, bundle [][]byte) error {
 	return nil
 }
 
-// follow stores the roots that are trusted now and what leads between them, then uses both.
+// follow stores the currently trusted roots and their cross-certificates on disk, then uses them.
 func (h *identityHolder) follow(chain, bundle, cross []*x509.Certificate) error {
 	if err := h.dir.writeCross(raw(cross)); err != nil {
 		return err
@@ -109,7 +109,7 @@ func parseAll(ders [][]byte) ([]*x509.Certificate, error) {
 
 func (h *identityHolder) certificate() (*tls.Certificate, error) { return h.current.Load().cert, nil }
 
-// roots are none while a system is founded or restored: its node runs before it has an identity.
+// roots returns the system bundle. It returns nil during init and restore, when the node runs without an identity.
 func (h *identityHolder) roots() []*x509.Certificate {
 	if c := h.current.Load(); c != nil {
 		return c.bundle

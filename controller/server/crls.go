@@ -15,8 +15,8 @@ import (
 // crlDir is the folder of the saved revocation lists, in data_dir.
 const crlDir = "crls"
 
-// sealGrace is how long a start may take to open the seal before the saved lists are served. An ordinary start is quicker,
-// and opens its ports only when it can answer every request.
+// sealGrace is how long startup waits for the seal before it serves the saved lists. A normal start is faster, and
+// opens its ports only when it can answer every request.
 const sealGrace = time.Second
 
 // serveSavedLists publishes the saved revocation lists while the controller waits for the HSM or Vault of its seal.

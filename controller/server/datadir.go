@@ -29,7 +29,7 @@ import (
 //	admin.sock   commands of the local administrator (csm-controller admin …)
 type dataDir string
 
-// installation is node.json.
+// installation is the content of node.json.
 type installation struct {
 	SystemID string `json:"system_id"`
 	NodeID   string `json:"node_id"`
@@ -52,7 +52,7 @@ func (d dataDir) claim() error {
 	return d.furnish("", "identity", "kek")
 }
 
-// free refuses a folder that is in use, or that an installation has begun to fill.
+// free returns an error if the folder holds an installation, complete or not.
 func (d dataDir) free() error {
 	if err := owner.Check(string(d)); err != nil {
 		return err
@@ -74,7 +74,7 @@ func (d dataDir) free() error {
 	return nil
 }
 
-// furnish makes folders; "" is the folder itself.
+// furnish creates the named subfolders; "" means the data folder itself.
 func (d dataDir) furnish(subs ...string) error {
 	for _, sub := range subs {
 		if err := os.MkdirAll(d.path(sub), 0o700); err != nil {
@@ -101,7 +101,7 @@ func (d dataDir) installation() (installation, error) {
 	return in, nil
 }
 
-// installationOf refuses the installation of another controller than the configured one.
+// installationOf reads node.json and returns an error if it belongs to a controller with another name.
 func (d dataDir) installationOf(name string) (installation, error) {
 	in, err := d.installation()
 	if err == nil && in.Name != name {
@@ -123,11 +123,11 @@ func (d dataDir) finish(in installation) error {
 type credentials struct {
 	cert   *tls.Certificate
 	bundle []*x509.Certificate
-	// cross leads from each root to the other while there are two.
+	// cross holds the cross-certificates while there are two roots.
 	cross []*x509.Certificate
 }
 
-// keyHash is the SHA-256 of the public key (SPKI) by which the members table knows a controller.
+// keyHash returns the SHA-256 of a public key (SPKI). It identifies a controller in the members table.
 func keyHash(pub crypto.PublicKey) ([32]byte, error) {
 	spki, err := x509.MarshalPKIXPublicKey(pub)
 	if err != nil {
@@ -150,7 +150,7 @@ func (d dataDir) writeChain(chain, bundle [][]byte) error {
 		atomicfile.Replace(d.path("identity", "chain.pem"), encodePEM(chain), 0o644))
 }
 
-// writeCross keeps what leads between two roots; none: there is one root.
+// writeCross stores the cross-certificates of two roots. If ders is empty, it removes the file.
 func (d dataDir) writeCross(ders [][]byte) error {
 	if len(ders) > 0 {
 		return atomicfile.Replace(d.path("identity", "cross.pem"), encodePEM(ders), 0o644)
@@ -197,7 +197,7 @@ func (d dataDir) readKey() (crypto.Signer, error) {
 	return signer, nil
 }
 
-// readChain gives the chain and the bundle as they are on disk.
+// readChain reads the chain and the bundle from disk.
 func (d dataDir) readChain() (chain, bundle []*x509.Certificate, err error) {
 	if chain, err = readCertificates(d.path("identity", "chain.pem")); err != nil {
 		return nil, nil, err

@@ -33,7 +33,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// domain is everything above the state of one controller.
+// domain holds the services that one controller runs on top of its state.
 type domain struct {
 	store       *state.Store
 	node        *consensus.Node
@@ -55,8 +55,8 @@ type domain struct {
 	metrics     *metrics
 }
 
-// openStore opens the replicated state of this installation, which is new or has passed consensus.Prepare: after an unclean stop
-// that has read all of it, and a large one is not read twice.
+// openStore opens the replicated state, which must be new or have passed consensus.Prepare. Prepare reads the whole
+// state after an unclean stop, so openStore skips that check.
 func openStore(ctx context.Context, cfg Config, in installation, fatal func(error), log *slog.Logger) (*state.Store, error) {
 	return state.Open(ctx, state.Options{
 		Dir: dataDir(cfg.DataDir).path("state"), ClusterID: in.SystemID, NodeID: in.NodeID,
@@ -64,7 +64,7 @@ func openStore(ctx context.Context, cfg Config, in installation, fatal func(erro
 	})
 }
 
-// consensusConfig is this controller's part in the quorum; listener may be nil before Prepare.
+// consensusConfig returns this controller's consensus configuration, without a listener. Prepare does not need one.
 func consensusConfig(cfg Config, in installation, id *identityHolder, kek *keyring.KEK, fatal func(error), log *slog.Logger) (consensus.Config, error) {
 	key, err := keyHash(id.key.Public())
 	if err != nil {
@@ -80,7 +80,7 @@ func consensusConfig(cfg Config, in installation, id *identityHolder, kek *keyri
 	}, nil
 }
 
-// listen opens a listen address and says what to do when it is taken.
+// listen opens a TCP listener. Its error names the configuration key to change.
 func listen(key, addr string) (net.Listener, error) {
 	l, err := net.Listen("tcp", addr)
 	if err != nil {
@@ -104,7 +104,7 @@ func assemble(cfg Config, in installation, kek *keyring.KEK, store *state.Store,
 	return d
 }
 
-// judgeClock says that the clock of this controller is known to be wrong.
+// judgeClock returns an error if this controller's clock is known to be wrong.
 func (d *domain) judgeClock() error {
 	if f := d.node.Health().ClockWrong; f != nil {
 		return f
@@ -112,7 +112,7 @@ func (d *domain) judgeClock() error {
 	return nil
 }
 
-// assembleOn puts them on any log: that of a quorum, or one that writes into a state nobody else has.
+// assembleOn is like assemble but takes any log: a quorum's, or one that writes to a private copy of the state.
 func assembleOn(cfg Config, ring *keyring.Keyring, store *state.Store, log state.Log, m *metrics) *domain {
 	clock := clockwork.NewRealClock()
 	d := &domain{store: store, keyring: ring, metrics: m}
@@ -150,7 +150,7 @@ func raw(certs []*x509.Certificate) [][]byte {
 	return out
 }
 
-// RuleFacts tells templates and policies about earlier certificates, nodes and clusters.
+// RuleFacts gives templates and policies access to earlier certificates, nodes and clusters.
 func RuleFacts(l *ledger.Replicated, f func() *fleet.Fleet) issuance.Facts {
 	return issuance.Facts{
 		Ledger: l,

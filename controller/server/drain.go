@@ -11,30 +11,32 @@ import (
 	"github.com/jonboulle/clockwork"
 )
 
-// drain lets a load balancer notice that this controller stops, before it does: /readyz answers 503 while everything else goes on. A controller
-// that no balancer asks does not wait.
+// drain gives load balancers time to notice that this controller is stopping: /readyz answers 503 while all other
+// requests are still served. If no balancer probes the controller, it stops without waiting.
 type drain struct {
 	clock clockwork.Clock
 	begun atomic.Bool
 
 	mu     sync.Mutex
-	probes map[string]probes // by the address that asks
+	probes map[string]probes // by client address
 }
 
-// probes are the last time that an address asked for /readyz, and the last two pauses between its questions: one balancer may ask for two ports.
+// probes records when an address last requested /readyz, and the last two intervals between its requests. Two are kept
+// because one balancer may probe for two ports.
 type probes struct {
 	last   time.Time
 	pauses [2]time.Duration
 }
 
 const (
-	// drainPauses is how many pauses between two probes a balancer is given: most take a server out after two or three that failed.
+	// drainPauses is the length of a drain in probe intervals. Most balancers remove a server after two or three failed
+	// probes.
 	drainPauses = 4
-	// drainMost bounds the wait. With what ends afterwards it stays within the time that systemd gives the unit, and Kubernetes a pod.
+	// drainMost limits the drain, so that the whole shutdown fits within the stop timeouts of systemd and Kubernetes.
 	drainMost = 12 * time.Second
-	// rarest is the longest pause of a balancer. Who asks less often is a person.
+	// rarest is the longest probe interval of a balancer. A slower client is assumed to be a person.
 	rarest = 30 * time.Second
-	// probersKept bounds the memory of who asked.
+	// probersKept limits the number of addresses that are tracked.
 	probersKept = 64
 )
 
@@ -45,7 +47,8 @@ func newDrain(clock clockwork.Clock) *drain {
 // stopping says whether the drain has begun.
 func (d *drain) stopping() bool { return d.begun.Load() }
 
-// serve notes who asks for /readyz, and lets clients move to another controller after each answer while this one stops.
+// serve records requests for /readyz. During a drain it closes each connection after the response, so that clients move
+// to another controller.
 func (d *drain) serve(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/readyz" {
@@ -53,7 +56,7 @@ func (d *drain) serve(next http.Handler) http.Handler {
 			d.probed(host)
 		}
 		if d.stopping() {
-			w.Header().Set("Connection", "close") // HTTP/2 makes a GOAWAY of it
+			w.Header().Set("Connection", "close") // sent as GOAWAY in HTTP/2
 		}
 		next.ServeHTTP(w, r)
 	})
@@ -74,7 +77,7 @@ func (d *drain) probed(host string) {
 	d.probes[host] = p
 }
 
-// length of the drain: what the slowest balancer needs.
+// length returns the drain time that the slowest balancer needs.
 func (d *drain) length() (most time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -87,7 +90,7 @@ func (d *drain) length() (most time.Duration) {
 	return most
 }
 
-// drained waits until balancers send nothing more here. Leadership goes to another controller meanwhile.
+// drained starts the drain, hands over leadership, and waits until balancers should have stopped sending requests.
 func (s *Server) drained() {
 	s.drain.begun.Store(true)
 	over := time.After(s.drain.length())

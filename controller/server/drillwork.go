@@ -25,7 +25,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// drills makes the drills of this controller, and lets it play its part in those of others.
+// drills returns this controller's drill service, and registers its work for drills that other controllers run.
 func (s *Server) drills() *drill.Drills {
 	d := drill.New(drill.Options{Name: s.in.Name, Store: s.dom.store, Log: rest.Log(s.dom.node), Quorum: s.dom.node, Gates: drillGates, LastVerified: s.copies.LastVerified,
 		Newest: func(ctx context.Context) (string, error) { b, err := s.newestBackup(ctx); return b.Controller, err },
@@ -54,7 +54,7 @@ func (s *Server) newestBackup(ctx context.Context) (newest backup.Backup, err er
 	return newest, err
 }
 
-// drillSigning has every CA sign while a token is lost.
+// drillSigning has every CA with an HSM key sign repeatedly while a token is unavailable.
 func (s *Server) drillSigning(ctx context.Context, d drill.Duty, tell func(string)) error {
 	signed, first := 0, time.Now()
 	for ctx.Err() == nil {
@@ -90,7 +90,8 @@ func inHSM(i authority.Issuer) bool {
 
 func inAnyPlace(authority.Issuer) bool { return true }
 
-// signLists has active CAs whose keys the system holds sign their first revocation lists anew, and checks the signatures.
+// signLists has each active issuer that which selects sign its first revocation list again, and verifies the
+// signatures.
 func signLists(ctx context.Context, a *authority.Authorities, which func(authority.Issuer) bool) (signed int, err error) {
 	all, err := a.Active(ctx)
 	if err != nil {
@@ -116,8 +117,9 @@ func signLists(ctx context.Context, a *authority.Authorities, which func(authori
 	return signed, nil
 }
 
-// drillRestore restores the newest backup into a system of its own beside this one: a quorum of one on a port that nobody is told, with the
-// identity and the key encryption key of this controller. It writes, and every CA in it signs.
+// drillRestore restores the newest backup into a separate, temporary system, and checks that it can write and that
+// every CA can sign. That system is a single voter on an unadvertised port. It uses this controller's identity and
+// key-encryption key.
 func (s *Server) drillRestore(ctx context.Context, _ drill.Duty, tell func(string)) (err error) {
 	b, err := s.newestBackup(ctx)
 	if err != nil {
@@ -151,10 +153,11 @@ func (s *Server) drillRestore(ctx context.Context, _ drill.Duty, tell func(strin
 	return nil
 }
 
-// copies is how often the state is on the disk while it is restored: the backup's content, a snapshot of it, and the new state.
+// copies is the number of copies of the state on disk during a restore: the backup's content, a snapshot of it, and the
+// new state.
 const copies = 3
 
-// room refuses a restore that would take more than half of the free space from the system that runs here.
+// room returns an error if a restore would use more than half of the free disk space, which the live system needs.
 func (s *Server) room() error {
 	var size uint64
 	err := filepath.WalkDir(dataDir(s.cfg.DataDir).path("state"), func(_ string, e fs.DirEntry, err error) error {
@@ -180,7 +183,7 @@ func (s *Server) room() error {
 // drillDir is the folder of a restored system in data_dir.
 const drillDir = "drill"
 
-// twin is a system that was restored from a backup of this one, and is thrown away.
+// twin is a temporary system restored from a backup of this one.
 type twin struct {
 	cfg    Config
 	dir    dataDir
@@ -221,7 +224,7 @@ func (t *twin) restore(ctx context.Context, file *backup.Reader, b backup.Backup
 func (t *twin) sign(ctx context.Context) (signed int, err error) {
 	s, kek := t.server, t.server.keeper.Load().KEK
 	broken := make(chan error, 1)
-	fatal := func(err error) { // ends the drill, not this controller
+	fatal := func(err error) { // fails the drill without stopping this controller
 		select {
 		case broken <- err:
 		default:
@@ -252,7 +255,7 @@ func (t *twin) sign(ctx context.Context) (signed int, err error) {
 	if err := dom.keyring.Unseal(ctx); err != nil {
 		return 0, err
 	}
-	// A write, by way of raft: who restores a system lets the others join next.
+	// Test a write through Raft. Creating a join token is also the first step after a real restore.
 	if _, _, err := node.CreateJoinToken(ctx, consensus.TokenSpec{}, "drill"); err != nil {
 		return 0, err
 	}

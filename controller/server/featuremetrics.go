@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 )
 
-// featureCollector reads the figures of all features at each scrape, and what this controller knows of itself.
+// featureCollector collects the metrics of all features, and the controller's own, at each scrape.
 type featureCollector struct {
 	s   *Server
 	all []feature.Feature

@@ -27,20 +27,22 @@ import (
 
 // InitOptions are the choices of a first start.
 type InitOptions struct {
-	// Admin is the name of the first administrator; his key and certificate go to AdminOut (a PEM file, mode 0600).
+	// Admin is the name of the first administrator, whose key and certificate are written to AdminOut (PEM, mode 0600).
 	Admin    string
 	AdminOut string
-	// RecoveryOut takes the recovery share: it opens every key of the system when all controllers are lost. Carry it away.
+	// RecoveryOut is the file for the recovery share, which opens every key of the system if all controllers are lost.
+	// Store it away from the controllers.
 	RecoveryOut string
-	// Root is "lab" (a root and an issuer for this region, keys sealed in the state), "subordinate" (a key for this region's issuer,
-	// whose request goes to CSROut and is signed by a CA elsewhere), "offline" or "none" (neither; see Authorities.Request).
+	// Root selects the first CA. "lab" creates a root and an issuer for this region, with keys sealed in the state.
+	// "subordinate" creates a key for this region's issuer and writes a request for an external CA to CSROut. "offline"
+	// and "none" create neither; see Authorities.Request.
 	Root   string
 	CSROut string
-	// PKIURL is Config.PKIURL for what is made now, if it is not empty.
+	// PKIURL, if not empty, overrides Config.PKIURL for the CAs that Init creates.
 	PKIURL string
 }
 
-// InitResult says what was made.
+// InitResult describes what Init created.
 type InitResult struct {
 	SystemID   string `json:"systemId"`
 	Pin        string `json:"pin"`
@@ -59,7 +61,7 @@ type InitResult struct {
 // genesis is the actor of the commands that make a system.
 const genesis = "genesis"
 
-// Init makes a new system with this controller as its only member. It ends with a complete installation or with none.
+// Init creates a new system with this controller as its only member. It leaves a complete installation or none.
 func Init(ctx context.Context, cfg Config, opt InitOptions, log *slog.Logger) (InitResult, error) {
 	var res InitResult
 	if err := resource.CheckID("admin", opt.Admin); err != nil {
@@ -115,7 +117,7 @@ func newInstallation(name string) (installation, error) {
 	return installation{SystemID: hex.EncodeToString(b), NodeID: uuid.NewString(), Name: name}, nil
 }
 
-// newController makes what is born on a controller and never leaves it: its key and its key-encryption key.
+// newController generates the two keys that never leave a controller: its identity key and its key-encryption key.
 func newController(d dataDir, cfg Config) (*identityHolder, *keyring.KEK, error) {
 	kek, err := createKEK(d, cfg)
 	if err != nil {
@@ -128,7 +130,7 @@ func newController(d dataDir, cfg Config) (*identityHolder, *keyring.KEK, error)
 	return &identityHolder{dir: d, key: key}, kek, d.writeKey(key)
 }
 
-// birth is the making of a system.
+// birth holds the state of Init while it creates a system.
 type birth struct {
 	cfg Config
 	opt InitOptions
@@ -145,7 +147,7 @@ func (b *birth) run(ctx context.Context) (res InitResult, err error) {
 	if err != nil {
 		return res, err
 	}
-	// Nobody may connect before the system CA exists: the quorum of one listens on a port that is told to nobody.
+	// No client may connect before the system CA exists, so the single voter listens on an unadvertised port.
 	if ccfg.Listener, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
 		return res, err
 	}
@@ -238,7 +240,7 @@ func (b *birth) root(ctx context.Context, dom *domain) (root, issuer string, err
 	return a.Name, i.Name, nil
 }
 
-// request makes the key of this region's issuer and writes the request that a CA elsewhere is to sign.
+// request generates the key of this region's issuer and writes the request for an external CA to sign.
 func (b *birth) request(ctx context.Context, dom *domain) error {
 	der, err := dom.authorities.Request(ctx, resource.Authority(resource.DefaultTenant, "root"), authority.RequestOptions{Region: b.cfg.Region, Actor: genesis})
 	if err != nil {

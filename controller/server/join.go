@@ -16,19 +16,19 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// JoinOptions say by what right this controller comes.
+// JoinOptions holds the credentials and progress callbacks for Join.
 type JoinOptions struct {
 	// Pin of the system CA and one-time Token, both from `csm system join-token`.
 	Pin, Token string
-	// Key is told the fingerprint of this controller's key before anyone is asked; Waiting is told it again whenever the
-	// others answer that an administrator has to compare and approve it.
+	// Key is called with the fingerprint of this controller's key before any peer is contacted. Waiting is called with
+	// it whenever a peer answers that an administrator must still compare and approve it.
 	Key     func(fingerprint string)
 	Waiting func(fingerprint string)
-	// Trouble is told of each address that could not be asked.
+	// Trouble is called for each address at which the request failed.
 	Trouble func(address string, err error)
 }
 
-// JoinResult says what was joined.
+// JoinResult describes a completed join.
 type JoinResult struct {
 	SystemID    string `json:"systemId"`
 	Controller  string `json:"controller"`
@@ -77,8 +77,8 @@ func Join(ctx context.Context, cfg Config, opt JoinOptions) (JoinResult, error) 
 	return res, os.Remove(d.path(joiningFile))
 }
 
-// joiningFile holds the node id of a join that has not ended: its token is bound to the key beside it, so a join that was
-// interrupted goes on with the same key.
+// joiningFile holds the node ID of an unfinished join. The token is bound to the controller's key, so an interrupted
+// join must resume with the same key.
 const joiningFile = "joining"
 
 func joiner(d dataDir, cfg Config) (nodeID string, id *identityHolder, kek *keyring.KEK, err error) {

@@ -21,7 +21,8 @@ import (
 func (s *Server) unsealLoop(ctx context.Context) error {
 	w := s.dom.store.Watch("system/")
 	defer w.Close()
-	// An open keyring is opened again only for other keys: each time costs a decryption of each, and every agent that joins changes "system/".
+	// Reopen an open keyring only when the keys change. Each time decrypts every key, and every agent that joins
+	// changes "system/".
 	keys := s.dom.store.Watch(keyring.DEKs, keyring.KEKs, resource.Controller(""))
 	defer keys.Close()
 	reported := false
@@ -59,7 +60,7 @@ func (s *Server) unsealLoop(ctx context.Context) error {
 // may have a quorum.
 const withoutLeader = 20 * time.Second
 
-// agentsLoop keeps agents from staying with a controller that can do nothing for them.
+// agentsLoop sends agents to other controllers when this one has been without a leader for too long.
 func (s *Server) agentsLoop(ctx context.Context, agents *agentapi.Server) error {
 	for wait(ctx, nil, withoutLeader/4) {
 		if age := s.dom.node.Age(); age > withoutLeader {
@@ -71,10 +72,11 @@ func (s *Server) agentsLoop(ctx context.Context, agents *agentapi.Server) error 
 	return nil
 }
 
-// sealedPause is how soon the keys of session tickets are looked for again until the keyring is open: thousands of agents may wait.
+// sealedPause is the retry interval for loading session ticket keys while the keyring is sealed. It is short because
+// thousands of agents may be waiting.
 const sealedPause = 100 * time.Millisecond
 
-// ticketLoop keeps the keys of session tickets in use that the state holds, and lets the leader turn them.
+// ticketLoop loads the session ticket keys from the state, and rotates them if this controller is the leader.
 func (s *Server) ticketLoop(ctx context.Context) error {
 	w := s.dom.store.Watch(tlstickets.Name)
 	defer w.Close()
@@ -90,7 +92,7 @@ func (s *Server) ticketLoop(ctx context.Context) error {
 				retry = 5 * time.Second
 			}
 		}
-		if !s.dom.tickets.Shared() { // this controller may be elected in a moment, and has to make the first key then
+		if !s.dom.tickets.Shared() { // this controller may soon be elected and must then create the first key
 			retry = min(retry, 2*time.Second)
 		}
 		ok = wait(ctx, w.C(), retry)
@@ -125,7 +127,7 @@ func (s *Server) repeat(ctx context.Context, l feature.Loop) error {
 	return nil
 }
 
-// wait returns when the channel wakes or the time is over; false when the context ended.
+// wait blocks until wake is signalled, d has passed or ctx is done. It returns false if ctx is done.
 func wait(ctx context.Context, wake <-chan struct{}, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -138,7 +140,8 @@ func wait(ctx context.Context, wake <-chan struct{}, d time.Duration) bool {
 	return true
 }
 
-// identityRetry is how soon a step is tried again that others wait for. No change of the state may come that wakes the loop.
+// identityRetry is the retry interval for a step that other controllers wait for. The loop cannot rely on a state
+// change to wake it.
 const identityRetry = 2 * time.Second
 
 // identityLoop renews this controller's certificate at two thirds of its life and follows the system bundle.
@@ -161,8 +164,8 @@ func (s *Server) identityLoop(ctx context.Context) error {
 				s.log.Warn("failed to renew this controller's certificate; trying again", "not_after", s.id.leaf().NotAfter, "error", err)
 				next = min(next, time.Minute)
 				if moves || time.Now().After(s.id.leaf().NotAfter) {
-					// Agents and administrators do not trust an expired controller: after a long absence this is urgent. So is a turn
-					// for which the others wait.
+					// Retry soon: agents and administrators reject an expired certificate, and a rotation waits for
+					// this controller.
 					next = identityRetry
 				}
 			}
@@ -175,7 +178,7 @@ func (s *Server) identityLoop(ctx context.Context) error {
 	}
 }
 
-// followBundle takes the roots that the state trusts, and what leads between them, into every listener and dialler.
+// followBundle applies the trusted roots and cross-certificates in the state to every listener and dialler.
 func (s *Server) followBundle(ctx context.Context) error {
 	w, err := s.dom.systemCA.Wish(ctx)
 	if err != nil {
@@ -203,7 +206,7 @@ func (s *Server) followBundle(ctx context.Context) error {
 	return s.id.follow(chain, bundle, cross)
 }
 
-// hasTurn says whether this controller is to take an identity of another root now.
+// hasTurn reports whether this controller must now get an identity from another root.
 func (s *Server) hasTurn(ctx context.Context) (bool, error) {
 	w, err := s.dom.systemCA.Wish(ctx)
 	if err != nil || !w.Moves(resource.Controller(s.in.Name)) {
@@ -225,8 +228,8 @@ func (s *Server) renewIdentity(ctx context.Context) error {
 	return s.id.replace(chain, bundle)
 }
 
-// signController signs the request of an approved joiner. The request id is made of its key, so that a lost answer is
-// answered the same.
+// signController signs the request of an approved joining controller. The request ID is derived from the key, so a
+// retry gets the same certificate.
 func (s *Server) signController(ctx context.Context, name string, csr []byte) (chain, bundle [][]byte, err error) {
 	req, err := certificate.ParseTLSRequest(csr)
 	if err != nil {

@@ -9,17 +9,19 @@ import (
 )
 
 const (
-	// garbage is how much of it may lie between two collections. What lives long in a small controller is small and what a request makes
-	// is garbage: few collections save a tenth of the CPU of issuing. With thousands of agents a fixed share would cost them dearly.
+	// garbage is the target heap growth between two collections, in bytes. A small controller has little live data and
+	// its requests allocate mostly garbage, so collecting less often saves a tenth of the CPU time of issuance. With
+	// thousands of agents, a fixed percentage would cost too much memory.
 	garbage = 64 << 20
-	// idle is how much garbage and unused memory may lie about while little goes on.
+	// idle is how many bytes of garbage and unused memory an idle controller may keep.
 	idle = 16 << 20
-	// mostGarbage and leastGarbage bound it, in per cent of what lives.
+	// mostGarbage and leastGarbage bound the heap growth, as a percentage of the live heap.
 	mostGarbage, leastGarbage = 400, 50
 )
 
-// memoryLoop lets garbage grow to the same size whatever lives beside it, and gives back what a burst of work has left: the stacks and
-// buffers of thousands of handshakes would stay for minutes. GOGC in the environment overrules.
+// memoryLoop adjusts GOGC to keep the heap growth near garbage bytes. It also returns memory to the OS after a burst of
+// work; otherwise the stacks and buffers of thousands of handshakes would stay for minutes. Setting GOGC in the
+// environment disables it.
 func (s *Server) memoryLoop(ctx context.Context) error {
 	if os.Getenv("GOGC") != "" {
 		return nil
@@ -41,7 +43,7 @@ func (s *Server) memoryLoop(ctx context.Context) error {
 	return nil
 }
 
-// percentOf is the runtime's GOGC for so many bytes that live.
+// percentOf returns the GOGC value for a live heap of the given size in bytes.
 func percentOf(live uint64) int {
 	if live == 0 { // before the first collection
 		return mostGarbage

@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// metrics are what this controller counts as it goes; the rest is asked for at each scrape.
+// metrics holds the values that this controller updates as it works. All others are collected at each scrape.
 type metrics struct {
 	issued   *prometheus.CounterVec
 	duration prometheus.Histogram
@@ -51,7 +51,7 @@ func newMetrics() *metrics {
 	}
 }
 
-// observeIssue counts what passes the one door for signing.
+// observeIssue records the result and duration of an issuance request.
 func (m *metrics) observeIssue(_, reason string, took time.Duration) {
 	result := "issued"
 	if reason != "" {
@@ -61,7 +61,7 @@ func (m *metrics) observeIssue(_, reason string, took time.Duration) {
 	m.duration.Observe(took.Seconds())
 }
 
-// observeTurn counts the turns at the signer.
+// observeTurn records how long a request waited for the signer, or that it was refused.
 func (m *metrics) observeTurn(waited time.Duration, turnedAway bool) {
 	if turnedAway {
 		m.busy.Inc()
@@ -70,7 +70,7 @@ func (m *metrics) observeTurn(waited time.Duration, turnedAway bool) {
 	m.waited.Observe(waited.Seconds())
 }
 
-// signerGauges tell how long the line before the signer is.
+// signerGauges returns the gauges for the length of the signing queue.
 func (s *Server) signerGauges() []prometheus.Collector {
 	gauge := func(name, help string, of func() float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, of)
@@ -87,7 +87,7 @@ type timedLog struct {
 	took prometheus.Observer
 }
 
-// Propose implements state.Log. What was not decided by a majority (no quorum, outcome unknown) is not a commit.
+// Propose implements state.Log. It does not measure commands that no majority decided (no quorum, outcome unknown).
 func (l timedLog) Propose(ctx context.Context, p state.Proposal) (state.Result, error) {
 	began := time.Now()
 	res, err := l.Log.Propose(ctx, p)
@@ -97,7 +97,7 @@ func (l timedLog) Propose(ctx context.Context, p state.Proposal) (state.Result, 
 	return res, err
 }
 
-// metricsHandler serves /metrics, and the two probes for who watches the process and has no client certificate.
+// metricsHandler serves /metrics, and /livez and /readyz for monitors that have no client certificate.
 func (s *Server) metricsHandler(api http.Handler, all []feature.Feature) http.Handler {
 	reg := prometheus.NewRegistry()
 	m := s.dom.metrics
@@ -111,10 +111,10 @@ func (s *Server) metricsHandler(api http.Handler, all []feature.Feature) http.Ha
 	return mux
 }
 
-// verifyEvery is how often the leader has all states compared.
+// verifyEvery is how often the leader compares the states of all controllers.
 const verifyEvery = 6 * time.Hour
 
-// verifyLoop proves the states of all controllers equal while this one leads.
+// verifyLoop periodically checks that all controllers have the same state, while this one is the leader.
 func (s *Server) verifyLoop(ctx context.Context) error {
 	for next := time.Minute; wait(ctx, nil, next); {
 		next = verifyEvery
@@ -141,8 +141,8 @@ func (s *Server) verifyLoop(ctx context.Context) error {
 	return nil
 }
 
-// compareStates counts the controllers whose state is not this one's at the same index. Who does not answer is not counted,
-// but nothing is proved then.
+// compareStates counts the controllers whose state differs from this one's at the same index. If none differs but some
+// did not answer, it returns an error.
 func (s *Server) compareStates(ctx context.Context) (int, error) {
 	sums, err := s.dom.node.Verify(ctx, "system")
 	if err != nil {

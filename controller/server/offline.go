@@ -34,28 +34,29 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// OfflineMax is the longest life of a certificate that is signed with no controller alive: long enough to mend the system, short
-// enough that what is never imported does not matter for long.
+// OfflineMax is the longest validity of a certificate that is signed offline. It is long enough to repair the system,
+// and limits the harm of a certificate that is never imported.
 const OfflineMax = 30 * 24 * time.Hour
 
-// OfflineOptions ask for a certificate without any controller.
+// OfflineOptions describes a certificate to issue without a running controller.
 type OfflineOptions struct {
-	// DataDir is the data folder of any one controller of the system, or a copy of it; Backup is the file of a backup. One of the two
-	// is given, and it is read only.
+	// DataDir is the data folder of any controller of the system, or a copy of it. Backup is a backup file. Exactly one
+	// must be set, and it is not modified.
 	DataDir, Backup string
 	// Share is the recovery share that init wrote.
 	Share keyring.Secret
-	// Node is the full name of the node that it is for; empty for an application. Authority is a full name, Region prefers an issuer.
+	// Node is the full name of the node, or empty for an application. Authority is a full name. Region is the preferred
+	// region of the issuer.
 	Node, Authority, Region string
-	// CSR is DER; the names that it asks for are the certificate's.
+	// CSR is DER. The certificate gets the names that it requests.
 	CSR      []byte
 	Validity time.Duration
 	Reason   string
-	// Config tells how to reach the HSMs and the Vault that hold keys; zero: none is reached.
+	// Config says how to reach the HSMs and the Vault that hold keys. The zero value uses none.
 	Config Config
 }
 
-// OfflineResult is what was signed, and the entry.
+// OfflineResult holds the signed certificate and the ledger entry to import later.
 type OfflineResult struct {
 	// Chain is leaf first, without the root; Roots are the authority's anchors.
 	Chain    [][]byte
@@ -63,15 +64,16 @@ type OfflineResult struct {
 	Issuer   string
 	NotAfter time.Time
 	Entry    []byte
-	// AsOf is when the state was written that this was signed by, where a backup tells it; zero for a data folder.
+	// AsOf is the creation time of the backup that was used; zero for a data folder.
 	AsOf time.Time
-	// Changes are what differs from the request.
+	// Changes lists how the certificate differs from the request.
 	Changes []issuance.Change
-	// Revocation says what holds for the certificate until it is imported, one sentence each.
+	// Revocation explains, one sentence each, the limits on revocation until the certificate is imported.
 	Revocation []string
 }
 
-// notedLog is the log of a system that has none: the one record is kept for the entry, everything else is refused.
+// notedLog stands in for the log during offline issuance. It keeps the one RecordCertificate for the entry and refuses
+// all other commands.
 type notedLog struct {
 	now   func() time.Time
 	noted *clusterv1.RecordCertificate
@@ -87,8 +89,9 @@ func (l *notedLog) Propose(_ context.Context, p state.Proposal) (state.Result, e
 	return state.Result{Reply: &clusterv1.RecordedCertificate{Name: ledger.Name(c.Tenant, sum[:]), Issuer: c.Issuer, RenewAtMs: c.RenewAtMs}, Time: l.now()}, nil
 }
 
-// OfflineIssue signs one certificate with the issuer's key, opened by the recovery share, through the same door as ever: template, lint,
-// limits. The data folder is copied aside, or the backup restored there, and not changed. A controller that lives is asked instead.
+// OfflineIssue opens the issuer's key with the recovery share and signs one certificate, with the usual template, lint
+// and limits. It works on a temporary copy of the data folder or backup. It refuses if the folder's controller is
+// running.
 func OfflineIssue(ctx context.Context, o OfflineOptions) (res OfflineResult, err error) {
 	if o.Validity <= 0 || o.Validity > OfflineMax {
 		return res, fault.New(fault.Invalid, "bad-validity", "a certificate signed offline is valid for at most %d days", int(OfflineMax.Hours()/24)).Do("add --validity 168h")
@@ -112,7 +115,7 @@ func OfflineIssue(ctx context.Context, o OfflineOptions) (res OfflineResult, err
 	return res, o.sign(ctx, filepath.Join(aside, "state"), in, kek, &res)
 }
 
-// bring puts the state aside, where it is opened.
+// bring copies or restores the state into the folder to.
 func (o OfflineOptions) bring(ctx context.Context, to string, kek *keyring.KEK, res *OfflineResult) (in installation, err error) {
 	if o.Backup != "" {
 		return o.restore(ctx, to, kek, res)
@@ -131,7 +134,7 @@ func (o OfflineOptions) bring(ctx context.Context, to string, kek *keyring.KEK, 
 	return in, nil
 }
 
-// restore reads the backup to its end, as a restore does; the controller that it is opened as exists nowhere.
+// restore restores the whole backup into the folder to, and returns a made-up installation to open it with.
 func (o OfflineOptions) restore(ctx context.Context, to string, kek *keyring.KEK, res *OfflineResult) (in installation, err error) {
 	migrations, err := state.Numbers(modules())
 	if err != nil {
@@ -152,7 +155,7 @@ func (o OfflineOptions) restore(ctx context.Context, to string, kek *keyring.KEK
 	return installation{SystemID: file.Header.SystemID, NodeID: uuid.NewString(), Name: "offline"}, nil
 }
 
-// sign opens the state that lies aside and issues.
+// sign opens the copy of the state in dir and issues the certificate.
 func (o OfflineOptions) sign(ctx context.Context, dir string, in installation, kek *keyring.KEK, res *OfflineResult) (err error) {
 	clock := clockwork.NewRealClock()
 	var broken error
@@ -203,7 +206,7 @@ func (o OfflineOptions) sign(ctx context.Context, dir string, in installation, k
 	return err
 }
 
-// holders lets the keyring use the HSMs and the Vault of a configuration until stop.
+// holders connects the keyring to the configured HSMs and Vault until stop is called.
 func holders(ctx context.Context, cfg Config, ring *keyring.Keyring) (stop func(), err error) {
 	log := slog.New(slog.DiscardHandler)
 	client, err := useVault(cfg, log) // first: a PIN may be in Vault
@@ -222,12 +225,12 @@ func holders(ctx context.Context, cfg Config, ring *keyring.Keyring) (stop func(
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_ = tokens.Run(ctx) // it ends with its context
+		_ = tokens.Run(ctx) // returns when ctx is cancelled
 	}()
 	return func() { cancel(); <-done }, nil
 }
 
-// revocation says what the lists of revoked certificates can do about a certificate that no controller knows.
+// revocation returns warnings about revoking a certificate that no controller has recorded.
 func revocation(der []byte) ([]string, error) {
 	leaf, err := x509.ParseCertificate(der)
 	if err != nil {
@@ -243,7 +246,7 @@ func revocation(der []byte) ([]string, error) {
 			strconv.Itoa(int(authority.DefaultCRLValidity.Hours()/24))+" days after it was made at the latest; Cassandra, left at Java's default, asks for none"), nil
 }
 
-// copyTree copies the files of a folder that nobody writes.
+// copyTree copies the regular files under from, which must not change meanwhile.
 func copyTree(to, from string) error {
 	return filepath.WalkDir(from, func(path string, e fs.DirEntry, err error) error {
 		if err != nil {
@@ -263,7 +266,7 @@ func copyTree(to, from string) error {
 	})
 }
 
-// copyFile copies as it reads: a state may be larger than memory.
+// copyFile streams the file, because a state may be larger than memory.
 func copyFile(to, from string) error {
 	in, err := os.Open(from)
 	if err != nil {

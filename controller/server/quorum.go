@@ -8,15 +8,15 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// quorum is the control plane as the API sees it: what consensus does, and what the keys demand of it.
+// quorum is the control plane as the API sees it: consensus, plus the key handling that membership changes need.
 type quorum struct {
 	*consensus.Node
 	s *Server
 }
 
-// Remove takes a controller out and then makes a new data key, because the one that left holds the old. Keys that were sealed
-// under the old one are sealed anew; those that it could open are named in the log. When the second half failed, the same
-// call again finishes it.
+// Remove removes a controller and then rotates the data key, because that controller knows the old one. Keys sealed
+// under the old data key are resealed, and those that the controller could open are logged. If the rotation fails,
+// calling Remove again completes it.
 func (q quorum) Remove(ctx context.Context, name, actor, reason string) error {
 	if name == q.s.in.Name {
 		return fault.New(fault.Refused, "own-removal", "%s cannot replace the data key that it holds itself", name).
@@ -39,7 +39,7 @@ func (q quorum) Remove(ctx context.Context, name, actor, reason string) error {
 	return nil
 }
 
-// approved wraps the data key to a controller that was let in.
+// approved wraps the data key for a newly approved controller.
 func (s *Server) approved(ctx context.Context, m consensus.Member, actor string) error {
 	return s.dom.keyring.WrapFor(ctx, m.Name, m.KEKPublic, actor)
 }

@@ -18,7 +18,7 @@ type quorumCollector struct {
 	}
 }
 
-// scrapeTimeout bounds what a scrape asks for.
+// scrapeTimeout limits the queries of a scrape.
 const scrapeTimeout = 5 * time.Second
 
 var (

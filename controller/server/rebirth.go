@@ -25,9 +25,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// rebirth lets a state go on with other controllers than it had: after a restore, or when the majority is gone. It works on a
-// copy of the state that nobody else sees, through the ordinary commands and their handlers; the copy counts only when it
-// is planted as a raft snapshot, which is one rename.
+// rebirth gives a state a new set of controllers, after a restore or the loss of the majority. It applies ordinary
+// commands to a private copy of the state. The copy takes effect only when it is installed as a Raft snapshot, which is
+// one rename.
 type rebirth struct {
 	cfg   Config
 	in    installation
@@ -36,7 +36,7 @@ type rebirth struct {
 	dom   *domain
 }
 
-// privateLog applies commands to a state that only this process has. The first one leaps: see members.EraLeap.
+// privateLog applies commands to a state that only this process has. The first command skips members.EraLeap indexes.
 type privateLog struct {
 	store *state.Store
 	term  uint64
@@ -83,7 +83,8 @@ func (l *privateLog) Propose(ctx context.Context, p state.Proposal) (state.Resul
 	return state.DecodeOutcome(out, e.Kind)
 }
 
-// beget opens the copy in dir for a new life. kek opens the data keys under the name recipient; the new entries are of term.
+// beget opens the copy of the state in dir. kek opens the data keys that are wrapped for recipient. New entries get a
+// term above both term and the state's own.
 func beget(ctx context.Context, cfg Config, in installation, dir string, kek *keyring.KEK, recipient string, term uint64, log *slog.Logger) (*rebirth, error) {
 	store, err := state.Open(ctx, state.Options{Dir: dir, ClusterID: in.SystemID, NodeID: in.NodeID, Modules: modules(), Logger: log, Checked: true})
 	if err != nil {
@@ -94,9 +95,8 @@ func beget(ctx context.Context, cfg Config, in installation, dir string, kek *ke
 	return r, nil
 }
 
-// begin makes next the only controllers, gives them the data keys and takes these from everybody else but the recovery share,
-// and puts the agents' targets above all they were told.
-// from is the backup that the state came out of, if it did.
+// begin makes next the only controllers, and leaves only them and the recovery share with the data keys. It also raises
+// the agents' targets above any that they have received. from is the backup that the state came from, or nil.
 func (r *rebirth) begin(ctx context.Context, next []*clusterv1.Member, cause string, from *backup.File, actor string) (*clusterv1.EraReply, error) {
 	source := "the state of " + r.in.Name
 	if from != nil {
@@ -164,13 +164,13 @@ func (r *rebirth) plant(ctx context.Context, d dataDir, ccfg consensus.Config) e
 	return err
 }
 
-// scratch is the folder of the copy; it is empty when it is given.
+// scratch returns an empty folder for the copy of the state.
 func (d dataDir) scratch() (string, error) {
 	path := d.path("rebirth")
 	return path, errors.Join(os.RemoveAll(path), os.MkdirAll(path, 0o700))
 }
 
-// tidy takes away copies of the state that a killed restore, recovery, verification or drill left.
+// tidy removes copies of the state left by a killed restore, recovery, verification or drill.
 func (d dataDir) tidy() error {
 	left, err := filepath.Glob(d.path("verify-*"))
 	if err != nil {

@@ -30,15 +30,15 @@ import (
 type RecoverPlan struct {
 	SystemID   string `json:"systemId"`
 	Controller string `json:"controller"`
-	// Applied is the newest entry in the state of this controller; Last is the newest in its log. Entries between were not
-	// yet known to be acknowledged here: they are kept.
+	// Applied is the newest entry in this controller's state, and Last the newest in its log. The entries between them
+	// are not known here to be committed; recovery keeps them.
 	Applied uint64 `json:"applied"`
 	Last    uint64 `json:"last"`
 	// Newest is when the newest applied entry was written. Whatever the others acknowledged after Last is lost.
 	Newest time.Time `json:"newestTime"`
-	// ShutOut are the controllers that may never come back with the keys they have.
+	// ShutOut lists the controllers that can never rejoin with their current keys.
 	ShutOut []string `json:"shutOut"`
-	// Answering are those of them that take connections.
+	// Answering lists the controllers in ShutOut that accept connections.
 	Answering []string `json:"answering"`
 	// RolledBack says that the state is older than what agents have seen.
 	RolledBack bool   `json:"rolledBack,omitempty"`
@@ -47,7 +47,7 @@ type RecoverPlan struct {
 
 func (p RecoverPlan) hash() string {
 	p.Hash, p.Answering = "", nil
-	b, _ := json.Marshal(p) // of strings and numbers: cannot fail
+	b, _ := json.Marshal(p) // only strings and numbers, so it cannot fail
 	sum := sha256.Sum256(b)
 	return hex.EncodeToString(sum[:8])
 }
@@ -94,11 +94,12 @@ func openSalvage(ctx context.Context, cfg Config, log *slog.Logger) (*salvage, e
 
 // RecoverOptions say what to recover from.
 type RecoverOptions struct {
-	// RolledBack: the data folder was put back to an earlier copy. The only controller of a system may then recover too.
+	// RolledBack means that the data folder was reset to an earlier copy. It lets a system with a single controller
+	// recover too.
 	RolledBack bool
 	// Plan is the hash of the plan that the operator has read.
 	Plan string
-	// Shares are those of custodians, if only they open this controller.
+	// Shares are the custodians' shares, needed if no other seal opens this controller.
 	Shares []string
 }
 
@@ -165,7 +166,7 @@ func (s *salvage) plan(ctx context.Context, rolledBack bool) (self *members.Memb
 	return self, p, nil
 }
 
-// answering are those members whose cluster port takes a connection.
+// answering returns the members whose cluster port accepts a connection.
 func answering(ctx context.Context, others []members.Member) []string {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -189,14 +190,15 @@ func answering(ctx context.Context, others []members.Member) []string {
 	return out
 }
 
-// RecoverResult says what came of a recovery.
+// RecoverResult describes a completed recovery.
 type RecoverResult struct {
 	RecoverPlan
 	Era uint64 `json:"era"`
 }
 
-// Recover makes this controller go on alone with the state it has, when the majority is gone for good or the state was
-// rolled back. Until its last step, which is one rename, everything is as it was: interrupted, it is simply run again.
+// Recover makes this controller the only member, with the state that it has. Use it when the majority is permanently
+// lost or the state was rolled back. Nothing changes before the last step, a single rename, so an interrupted recovery
+// can be run again.
 func Recover(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Logger) (res RecoverResult, err error) {
 	s, err := openSalvage(ctx, cfg, log)
 	if err != nil {
@@ -270,7 +272,7 @@ func (s *salvage) copyState(ctx context.Context) (scratch string, err error) {
 	return scratch, err
 }
 
-// replay applies what the log holds beyond the state: an entry that a majority acknowledged may be among them.
+// replay applies the log entries that are not yet in the state, because a majority may have acknowledged some of them.
 func (s *salvage) replay(store *state.Store) error {
 	var batch []*raft.Log
 	flush := func() {

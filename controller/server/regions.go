@@ -9,13 +9,14 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// keysEvery is how often this controller looks whether it can use the keys of a CA.
+// keysEvery is how often this controller checks that it can use a CA's keys.
 const keysEvery = 5 * time.Second
 
-// able is what this controller says of itself to the others: it answers their pings, so it must know without looking.
+// able reports whether this controller accepts agents and can issue. It is called to answer pings, so it returns cached
+// values.
 func (s *Server) able() (takesAgents, issues bool) { return s.takesAgents.Load(), s.issues.Load() }
 
-// regionsLoop looks what this controller can do for its region, and tells the agents that are connected here where the controllers are.
+// regionsLoop refreshes the values that able returns, and sends the controllers' addresses to the connected agents.
 func (s *Server) regionsLoop(ctx context.Context, agents *agentapi.Server) error {
 	var looked time.Time
 	for ok := true; ok; ok = wait(ctx, nil, time.Second) {
@@ -39,7 +40,7 @@ func (s *Server) regionsLoop(ctx context.Context, agents *agentapi.Server) error
 	return nil
 }
 
-// ready says whether this controller can do something for an agent.
+// ready reports whether this controller can serve agents.
 func (s *Server) ready() bool { return s.dom.node.Age() <= withoutLeader && s.unsealed() }
 
 // agentsAddress is where agents reach this controller.

@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/owner"
 )
 
-// ResetPlan says what reset-identity sets aside, and where.
+// ResetPlan lists what reset-identity moves aside, and where to.
 type ResetPlan struct {
 	Controller string   `json:"controller"`
 	SystemID   string   `json:"systemId,omitempty"`
@@ -20,8 +20,8 @@ type ResetPlan struct {
 	Moves      []string `json:"moves"`
 }
 
-// Reset sets the installation in a data folder aside, so that a new one can join or be restored there under the same name with
-// keys of its own. Nothing is deleted. With dryRun nothing is moved either.
+// Reset moves the installation in a data folder aside, so that a new one with the same name and new keys can join or be
+// restored there. It deletes nothing. With dryRun it only returns the plan.
 func Reset(cfg Config, now time.Time, dryRun bool) (ResetPlan, error) {
 	if err := owner.Check(cfg.DataDir); err != nil {
 		return ResetPlan{}, err
@@ -35,7 +35,7 @@ func Reset(cfg Config, now time.Time, dryRun bool) (ResetPlan, error) {
 		conn.Close()
 		return p, fault.New(fault.Refused, "still-running", "the controller of %s runs", d).Do("stop it first: systemctl stop csm-controller")
 	}
-	// node.json goes first: without it the rest is no installation, wherever a crash stops.
+	// Move node.json first, so that a crash cannot leave a folder that looks like a complete installation.
 	for _, name := range []string{"node.json", joiningFile, restoringFile, "identity", "kek", "raft", "snapshots", "snapshots-bad", "state", "rebirth", crlDir} {
 		if _, err := os.Lstat(d.path(name)); err == nil {
 			p.Moves = append(p.Moves, name)

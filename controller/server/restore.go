@@ -25,41 +25,41 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/owner"
 )
 
-// RestoreOptions say what to restore and what opens it.
+// RestoreOptions names the backup to restore and the keys that open it.
 type RestoreOptions struct {
 	// File is the backup.
 	File string
-	// Share is the recovery share of the system: it opens the data keys, and the backup unless Identities do.
+	// Share is the system's recovery share. It opens the data keys, and also the backup unless Identities do.
 	Share keyring.Secret
 	// Identities open a backup that was made for further recipients. Optional.
 	Identities []age.Identity
-	// Step is told what is done next. Optional.
+	// Step is called with a description of each step before it starts. Optional.
 	Step func(string)
 }
 
-// RestoreResult says what came out of it.
+// RestoreResult describes a completed restore.
 type RestoreResult struct {
 	SystemID    string `json:"systemId"`
 	Pin         string `json:"pin"`
 	Controller  string `json:"controller"`
 	Fingerprint string `json:"fingerprint"`
-	// Backup and the newest entry in it: what was written later is lost.
+	// Backup is the backup's ID and Index its newest entry. Later writes are lost.
 	Backup  string    `json:"backup"`
 	Index   uint64    `json:"index"`
 	Created time.Time `json:"createTime"`
 	Era     uint64    `json:"era"`
-	// Removed are the controllers of before: they may come back only by joining.
+	// Removed lists the previous controllers, which can return only by joining again.
 	Removed    []string `json:"removed"`
 	APIAddress string   `json:"apiAddress"`
 }
 
 const restorer = "restore"
 
-// restoring marks a folder that a restore has begun to fill.
+// restoringFile marks a folder with an unfinished restore.
 const restoringFile = "restoring"
 
-// Restore makes this controller, on an empty data folder, the only member of the system that a backup holds. It ends with a
-// complete installation or with none: interrupted, the same command begins again.
+// Restore restores a backup into an empty data folder and makes this controller the system's only member. It leaves a
+// complete installation or none. After an interruption, the same command starts over.
 func Restore(ctx context.Context, cfg Config, opt RestoreOptions, log *slog.Logger) (res RestoreResult, err error) {
 	if opt.Step == nil {
 		opt.Step = func(string) {}
@@ -72,7 +72,7 @@ func Restore(ctx context.Context, cfg Config, opt RestoreOptions, log *slog.Logg
 	if err != nil {
 		return res, err
 	}
-	// Whatever can be refused is refused before the folder is touched.
+	// Check the backup and its keys before touching the folder.
 	file, err := backup.Open(opt.File, append(opt.Identities, backup.Key(recovery))...)
 	if err != nil {
 		return res, wrongShare(err)
@@ -100,7 +100,7 @@ func Restore(ctx context.Context, cfg Config, opt RestoreOptions, log *slog.Logg
 	return res, errors.Join(d.finish(in), os.Remove(d.path(restoringFile)), os.RemoveAll(scratch))
 }
 
-// wrongShare says in the words of a restore what a key that does not fit means.
+// wrongShare rewrites a wrong-key error as a wrong-recovery-share error.
 func wrongShare(err error) error {
 	if fault.HasReason(err, "wrong-kek") || fault.HasReason(err, "not-wrapped") {
 		return fault.Wrap(err, fault.Refused, "wrong-recovery-share", "the recovery share is not that of this system").
@@ -109,7 +109,7 @@ func wrongShare(err error) error {
 	return err
 }
 
-// claimForRestore is claim, and takes away what an interrupted restore left.
+// claimForRestore is like claim, but first removes what an interrupted restore left.
 func (d dataDir) claimForRestore() error {
 	if err := owner.Check(string(d)); err != nil {
 		return err
@@ -123,7 +123,7 @@ func (d dataDir) claimForRestore() error {
 	if err := d.free(); err != nil {
 		return err
 	}
-	// The mark comes before all that it speaks of: a restore that is killed right here begins again too.
+	// Write the marker before any other file, so that a restore that is killed at any point can start over.
 	if err := d.furnish(""); err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func (d dataDir) claimForRestore() error {
 	return d.furnish("identity", "kek")
 }
 
-// abandon empties a folder that a restore had begun to fill: nothing in it was ever used.
+// abandon removes the files of an unfinished restore. None of them was ever used.
 func (d dataDir) abandon() error {
 	var errs []error
 	for _, sub := range []string{"identity", "kek/kek.json", "raft", "snapshots", "snapshots-bad", "state", "rebirth", restoringFile} {
@@ -211,17 +211,19 @@ func (w *reviver) identify(ctx context.Context, r *rebirth, id *identityHolder) 
 	return pinOf(own[0], roots), w.dir.writeChain(chain, bundle)
 }
 
-// Inspection is what a backup file says of itself.
+// Inspection describes a backup file.
 type Inspection struct {
 	backup.Header
 	File string `json:"file"`
 	Size int64  `json:"size"`
-	// Whole: the checksum of the file is right. Verified: it was decrypted, restored for a trial and read to its end.
+	// Whole means that the file's checksum is correct. Verified means that it was also decrypted and fully restored as
+	// a test.
 	Whole    bool `json:"whole"`
 	Verified bool `json:"verified"`
 }
 
-// InspectBackup reads a backup file: its description and checksum without any key, all of it with one.
+// InspectBackup reads a backup's header and checks its checksum, which needs no key. Given keys, it also verifies the
+// content.
 func InspectBackup(ctx context.Context, path string, keys ...age.Identity) (Inspection, error) {
 	h, size, err := backup.Inspect(path, true)
 	out := Inspection{Header: h, File: path, Size: size, Whole: err == nil}

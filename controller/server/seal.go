@@ -37,12 +37,12 @@ type FurtherSeal struct {
 	Name string `yaml:"name"`
 }
 
-// all are the seals in order.
+// all returns the seals in order.
 func (c SealConfig) all() []FurtherSeal {
 	return append([]FurtherSeal{{c.Type, c.Path, c.Name}}, c.Also...)
 }
 
-// sealNeeds says which key a type of seal cannot do without.
+// sealNeeds names the configuration key that each type of seal requires.
 var sealNeeds = map[string]struct{ key, example string }{
 	"file":                 {"path", "name a file outside of data_dir; it is made if it does not exist"},
 	"passphrase":           {"path", "name a file of mode 0600 that holds the passphrase"},
@@ -103,7 +103,7 @@ func (c *Config) sealer(s FurtherSeal, v *vault.Client) (keyring.Sealer, error) 
 	case keyring.KindCustodians:
 		return &keyring.CustodianSealer{}, nil
 	case "pkcs11":
-		return hsm.Sealer{Token: *c.sealToken(s.Name), Dir: c.DataDir, Log: slog.New(slog.DiscardHandler)}, nil // its faults say all
+		return hsm.Sealer{Token: *c.sealToken(s.Name), Dir: c.DataDir, Log: slog.New(slog.DiscardHandler)}, nil // its errors make a log unnecessary
 	}
 	return keyring.NewSealer(keyring.SealConfig{Type: s.Type, Path: s.Path, Name: s.Name})
 }
@@ -119,7 +119,7 @@ func (c *Config) sealers(v *vault.Client) (out []keyring.Sealer, err error) {
 	return out, nil
 }
 
-// checkFirst refuses seals that cannot seal a new key: custodians are named in a system that runs.
+// checkFirst refuses custodians as the only seal of a new key, because only a running system can appoint them.
 func (c SealConfig) checkFirst() error {
 	if c.Type != keyring.KindCustodians || len(c.Also) > 0 {
 		return nil
@@ -140,8 +140,8 @@ func createKEK(d dataDir, cfg Config) (*keyring.KEK, error) {
 	return keyring.CreateKEK(d.path("kek"), s[0], s[1:]...)
 }
 
-// loadKEK opens the key for a command that ends soon, by shares of its custodians if there are any. A running controller has a client of Vault
-// already, and uses awaitKEK.
+// loadKEK opens the key for a short-lived command, with custodians' shares if any are given. A running controller
+// already has a Vault client and uses awaitKEK.
 func loadKEK(d dataDir, cfg Config, shares ...string) (*keyring.KEK, error) {
 	kek, err := readKEK(d, cfg)
 	if err != nil {
@@ -153,7 +153,7 @@ func loadKEK(d dataDir, cfg Config, shares ...string) (*keyring.KEK, error) {
 	return kek, kek.Open()
 }
 
-// readKEK leaves the key sealed: its public half is known all the same.
+// readKEK reads the key without unsealing it. Its public half is still available.
 func readKEK(d dataDir, cfg Config) (*keyring.KEK, error) {
 	v, err := useVault(cfg, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -177,13 +177,14 @@ func (c SealConfig) kinds() (out []string) {
 	return out
 }
 
-// outside are the kinds of seals that may be out of reach while a controller starts, and come back.
+// outside returns the configured kinds of seal that may be temporarily unreachable at startup.
 func (c SealConfig) outside() []string {
 	return slices.DeleteFunc(c.kinds(), func(kind string) bool { return kind != "vault" && kind != "pkcs11" })
 }
 
-// awaitKEK opens the key. It waits for a Vault or an HSM that is down or sealed: all controllers may start before it. A key that custodians can
-// open is given sealed, because they reach only a controller that runs.
+// awaitKEK opens the key. It waits for a Vault or HSM that is down or sealed, because the controllers may start first.
+// If it cannot open a key that has custodians, it returns the key sealed: custodians can only reach a running
+// controller.
 func awaitKEK(ctx context.Context, d dataDir, cfg Config, v *vault.Client, log *slog.Logger) (*keyring.KEK, error) {
 	kek, err := cfg.readKEK(d, v)
 	if err != nil {
@@ -195,7 +196,7 @@ func awaitKEK(ctx context.Context, d dataDir, cfg Config, v *vault.Client, log *
 			return kek, nil
 		}
 		if c, ok := kek.Custodians(); ok {
-			if fault.HasReason(err, "reseal") { // the keeper tries that again
+			if fault.HasReason(err, "reseal") { // the keeper retries the reseal
 				err = kek.OpenBy(cfg.Seal.kinds()...)
 			}
 			if err != nil {

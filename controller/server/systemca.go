@@ -10,8 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// systemCALoop does this controller's part in a rotation of the system CA: it tells what it sees of the other controllers and of the agents
-// that are connected here, tells these what to do, and lets the leader look whether the rotation can go on.
+// systemCALoop runs this controller's part of a system CA rotation. It reports what it observes of the other
+// controllers and the connected agents, and sends those agents their instructions. On the leader it also checks whether
+// the rotation can advance.
 func (s *Server) systemCALoop(ctx context.Context, agents *agentapi.Server) error {
 	for wait(ctx, nil, time.Second) {
 		if err := s.systemCATick(ctx, agents); err != nil && ctx.Err() == nil {
@@ -42,7 +43,7 @@ func (s *Server) systemCATick(ctx context.Context, agents *agentapi.Server) erro
 	return s.dom.systemCA.Watch(ctx)
 }
 
-// retiredRoots are those that the agents' port knows only to say what became of them.
+// retiredRoots returns the former system roots. The agents' port recognises them only to report that they are retired.
 func (s *Server) retiredRoots() []*x509.Certificate {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()

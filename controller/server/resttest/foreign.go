@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// ForeignCA is the CA of somebody else, in PEM.
+// ForeignCA returns a CA certificate that CSM did not create, in PEM.
 func (w *World) ForeignCA() []byte {
 	w.t.Helper()
 	k, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -8,7 +8,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// LoseAnswer has the nth command from now applied and its answer lost, as when a leader is killed at that moment.
+// LoseAnswer makes the nth command from now take effect but lose its answer, as if the leader were killed at that
+// moment.
 func (w *World) LoseAnswer(n int) { w.untilLoss.Store(int64(n)) }
 
 type losingLog struct {

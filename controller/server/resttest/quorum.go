@@ -23,7 +23,7 @@ func (a *Agent) report() *clusterv1.AgentReported {
 	return r
 }
 
-// Linearize answers as the quorum stands.
+// Linearize counts the call, and fails after Lose.
 func (q *Quorum) Linearize(context.Context) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -31,28 +31,28 @@ func (q *Quorum) Linearize(context.Context) error {
 	return q.err
 }
 
-// CatchUp has nothing to wait for, because what is proposed here is applied here, until Behind says otherwise.
+// CatchUp succeeds at once, because proposals are applied locally. It fails after Behind.
 func (q *Quorum) CatchUp(context.Context) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.behind
 }
 
-// Behind makes csm1 one that has acknowledged writes and not applied them.
+// Behind makes csm1 act as if it had acknowledged writes without applying them.
 func (q *Quorum) Behind() {
 	q.set(func() {
 		q.behind = fault.New(fault.Unavailable, "behind", "csm1 has acknowledged writes that it has not applied yet").Do("ask another controller")
 	})
 }
 
-// Age of the state.
+// Age returns the age of the state.
 func (q *Quorum) Age() time.Duration {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.age
 }
 
-// Health of csm1, as SetHealth made it.
+// Health returns the health of csm1, based on what SetHealth set.
 func (q *Quorum) Health() consensus.Health {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -67,14 +67,14 @@ func (q *Quorum) Health() consensus.Health {
 	return h
 }
 
-// IsLeader while there is a quorum.
+// IsLeader reports true while there is a quorum.
 func (q *Quorum) IsLeader() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.err == nil
 }
 
-// Regions are that of csm1, which has been as it is for an hour.
+// Regions returns the region of csm1, with a status that is one hour old.
 func (q *Quorum) Regions() []consensus.RegionStatus {
 	can := region.Issue
 	if !q.IsLeader() {
@@ -83,7 +83,7 @@ func (q *Quorum) Regions() []consensus.RegionStatus {
 	return []consensus.RegionStatus{{Region: region.Region{Name: "eu", Ability: can, Controllers: 1, Answering: 1, Leader: "csm1"}, Since: q.world.Log.Clock.Now().Add(-time.Hour)}}
 }
 
-// Status of csm1 and of those that ask to join.
+// Status lists csm1 and the controllers that asked to join.
 func (q *Quorum) Status(context.Context) (consensus.Status, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -96,7 +96,7 @@ func (q *Quorum) Status(context.Context) (consensus.Status, error) {
 	return st, nil
 }
 
-// Verify gives the real checksum of the state.
+// Verify returns a fixed checksum for csm1, and after Differ a different one for csm2.
 func (q *Quorum) Verify(ctx context.Context, actor string) ([]consensus.MemberChecksum, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -128,7 +128,7 @@ func (q *Quorum) CreateJoinToken(ctx context.Context, spec consensus.TokenSpec, 
 	return "csmj_" + rand.Text(), t, nil
 }
 
-// JoinTokens that were made.
+// JoinTokens returns the tokens that were created and not revoked.
 func (q *Quorum) JoinTokens(context.Context) (out []consensus.Token, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -182,14 +182,14 @@ func (q *Quorum) Remove(ctx context.Context, name, _, _ string) error {
 	return fault.New(fault.NotFound, "no-controller", "there is no controller %s", name)
 }
 
-// Looks is how many linearizable reads were asked for so far.
+// Looks returns the number of linearizable reads so far.
 func (q *Quorum) Looks() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.Linearized
 }
 
-// Members and Dial are for the HSMs: there is this controller alone.
+// Members returns only csm1. The HSM code needs it and Dial.
 func (q *Quorum) Members(context.Context) ([]consensus.Member, error) {
 	return []consensus.Member{{Name: "csm1", Region: "eu", State: members.Unsealed}}, nil
 }

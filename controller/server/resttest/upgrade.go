@@ -9,10 +9,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Upgrades sets how far an upgrade is.
+// Upgrades sets the upgrade status.
 func (q *Quorum) Upgrades(u consensus.Upgrade) { q.set(func() { q.up = u }) }
 
-// Upgrade is what Upgrades said.
+// Upgrade returns the status that Upgrades set.
 func (q *Quorum) Upgrade(context.Context) (consensus.Upgrade, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

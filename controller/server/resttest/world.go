@@ -1,5 +1,5 @@
-// Package resttest serves the real REST handler over TLS on the real domain packages, with a log of one voter: tests of
-// the handler and of its clients share it. Only the quorum is not real, and it can be rude.
+// Package resttest serves the real REST handler over TLS, on the real domain packages and a single-voter log. Tests of
+// the handler and of its clients share it. Only the quorum is a fake, which tests can make fail.
 package resttest
 
 import (
@@ -49,7 +49,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// TrustDomain of a World.
+// TrustDomain is the trust domain of every World.
 const TrustDomain = "0123456789abcdef.csm"
 
 // World is one controller with its REST port, an authority "internal" with an issuer in region eu, and the administrator ada.
@@ -78,7 +78,7 @@ type World struct {
 	own             atomic.Pointer[tls.Certificate]
 }
 
-// New starts a World. change, if not nil, edits what the handler is made of.
+// New starts a World. If change is not nil, it can edit the handler's dependencies.
 func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	t.Helper()
 	ctx := context.Background()
@@ -147,7 +147,7 @@ func (w *World) renewOwn() {
 	w.own.Store(&own)
 }
 
-// Pass lets time pass; the controller renews its certificate as it would have meanwhile.
+// Pass advances the clock and renews the controller's certificate, as a real controller would.
 func (w *World) Pass(d time.Duration) {
 	w.t.Helper()
 	w.Log.Clock.Advance(d)
@@ -173,7 +173,7 @@ func (w *World) Identity(id identity.ID) tls.Certificate {
 	return tls.Certificate{Certificate: chain, PrivateKey: key}
 }
 
-// Admin makes an administrator and gives the client certificate that lets him in.
+// Admin creates an administrator and returns the client certificate.
 func (w *World) Admin(name string) tls.Certificate {
 	w.t.Helper()
 	c := w.Identity(identity.AdminID(TrustDomain, name))
@@ -183,7 +183,7 @@ func (w *World) Admin(name string) tls.Certificate {
 	return c
 }
 
-// Viewer makes a person who only reads, and gives its client certificate and the files that hold it.
+// Viewer creates a read-only user and returns the client certificate and the paths of its files.
 func (w *World) Viewer(name string) (c tls.Certificate, cert, key string) {
 	w.t.Helper()
 	c = w.Identity(identity.AdminID(TrustDomain, name))
@@ -208,7 +208,7 @@ func (w *World) files(name string, c tls.Certificate) (cert, key string) {
 	return cert, key
 }
 
-// Client over TLS with a client certificate, or without one.
+// Client returns an HTTPS client that presents own, or no certificate if own is nil.
 func (w *World) Client(own *tls.Certificate) *http.Client {
 	v := identity.Verifier{Roots: func() []*x509.Certificate { return w.roots }, TrustDomain: TrustDomain, Kinds: []identity.Kind{identity.Controller}, Now: w.Log.Clock.Now}
 	var give func() (*tls.Certificate, error)
@@ -240,7 +240,7 @@ func (w *World) Cluster(id string) string {
 	return c.Name
 }
 
-// Agent is a joined node's agent that reports by hand.
+// Agent is the agent of a joined node. It reports only when the test tells it to.
 type Agent struct {
 	w           *World
 	Node        string
@@ -270,13 +270,13 @@ func (w *World) Join(cluster, node string) *Agent {
 	return a
 }
 
-// Report tells the agent's facts again.
+// Report sends the agent's facts again.
 func (a *Agent) Report() {
 	a.w.t.Helper()
 	a.w.must(a.w.Fleet.Reported(context.Background(), a.report()))
 }
 
-// Quorum stands for consensus: one healthy controller until it is told otherwise.
+// Quorum is a fake for consensus. It starts as one healthy controller.
 type Quorum struct {
 	world *World
 
@@ -311,7 +311,7 @@ func (q *Quorum) Pending(name, fingerprint string) {
 // Differ makes the checksums of two controllers unequal.
 func (q *Quorum) Differ() { q.set(func() { q.differ = true }) }
 
-// SetHealth says what the controller knows of itself.
+// SetHealth sets the health that the controller reports.
 func (q *Quorum) SetHealth(h consensus.Health) { q.set(func() { q.health = h }) }
 
 func (q *Quorum) set(f func()) {
@@ -320,7 +320,7 @@ func (q *Quorum) set(f func()) {
 	f()
 }
 
-// Install makes the agent take its store's first certificate, before Cassandra has started: claimed, issued, written, reported.
+// Install claims, issues, writes and reports the store's first certificate, as an agent does before Cassandra starts.
 func (a *Agent) Install() {
 	t, w, ctx := a.w.t, a.w, context.Background()
 	t.Helper()
