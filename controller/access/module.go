@@ -11,11 +11,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// roles is the number of the migration that brings roles. Until it is in force everyone is an administrator, as older programs have it: they
+// roles is the migration that adds roles. Until it is in force, every user is an administrator, because older releases
 // would let a viewer do everything.
 const roles = 620
 
-// Module is what this package puts into the state machine.
+// Module returns this package's tables and commands for the state machine.
 func Module() state.Module {
 	return state.Module{
 		Name: "people",
@@ -91,7 +91,7 @@ func applyAdd(a *state.Apply, c *clusterv1.AddAdmin) (*clusterv1.Empty, error) {
 	return &clusterv1.Empty{}, nil
 }
 
-// write makes a person active with a certificate.
+// write stores a person as active, with the certificate whose SHA-256 is sum.
 func write(a *state.Apply, name, uid string, sum []byte) error {
 	now := a.Now.UnixMilli()
 	_, err := a.Exec(`INSERT INTO admins (name, uid, state, certificate_sha256, create_time, update_time, revision) VALUES (?,?,?,?,?,?,?)
@@ -107,7 +107,7 @@ func shut(a *state.Apply, sum []byte) (bool, error) {
 	return n > 0, err
 }
 
-// shutOut keeps what a person held from ever opening again: the certificate, and the key where there is one.
+// shutOut permanently blocks a person's certificate, and the key if one is recorded.
 func shutOut(a *state.Apply, old Admin) error {
 	for _, held := range []string{old.Certificate, old.Key} {
 		sum, err := hex.DecodeString(held)

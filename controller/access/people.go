@@ -1,8 +1,9 @@
-// Package access owns who may do what: each person has a name, a role, and a client certificate of the system CA.
+// Package access owns users and their permissions. Each person has a name, a role, and a client certificate from the
+// system CA.
 //
-// Allowed is the one place that decides, for REST, jobs and every other door alike. It refuses whoever it does not know:
-// there is no permission that is given by default. It keeps this invariant: a revoked person's certificates never open
-// again, because a name that was revoked comes back only with another certificate or key.
+// Allowed makes every authorisation decision, for REST, jobs and all other entry points. It denies by default. A
+// revoked person's certificates never work again: a revoked name can be added back only with another certificate or
+// key.
 package access
 
 import (
@@ -32,17 +33,17 @@ const (
 	Revoked = "revoked"
 )
 
-// Admin is a person: an administrator, or someone with a lesser role.
+// Admin is a user: an administrator, or a person with a lesser role.
 type Admin struct {
 	// Name is "system/admins/{name}".
 	Name  string `json:"name"`
 	UID   string `json:"uid"`
 	State string `json:"state" enum:"active,revoked"`
 	Role  Role   `json:"role" enum:"admin,viewer"`
-	// Certificate is the SHA-256 of the newest certificate, in hex. For an administrator it is the only one let in; when it is empty,
-	// any of the identity is.
+	// Certificate is the SHA-256 of the newest certificate, in hex. For an administrator, only this certificate is
+	// accepted. If it is empty, any certificate of the identity is.
 	Certificate string `json:"certificateSha256,omitempty"`
-	// Key is the SHA-256 of the public key whose certificates are let in, in hex; empty for administrators.
+	// Key is the SHA-256 of the public key whose certificates are accepted, in hex. It is empty for administrators.
 	Key string `json:"keySha256,omitempty"`
 
 	CreateTime time.Time `json:"createTime"`
@@ -50,13 +51,13 @@ type Admin struct {
 	Revision   uint64    `json:"revision"`
 }
 
-// Reader is a read transaction on the replicated state; *state.Store is one.
+// Reader reads and watches the replicated state; *state.Store implements it.
 type Reader interface {
 	View(ctx context.Context, read func(ctx context.Context, q state.Querier) error) error
 	Watch(names ...string) *state.Watch
 }
 
-// People decides and forms commands.
+// People manages users and makes authorisation decisions.
 type People struct {
 	read Reader
 	log  state.Log
@@ -65,13 +66,13 @@ type People struct {
 	known map[string]known
 }
 
-// known is an administrator as of the last read; the watch tells that the state has another word since.
+// known is a cached Admin. The watch signals that the entry is stale.
 type known struct {
 	admin Admin
 	watch *state.Watch
 }
 
-// maxKnown bounds who is kept in memory; the names come from verified certificates only.
+// maxKnown limits the cache. Its names come only from verified certificates.
 const maxKnown = 256
 
 // New makes a People.
@@ -79,8 +80,9 @@ func New(read Reader, log state.Log) *People {
 	return &People{read: read, log: log, known: map[string]known{}}
 }
 
-// AddAdmin names an administrator, or gives a known one another certificate. certificateSHA256 is the fingerprint of the only
-// certificate to let in; empty lets in any of the identity, which a name that was revoked before does not get.
+// AddAdmin adds an administrator, or replaces an existing one's certificate. certificateSHA256 is the fingerprint of
+// the only certificate to accept. If it is empty, any certificate of the identity is accepted; that is refused for a
+// name that was revoked.
 func (p *People) AddAdmin(ctx context.Context, name string, certificateSHA256 []byte, actor string) (Admin, error) {
 	if err := resource.CheckID("administrator", name); err != nil {
 		return Admin{}, err
@@ -92,8 +94,8 @@ func (p *People) AddAdmin(ctx context.Context, name string, certificateSHA256 []
 	return p.Admin(ctx, name)
 }
 
-// AddPerson names a person with a role other than Administrator, or gives a known one another role and key. leaf is the client
-// certificate that was made for it: it and every later certificate of its key are let in.
+// AddPerson adds a person with a role other than Administrator, or replaces an existing person's role and key. leaf is
+// the person's client certificate. It and all later certificates for its key are accepted.
 func (p *People) AddPerson(ctx context.Context, name string, role Role, leaf *x509.Certificate, actor string) (Admin, error) {
 	if err := resource.CheckID("person", name); err != nil {
 		return Admin{}, err
@@ -119,13 +121,13 @@ func sums(leaf *x509.Certificate) (certificate, key []byte) {
 	return c[:], k[:]
 }
 
-// RevokeAdmin closes the door to a person at once, on every controller.
+// RevokeAdmin revokes a person's access immediately, on every controller.
 func (p *People) RevokeAdmin(ctx context.Context, name, actor, reason string) error {
 	_, err := p.log.Propose(ctx, state.Proposal{Actor: actor, Reason: reason, Command: &clusterv1.RevokeAdmin{Name: name}})
 	return err
 }
 
-// Admin by short name.
+// Admin returns the person with the given short name.
 func (p *People) Admin(ctx context.Context, name string) (a Admin, err error) {
 	err = p.read.View(ctx, func(ctx context.Context, q state.Querier) error {
 		a, err = load(ctx, q, resource.Admin(name))
@@ -134,8 +136,8 @@ func (p *People) Admin(ctx context.Context, name string) (a Admin, err error) {
 	return a, err
 }
 
-// current is Admin from memory while nothing changed. The state tells watches of a change before it acknowledges it:
-// whoever asks after a revocation was answered here finds it.
+// current is like Admin but uses the cache. The state signals watches before it acknowledges a change, so any call made
+// after this controller acknowledged a revocation sees it.
 func (p *People) current(ctx context.Context, name string) (Admin, error) {
 	p.mu.Lock()
 	k, ok := p.known[name]
@@ -148,7 +150,7 @@ func (p *People) current(ctx context.Context, name string) (Admin, error) {
 	if ok {
 		return k.admin, nil
 	}
-	k.watch = p.read.Watch(resource.Admin(name)) // before the read: what comes between is signalled
+	k.watch = p.read.Watch(resource.Admin(name)) // watch before reading, so that no change is missed
 	var err error
 	if k.admin, err = p.Admin(ctx, name); err != nil {
 		k.watch.Close()
@@ -157,14 +159,14 @@ func (p *People) current(ctx context.Context, name string) (Admin, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if _, raced := p.known[name]; raced || len(p.known) >= maxKnown {
-		k.watch.Close() // whoever was first keeps his entry: his watch began before his read too
+		k.watch.Close() // keep an existing entry: its watch also began before its read
 		return k.admin, nil
 	}
 	p.known[name] = k
 	return k.admin, nil
 }
 
-// Admins in the order of their names.
+// Admins returns all people, sorted by name.
 func (p *People) Admins(ctx context.Context) (out []Admin, err error) {
 	err = p.read.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		out, err = InState(ctx, q)
@@ -173,7 +175,7 @@ func (p *People) Admins(ctx context.Context) (out []Admin, err error) {
 	return out, err
 }
 
-// InState reads the administrators in a transaction that is open already: for those who decide by them in Apply.
+// InState is like Admins but uses an open transaction, so it can be called in Apply.
 func InState(ctx context.Context, q state.Querier) (out []Admin, err error) {
 	rows, err := q.QueryContext(ctx, selectAdmin+` ORDER BY name`)
 	if err != nil {
@@ -190,8 +192,8 @@ func InState(ctx context.Context, q state.Querier) (out []Admin, err error) {
 	return out, rows.Err()
 }
 
-// Authenticate says which person a verified client certificate belongs to. It is asked at each request, so that a
-// revocation holds from the next one on, open connections included.
+// Authenticate returns the person that a verified client certificate belongs to. It is called for each request, so a
+// revocation applies from the next request, even on open connections.
 func (p *People) Authenticate(ctx context.Context, leaf *x509.Certificate, id identity.ID) (Admin, error) {
 	if id.Kind != identity.Admin {
 		return Admin{}, fault.New(fault.Refused, "wrong-identity", "%s is not an administrator", id).
@@ -215,7 +217,7 @@ func (p *People) Authenticate(ctx context.Context, leaf *x509.Certificate, id id
 	return a, nil
 }
 
-// holds says whether a certificate of the person's name is one that is let in.
+// holds reports whether leaf, a certificate in this person's name, is accepted.
 func (a Admin) holds(leaf *x509.Certificate) bool {
 	certificate, key := sums(leaf)
 	if a.Key != "" {
@@ -234,8 +236,8 @@ func (a Admin) active() error {
 
 var permission = regexp.MustCompile(`^[a-zA-Z]+:[a-zA-Z]+$`)
 
-// Allowed decides whether an actor (the SPIFFE ID of a person) may do what permission says ("certificate:revoke") to what name
-// says (a resource name, or a collection of them). nil is yes; Refused says why not.
+// Allowed returns nil if actor (a person's SPIFFE ID) has the permission perm, such as "certificate:revoke", on the
+// named resource or collection. Otherwise it returns an error that says why not.
 func (p *People) Allowed(ctx context.Context, actor, perm, name string) error {
 	if !permission.MatchString(perm) || name == "" {
 		return fault.New(fault.Internal, "bad-permission", "%q on %q is no permission", perm, name)
@@ -263,7 +265,7 @@ func (p *People) Allowed(ctx context.Context, actor, perm, name string) error {
 	return a.Role.refusal(id.Path, perm, name)
 }
 
-// An administrator has no row in person_roles: that table is younger than the first release.
+// An administrator has no row in person_roles, which was added after the first release.
 const selectAdmin = `SELECT name, uid, state, certificate_sha256, create_time, update_time, revision, coalesce(role, 'admin'), key_sha256
 	FROM admins LEFT JOIN person_roles ON person = name`
 

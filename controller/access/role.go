@@ -31,21 +31,21 @@ func (r Role) noun() string {
 	return string(r)
 }
 
-// Renew is the permission to exchange the own certificate for a newer one of the same key.
+// Renew is the permission to exchange one's own certificate for a newer one with the same key.
 const Renew = "self:renew"
 
-// reads are the verbs that change nothing. Dry runs of changes are not among them: their answers tell what only a person who may make the
-// change needs to know.
+// reads lists the read-only verbs. Dry runs are not included, because their results reveal details that only a person
+// who may make the change needs.
 var reads = []string{"get", "list", "watch", "listClients", "checkHealth", "checkReadiness"}
 
-// closed are the collections that a viewer does not read: they are the ways into the system and out of it.
+// closed lists the collections that a viewer cannot read, because they give access to the system or its data.
 var closed = []string{"joinTokens", "controllerJoinTokens", "backups"}
 
-// Renews says whether certificates of this role can be renewed by who holds them. An administrator's cannot: a stolen key ends with its
-// certificate.
+// Renews reports whether holders of this role can renew their own certificates. Administrators cannot, so that a stolen
+// key stops working when its certificate expires.
 func (r Role) Renews() bool { return r == Viewer }
 
-// Permissions is the role in words, for whoami.
+// Permissions describes the role's permissions for whoami.
 func (r Role) Permissions() []string {
 	if r == Administrator {
 		return []string{"*:* on *"}
@@ -57,7 +57,7 @@ func (r Role) Permissions() []string {
 	return append(out, Renew+" on whoami")
 }
 
-// may decides.
+// may reports whether the role has perm on the named resource.
 func (r Role) may(perm, name string) bool {
 	if perm == Renew {
 		return r.Renews()
@@ -69,8 +69,8 @@ func (r Role) may(perm, name string) bool {
 	return r == Viewer && slices.Contains(reads, verb) && !within(name, closed)
 }
 
-// within says whether a name is one of these collections or lies in one. Names alternate: collection, id, collection, …; a node may be
-// called "backups".
+// within reports whether name is one of the collections or is inside one. Segments alternate between collection and ID.
+// Only collections are compared, because a node may be called "backups".
 func within(name string, collections []string) bool {
 	parts := strings.Split(strings.TrimPrefix(name, "system/"), "/")
 	for i := 0; i < len(parts); i += 2 {

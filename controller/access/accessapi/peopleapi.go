@@ -1,4 +1,4 @@
-// Package accessapi serves the identity of who asks over REST, and guards every other route.
+// Package accessapi serves the caller's identity over REST, and authenticates and authorises every other route.
 package accessapi
 
 import (
@@ -19,7 +19,7 @@ type api struct {
 	Deps
 }
 
-// Feature is what a controller runs of it.
+// Feature returns this package's routes for a controller to serve.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Routes: d.routes}
 }

@@ -22,7 +22,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// RenewedIdentity is the answer of a renewal.
+// RenewedIdentity is the response to a renewal.
 type RenewedIdentity struct {
 	Certificate    string    `json:"certificate" doc:"the client certificate and what is between it and the system CA, PEM"`
 	CACertificates string    `json:"caCertificates" doc:"the roots of the system CA that are trusted now, PEM"`
@@ -85,22 +85,23 @@ func (s *api) renew(ctx context.Context, who rest.Caller, csr string) (*rest.Bod
 		CACertificates: string(certificate.EncodeDER(roots...)), CertificateEnd: leaf.NotAfter}}, nil
 }
 
-// renewalID is the same for a key all day: many machines may share a viewer's file, and each renewal is a certificate in the ledger.
+// renewalID returns a request ID that is constant for a key and a UTC day. Many machines may share a viewer's file, and
+// each distinct renewal adds a certificate to the ledger.
 func (s *api) renewalID(leaf *x509.Certificate) string {
 	key := sha256.Sum256(leaf.RawSubjectPublicKeyInfo)
 	sum := sha256.Sum256(fmt.Appendf(nil, "%x %s", key, s.Clock.Now().UTC().Format(time.DateOnly)))
 	return "renew-" + hex.EncodeToString(sum[:20])
 }
 
-// Guard authenticates people for the kit of REST and tells when their certificates are due.
+// Guard authenticates REST callers and reports when their certificates are due for renewal.
 type Guard struct {
 	People *access.People
-	// SystemCA is told which certificates are used; optional.
+	// SystemCA, if not nil, records which certificates are in use.
 	SystemCA *systemca.Rotations
 	Clock    clockwork.Clock
 }
 
-// Authenticate implements the kit's interface.
+// Authenticate returns the caller that a verified client certificate belongs to.
 func (g Guard) Authenticate(ctx context.Context, leaf *x509.Certificate, id identity.ID) (rest.Caller, error) {
 	a, err := g.People.Authenticate(ctx, leaf, id)
 	if err != nil {
@@ -112,12 +113,13 @@ func (g Guard) Authenticate(ctx context.Context, leaf *x509.Certificate, id iden
 	return rest.Caller{Actor: id.String(), Name: a.Name, Role: string(a.Role), Leaf: leaf}, nil
 }
 
-// Allowed implements the kit's interface.
+// Allowed returns an error unless actor has the permission on the named resource.
 func (g Guard) Allowed(ctx context.Context, actor, permission, name string) error {
 	return g.People.Allowed(ctx, actor, permission, name)
 }
 
-// RenewalDue says whether a third of the certificate's life is over, or another root of the system CA signs now.
+// RenewalDue reports whether the caller should renew: a third of the certificate's lifetime has passed, or another root
+// of the system CA signs now. It is false for roles that cannot renew.
 func (g Guard) RenewalDue(ctx context.Context, who rest.Caller) bool {
 	if !access.Role(who.Role).Renews() {
 		return false
@@ -133,7 +135,7 @@ func (g Guard) RenewalDue(ctx context.Context, who rest.Caller) bool {
 	return err == nil && w.Signing != nil && !bytes.Equal(w.Signing.Certificate.SubjectKeyId, who.Leaf.AuthorityKeyId)
 }
 
-// WhoAmI says who the controller takes the caller for.
+// WhoAmI describes the authenticated caller.
 type WhoAmI struct {
 	Name           string    `json:"name" doc:"system/admins/…"`
 	Actor          string    `json:"actor" doc:"SPIFFE ID, as audit entries name it"`

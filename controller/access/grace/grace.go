@@ -1,8 +1,9 @@
-// Package grace owns one exception: for a limited time, agents whose identity expired longer ago than its renewal grace may
-// renew it. A site that was powered off for a year comes back by it, with its data and without a new join of every node.
+// Package grace owns one time-limited exception: agents may renew an identity that expired longer ago than the normal
+// renewal grace allows. It lets a site that was powered off for a year return with its data, without joining every node
+// again.
 //
-// It refuses an exception without a reason, without an end, or that lasts longer than Longest. It keeps this invariant:
-// expired is not revoked, and revoked stays revoked; who was suspended, replaced or revoked gets nothing from it.
+// The exception needs a reason and an end that is at most Longest away. It covers expiry only: suspended, replaced and
+// revoked agents still cannot renew.
 package grace
 
 import (
@@ -22,10 +23,10 @@ import (
 // Longest is how far in the future a grace may end.
 const Longest = 30 * 24 * time.Hour
 
-// Name of the one resource of this package, as audit entries and watches name it.
+// Name is the name of this package's only resource in audit entries and watches.
 const Name = "system/grace"
 
-// Given is a grace in force.
+// Given describes an active grace period.
 type Given struct {
 	Actor  string    `json:"actor"`
 	Reason string    `json:"reason"`
@@ -36,12 +37,12 @@ type Given struct {
 // Reader reads the replicated state; *state.Store is one.
 type Reader = state.Viewer
 
-// Grace forms commands and reads.
+// Grace starts, ends and reads the grace period.
 type Grace struct {
 	read  Reader
 	log   state.Log
 	clock clockwork.Clock
-	// last answer of Open, so that a crowd of expired agents costs one read a second.
+	// last caches the result of Open, so that many expired agents cause only one read a second.
 	last atomic.Pointer[answer]
 }
 
@@ -55,7 +56,7 @@ func New(read Reader, log state.Log, clock clockwork.Clock) *Grace {
 	return &Grace{read: read, log: log, clock: clock}
 }
 
-// Give lets agents renew until a time.
+// Give lets agents with expired identities renew until the given time.
 func (g *Grace) Give(ctx context.Context, until time.Time, reason, actor string) error {
 	if until.IsZero() {
 		return fault.New(fault.Invalid, "bad-until", "a grace needs an end").Do("add --until, at most %d days ahead", int(Longest.Hours()/24))
@@ -63,7 +64,7 @@ func (g *Grace) Give(ctx context.Context, until time.Time, reason, actor string)
 	return g.set(ctx, until.UnixMilli(), reason, actor)
 }
 
-// End takes it back.
+// End ends the grace period.
 func (g *Grace) End(ctx context.Context, reason, actor string) error {
 	return g.set(ctx, 0, reason, actor)
 }
@@ -77,7 +78,7 @@ func (g *Grace) set(ctx context.Context, untilMs int64, reason, actor string) er
 	return err
 }
 
-// Current is the grace in force; nil when there is none.
+// Current returns the active grace period, or nil if there is none.
 func (g *Grace) Current(ctx context.Context) (*Given, error) {
 	var out *Given
 	err := g.read.View(ctx, func(ctx context.Context, q state.Querier) error {
@@ -95,8 +96,8 @@ func (g *Grace) Current(ctx context.Context) (*Given, error) {
 	return out, err
 }
 
-// Open says whether a grace is in force; it is asked in handshakes, and an answer is kept for a second. What cannot be read
-// is no grace.
+// Open reports whether a grace period is active. It is called during handshakes, so it caches the result for a second.
+// It returns false if the read fails.
 func (g *Grace) Open() bool {
 	now := g.clock.Now()
 	if a := g.last.Load(); a != nil && now.Sub(a.at).Abs() < time.Second {
@@ -110,7 +111,7 @@ func (g *Grace) Open() bool {
 	return a.open
 }
 
-// Module is what this package puts into the state machine (migrations 610 to 619).
+// Module returns this package's tables and commands for the state machine (migrations 610 to 619).
 func Module() state.Module {
 	return state.Module{
 		Name: "grace",

@@ -63,7 +63,7 @@ func initCommand() *cobra.Command {
 	return c
 }
 
-// quiet keeps what a short command logs to what matters.
+// quiet raises the default log level to error, for short-lived commands.
 func quiet(l cli.Log) cli.Log {
 	if l.Level == "info" {
 		l.Level = "error"
@@ -100,7 +100,7 @@ func joinCommand() *cobra.Command {
 			}
 			opt.Trouble = func(address string, err error) { g.Detail("%s: %v", address, err) }
 			ctx := cmd.Context()
-			if cmd.Flags().Changed("timeout") { // a person compares and approves: without the flag there is no hurry
+			if cmd.Flags().Changed("timeout") { // no default timeout, because a person must compare and approve the key
 				var cancel context.CancelFunc
 				ctx, cancel = g.Context(ctx)
 				defer cancel()

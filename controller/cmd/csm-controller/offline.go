@@ -24,7 +24,7 @@ var offlineRisks = []string{
 	"no claim, no freeze and no proof by a neighbour protect the node: install the certificate yourself, and check that the node serves it",
 }
 
-// backupRisk is what a backup cannot say.
+// backupRisk is the extra warning for signing from a backup, which may be out of date.
 const backupRisk = "a backup knows nothing that came later: check first that no controller runs (csm doctor), and that the node was not removed, replaced or revoked since"
 
 // offlineCommand does the work of `csm offline issue`.
@@ -94,7 +94,7 @@ func signOffline(ctx context.Context, g *cli.Global, order offlinecli.Order, cfg
 	return writeOffline(g, res, order.Out, order.Entry)
 }
 
-// writeOffline writes the entry first: a certificate without one must not exist.
+// writeOffline writes the entry before the certificate, so that no certificate exists without its entry.
 func writeOffline(g *cli.Global, res server.OfflineResult, out, entry string) error {
 	chain := append(certificate.EncodeDER(res.Chain...), certificate.EncodePEM(res.Roots...)...)
 	for _, f := range []struct {

@@ -95,7 +95,7 @@ func recoverPairs(p server.RecoverPlan, now time.Time) cli.Pairs {
 	return out
 }
 
-// typed lets a person at a terminal confirm by typing a name; otherwise says what to do without one.
+// typed asks the user to confirm by typing name. Without a terminal it returns an error that suggests otherwise.
 func typed(g *cli.Global, name, otherwise string) error {
 	if f, ok := g.In.(*os.File); !ok || !cli.Terminal(f) || !cli.Terminal(g.Err) {
 		return fault.New(fault.Refused, "not-confirmed", "not confirmed; nothing was changed").Do("check the plan with --dry-run, then run it with %s", otherwise)

@@ -15,7 +15,7 @@ import (
 
 func main() {
 	requests, answers := os.NewFile(wire.Requests, "requests"), os.NewFile(wire.Answers, "answers")
-	if info, err := requests.Stat(); err != nil || info.Mode()&os.ModeNamedPipe == 0 { // Go itself may use that number
+	if info, err := requests.Stat(); err != nil || info.Mode()&os.ModeNamedPipe == 0 { // the Go runtime may have opened that descriptor
 		fmt.Fprintln(os.Stderr, "csm-pkcs11 is started by csm-controller, for each token of hsm.tokens in controller.yaml")
 		os.Exit(2)
 	}
@@ -25,6 +25,6 @@ func main() {
 		os.Exit(1)
 	}
 	server.ServeConn(wire.Pipes{Reader: requests, Writer: answers})
-	// The controller is gone. C_Finalize is left out: it may hang, and the token closes the sessions of a process that ends.
+	// The controller has exited. Skip C_Finalize: it may hang, and the token closes a process's sessions when it exits.
 	os.Exit(0)
 }

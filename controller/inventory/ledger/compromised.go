@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// compromisedSchema: a key stays blocked when the certificate that it was revoked with is gone from the ledger.
+// compromisedSchema is a separate table, so that a key stays blocked after its revoked certificate leaves the ledger.
 const compromisedSchema = `
 CREATE TABLE compromised_keys (
   key_sha256 BLOB PRIMARY KEY,
@@ -18,10 +18,11 @@ CREATE TABLE compromised_keys (
 ) WITHOUT ROWID;
 `
 
-// BlockedKeys is the alteration since which keys that were revoked as compromised get no new certificates.
+// BlockedKeys is the alteration that stops issuance for keys that were revoked as compromised.
 const BlockedKeys = 411
 
-// blockKeys takes over the keys that were revoked before: with reason keyCompromise (1), or as that of a CA with cACompromise (2).
+// blockKeys blocks the keys that were revoked before the alteration: with keyCompromise (1), or for a CA's own key with
+// cACompromise (2).
 const blockKeys = `
 INSERT INTO compromised_keys (key_sha256, time)
   SELECT key_sha256, min(revoke_time) FROM certificates
@@ -41,13 +42,13 @@ func UnblockedKeys(ctx context.Context, q state.Querier) (n int, err error) {
 	return n, err
 }
 
-// Compromises says whether a certificate that was revoked for this reason had a compromised key. cACompromise means the key of
-// the CA: on a leaf it says nothing against the leaf's own key.
+// Compromises reports whether this reason means that the key of a certificate with the given template is compromised.
+// cACompromise refers to the CA's key, so on a leaf it says nothing about the leaf's own key.
 func (r Reason) Compromises(template string) bool {
 	return r == KeyCompromise || r == CACompromise && (template == "root" || template == "issuer")
 }
 
-// settle ends a revocation: it blocks a compromised key, and tells those who watch.
+// settle completes a revocation: it blocks the key if it is compromised, and notifies watchers.
 func (r revocable) settle(a *state.Apply, name string, why Reason) error {
 	if a.InForce(BlockedKeys) && why.Compromises(r.template) && len(r.key) > 0 {
 		if _, err := a.Exec(`INSERT INTO compromised_keys (key_sha256, time) VALUES (?, ?) ON CONFLICT DO NOTHING`, r.key, a.Now.UnixMilli()); err != nil {
@@ -59,7 +60,7 @@ func (r revocable) settle(a *state.Apply, name string, why Reason) error {
 	return nil
 }
 
-// checkKey refuses a key that was revoked as compromised, whoever asks for which certificate.
+// checkKey refuses a key that was revoked as compromised, for every requester and kind of certificate.
 func checkKey(a *state.Apply, key []byte) error {
 	some, err := state.Recall(a, "compromised keys", func() (some bool, err error) {
 		err = a.QueryRow(`SELECT EXISTS (SELECT 1 FROM compromised_keys)`).Scan(&some)

@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// where is a growing condition; values only ever go in as arguments.
+// where builds an SQL condition. Values are always passed as arguments.
 type where struct {
 	parts []string
 	args  []any
@@ -25,7 +25,7 @@ func (w *where) equal(column, value string) {
 	}
 }
 
-// indexed adds what lets SQLite use a partial index.
+// indexed adds an equality test, with the extra term that SQLite needs to use a partial index.
 func (w *where) indexed(column, value string) {
 	if value != "" {
 		w.add(column+" = ? AND "+column+" <> ''", value)
@@ -159,7 +159,7 @@ func (w *where) text(t string) {
 	w.add("("+cond+")", args...)
 }
 
-// hexRange gives the bytes that begin with a hex text, as an interval.
+// hexRange returns the range [from, to) of byte strings that start with the hex prefix h.
 func hexRange(h string) (from, to []byte, ok bool) {
 	if len(h) < 8 || len(h) > 64 {
 		return nil, nil, false

@@ -27,14 +27,14 @@ type Seen struct {
 	Mode                       uint32
 }
 
-// maxFound bounds one scan and maxPart the bytes of one command (an envelope holds 128 KiB).
+// maxFound limits the certificates of one scan, and maxPart the bytes of one command (an envelope holds 128 KiB).
 const (
 	maxFound = 2000
 	maxPart  = 96 << 10
 )
 
-// ReportFound replaces what the scan of a node found. A scan that equals the recorded one writes nothing. What is no
-// certificate is left out: an agent finds all sorts of files. It returns how many certificates were taken.
+// ReportFound replaces a node's scan results and returns the number of certificates accepted. It writes nothing if the
+// scan is unchanged. It skips entries that are not certificates, because agents find all sorts of files.
 func ReportFound(ctx context.Context, r Reader, l state.Log, node, actor string, seen []Seen) (int, error) {
 	records := foundRecords(seen)
 	scan := scanHash(records)
@@ -55,11 +55,11 @@ func ReportFound(ctx context.Context, r Reader, l state.Log, node, actor string,
 	return proposeFound(ctx, l, node, actor, scan, records, true)
 }
 
-// Part places one call of ReportPart in a set of any size.
+// Part identifies one call of ReportPart within a set of any size.
 type Part struct {
 	// Batch is the same in each call for one set.
 	Batch string
-	// Before is how many certificates the earlier calls took.
+	// Before is the number of certificates that the earlier calls accepted.
 	Before int
 	Last   bool
 }
@@ -115,7 +115,7 @@ func foundRecords(seen []Seen) []*clusterv1.FoundRecord {
 	return out[:min(len(out), maxFound)]
 }
 
-// clip makes a string fit for the log: valid UTF-8, cut at a rune boundary.
+// clip returns s as valid UTF-8 of at most n bytes, cut at a rune boundary.
 func clip(s string, n int) string {
 	s = strings.ToValidUTF8(s, "\uFFFD")
 	if len(s) <= n {
@@ -133,7 +133,7 @@ func scanHash(records []*clusterv1.FoundRecord) []byte {
 	h := sha256.New()
 	for _, r := range records {
 		b, err := proto.MarshalOptions{Deterministic: true}.Marshal(r)
-		if err != nil { // a text that is no UTF-8 in a certificate: the record still counts by its bytes
+		if err != nil { // the certificate contains invalid UTF-8; the record is still hashed by its bytes
 			b = r.Der
 		}
 		var n [8]byte
@@ -198,7 +198,7 @@ func upsertFound(a *state.Apply, c *clusterv1.UpsertFound) (*clusterv1.Empty, er
 	return &clusterv1.Empty{}, nil
 }
 
-// dropOtherScans takes away what the newest scan of a node no longer names, and bodies that nobody refers to any more.
+// dropOtherScans deletes the entries that are missing from a node's newest scan, and any bodies left unreferenced.
 func dropOtherScans(a *state.Apply, node string, scan []byte) error {
 	rows, err := a.Query(`SELECT DISTINCT sha256 FROM found_certificates WHERE node = ? AND scan <> ? ORDER BY sha256`, node, scan)
 	if err != nil {

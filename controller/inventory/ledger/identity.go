@@ -12,15 +12,15 @@ import (
 
 // Leaf is what the ledger knows of a certificate of a system identity.
 type Leaf struct {
-	// Issuer that signed it; empty when there is no such certificate.
+	// Issuer is the issuer's name, or empty if there is no such certificate.
 	Issuer   string
 	NotAfter time.Time
 	// Seq is its place in the order in which certificates were recorded.
 	Seq int64
 }
 
-// IdentityLeaf finds the certificate of an identity (a SPIFFE ID) by its SHA-256 in hex; the newest one when that is empty. One of
-// another identity is not found.
+// IdentityLeaf finds a certificate of an identity (a SPIFFE ID) by its SHA-256 in hex, or the newest one if sha256Hex
+// is empty. It never returns a certificate of another identity.
 func IdentityLeaf(ctx context.Context, q state.Querier, identity, sha256Hex string) (Leaf, error) {
 	query, args := `SELECT issuer, not_after, seq FROM certificates WHERE identity = ? ORDER BY seq DESC LIMIT 1`, []any{identity}
 	if sha256Hex != "" {
@@ -40,7 +40,7 @@ func IdentityLeaf(ctx context.Context, q state.Querier, identity, sha256Hex stri
 	return l, err
 }
 
-// LastOf gives, by identity, the last certificate of an issuer that has not ended.
+// LastOf returns, for each identity, the newest unexpired certificate from an issuer.
 func LastOf(ctx context.Context, q state.Querier, issuer string, now time.Time) (map[string]Leaf, error) {
 	// not_after is that of the row with the highest seq: https://sqlite.org/lang_select.html#bareagg
 	rows, err := q.QueryContext(ctx, `SELECT identity, max(seq), not_after FROM certificates WHERE issuer = ? AND identity <> '' AND not_after > ? GROUP BY identity`, issuer, now.UnixMilli())

@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Inheritance is the change since which the revocations of an imported CA can be taken over.
+// Inheritance is the alteration that allows importing a CA's existing revocations.
 const Inheritance = 335
 
 // inherit handles InheritRevocations.
@@ -34,7 +34,7 @@ func inherit(a *state.Apply, c *clusterv1.InheritRevocations) (*clusterv1.Empty,
 	return &clusterv1.Empty{}, nil
 }
 
-// Inherit takes over the revocation list of a CA for an issuer. Again it adds what is new.
+// Inherit imports a CA's revocation list for an issuer. Calling it again adds only new entries.
 func Inherit(ctx context.Context, log state.Log, issuer string, ca *x509.Certificate, list *x509.RevocationList, p state.Proposal) error {
 	var all []*clusterv1.InheritedRevocation
 	for _, e := range list.RevokedCertificateEntries {

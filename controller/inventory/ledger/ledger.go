@@ -1,9 +1,9 @@
-// Package ledger owns every certificate that was ever issued, the revocations, and the certificates that agents found on
-// their nodes. It refuses whatever would make two certificates one: a serial twice, a request id twice with another
-// key. Its invariant: a certificate that was handed out stands here, because recording is what makes it issued.
+// Package ledger owns every issued certificate, the revocations, and the certificates that agents found on their nodes.
+// It refuses a reused serial, and a request ID that is reused with another key. Every certificate that was handed out
+// is in the ledger, because a certificate counts as issued only once it is recorded.
 //
-// RecordCertificate is decided by Apply; a caller adds what it wants checked there by Guards. Reading goes through the
-// interface Ledger, so that a kind which keeps the bodies elsewhere (Cassandra) can take the place of Replicated.
+// Apply decides each RecordCertificate, and callers add their own checks as Guards. Reads use the Ledger interface, so
+// that an implementation that stores the bodies elsewhere (Cassandra) can replace Replicated.
 package ledger
 
 import (
@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Ledger is the read side: any kind answers these in the same way (package ledgertest says how).
+// Ledger reads the ledger. Every implementation must pass the contract in package ledgertest.
 type Ledger interface {
 	// Get returns one certificate by its full name; NotFound if there is none.
 	Get(ctx context.Context, name string) (*Certificate, error)
@@ -30,12 +30,12 @@ type Ledger interface {
 	Found(ctx context.Context, f FoundFilter, p Page) ([]Found, string, error)
 }
 
-// Guard looks at a certificate inside Apply, before it is recorded. A fault refuses it: it is then never handed out.
-// A guard is pure, as every part of Apply.
+// Guard checks a certificate inside Apply, before it is recorded. If it returns a fault, the certificate is never
+// handed out. Like all of Apply, a guard must be pure.
 type Guard func(a *state.Apply, c *clusterv1.RecordCertificate) error
 
-// Issuers is the guard that every ledger needs: it refuses a certificate whose issuer is not active, or has another
-// certificate than the one that the signer used. Package authority has it.
+// Issuers is the guard that every ledger needs. It refuses a certificate if the issuer is not active, or if the signer
+// used a different issuer certificate. Package authority implements it.
 type Issuers interface {
 	CheckIssuer(a *state.Apply, c *clusterv1.RecordCertificate) error
 }
@@ -46,7 +46,7 @@ type Reader = state.Viewer
 // State of a certificate.
 type State string
 
-// The states. Expired is not stored: it is Active past its end.
+// The states. Expired is not stored: it is Active after NotAfter.
 const (
 	Active  State = "active"
 	Revoked State = "revoked"
@@ -69,14 +69,15 @@ type Certificate struct {
 	Node, Cluster, Store string
 	Incarnation          uint64
 	Identity             string
-	// Template is "node", "application", "identity", "root" or "issuer", or the name of a tenant's own; the certificate keeps its version.
+	// Template is "node", "application", "identity", "root", "issuer", or the name of a tenant's template.
+	// TemplateVersion is the version used at issuance.
 	Template        string
 	TemplateVersion uint32
 	Algorithm       string
 	// KeySHA256 is the SHA-256 of the SubjectPublicKeyInfo, hex.
 	KeySHA256 string
 	RequestID string
-	// Actor who asked for it.
+	// Actor is the requester.
 	Actor                        string
 	NotBefore, NotAfter, RenewAt time.Time
 	CreateTime                   time.Time
@@ -84,12 +85,12 @@ type Certificate struct {
 	// RevokeTime and Reason (RFC 5280, 5.3.1) are set when State is Revoked.
 	RevokeTime time.Time
 	Reason     Reason
-	// Revision is the raft index of the newest change, Recorded that of the record.
+	// Revision is the Raft index of the latest change, and Recorded the index at which the certificate was recorded.
 	Revision, Recorded uint64
 	DER                []byte
 }
 
-// Parsed is the certificate itself.
+// Parsed parses the certificate's DER.
 func (c *Certificate) Parsed() (*x509.Certificate, error) { return certificate.Parse(c.DER) }
 
 // Order of a list.
@@ -105,9 +106,9 @@ const (
 	ByExpiryLast Order = "expiry-last"
 )
 
-// Filter chooses certificates; conditions are joined by "and", the zero value takes all.
+// Filter selects certificates that match all of its conditions. The zero value selects all.
 type Filter struct {
-	// Tenant restricts to one tenant; System to what belongs to none (system identities, the system CA).
+	// Tenant selects one tenant. System selects certificates without a tenant (system identities, the system CA).
 	Tenant string
 	System bool
 	// Cluster, Node, Issuer and Authority are full resource names.
@@ -117,9 +118,10 @@ type Filter struct {
 	Serial string
 	// Key is the SHA-256 of the SubjectPublicKeyInfo in hex.
 	Key string
-	// Leaves leaves the certificates of CAs out; OfNodes takes only those of nodes.
+	// Leaves excludes CA certificates. OfNodes selects only node certificates.
 	Leaves, OfNodes bool
-	// Revocable takes only what a revocation for Reason would change: certificates not revoked yet, or for a milder reason.
+	// Revocable selects the certificates that a revocation for Reason would change: those not yet revoked, or revoked
+	// for a milder reason.
 	Revocable bool
 	Reason    Reason
 	State     State
@@ -127,12 +129,12 @@ type Filter struct {
 	ExpiresBefore, ExpiresAfter time.Time
 	// NamePrefix and NameContains look at every DNS name, address, URI and common name, without regard to case.
 	NamePrefix, NameContains string
-	// Text is for people: part of a name, or the beginning of a serial or fingerprint.
+	// Text is a free-text search: part of a name, or a prefix of a serial or fingerprint.
 	Text  string
 	Order Order
 }
 
-// Page asks for a part of a list. Size is 100 when zero, at most 1000. Token is what the page before returned.
+// Page selects part of a list. Size defaults to 100 and is at most 1000. Token comes from the previous page.
 type Page struct {
 	Size  int
 	Token string
@@ -162,7 +164,7 @@ type Found struct {
 // FoundFilter chooses found certificates.
 type FoundFilter struct {
 	Tenant, Cluster, Node string
-	// Unknown takes only what CSM did not issue; Known only what it did.
+	// Unknown selects only certificates that CSM did not issue, and Known only those that it did.
 	Unknown, Known bool
 	ExpiresBefore  time.Time
 	// Text is part of the path or the subject, or the beginning of the fingerprint.

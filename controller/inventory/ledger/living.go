@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// IssuerOf finds who signed the certificate with this SHA-256, by full name; empty when the ledger does not have it. It may be
-// asked in Apply.
+// IssuerOf returns the full name of the issuer of the certificate with this SHA-256, or "" if it is not in the ledger.
+// It may be called in Apply.
 func IssuerOf(ctx context.Context, q state.Querier, sha256 []byte) (issuer string, err error) {
 	err = q.QueryRowContext(ctx, `SELECT issuer FROM certificates WHERE sha256 = ?`, sha256).Scan(&issuer)
 	if errors.Is(err, sql.ErrNoRows) {
@@ -21,7 +21,7 @@ func IssuerOf(ctx context.Context, q state.Querier, sha256 []byte) (issuer strin
 	return issuer, err
 }
 
-// IsRevoked says whether the certificate with this SHA-256 was revoked. It may be asked in Apply.
+// IsRevoked reports whether the certificate with this SHA-256 was revoked. It may be called in Apply.
 func IsRevoked(ctx context.Context, q state.Querier, sha256 []byte) (revoked bool, err error) {
 	err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM certificates WHERE sha256 = ? AND state = 'revoked')`, sha256).Scan(&revoked)
 	return revoked, err
@@ -39,7 +39,7 @@ type CompromisedLeaf struct {
 	SHA256      []byte
 }
 
-// CompromisedLeaves are those that have not expired, the oldest first.
+// CompromisedLeaves returns the unexpired node certificates that were revoked for key compromise, oldest first.
 func CompromisedLeaves(ctx context.Context, q state.Querier, now time.Time) (out []CompromisedLeaf, err error) {
 	rows, err := q.QueryContext(ctx, `SELECT node, store, sha256 FROM certificates
 		WHERE state = 'revoked' AND state <> 'active' AND reason = ? AND node <> '' AND not_after > ? ORDER BY seq`, uint32(KeyCompromise), now.UnixMilli())
@@ -57,11 +57,11 @@ func CompromisedLeaves(ctx context.Context, q state.Querier, now time.Time) (out
 	return out, rows.Err()
 }
 
-// issuersAtOnce bounds the names of one query.
+// issuersAtOnce limits the number of fingerprints in one query.
 const issuersAtOnce = 200
 
-// IssuersOf gives who signed each of these certificates, by its SHA-256; empty for those that the ledger does not have. It may be asked
-// in Apply.
+// IssuersOf maps each SHA-256 to the certificate's issuer, or to "" if it is not in the ledger. It may be called in
+// Apply.
 func IssuersOf(ctx context.Context, q state.Querier, sums [][]byte) (map[string]string, error) {
 	out := make(map[string]string, len(sums))
 	for some := range slices.Chunk(sums, issuersAtOnce) {
@@ -99,8 +99,8 @@ type Living struct {
 	NotAfter time.Time
 }
 
-// LivingOf lists the certificates of an issuer that are neither revoked nor expired and belong to no node and to no identity of
-// CSM, by subject. Those of a cluster and those of none are given; limit bounds them.
+// LivingOf lists up to limit certificates of an issuer, sorted by subject. It includes those that are neither revoked
+// nor expired, belong to no node or system identity, and belong to the given cluster or to none.
 func LivingOf(ctx context.Context, q state.Querier, issuer, cluster string, now time.Time, limit int) ([]Living, error) {
 	rows, err := q.QueryContext(ctx, `SELECT sha256, subject, cluster, not_after FROM certificates WHERE issuer = ? AND not_after > ? AND state = 'active'
 		AND node = '' AND identity = '' AND template NOT IN ('root', 'issuer') AND cluster IN ('', ?) ORDER BY subject, sha256 LIMIT ?`, issuer, now.UnixMilli(), cluster, limit)

@@ -4,8 +4,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Module registers the tables and commands. Apply asks issuers (authority.Issuers{}) and then the guards in order before
-// a certificate is recorded: the fleet's looks at claim, incarnation and suspension.
+// Module registers the tables and commands. Before it records a certificate, Apply calls issuers (authority.Issuers{})
+// and then the guards in order. The fleet's guard checks claim, incarnation and suspension.
 func Module(issuers Issuers, guards ...Guard) state.Module {
 	guards = append([]Guard{issuers.CheckIssuer}, guards...)
 	return state.Module{
@@ -26,9 +26,9 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 	}
 }
 
-// seq is the raft index that recorded the row, so newest-first is the primary key backwards, and every index ends in a
-// total order without a word more. Names are kept once however often they are renewed: a search looks through the
-// distinct names, not through the certificates.
+// seq is the Raft index that recorded the row. Newest-first is therefore the primary key in reverse, and every index
+// has a total order without an extra column. Each name is stored once, however often it is renewed, so a search scans
+// distinct names instead of certificates.
 const schema = `
 CREATE TABLE certificates (
   seq INTEGER PRIMARY KEY,
@@ -127,8 +127,8 @@ CREATE TABLE found_scans (
 ) WITHOUT ROWID;
 `
 
-// SerialsPerIssuer is the alteration after which a serial is unique for its issuer alone, as RFC 5280 (4.1.2.2) has it: CAs of
-// somebody else count from where they like.
+// SerialsPerIssuer is the alteration that makes serials unique per issuer only, as in RFC 5280 (4.1.2.2). External CAs
+// choose their serials independently.
 const SerialsPerIssuer = 401
 
 const serialsPerIssuer = `

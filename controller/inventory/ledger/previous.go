@@ -8,14 +8,15 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Earlier asks what was issued before a certificate. RequestID and Scope leave out what the same request was given when it was asked the first time.
+// Earlier is a query for the certificates issued before a given one. RequestID and Scope exclude the certificate that
+// an earlier attempt of the same request got.
 type Earlier struct {
 	Tenant, Scope, RequestID string
 	// Node and Store, or the CommonName of an application.
 	Node, Store, CommonName string
 	// Key is the SHA-256 of the SubjectPublicKeyInfo.
 	Key []byte
-	// Before is the revision of a certificate that is recorded; 0 for one that is not.
+	// Before is the revision of the given certificate, or 0 if it is not recorded yet.
 	Before uint64
 }
 
@@ -40,7 +41,8 @@ func (l *Replicated) KeyUses(ctx context.Context, e Earlier) (int64, error) {
 	})
 }
 
-// Newest is the last certificate of the same store of the node, or with the same common name; nil when there is none.
+// Newest returns the latest certificate for the same node and store, or with the same common name. It returns nil if
+// there is none.
 func (l *Replicated) Newest(ctx context.Context, e Earlier) (*Certificate, error) {
 	query, args := `SELECT `+columns+` FROM certificates c WHERE c.node = ? AND c.node <> '' AND c.store = ? AND `+earlier+` ORDER BY c.seq DESC LIMIT 1`, []any{e.Node, e.Store}
 	if e.Node == "" {

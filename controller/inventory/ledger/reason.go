@@ -9,8 +9,8 @@ import (
 // Reason is a CRLReason (RFC 5280, 5.3.1).
 type Reason uint32
 
-// The reasons that a revocation may give. certificateHold (6) is not offered: a hold that is lifted leaves no trace in
-// the next list, and nobody who read the list in between can tell.
+// The supported revocation reasons. certificateHold (6) is not offered, because a lifted hold leaves no trace in the
+// next list, and clients that read the list in between cannot tell.
 const (
 	Unspecified          Reason = 0
 	KeyCompromise        Reason = 1
@@ -28,10 +28,11 @@ var reasons = map[Reason]string{Unspecified: "unspecified", KeyCompromise: "keyC
 // String is the name in RFC 5280.
 func (r Reason) String() string { return reasons[r] }
 
-// gravity orders reasons by what they ask of those who rely on the certificate: after a compromise others may hold the key.
+// gravity ranks reasons by their severity for relying parties. A compromise ranks highest, because others may hold the
+// key.
 var gravity = map[Reason]int{AffiliationChanged: 1, Superseded: 1, CessationOfOperation: 1, PrivilegeWithdrawn: 2, CACompromise: 3, KeyCompromise: 3}
 
-// Graver says whether this reason replaces another one in the revocation list.
+// Graver reports whether r is more severe than the other reason, and so replaces it in the revocation list.
 func (r Reason) Graver(than Reason) bool { return gravity[r] > gravity[than] }
 
 // Check refuses a number that is not one of the reasons above.

@@ -16,8 +16,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// recorder handles RecordCertificate: repeat, guards, cap, serial, in this order. Whatever it refuses leaves no trace but
-// the audit entry.
+// recorder handles RecordCertificate. It checks, in order: repeated request, clock, guards, key, cap and serial. A
+// refused command leaves only an audit entry.
 func recorder(guards []Guard) func(*state.Apply, *clusterv1.RecordCertificate) (*clusterv1.RecordedCertificate, error) {
 	return func(a *state.Apply, c *clusterv1.RecordCertificate) (*clusterv1.RecordedCertificate, error) {
 		before, err := recorded(a, c)
@@ -42,12 +42,12 @@ func recorder(guards []Guard) func(*state.Apply, *clusterv1.RecordCertificate) (
 		if err != nil {
 			return nil, err
 		}
-		// Without the DER: who proposed the command has it, and the reply is kept beside the row for as long as a repeat may come.
+		// Omit the DER: the proposer has it, and the reply is stored for as long as the request may be retried.
 		return &clusterv1.RecordedCertificate{Name: name, Issuer: c.Issuer, RenewAtMs: c.RenewAtMs}, nil
 	}
 }
 
-// requestKey is what makes a request id unique: it belongs to its scope, so nobody can take another's.
+// requestKey combines a request ID with its scope, so that one scope cannot use up another's IDs.
 func requestKey(scope, id string) []byte {
 	if id == "" {
 		return nil
@@ -97,7 +97,7 @@ func checkClock(a *state.Apply, c *clusterv1.RecordCertificate) error {
 
 const hourMs = 3600 * 1000
 
-// count is the cap per scope and hour of the state clock.
+// count enforces the cap per scope and hour, by the state's clock.
 func count(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	if c.HourlyCap == 0 {
 		return nil
@@ -116,7 +116,8 @@ func count(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	return nil
 }
 
-// Recorded is what stands in the ledger once Apply took a command at an index and time. Names are left to who made the DER.
+// Recorded returns the certificate as the ledger holds it after Apply accepted c at the given index and time. The
+// caller must fill in Names.
 func Recorded(c *clusterv1.RecordCertificate, actor string, index uint64, at time.Time) *Certificate {
 	sum := sha256.Sum256(c.Der)
 	return &Certificate{Name: Name(c.Tenant, sum[:]), Tenant: c.Tenant, Zone: c.Zone, Serial: hex.EncodeToString(c.Serial), Subject: c.Subject,
@@ -139,8 +140,8 @@ func Holds(a *state.Apply, sha256 []byte) (bool, error) {
 	return n > 0, err
 }
 
-// Insert writes the row of a certificate and its names, and touches its name. Package authority uses it inside its own
-// commands for the certificates of CAs; everybody else proposes RecordCertificate.
+// Insert writes a certificate and its names, and notifies watchers. Package authority calls it from its own commands
+// for CA certificates. All other callers propose RecordCertificate.
 func Insert(a *state.Apply, c *clusterv1.RecordCertificate) (string, error) {
 	if err := checkKey(a, bytesOf(c.KeySha256)); err != nil {
 		return "", err
@@ -181,8 +182,8 @@ func bytesOf(b []byte) []byte {
 	return b
 }
 
-// insertNames costs one statement for a value whose names were there before, as in every renewal; the common name mostly is
-// the value of a DNS name too.
+// insertNames links the certificate to its names. A known value, as in every renewal, costs one statement, even if it
+// is both the common name and a DNS name.
 func insertNames(a *state.Apply, names []*clusterv1.CertificateName) error {
 	kinds := map[string][]string{}
 	var values []string
@@ -203,7 +204,7 @@ func insertNames(a *state.Apply, names []*clusterv1.CertificateName) error {
 	return nil
 }
 
-// insertValue says that this certificate carries a value as each of some kinds.
+// insertValue records that this certificate contains value as each of the given kinds of name.
 func insertValue(a *state.Apply, value string, kinds []string) error {
 	if len(kinds) <= 2 {
 		n, err := useName(a, value, kinds[0], kinds[len(kinds)-1])
@@ -222,9 +223,9 @@ func insertValue(a *state.Apply, value string, kinds []string) error {
 	return nil
 }
 
-// useName says that this certificate carries a value as one kind or as two, and how many of them were known and not said
-// already. The plus signs keep the planner from building a table of the two kinds: a value has few. OR IGNORE, because a statement
-// that may fail half way (ON CONFLICT looks at no NOT NULL) keeps a journal of its own.
+// useName links this certificate to existing names with the given value and either kind, and returns the number of new
+// links. The plus signs stop the planner from building a table of the two kinds; a value has few kinds anyway. It uses
+// OR IGNORE because ON CONFLICT does not cover NOT NULL, and a statement that can fail halfway needs its own journal.
 func useName(a *state.Apply, value, kind, other string) (int, error) {
 	res, err := a.Exec(`INSERT OR IGNORE INTO certificate_name_uses (name, seq) SELECT id, ? FROM certificate_names WHERE value = ? AND (+kind = ? OR +kind = ?)`,
 		int64(a.Index), value, kind, other)

@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Replicated is the kind that keeps everything in the state machine.
+// Replicated is the Ledger that stores everything in the state machine.
 type Replicated struct {
 	store Reader
 	clock clockwork.Clock
@@ -149,11 +149,11 @@ func (l *Replicated) List(ctx context.Context, f Filter, p Page) ([]Certificate,
 	return out, next, err
 }
 
-// sortedAtMost is how many certificates of a CA are sorted for one page.
+// sortedAtMost is the largest number of a CA's certificates that SQLite may sort to produce one page.
 const sortedAtMost = 5000
 
-// inOrder makes SQLite read certificates in the order of the list until the page is full, where it would sort all of a CA that has many:
-// the index of issuers has only those of one issuer, by expiry.
+// inOrder stops SQLite from sorting all certificates of a large CA. It makes SQLite scan in list order until the page
+// is full. The issuer index does not help, because it orders by expiry within one issuer.
 func (l *Replicated) inOrder(ctx context.Context, q state.Querier, f Filter, w *where) error {
 	ca, err := l.where(Filter{Issuer: f.Issuer, Authority: f.Authority})
 	if err != nil || len(ca.parts) == 0 {
@@ -169,7 +169,7 @@ func (l *Replicated) inOrder(ctx context.Context, q state.Querier, f Filter, w *
 	return nil
 }
 
-// Count says how many certificates a filter takes.
+// Count returns the number of certificates that match f.
 func (l *Replicated) Count(ctx context.Context, f Filter) (int64, error) {
 	w, err := l.where(f)
 	if err != nil {
@@ -209,7 +209,8 @@ func (p Page) size() (int, error) {
 	return p.Size, nil
 }
 
-// A token holds where the page ended and the id of its query: another filter or order with it is a mistake, not a page.
+// makeToken encodes where the page ended and the ID of its query, so that using the token with another filter or order
+// is an error.
 func makeToken(key, seq int64, id string) string {
 	return base64.RawURLEncoding.EncodeToString([]byte(fmt.Sprintf("%d.%d.%s", key, seq, id)))
 }

@@ -18,21 +18,22 @@ type Revocation struct {
 	Reason Reason
 }
 
-// Entries says which revocations a list holds.
+// Entries selects the revocations of a list.
 type Entries struct {
-	// Issuers share their revocations: they are one CA to clients.
+	// Issuers share their revocations, because clients see them as one CA.
 	Issuers []string
 	// Shard of Shards: the certificates whose serial mod Shards is Shard. Shards is a power of two.
 	Shard, Shards int
-	// After leaves out what did not change since a revision: 0 takes everything.
+	// After excludes entries that have not changed since this revision; 0 selects all.
 	After uint64
-	// Since leaves out certificates whose validity ended before.
+	// Since excludes certificates that expired before this time.
 	Since time.Time
-	// Lasting are exceptions from Since: revocations that are stored with one of these ends stay.
+	// Lasting lists exceptions to Since: revocations stored with one of these expiry times are kept.
 	Lasting []time.Time
 }
 
-// RevocationRevision is the raft index at which the revocations of a shard last changed, of those up to a limit; 0 when there are none.
+// RevocationRevision returns the latest Raft index, up to limit, at which a shard's revocations changed, or 0 if there
+// is none.
 func RevocationRevision(ctx context.Context, q state.Querier, e Entries, limit uint64) (uint64, error) {
 	var newest uint64
 	for _, issuer := range e.Issuers {
@@ -47,7 +48,7 @@ func RevocationRevision(ctx context.Context, q state.Querier, e Entries, limit u
 	return newest, nil
 }
 
-// Revocations lists them by serial, each serial once.
+// Revocations returns the selected revocations, sorted by serial and without duplicates.
 func Revocations(ctx context.Context, q state.Querier, e Entries) ([]Revocation, error) {
 	var out []Revocation
 	for _, issuer := range e.Issuers {

@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// MaxRevocations is the size of a batch: one command holds up the log for a few milliseconds.
+// MaxRevocations is the largest batch of revocations. A full batch blocks the log for a few milliseconds.
 const MaxRevocations = 250
 
 // revocable is what a revocation needs to know of a certificate.
@@ -26,7 +26,7 @@ type revocable struct {
 	reason                 Reason
 }
 
-// readRevocable finds a certificate of a tenant by its SHA-256; sql.ErrNoRows without one.
+// readRevocable finds a tenant's certificate by its SHA-256. It returns sql.ErrNoRows if there is none.
 func readRevocable(a *state.Apply, tenant string, sum []byte) (r revocable, err error) {
 	err = a.QueryRow(`SELECT seq, tenant, issuer, template, serial, key_sha256, not_after, state, revoke_time, reason FROM certificates WHERE sha256 = ?`, sum).
 		Scan(&r.seq, &r.tenant, &r.issuer, &r.template, &r.serial, &r.key, &r.notAfter, &r.state, &r.revoked, &r.reason)
@@ -36,8 +36,8 @@ func readRevocable(a *state.Apply, tenant string, sum []byte) (r revocable, err 
 	return r, err
 }
 
-// revoke handles RevokeCertificate. A second revocation changes nothing and says when the first one was: controllers of every
-// release apply this command, so its effect never changes. RevokeCertificates replaces a reason.
+// revoke handles RevokeCertificate. A second revocation changes nothing and returns the time of the first. Controllers
+// of every release apply this command, so its effect must never change. Use RevokeCertificates to replace a reason.
 func revoke(a *state.Apply, c *clusterv1.RevokeCertificate) (*clusterv1.RevokedCertificate, error) {
 	if err := Reason(c.Reason).Check(); err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func revoke(a *state.Apply, c *clusterv1.RevokeCertificate) (*clusterv1.RevokedC
 	return &clusterv1.RevokedCertificate{Name: c.Name, RevokedMs: a.Now.UnixMilli(), Reason: c.Reason}, nil
 }
 
-// revokeBatch handles RevokeCertificates. All or none: a certificate that is not there refuses the batch.
+// revokeBatch handles RevokeCertificates atomically: one unknown certificate fails the whole batch.
 func revokeBatch(a *state.Apply, c *clusterv1.RevokeCertificates) (*clusterv1.RevokedCertificates, error) {
 	if err := Reason(c.Reason).Check(); err != nil {
 		return nil, err
@@ -117,7 +117,8 @@ func (r revocable) revoke(a *state.Apply, name string, why Reason) error {
 	return r.settle(a, name, why)
 }
 
-// regrade replaces the reason. The time stays that of the first revocation: since then nobody should have trusted it.
+// regrade replaces the reason. It keeps the time of the first revocation, because the certificate has been untrusted
+// since then.
 func (r revocable) regrade(a *state.Apply, name string, why Reason) error {
 	if _, err := a.Exec(`UPDATE certificates SET reason = ?, revision = ? WHERE seq = ?`, uint32(why), int64(a.Index), r.seq); err != nil {
 		return err
@@ -128,7 +129,7 @@ func (r revocable) regrade(a *state.Apply, name string, why Reason) error {
 	return r.settle(a, name, why)
 }
 
-// serialLow is the low 32 bits of a serial: serial mod shards for every number of shards that is a power of two.
+// serialLow returns the low 32 bits of a serial, which determine its shard for any power-of-two shard count.
 func serialLow(serial []byte) uint32 {
 	var b [4]byte
 	if len(serial) >= 4 {

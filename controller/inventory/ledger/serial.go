@@ -8,11 +8,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// maxSerialText bounds a serial as people write it: 20 bytes in hex with separators, after a word.
+// maxSerialText limits a serial in text form: a label, then 20 bytes in hex with separators.
 const maxSerialText = 128
 
-// plainHex takes off what tools write around the digits of a serial or fingerprint: "serial=" (openssl), "0x" (openssl -text,
-// Java), and colons, dashes and spaces between bytes. marked says that a 0x rules out a decimal number.
+// plainHex strips what tools print around the digits of a serial or fingerprint: "serial=" (openssl), "0x" (openssl
+// -text, Java), and colons, dashes and spaces. marked reports a 0x prefix, which rules out a decimal number.
 func plainHex(s string) (digits string, marked bool) {
 	s = strings.ToLower(strings.TrimSpace(s))
 	for _, word := range []string{"serial number", "serialnumber", "serial", "sha256 fingerprint", "sha256"} {
@@ -25,8 +25,8 @@ func plainHex(s string) (digits string, marked bool) {
 	return strings.NewReplacer(":", "", "-", "", " ", "").Replace(s), marked
 }
 
-// parseSerial gives the numbers that a text can mean, as the ledger keeps them: bytes without leading zeros. Digits alone can be hex
-// or decimal, and both are looked for.
+// parseSerial returns the serials that s can mean, as bytes without leading zeros. A string of decimal digits yields
+// both its hex and its decimal reading.
 func parseSerial(s string) ([][]byte, error) {
 	bad := fault.New(fault.Invalid, "bad-serial", "%.80q is not a serial number", s).Do("write it in hex, as `openssl x509 -noout -serial` prints it, or in decimal")
 	if len(s) > maxSerialText {
@@ -53,10 +53,10 @@ func parseSerial(s string) ([][]byte, error) {
 	return out, nil
 }
 
-// maxSerial is the length of a serial in bytes (RFC 5280, 4.1.2.2).
+// maxSerial is the maximum length of a serial in bytes (RFC 5280, 4.1.2.2).
 const maxSerial = 20
 
-// decimalSerial reads digits as a decimal number; nil when it is none, or too large for a serial.
+// decimalSerial parses digits as a decimal number. It returns nil if they are not one, or are too large for a serial.
 func decimalSerial(digits string) []byte {
 	if strings.Trim(digits, "0123456789") != "" || len(digits) > 49 { // 2^160 has 49 digits
 		return nil

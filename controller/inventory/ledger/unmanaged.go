@@ -7,8 +7,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Unmanaged counts, by cluster and severity, the certificates with a private key that agents found on their nodes and CSM
-// did not issue: "critical" has expired, "warning" ends within 30 days, "info" is good for longer.
+// Unmanaged counts, by cluster and severity, the certificates that agents found with a private key and that CSM did not
+// issue. The severity is "critical" if expired, "warning" if expiring within 30 days, and "info" otherwise.
 func Unmanaged(ctx context.Context, r Reader, now time.Time) (map[[2]string]int, error) {
 	out := map[[2]string]int{}
 	err := r.View(ctx, func(ctx context.Context, q state.Querier) error {

@@ -1,4 +1,4 @@
-// Package commands lists the nouns of csm: one line for each.
+// Package commands lists the top-level commands of csm, one per line.
 package commands
 
 import (
@@ -22,7 +22,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 )
 
-// Root is csm with everything that it can do.
+// Root returns the csm command with all its subcommands.
 func Root() *cobra.Command {
 	return cli.Root(
 		systemcli.Status,

@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// keyed records a certificate of a key that only n tells apart.
+// keyed records a certificate whose key hash is derived from n.
 func (b *book) keyed(n byte, change func(*clusterv1.RecordCertificate)) (string, error) {
 	b.t.Helper()
 	r, err := b.record(func(c *clusterv1.RecordCertificate) {

@@ -1,4 +1,4 @@
-// Package ledgertest is the contract that every kind of ledger passes.
+// Package ledgertest is the contract suite that every ledger implementation must pass.
 package ledgertest
 
 import (
@@ -23,17 +23,17 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Fixture is a ledger of some kind, empty, with the log that decides for it.
+// Fixture is an empty ledger and the log that writes to it.
 type Fixture struct {
 	Ledger ledger.Ledger
 	Log    state.Log
 	Reader ledger.Reader
-	// Now is where the ledger's clock stands; Advance moves it.
+	// Now reads the ledger's clock, and Advance moves it.
 	Now     func() time.Time
 	Advance func(time.Duration)
 }
 
-// AnyIssuer lets every issuer pass: what issuers may do is the authority's contract, not the ledger's.
+// AnyIssuer accepts every issuer. Checking issuers is part of the authority's contract, not the ledger's.
 type AnyIssuer struct{}
 
 // CheckIssuer refuses nothing.
@@ -78,7 +78,7 @@ type book struct {
 
 var signingKey, _ = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 
-// der makes a certificate; the ledger does not judge it.
+// der creates a certificate. The ledger does not validate its content.
 func der(t *testing.T, n int, cn string, dns []string, uris []string, end time.Time) *x509.Certificate {
 	t.Helper()
 	serial, err := certificate.Serial(rand.Reader)
@@ -103,7 +103,7 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// command is a lawful RecordCertificate for node n1 that change may alter.
+// command returns a valid RecordCertificate for node n1, after applying change.
 func (b *book) command(change func(*clusterv1.RecordCertificate)) *clusterv1.RecordCertificate {
 	b.t.Helper()
 	b.n++
@@ -143,7 +143,7 @@ func (b *book) mustRecord(change func(*clusterv1.RecordCertificate)) string {
 	return r.Name
 }
 
-// list gives the names of a filter, over all pages.
+// list returns the names of all certificates that match f, across all pages.
 func (b *book) list(f ledger.Filter, size int) []string {
 	b.t.Helper()
 	var out []string
