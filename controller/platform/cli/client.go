@@ -20,10 +20,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// maxAnswer bounds an answer, in bytes.
+// maxAnswer limits the size of a response, in bytes.
 const maxAnswer = 64 << 20
 
-// client asks controllers over REST, the next one when one cannot be reached.
+// client calls controllers over REST, and fails over to the next one if one is unreachable.
 type client struct {
 	Servers []*url.URL
 	login   *login
@@ -32,7 +32,7 @@ type client struct {
 
 	mu   sync.Mutex
 	http *http.Client
-	// first is asked before the others: who answered last. by is its name.
+	// first is the index of the server to try first, normally the last one that answered. by is that controller's name.
 	first int
 	by    string
 }
@@ -44,14 +44,14 @@ func (c *client) answeredBy() string {
 	return c.by
 }
 
-// prefer asks this server first from now on.
+// prefer makes server the first one to try.
 func (c *client) prefer(server int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.first = server % len(c.Servers)
 }
 
-// order of the servers: who answered last, then the others as the context names them.
+// order returns the server indexes: the preferred one, then the others in the context's order.
 func (c *client) order() []int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -94,7 +94,7 @@ func newClient(c Context, g *ui.Global) (*client, error) {
 	return cl, nil
 }
 
-// dial makes connections with the client certificate that the login has now; those that stand are not used again.
+// dial creates a new HTTP client with the login's current certificate. Existing connections are not reused.
 func (c *client) dial() {
 	t := c.login.tls(c.g.Now)
 	c.mu.Lock()
@@ -119,14 +119,14 @@ type Call struct {
 	stream bool
 }
 
-// Answer of a controller.
+// Answer is a controller's response.
 type Answer struct {
 	Body   json.RawMessage
 	header http.Header
 	stream io.ReadCloser
 }
 
-// Do asks the controllers, and renews the client certificate when it has expired or a controller says that it is time.
+// Do sends a request. It also renews the client certificate if it has expired or a controller asks for renewal.
 func (c *client) Do(ctx context.Context, q Call) (*Answer, error) {
 	if c.login.expired(c.g.Now()) {
 		c.renewLogin(ctx)
@@ -138,8 +138,8 @@ func (c *client) Do(ctx context.Context, q Call) (*Answer, error) {
 	return a, err
 }
 
-// send asks the first controller that can be reached and has a quorum. A request that may have arrived is repeated elsewhere only when it
-// changes nothing or carries an Idempotency-Key, which every POST does.
+// send tries the controllers in order until one is reachable and has a quorum. A request that may have arrived is safe
+// to retry elsewhere only if it is read-only or has an Idempotency-Key, so send adds one to every POST.
 func (c *client) send(ctx context.Context, q Call) (*Answer, error) {
 	var payload []byte
 	if q.Body != nil {
@@ -165,15 +165,15 @@ func (c *client) send(ctx context.Context, q Call) (*Answer, error) {
 			return a, nil
 		}
 		f := fault.From(err)
-		// During an upgrade one controller may not know what the next one does.
+		// During an upgrade, another controller may serve a path that this one does not know.
 		if f.Code != fault.Unavailable && f.Reason != "no-such-path" {
 			return nil, err
 		}
 		if ctx.Err() != nil {
-			c.prefer(i + 1) // it may hang: who asks again begins elsewhere
+			c.prefer(i + 1) // this one may be hanging, so start the next request elsewhere
 			return nil, timedOut(ctx, err)
 		}
-		// What a controller answers says more than that another is away.
+		// Prefer an error from a controller over "unreachable".
 		if last == nil || f.Reason != "unreachable" {
 			last = err
 		}
@@ -196,7 +196,7 @@ func timedOut(ctx context.Context, err error) error {
 	return late.Do("ask again with a longer --timeout; `csm status` shows whether there is a quorum")
 }
 
-// Ask asks one controller, whatever the others say.
+// Ask sends a request to one controller, without failover.
 func (c *client) Ask(ctx context.Context, server *url.URL, q Call, payload []byte) (*Answer, error) {
 	u := *server
 	path, query, _ := strings.Cut(q.Path, "?")
@@ -242,7 +242,8 @@ func (c *client) Ask(ctx context.Context, server *url.URL, q Call, payload []byt
 	return &Answer{Body: b, header: resp.Header}, nil
 }
 
-// unreachable tells apart who is not there from who is not trusted: asking another does not heal the latter.
+// unreachable wraps a connection error. It passes faults through, such as an untrusted certificate, because trying
+// another controller does not fix those.
 func unreachable(server *url.URL, err error) error {
 	var f *fault.Error
 	if errors.As(err, &f) {
@@ -252,7 +253,7 @@ func unreachable(server *url.URL, err error) error {
 		Do("check that csm-controller runs there and that its API port is open; name more controllers with --server")
 }
 
-// problem reads a problem document back into the fault it was.
+// problem converts a problem document back into a fault.
 func problem(resp *http.Response, b []byte) error {
 	var p struct {
 		Code, Reason, Detail, Remedy, RequestID string
@@ -288,7 +289,7 @@ func (s *Session) getWithin(ctx context.Context, path string, query url.Values) 
 	return s.Client.Do(ctx, Call{Method: http.MethodGet, Path: "/v1/" + path, Query: query})
 }
 
-// Post asks for a change, or for its check with --dry-run.
+// Post requests a change. With --dry-run it only validates the change.
 func (s *Session) Post(path string, body any) (*Answer, error) {
 	ctx, cancel := s.Global.Context(s.Cmd.Context())
 	defer cancel()
@@ -304,7 +305,7 @@ func (s *Session) Post(path string, body any) (*Answer, error) {
 	return a, err
 }
 
-// Read gets a resource into a value.
+// Read gets a resource and returns it both decoded and raw.
 func Read[T any](s *Session, path string, query url.Values) (T, json.RawMessage, error) {
 	var v T
 	a, err := s.Get(path, query)

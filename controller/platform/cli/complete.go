@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// CompleteWith offers what names gives, for the first argument.
+// CompleteWith completes the first argument with the results of names.
 func (a *App) CompleteWith(names func(*cobra.Command) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 0 {
@@ -20,7 +20,7 @@ func (a *App) CompleteWith(names func(*cobra.Command) []string) cobra.Completion
 	}
 }
 
-// Offered asks for the names of a collection; an error offers nothing, in two seconds at most.
+// Offered returns the names in a collection, for completion. It returns nil on error or after two seconds.
 func (a *App) Offered(cmd *cobra.Command, path func(*Session) string, shorten func(string) string) []string {
 	s, err := a.Open(cmd)
 	if err != nil {
@@ -43,27 +43,27 @@ func (a *App) Offered(cmd *cobra.Command, path func(*Session) string, shorten fu
 	return out
 }
 
-// ClusterNames offers clusters.
+// ClusterNames returns cluster names for completion.
 func (a *App) ClusterNames(cmd *cobra.Command) []string {
 	return a.Offered(cmd, func(s *Session) string { return s.TenantName() + "/clusters" }, resource.Last)
 }
 
-// NodeNames offers nodes of all clusters.
+// NodeNames returns the node names of all clusters for completion.
 func (a *App) NodeNames(cmd *cobra.Command) []string {
 	return a.Offered(cmd, func(s *Session) string { return s.TenantName() + "/clusters/-/nodes" }, Short)
 }
 
-// AuthorityNames offers certificate authorities.
+// AuthorityNames returns authority names for completion.
 func (a *App) AuthorityNames(cmd *cobra.Command) []string {
 	return a.Offered(cmd, func(s *Session) string { return s.TenantName() + "/authorities" }, resource.Last)
 }
 
-// CertificateNames offers certificates.
+// CertificateNames returns certificate names for completion.
 func (a *App) CertificateNames(cmd *cobra.Command) []string {
 	return a.Offered(cmd, func(s *Session) string { return s.TenantName() + "/certificates" }, resource.Last)
 }
 
-// ControllerNames offers controllers.
+// ControllerNames returns controller names for completion.
 func (a *App) ControllerNames(cmd *cobra.Command) []string {
 	return a.Offered(cmd, func(*Session) string { return "system/controllers" }, resource.Last)
 }

@@ -15,15 +15,16 @@ import (
 
 // Change is what a command is about to do.
 type Change struct {
-	// Verb and name of the resource; etag of it as it is now, so that a plan does not outlive what it was made for.
+	// Verb and Name identify the change. Etag is the resource's current ETag, so that the plan is invalid once the
+	// resource changes.
 	Verb, Name, Etag string
-	// Effects in words, one each.
+	// Effects describes each effect of the change.
 	Effects []string
-	// Grave changes are never done by --yes alone.
+	// Grave means that --yes alone does not confirm the change.
 	Grave bool
 }
 
-// hash of the plan, which --dry-run shows and --plan wants.
+// hash returns the plan hash that --dry-run prints and --plan accepts.
 func (c Change) hash() string {
 	sum := sha256.Sum256([]byte(strings.Join([]string{c.Verb, c.Name, c.Etag}, "\x00")))
 	return hex.EncodeToString(sum[:8])
@@ -43,8 +44,8 @@ func (s *Session) showPlans() {
 	s.intended = nil
 }
 
-// Confirm lets a change go on (nil), or says why not. With --dry-run the request goes on too: the controller judges it and changes
-// nothing, and the plan is shown when it was not refused.
+// Confirm returns nil if the change may proceed. With --dry-run it always returns nil: the controller validates the
+// request without applying it, and the plan is shown if the request is valid.
 func (s *Session) Confirm(c Change) error {
 	if s.DryRun {
 		s.intended = append(s.intended, c)

@@ -45,7 +45,7 @@ func loadContexts(path string) (Contexts, error) {
 	return config.Load(Contexts{}, config.Options{Path: path, Optional: true, Environ: []string{}})
 }
 
-// save replaces the file whole, or not at all.
+// save replaces the file atomically.
 func (c Contexts) save(path string) error {
 	b, err := yaml.Marshal(c)
 	if err != nil {
@@ -66,7 +66,7 @@ func (c Contexts) find(name string) (int, bool) {
 	return i, i >= 0
 }
 
-// Resolve joins flags, environment and the chosen context.
+// Resolve merges flags, environment variables and the selected context.
 func (a *App) Resolve(env func(string) string) (Context, error) {
 	all, err := loadContexts(configPath(env))
 	if err != nil {

@@ -28,7 +28,7 @@ func SaveContext(env func(string) string, c Context) (name string, isDefault boo
 		return "", false, err
 	}
 	if all.Current == "" && len(all.Contexts) == 1 {
-		all.Current = all.Contexts[0].Name // Resolve uses a single context without being told
+		all.Current = all.Contexts[0].Name // Resolve uses a single context by default
 	}
 	if i := slices.IndexFunc(all.Contexts, func(x Context) bool { return x.Auth.Cert == c.Auth.Cert }); i >= 0 {
 		all.Contexts[i].Servers, all.Contexts[i].CAPin = c.Servers, c.CAPin
@@ -45,5 +45,5 @@ func SaveContext(env func(string) string, c Context) (name string, isDefault boo
 	return c.Name, Pick(env("CSM_CONTEXT"), all.Current) == c.Name, all.save(path)
 }
 
-// Hash is what --plan takes for this change.
+// Hash returns the value that --plan must have for this change.
 func (c Change) Hash() string { return c.hash() }

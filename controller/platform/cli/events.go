@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Event of a watch.
+// Event is one event of a watch.
 type Event struct {
 	Type     string          `json:"type"`
 	Revision uint64          `json:"revision"`
@@ -25,10 +25,11 @@ type Event struct {
 	raw      json.RawMessage
 }
 
-// ErrDone ends a watch that has seen enough.
+// ErrDone is returned by a watch callback to end the watch without an error.
 var ErrDone = errors.New("done")
 
-// WatchFrom reads a collection's events after a revision, from the next controller when one goes away, until see answers an error.
+// WatchFrom calls see for each event of a collection after the revision since, until see returns an error. If the
+// controller goes away, it resumes on the next one.
 func (s *Session) WatchFrom(ctx context.Context, collection string, since uint64, see func(Event) error) error {
 	for {
 		q := url.Values{"watch": {"true"}, "since": {fmt.Sprint(since)}}
@@ -55,7 +56,7 @@ func (s *Session) WatchFrom(ctx context.Context, collection string, since uint64
 			}
 		}
 		s.Detail("the stream ended (%v), going on after revision %d", err, since)
-		select { // a controller that closes at once is not asked in a tight loop
+		select { // avoid a tight loop if the controller closes the stream at once
 		case <-ctx.Done():
 		case <-time.After(500 * time.Millisecond):
 		}
@@ -94,7 +95,7 @@ func readEvents(r io.Reader, see func(Event) error) error {
 	return io.EOF
 }
 
-// revision to begin a watch from.
+// revision returns the revision at which to start a watch.
 func (s *Session) revision() (uint64, error) {
 	v, _, err := Read[struct{ Revision uint64 }](s, "events", url.Values{"pageSize": {"1"}})
 	return v.Revision, err

@@ -18,7 +18,7 @@ type AgentJoin struct {
 	Rejoin          bool
 }
 
-// String is the command for a POSIX shell.
+// String returns the command line for a POSIX shell.
 func (j AgentJoin) String() string {
 	words := []string{j.Program, "join", "--start", "--controllers", strings.Join(j.Controllers, ","), "--pin", j.Pin,
 		"--cluster", j.Cluster, "--node", j.Node}
@@ -39,7 +39,7 @@ func (j AgentJoin) String() string {
 
 var plainWord = regexp.MustCompile(`^[A-Za-z0-9_./:,@+-]+$`)
 
-// ShellWords joins words to a command, and quotes those that a POSIX shell would change.
+// ShellWords joins words into a command line, and quotes those that a POSIX shell would change.
 func ShellWords(words ...string) string {
 	quoted := make([]string, len(words))
 	for i, w := range words {

@@ -6,10 +6,11 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// KeyAlias lets the global --key stand for a flag of the command itself, because released scripts write it so.
+// KeyAlias makes the global --key an alias for one of the command's own flags, because existing scripts use it that
+// way.
 //
-// The alias applies only if the command's own flag is absent and applies accepts the command line. Otherwise --key
-// is the key of the client certificate, as on every command. applies gets the value of --key and the arguments.
+// The alias applies only if the command's own flag is absent and applies returns true for the value of --key and the
+// arguments. Otherwise --key is the key of the client certificate, as on every command.
 func (a *App) KeyAlias(c *cobra.Command, flag string, applies func(value string, args []string) bool) {
 	c.PreRunE = func(cmd *cobra.Command, args []string) error {
 		value := a.key

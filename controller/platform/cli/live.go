@@ -16,8 +16,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// How what is followed is read: at once when an event tells that it changed, and now and then all the same, for what gates say depends
-// on the time and on what agents report. A picture is drawn anew each second, so that its times go on.
+// A followed resource is read again after each event. It is also polled, because gates depend on the time and on agent
+// reports. The view is redrawn every second to keep its durations current.
 const (
 	drawEvery  = time.Second
 	lookEvery  = 3 * drawEvery
@@ -25,24 +25,24 @@ const (
 	readWithin = 5 * time.Second
 )
 
-// Followed is something that is shown until it is over.
+// Followed is an operation that Show displays until it is over.
 type Followed struct {
-	// Collection whose events say that it changed.
+	// Collection is watched for events that signal a change.
 	Collection string
-	// Read gets it anew: the resource, and how it is drawn.
+	// Read fetches the resource again, which updates what Raw and View return.
 	Read func(ctx context.Context) error
 	Raw  func() json.RawMessage
 	View func(now time.Time) ringview.View
-	// Over: nothing more happens without a person.
+	// Over reports whether nothing more will happen without an operator.
 	Over func() bool
-	// Again is the command that shows it again.
+	// Again is the command that resumes the display.
 	Again string
-	// Running is the error when --timeout ended first.
+	// Running returns the error to report if --timeout expires first.
 	Running func() error
 }
 
-// Show follows something until it is over. Without --timeout it does so for as long as it takes. What is shown goes on when the view
-// ends, and when the controller that was asked dies: the next one is asked.
+// Show displays an operation until it is over, or until --timeout if that is given. Leaving the display does not stop
+// the operation. If the controller fails, Show continues with the next one.
 func (s *Session) Show(f Followed) error {
 	ctx := s.Cmd.Context()
 	if s.Cmd.Flags().Changed("timeout") {
@@ -82,19 +82,20 @@ func (s *Session) Show(f Followed) error {
 	}
 }
 
-// presenter shows what is followed in the form that is asked for.
+// presenter displays a Followed in the requested output format.
 type presenter struct {
 	*Session
 	Followed
 	screen *ui.Screen
-	// asked is the controller that answers, lost since when none does, notice what was said of that last.
+	// asked is the controller that answers, and notice the latest message about that. lost is the time since which no
+	// controller has answered.
 	asked, notice string
 	lost          time.Time
-	// told is what the last JSON object said.
+	// told is the content of the last JSON object that was printed.
 	told []string
 }
 
-// look reads it anew. That no controller answers is no error: what was begun goes on there.
+// look reads the resource again. Unreachable controllers are not an error, because the operation continues without csm.
 func (p *presenter) look(ctx context.Context) error {
 	within, cancel := context.WithTimeout(ctx, readWithin)
 	defer cancel()
@@ -102,7 +103,7 @@ func (p *presenter) look(ctx context.Context) error {
 	switch {
 	case err == nil:
 		p.answered(p.Client.answeredBy())
-	case ctx.Err() != nil: // the time is over, or a person has ended it
+	case ctx.Err() != nil: // timed out or interrupted
 	case fault.Is(err, fault.Unavailable):
 		if p.lost.IsZero() {
 			p.lost = p.Now()
@@ -139,7 +140,7 @@ func (p *presenter) present() error {
 	return nil
 }
 
-// Ended prints what it came to, in the forms that showed nothing on the way.
+// Ended prints the final result in the output formats that show no progress.
 func (s *Session) Ended(raw json.RawMessage, name, text string) error {
 	if f := s.Format(); f == "yaml" || f == "name" || s.Quiet && !s.Machine() {
 		return s.Print(ui.View{Object: raw, Text: text, Name: func(any) string { return name }})
@@ -147,13 +148,14 @@ func (s *Session) Ended(raw json.RawMessage, name, text string) error {
 	return nil
 }
 
-// changes tells when a collection has changed, a few times a second at most. When events cannot be had it tells nothing.
+// changes returns a channel that signals changes to a collection, at most a few times a second. It stays silent if
+// events are unavailable.
 func (s *Session) changes(ctx context.Context, collection string) <-chan struct{} {
 	out := make(chan struct{}, 1)
 	tell := func(Event) error {
 		select {
 		case out <- struct{}{}:
-		default: // it is to be read already
+		default: // a signal is already pending
 		}
 		return Pause(ctx, eventPause)
 	}
@@ -189,7 +191,7 @@ func Pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// ReadIn gets a resource as of now: a controller that has lost the others does not show what was.
+// ReadIn is like Read but linearizable, so that a controller that is cut off cannot return stale data.
 func ReadIn[T any](ctx context.Context, s *Session, path string, query url.Values) (v T, raw json.RawMessage, err error) {
 	if query == nil {
 		query = url.Values{}
@@ -202,7 +204,7 @@ func ReadIn[T any](ctx context.Context, s *Session, path string, query url.Value
 	return v, a.Body, Decode(a.Body, &v)
 }
 
-// Hand is a command with the names that make it mean the same in any context.
+// Hand returns a suggested command, with enough names and flags to mean the same in any context.
 func Hand(does, noun, verb, name, flags string) ringview.Hand {
 	if strings.HasPrefix(name, "system/") {
 		return ringview.Hand{Does: does, Command: strings.TrimSpace("csm " + noun + " " + verb + " " + resource.Last(name) + " --system " + flags)}
@@ -218,5 +220,5 @@ func Hand(does, noun, verb, name, flags string) ringview.Hand {
 	return ringview.Hand{Does: does, Command: strings.TrimSpace(line + " " + flags)}
 }
 
-// ReasonFlag stands where a person says why.
+// ReasonFlag is the placeholder for --reason in suggested commands.
 const ReasonFlag = "--reason '…'"

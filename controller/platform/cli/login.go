@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// login is who the caller is: the pin of the system CA, and a client certificate with its key.
+// login holds the caller's credentials: the pin of the system CA, and a client certificate with its key.
 type login struct {
 	context Context
 	pin     []byte
@@ -26,7 +26,7 @@ type login struct {
 	config string
 	// pair is nil without a client certificate.
 	pair atomic.Pointer[tls.Certificate]
-	// asked: a renewal is tried once.
+	// asked ensures that renewal is tried only once.
 	asked atomic.Bool
 }
 
@@ -56,7 +56,8 @@ func (l *login) load() error {
 	return nil
 }
 
-// tls trusts the system CA whose pin the context holds, which controllers send with their chain, and no other.
+// tls returns a configuration that trusts only the system CA with the context's pin. Controllers send that CA with
+// their chain.
 func (l *login) tls(now func() time.Time) *tls.Config {
 	var own func() (*tls.Certificate, error)
 	if pair := l.pair.Load(); pair != nil {
@@ -79,8 +80,9 @@ func (l *login) expired(now time.Time) bool {
 	return pair != nil && now.After(pair.Leaf.NotAfter)
 }
 
-// renewLogin exchanges the client certificate for a newer one of the same key, in its file. The command that it happens in goes on when
-// it fails: there are weeks to try again, and a controller says what to do with a certificate that has expired.
+// renewLogin replaces the client certificate in its file with a newer one for the same key. A failure does not stop the
+// current command: there are weeks left to retry, and the controller explains what to do once the certificate has
+// expired.
 func (c *client) renewLogin(ctx context.Context) {
 	pair := c.login.pair.Load()
 	if pair == nil || !c.login.asked.CompareAndSwap(false, true) {
@@ -123,7 +125,7 @@ func (c *client) exchange(ctx context.Context, pair *tls.Certificate) error {
 	return nil
 }
 
-// replace writes a chain in the place of the certificates in the file, which may hold the key too, and uses it.
+// replace replaces the certificates in the login file, keeps any key in it, and loads the result.
 func (l *login) replace(chain, roots []byte) error {
 	certs, err := certificate.DecodePEM(chain)
 	if err != nil {
@@ -146,7 +148,7 @@ func (l *login) replace(chain, roots []byte) error {
 	return l.follow(certs[0], roots)
 }
 
-// otherBlocks are the parts of a PEM file that are no certificates: a key.
+// otherBlocks returns the PEM blocks that are not certificates, such as a key.
 func otherBlocks(data []byte) (out []byte) {
 	for {
 		var b *pem.Block
@@ -159,8 +161,9 @@ func otherBlocks(data []byte) (out []byte) {
 	}
 }
 
-// follow writes the pin of the root that signed the new certificate into the context, if the pin came from there: when the system CA has
-// changed its root, the old one is soon trusted no more. The answer came from a controller that the old pin vouches for.
+// follow updates the context's pin to the root that signed the new certificate, because the old root is soon untrusted
+// after a rotation. It does so only if the current pin came from the context. The roots can be trusted because they
+// came from a controller that was verified with the old pin.
 func (l *login) follow(leaf *x509.Certificate, roots []byte) error {
 	all, err := certificate.DecodePEM(roots)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
 
-// FreezeText is a freeze in a line: what, by whom, since, until, why.
+// FreezeText describes a freeze in one line: scope, actor, start, end and reason.
 func (s *Session) FreezeText(f view.Freeze) string {
 	until := ""
 	if !f.Until.IsZero() {
@@ -17,7 +17,7 @@ func (s *Session) FreezeText(f view.Freeze) string {
 	return fmt.Sprintf("%s by %s %s%s: %s", f.Scope, ActorName(f.Actor), s.Ago(f.Since), until, f.Reason)
 }
 
-// Notes are the lines below a table: what stops effects, and what a person should know.
+// Notes returns the lines to print below a table: the freeze, if any, and the conditions.
 func (s *Session) Notes(f *view.Freeze, conditions []view.Condition) string {
 	var lines []string
 	if f != nil {

@@ -16,8 +16,8 @@ type page struct {
 	Revision      uint64            `json:"revision"`
 }
 
-// pages reads a list page by page, up to limit items (all when 0), and gives each page to take. --timeout bounds the whole list when it is
-// given, else its default bounds each page: a long list may take as long as it needs.
+// pages calls take for each page of a list, up to limit items (all if 0). An explicit --timeout covers the whole list.
+// The default timeout applies to each page, so that a long list can finish.
 func (s *Session) pages(path string, query url.Values, limit int, take func(page) error) error {
 	ctx := s.Cmd.Context()
 	if s.Cmd.Flags().Changed("timeout") {
@@ -51,7 +51,7 @@ func (s *Session) pages(path string, query url.Values, limit int, take func(page
 	}
 }
 
-// List reads a list into memory. raws are its items for jsonl, doc is one document as REST gives it.
+// List reads a list into memory. raws holds the items for jsonl output, and doc the whole list as one REST document.
 func List[T any](s *Session, path string, query url.Values, limit int) (items []T, raws []any, doc json.RawMessage, err error) {
 	all := page{Items: []json.RawMessage{}}
 	raws = []any{}
@@ -76,7 +76,7 @@ func List[T any](s *Session, path string, query url.Values, limit int) (items []
 // Streams says whether the chosen format prints items one by one, so that none has to be kept.
 func (s *Session) Streams() bool { return s.Format() == "jsonl" || s.Format() == "name" }
 
-// Stream prints each page of a list when it comes.
+// Stream prints each page of a list as it arrives.
 func (s *Session) Stream(path string, query url.Values, limit int) error {
 	return s.pages(path, query, limit, func(p page) error {
 		for _, raw := range p.Items {

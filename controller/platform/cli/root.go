@@ -1,9 +1,9 @@
-// Package cli is csm, the command line of administrators. It is a client of the REST API and of nothing else: it owns the
-// contexts in the user's configuration, how answers look, and the care before commands that cannot be taken back.
+// Package cli is the base of csm, the administrators' command line. It uses only the REST API. It owns the contexts in
+// the user's configuration, the output formats, and the confirmation of irreversible commands.
 //
-// It keeps these promises: -o json is the resource as REST gave it; what changes something can be tried with --dry-run; a
-// command that stops or removes something is done only after its name was typed or its plan's hash was given; when one
-// controller cannot be reached the next one is asked, and nothing is done twice for that.
+// -o json prints the resource as REST returned it. Every change can be checked with --dry-run. A command that stops or
+// removes something runs only after the user types its name or gives its plan's hash. If a controller is unreachable,
+// the client tries the next one, without applying a change twice.
 package cli
 
 import (
@@ -28,7 +28,7 @@ type App struct {
 	consistent               bool
 }
 
-// Root makes csm with the commands of features, each under its noun.
+// Root returns the csm command with the given top-level commands.
 func Root(nouns ...func(*App) *cobra.Command) *cobra.Command {
 	a := &App{}
 	root := ui.Root("csm", "Manage certificates and keys of Apache Cassandra",
@@ -62,7 +62,7 @@ func Root(nouns ...func(*App) *cobra.Command) *cobra.Command {
 	return root
 }
 
-// Pick is the first that is set: flag, environment, context.
+// Pick returns the first non-empty value. Callers pass flag, environment and context, in that order.
 func Pick(values ...string) string {
 	for _, v := range values {
 		if v != "" {
@@ -87,14 +87,14 @@ func configPath(env func(string) string) string {
 	return filepath.Join(home, ".config", "csm", "config.yaml")
 }
 
-// Session is one command's view of the control plane.
+// Session is one command's connection to the controllers.
 type Session struct {
 	*App
 	*ui.Global
 	Cmd    *cobra.Command
 	Client *client
 	Target Context
-	// intended changes of a dry run, shown when the controller has accepted them.
+	// intended holds the changes of a dry run, which are shown after the controller has validated them.
 	intended []Change
 }
 
@@ -113,7 +113,7 @@ func (a *App) Open(cmd *cobra.Command) (*Session, error) {
 	return &Session{App: a, Global: g, Cmd: cmd, Client: cl, Target: c}, nil
 }
 
-// Run makes a command that asks the controllers.
+// Run sets c to call do with an open Session, and returns c.
 func (a *App) Run(c *cobra.Command, do func(s *Session, args []string) error) *cobra.Command {
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		s, err := a.Open(cmd)
@@ -129,7 +129,7 @@ func (a *App) Run(c *cobra.Command, do func(s *Session, args []string) error) *c
 	return c
 }
 
-// Group makes a noun.
+// Group returns a command that only groups subcommands.
 func Group(use, short string, verbs ...*cobra.Command) *cobra.Command {
 	c := &cobra.Command{Use: use, Short: short}
 	c.AddCommand(verbs...)
@@ -139,7 +139,7 @@ func Group(use, short string, verbs ...*cobra.Command) *cobra.Command {
 // TenantName is the full name of the tenant that the command is about.
 func (s *Session) TenantName() string { return resource.Tenant(s.Target.Tenant) }
 
-// ClusterName reads a cluster's name: full, short, or the context's when empty.
+// ClusterName returns a cluster's full name. arg is a full name, a short name, or empty for the context's cluster.
 func (s *Session) ClusterName(arg string) (string, error) {
 	if strings.HasPrefix(arg, "tenants/") {
 		return arg, nil
@@ -151,7 +151,7 @@ func (s *Session) ClusterName(arg string) (string, error) {
 	return resource.Cluster(s.Target.Tenant, arg), nil
 }
 
-// NodeName reads a node's name: full, cluster/node, or a node of the context's cluster.
+// NodeName returns a node's full name. arg is a full name, cluster/node, or a node of the context's cluster.
 func (s *Session) NodeName(arg string) (string, error) {
 	if strings.HasPrefix(arg, "tenants/") {
 		return arg, nil
@@ -163,7 +163,7 @@ func (s *Session) NodeName(arg string) (string, error) {
 	return c + "/nodes/" + arg, err
 }
 
-// AuthorityName reads the name of an authority: full or short.
+// AuthorityName returns an authority's full name, given a full or short one.
 func (s *Session) AuthorityName(arg string) string {
 	switch {
 	case strings.HasPrefix(arg, "tenants/"), strings.HasPrefix(arg, "system/"):

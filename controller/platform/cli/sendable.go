@@ -8,8 +8,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// maxRequestHead bounds the URL and the reason, in bytes. A controller drops a request whose head exceeds 32 KiB, without an
-// answer. It refuses far shorter values in words.
+// maxRequestHead limits the URL and the reason, in bytes. A controller drops a request whose head exceeds 32 KiB,
+// without an answer. For values that are too long but well below that, it returns a proper error.
 const maxRequestHead = 12 << 10
 
 // checkSendable refuses a request that is too large to send. The transport reports such a request like a failed connection,

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Span is a flag for a length of time that also takes days, as filters do: 720h or 30d.
+// Span is a duration flag that also accepts days, as filters do: 720h or 30d.
 type Span time.Duration
 
 // ParseSpan reads a length of time like 30d or 720h.
@@ -26,7 +26,7 @@ func ParseSpan(s string) (time.Duration, error) {
 
 // Set reads the flag.
 func (v *Span) Set(s string) error {
-	if s == "" || s == "0" || s == "0s" { // the default, written out
+	if s == "" || s == "0" || s == "0s" { // the default, given explicitly
 		*v = 0
 		return nil
 	}
@@ -37,7 +37,7 @@ func (v *Span) Set(s string) error {
 	return err
 }
 
-// String is what REST takes; empty when the flag was not given.
+// String returns the value in the form that REST accepts, or "" if the flag was not given.
 func (v *Span) String() string {
 	if *v == 0 {
 		return ""

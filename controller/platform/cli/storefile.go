@@ -24,7 +24,7 @@ import (
 // StoreFile is a file of certificates, and perhaps their key, as the flags of a command describe it.
 type StoreFile struct {
 	Format, Out, PasswordFile, Alias string
-	// KeyForm of a post-quantum key, for a command that has a flag for it.
+	// KeyForm is the encoding of a post-quantum key. Only some commands have a flag for it.
 	KeyForm string
 
 	format   keystore.FileFormat
@@ -46,8 +46,8 @@ func (f *StoreFile) Flags(c *cobra.Command, formats ...keystore.FileFormat) {
 	})
 }
 
-// Prepare checks everything that can be checked before the controllers are asked for something that they give only once. withKey says that
-// the file will hold a private key.
+// Prepare validates the flags early, before the command requests something that the controllers return only once.
+// withKey means that the file will hold a private key.
 func (f *StoreFile) Prepare(s *Session, withKey bool) (err error) {
 	if f.format, err = keystore.ParseFileFormat(f.Format); err != nil {
 		return err
@@ -82,7 +82,8 @@ func (f *StoreFile) Prepare(s *Session, withKey bool) (err error) {
 // Trusts says whether the file holds anchors instead of a chain.
 func (f *StoreFile) Trusts() bool { return f.format.Trusts() }
 
-// Write writes what Prepare has checked. A file with a key is for its owner only, and never replaces another.
+// Write writes the file; call Prepare first. A file with a key is readable only by its owner and never replaces another
+// file.
 func (f *StoreFile) Write(s *Session, key crypto.Signer, certs []*x509.Certificate) error {
 	data, err := keystore.Contents{Certificates: certs, Key: key, KeyForm: certificate.KeyForm(f.KeyForm), Password: f.password, Alias: f.Alias}.Encode(f.format)
 	if err != nil {
@@ -114,7 +115,7 @@ func (s *Session) Export(name string, body any) ([]byte, error) {
 	return ans.Body, nil
 }
 
-// Unused refuses the name of a file that is there: it may hold the only copy of another key.
+// Unused returns an error if path exists, because the file may hold the only copy of another key.
 func Unused(path string) error {
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -131,7 +132,7 @@ func WriteKey(s *Session, path string, data []byte) error {
 	return nil
 }
 
-// Password reads a password from a file, - for stdin, without the end of its line. Without a file it is nil.
+// Password reads the first line of a file, or of stdin for "-". It returns nil if file is empty.
 func (s *Session) Password(file string) ([]byte, error) {
 	if file == "" {
 		return nil, nil
@@ -144,7 +145,7 @@ func (s *Session) Password(file string) ([]byte, error) {
 	return bytes.TrimSuffix(b, []byte("\r")), nil
 }
 
-// NewPassword is Password for something that is made now; without a file the person is asked, twice.
+// NewPassword is like Password, for a new keystore. If file is empty, it prompts the user twice.
 func (s *Session) NewPassword(file string) ([]byte, error) {
 	if file != "" {
 		b, err := s.Password(file)

@@ -22,7 +22,7 @@ func StateStyle(s string) ui.Style {
 	return ui.Plain
 }
 
-// YesNo writes a truth value.
+// YesNo returns "yes" or "no".
 func YesNo(b bool) string {
 	if b {
 		return "yes"
@@ -30,7 +30,7 @@ func YesNo(b bool) string {
 	return "no"
 }
 
-// Finger is the beginning of a fingerprint.
+// Finger shortens a fingerprint to 12 characters.
 func Finger(sha string) string {
 	if len(sha) > 12 {
 		return sha[:12]
@@ -38,7 +38,7 @@ func Finger(sha string) string {
 	return sha
 }
 
-// Expiry colours by how much is left.
+// Expiry colours an expiry cell by the time that is left.
 func Expiry(cell string) ui.Style {
 	switch {
 	case strings.HasSuffix(cell, " ago"):
@@ -49,10 +49,10 @@ func Expiry(cell string) ui.Style {
 	return ui.Plain
 }
 
-// Ago tells a time by its distance from now.
+// Ago formats t relative to now.
 func (s *Session) Ago(t time.Time) string { return ui.Ago(s.Now(), t) }
 
-// At tells a time, and its distance from now.
+// At formats t as a timestamp, followed by its distance from now.
 func (s *Session) At(t time.Time) string {
 	if t.IsZero() {
 		return ""
@@ -60,7 +60,7 @@ func (s *Session) At(t time.Time) string {
 	return fmt.Sprintf("%s (%s)", t.UTC().Format(time.RFC3339), s.Ago(t))
 }
 
-// names of a certificate in one cell.
+// NamesCell joins up to three names of a certificate for a table cell, and counts the rest.
 func NamesCell(lists ...[]string) string {
 	var all []string
 	for _, l := range lists {
@@ -84,7 +84,7 @@ func NodesCell(names []string) string {
 	return strings.Join(out, ",")
 }
 
-// ActorName is the short name of who did something.
+// ActorName shortens an actor's SPIFFE ID for display.
 func ActorName(actor string) string {
 	if strings.HasPrefix(actor, "spiffe://") {
 		parts := strings.SplitN(actor, "/", 5)

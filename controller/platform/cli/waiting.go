@@ -9,8 +9,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// EndsWait reports whether --wait returns at once for an obstacle. It keeps waiting behind a stop that an operator has set
-// on purpose, because a script may be about to lift it, and for a move that is about to fail with an exit code of its own.
+// EndsWait reports whether --wait returns at once for an obstacle. It keeps waiting if an operator stopped the work on
+// purpose, because a script may be about to resume it. It also keeps waiting for a move that is about to fail with its
+// own exit code.
 func EndsWait(obstacle string) bool {
 	return slices.Contains([]string{"not-onboarded", "not-taken-over", "store-blocked", "store-unread", "store-replaced",
 		"store-contested", "gave-up", "released", "agent-revoked"}, obstacle)

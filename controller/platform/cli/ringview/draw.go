@@ -9,10 +9,11 @@ import (
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
 
-// widest is how wide a picture becomes on a terminal that is wider.
+// widest is the maximum width of the display, in columns.
 const widest = 120
 
-// Lines draws the picture for a terminal; 0 for a width or height without bound. One row is left for the cursor.
+// Lines renders a view for a terminal and leaves one row for the cursor. A width of 0 means widest, and a height of 0
+// means no limit.
 func Lines(v View, now time.Time, width, height int) []ui.Line {
 	if width <= 0 || width > widest {
 		width = widest
@@ -23,7 +24,7 @@ func Lines(v View, now time.Time, width, height int) []ui.Line {
 		return slices.Concat(head, ring(v.Nodes, now, width, 0), WaitLines(v.Waits, now, width), foot)
 	}
 	room := max(height-1, 1)
-	if len(head)+len(foot) > room-2 { // what is least needed goes first
+	if len(head)+len(foot) > room-2 { // drop the least important lines first
 		head, foot = head[:min(len(head), 2)], brief(v, width)
 	}
 	if len(head)+len(foot) > room {
@@ -97,7 +98,7 @@ func steps(all []Step) (l ui.Line) {
 	return l
 }
 
-// progress is a bar, figures, and when it is over if nothing holds it.
+// progress returns the progress bar, the counts and the estimated end.
 func progress(v View, now time.Time, width int) ui.Line {
 	n := counts(v.Nodes)
 	done, all := n["proved"], len(v.Nodes)-n["gone"]
@@ -127,7 +128,7 @@ func footing(v View, width int) (out []ui.Line) {
 	return out
 }
 
-// brief is the least that must be there: what holds it, and how to stop it.
+// brief returns the minimal footer: what blocks the change, and how to stop it.
 func brief(v View, width int) (out []ui.Line) {
 	if len(v.Waits) > 0 {
 		out = append(out, ui.Line{{Text: ui.Cut("waits: "+v.Waits[0].Text, width)}})
@@ -138,7 +139,7 @@ func brief(v View, width int) (out []ui.Line) {
 	return out
 }
 
-// fewer tells the first wait of each gate, and how many more there are, in at most room lines.
+// fewer shows the first wait of each gate and counts the others, in at most room lines.
 func fewer(v View, now time.Time, width, room int) (out []ui.Line) {
 	if room <= 0 {
 		return nil
@@ -157,7 +158,7 @@ func fewer(v View, now time.Time, width, room int) (out []ui.Line) {
 		lines := WaitLines([]Wait{w}, now, width)
 		last := i == len(first)-1
 		if keep := room - len(out); !last && len(lines) > keep-1 || len(lines) > keep {
-			if len(out) == 0 && keep > 1 { // as much of the first as there is room for
+			if len(out) == 0 && keep > 1 { // show as much of the first wait as fits
 				out = append(out, lines[:min(len(lines), keep-1)]...)
 				continue
 			}

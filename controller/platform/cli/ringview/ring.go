@@ -9,8 +9,8 @@ import (
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
 
-// ring draws the racks in at most room lines, 0 for any: each node if that fits, else what the nodes of each rack do, else what those of
-// each data centre do, with the racks where something happens as far as there is room.
+// ring draws the nodes in at most room lines (0 means no limit). It shows each node if that fits, or else a summary for
+// each rack. If that does not fit either, it summarises each data centre and adds as many active racks as fit.
 func ring(nodes []Node, now time.Time, width, room int) []ui.Line {
 	if len(nodes) == 0 {
 		return nil
@@ -45,7 +45,7 @@ func ring(nodes []Node, now time.Time, width, room int) []ui.Line {
 	return out
 }
 
-// label is the name of a rack before what stands there.
+// label returns a rack's name, padded for the start of a row.
 func label(name string, wide int) string {
 	name = ui.Cut(name, wide)
 	return "  " + name + strings.Repeat(" ", wide-ui.Columns(name)) + "  "
@@ -59,7 +59,7 @@ func labelWidth(names []string, width int) int {
 	return min(most, 20, max(width/3, 4))
 }
 
-// cells draws each node: sign, name, word, and since when where something happens.
+// cells draws each node's sign, name and phase, and for an active node the time in that phase.
 func cells(nodes []Node, now time.Time, width int) (out []ui.Line) {
 	order, groups := byRack(nodes, Node.rack)
 	wide := labelWidth(order, width)
@@ -95,7 +95,7 @@ func cellOf(n Node, now time.Time) string {
 	return text
 }
 
-// sums draws one line for each group: how many nodes are in which phase, and the names of those where something happens.
+// sums draws one line for each group: the number of nodes in each phase, and the names of the active ones.
 func sums(nodes []Node, key func(Node) string, now time.Time, width int) (out []ui.Line) {
 	order, groups := byRack(nodes, key)
 	wide := labelWidth(order, width)
@@ -114,7 +114,7 @@ func sums(nodes []Node, key func(Node) string, now time.Time, width int) (out []
 	return out
 }
 
-// inOrder are the signs of the phases that occur, known or not.
+// inOrder returns the signs of the phases in n: known phases in display order, then unknown ones.
 func inOrder(n map[string]int) (out []sign) {
 	for _, s := range signs {
 		if n[s.word] > 0 {

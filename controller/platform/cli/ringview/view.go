@@ -1,8 +1,8 @@
-// Package ringview draws a change of a ring for the person who watches it, perhaps at night: where each node stands, what is waited
-// for since when, what comes next, and how to stop it. All of it is pure: a View in, lines out.
+// Package ringview draws the progress of a change to a ring: each node's phase, what the change waits for and since
+// when, what comes next, and how to stop it. Its functions are pure: they take a View and return lines.
 //
-// It keeps these promises: a picture is never higher or wider than the terminal; what does not fit is counted, not left out; the last
-// lines still say how to stop; each node's phase is a sign and a word, so no colour is needed to read it.
+// The display never exceeds the terminal's size. What does not fit is counted, and the last lines always say how to
+// stop. Each node's phase is shown as a sign and a word, so colour is not needed.
 package ringview
 
 import (
@@ -15,39 +15,39 @@ import (
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
 
-// View is all that a picture is drawn from. Its texts may come from others.
+// View is the input for one display. Its strings may be untrusted.
 type View struct {
 	Title, About string
 	State        string
-	// Since when it is in that state; Note is why.
+	// Since is when State began, and Note gives the reason.
 	Since time.Time
 	Note  string
-	// Steps are the phases of the whole, in order; none for a change of one phase.
+	// Steps are the phases of the change, in order. A change with one phase has none.
 	Steps []Step
 	Nodes []Node
 	Waits []Wait
 	Next  string
-	// Until is when it would be over if nothing held it, zero when nobody can tell. What says what would be over.
+	// Until is the estimated end if nothing blocks the change, or zero if unknown. What names the thing that ends.
 	Until time.Time
 	What  string
 	Hands []Hand
-	// Leave says that what is shown goes on when the view ends.
+	// Leave tells the user that the change continues after the display is closed.
 	Leave string
-	// More is the command that tells all reasons.
+	// More is the command that lists all waits.
 	More string
-	// Notice is something that happened to the view itself.
+	// Notice is a message about the display itself.
 	Notice string
-	// Lost is since when no controller answers, zero when one does.
+	// Lost is the time since which no controller has answered, or zero.
 	Lost time.Time
 }
 
-// Step is one phase of the whole.
+// Step is one phase of the change.
 type Step struct {
 	Name string
 	At   Place
 }
 
-// Place of a step in time.
+// Place says whether a step is pending, current or finished.
 type Place int
 
 // The places.
@@ -66,28 +66,28 @@ type Node struct {
 	Detail string
 }
 
-// rack is where it stands, "?" for a member of which nobody tells.
+// rack returns "datacenter/rack", or "?" if both are unknown.
 func (n Node) rack() string { return cmp.Or(strings.Trim(n.Datacenter+"/"+n.Rack, "/"), "?") }
 
-// Wait is one reason for which it does not go on, in the words of the gate.
+// Wait is one reason why the change is blocked, as the gate reports it.
 type Wait struct {
 	Code, Text, Remedy string
 	Since, Until       time.Time
-	// AtLeast: it held already when Since began.
+	// AtLeast means that the wait may have begun before Since.
 	AtLeast bool
 }
 
-// Hand is what a person may do to it.
+// Hand is a command that the operator can run on the change.
 type Hand struct{ Does, Command string }
 
-// sign of a phase, how it looks, and whether nothing happens on the node meanwhile.
+// sign describes how a phase is drawn. rest means that the node is idle in that phase.
 type sign struct {
 	word, mark string
 	style      ui.Style
 	rest       bool
 }
 
-// signs in the order in which they are told.
+// signs lists the phases in display order.
 var signs = []sign{
 	{"failed", "✗", ui.Bad, false},
 	{"down", "↓", ui.Bad, false},
@@ -112,7 +112,7 @@ func signOf(phase string) sign {
 	return sign{phase, "~", ui.Plain, false}
 }
 
-// counts of the nodes by phase.
+// counts returns the number of nodes in each phase.
 func counts(nodes []Node) map[string]int {
 	n := map[string]int{}
 	for _, x := range nodes {
@@ -121,7 +121,7 @@ func counts(nodes []Node) map[string]int {
 	return n
 }
 
-// span is since when, in short; empty when that is not known.
+// span formats the time from since to now, or returns "" if since is zero.
 func span(now, since time.Time) string {
 	if since.IsZero() {
 		return ""
@@ -129,7 +129,7 @@ func span(now, since time.Time) string {
 	return ui.Span(max(now.Sub(since), 0))
 }
 
-// Sentence is a wait as explain, status and the picture tell it.
+// Sentence formats the wait for explain, status and the live display.
 func (w Wait) Sentence(now time.Time) string {
 	out := w.Text
 	if w.Code != "" {
@@ -144,7 +144,7 @@ func (w Wait) Sentence(now time.Time) string {
 	return out
 }
 
-// WaitLines tell all that is waited for and what to do about it, each in lines of at most so many columns; 0 for any length.
+// WaitLines formats the waits and their remedies, wrapped to width columns (0 means no wrapping).
 func WaitLines(waits []Wait, now time.Time, width int) (out []ui.Line) {
 	for _, w := range waits {
 		out = append(out, labelled("waits: ", w.Sentence(now), ui.Plain, width)...)
@@ -155,7 +155,7 @@ func WaitLines(waits []Wait, now time.Time, width int) (out []ui.Line) {
 	return out
 }
 
-// labelled is a text behind a label, wrapped.
+// labelled wraps text and puts label before its first line.
 func labelled(label, text string, st ui.Style, width int) (out []ui.Line) {
 	lines := []string{text}
 	if width > 0 {
@@ -170,10 +170,10 @@ func labelled(label, text string, st ui.Style, width int) (out []ui.Line) {
 	return out
 }
 
-// likeIt bounds how many waits of one code are told in plain lines.
+// likeIt limits the number of waits with the same code in plain output.
 const likeIt = 10
 
-// Facts are what is true now, one line each, for logs and pipes.
+// Facts returns the current status, one fact per line, for logs and pipes.
 func Facts(v View) []string {
 	state := v.Title + ": " + v.State
 	for _, s := range v.Steps {
@@ -219,7 +219,7 @@ func Facts(v View) []string {
 	return out
 }
 
-// byRack groups nodes, in the order of their names of data centre and rack.
+// byRack groups nodes by key and returns the keys in natural order.
 func byRack(nodes []Node, key func(Node) string) (order []string, groups map[string][]Node) {
 	groups = map[string][]Node{}
 	for _, n := range nodes {

@@ -1,11 +1,11 @@
-// Package view holds what tables of csm show of the resources; -o json shows them whole.
+// Package view holds the resource fields that the tables of csm show. -o json shows the whole resource.
 package view
 
 import (
 	"time"
 )
 
-// Status is the control plane.
+// Status is the status of the control plane.
 type Status struct {
 	ClusterID, TrustDomain, Controller, Leader, State, CAPin string
 	FIPS140                                                  bool
@@ -28,13 +28,13 @@ type Freeze struct {
 	Since, Until         time.Time
 }
 
-// Condition is something wrong that a person should know.
+// Condition is a problem that an operator should know about.
 type Condition struct {
 	Type, Severity, Resource, Message, Remedy string
 	Since                                     time.Time
 }
 
-// Trouble is one condition of some nodes of a cluster.
+// Trouble is a condition that several nodes of a cluster share.
 type Trouble struct {
 	Cluster, Type, Severity string
 	Nodes                   int
@@ -102,7 +102,7 @@ type Risk struct {
 	Nodes                           []string
 }
 
-// Links is the internode connections of a node that use an old certificate.
+// Links describes a node's internode connections that use an old certificate.
 type Links struct {
 	Unseen, Uncuttable, Result, Detail, Waits, WaitsFor string
 	Old                                                 uint32
@@ -198,7 +198,7 @@ func (a Authority) Shredded() (shredded bool) {
 	return shredded
 }
 
-// WorstStore sums the stores of a node up: the state that needs most care, and the nearest end.
+// WorstStore returns the worst state and the earliest expiry among the node's stores.
 func (n Node) WorstStore() (state string, until time.Time) {
 	order := map[string]int{"failed": 9, "contested": 8, "rolled-back": 7, "moving": 6, "foreign": 5, "absent": 4, "installed-unproven": 3, "proven": 1}
 	for _, st := range n.Stores {
