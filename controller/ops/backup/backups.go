@@ -24,17 +24,17 @@ type Store interface {
 	Applied() uint64
 }
 
-// Options of one controller.
+// Options configures the backups of one controller.
 type Options struct {
-	// Folder takes the backups of this controller; empty turns them off here.
+	// Folder is where this controller writes backups; empty disables them on this controller.
 	Folder string
-	// Every is how long the leader lets pass between two scheduled backups; 0 turns the schedule off.
+	// Every is the interval between scheduled backups, which the leader makes; 0 disables the schedule.
 	Every time.Duration
 	// Keep is how many are kept in Folder; 0 keeps all.
 	Keep int
-	// Further can open them beside the controllers and the recovery share.
+	// Further lists recipients that can open backups, in addition to the controllers and the recovery share.
 	Further []age.Recipient
-	// Scratch is where a backup is restored for a trial: a folder on a disk with room for the state.
+	// Scratch is the folder for test restores. Its disk must have room for the state.
 	Scratch    string
 	Controller string
 	SystemID   string
@@ -53,14 +53,15 @@ type Backups struct {
 	clock  clockwork.Clock
 	logger *slog.Logger
 
-	// busy is held by the one long work at a time.
+	// busy allows only one backup or verification at a time.
 	busy sync.Mutex
 	life context.Context
 	stop context.CancelFunc
 	work sync.WaitGroup
 }
 
-// New makes the door. who gives those who can open the data key now; leads says whether this controller leads.
+// New returns a Backups. who returns the current recipients of the data key, and leads reports whether this controller
+// is the leader.
 func New(store Store, log state.Log, kek *keyring.KEK, who func(ctx context.Context) ([]keyring.Recipient, error), leads func() bool,
 	clock clockwork.Clock, logger *slog.Logger, o Options) *Backups {
 	b := &Backups{Options: o, store: store, log: log, kek: kek, who: who, leads: leads, clock: clock, logger: logger}
@@ -68,8 +69,8 @@ func New(store Store, log state.Log, kek *keyring.KEK, who func(ctx context.Cont
 	return b
 }
 
-// List is all backups that the state knows, newest first, and those in this controller's folder that it does not know: after a
-// restore they are newer than the state.
+// List returns the backups recorded in the state, newest first, followed by any unrecorded ones in this controller's
+// folder. After a restore, those are newer than the state.
 func (b *Backups) List(ctx context.Context) (out []Backup, err error) {
 	err = b.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		out, err = list(ctx, q)
@@ -114,7 +115,7 @@ func (b *Backups) Get(ctx context.Context, id string) (Backup, error) {
 	return Backup{}, noBackup(id)
 }
 
-// LastVerified is when a backup was last read back whole; zero when that never happened. Any controller can tell.
+// LastVerified returns when a backup was last verified, or zero if none was. It works on any controller.
 func (b *Backups) LastVerified(ctx context.Context) (at time.Time, err error) {
 	err = b.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		var ms int64
@@ -127,7 +128,7 @@ func (b *Backups) LastVerified(ctx context.Context) (at time.Time, err error) {
 	return at, err
 }
 
-// Create begins a backup on this controller and returns at once; the answer is running, and Get tells how it goes on.
+// Create starts a backup on this controller and returns it in state Running. Use Get to follow its progress.
 func (b *Backups) Create(ctx context.Context, actor, reason string) (Backup, error) {
 	return b.begin(ctx, actor, reason, false)
 }
@@ -155,7 +156,8 @@ func (b *Backups) begin(ctx context.Context, actor, reason string, scheduled boo
 		Holders: holders, Further: b.Further, Now: now}
 	cmd := &clusterv1.RecordBackup{Id: o.ID, State: Running, Controller: b.Controller, Scheduled: scheduled, Version: b.Version,
 		Location: filepath.Join(b.Folder, o.ID+Extension)}
-	// Written before the state is pinned: this controller, which may follow, has then applied all that was acknowledged before.
+	// Propose before pinning the state. This controller may be a follower, and the write ensures that it has applied
+	// everything that was acknowledged earlier.
 	if err := b.propose(ctx, cmd, actor, reason); err != nil {
 		return Backup{}, err
 	}
@@ -183,8 +185,8 @@ func (b *Backups) propose(ctx context.Context, cmd *clusterv1.RecordBackup, acto
 	return err
 }
 
-// finish writes the backup, reads it back, and tells what came of it. Both are told: a backup that cannot be read back is there
-// and not verified.
+// finish writes the backup and verifies it. It records the two results separately, so a backup that fails verification
+// is listed as ready but unverified.
 func (b *Backups) finish(pinned *state.Pinned, o Order, cmd *clusterv1.RecordBackup, actor string) {
 	ctx := b.life
 	removeStrays(b.Folder, o.Now)
@@ -204,7 +206,7 @@ func (b *Backups) finish(pinned *state.Pinned, o Order, cmd *clusterv1.RecordBac
 	b.prune(ctx, actor)
 }
 
-// trial reads a backup back and records whether that went well.
+// trial verifies a backup and records the result.
 func (b *Backups) trial(ctx context.Context, path string, cmd *clusterv1.RecordBackup, actor string) {
 	began := b.clock.Now()
 	if _, err := Verify(ctx, path, b.Scratch, b.Migrations, Key(b.kek)); err != nil {
@@ -224,7 +226,7 @@ func clip(s string) string {
 	return s
 }
 
-// tell records the outcome, for as long as it takes to find a leader or a while.
+// tell records the outcome, waiting up to two minutes for a leader.
 func (b *Backups) tell(ctx context.Context, cmd *clusterv1.RecordBackup, actor string) {
 	_, err := b.log.Propose(ctx, state.Proposal{Command: cmd, Actor: actor, Reason: "backup " + cmd.State, Timeout: 2 * time.Minute})
 	if err != nil {
@@ -232,7 +234,7 @@ func (b *Backups) tell(ctx context.Context, cmd *clusterv1.RecordBackup, actor s
 	}
 }
 
-// Verify begins to read a backup back on this controller and returns at once; Verified tells when it is done.
+// Verify starts verifying a backup on this controller and returns at once. Backup.Verified is updated on success.
 func (b *Backups) Verify(ctx context.Context, id, actor string) (Backup, error) {
 	k, path, err := b.here(ctx, id)
 	if err != nil {
@@ -252,7 +254,7 @@ func (b *Backups) Verify(ctx context.Context, id, actor string) (Backup, error) 
 	return k, nil
 }
 
-// here finds the file of a backup that this controller can read.
+// here returns a backup and the path of its file, if this controller can read it.
 func (b *Backups) here(ctx context.Context, id string) (Backup, string, error) {
 	if err := resource.CheckID("backup", id); err != nil {
 		return Backup{}, "", err

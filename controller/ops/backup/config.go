@@ -23,7 +23,7 @@ type Config struct {
 	Recipients []string `yaml:"recipients"`
 }
 
-// minEvery keeps the schedule from doing nothing else.
+// minEvery is the shortest backup interval. It keeps backups from running back to back.
 const minEvery = time.Minute
 
 func (b Config) folder() (string, error) {
@@ -37,7 +37,7 @@ func (b Config) folder() (string, error) {
 	return filepath.Clean(u.Path), nil
 }
 
-// Options are those that the section sets.
+// Options converts the section to Options.
 func (b Config) Options() (o Options, err error) {
 	o = Options{Every: b.Every, Keep: b.Keep}
 	if o.Folder, err = b.folder(); err != nil {
@@ -47,7 +47,7 @@ func (b Config) Options() (o Options, err error) {
 	return o, err
 }
 
-// Check tells what is wrong with the section.
+// Check reports every problem in the section.
 func (b Config) Check(p *config.Problems) {
 	if _, err := b.folder(); err != nil {
 		p.Add("backup.to", err.Error(), "use file:// and an absolute path, for example file:///var/backups/csm")

@@ -1,7 +1,7 @@
-// Package backup writes the replicated state into encrypted files, reads them back, and knows which there are.
+// Package backup writes the replicated state to encrypted files, reads them back, and lists them.
 //
-// It owns the form of a backup, the folder that the configuration names, the schedule (on the leader) and the list of
-// backups in the state. It refuses a file that is foreign, cut off, changed, of another system or of a newer program, and says
-// which. Its invariants: a file with the name of a backup is whole and on disk; a backup that fails leaves every earlier one
-// as it was; what is said to be verified was decrypted, restored and read to its last page.
+// It owns the file format, the configured folder, the schedule (on the leader) and the list of backups in the state. It
+// refuses a file that is not a backup, is truncated or modified, or comes from another system or a newer release, and
+// says which. A file with a backup's name is always complete and synced to disk. A failed backup leaves earlier ones
+// untouched. A backup is marked verified only after it was decrypted, restored and read to its last page.
 package backup

@@ -15,30 +15,31 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// A backup is: magic, length of the header (uint32, big endian), header (JSON, in the clear), an age file, SHA-256 of all that.
-// The age file holds the header once more, with its length, and then a snapshot of the state.
+// A backup file consists of the magic, the header length (uint32, big endian), the header (unencrypted JSON), an age
+// file, and the SHA-256 of all that. The age file holds the header again, with its length, and then a snapshot of the
+// state.
 const (
 	magic     = "CSM-BACKUP-1\n"
 	maxHeader = 64 << 10
-	// Extension of a backup's file; partial ends one that is not whole yet.
+	// Extension is the suffix of a backup file. partial is appended while the file is being written.
 	Extension = ".csmbackup"
 	partial   = ".partial"
 )
 
-// Header says what a backup is, to anybody who has the file.
+// Header describes a backup. It can be read without a key.
 type Header struct {
 	ID       string `json:"id"`
 	SystemID string `json:"systemId"`
 	// Index and Term of the newest entry in it.
 	Index uint64 `json:"index"`
 	Term  uint64 `json:"term"`
-	// StateFormat and Migrations say which programs can read the state in it; Version is the one that wrote it.
+	// StateFormat and Migrations determine which releases can read the state. Version is the release that wrote it.
 	StateFormat int       `json:"stateFormat"`
 	Migrations  []int     `json:"migrations"`
 	Version     string    `json:"version"`
 	Created     time.Time `json:"created"`
 	Controller  string    `json:"controller"`
-	// Opens names who can open it: controllers, the recovery share, further recipients.
+	// Opens names the keys that can open the backup: controllers, the recovery share and further recipients.
 	Opens []string `json:"opens"`
 }
 
@@ -80,7 +81,7 @@ func readHeader(path string, r io.Reader) (h Header, raw []byte, err error) {
 	return h, raw, nil
 }
 
-// Inspect reads the header of a backup and, with whole, compares the checksum of the file. It needs no key.
+// Inspect reads the header of a backup. If whole is set, it also checks the file's checksum. It needs no key.
 func Inspect(path string, whole bool) (h Header, size int64, err error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -136,7 +137,7 @@ func body(path string, f *os.File, size int64) (*summed, error) {
 	return s, nil
 }
 
-// check compares the sum; everything must have been read.
+// check verifies the checksum. Call it only after reading to the end.
 func (s *summed) check() error {
 	want := make([]byte, sha256.Size)
 	if _, err := s.file.ReadAt(want, s.end); err != nil {

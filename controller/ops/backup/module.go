@@ -19,7 +19,7 @@ const (
 	Failed  = "failed"
 )
 
-// keepFailed is how many failed ones are remembered.
+// keepFailed is how many failed backups stay in the list.
 const keepFailed = 20
 
 const schema = `
@@ -52,7 +52,7 @@ func Module() state.Module {
 	}
 }
 
-// Backup is what the state knows of one.
+// Backup is the record of one backup in the state.
 type Backup struct {
 	ID         string
 	State      string
@@ -65,7 +65,7 @@ type Backup struct {
 	Problem    string
 	Scheduled  bool
 	Version    string
-	// Created by the state clock; Verified is zero while nobody has read it back.
+	// Created is by the state's clock. Verified is zero until the backup is verified.
 	Created, Verified time.Time
 	Revision          uint64
 }
@@ -141,7 +141,7 @@ func noBackup(id string) error {
 	return fault.New(fault.NotFound, "no-backup", "there is no backup %.80q", id).Do("`csm backup list` shows what there is")
 }
 
-// list is all by time, newest first.
+// list returns the recorded backups, newest first.
 func list(ctx context.Context, q state.Querier) ([]Backup, error) {
 	rows, err := q.QueryContext(ctx, `SELECT `+columns+` FROM backups ORDER BY created_ms DESC, id DESC LIMIT 10000`)
 	if err != nil {
@@ -159,8 +159,8 @@ func list(ctx context.Context, q state.Querier) ([]Backup, error) {
 	return out, rows.Err()
 }
 
-// Settle tells a state that was restored or recovered what became of the backups that it says are running: the one that it came
-// out of is ready, all others failed with their controllers.
+// Settle resolves the backups that a restored or recovered state still lists as running. It marks from, the source of
+// the state, as ready, and all others as failed.
 func Settle(ctx context.Context, store Store, log state.Log, from *File, actor string) error {
 	var all []Backup
 	if err := store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {

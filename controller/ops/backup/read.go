@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Reader is an opened backup. Until Close has said nothing, what was read of it is worth nothing.
+// Reader is an open backup. Its content must not be trusted until Restore has returned without an error.
 type Reader struct {
 	Header Header
 	// Size of the file in bytes.
@@ -69,8 +69,9 @@ func Open(path string, keys ...age.Identity) (r *Reader, err error) {
 	return &Reader{Header: h, Size: st.Size(), state: plain, body: b, file: f, path: path}, nil
 }
 
-// Restore writes the state into dir and compares every checksum on the way. migrations are those of this program: a state of a
-// newer one is refused before anything is written; to that of an older one state.Open adds what is missing.
+// Restore writes the state into dir and verifies every checksum. migrations lists this program's migrations. A state
+// from a newer release is refused before anything is written. A state from an older release is migrated later, by
+// state.Open.
 func (r *Reader) Restore(ctx context.Context, dir string, migrations []int) (state.FileInfo, error) {
 	if err := r.Header.readable(migrations); err != nil {
 		return state.FileInfo{}, err
@@ -94,7 +95,7 @@ func (r *Reader) Restore(ctx context.Context, dir string, migrations []int) (sta
 	return info, nil
 }
 
-// wrap tells a bad file from a bad disk.
+// wrap distinguishes a corrupt backup from a disk error.
 func (r *Reader) wrap(err error) error {
 	if f := fault.From(err); f.Reason == "snapshot-broken" || errors.Is(err, io.ErrUnexpectedEOF) {
 		return broken(r.path, err)
@@ -125,7 +126,7 @@ type Report struct {
 	State  state.FileInfo
 }
 
-// Verify restores a backup into a folder of its own inside scratch, reads every page of it, and takes it away again.
+// Verify restores a backup into a temporary folder inside scratch, reads every page of it, and removes the folder.
 func Verify(ctx context.Context, path, scratch string, migrations []int, keys ...age.Identity) (rep Report, err error) {
 	r, err := Open(path, keys...)
 	if err != nil {
@@ -152,14 +153,14 @@ func Verify(ctx context.Context, path, scratch string, migrations []int, keys ..
 	return rep, nil
 }
 
-// File is one backup in a folder, as its header tells.
+// File is a backup file in a folder, with its header.
 type File struct {
 	Header Header
 	Path   string
 	Size   int64
 }
 
-// Files are the backups of a system in a folder, oldest first; what is none is left out.
+// Files returns a system's backups in a folder, oldest first. It skips all other files.
 func Files(folder, system string) ([]File, error) {
 	entries, err := os.ReadDir(folder)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// stanza is the kind of recipient that this product brings to age: the file key wrapped by HPKE (DHKEM P-384, RFC 9180) to a
-// key encryption key of a controller or to the recovery share. Its arguments are the name and the key's fingerprint.
+// stanza is CSM's own age recipient type. It wraps the file key with HPKE (DHKEM P-384, RFC 9180) for a controller's
+// key-encryption key or for the recovery share. Its arguments are the name and the key's fingerprint.
 const stanza = "csm-hpke-p384"
 
 func purpose(name string) string { return "backup file key for " + name }
@@ -49,11 +49,11 @@ func (o opener) Unwrap(stanzas []*age.Stanza) ([]byte, error) {
 	return nil, age.ErrIncorrectIdentity
 }
 
-// Key opens backups: a controller's key encryption key or the recovery share.
+// Key returns an age identity for a controller's key-encryption key or the recovery share.
 func Key(kek *keyring.KEK) age.Identity { return opener{kek} }
 
-// ParseRecipients reads what the configuration names beside the controllers and the recovery share: age X25519 recipients.
-// The post-quantum ones of age are refused: one file key is wrapped to all, so it is as strong as the weakest of them.
+// ParseRecipients parses the configured age X25519 recipients. It refuses age's post-quantum recipients: the same file
+// key is wrapped for every recipient, so a backup is only as strong as the weakest one.
 func ParseRecipients(list []string) ([]age.Recipient, error) {
 	var out []age.Recipient
 	for _, s := range list {
@@ -73,7 +73,7 @@ func ParseRecipients(list []string) ([]age.Recipient, error) {
 	return out, nil
 }
 
-// ParseIdentities reads a file of age-keygen: what opens a backup that was made for a further recipient.
+// ParseIdentities parses an age-keygen file, which opens backups that were made for a further recipient.
 func ParseIdentities(text string) ([]age.Identity, error) {
 	ids, err := age.ParseIdentities(strings.NewReader(text))
 	if err != nil {

@@ -12,16 +12,17 @@ import (
 )
 
 const (
-	// look is how often the schedule is looked at; again is how long a failed backup is let rest.
+	// look is how often the schedule is checked. again is the delay before a failed backup is retried.
 	look  = 10 * time.Second
 	again = 10 * time.Minute
-	// lost is after how long a backup that says it runs cannot be running any more.
+	// lost is the age at which a backup that is still listed as running is assumed dead.
 	lost = 6 * time.Hour
 
 	scheduler = "backup-schedule"
 )
 
-// Run makes scheduled backups while this controller leads, until the context ends; then it waits for the one at work.
+// Run makes scheduled backups while this controller is the leader. When ctx is done, it waits for the running backup
+// and returns.
 func (b *Backups) Run(ctx context.Context) error {
 	defer b.work.Wait()
 	defer b.stop()
@@ -50,8 +51,8 @@ func (b *Backups) onSchedule(ctx context.Context) {
 	}
 }
 
-// due says whether the schedule wants a backup now: the last good one is old enough, none runs, and the last failure is a while
-// ago. Backups made by hand count: what matters is how old the newest is.
+// due reports whether a scheduled backup should start: the last good one is old enough, none is running, and none
+// failed recently. Manual backups count too, because only the age of the newest one matters.
 func due(all []Backup, every time.Duration, now time.Time) bool {
 	if every <= 0 {
 		return false
@@ -66,7 +67,7 @@ func due(all []Backup, every time.Duration, now time.Time) bool {
 	return true
 }
 
-// settle says of backups that this controller had begun before it was stopped that they failed.
+// settle marks as failed the backups that were running on this controller when it stopped.
 func (b *Backups) settle(ctx context.Context) {
 	if !b.busy.TryLock() {
 		return
@@ -91,7 +92,7 @@ func (b *Backups) settle(ctx context.Context) {
 	}
 }
 
-// surplus are the files beyond the newest keep, oldest first; the newest verified one always stays.
+// surplus returns the files to delete, oldest first: all but the newest keep files and the newest verified one.
 func surplus(files []File, keep int, verified map[string]bool) []File {
 	if keep <= 0 || len(files) <= keep {
 		return nil
@@ -137,7 +138,7 @@ func (b *Backups) prune(ctx context.Context, actor string) {
 	}
 }
 
-// removeStrays takes away what a crash left half written, once nobody can be writing it any more.
+// removeStrays removes partial files left by a crash, once they are too old to be still in progress.
 func removeStrays(folder string, now time.Time) {
 	entries, err := os.ReadDir(folder)
 	if err != nil {

@@ -30,7 +30,7 @@ type Source interface {
 
 // Order says what to write and for whom.
 type Order struct {
-	// ID of the backup, see name; Folder takes the file, it exists.
+	// ID is the backup's ID; see name. Folder is the destination and must exist.
 	ID         string
 	Folder     string
 	Controller string
@@ -41,7 +41,7 @@ type Order struct {
 	Now     time.Time
 }
 
-// Written is a whole backup on disk.
+// Written is a complete backup on disk.
 type Written struct {
 	Header Header
 	Path   string
@@ -49,8 +49,8 @@ type Written struct {
 	SHA256 [32]byte
 }
 
-// Write writes a backup beside its place, syncs it, and gives it its name only then: a file with the name of a backup is a whole
-// one. What fails is removed, and no other backup is touched.
+// Write writes a backup to a temporary file, syncs it, and only then renames it, so a file with a backup's name is
+// always complete. On failure it removes the temporary file and touches no other backup.
 func Write(src Source, o Order) (w Written, err error) {
 	info := src.Info()
 	w.Header = Header{ID: o.ID, SystemID: info.ClusterID, Index: info.Applied, Term: info.AppliedTerm,
@@ -95,7 +95,7 @@ func Write(src Source, o Order) (w Written, err error) {
 	return w, nil
 }
 
-// name sorts by time; the index keeps two systems and two controllers apart.
+// name returns a backup ID that sorts by time. The index distinguishes backups of different systems or controllers.
 func name(now time.Time, index uint64) string {
 	return fmt.Sprintf("%s-%d", strings.ToLower(now.UTC().Format("20060102t150405z")), index)
 }
@@ -121,7 +121,7 @@ func fill(out io.Writer, src Source, h Header, recipients []age.Recipient) error
 	return sealed.Close()
 }
 
-// hashFile reads the file back as it is on disk; its own trailer is compared on the way.
+// hashFile reads the file back from disk, checks its trailing checksum, and returns its size and SHA-256.
 func hashFile(path string) (size int64, sum [32]byte, err error) {
 	f, err := os.Open(path)
 	if err != nil {

@@ -19,13 +19,13 @@ import (
 const (
 	lookEvery = 200 * time.Millisecond
 	askFor    = 2 * time.Second
-	// calm: a region that acknowledged a write this recently is well.
+	// calm is how recently a region must have acknowledged a write to count as healthy.
 	calm = 500 * time.Millisecond
-	// finishFor is how long a finished run may wait for a quorum that writes its report down.
+	// finishFor is how long a finished run may wait for a quorum to record its report.
 	finishFor = 2 * time.Minute
 )
 
-// coordinator runs one drill: it lets every controller begin its part, watches, and writes the report.
+// coordinator runs one drill: it starts every controller's part, monitors the run, and writes the report.
 type coordinator struct {
 	run     Run
 	lines   map[string]*grpc.ClientConn
@@ -34,7 +34,7 @@ type coordinator struct {
 	report DrillReport
 	leader string
 	fails  string
-	// told counts what the controller that works has said, and problem is why its work failed.
+	// told counts the steps that the working controller has reported. problem says why its work failed.
 	told    int
 	problem string
 }
@@ -45,7 +45,7 @@ func (c *coordinator) happened(format string, args ...any) {
 	}
 }
 
-// each asks every controller at once, over the connections that no fault disturbs.
+// each calls ask for all controllers concurrently, over connections that simulated faults do not affect.
 func each[T any](ctx context.Context, lines map[string]*grpc.ClientConn, within time.Duration, ask func(ctx context.Context, name string, c clusterv1.DrillServiceClient) (T, error)) (map[string]T, map[string]error) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
@@ -88,7 +88,7 @@ func (c *coordinator) drive(ctx context.Context) string {
 		case why := <-c.aborted:
 			aborted = true
 			c.report.Timeline = append(c.report.Timeline, why)
-			began = began.Add(-c.run.Scenario.fails()) // nothing fails any more
+			began = began.Add(-c.run.Scenario.fails()) // the fault is over
 		case <-every.C:
 		case <-ctx.Done():
 			return Interrupted
@@ -97,7 +97,7 @@ func (c *coordinator) drive(ctx context.Context) string {
 	return c.sum(ctx, began, aborted)
 }
 
-// look notes what changed, and says whether the fault is over and every region writes again.
+// look polls the controllers and records changes. It reports whether the fault is over and every region writes again.
 func (c *coordinator) look(ctx context.Context, began time.Time) (map[string]*clusterv1.DrillLookResponse, bool) {
 	looks, errs := each(ctx, c.lines, askFor, func(ctx context.Context, _ string, s clusterv1.DrillServiceClient) (*clusterv1.DrillLookResponse, error) {
 		return s.DrillLook(ctx, &clusterv1.DrillLookRequest{Id: c.run.ID})
@@ -139,7 +139,7 @@ func (c *coordinator) look(ctx context.Context, began time.Time) (map[string]*cl
 	return looks, well && len(failing) == 0
 }
 
-// sum compares what was acknowledged with what every controller has.
+// sum checks that every controller has all acknowledged marks, and returns the run's result.
 func (c *coordinator) sum(ctx context.Context, began time.Time, aborted bool) string {
 	looks, _ := c.look(ctx, began)
 	c.end(ctx)
@@ -177,10 +177,10 @@ func (c *coordinator) sum(ctx context.Context, began time.Time, aborted bool) st
 	return result
 }
 
-// end ends the parts of all controllers that can be reached; the others end them by themselves.
+// end ends the run on all reachable controllers. The others end it on their own.
 func (c *coordinator) end(ctx context.Context) { endParts(ctx, c.lines, c.run.ID, "", "") }
 
-// endParts says whether a controller that coordinates the run finishes it.
+// endParts ends the run on each controller, and reports whether a coordinator will finish it.
 func endParts(ctx context.Context, lines map[string]*grpc.ClientConn, id, actor, reason string) (finishing bool) {
 	answers, _ := each(context.WithoutCancel(ctx), lines, askFor, func(ctx context.Context, _ string, s clusterv1.DrillServiceClient) (*clusterv1.DrillEndResponse, error) {
 		return s.DrillEnd(ctx, &clusterv1.DrillEndRequest{Id: id, Actor: actor, Reason: reason})
@@ -200,7 +200,7 @@ func joined(errs map[string]error) string {
 	return strings.Join(out, "; ")
 }
 
-// finishRun writes the result down, as soon as there is a quorum again.
+// finishRun records the result, waiting up to finishFor for a quorum.
 func finishRun(ctx context.Context, log state.Log, id, result string, r DrillReport, actor string) error {
 	b, err := json.Marshal(r)
 	if err != nil {

@@ -1,9 +1,9 @@
-// Package drill loses a part of the control plane on purpose, for a short time, and measures what that costs.
+// Package drill briefly simulates the failure of a part of the control plane, and measures the impact.
 //
-// It owns the runs of drills and the marks that they write. A run begins by one replicated command, which is refused while another run, a
-// rollout, a rotation or a freeze is there, and when its plan is outdated. A controller fails only by its part of a run that stands in the
-// state, for a bounded time, and by itself ends to fail: killing whoever coordinates the run changes nothing about that. Invariant: the
-// controllers that a drill leaves alone are a majority of the voters.
+// It owns drill runs and the marks (small test writes) that they make. One replicated command starts a run. It is
+// refused during another run, a rollout, a rotation or a freeze, and if its plan is outdated. A controller simulates
+// only a fault that a run in the state assigns to it. The fault ends on its own after a bounded time, even if the
+// coordinator is killed. The controllers that a drill does not affect are always a majority of the voters.
 package drill
 
 import (
@@ -28,7 +28,7 @@ const (
 	Restore      = "restore"
 )
 
-// What a drill needs to be told, or finds out.
+// The kinds of target that a drill can have.
 const (
 	aController = "controller"
 	aRegion     = "region"
@@ -39,11 +39,11 @@ const (
 type Kind struct {
 	Name    string `json:"name"`
 	Summary string `json:"summary"`
-	// Target is what is to fail.
+	// Target is the kind of thing that fails.
 	Target string `json:"target" enum:"controller,region,token"`
-	// lasts is how long it fails unless the operator says so.
+	// lasts is the default duration of the fault.
 	lasts time.Duration
-	// away: what fails takes no part in the quorum meanwhile.
+	// away means that the target drops out of the quorum during the fault.
 	away bool
 }
 
@@ -64,10 +64,12 @@ var Kinds = []Kind{
 const restoreWithin = 30 * time.Minute
 
 const (
-	// usualDelay of a slow link, each way, and the longest: beyond it even `timers: wan` elect all the time.
+	// usualDelay and longestDelay are the default and maximum one-way delay of a slow link. Beyond the maximum, even
+	// `timers: wan` causes constant elections.
 	usualDelay   = 100 * time.Millisecond
 	longestDelay = 500 * time.Millisecond
-	// clockJump is beyond what controllers accept, and back: a wrong time ahead that got into a write could never be corrected.
+	// clockJump exceeds the skew that controllers accept. It is negative because a future time that got into a write
+	// could never be corrected.
 	clockJump = -20 * time.Minute
 )
 
@@ -81,7 +83,7 @@ func kindOf(name string) (Kind, error) {
 // Scenario says what one run does.
 type Scenario struct {
 	Drill string `json:"drill"`
-	// Controller or Region is what fails, by the kind of the drill.
+	// Controller or Region is the target, depending on the kind of drill.
 	Controller string `json:"controller,omitempty"`
 	Region     string `json:"region,omitempty"`
 	Token      string `json:"token,omitempty" doc:"HSM token of the controller"`
@@ -100,7 +102,7 @@ func scenarioOf(p *clusterv1.DrillScenario) Scenario {
 	return Scenario{Drill: p.GetDrill(), Controller: p.GetController(), Region: p.GetRegion(), Token: p.GetToken(), FaultMs: int64(p.GetFaultMs()), DelayMs: int64(p.GetDelayMs()), HandOver: p.GetHandOver()}
 }
 
-// check refuses a scenario that no drill has. Pure.
+// check validates the scenario. It is pure.
 func (s Scenario) check() error {
 	k, err := kindOf(s.Drill)
 	if err != nil {

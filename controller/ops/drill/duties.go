@@ -13,10 +13,11 @@ import (
 type Duty struct {
 	Controller string `json:"controller"`
 	Region     string `json:"region"`
-	// Writes: it writes the marks of its region. Away: they are not expected to be acknowledged while the fault lasts.
+	// Writes means that this controller writes its region's marks. Away means that they are expected to fail during the
+	// fault.
 	Writes bool `json:"writes,omitempty" doc:"measures by small writes whether its region can write"`
 	Away   bool `json:"away,omitempty" doc:"its region cannot write while the fault lasts"`
-	// The rest is what fails here.
+	// The following fields describe this controller's fault.
 	Deaf     []string `json:"deaf,omitempty" doc:"controllers whose messages do not arrive here, or late by delayMs"`
 	DelayMs  int64    `json:"delayMs,omitempty"`
 	Clients  bool     `json:"clients,omitempty" doc:"nothing arrives from agents and clients either"`
@@ -24,17 +25,18 @@ type Duty struct {
 	ClockMs  int64    `json:"clockMs,omitempty" doc:"by which its clock is wrong"`
 	HandOver bool     `json:"handOver,omitempty" doc:"it hands leadership over"`
 	Token    string   `json:"token,omitempty" doc:"HSM token that it cannot use"`
-	// Works: it does the work of the drill, see Work.
+	// Works means that this controller runs the drill's Work.
 	Works bool `json:"works,omitempty" doc:"it does the work of the drill: restore, or sign without the token"`
 }
 
-// fails is the fault that the controller simulates; false when it does none.
+// fails returns the fault that the controller simulates, and false if there is none.
 func (p Duty) fails() (simulate.Fault, bool) {
 	f := simulate.Fault{Deaf: p.Deaf, Delay: time.Duration(p.DelayMs) * time.Millisecond, Clients: p.Clients, DiskFull: p.DiskFull, Clock: time.Duration(p.ClockMs) * time.Millisecond, Token: p.Token}
 	return f, len(f.Deaf) > 0 || f.Clients || f.DiskFull || f.Clock != 0 || f.Token != ""
 }
 
-// duties works out what each controller does, and refuses what would leave no majority. Pure: Apply and the plan ask it alike.
+// duties computes each controller's duty, and refuses a scenario that would leave no majority. It is pure, so that
+// Apply and the plan agree.
 func duties(s Scenario, all []members.Member) ([]Duty, error) {
 	if err := s.check(); err != nil {
 		return nil, err
@@ -56,7 +58,7 @@ func duties(s Scenario, all []members.Member) ([]Duty, error) {
 	return out, nil
 }
 
-// duty is what fails at one controller. Pure.
+// duty returns the duty of one controller. It is pure.
 func (s Scenario) duty(m members.Member, all []members.Member) Duty {
 	d := Duty{Controller: m.Name, Region: m.Region}
 	hit := s.hits(m.Name, m.Region)
@@ -91,12 +93,12 @@ func (s Scenario) duty(m members.Member, all []members.Member) Duty {
 	return d
 }
 
-// hits says whether a controller is what is to fail.
+// hits reports whether a controller is a target of the drill.
 func (s Scenario) hits(name, region string) bool {
 	return s.Controller != "" && name == s.Controller || s.Region != "" && region == s.Region
 }
 
-// loses says whether what fails takes no part in the quorum meanwhile.
+// loses reports whether the target drops out of the quorum during the fault.
 func (s Scenario) loses() bool {
 	k, err := kindOf(s.Drill)
 	return err == nil && k.away && !s.HandOver
@@ -109,7 +111,7 @@ func inRegion(region string) string {
 	return "in region " + region
 }
 
-// majority refuses a drill whose rest could not write.
+// majority refuses a drill that would leave too few voters to write.
 func majority(all []members.Member, s Scenario) error {
 	voters, rest := 0, 0
 	for _, m := range all {
@@ -121,7 +123,7 @@ func majority(all []members.Member, s Scenario) error {
 		}
 	}
 	switch {
-	case s.Drill == Restore || s.Drill == TokenLost: // the quorum has no part in it
+	case s.Drill == Restore || s.Drill == TokenLost: // these do not affect the quorum
 		return nil
 	case voters < 2:
 		return fault.New(fault.Refused, "one-controller", "the system has one controller that votes: nothing could take over from it").Do("add two more controllers in other regions, then drill")
@@ -132,7 +134,7 @@ func majority(all []members.Member, s Scenario) error {
 	return nil
 }
 
-// chooseWriters lets one controller of each region write marks, one that goes on serving if there is one.
+// chooseWriters picks one controller in each region to write marks, preferring one that is not a target.
 func chooseWriters(all []Duty, s Scenario) {
 	hit := func(d Duty) bool { return s.hits(d.Controller, d.Region) }
 	chosen := map[string]int{}
@@ -147,16 +149,17 @@ func chooseWriters(all []Duty, s Scenario) {
 }
 
 const (
-	// lead is how long marks are written before anything fails: for comparison, and so that every controller knows the run.
+	// lead is how long marks are written before the fault begins. It gives a baseline, and time for every controller to
+	// learn of the run.
 	lead = 2 * time.Second
 	// settle is how long after the fault the regions may need until their writes are acknowledged again.
 	settle = 30 * time.Second
 )
 
-// ends is the longest that a run may take.
+// ends returns the maximum duration of a run.
 func (s Scenario) ends() time.Duration { return lead + s.lasts() + settle }
 
-// fails is how long after its start a run has nothing more that fails.
+// fails returns the time from the start of a run to the end of its fault.
 func (s Scenario) fails() time.Duration {
 	if s.Drill == Restore {
 		return 0

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Finding is what drills say about the system that a person should know.
+// Finding is a drill result that an operator should know about.
 type Finding struct {
 	// Type is drill-failed, drill-slower, drill-overdue or drill-runs.
 	Type, Severity, Message, Remedy string
@@ -15,15 +15,15 @@ type Finding struct {
 }
 
 const (
-	// slower: a recovery is worse when it takes twice as long as usual, and this much longer.
+	// slower is the least increase that counts as a regression. The recovery must also take twice as long as usual.
 	slower = time.Second
-	// compared is with how many runs before, at least two.
+	// compared is the most earlier runs that a run is compared with. At least two are needed.
 	compared = 10
-	// missed is how many runs of a schedule may be missing.
+	// missed is how many scheduled runs may be missed before a drill is overdue.
 	missed = 3
 )
 
-// findings compares the last run of each drill with those before. Pure.
+// findings compares the last run of each drill with earlier runs. It is pure.
 func findings(planned []Schedule, runs []Run, now time.Time) (out []Finding) {
 	for _, k := range Kinds {
 		if r := Newest(runs, k.Name); r != nil && r.State == Running {
@@ -50,7 +50,7 @@ func findings(planned []Schedule, runs []Run, now time.Time) (out []Finding) {
 	return out
 }
 
-// usual are the recovery times of the runs before one, of the same kind, that passed.
+// usual returns the recovery times of the passed runs of the same kind before last.
 func usual(runs []Run, last Run) (out []time.Duration) {
 	for _, r := range slices.Backward(runs) {
 		if r.CreateTime.Before(last.CreateTime) && r.Scenario.Drill == last.Scenario.Drill && r.Scenario.HandOver == last.Scenario.HandOver && r.State == Passed && r.judged() && len(out) < compared {
@@ -60,7 +60,7 @@ func usual(runs []Run, last Run) (out []time.Duration) {
 	return out
 }
 
-// judgeLast says whether the last run failed, or took much longer than the median of those before.
+// judgeLast returns a finding if the run failed, or took much longer than the median of the earlier runs.
 func judgeLast(r Run, before []time.Duration) []Finding {
 	remedy := "csm drill report " + r.ID
 	if r.State == Failed {
@@ -85,7 +85,7 @@ func judgeLast(r Run, before []time.Duration) []Finding {
 	return []Finding{{"drill-slower", "warning", fmt.Sprintf("in the last drill %s no write was acknowledged for %s; before it was %s", r.Scenario.Drill, took.Round(100*time.Millisecond), median.Round(100*time.Millisecond)), remedy, r.CreateTime}}
 }
 
-// Findings are what drills say now.
+// Findings returns the current findings of all drills.
 func (d *Drills) Findings(ctx context.Context) ([]Finding, error) {
 	planned, runs, err := d.Overview(ctx)
 	return findings(planned, runs, time.Now()), err

@@ -20,7 +20,7 @@ type job struct {
 	err  error
 }
 
-// do works until the fault has ended, or the restore.
+// do runs work until it returns or the scenario's time is up.
 func (j *job) do(ctx context.Context, s Scenario, d Duty, work Work) {
 	if s.fails() > 0 {
 		select {

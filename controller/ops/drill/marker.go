@@ -12,7 +12,7 @@ import (
 
 const (
 	markEvery = 100 * time.Millisecond
-	// markTimeout is how long a write waits, as those of clients do. While it waits, later ones are tried.
+	// markTimeout is the timeout of one mark, the same as for client writes. Later marks do not wait for it.
 	markTimeout = 5 * time.Second
 	mostMarks   = 4000
 )
@@ -27,12 +27,12 @@ type marker struct {
 	last  time.Time
 	sent  uint32
 	acked []uint32
-	// gap is the longest time without an acknowledgement, from the time from on.
+	// gap is the longest time without an acknowledgement, and from is when it began.
 	gap  time.Duration
 	from time.Time
 }
 
-// write writes until the context ends; marks that wait then are given up.
+// write writes marks until ctx is done, and then abandons the pending ones.
 func (m *marker) write(ctx context.Context) {
 	m.mu.Lock()
 	m.began = time.Now()
@@ -67,7 +67,7 @@ func (m *marker) acknowledged(number uint32, at time.Time) {
 	m.last = at
 }
 
-// note compares the time since the last acknowledgement with the longest before.
+// note updates gap if the time since the last acknowledgement is the longest so far.
 func (m *marker) note(at time.Time) {
 	from := m.last
 	if from.IsZero() {
@@ -78,7 +78,7 @@ func (m *marker) note(at time.Time) {
 	}
 }
 
-// look says how it went until now; failed is when the fault was to begin.
+// look returns the results so far. failed is the planned start of the fault.
 func (m *marker) look(failed time.Time) *clusterv1.DrillLookResponse {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -28,18 +28,19 @@ type Quorum interface {
 	Aside(name string) (*grpc.ClientConn, error)
 }
 
-// Work is what a drill has one controller do, beside what fails there. tell notes a step for the report.
+// Work is a task that a drill gives one controller, in addition to any fault. tell records a step for the report.
 type Work func(ctx context.Context, d Duty, tell func(what string)) error
 
-// Member plays the part of this controller in runs that others coordinate. It begins only what stands in the replicated state, each run once.
+// Member runs this controller's part of a drill for the coordinator. It starts only runs that are in the replicated
+// state, and each only once.
 type Member struct {
 	clusterv1.UnimplementedDrillServiceServer
 	Name      string
 	Store     state.Viewer
 	Simulator *simulate.Simulator
-	// Work is what drills have a controller do, by the name of the drill.
+	// Work maps a drill's name to its task.
 	Work map[string]Work
-	// drills of this controller, once it runs.
+	// drills is nil until Serve is called.
 	drills atomic.Pointer[Drills]
 
 	mu    sync.Mutex
@@ -47,12 +48,12 @@ type Member struct {
 	fails time.Time
 	marks *marker
 	work  *job
-	// spared: no fault of the run begins here any more.
+	// spared prevents the run's fault from starting on this controller.
 	spared bool
 	cancel context.CancelFunc
 }
 
-// Serve lets the controller play its part.
+// Serve makes the controller ready to take part in drills.
 func (m *Member) Serve(d *Drills) { m.drills.Store(d) }
 
 func (m *Member) serving() (*Drills, error) {
@@ -62,10 +63,10 @@ func (m *Member) serving() (*Drills, error) {
 	return nil, fault.New(fault.Unavailable, "starting", "%s is starting", m.Name).Do("try again")
 }
 
-// knows is how long a controller may take to hear of a run that was begun.
+// knows is how long a controller waits for a new run to appear in its state.
 const knows = 5 * time.Second
 
-// part reads what this controller is to do.
+// part returns a run and this controller's duty in it.
 func (m *Member) part(ctx context.Context, id string) (r Run, p Duty, err error) {
 	for end := time.Now().Add(knows); ; {
 		r, err = state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (Run, error) { return get(ctx, q, id) })
@@ -84,7 +85,7 @@ func (m *Member) part(ctx context.Context, id string) (r Run, p Duty, err error)
 	return r, r.Duties[i], nil
 }
 
-// DrillTake begins this controller's part of a run: marks now, the fault a moment later.
+// DrillTake starts this controller's part of a run: the marks at once, and the fault shortly after.
 func (m *Member) DrillTake(ctx context.Context, q *clusterv1.DrillTakeRequest) (*clusterv1.DrillTakeResponse, error) {
 	d, err := m.serving()
 	if err != nil {
@@ -132,11 +133,11 @@ func (m *Member) fail(ctx context.Context, d *Drills, r Run, p Duty) {
 		go d.Quorum.TransferLeadership(ctx, "") // the report says who leads
 	}
 	if f, fails := p.fails(); fails {
-		_ = m.Simulator.Begin(r.ID, f, r.Scenario.lasts()) // refused only while another lasts, which the coordinator sees
+		_ = m.Simulator.Begin(r.ID, f, r.Scenario.lasts()) // fails only if another fault is active, which the coordinator notices
 	}
 }
 
-// DrillLook says how it goes.
+// DrillLook reports this controller's progress in a run.
 func (m *Member) DrillLook(_ context.Context, q *clusterv1.DrillLookRequest) (*clusterv1.DrillLookResponse, error) {
 	d, err := m.serving()
 	if err != nil {
@@ -158,8 +159,8 @@ func (m *Member) DrillLook(_ context.Context, q *clusterv1.DrillLookRequest) (*c
 	return out, nil
 }
 
-// DrillEnd ends the fault of this controller at once. At the end of a run this controller stops writing marks too. After an abort it goes on
-// for a moment: the marks show that writes work again.
+// DrillEnd ends this controller's fault immediately. At the end of a run it also stops the marks. After an abort the
+// marks continue briefly, to show that writes work again.
 func (m *Member) DrillEnd(_ context.Context, q *clusterv1.DrillEndRequest) (*clusterv1.DrillEndResponse, error) {
 	m.mu.Lock()
 	if m.run == q.GetId() {
@@ -177,7 +178,7 @@ func (m *Member) DrillEnd(_ context.Context, q *clusterv1.DrillEndRequest) (*clu
 	return &clusterv1.DrillEndResponse{Finishing: q.GetActor() != "" && d != nil && d.abort(q.GetId(), q.GetActor(), q.GetReason())}, nil
 }
 
-// DrillMarks lists the marks that arrived here, after all that was acknowledged.
+// DrillMarks lists the marks in this controller's state, after catching up with all acknowledged writes.
 func (m *Member) DrillMarks(ctx context.Context, _ *clusterv1.DrillMarksRequest) (*clusterv1.DrillMarksResponse, error) {
 	d, err := m.serving()
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Runs is the migration since which drills run.
+// Runs is the migration that adds drills.
 const Runs = 770
 
 const schema = `
@@ -42,10 +42,10 @@ CREATE TABLE drill_marks (
 // keepRuns is how many runs are remembered.
 const keepRuns = 100
 
-// Gate refuses a drill because of something else that goes on.
+// Gate refuses a drill while some other operation is in progress.
 type Gate func(ctx context.Context, q state.Querier, now time.Time) error
 
-// Gates are those of other features.
+// Gates is the list of gates that other features supply.
 type Gates []Gate
 
 // Module is the tables and commands of this package (migrations 770 to 779).
@@ -58,7 +58,7 @@ func Module(gates ...Gate) state.Module {
 	}}
 }
 
-// ask asks all gates, that of a running drill first.
+// ask refuses if a drill is running, and then checks each gate.
 func (g Gates) ask(ctx context.Context, q state.Querier, now time.Time) error {
 	r, err := running(ctx, q)
 	if err != nil {
@@ -75,7 +75,7 @@ func (g Gates) ask(ctx context.Context, q state.Querier, now time.Time) error {
 	return nil
 }
 
-// planHash is over everything that the plan was made of.
+// planHash hashes the scenario and the duties of a plan.
 func planHash(s Scenario, p []Duty) ([]byte, error) {
 	b, err := json.Marshal([]any{s, p})
 	sum := sha256.Sum256(b)

@@ -14,7 +14,7 @@ import (
 type DrillPlan struct {
 	Scenario Scenario `json:"scenario"`
 	Duties   []Duty   `json:"duties" doc:"what each controller does"`
-	// Effects in words, one each.
+	// Effects describes each effect of the run.
 	Effects  []string  `json:"effects"`
 	Blockers []Blocker `json:"blockers" doc:"why the run would be refused now"`
 	Hash     string    `json:"hash"`
@@ -32,7 +32,7 @@ func blocked(err error) Blocker {
 	return Blocker{f.Reason, f.Message, f.Remedy}
 }
 
-// effects says what a person agrees to. Pure.
+// effects describes what the operator agrees to by confirming the plan. It is pure.
 func effects(s Scenario, all []Duty) (out []string) {
 	var away, serve []string
 	for _, p := range all {
@@ -80,7 +80,7 @@ func effects(s Scenario, all []Duty) (out []string) {
 	return append(out, "everything is put back after that time even if no controller reaches another, and at once by `csm drill abort`")
 }
 
-// controller is what the check asks about one.
+// controller holds the facts that risks needs about one controller.
 type controller struct {
 	name                      string
 	voter, reachable, pending bool
@@ -88,11 +88,11 @@ type controller struct {
 	lag                       uint64
 }
 
-// facts are what the check judges beside the replicated state.
+// facts holds the inputs of risks that do not come from the replicated state.
 type facts struct {
 	controllers []controller
 	quorum      bool
-	// upgrading: the schema of the newest release is not in force.
+	// upgrading means that the newest release's schema is not yet in force.
 	upgrading bool
 	// backup is when the last backup was verified.
 	backup, now time.Time
@@ -101,13 +101,13 @@ type facts struct {
 const (
 	// doubtful is how far the clocks of two controllers may differ.
 	doubtful = time.Minute
-	// oldBackup is older than any that a drill should be begun with.
+	// oldBackup is the age at which the last verified backup is too old to start a drill.
 	oldBackup = 7 * 24 * time.Hour
 	// behind is how many entries a controller may lag.
 	behind = 10_000
 )
 
-// risks says why a drill should not begin, the gravest first. Pure.
+// risks returns the reasons not to start a drill, most serious first. It is pure.
 func risks(s Scenario, f facts) (out []Blocker) {
 	refuse := func(reason, remedy, format string, args ...any) {
 		out = append(out, Blocker{reason, fmt.Sprintf(format, args...), remedy})

@@ -16,7 +16,7 @@ type DrillReport struct {
 	Timeline []Moment `json:"timeline"`
 }
 
-// RegionReport is what the writes of one region met.
+// RegionReport holds the write results of one region.
 type RegionReport struct {
 	Region     string `json:"region"`
 	Controller string `json:"controller" doc:"through which it wrote"`
@@ -27,13 +27,13 @@ type RegionReport struct {
 	RecoveryMs int64 `json:"recoveryMs" doc:"longest time without an acknowledged write; for a region that was away: from the end of the fault"`
 }
 
-// Moment is something that happened.
+// Moment is one event in a run's timeline.
 type Moment struct {
 	Time time.Time `json:"time"`
 	What string    `json:"what"`
 }
 
-// Recovery is the longest of the regions that were to go on.
+// Recovery returns the longest recovery time among the regions that should stay available.
 func (r DrillReport) Recovery() time.Duration {
 	var out int64
 	for _, x := range r.Regions {
@@ -44,10 +44,11 @@ func (r DrillReport) Recovery() time.Duration {
 	return time.Duration(out) * time.Millisecond
 }
 
-// slow is the longest that a failover may take: beyond it clients give up. A region that must wait for the end of a fault takes longer.
+// slow is the longest acceptable failover; after that, clients give up. For a region that is away, it counts from the
+// end of the fault.
 const slow = 10 * time.Second
 
-// tally is what one writer has to tell.
+// tally holds one writer's results.
 type tally struct {
 	duty         Duty
 	sent         int
@@ -55,7 +56,7 @@ type tally struct {
 	gap, after   time.Duration
 }
 
-// judge makes the figures of a run, and says whether it passed. held are the marks that each controller has. Pure.
+// judge computes a run's report and whether it passed. held lists the marks that each controller has. It is pure.
 func judge(s Scenario, all []tally, held map[string]map[string]map[uint32]bool) (DrillReport, string) {
 	r := DrillReport{Problems: []string{}, Regions: []RegionReport{}}
 	for _, t := range all {

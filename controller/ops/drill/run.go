@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// The states of a run. Interrupted: the controller that coordinated it was lost, so it has no figures.
+// The states of a run. Interrupted means that its coordinator was lost, so it has no measurements.
 const (
 	Running     = "running"
 	Passed      = "passed"
@@ -18,7 +18,7 @@ const (
 	Interrupted = "interrupted"
 )
 
-// Run is one drill that was begun.
+// Run is one execution of a drill.
 type Run struct {
 	ID          string       `json:"uid"`
 	Name        string       `json:"name"`
@@ -35,7 +35,7 @@ type Run struct {
 	Report      *DrillReport `json:"report,omitempty"`
 }
 
-// Name of a run.
+// Name returns the resource name of a run.
 func Name(drill, id string) string { return "system/drills/" + drill + "/runs/" + id }
 
 const columns = `SELECT id, revision, state, scenario, duties, coordinator, scheduled, actor, reason, created_ms, ended_ms, report FROM drill_runs `
@@ -71,7 +71,7 @@ func get(ctx context.Context, q state.Querier, id string) (Run, error) {
 	return r, nil
 }
 
-// running is the run that has not ended; nil without one.
+// running returns the run in progress, or nil.
 func running(ctx context.Context, q state.Querier) (*Run, error) {
 	r, err := scan(q.QueryRowContext(ctx, columns+`WHERE state = 'running' LIMIT 1`))
 	if found, err := state.Found(err); !found {

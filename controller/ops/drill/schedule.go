@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Schedules is the migration since which drills run on a schedule.
+// Schedules is the migration that adds drill schedules.
 const Schedules = 771
 
 const scheduleSchema = `
@@ -30,7 +30,7 @@ const (
 	rarest   = 366 * 24 * time.Hour
 )
 
-// Schedule runs a drill again and again.
+// Schedule runs a drill periodically.
 type Schedule struct {
 	Scenario Scenario  `json:"scenario"`
 	Every    string    `json:"every" doc:"time between two runs"`
@@ -40,8 +40,9 @@ type Schedule struct {
 	every    time.Duration
 }
 
-// harmless refuses drills that take the spare controller away: nobody may be there when another one fails meanwhile. A hand-over pauses
-// writes for a moment, a slow link only makes them wait, and a restore touches nothing that runs. Pure.
+// harmless refuses to schedule a drill that uses up the system's redundancy, because no operator may be present if
+// another controller fails meanwhile. A hand-over only pauses writes, a slow link only delays them, and a restore does
+// not touch the live system. It is pure.
 func (s Scenario) harmless() error {
 	if s.Drill == LeaderLost && s.HandOver || s.Drill == SlowLink || s.Drill == Restore {
 		return nil
@@ -88,7 +89,7 @@ func schedules(ctx context.Context, q state.Querier) ([]Schedule, error) {
 	}, `SELECT scenario, every_ms, actor, reason, since_ms FROM drill_schedules ORDER BY drill`)
 }
 
-// due says whether a schedule is to run now, after these runs. Pure.
+// due reports whether the schedule should start a run now, given the earlier runs. It is pure.
 func (s Schedule) due(runs []Run, now time.Time) bool {
 	last := s.Since
 	if r := Newest(runs, s.Scenario.Drill); r != nil && r.CreateTime.After(last) {
@@ -97,14 +98,14 @@ func (s Schedule) due(runs []Run, now time.Time) bool {
 	return now.Sub(last) >= s.every
 }
 
-// Schedule lets a drill run again and again; never, if every is 0.
+// Schedule sets a drill to run at the given interval. An interval of 0 removes the schedule.
 func (d *Drills) Schedule(ctx context.Context, s Scenario, every time.Duration, reason, actor string) error {
 	if _, err := kindOf(s.Drill); err != nil {
 		return err
 	}
 	if every > 0 {
 		s.HandOver = s.Drill == LeaderLost
-		if _, err := d.complete(ctx, s); err != nil { // what may be left out is found anew at each run
+		if _, err := d.complete(ctx, s); err != nil { // only validate: each run fills in the defaults again
 			return err
 		}
 	}
@@ -112,7 +113,7 @@ func (d *Drills) Schedule(ctx context.Context, s Scenario, every time.Duration, 
 	return err
 }
 
-// Overview is every schedule and every run, the oldest first.
+// Overview returns all schedules, and all runs with the oldest first.
 func (d *Drills) Overview(ctx context.Context) (planned []Schedule, runs []Run, err error) {
 	err = d.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		if planned, err = schedules(ctx, q); err != nil {

@@ -20,11 +20,11 @@ import (
 // Drills plans, begins, coordinates and aborts runs.
 type Drills struct {
 	Options
-	// begun are runs that this controller is to coordinate.
+	// begun queues the runs that this controller must coordinate.
 	begun chan string
 
 	mu sync.Mutex
-	// current is the run that it coordinates, and aborts the way to end it.
+	// current is the run being coordinated. A send on aborts ends it.
 	current string
 	aborts  chan Moment
 }
@@ -34,12 +34,13 @@ type Options struct {
 	// Name of this controller.
 	Name  string
 	Store *state.Store
-	// Log carries what a request says of itself; Quorum does the rest.
+	// Log takes the commands of API requests and adds their metadata. Quorum is used for everything else.
 	Log    state.Log
 	Quorum Quorum
-	// Gates are those of Module.
+	// Gates must be the same gates that were passed to Module.
 	Gates Gates
-	// LastVerified is when a backup was last read back whole, and Newest names the controller that has the newest of those.
+	// LastVerified returns when a backup was last verified. Newest returns the controller that has the newest verified
+	// backup.
 	LastVerified func(ctx context.Context) (time.Time, error)
 	Newest       func(ctx context.Context) (controller string, err error)
 	// Tokens are the HSM tokens of all controllers.
@@ -56,7 +57,7 @@ type Token struct {
 // New makes the drills of a controller.
 func New(o Options) *Drills { return &Drills{Options: o, begun: make(chan string, 1)} }
 
-// complete fills in what a request may leave open.
+// complete fills in the scenario's defaults.
 func (d *Drills) complete(ctx context.Context, s Scenario) (Scenario, error) {
 	k, err := kindOf(s.Drill)
 	if err != nil {
@@ -93,7 +94,8 @@ func (d *Drills) complete(ctx context.Context, s Scenario) (Scenario, error) {
 	return s, s.check()
 }
 
-// chooseToken finds a token by its full name, CONTROLLER.TOKEN, and refuses to lose the only one that signs. Pure.
+// chooseToken finds a token by its full name, CONTROLLER.TOKEN. It refuses unless at least two tokens are ready. It is
+// pure.
 func chooseToken(name string, all []Token) (controller, token string, err error) {
 	ready := 0
 	for _, t := range all {
@@ -113,7 +115,7 @@ func chooseToken(name string, all []Token) (controller, token string, err error)
 	return controller, token, nil
 }
 
-// Plan says what a run would do, and what holds it up.
+// Plan returns what a run would do, and what blocks it.
 func (d *Drills) Plan(ctx context.Context, s Scenario) (DrillPlan, error) {
 	s, err := d.complete(ctx, s)
 	if err != nil {
@@ -171,7 +173,7 @@ func (d *Drills) Start(ctx context.Context, s Scenario, hash, reason, actor stri
 	if err != nil {
 		return Run{}, err
 	}
-	// Whether another run is under way is decided by Apply, which answers a request that comes twice as it did before.
+	// Leave the check for another run to Apply, which gives a retried request its original answer.
 	if len(p.Blockers) > 0 && p.Blockers[0].Reason != "drill-runs" {
 		b := p.Blockers[0]
 		return Run{}, fault.New(fault.Refused, b.Reason, "the drill is not safe now: %s", b.Message).Do("%s", b.Remedy)
@@ -209,7 +211,7 @@ func (d *Drills) Get(ctx context.Context, id string) (Run, error) {
 // List reads every run, the oldest first.
 func (d *Drills) List(ctx context.Context) ([]Run, error) { return state.Read(ctx, d.Store, list) }
 
-// lines are connections to every member that no fault disturbs.
+// lines opens connections to all members that bypass simulated faults, and returns a function that closes them.
 func (d *Drills) lines(ctx context.Context) (map[string]*grpc.ClientConn, func(), error) {
 	all, err := state.Read(ctx, d.Store, members.List)
 	out := map[string]*grpc.ClientConn{}
@@ -231,7 +233,7 @@ func (d *Drills) lines(ctx context.Context) (map[string]*grpc.ClientConn, func()
 	return out, hangUp, err
 }
 
-// Coordinate runs what is begun here until the context ends.
+// Coordinate drives the runs that are started on this controller, until ctx is done.
 func (d *Drills) Coordinate(ctx context.Context) error {
 	for {
 		select {
@@ -271,7 +273,7 @@ func (d *Drills) coordinate(ctx context.Context, id string) error {
 	return finishRun(ctx, d.Quorum, id, result, c.report, d.Name)
 }
 
-// abort ends the run that this controller coordinates; false when it is another's.
+// abort aborts a run. It returns false if this controller is not coordinating it.
 func (d *Drills) abort(id, actor, reason string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -280,7 +282,7 @@ func (d *Drills) abort(id, actor, reason string) bool {
 	}
 	select {
 	case d.aborts <- Moment{time.Now().UTC(), "aborted by " + actor + ": " + reason}:
-	default: // it was aborted before
+	default: // already aborted
 	}
 	return true
 }
@@ -316,7 +318,7 @@ func (d *Drills) close(ctx context.Context, r Run, as, why string) error {
 	return err
 }
 
-// Tidy ends a run whose coordinator is gone. Its faults have ended by themselves.
+// Tidy ends a run whose coordinator was lost. The run's faults end on their own.
 func (d *Drills) Tidy(ctx context.Context) error {
 	r, err := state.Read(ctx, d.Store, running)
 	if err != nil || r == nil {
@@ -331,8 +333,9 @@ func (d *Drills) Tidy(ctx context.Context) error {
 	return d.close(ctx, *r, Interrupted, d.Name+" closes the run")
 }
 
-// orphan says whether this controller must end a run that has lost its coordinator. A controller ends its own runs after a restart. The leader
-// ends those that are overdue, and those whose faults are over while their coordinator does not answer. Pure.
+// orphan reports whether this controller must end a run that has lost its coordinator. A controller ends its own runs
+// after a restart. The leader ends overdue runs, and runs whose fault is over and whose coordinator does not answer. It
+// is pure.
 func orphan(r Run, self string, leads, answers bool, now time.Time) bool {
 	const grace = 3 * time.Second // between the command and the first step
 	age := now.Sub(r.CreateTime)
@@ -349,12 +352,12 @@ func orphan(r Run, self string, leads, answers bool, now time.Time) bool {
 
 var _ Quorum = (*consensus.Node)(nil)
 
-// Newest is the last run of a drill, and Judged the last that came to a result; nil when there was none.
+// Newest returns the latest run of a drill, or nil.
 func Newest(all []Run, drill string) *Run {
 	return newest(all, func(r Run) bool { return r.Scenario.Drill == drill })
 }
 
-// Judged is the last run of a drill that passed or failed.
+// Judged returns the latest run of a drill that passed or failed, or nil.
 func Judged(all []Run, drill string) *Run {
 	return newest(all, func(r Run) bool { return r.Scenario.Drill == drill && r.judged() })
 }

@@ -1,7 +1,8 @@
-// Package upgrade plans the upgrade of a running system: which controller comes next, what to wait for after it, and what to mend first.
+// Package upgrade plans the upgrade of a running system: which controller is next, what to wait for afterwards, and
+// what to fix first.
 //
-// It owns no state and changes nothing. The plan is a pure function of what the controllers tell of themselves, so it can be made at any
-// moment of an upgrade, by a controller or by csm.
+// It owns no state and changes nothing. The plan is a pure function of the status that the controllers report, so a
+// controller or csm can compute it at any point of an upgrade.
 package upgrade
 
 import (
@@ -16,9 +17,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )
 
-// Phases of a plan beside those of consensus: rolling, waiting, finalizing.
+// The phases of a plan: Ready, and the phases that consensus reports.
 const (
-	// Ready: no upgrade is under way. The steps are those of the next one.
+	// Ready means that no upgrade is in progress. The steps are those of the next upgrade.
 	Ready      = "ready"
 	Rolling    = "rolling"
 	Waiting    = "waiting"
@@ -33,30 +34,30 @@ type Facts struct {
 	Quorum  bool
 	// Controllers in order of their names.
 	Controllers []Controller
-	// Phase of the schema, and since when it lasts.
+	// Phase is the phase of the schema upgrade, and Since is when it began.
 	Phase string
 	Since time.Time
-	// Opens says what finalizing opens, Copies which tables it copies.
+	// Opens lists the features that finalizing enables, and Copies the tables that it copies.
 	Opens  []string
 	Copies []UpgradeCopy
-	// Backup is when the last one was verified.
+	// Backup is when a backup was last verified.
 	Backup time.Time
-	// Agents counts them by version.
+	// Agents is the number of agents for each version.
 	Agents map[string]int
 }
 
-// Controller is one of the system's.
+// Controller is the status of one controller.
 type Controller struct {
 	Name, Version            string
 	Leader, Voter, Reachable bool
 	Lag                      uint64
 	Clock                    time.Duration
 	DiskFree                 float64
-	// Behind: its program does not know the newest schema.
+	// Behind means that its release does not know the newest schema.
 	Behind bool
 }
 
-// UpgradeCopy is a table that is copied while requests go on.
+// UpgradeCopy is a table that is copied while requests are still served.
 type UpgradeCopy struct {
 	Table string `json:"table"`
 	Rows  int64  `json:"rows"`
@@ -70,28 +71,29 @@ const (
 	Later = "later"
 )
 
-// UpgradeStep is one thing to do, in its order.
+// UpgradeStep is one step of a plan.
 type UpgradeStep struct {
 	Title string `json:"title"`
 	State string `json:"state" enum:"done,now,later"`
-	// Controller on which the commands run; empty: where csm is.
+	// Controller is the host on which to run the commands. Empty means the host that runs csm.
 	Controller string   `json:"controller,omitempty" doc:"host of the commands; empty: where csm is"`
 	Commands   []string `json:"commands"`
 	Wait       string   `json:"wait,omitempty" doc:"what to wait for before the next step"`
 }
 
-// UpgradeFinding is something to mend before the next step.
+// UpgradeFinding is a problem to fix before the next step.
 type UpgradeFinding struct {
 	Message string `json:"message"`
 	Remedy  string `json:"remedy"`
 }
 
-// UpgradePlan is an upgrade as it stands. It and its parts bear the names of their schemas in the OpenAPI document.
+// UpgradePlan is the current status and steps of an upgrade. Its name and those of its parts are also the schema names
+// in the OpenAPI document.
 type UpgradePlan struct {
 	Name    string `json:"name"`
 	State   string `json:"state" enum:"ready,rolling,waiting,finalizing" doc:"ready: none is under way; rolling: some controllers run the old release; waiting: for csm system finalize-upgrade; finalizing: the schema changes"`
 	Version string `json:"version,omitempty" doc:"the new release, as far as it is known"`
-	// Since the state holds.
+	// Since is when State began.
 	Since    time.Time        `json:"sinceTime,omitzero"`
 	Opens    []string         `json:"opens" doc:"what works once the upgrade is finalized"`
 	Copies   []UpgradeCopy    `json:"copies" doc:"tables that are copied when the upgrade is finalized"`
@@ -112,7 +114,7 @@ const (
 	diskLow  = 0.05
 )
 
-// Make makes the plan.
+// Make computes the plan from f.
 func Make(f Facts) UpgradePlan {
 	version := newest(f)
 	var todo, done []Controller
@@ -128,7 +130,7 @@ func Make(f Facts) UpgradePlan {
 	case len(todo) > 0 && len(done) > 0 && f.Phase != Finalizing:
 		p.State = Rolling
 	case f.Phase != Waiting && f.Phase != Finalizing:
-		p.State, todo, done = Ready, f.Controllers, nil // all are alike: it is the next upgrade that is planned
+		p.State, todo, done = Ready, f.Controllers, nil // all run the same release, so plan the next upgrade
 	}
 	begun := p.State != Ready
 	saved := !f.Backup.IsZero() && (begun || f.Now.Sub(f.Backup) < freshBackup)
@@ -168,7 +170,8 @@ func mark(steps []UpgradeStep) {
 	}
 }
 
-// rank orders controllers: first what costs no vote, last the leader, so that leadership changes once.
+// rank orders controllers for the upgrade: first those whose restart costs no vote, and the leader last, so that
+// leadership changes only once.
 func rank(c Controller) int {
 	switch {
 	case c.Leader:
@@ -191,7 +194,7 @@ func replace(c Controller, from string) UpgradeStep {
 		Wait:     "until `csm upgrade plan` says that this step is done: " + c.Name + " votes again and has caught up"}
 }
 
-// findings are what would make the next restart dangerous.
+// findings returns the problems that would make the next restart dangerous.
 func findings(f Facts) []UpgradeFinding {
 	out := []UpgradeFinding{}
 	add := func(remedy, format string, args ...any) {
@@ -242,7 +245,7 @@ func older(version, than string) bool {
 	return semver.IsValid(version) && than != "" && semver.Compare(version, than) < 0
 }
 
-// agents says how many run what, the most first.
+// agents formats the number of agents for each version, most common first.
 func agents(byVersion map[string]int) string {
 	var all []string
 	for v := range byVersion {

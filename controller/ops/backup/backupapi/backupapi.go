@@ -17,7 +17,7 @@ type api struct {
 	Deps
 }
 
-// Feature is what a controller runs of it.
+// Feature returns the routes, metrics and background loop for backups.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Routes: d.routes, Metrics: []feature.Metrics{d.metrics()}, Loops: []feature.Loop{{Name: "make backups", Run: d.Backups.Run}}}
 }

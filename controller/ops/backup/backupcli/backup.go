@@ -23,7 +23,7 @@ type backupView struct {
 	CreateTime, VerifyTime                                            time.Time
 }
 
-// Command is the noun backup.
+// Command returns the `csm backup` command.
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("backup", "Encrypted backups of the system's state", create(a), list(a), verify(a), restore(a))
 }
@@ -103,7 +103,7 @@ func verify(a *cli.App) *cobra.Command {
 	})
 }
 
-// follow prints a backup; with --wait it first waits until it is verified after the time since, or failed.
+// follow prints a backup. With --wait it first waits until the backup fails or is verified after the time since.
 func follow(s *cli.Session, raw json.RawMessage, b backupView, since time.Time) error {
 	was := b.Revision
 	for s.Wait && !s.DryRun {

@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// restore tells how. Nothing that runs is turned back: a state that goes back in time needs the controllers stopped, a
-// recovery share and a person beside each of them, and that is the work of csm-controller.
+// restore returns the command that prints restore instructions. It does not restore: that needs stopped controllers,
+// the recovery share and an operator on each host, so csm-controller does it.
 func restore(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "restore BACKUP", Short: "Print the commands that restore a backup", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return names(a, cmd) }),
 		Long: "A restore starts on one machine with an empty data folder and the recovery share. The other controllers join afterwards.\n" +

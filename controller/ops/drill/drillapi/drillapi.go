@@ -26,7 +26,7 @@ type api struct {
 	Deps
 }
 
-// Feature is what a controller runs of it.
+// Feature returns the routes, metrics and background loops for drills.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Routes: d.routes, Metrics: []feature.Metrics{d.metrics()}, Loops: []feature.Loop{
 		{Name: "run drills", Run: d.Drills.Coordinate},
@@ -43,7 +43,7 @@ type Drill struct {
 	Schedule *drill.Schedule `json:"schedule,omitempty"`
 }
 
-// DrillRun is one drill that was begun.
+// DrillRun is one run of a drill.
 type DrillRun struct {
 	drill.Run
 	ETag string `json:"etag"`
@@ -56,7 +56,7 @@ func one(r drill.Run, err error) (*rest.One[DrillRun], error) {
 	return &rest.One[DrillRun]{ETag: out.ETag, Body: out}, err
 }
 
-// Wish says what a run is to do.
+// Wish is the request body that configures a run.
 type Wish struct {
 	Controller string `json:"controller,omitempty" maxLength:"63" doc:"that fails; default: the leader"`
 	Region     string `json:"region,omitempty" maxLength:"128" doc:"that fails"`
@@ -77,12 +77,12 @@ func (w Wish) scenario(name string) (drill.Scenario, error) {
 
 const base = "/v1/system/drills"
 
-// Path is that of one kind of drill.
+// Path holds the path parameters for a kind of drill.
 type Path struct {
 	Drill string `path:"drill" maxLength:"32"`
 }
 
-// RunPath is that of one run.
+// RunPath holds the path parameters for a run.
 type RunPath struct {
 	Path
 	Run string `path:"run" maxLength:"63"`

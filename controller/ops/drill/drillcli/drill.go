@@ -50,7 +50,7 @@ type runView struct {
 	Report                                       *reportView
 }
 
-// recovery is the longest that a region which was to go on could not write; empty without figures.
+// recovery returns the longest write outage among the regions that should stay available, or "" if there is no data.
 func (r *runView) recovery() string {
 	if r == nil || r.Report == nil || len(r.Report.Regions) == 0 {
 		return ""
@@ -66,7 +66,7 @@ func (r *runView) recovery() string {
 
 func seconds(ms int64) string { return fmt.Sprintf("%.1f s", float64(ms)/1000) }
 
-// Command is the noun drill.
+// Command returns the `csm drill` command.
 func Command(a *cli.App) *cobra.Command {
 	c := cli.Group("drill", "Simulate the failure of a part of the system, and measure the recovery",
 		list(a), run(a), report(a), abort(a), schedule(a), rotationcli.DrillRotation(a))
@@ -125,7 +125,7 @@ func listRuns(s *cli.Session) error {
 	return s.Print(ui.View{Object: doc, Items: raws, Table: t})
 }
 
-// newest finds the run that is meant when none is named.
+// newest returns the run named in args, or else the latest one.
 func newest(s *cli.Session, args []string, running bool) (r runView, raw json.RawMessage, err error) {
 	id := cli.First(args)
 	if id == "" {

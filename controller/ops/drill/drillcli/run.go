@@ -79,8 +79,8 @@ func plan(s *cli.Session, path string, body any) (p planView, err error) {
 	return p, cli.Decode(ans.Body, &p)
 }
 
-// follow prints a run; with --wait it first waits until it has ended, and then shows its report. Controllers that fall silent are passed
-// over. headline is a format for the drill and the id of the run. want is how it is to end.
+// follow prints a run. With --wait it waits for the run to end, skipping controllers that stop answering, and prints
+// its report. headline is a format string for the drill's name and the run's ID. want is the expected final state.
 func follow(s *cli.Session, raw json.RawMessage, headline, want string) error {
 	var r runView
 	if err := cli.Decode(raw, &r); err != nil {

@@ -9,32 +9,32 @@ import (
 	"time"
 )
 
-// line is a connection whose incoming bytes a fault may hold back. What a controller sends always leaves it: a lost packet is one that did
-// not arrive. Held bytes arrive when the fault has ended, as TCP would have sent them again.
+// line is a connection whose incoming bytes a fault can hold back. Outgoing bytes are never held: loss is simulated at
+// the receiver. Held bytes are delivered when the fault ends, as if TCP had retransmitted them.
 type line struct {
 	net.Conn
 	s      *Simulator
 	client bool
 	// sender is the controller at the other end, once that is known.
 	sender atomic.Pointer[string]
-	// late is where bytes wait; nil while none did.
+	// late queues the held bytes; nil if there are none.
 	late atomic.Pointer[late]
 
 	mu       sync.Mutex
 	deadline time.Time
 	closed   bool
-	// changed is closed to wake a waiting reader. It is nil while none waits, as without a fault.
+	// changed is closed to wake a waiting reader. It is nil while no reader waits, which is the normal case.
 	changed chan struct{}
 }
 
-// Line puts a connection between controllers under the faults of this one. known is told the sender's name after the handshake; before
-// that, and without it, nothing is held back.
+// Line wraps a connection between controllers so that this controller's faults apply to it. Call known with the peer's
+// name after the handshake; until then, nothing is held back.
 func (s *Simulator) Line(c net.Conn) (_ net.Conn, known func(controller string)) {
 	l := &line{Conn: c, s: s}
 	return l, func(name string) { l.sender.Store(&name) }
 }
 
-// Door puts the connections of a port for agents, people and programs under the faults of this controller.
+// Door wraps a listener for agents or API clients so that this controller's faults apply to its connections.
 func (s *Simulator) Door(l net.Listener) net.Listener { return door{l, s} }
 
 type door struct {
@@ -58,7 +58,7 @@ func (l *line) held() *lease {
 	return l.s.holds(name, l.client)
 }
 
-// Read reads the connection itself until a fault holds something back.
+// Read reads directly from the connection, unless a fault holds bytes back.
 func (l *line) Read(b []byte) (int, error) {
 	if q := l.late.Load(); q != nil {
 		return l.wait(q, b)
@@ -76,14 +76,14 @@ func (l *line) Read(b []byte) (int, error) {
 	return l.wait(q, b)
 }
 
-// collect reads ahead while a fault lasts, and until the next bytes after it, so that each wait counts from when they came.
+// collect reads ahead during a fault, and once more after it, so that each chunk's delay counts from its arrival.
 func (l *line) collect(q *late) {
 	for {
 		changed, _ := l.change()
 		b := make([]byte, 16<<10)
 		n, err := l.Conn.Read(b)
 		if n == 0 && errors.Is(err, os.ErrDeadlineExceeded) {
-			<-changed // the deadline is the reader's, who gets to know by himself
+			<-changed // the deadline belongs to the reader, which notices it in wait
 			continue
 		}
 		last := err != nil || l.held() == nil
@@ -92,7 +92,7 @@ func (l *line) collect(q *late) {
 		if last {
 			return
 		}
-		for full { // as a full socket buffer: the sender has to wait
+		for full { // like a full socket buffer, this makes the sender wait
 			changed, closed := l.change()
 			if closed {
 				return
@@ -104,7 +104,7 @@ func (l *line) collect(q *late) {
 	}
 }
 
-// wait gives the first bytes that are due.
+// wait blocks until queued bytes are due, and reads them into b.
 func (l *line) wait(q *late, b []byte) (int, error) {
 	for {
 		changed, closed := l.change()
@@ -132,7 +132,7 @@ func (l *line) wait(q *late, b []byte) (int, error) {
 	}
 }
 
-// sleep returns at a change, at the end of a fault, or at a time unless that is zero.
+// sleep blocks until changed is closed, the fault ends, or the time until (if not zero).
 func sleep(changed <-chan struct{}, fault *lease, until time.Time) {
 	var timer <-chan time.Time
 	if !until.IsZero() {
@@ -200,10 +200,10 @@ func (l *line) Close() error {
 	return err
 }
 
-// mostLate is how many bytes of one connection wait here; more wait at the sender.
+// mostLate limits the bytes queued for one connection. Further bytes wait at the sender.
 const mostLate = 1 << 20
 
-// late are the bytes of one connection that came and are not yet read, in order.
+// late is the queue of one connection's received but unread bytes.
 type late struct {
 	mu     sync.Mutex
 	chunks []chunk
@@ -218,7 +218,7 @@ type chunk struct {
 	err   error
 }
 
-// add appends what came; it says whether no more has room.
+// add appends received bytes and reports whether the queue is full.
 func (q *late) add(b []byte, err error, over bool) (full bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -234,14 +234,15 @@ func (q *late) full() bool {
 	return q.size >= mostLate
 }
 
-// drained: all was read, and the connection can be read itself again.
+// drained reports whether collect has ended and the queue is empty, so that direct reads can resume.
 func (q *late) drained() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.over && len(q.chunks) == 0
 }
 
-// take copies the first bytes if they are due under a fault, or says when they are; zero when that is not known.
+// take copies the oldest bytes into b if they are due under the fault f. Otherwise it returns when they are due, or
+// zero if that is unknown.
 func (q *late) take(b []byte, f *lease) (n int, due time.Time, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -264,7 +265,7 @@ func (q *late) take(b []byte, f *lease) (n int, due time.Time, err error) {
 		if err = c.err; err == nil || n == 0 {
 			q.chunks = q.chunks[1:]
 		} else {
-			err = nil // with the next call
+			err = nil // the next call returns the error
 		}
 	}
 	return n, due, err

@@ -1,8 +1,9 @@
-// Package simulate lets one controller behave for a short time as if its network, its disk, its clock or an HSM token had failed.
+// Package simulate makes one controller behave briefly as if its network, disk, clock or an HSM token had failed.
 //
-// It owns the one fault of its controller. A fault is a lease: it ends by itself, by the monotonic clock, after at most Longest, and with the
-// process. So a fault ends although the network is cut and its coordinator is gone. Only package drill begins one, for a run that stands in the replicated
-// state. Without a fault every question costs one atomic load, and connections pass as they are.
+// A controller has at most one fault at a time. A fault is a lease: it expires on the monotonic clock after at most
+// Longest, and it ends with the process. It therefore ends even if the network is cut and the coordinator is lost. Only
+// package drill starts faults, for runs that are in the replicated state. Without a fault, each check costs one atomic
+// load and connections are unaffected.
 package simulate
 
 import (
@@ -19,14 +20,14 @@ import (
 // Longest is how long a fault may last.
 const Longest = time.Minute
 
-// Fault is what fails at a controller; zero fields fail nothing.
+// Fault describes what fails on a controller. Zero fields have no effect.
 type Fault struct {
-	// Deaf names the controllers whose messages do not arrive here while the fault lasts, or late by Delay if that is set.
+	// Deaf names the controllers whose messages are held until the fault ends, or delayed by Delay if that is set.
 	Deaf  []string
 	Delay time.Duration
-	// Clients: nothing arrives from agents, people and programs either.
+	// Clients also holds back traffic from agents and API clients.
 	Clients bool
-	// DiskFull: the data folder has no free space.
+	// DiskFull makes the data folder appear to have no free space.
 	DiskFull bool
 	// Clock is how far the wall clock is off.
 	Clock time.Duration
@@ -34,13 +35,13 @@ type Fault struct {
 	Token string
 }
 
-// Simulator is what a controller asks whether something fails. The zero value is ready.
+// Simulator holds a controller's simulated fault. The zero value is ready to use.
 type Simulator struct {
 	mu  sync.Mutex
 	now atomic.Pointer[lease]
 }
 
-// lease is a fault with its end.
+// lease is an active fault and the timer that ends it.
 type lease struct {
 	Fault
 	run   string
@@ -48,7 +49,7 @@ type lease struct {
 	timer *time.Timer
 }
 
-// Begin lets a fault last for a time. It refuses a second one, and one that would last too long.
+// Begin starts a fault for the given duration. It refuses if a fault is already active or the duration exceeds Longest.
 func (s *Simulator) Begin(run string, f Fault, lasts time.Duration) error {
 	if lasts <= 0 || lasts > Longest {
 		return fault.New(fault.Invalid, "bad-fault-time", "a simulated fault lasts up to %s, not %s", Longest, lasts)
@@ -64,7 +65,7 @@ func (s *Simulator) Begin(run string, f Fault, lasts time.Duration) error {
 	return nil
 }
 
-// End ends the fault of a run at once, if it lasts.
+// End ends a run's fault immediately, if it is active.
 func (s *Simulator) End(run string) {
 	if l := s.now.Load(); l != nil && l.run == run {
 		s.end(l)
@@ -80,7 +81,7 @@ func (s *Simulator) end(l *lease) {
 	}
 }
 
-// Fails names the run whose fault lasts now; empty without one.
+// Fails returns the run whose fault is active, or "".
 func (s *Simulator) Fails() string {
 	if l := s.now.Load(); l != nil {
 		return l.run
@@ -88,19 +89,19 @@ func (s *Simulator) Fails() string {
 	return ""
 }
 
-// DiskFull says whether the data folder is to be taken for full.
+// DiskFull reports whether a full disk is being simulated.
 func (s *Simulator) DiskFull() bool {
 	l := s.now.Load()
 	return l != nil && l.DiskFull
 }
 
-// TokenLost says whether an HSM token of this controller is to be taken for lost.
+// TokenLost reports whether the loss of the named HSM token is being simulated.
 func (s *Simulator) TokenLost(name string) bool {
 	l := s.now.Load()
 	return l != nil && l.Token != "" && l.Token == name
 }
 
-// Clock is the real clock, wrong while a fault says so.
+// Clock returns the real clock, shifted by the active fault's offset.
 func (s *Simulator) Clock() clockwork.Clock { return clock{clockwork.NewRealClock(), s} }
 
 type clock struct {
@@ -115,7 +116,7 @@ func (c clock) Now() time.Time {
 	return c.Clock.Now()
 }
 
-// holds gives the lease that keeps back what a sender sends; nil when nothing does.
+// holds returns the lease that holds back the sender's bytes, or nil.
 func (s *Simulator) holds(sender string, client bool) *lease {
 	l := s.now.Load()
 	if l != nil && (client && l.Clients || !client && sender != "" && slices.Contains(l.Deaf, sender)) {
