@@ -120,7 +120,7 @@ func TestWhatIsRememberedOfAnAdministratorEndsWithTheAnswerToTheChange(t *testin
 		if _, err := p.AddAdmin(ctx, "ada", sum(string(c.Raw)), "local"); err != nil {
 			t.Fatal(err)
 		}
-		for range 3 { // read once, remembered twice
+		for range 3 { // one read, then two cache hits
 			if _, err := p.Authenticate(ctx, c, ada); err != nil {
 				t.Fatal(err)
 			}

@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// leaf is a certificate of a key, as far as people look at one.
+// leaf returns a certificate with only the fields that People reads.
 func leaf(key, certificate string) *x509.Certificate {
 	return &x509.Certificate{Raw: []byte(certificate), RawSubjectPublicKeyInfo: []byte(key)}
 }

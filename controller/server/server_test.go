@@ -19,7 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/port"
 )
 
-// address is a loopback address with a port that nobody uses now.
+// address returns a loopback address with a free port.
 func address(t *testing.T) string {
 	t.Helper()
 	l, err := port.Listen()
@@ -53,7 +53,7 @@ func options(cfg server.Config) server.InitOptions {
 
 func silent() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
-// start runs a controller until the test ends; the function stops it and gives its error.
+// start runs a controller until the test ends. stop stops it earlier and returns its error.
 func start(t *testing.T, cfg server.Config) (stop func() error) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -145,7 +145,7 @@ func TestAViewerIsMadeBesideTheAdministrators(t *testing.T) {
 	if _, err := server.AddAdmin(ctx, cfg, "nagios", "owner", filepath.Join(dir, "none.pem")); !fault.HasReason(err, "bad-role") {
 		t.Errorf("a role that nobody knows: %v", err)
 	}
-	for _, role := range []string{"viewer", ""} { // without a role it stays what it is
+	for _, role := range []string{"viewer", ""} { // an empty role keeps the current one
 		file := filepath.Join(dir, "nagios"+role+".pem")
 		made, err := server.AddAdmin(ctx, cfg, "nagios", role, file)
 		if err != nil || made.Role != "viewer" {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// What an administrator finalizes has to be told in words.
+// Every schema change that an administrator finalizes needs a description.
 func TestEveryChangeOfTheSchemaSaysWhatItOpens(t *testing.T) {
 	store, err := openStore(context.Background(), Config{DataDir: t.TempDir()}, installation{SystemID: "s", NodeID: "n"}, nil, slog.New(slog.DiscardHandler))
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Plan is how SQLite would run a list.
+// Plan returns SQLite's query plan for a list.
 func (l *Replicated) Plan(ctx context.Context, f Filter) (string, error) {
 	w, err := l.where(f)
 	if err != nil {

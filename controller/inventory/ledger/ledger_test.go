@@ -50,7 +50,7 @@ func TestAGuardsRefusalLeavesNoTrace(t *testing.T) {
 			t.Fatalf("error = %v", err)
 		}
 	}
-	c.Claim = "mine" // neither the cap nor the request id nor the serial was spent by the refusals
+	c.Claim = "mine" // the refusals did not use up the cap, the request ID or the serial
 	if _, err := l.Propose(context.Background(), state.Proposal{Command: c, Actor: "t"}); err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +59,7 @@ func TestAGuardsRefusalLeavesNoTrace(t *testing.T) {
 	}
 }
 
-// BenchmarkRecord is one command to a transaction; raft's batches are faster.
+// BenchmarkRecord uses one transaction per command; Raft's batches are faster.
 func BenchmarkRecord(b *testing.B) {
 	l := statetest.New(b, ledger.Module(ledgertest.AnyIssuer{}))
 	fill(b, l, 0, b.N)
@@ -111,14 +111,15 @@ func TestListsFollowAnIndexAndSortNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		narrow := f.Cluster != "" || f.Node != "" || f.Issuer != "" || f.Identity != "" || f.Serial != "" || f.Key != "" || f.State == ledger.Revoked
-		sorts := strings.Contains(plan, "TEMP B-TREE") && f.Serial == "" // one certificate for an issuer
+		sorts := strings.Contains(plan, "TEMP B-TREE") && f.Serial == "" // at most one certificate per issuer
 		if sorts || narrow && !strings.Contains(plan, "SEARCH c USING") {
 			t.Errorf("%+v: %s", f, plan)
 		}
 	}
 }
 
-// Until every controller knows how, a compromised key is not blocked: older ones would record what newer ones refuse.
+// A compromised key is not blocked until every controller supports it. Otherwise older controllers would record what
+// newer ones refuse.
 func TestKeysCompromisedBeforeAnUpgradeAreBlockedAfterIt(t *testing.T) {
 	l := statetest.Released(t, ledger.Module(ledgertest.AnyIssuer{}))
 	record := func(i int) error {

@@ -38,7 +38,8 @@ func (p planning) QueryRowContext(ctx context.Context, query string, args ...any
 }
 
 var (
-	// selective conditions choose few of many certificates. What is left, as a state or a template, is found by reading from one end until the page is full.
+	// selective matches conditions that select few rows. Other conditions, such as state or template, scan in order
+	// until the page is full.
 	selective = regexp.MustCompile(`(c\.|WHERE |AND )(sha256|serial|issuer|cluster|node|identity|key_sha256|seq) (=|>=|IN) `)
 	whole     = regexp.MustCompile(`^SCAN (c|certificates|revocations|u)\b`)
 )

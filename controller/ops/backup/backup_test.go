@@ -104,7 +104,7 @@ func TestAPostQuantumRecipientBesideClassicalKeysIsRefused(t *testing.T) {
 	}
 }
 
-// TestEveryDamageIsFound cuts the file at, and changes, many places.
+// TestEveryDamageIsFound truncates and modifies the file at many offsets.
 func TestEveryDamageIsFound(t *testing.T) {
 	f := newFixture(t)
 	w := f.write(f.order())
@@ -191,7 +191,7 @@ func TestABackupOfAnOlderProgramIsRestored(t *testing.T) {
 	f.must(s.Close())
 }
 
-// newer is a state with something in force that this program does not know.
+// newer is a state with a migration that this program does not know.
 type newer struct{ backup.Source }
 
 func (n newer) Migrations() []int { return append(n.Source.Migrations(), 9999) }

@@ -45,7 +45,7 @@ func (f *fixture) fullDisk() (fill func()) {
 	}
 }
 
-// TestAFullDiskLeavesEarlierBackupsAsTheyWere: by hand and on schedule, with a real full disk.
+// TestAFullDiskLeavesEarlierBackupsAsTheyWere tests manual and scheduled backups on a real full disk.
 func TestAFullDiskLeavesEarlierBackupsAsTheyWere(t *testing.T) {
 	f := newFixture(t)
 	fill := f.fullDisk()
@@ -69,7 +69,7 @@ func TestAFullDiskLeavesEarlierBackupsAsTheyWere(t *testing.T) {
 	f.must(err)
 	fill()
 
-	f.log.Clock.Advance(2 * time.Hour) // the schedule wants one
+	f.log.Clock.Advance(2 * time.Hour) // a scheduled backup is due
 	f.full(f.settled(ctx, b, 2), true)
 	hand := f.create(ctx, b)
 	made := f.settled(ctx, b, 3)
@@ -97,7 +97,7 @@ func TestAFullDiskLeavesEarlierBackupsAsTheyWere(t *testing.T) {
 	}
 }
 
-// create begins one by hand, a minute later, as soon as the one before is done with.
+// create advances the clock by a minute and starts a manual backup once the previous one has finished.
 func (f *fixture) create(ctx context.Context, b *backup.Backups) backup.Backup {
 	f.t.Helper()
 	f.log.Clock.Advance(time.Minute)
@@ -111,7 +111,7 @@ func (f *fixture) create(ctx context.Context, b *backup.Backups) backup.Backup {
 	}
 }
 
-// full says of a backup that it failed for want of room.
+// full checks that a backup failed for lack of disk space.
 func (f *fixture) full(k backup.Backup, scheduled bool) {
 	f.t.Helper()
 	if k.State != backup.Failed || k.Scheduled != scheduled || !strings.Contains(k.Problem, "does not fit into "+f.folder) || !strings.Contains(k.Problem, "free some space there") {
@@ -119,7 +119,7 @@ func (f *fixture) full(k backup.Backup, scheduled bool) {
 	}
 }
 
-// settled waits until there are n backups, none of which is at work, and gives the newest.
+// settled waits until there are n backups and none is running, and returns the newest.
 func (f *fixture) settled(ctx context.Context, b *backup.Backups, n int) backup.Backup {
 	f.t.Helper()
 	watch := f.log.Store.Watch("")
@@ -140,7 +140,7 @@ func (f *fixture) settled(ctx context.Context, b *backup.Backups, n int) backup.
 		}
 		select {
 		case <-watch.C():
-		case <-time.After(20 * time.Millisecond): // a file that is there and not yet told
+		case <-time.After(20 * time.Millisecond): // the file may exist before it is recorded
 		case <-ctx.Done():
 			f.t.Fatalf("%d backups, %d are wanted: %+v", len(all), n, all)
 		}

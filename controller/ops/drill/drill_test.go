@@ -19,7 +19,7 @@ func controllers(names string) (out []members.Member) {
 	return out
 }
 
-// text writes a duty shortly: who, what fails, and whether it writes.
+// text summarises a duty: the controller, its fault, and whether it writes.
 func (d Duty) text() string {
 	out := d.Controller
 	for _, x := range d.Deaf {
@@ -218,13 +218,13 @@ func TestWhoEndsARunThatNobodyCoordinates(t *testing.T) {
 		leads, answers bool
 		want           bool
 	}{
-		{time.Second, "a", true, true, false},        // it is only beginning
+		{time.Second, "a", true, true, false},        // the run is just starting
 		{5 * time.Second, "a", false, true, true},    // its own, from before a restart
 		{5 * time.Second, "b", true, false, false},   // it may be cut off by the drill itself
-		{16 * time.Second, "b", true, false, true},   // nothing fails any more, and it is away
-		{16 * time.Second, "b", true, true, false},   // it is at work
+		{16 * time.Second, "b", true, false, true},   // the fault is over and the coordinator is unreachable
+		{16 * time.Second, "b", true, true, false},   // the coordinator is still working
 		{16 * time.Second, "b", false, false, false}, // the leader does it
-		{10 * time.Minute, "b", true, true, true},    // it has forgotten it
+		{10 * time.Minute, "b", true, true, true},    // the coordinator has forgotten the run
 	} {
 		if got := orphan(Run{Coordinator: "a", Scenario: s, CreateTime: now.Add(-c.age)}, c.self, c.leads, c.answers, now); got != c.want {
 			t.Errorf("case %d: %v", i, got)

@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// table is a state with three controllers in three regions. busy is what the gate of another feature says.
+// table is a state with three controllers in three regions. busy is the result of another feature's gate.
 type table struct {
 	*statetest.Log
 	t    *testing.T

@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// quorum is what drills ask of one whose controllers are all well, unless one is away.
+// quorum is a fake Quorum whose controllers are all healthy, except the one named in away.
 type quorum struct {
 	*statetest.Log
 	away string
@@ -53,7 +53,7 @@ func TestADueDrillRunsWhenItIsSafe(t *testing.T) {
 	if err := d.Schedule(ctx, Scenario{Drill: Restore}, time.Minute, "x", "ann"); !fault.HasReason(err, "bad-every") {
 		t.Error(err)
 	}
-	// The clock of this state stands months ago, so that the drill is due at once.
+	// This state's clock is months in the past, so the drill is due at once.
 	if err := d.Schedule(ctx, Scenario{Drill: LeaderLost}, 24*time.Hour, "CHG-1", "ann"); err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +82,7 @@ func TestADueDrillRunsWhenItIsSafe(t *testing.T) {
 
 func TestAPersonHearsOfADrillThatGotWorse(t *testing.T) {
 	now := time.Now()
-	// run is one that ended so many days ago, with a recovery in milliseconds.
+	// run returns a run from the given number of days ago, with a recovery time in milliseconds.
 	run := func(days int, state string, recovery int64, problems ...string) Run {
 		return Run{State: state, Scenario: Scenario{Drill: LeaderLost}, CreateTime: now.AddDate(0, 0, -days), Report: &DrillReport{Regions: []RegionReport{{RecoveryMs: recovery}}, Problems: problems}}
 	}

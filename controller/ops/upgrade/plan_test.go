@@ -31,7 +31,7 @@ func upgraded(f *Facts, names ...string) {
 	}
 }
 
-// short is a plan in one line: its state, and each step of a controller and of finalizing with the state of the step.
+// short summarises a plan in one line: its state, then each controller step and the finalize step with their states.
 func short(p UpgradePlan) string {
 	out := []string{p.State}
 	for _, s := range p.Steps {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A second issuer for a region takes the place of the first at once: whoever made it by mistake is told, and goes back as it is printed.
+// A second issuer for a region replaces the first at once. The output says so, and its command undoes the mistake.
 func TestASecondIssuerSaysWhosePlaceItTakesAndHowToGoBack(t *testing.T) {
 	u := newUser(t)
 	first := u.ok(u.run("ca", "create", "root-2028", "--region", "eu"))

@@ -21,7 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// ringCA makes the self-signed CA of a ring, with its key encrypted by openssl, and gives the key too.
+// ringCA creates a ring's self-signed CA, with its key encrypted by openssl. It also returns the key.
 func ringCA(t *testing.T, now time.Time) (dir string, key []byte) {
 	t.Helper()
 	dir = t.TempDir()

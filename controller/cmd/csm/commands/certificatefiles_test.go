@@ -39,7 +39,7 @@ func (u user) read(path string) []byte {
 	return b
 }
 
-// as is the same shell with the client certificate of somebody else.
+// as returns the same user with another client certificate.
 func (u user) as(c tls.Certificate) user {
 	u.t.Helper()
 	home := u.env["HOME"]
@@ -87,7 +87,7 @@ func TestACertificateComesWithAKeyThatCSMMade(t *testing.T) {
 	u.says(3, u.run("certificate", "take-key", finger, "--out", out+".2"), "taken by ada on 2026-03-01T12:00:00Z")
 	u.says(0, u.run("audit", "search"), "TakeKey", "private key of")
 
-	// Several people and formats, and none of the mistakes costs the key.
+	// Try several users and formats. No mistake may lose the key.
 	u.says(2, u.run(append(issue, "--format", "pkcs12", "--out", out+".p12")...), "--password-file")
 	u.says(2, u.run(append(issue, "--format", "pkcs12", "--out", out+".p12", "--password-file", u.file("short", "abc\n"))...), "six characters")
 	u.says(2, u.run(append(issue, "--csr", out)...), "one of --csr, --server-key and --key")

@@ -21,7 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// issued makes a certificate of an application and gives the file with it and what csm says of it.
+// issued issues an application certificate, and returns its file and csm's description of it.
 func (u user) issued(csr string) (file string, c map[string]any) {
 	u.t.Helper()
 	dir := u.t.TempDir()
@@ -97,7 +97,7 @@ func TestRevokingAllOfAnIssuerNeedsItsPlan(t *testing.T) {
 	}
 	old := planned()
 	_, two := u.issued(u.w.CSR("other.example"))
-	u.exits(6, u.run(append(revoke, "--plan", old)...)) // another certificate is chosen now
+	u.exits(6, u.run(append(revoke, "--plan", old)...)) // the selection has changed
 	u.ok(u.run(append(revoke, "--plan", planned())...))
 	if u.reason(one) != "superseded" || u.reason(two) != "superseded" {
 		t.Errorf("%v, %v", u.reason(one), u.reason(two))

@@ -65,7 +65,7 @@ func TestOneAuthoritySignsAnotherByHandAndInOneStep(t *testing.T) {
 		t.Fatalf("the cross-certificate: %v, %v", cross, err)
 	}
 
-	// The other way round: the one whose root was cross-signed keeps the certificate, and gives it to servers.
+	// The reverse case: the CA whose root was cross-signed stores the certificate and gives it to servers.
 	file := u.save("cross.pem", string(certificate.EncodePEM(cross...)))
 	u.ok(u.run("ca", "install", "internal", "--cross", "--chain", file, "--dry-run"))
 	if got := u.ok(u.run("ca", "chain", "internal", "--cross")).out; strings.TrimSpace(got) != "" {

@@ -20,7 +20,7 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files")
 
-// user is somebody at a terminal-less shell, with a home of his own.
+// user is a person at a shell without a terminal, with a separate home folder.
 type user struct {
 	t   *testing.T
 	w   *resttest.World
@@ -46,7 +46,7 @@ func (u user) runIn(ctx context.Context, args ...string) result {
 	return u.runUntil(ctx, func(string) bool { return false }, args...)
 }
 
-// runUntil interrupts when what was printed says so.
+// runUntil runs a command and interrupts it when enough returns true for its output.
 func (u user) runUntil(ctx context.Context, enough func(printed string) bool, args ...string) result {
 	u.t.Helper()
 	ctx, interrupt := context.WithCancel(ctx)
@@ -80,7 +80,7 @@ func (u user) exits(code int, r result) result {
 
 var changing = regexp.MustCompile(`[0-9a-f]{64}|csm[tj]_[A-Za-z0-9_-]+|sha256:\S+|\b[0-9a-f]{12}\b|\b[a-z2-7]{26}\b|https://127[0-9.:]+|applied: .*|-> \d+`)
 
-// golden compares with a file of testdata; what differs from run to run is blanked.
+// golden compares got with a file in testdata, after blanking values that vary between runs.
 func (u user) golden(name, got string) {
 	u.t.Helper()
 	got = changing.ReplaceAllString(got, "…")
@@ -203,7 +203,7 @@ func TestGraveChangesNeedTheHashOfTheirPlan(t *testing.T) {
 	}
 	u.exits(6, u.run(append(freeze, "--plan", strings.Repeat("0", 16))...))
 	u.ok(u.run(append(freeze, "--plan", hash[1])...))
-	u.exits(6, u.run(append(freeze, "--plan", hash[1])...)) // the cluster is another now
+	u.exits(6, u.run(append(freeze, "--plan", hash[1])...)) // the cluster has changed
 	u.exits(3, u.run("cluster", "unfreeze", "prod", "--reason", "over"))
 	u.ok(u.run("cluster", "unfreeze", "prod", "--reason", "over", "--yes"))
 	u.ok(u.run("context", "set", "test", "--protected"))
@@ -303,7 +303,7 @@ func TestTheCAOfARingIsRegisteredShownAndRemoved(t *testing.T) {
 	if err := json.Unmarshal([]byte(u.ok(u.run("trust", "get", "prod", "-o", "json")).out), &d); err != nil || len(d.Anchors) != 2 {
 		t.Fatalf("%+v, %v", d, err)
 	}
-	u.exits(4, u.run("trust", "anchor-remove", "prod", d.Anchors[0].SHA256, "--reason", "x", "--dry-run")) // ours is not removed so
+	u.exits(4, u.run("trust", "anchor-remove", "prod", d.Anchors[0].SHA256, "--reason", "x", "--dry-run")) // CSM's own anchor cannot be removed this way
 	remove := []string{"trust", "anchor-remove", "prod", d.Anchors[1].SHA256[:12], "--reason", "all have joined"}
 	u.exits(3, u.run(append(remove, "--yes")...))
 	plan := regexp.MustCompile(`--plan ([0-9a-f]{16})`).FindStringSubmatch(u.ok(u.run(append(remove, "--dry-run")...)).err)

@@ -10,7 +10,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// tells lets an agent say that it sees itself and one other member, and what it read.
+// tells makes an agent report a ring of itself and one other member, and the given work results.
 func tells(u user, a *resttest.Agent, self byte, works ...*agentv1.Work) {
 	view := &agentv1.RingView{Source: "nodetool"}
 	for n := byte(1); n <= 2; n++ {

@@ -23,7 +23,7 @@ func TestADrillThatCannotBeIsRefusedBeforeAnythingIsDone(t *testing.T) {
 			t.Errorf("%v: %s", more, r.err)
 		}
 	}
-	r := u.exits(3, ask("--to", "root-2028", "--yes")) // nobody tells of a ring here
+	r := u.exits(3, ask("--to", "root-2028", "--yes")) // no agent reports a ring
 	if !strings.Contains(r.err, "the rotation would be refused") {
 		t.Errorf("%s", r.err)
 	}

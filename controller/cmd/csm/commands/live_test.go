@@ -15,7 +15,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// begun starts something with a plan, and gives what it printed.
+// begun plans and starts an operation, and returns the output.
 func (u user) begun(noun string, flags ...string) result {
 	u.t.Helper()
 	plan := u.ok(u.run(append([]string{noun, "plan", "-c", "prod"}, flags...)...))
@@ -26,7 +26,8 @@ func (u user) begun(noun string, flags ...string) result {
 	return u.ok(u.run(append([]string{noun, "start", "-c", "prod", "--reason", "a test", "--plan", hash[1]}, flags...)...))
 }
 
-// following runs a command that follows something, does something when the command has read so often, and gives what it came to.
+// following runs a command that follows an operation, calls then after the given number of reads, and returns the
+// result.
 func (u user) following(reads int, then func(), args ...string) result {
 	u.t.Helper()
 	done := make(chan result)
@@ -47,7 +48,7 @@ func (u user) following(reads int, then func(), args ...string) result {
 	return result{}
 }
 
-// ring is a cluster of three nodes whose Cassandras run and tell of each other; the last is down.
+// ring creates a cluster of three running nodes that report each other. The last one is down.
 func (u user) ring() {
 	c := u.w.Cluster("prod")
 	v := &agentv1.RingView{Source: "nodetool"}
@@ -59,7 +60,7 @@ func (u user) ring() {
 		id := []byte(strings.Repeat(string(rune('a'+i)), 16))
 		v.Members = append(v.Members, &agentv1.RingMember{HostId: id, Address: []byte{10, 0, 0, byte(i + 1)}, Up: true, State: agentv1.RingState_RING_STATE_NORMAL})
 	}
-	for _, last := range []bool{true, false} { // it was there, and goes down
+	for _, last := range []bool{true, false} { // the node is up first, then goes down
 		v.Members[2].Up = last
 		for i, a := range agents {
 			h := hex.EncodeToString(v.Members[i].HostId)
@@ -161,7 +162,7 @@ func TestAViewOutlivesTheControllerThatItAsked(t *testing.T) {
 	first.TLS, first.EnableHTTP2 = u.w.Server.TLS.Clone(), true
 	first.StartTLS()
 	defer first.Close()
-	r := u.exits(9, u.following(3, func() { // one is of the events, and the first of the view has ended
+	r := u.exits(9, u.following(3, func() { // one read is for the events, and the view's first read has finished
 		first.CloseClientConnections()
 		first.Close()
 		u.ok(u.run("rollout", "pause", "-c", "prod", "--reason", "pager"))

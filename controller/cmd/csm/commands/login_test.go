@@ -32,7 +32,7 @@ func viewer(t *testing.T) (u user, file string) {
 	return u, file
 }
 
-// ends is when the certificate in a file does.
+// ends returns the expiry time of the certificate in a file.
 func ends(t *testing.T, file string) time.Time {
 	t.Helper()
 	b, err := os.ReadFile(file)
@@ -77,7 +77,7 @@ func TestAnIdentityInUseIsRenewedInItsFile(t *testing.T) {
 	if !ends(t, file).Equal(first) {
 		t.Fatal("a new certificate was renewed")
 	}
-	for range 6 { // two lives
+	for range 6 { // two certificate lifetimes
 		u.w.Pass(11 * day)
 		u.ok(u.run("whoami"))
 		if left := ends(t, file).Sub(u.w.Log.Clock.Now()); left < 29*day {
@@ -100,7 +100,7 @@ func TestAnIdentityInUseIsRenewedInItsFile(t *testing.T) {
 
 func TestARenewalThatFailsIsToldBeforeTheEnd(t *testing.T) {
 	u, file := viewer(t)
-	long := filepath.Join(filepath.Dir(file), strings.Repeat("n", 250)) // no name is left for a temporary file beside it
+	long := filepath.Join(filepath.Dir(file), strings.Repeat("n", 250)) // too long for the name of a temporary file beside it
 	if err := os.Rename(file, long); err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 
 var startLine = regexp.MustCompile(`to do it: csm (rollout start .*) --reason '…' --plan ([0-9a-f]{16})`)
 
-// ringOf is a cluster whose nodes have a store of ours; their Cassandras have not started, so nobody tells of a ring.
+// ringOf creates a cluster whose nodes have a CSM store. Cassandra has not started, so no agent reports a ring.
 func (u user) ringOf(cluster string, nodes ...string) {
 	c := u.w.Cluster(cluster)
 	for _, n := range nodes {
@@ -37,7 +37,7 @@ func TestARolloutIsPlannedStartedExplainedStoppedAndListed(t *testing.T) {
 	}
 	start := append(strings.Fields(line[1]), "--reason", "a test")
 	u.exits(3, u.run(start...))                                                             // no plan
-	u.exits(6, u.run(append(start, "--plan", "0123456789abcdef")...))                       // another
+	u.exits(6, u.run(append(start, "--plan", "0123456789abcdef")...))                       // wrong plan
 	u.exits(2, u.run(append(strings.Fields(line[1]), "--plan", line[2])...))                // no reason
 	u.exits(6, u.run("rollout", "start", "-c", "prod", "--reason", "x", "--plan", line[2])) // other flags
 	u.ok(u.run(append(start, "--plan", line[2], "--dry-run")...))

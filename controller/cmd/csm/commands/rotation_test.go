@@ -14,7 +14,7 @@ func TestAnEmergencyRotationSaysWhatItGivesUp(t *testing.T) {
 	plan := func(more ...string) result {
 		return u.run(append(append([]string{"rotation", "plan"}, ask...), more...)...)
 	}
-	r := u.exits(3, plan()) // nobody tells of a ring here
+	r := u.exits(3, plan()) // no agent reports a ring
 	for _, want := range []string{"EMERGENCY: root of prod", "retire: by itself", "[width]", "[canary]", "[seen]", "[by-hand]", "risk:", "no pair can lose it before the last leaf is proved"} {
 		if !strings.Contains(r.out, want) {
 			t.Errorf("not %q in: %s", want, r.out)

@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// pair is a real TCP connection: what goes into far comes out of near, which is under the faults of a controller.
+// pair returns a real TCP connection. Bytes written to far are read from near, which is subject to the faults of s.
 func pair(t *testing.T, s *Simulator, sender string) (near, far net.Conn) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

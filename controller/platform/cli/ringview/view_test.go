@@ -40,7 +40,7 @@ func golden(t *testing.T, name, got string) {
 	}
 }
 
-// seen is what stands on a terminal of that size.
+// seen returns what a terminal of that size displays.
 func seen(v ringview.View, width, height int) string {
 	var out bytes.Buffer
 	s := ui.NewScreen(&out, func() (int, int) { return width, height }, false, func() time.Time { return now })
@@ -48,7 +48,7 @@ func seen(v ringview.View, width, height int) string {
 	return ours.ReplaceAllString(out.String(), "")
 }
 
-// ours are the controls that a Screen itself sends.
+// ours matches the control sequences that a Screen itself sends.
 var ours = regexp.MustCompile(`\x1b\[(\?7[lh]|[KJ]|[0-9]+A\r|H|2J|[0-9]+m)`)
 
 // small is a ring of six nodes in two data centres, in the middle of a reissue.
@@ -71,7 +71,7 @@ func small() ringview.View {
 	return v
 }
 
-// large is a ring of a thousand nodes in five data centres of ten racks, of which few do something.
+// large is a ring of a thousand mostly idle nodes, in five data centres of ten racks.
 func large() ringview.View {
 	v := small()
 	v.Nodes, v.Waits = nil, nil
