@@ -19,9 +19,9 @@ import (
 
 // dataDir is the folder of one controller:
 //
-//	node.json    which system and which installation this is; written last by init and join, so its presence means complete
+//	node.json    system and installation IDs; init and join write it last, so it marks a complete installation
 //	kek/         the key-encryption key, sealed
-//	identity/    the controller's key and certificate, the system bundle, and what leads between its roots while there are two
+//	identity/    the controller's key and certificate, the system bundle, and any cross-certificates
 //	raft/ snapshots/ state/   see controller/platform/consensus and controller/platform/state
 //	crls/        the newest signed revocation lists; a cache
 //	vault-refused  hash of a secret ID that Vault refused, so that a restart does not send it again
