@@ -14,15 +14,16 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// A hybrid certificate carries a second, post-quantum signature in extensions (ITU-T X.509 (10/2019), 9.8), which software that does not know
-// them passes over. The second signature covers everything but itself and the name of the first; the first covers the second too.
+// A hybrid certificate carries a second, post-quantum signature in extensions (ITU-T X.509 (10/2019), 9.8), which other
+// software ignores. The second signature covers everything except itself and the first signature's algorithm. The first
+// signature also covers the second.
 var (
 	oidAlternativeKey       = asn1.ObjectIdentifier{2, 5, 29, 72}
 	oidAlternativeAlgorithm = asn1.ObjectIdentifier{2, 5, 29, 73}
 	oidAlternativeValue     = asn1.ObjectIdentifier{2, 5, 29, 74}
 )
 
-// AlternativeKeyExtension names the second key of a CA in its certificate. Leaves have none: nothing would use it.
+// AlternativeKeyExtension returns the extension that holds a CA's second key. Leaves have none: nothing would use it.
 func AlternativeKeyExtension(pub crypto.PublicKey) (pkix.Extension, error) {
 	spki, err := EncodePublicKey(pub)
 	return pkix.Extension{Id: oidAlternativeKey, Value: spki}, err
@@ -48,8 +49,8 @@ func Hybrid(extensions []pkix.Extension) bool {
 	return false
 }
 
-// AddAlternative signs what stands in a certificate (TBSCertificate) with the second key of its issuer, and gives it with that signature
-// inside. What is left to do is the classical signature over the whole.
+// AddAlternative signs a TBSCertificate with the issuer's second key and returns it with that signature inside. The
+// caller then adds the classical signature.
 func AddAlternative(tbs []byte, key crypto.Signer) ([]byte, error) {
 	p, err := takeApart(tbs)
 	if err != nil {
@@ -103,9 +104,9 @@ func (p *parts) add(id asn1.ObjectIdentifier, value []byte) error {
 	return err
 }
 
-// CheckAlternative verifies the second signature of a certificate or revocation list, of which signed is the inner part (RawTBSCertificate,
-// RawTBSRevocationList), with the second key of its issuer. A missing signature is a fault with reason "no-alternative", a wrong one with
-// "bad-alternative".
+// CheckAlternative verifies the second signature of a certificate or revocation list with the issuer's second key.
+// signed is RawTBSCertificate or RawTBSRevocationList. The fault's reason is "no-alternative" for a missing signature
+// and "bad-alternative" for a wrong one.
 func CheckAlternative(signed []byte, issuer *x509.Certificate) error {
 	key, err := AlternativeKey(issuer)
 	if err != nil {
@@ -165,7 +166,7 @@ func (p *parts) find(id asn1.ObjectIdentifier) []byte {
 	return copied.drop(id)
 }
 
-// extensionValue is what stands inside an extension; nil when it cannot be read.
+// extensionValue returns the value of a DER extension, or nil if it is malformed.
 func extensionValue(extension []byte) []byte {
 	var inner, value cryptobyte.String
 	var oid asn1.ObjectIdentifier

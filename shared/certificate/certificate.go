@@ -1,6 +1,6 @@
-// Package certificate builds, reads, prints and verifies X.509 certificates and requests (RFC 5280, RFC 2986). It owns the
-// names of a certificate and their normal form, and the bounds of everything read from outside. It issues nothing and
-// keeps no state; which key is good enough is package algorithm's word.
+// Package certificate builds, reads, prints and verifies X.509 certificates and requests (RFC 5280, RFC 2986). It
+// defines the normal form of names and the size limits for external input. It issues nothing and keeps no state.
+// Package algorithm decides which keys are strong enough.
 package certificate
 
 import (
@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Bounds of what is read from outside, in bytes and certificates.
+// Limits for external input. MaxChain counts certificates; the others count bytes.
 const (
 	MaxCertificate = 64 << 10
 	MaxChain       = 10
@@ -31,8 +31,8 @@ func Fingerprint(der []byte) [32]byte { return sha256.Sum256(der) }
 // Hex is a fingerprint as 64 lower-case hex digits.
 func Hex(f [32]byte) string { return hex.EncodeToString(f[:]) }
 
-// Serial is a new serial number: the time in milliseconds, so that an index of many certificates grows at its end, and 112 random bits.
-// RFC 5280 (4.1.2.2) allows these 20 octets.
+// Serial returns a new serial number of 20 octets, the limit of RFC 5280 (4.1.2.2): the time in milliseconds, then 112
+// random bits. The time comes first so that inserts go to the end of an index.
 func Serial(rand io.Reader) (*big.Int, error) {
 	b := make([]byte, 20)
 	binary.BigEndian.PutUint64(b, uint64(time.Now().UnixMilli())<<16)
@@ -84,8 +84,8 @@ func Raw(cs []*x509.Certificate) [][]byte {
 	return out
 }
 
-// VerifyChain checks that leaf chains over inter to one of roots at now, and that the chain is good for **each** of the
-// extended key usages in eku (crypto/x509 alone is content with one of them). No eku means any usage.
+// VerifyChain checks that leaf chains through inter to one of roots at time now. The chain must allow every usage in
+// eku, whereas crypto/x509 requires only one. An empty eku accepts any usage.
 func VerifyChain(leaf *x509.Certificate, inter, roots []*x509.Certificate, now time.Time, eku ...x509.ExtKeyUsage) error {
 	rp, ip := x509.NewCertPool(), x509.NewCertPool()
 	for _, c := range roots {
@@ -118,7 +118,7 @@ func SelfIssued(c *x509.Certificate) bool { return bytes.Equal(c.RawSubject, c.R
 // EncodePEM writes certificates one after the other.
 func EncodePEM(cs ...*x509.Certificate) []byte { return EncodeDER(Raw(cs)...) }
 
-// EncodeDER writes certificates that nobody needs to read first.
+// EncodeDER encodes DER certificates as PEM without parsing them.
 func EncodeDER(ders ...[]byte) []byte {
 	var b bytes.Buffer
 	for _, der := range ders {

@@ -17,15 +17,15 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Signing is what signs a certificate or a revocation list.
+// Signing holds the keys that sign a certificate or a revocation list.
 type Signing struct {
 	Key crypto.Signer
-	// Alternative is a post-quantum key that signs too (X.509, 9.8); nil: none does.
+	// Alternative is the post-quantum key for the second signature (X.509, 9.8), or nil.
 	Alternative crypto.Signer
 }
 
-// standIn signs what crypto/x509 encodes for us: it knows neither post-quantum keys nor second signatures, so what it makes is taken apart
-// again, and its signature is thrown away.
+// standIn is a throw-away key that lets crypto/x509 do the encoding. crypto/x509 supports neither post-quantum keys nor
+// second signatures, so we take its output apart and replace the signature.
 var standIn = sync.OnceValue(func() crypto.Signer {
 	k, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -47,7 +47,7 @@ func Create(template, parent *x509.Certificate, pub crypto.PublicKey, s Signing)
 	}
 	t, above := *template, *parent
 	t.SignatureAlgorithm, above.PublicKey = x509.ECDSAWithSHA256, nil
-	if t.IsCA && len(t.SubjectKeyId) == 0 { // crypto/x509 would name the stand-in
+	if t.IsCA && len(t.SubjectKeyId) == 0 { // crypto/x509 would use the stand-in's key ID
 		if t.SubjectKeyId, err = KeyID(spki); err != nil {
 			return nil, err
 		}
@@ -128,8 +128,8 @@ func CreateRequest(template *x509.CertificateRequest, key crypto.Signer) ([]byte
 	return finish(info, identifier, key)
 }
 
-// Sign signs what stands in a certificate or revocation list (TBSCertificate, TBSCertList), whatever signature algorithm and, with spki,
-// whatever public key it names: those of s take their place.
+// Sign signs a TBSCertificate or TBSCertList. It replaces the signature algorithm in tbs with that of s, and the public
+// key with spki unless spki is nil.
 func (s Signing) Sign(tbs, spki []byte) ([]byte, error) {
 	identifier, err := signatureIdentifier(s.Key.Public())
 	if err != nil {
@@ -184,7 +184,7 @@ func SignBytes(key crypto.Signer, message []byte) ([]byte, error) {
 		digest = h.Sum(nil)
 	}
 	signature, err := key.Sign(rand.Reader, digest, hash)
-	if err == nil && !algorithm.Verify(key.Public(), digest, signature, hash) { // a broken token must show before anything leaves
+	if err == nil && !algorithm.Verify(key.Public(), digest, signature, hash) { // catch a faulty token here
 		return nil, fault.New(fault.Internal, "sign", "the signature does not fit the public key; nothing was signed").
 			Do("compare the key with its certificate before it signs again")
 	}
@@ -193,7 +193,7 @@ func SignBytes(key crypto.Signer, message []byte) ([]byte, error) {
 	}
 	if err != nil {
 		code := fault.Internal
-		if fault.Is(err, fault.Unavailable) { // an HSM that is out of reach
+		if fault.Is(err, fault.Unavailable) { // an unreachable HSM
 			code = fault.Unavailable
 		}
 		return nil, fault.Wrap(err, code, "signer", "the key could not sign")

@@ -1,8 +1,8 @@
-// Package fault is the one catalogue of errors that cross a boundary: REST, gRPC, the command line and the
-// replicated state machine all speak it. An error that leaves a program says what went wrong and what to do next.
+// Package fault is the catalogue of errors that cross a boundary. REST, gRPC, the command line and the replicated state
+// machine all use it. An error that leaves a program says what went wrong and what to do next.
 //
-// A fault is data: it survives the raft log and the wire unchanged, so a refusal decided by Apply reads the
-// same on every controller and in the terminal of whoever asked.
+// A fault is data: it passes through the raft log and the network unchanged. A refusal by Apply therefore reads the
+// same on every controller and in the user's terminal.
 package fault
 
 import (
@@ -22,7 +22,7 @@ const (
 	Unauthenticated Code = 2  // 401, exit 7: login or certificate needed
 	Refused         Code = 3  // 403, exit 3: a gate, policy or permission said no; nothing changed
 	NotFound        Code = 4  // 404, exit 4
-	Unavailable     Code = 5  // 503, exit 5: safe to retry later, nothing was done or the same id answers
+	Unavailable     Code = 5  // 503, exit 5: safe to retry; nothing was done, or the same id returns the result
 	Stale           Code = 6  // 412, exit 6: plan hash, etag or generation no longer current
 	Conflict        Code = 7  // 409, exit 3: exists already, or another actor holds it
 	Exhausted       Code = 8  // 429, exit 3: a cap or quota
@@ -60,7 +60,7 @@ type Error struct {
 	Reason  string
 	Message string
 	Remedy  string
-	// RetryAfter is when it is worth asking again; zero: nothing is known of that.
+	// RetryAfter is how long to wait before a retry; zero if unknown.
 	RetryAfter time.Duration
 	cause      error
 }
@@ -70,12 +70,13 @@ func New(code Code, reason, format string, args ...any) *Error {
 	return &Error{Code: code, Reason: reason, Message: fmt.Sprintf(format, args...)}
 }
 
-// NoReason refuses what a person does without words for the audit log.
+// NoReason returns the fault for a request that lacks a reason for the audit log.
 func NoReason() *Error {
 	return New(Invalid, "no-reason", "give a reason").Do("add --reason 'words for the audit log'")
 }
 
-// Wrap builds a fault around a cause that stays inside (errors.Is and As see it; the message names it).
+// Wrap builds a fault around cause and appends its text to the message. errors.Is and errors.As see the cause, but only
+// in this process.
 func Wrap(cause error, code Code, reason, format string, args ...any) *Error {
 	e := New(code, reason, format, args...)
 	e.Message += ": " + cause.Error()
@@ -89,7 +90,7 @@ func (e *Error) Do(format string, args ...any) *Error {
 	return e
 }
 
-// After says when it is worth asking again and returns the same fault.
+// After sets RetryAfter and returns the same fault.
 func (e *Error) After(d time.Duration) *Error {
 	e.RetryAfter = d
 	return e

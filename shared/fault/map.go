@@ -121,11 +121,11 @@ func FromGRPC(err error) error {
 	return said(Internal, "rpc", "remote error")
 }
 
-// wrappings are what gRPC puts around the error of a connection.
+// wrappings are the prefixes that gRPC adds to a connection error.
 var wrappings = []string{"connection error: desc = ", "error reading server preface: ", "transport: Error while dialing: ", "transport: authentication handshake failed: ",
 	"last connection error: "}
 
-// plain takes gRPC's own words off the error of the network or of TLS, which is what a person needs.
+// plain strips gRPC's prefixes from a message, leaving the network or TLS error that the user needs.
 func plain(message string) string {
 	for _, w := range wrappings {
 		message = strings.ReplaceAll(message, w, "")

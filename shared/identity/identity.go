@@ -1,8 +1,8 @@
-// Package identity names who speaks: controllers, agents, administrators, Cassandra nodes and applications, as SPIFFE IDs
-// (SPIFFE-ID specification, section 2) in the one URI subject alternative name of a certificate.
+// Package identity identifies controllers, agents, administrators, Cassandra nodes and applications. An identity is a
+// SPIFFE ID (SPIFFE-ID specification, section 2) in the only URI subject alternative name of a certificate.
 //
-// System identities (controller, agent, admin) chain to the system CA; node and application names are issued by
-// tenant CAs. The two kinds never mix: a verifier asks for a kind, and a certificate of another kind is refused.
+// System identities (controller, agent, admin) chain to the system CA. Tenant CAs issue node and application
+// identities. The two never mix: a verifier asks for certain kinds and refuses all others.
 package identity
 
 import (

@@ -7,22 +7,22 @@ import (
 	"time"
 )
 
-// maxRemembered bounds a Remembering: whoever fills it costs the others one verification each.
+// maxRemembered bounds the cache of a Remembering. A full cache is cleared, which costs each peer one verification.
 const maxRemembered = 1024
 
-// Remembering is a Verifier for ports that ask at each request. That a chain leads to these very roots is arithmetic on bytes
-// and stays true, so it is done once; clock, identity, kind and Check are looked at every time. What may change its mind
-// (a revocation, another root) does so elsewhere: in Check, in the tables behind the port, or through Roots.
+// Remembering is a caching Verifier for ports that verify on every request. It verifies the signatures of a chain once
+// for each set of roots, because that result cannot change. It checks validity period, identity, kind and Check every
+// time. Revocations and root changes take effect through Check, the tables behind the port, or Roots.
 type Remembering struct {
 	Verifier
 	mu    sync.Mutex
 	known map[[sha256.Size]byte]span
 }
 
-// span is when every certificate of a chain is valid.
+// span is the period in which every certificate of a chain is valid.
 type span struct{ from, to time.Time }
 
-// Verify is Verifier.Verify.
+// Verify is Verifier.Verify with a cache.
 func (r *Remembering) Verify(chain []*x509.Certificate) (ID, error) {
 	if len(chain) == 0 || r.IgnoreExpiry != nil {
 		return r.Verifier.Verify(chain)
@@ -43,7 +43,7 @@ func (r *Remembering) Verify(chain []*x509.Certificate) (ID, error) {
 	}
 	s = span{chain[0].NotBefore, chain[0].NotAfter}
 	for _, c := range append(append([]*x509.Certificate{}, chain[1:]...), roots...) {
-		// One that is not needed for the chain may make the span shorter, which costs a verification and no more.
+		// A certificate that the chain does not need may shorten the span. That only costs another verification.
 		if c.NotBefore.After(s.from) {
 			s.from = c.NotBefore
 		}
@@ -60,7 +60,7 @@ func (r *Remembering) Verify(chain []*x509.Certificate) (ID, error) {
 	return id, nil
 }
 
-// digest names a chain and the roots that it was verified with.
+// digest hashes a chain together with the roots that it was verified against.
 func digest(chain, roots []*x509.Certificate) (sum [sha256.Size]byte) {
 	h := sha256.New()
 	for _, list := range [][]*x509.Certificate{chain, roots} {

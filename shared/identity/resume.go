@@ -10,9 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Resume lets sessions of a port whose peers v verifies be resumed (RFC 8446, 2.2) wherever tickets are sealed with the same keys. A
-// ticket says under which roots the peer's chain was verified; under others it is no ticket, and a full handshake follows. What may
-// change about a chain whose signatures are good is looked at again each time.
+// Resume enables session resumption (RFC 8446, 2.2) on a port whose peers v verifies. All servers with the same ticket
+// keys accept each other's tickets. A ticket records the roots that verified the peer's chain; if the roots have
+// changed, a full handshake follows. Each resumption repeats the checks of Recheck.
 func Resume(c *tls.Config, v Verifier, keys func() *tls.Config) {
 	c.WrapSession = func(cs tls.ConnectionState, s *tls.SessionState) ([]byte, error) {
 		s.Extra = append(s.Extra, rootsMark(v.Roots()))
@@ -40,14 +40,14 @@ func Resume(c *tls.Config, v Verifier, keys func() *tls.Config) {
 	}
 }
 
-// rootsMark names a set of roots in a ticket.
+// rootsMark identifies a set of roots in a ticket.
 func rootsMark(roots []*x509.Certificate) []byte {
 	sum := digest(nil, roots)
 	return append([]byte("csm roots "), sum[:]...)
 }
 
-// Recheck looks at what may have changed about a chain whose signatures have been verified under the roots of now: the clock, and what
-// its identity may do.
+// Recheck checks the validity period and the identity of a chain. The caller must have verified its signatures against
+// the current roots.
 func (v Verifier) Recheck(chain []*x509.Certificate) error {
 	now := v.Now()
 	for _, c := range chain {
@@ -59,9 +59,11 @@ func (v Verifier) Recheck(chain []*x509.Certificate) error {
 	return err
 }
 
-// Sessions keeps the newest session of a client whose servers take each other's tickets. It is for who it was given to: Owner names the
-// client's identity and its roots as they are now. Where thousands connect at a time a handshake may take several attempts, so a session
-// is offered more than once, and not for ever: a server may have a reason not to take it that it does not have in a full handshake.
+// Sessions caches the newest session of a client whose servers accept each other's tickets. Owner identifies the
+// client's current certificate and roots, and a session is offered only while they are unchanged.
+//
+// When thousands of clients connect at once, a handshake may need several attempts, so a session is offered more than
+// once. The offers are limited, because a server may fail a resumption where a full handshake would succeed.
 type Sessions struct {
 	Owner func() [sha256.Size]byte
 
@@ -71,19 +73,19 @@ type Sessions struct {
 	uses  int
 }
 
-// maxUses is how often a session is offered.
+// maxUses is how many times a session is offered.
 const maxUses = 8
 
 func (s *Sessions) of() ownSessions { return ownSessions{s, s.Owner()} }
 
-// Get is of tls.ClientSessionCache.
+// Get implements tls.ClientSessionCache.
 func (s *Sessions) Get(key string) (*tls.ClientSessionState, bool) { return s.of().Get(key) }
 
-// Put is of tls.ClientSessionCache.
+// Put implements tls.ClientSessionCache.
 func (s *Sessions) Put(key string, state *tls.ClientSessionState) { s.of().Put(key, state) }
 
-// ForDial is c for the connections of one dial: the sessions that those are given belong to who the client is now, whoever it is when
-// they arrive.
+// ForDial returns the configuration for one dial. Sessions from that dial belong to the client's identity as of now,
+// even if it changes before they arrive.
 func ForDial(c *tls.Config) *tls.Config {
 	if s, ok := c.ClientSessionCache.(*Sessions); ok {
 		c = c.Clone()
@@ -92,13 +94,13 @@ func ForDial(c *tls.Config) *tls.Config {
 	return c
 }
 
-// ownSessions are those of one owner.
+// ownSessions is a view of Sessions for one owner.
 type ownSessions struct {
 	all   *Sessions
 	owner [sha256.Size]byte
 }
 
-// Get is of tls.ClientSessionCache; the server's name does not matter.
+// Get implements tls.ClientSessionCache. It ignores the server name.
 func (s ownSessions) Get(string) (*tls.ClientSessionState, bool) {
 	now, all := s.all.Owner(), s.all
 	all.mu.Lock()
@@ -113,8 +115,8 @@ func (s ownSessions) Get(string) (*tls.ClientSessionState, bool) {
 	return state, true
 }
 
-// Put is of tls.ClientSessionCache. crypto/tls takes a session back with nil after each handshake that ends in an error, and a controller
-// that has no leader or too much to do ends thousands of them: the session stays, and goes by how often it has been offered.
+// Put implements tls.ClientSessionCache. It ignores nil, with which crypto/tls evicts a session after a failed
+// handshake: an overloaded or leaderless controller fails thousands of handshakes. maxUses evicts the session instead.
 func (s ownSessions) Put(_ string, state *tls.ClientSessionState) {
 	if state == nil {
 		return
@@ -125,5 +127,5 @@ func (s ownSessions) Put(_ string, state *tls.ClientSessionState) {
 	all.owner, all.state, all.uses = s.owner, state, 0
 }
 
-// Mark names a chain and the roots of who holds it, for Sessions.Owner.
+// Mark hashes a client's chain and roots, for Sessions.Owner.
 func Mark(chain, roots []*x509.Certificate) [sha256.Size]byte { return digest(chain, roots) }

@@ -12,11 +12,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Hybrid are the key exchanges allowed between our own parts: each holds an ML-KEM share, so traffic recorded today
-// stays closed to a quantum computer of tomorrow (FIPS 203; draft-ietf-tls-ecdhe-mlkem).
+// Hybrid lists the key exchanges allowed between CSM components. Each includes ML-KEM, so a future quantum computer
+// cannot decrypt recorded traffic (FIPS 203; draft-ietf-tls-ecdhe-mlkem).
 var Hybrid = []tls.CurveID{tls.SecP384r1MLKEM1024, tls.X25519MLKEM768}
 
-// Pin is the "sha256:<hex>" of a CA certificate's DER, given by hand to whoever joins.
+// Pin returns "sha256:<hex>" of a CA certificate's DER. An operator passes it to a joining controller or agent.
 func Pin(ca *x509.Certificate) string {
 	sum := sha256.Sum256(ca.Raw)
 	return "sha256:" + hex.EncodeToString(sum[:])
@@ -32,7 +32,7 @@ func ParsePin(s string) ([]byte, error) {
 	return b, nil
 }
 
-// Base is the TLS configuration of every connection between our own parts: 1.3 only, hybrid key exchange only.
+// Base returns the TLS configuration of all connections between CSM components: TLS 1.3 with hybrid key exchange only.
 func Base() *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS13, CurvePreferences: Hybrid}
 }
@@ -41,7 +41,8 @@ func Base() *tls.Config {
 type Verifier struct {
 	// Roots gives the current system bundle (old and new during a rotation).
 	Roots func() []*x509.Certificate
-	// TrustDomain and Kinds that are let in. An empty TrustDomain takes any (a joiner does not know it yet).
+	// TrustDomain and Kinds are the accepted identities. An empty TrustDomain accepts any: a joiner does not know it
+	// yet.
 	TrustDomain string
 	Kinds       []Kind
 	// Now is the clock.
@@ -49,7 +50,7 @@ type Verifier struct {
 	// IgnoreExpiry lets a peer in although its leaf has expired or is not yet valid. Expired is not revoked: between
 	// controllers the members table decides, and an agent may renew in its grace period.
 	IgnoreExpiry func(leaf *x509.Certificate) bool
-	// Check, if set, sees the leaf and its identity last.
+	// Check, if set, runs after all other checks.
 	Check func(leaf *x509.Certificate, id ID) error
 }
 
@@ -83,7 +84,7 @@ func (v Verifier) Verify(chain []*x509.Certificate) (ID, error) {
 	return v.admit(leaf)
 }
 
-// admit looks at the identity in a leaf whose chain is known to be good.
+// admit checks the identity in a leaf whose chain is already verified.
 func (v Verifier) admit(leaf *x509.Certificate) (ID, error) {
 	id, err := FromCertificate(leaf)
 	if err != nil {
@@ -102,7 +103,7 @@ func (v Verifier) admit(leaf *x509.Certificate) (ID, error) {
 	return id, nil
 }
 
-// ClientConfig is TLS towards a controller: own certificate (nil for a joiner), peer checked by v.
+// ClientConfig returns the TLS configuration for dialing a controller. own is nil for a joiner. v verifies the peer.
 func ClientConfig(own func() (*tls.Certificate, error), v Verifier) *tls.Config {
 	c := Base()
 	c.InsecureSkipVerify = true // VerifyConnection below does the whole check: chain, identity, kind
@@ -113,8 +114,8 @@ func ClientConfig(own func() (*tls.Certificate, error), v Verifier) *tls.Config 
 	return c
 }
 
-// ServerConfig is TLS of a controller's port. auth is tls.RequireAnyClientCert, or tls.RequestClientCert where a joiner
-// without a certificate must get in; a certificate that is sent is always checked by v.
+// ServerConfig returns the TLS configuration of a controller's port. auth is tls.RequireAnyClientCert, or
+// tls.RequestClientCert to admit joiners without a certificate. v verifies every certificate that is sent.
 func ServerConfig(own func() (*tls.Certificate, error), auth tls.ClientAuthType, v Verifier) *tls.Config {
 	c := Base()
 	c.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return own() }
@@ -128,8 +129,8 @@ func ServerConfig(own func() (*tls.Certificate, error), auth tls.ClientAuthType,
 	return c
 }
 
-// PinnedRoot returns the certificate in a presented chain that has this pin: servers send the system CA last, so that
-// who holds only the pin can check the whole.
+// PinnedRoot returns the certificate in chain that matches pin. Servers send the system CA last, so that a client with
+// only the pin can verify the whole chain.
 func PinnedRoot(chain []*x509.Certificate, pin []byte) (*x509.Certificate, error) {
 	for _, c := range chain {
 		if sum := sha256.Sum256(c.Raw); bytes.Equal(sum[:], pin) {

@@ -23,13 +23,13 @@ import (
 
 const (
 	day = 24 * time.Hour
-	// maxYears of a root. Longer ones outlive their algorithms.
+	// maxYears bounds the lifetime of a root. A longer-lived root would outlive its algorithms.
 	maxYears = 30
 	// maxRules bounds each list of a plan.
 	maxRules = 64
 )
 
-// seconds are the algorithms of a root's second key: those that CNSA 2.0 names, and conservative hashes.
+// seconds lists the algorithms for a root's second key: ML-DSA (CNSA 2.0 names ML-DSA-87) and the conservative SLH-DSA.
 var seconds = []algorithm.Key{algorithm.MLDSA87, algorithm.MLDSA65, algorithm.SLHDSASHA2192s, algorithm.SLHDSASHA2256s}
 
 // hashBased says whether the second key signs with SLH-DSA.
@@ -51,7 +51,7 @@ func (p *Plan) Check(out *config.Problems) {
 			"use second_algorithm: ML-DSA-87; or let this root sign only the cross-certificate of an ML-DSA root, which nodes trust and never send")
 	}
 	if out.Err() == nil {
-		apart := *out // knows the lines, and does not fail the plan
+		apart := *out // a copy keeps the line numbers, and its problems do not fail the plan
 		p.Root.checkNew(&apart)
 		p.notForNewRoot = withReason(apart.Err(), "bad-plan")
 	}
@@ -134,7 +134,7 @@ func (k Keep) check(out *config.Problems) {
 	}
 }
 
-// checkPeople refuses names that cannot stand in file names, and doubles.
+// checkPeople refuses duplicate names and names that cannot be part of a file name.
 func checkPeople(out *config.Problems, key string, names []string) {
 	for i, n := range names {
 		if resource.CheckID("person", n) != nil || slices.Contains(names[:i], n) {
@@ -198,7 +198,7 @@ func (s Signs) check(out *config.Problems, r Root) {
 	checkURL(out, "signs.root_url", s.RootURL)
 }
 
-// maxURL bounds an address that stands in certificates.
+// maxURL bounds the length of a URL in a certificate.
 const maxURL = 256
 
 func checkURL(out *config.Problems, key, text string) {
@@ -220,7 +220,7 @@ func checkURL(out *config.Problems, key, text string) {
 	}
 }
 
-// plainHash removes what openssl and people put between the digits of a fingerprint.
+// plainHash strips the prefix and separators from a fingerprint, as openssl prints it or a user types it.
 func plainHash(s string) string {
 	s = strings.ToLower(s)
 	_, after, found := strings.Cut(s, "=")

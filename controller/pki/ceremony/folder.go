@@ -18,13 +18,13 @@ const (
 	lockFile       = ".lock"
 )
 
-// folder is where a ceremony writes. The transcript is the truth: each other file is made from it again when it is missing. Only the sealed
-// keys cannot be.
+// folder is the directory of a ceremony. The transcript is authoritative: every other file except the sealed keys can
+// be restored from it.
 type folder struct {
 	dir  string
 	lock *os.File
 	*record
-	// wrote is called after each change on disk. Tests cut the power there.
+	// wrote is called after each change on disk. Tests use it to simulate a power cut.
 	wrote func(what string)
 }
 
@@ -66,14 +66,14 @@ func readRecord(dir string) (*record, error) {
 	return replay(text)
 }
 
-func (f *folder) close() { _ = f.lock.Close() } // it ends the lock
+func (f *folder) close() { _ = f.lock.Close() } // closing releases the lock
 
 func cannotWrite(err error) error {
 	return fault.Wrap(err, fault.Unavailable, "cannot-write", "a file of the ceremony cannot be written").
 		Do("make room or mount the medium, then run the same command again: it continues where it stopped")
 }
 
-// write puts a file into its place, and reads it back.
+// write replaces a file atomically and verifies it by reading it back.
 func (f *folder) write(path string, data []byte, mode fs.FileMode) error {
 	if err := atomicfile.Replace(path, data, mode); err != nil {
 		return cannotWrite(err)
@@ -85,7 +85,7 @@ func (f *folder) write(path string, data []byte, mode fs.FileMode) error {
 	return nil
 }
 
-// append adds a line. It is checked as a reader will check it, before it is written.
+// append adds a line to the transcript, after checking it as a reader will.
 func (f *folder) append(l Line) error {
 	raw, err := f.next(l)
 	if err != nil {
@@ -111,7 +111,7 @@ func (f *folder) append(l Line) error {
 	return nil
 }
 
-// restore writes the files that the transcript holds and the folder does not.
+// restore rewrites missing or changed files from the transcript.
 func (f *folder) restore() error {
 	for name, data := range f.files() {
 		path := filepath.Join(f.dir, name)

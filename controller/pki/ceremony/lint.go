@@ -21,14 +21,14 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/validation"
 )
 
-// practice is a root with keys that live as long as one command. Each certificate is signed by it first and validated: a wrong one must never
-// exist under the real key, because nothing takes a signature back.
+// practice is a root with throw-away keys. Each certificate is first signed by it and validated. A signature cannot be
+// taken back, so the real key must never sign a wrong certificate.
 type practice struct {
 	root *x509.Certificate
 	certificate.Signing
 }
 
-// throwAway makes keys and a root as the plan has them.
+// throwAway creates a practice root as the plan describes it.
 func (p *Plan) throwAway(at time.Time) (*practice, error) {
 	x := &practice{}
 	var err error
@@ -95,8 +95,8 @@ func validate(c, root *x509.Certificate) error {
 	return fault.New(fault.Refused, "lint", "the certificate of %s would not be valid: %s", certificate.Subject(c), strings.Join(why, "; ")).Do("correct the plan or the request; nothing was signed by the real key")
 }
 
-// try signs a job with the throw-away keys and validates what comes of it. what is the certificate as the real root would make it, but for
-// issuer and signatures.
+// try signs a job with the throw-away keys and validates the result. The result differs from the real certificate only
+// in issuer and signatures.
 func (p *Plan) try(x *practice, j job) (*x509.Certificate, error) {
 	c, err := signed(j, x.root, x.Signing)
 	if err != nil {
@@ -117,7 +117,8 @@ func (p *Plan) try(x *practice, j job) (*x509.Certificate, error) {
 	return c, err
 }
 
-// sentSize is what a Cassandra node sends when this CA, or the last one of the levels below it, issues its certificate.
+// sentSize estimates the bytes of the chain that a Cassandra node sends, if the deepest CA allowed below ca issues its
+// certificate.
 func sentSize(ca *x509.Certificate, j job) (int, error) {
 	total := len(ca.Raw)
 	var s certificate.Signing
@@ -150,7 +151,7 @@ func sentSize(ca *x509.Certificate, j job) (int, error) {
 	return total, nil
 }
 
-// sample is a request as `csm ca csr` makes it, to try a rule before there is one.
+// sample returns a request like that of `csm ca csr`, to test a rule before a real request exists.
 func (r CARule) sample() ([]byte, error) {
 	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
 	if err != nil {
@@ -186,7 +187,7 @@ func (p *Plan) Lint(now time.Time) error {
 		if err != nil {
 			return err
 		}
-		own := *p // a rule is tried by itself, whatever rule before it permits the same name
+		own := *p // test the rule alone: an earlier rule may match the same name
 		own.Signs.CAs = []CARule{r}
 		own.Signs.CAs[0].CommonName = "*"
 		j, err := own.caJob(csr, x.root, stamp{big.NewInt(2), at})
@@ -208,7 +209,7 @@ func same(a, b *x509.Certificate) bool {
 	})
 }
 
-// rest are the extensions that do not depend on the issuer's keys.
+// rest returns the extensions that do not depend on the issuer's keys.
 func rest(c *x509.Certificate) []pkix.Extension {
 	return slices.DeleteFunc(slices.Clone(c.Extensions), func(e pkix.Extension) bool {
 		return e.Id.Equal(asn1.ObjectIdentifier{2, 5, 29, 35}) || slices.ContainsFunc(oidSecondSignature, e.Id.Equal)

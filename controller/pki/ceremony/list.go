@@ -32,15 +32,15 @@ type RevokedCA struct {
 	Reason string `yaml:"reason"`
 }
 
-// reasons that a CA can be revoked for, in lower case, with their numbers.
+// reasons maps the lower-case reasons for revoking a CA to their codes.
 var reasons = map[string]int{
 	"": 0, "unspecified": 0, "cacompromise": 2, "affiliationchanged": 3, "superseded": 4, "cessationofoperation": 5, "privilegewithdrawn": 9,
 }
 
-// freshList is how old a request may be: what was revoked since would be missing.
+// freshList is the maximum age of a request. An older one could miss recent revocations.
 const freshList = 30 * day
 
-// orderedList reads the request of an order, and judges it.
+// orderedList parses and checks the list request of an order.
 func (s *Session) orderedList(o Order, before *x509.RevocationList) (*x509.RevocationList, error) {
 	r, err := config.Text[ListRequest](o.Name, o.input)
 	if err != nil {
@@ -49,7 +49,8 @@ func (s *Session) orderedList(o Order, before *x509.RevocationList) (*x509.Revoc
 	return s.Plan.listTemplate(r, before, s.f.issued, s.now())
 }
 
-// listTemplate judges a request: before is the list before, nil for the first; issued are the certificates that the root signed.
+// listTemplate checks a request and returns the list to sign. before is the previous list, or nil for the first. issued
+// are the certificates that the root signed.
 func (p *Plan) listTemplate(r ListRequest, before *x509.RevocationList, issued []*x509.Certificate, at time.Time) (*x509.RevocationList, error) {
 	last := big.NewInt(0)
 	if before != nil {

@@ -7,5 +7,5 @@ import (
 	"syscall"
 )
 
-// lock fails when another process holds the file. It ends with the process.
+// lock takes an exclusive lock, or fails if another process holds it. Process exit releases the lock.
 func lock(f *os.File) error { return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) }

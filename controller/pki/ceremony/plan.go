@@ -109,10 +109,10 @@ type CrossRule struct {
 	PathLength int    `yaml:"path_length"`
 }
 
-// Date is a day, from its beginning in UTC.
+// Date is a day, stored as its midnight in UTC.
 type Date struct{ time.Time }
 
-// dateLayouts leave no doubt which number is the month.
+// dateLayouts are the accepted date formats. In none of them can day and month be confused.
 var dateLayouts = []string{
 	"2006-1-2", "2006/1/2", "2006.1.2", "2 January 2006", "2 Jan 2006", "2-Jan-2006", "January 2, 2006", "Jan 2, 2006",
 	time.RFC3339, time.DateTime, "2006-01-02T15:04:05",
@@ -130,7 +130,8 @@ func (d *Date) UnmarshalText(text []byte) error {
 		Do("write year, month and day, like 2026-03-14")
 }
 
-// ReadPlan reads a plan and refuses one that cannot be carried out. A rehearsal of a plan has another hash and another root than the real thing.
+// ReadPlan reads a plan and refuses one that cannot be carried out. A rehearsal has a different hash and a different
+// root.
 func ReadPlan(name string, text []byte, rehearsal bool) (*Plan, error) {
 	if len(text) > MaxPlan {
 		return nil, fault.New(fault.Invalid, "bad-plan", "%s is larger than %d bytes", name, MaxPlan).Do("name the plan of the ceremony, not another file")
@@ -147,7 +148,7 @@ func storedPlan(text []byte, rehearsal bool) (*Plan, error) {
 	return &p, withReason(err, "bad-plan")
 }
 
-// withReason names the format in an error of package config.
+// withReason replaces the reason of an error from package config, so that it names the kind of file.
 func withReason(err error, reason string) error {
 	if err == nil {
 		return nil
@@ -182,7 +183,8 @@ func (p *Plan) fill() {
 	}
 }
 
-// Hash of the plan, to be read aloud: 128 bits in groups of four digits. Each byte of the file counts, comments too.
+// Hash returns the plan's hash for reading aloud: 128 bits in groups of four digits. It covers every byte of the file,
+// comments included.
 func (p *Plan) Hash() string {
 	kind := "csm ceremony plan v1\n"
 	if p.rehearsal {
@@ -197,7 +199,7 @@ func (p *Plan) Hash() string {
 	return strings.Join(groups, "-")
 }
 
-// SameHash compares hashes of plans, however people write them.
+// SameHash compares plan hashes, ignoring case and separators.
 func SameHash(a, b string) bool {
 	digits := strings.NewReplacer("-", "", " ", "", ":", "")
 	return strings.EqualFold(digits.Replace(a), digits.Replace(b))

@@ -15,7 +15,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
 
-// record is what a transcript says. Every command checks all of it first: each certificate against the plan of its session, each signature.
+// record is the state that results from replaying a transcript. Every command first verifies all of it: each signature,
+// and each certificate against the plan of its session.
 type record struct {
 	*transcript
 	began *BeganLine
@@ -27,14 +28,14 @@ type record struct {
 	root          *x509.Certificate
 	issued        []*x509.Certificate
 	list          *x509.RevocationList
-	// open are results of a session that the root and enough witnesses have not signed yet.
+	// open holds the results that the root and enough witnesses have not yet signed.
 	open []Line
-	// signedByRoot says that the root signed all results, and witnesses who signed after it.
+	// signedByRoot says that the root has signed all results. witnesses lists the witnesses that signed after it.
 	signedByRoot bool
 	witnesses    []string
 }
 
-// replay reads a transcript and believes nothing of it.
+// replay parses a transcript and verifies every line.
 func replay(text []byte) (*record, error) {
 	t, err := parseTranscript(text)
 	if err != nil {
@@ -55,7 +56,7 @@ func (r *record) closed() bool {
 	return r.signedByRoot && len(r.witnesses) >= r.plan.Witnesses.Need
 }
 
-// take judges one more line and notes what it says.
+// take verifies the next line and applies it to the record.
 func (r *record) take(l Line) error {
 	if n := len(r.lines); n > 0 && l.Time.Before(r.lines[n-1].Time) {
 		return errors.New("it is older than the line before")
@@ -191,7 +192,7 @@ func (r *record) takeCertificate(l Line) error {
 	return nil
 }
 
-// job is the certificate that a line is about.
+// job returns the certificate to sign for a line of kind k.
 func (r *record) job(k Kind, input []byte, s stamp) (job, error) {
 	switch k {
 	case RootMade:
@@ -204,7 +205,7 @@ func (r *record) job(k Kind, input []byte, s stamp) (job, error) {
 	return job{}, errors.New("it is of an unknown kind")
 }
 
-// expected is the certificate of a job under any keys, to compare with.
+// expected signs the job with a throw-away key, for comparison with the real certificate.
 func (j job) expected(root *x509.Certificate) (*x509.Certificate, error) {
 	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
 	if err != nil {
@@ -226,7 +227,7 @@ func (r *record) last() (t time.Time) {
 	return t
 }
 
-// signedBefore finds a result of the same input in a session that broke off, so that it is not signed twice.
+// signedBefore finds the result for the same input in an interrupted session, so that it is not signed twice.
 func (r *record) signedBefore(k Kind, input []byte) *Line {
 	for i, l := range r.open {
 		if l.Kind == k && bytes.Equal(l.Result.Input, input) {
@@ -239,7 +240,7 @@ func (r *record) signedBefore(k Kind, input []byte) *Line {
 // rootFile is the name of the root's certificate in the folder.
 func (r *record) rootFile() string { return Line{Kind: RootMade}.file(r.began.Rehearsal) }
 
-// files are what belongs into the folder beside the transcript, by name.
+// files returns the files that belong beside the transcript, by name.
 func (r *record) files() map[string][]byte {
 	out := map[string][]byte{}
 	for _, l := range r.lines {

@@ -19,7 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// keys are the open private keys of the root. They live as long as one command.
+// keys holds the unlocked private keys of the root for the duration of one command.
 type keys struct {
 	certificate.Signing
 	// custodians who opened them.
@@ -28,7 +28,7 @@ type keys struct {
 	close      func()
 }
 
-// describe notes the public halves.
+// describe records the public keys in k.line.
 func (k *keys) describe() (err error) {
 	if k.line.First, err = certificate.EncodePublicKey(k.Key.Public()); err == nil && k.Alternative != nil {
 		k.line.Second, err = certificate.EncodePublicKey(k.Alternative.Public())
@@ -36,7 +36,7 @@ func (k *keys) describe() (err error) {
 	return err
 }
 
-// share is the file of a custodian: the share behind some lines for people.
+// share is the content of a custodian's file: comment lines, then the share.
 type share struct {
 	shamir.Share
 	// ceremony that it belongs to.
@@ -76,7 +76,7 @@ func readShare(path string) (s share, err error) {
 	return s, nil
 }
 
-// readSmall reads a file of a person, up to 1 MB.
+// readSmall reads a user-supplied file of up to 1 MB.
 func readSmall(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err == nil && info.Size() > 1<<20 {
@@ -95,13 +95,13 @@ func readSmall(path string) ([]byte, error) {
 // sealed keeps the keys in a file, encrypted by a random key that the custodians share.
 type sealed struct {
 	f *folder
-	// shares are files: in the first run by custodian, later any that are enough.
+	// shares maps each custodian to a file, for the first run. paths lists enough share files for a later run.
 	shares map[string]string
 	paths  []string
 }
 
-// open gives the keys of the folder, and makes them when it has none. The sealed file is written last: without it no key was ever used, with it
-// every custodian has a share.
+// open returns the keys of the folder, and creates them if there are none. The sealed file is written last. If it is
+// missing, no key was ever used; if it exists, every custodian has a share.
 func (s sealed) open(p *Plan) (*keys, error) {
 	file, err := os.ReadFile(filepath.Join(s.f.dir, sealedFile))
 	switch {

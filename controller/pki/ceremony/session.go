@@ -1,10 +1,14 @@
-// Package ceremony makes the root of a PKI on a machine without a network, from one reviewed file, and signs with it what is carried in as files.
+// Package ceremony creates a root CA on an offline machine from one reviewed file, and signs requests that are brought
+// in as files.
 //
-// It owns a folder: a transcript that the root and witnesses sign, and copies of what was signed. The transcript is the only state. Every command
-// replays it, checks each line against the plan of its session, and continues where the last one stopped. No controller knows of a ceremony.
+// It owns a folder with a transcript, signed by the root and the witnesses, and copies of what was signed. The
+// transcript is the only state. Every command replays it, checks each line against the plan of its session, and
+// continues where the last command stopped. Controllers are not involved.
 //
-// Its invariants: a folder has one root; nothing is signed by a real key before the same was signed by a throw-away key and validated; no secret
-// is written but shares to custodians and keys that are encrypted.
+// Its invariants:
+//   - A folder has one root.
+//   - A real key signs a certificate only after a throw-away key signed the same one and it passed validation.
+//   - The only secrets written to disk are the custodians' shares and encrypted keys.
 package ceremony
 
 import (
@@ -28,12 +32,12 @@ type Session struct {
 	// Operator types the commands.
 	Operator  string
 	Witnesses []Witness
-	// Shares are files by the name of the custodian, for the first run. SharePaths are files of any custodians, to open the keys again.
+	// Shares maps each custodian to a file, for the first run. SharePaths lists share files that unlock existing keys.
 	Shares     map[string]string
 	SharePaths []string
 	// PIN of the token.
 	PIN []byte
-	// Log gets what the library of a token prints.
+	// Log receives the output of the token's library.
 	Log io.Writer
 	Now func() time.Time
 	// Program is the version of csm, for the transcript.
@@ -44,10 +48,10 @@ type Session struct {
 	keys  *keys
 }
 
-// Done is what a session made: files of the folder, the newest last.
+// Done lists the files that a session wrote to the folder, newest last.
 type Done struct {
 	Files []string
-	// Before says that there was nothing left to do.
+	// Before is true if an earlier session had already done everything.
 	Before bool
 }
 
@@ -112,7 +116,7 @@ func (s *Session) leave() {
 	s.f.close()
 }
 
-// begin notes the plan, unless a session under it broke off and goes on now.
+// begin records the plan in the transcript, unless an interrupted session with the same plan is being continued.
 func (s *Session) begin() error {
 	f := s.f
 	if f.plan != nil && !f.closed() && f.plan.Hash() == s.Plan.Hash() {
@@ -206,7 +210,7 @@ func (s *Session) makeRoot() error {
 	return s.resultAt(at, Order{Kind: RootMade}, c.Raw)
 }
 
-// resultAt notes what was signed, with the time that stands in it.
+// resultAt records a signed result. at must be the time with which the result was built.
 func (s *Session) resultAt(at time.Time, o Order, der []byte) error {
 	return s.line(Line{Time: at, Kind: o.Kind, Result: &ResultLine{Input: o.input, InputName: o.Name, DER: der, SHA256: hashOf(der)}})
 }

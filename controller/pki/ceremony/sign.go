@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Order is one thing to sign, carried in as a file.
+// Order is one item to sign, read from a file.
 type Order struct {
 	Kind Kind
 	// Name of the file.
@@ -43,14 +43,14 @@ func ReadOrder(k Kind, path string) (Order, error) {
 	return o, err
 }
 
-// Trial is what an order would give.
+// Trial is the result of signing an order with throw-away keys.
 type Trial struct {
 	Order
 	Certificate *x509.Certificate
 	List        *x509.RevocationList
 }
 
-// Try judges orders by the plan and signs them with throw-away keys. It changes nothing.
+// Try checks orders against the plan and signs them with throw-away keys. It changes nothing.
 func (s *Session) Try(orders []Order) ([]Trial, error) {
 	if err := s.enter(); err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func (s *Session) try(orders []Order) (out []Trial, err error) {
 	for _, o := range orders {
 		t := Trial{Order: o}
 		switch {
-		case s.f.signedBefore(o.Kind, o.input) != nil: // a session that broke off signed it
+		case s.f.signedBefore(o.Kind, o.input) != nil: // signed by an interrupted session
 		case o.Kind == ListSigned:
 			template, err := s.orderedList(o, list)
 			if err != nil {
@@ -99,7 +99,7 @@ func (s *Session) try(orders []Order) (out []Trial, err error) {
 	return out, nil
 }
 
-// job of an order under the plan of this session.
+// job returns the certificate to sign for an order, under the plan of this session.
 func (s *Session) job(o Order) (job, stamp, error) {
 	serial, err := certificate.Serial(rand.Reader)
 	if err != nil {

@@ -19,9 +19,9 @@ import (
 const (
 	// rehearsalMark begins the name of each root that a rehearsal makes.
 	rehearsalMark = "REHEARSAL"
-	// rehearsalLife ends what a rehearsal makes. CSM installs no CA that is valid for less than 30 days.
+	// rehearsalLife is the lifetime of a rehearsal's root. CSM installs no CA that is valid for less than 30 days.
 	rehearsalLife = 7 * day
-	// backdate lets clocks of nodes be behind.
+	// backdate allows for node clocks that run behind.
 	backdate = 10 * time.Minute
 )
 
@@ -31,17 +31,17 @@ var (
 	oidSecondSignature = []asn1.ObjectIdentifier{{2, 5, 29, 73}, {2, 5, 29, 74}}
 )
 
-// job is one certificate to sign: what stands in it, and for which key.
+// job is one certificate to sign: its template and its public key.
 type job struct {
 	template *x509.Certificate
 	public   crypto.PublicKey
-	// second is the algorithm of the second key of that CA; empty: it has none.
+	// second is the algorithm of the CA's second key; empty if it has none.
 	second algorithm.Key
 	// sent says that Cassandra nodes send this certificate with their own.
 	sent bool
 }
 
-// stamp is what makes one certificate differ from another of the same plan.
+// stamp holds the values that differ between certificates of the same plan.
 type stamp struct {
 	serial *big.Int
 	at     time.Time
@@ -88,7 +88,7 @@ func (j *job) finish(pathLength int) error {
 	return err
 }
 
-// below sets the life and the addresses of a certificate that the root signs.
+// below sets the serial number, validity and URLs of a certificate that the root signs.
 func (p *Plan) below(t *x509.Certificate, root *x509.Certificate, days int, s stamp) {
 	t.SerialNumber = s.serial
 	t.NotBefore, t.NotAfter = s.at.Add(-backdate), s.at.Add(time.Duration(days)*day)
@@ -125,7 +125,7 @@ func (p *Plan) caJob(request []byte, root *x509.Certificate, s stamp) (job, erro
 	j := job{template: &x509.Certificate{Subject: r.Subject, RawSubject: r.RawSubject}, public: r.PublicKey, sent: true}
 	for _, e := range r.Extensions {
 		if !e.Id.Equal(oidSecondKey) {
-			continue // what else a request asks for, like a longer path, is not its decision
+			continue // the plan decides all other extensions, such as the path length
 		}
 		if rule.Signatures != Hybrid {
 			return job{}, notAllowed("the request has a second key, and the plan permits %s only with one", r.Subject.CommonName)
@@ -182,7 +182,7 @@ func (p *Plan) crossJob(other []byte, root *x509.Certificate, s stamp) (job, err
 	if err := algorithm.CheckCA(c.PublicKey); err != nil {
 		return job{}, err
 	}
-	// Constraints that the other root has bind its own chains too, so they are copied.
+	// Copy the other root's second key and its name constraints, which must still bind its chains.
 	t := &x509.Certificate{Subject: c.Subject, RawSubject: c.RawSubject, SubjectKeyId: c.SubjectKeyId}
 	for _, e := range c.Extensions {
 		if e.Id.Equal(oidSecondKey) || e.Id.Equal(asn1.ObjectIdentifier{2, 5, 29, 30}) {

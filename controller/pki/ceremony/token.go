@@ -21,8 +21,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// token is an open PKCS#11 token, held by a process csm-pkcs11 of its own. Package hsm keeps tokens open for months and links the state machine
-// of controllers; a ceremony needs one for a minute.
+// token is an open PKCS#11 token, held by a separate csm-pkcs11 process. Package hsm is not used: it keeps tokens open
+// for months and links the controller's state machine, while a ceremony needs a token for a minute.
 type token struct {
 	line *wire.Line
 	end  func()
@@ -35,7 +35,7 @@ const (
 	generateTimeout = 2 * time.Minute
 )
 
-// openToken starts csm-pkcs11 and logs in. A wrong PIN is tried once.
+// openToken starts csm-pkcs11 and logs in. It does not retry a wrong PIN.
 func openToken(ctx context.Context, t Token, pin []byte, log io.Writer) (*token, error) {
 	p, err := profile.Read(t.Profile)
 	if err != nil {
@@ -74,7 +74,7 @@ func openToken(ctx context.Context, t Token, pin []byte, log io.Writer) (*token,
 	return out, nil
 }
 
-// helper is csm-pkcs11 beside this program, where packages put it, or on the path.
+// helper finds csm-pkcs11: beside this program, where packages install it, or in PATH.
 func helper() (string, error) {
 	const name = "csm-pkcs11"
 	if self, err := os.Executable(); err == nil {
@@ -103,7 +103,7 @@ func connect(c *exec.Cmd) (*wire.Line, error) {
 	return wire.NewLine(wire.Pipes{Reader: out, Writer: in}), nil
 }
 
-// call asks the token. problem is where the answer tells of one.
+// call sends a request to the token. problem points to the field of out in which the token reports a failure.
 func (t *token) call(method string, in, out any, problem **wire.Problem, timeout time.Duration) error {
 	err := t.line.Call(method, in, out, timeout)
 	if err == nil && *problem == nil {
@@ -118,7 +118,8 @@ func (t *token) call(method string, in, out any, problem **wire.Problem, timeout
 	return fault.Wrap(err, fault.Unavailable, "token", "the token did not do what it was asked (%s)", method).Do("check its cables, slot and label, then run the same command again")
 }
 
-// tokenKey is a key in a token as a crypto.Signer. certificate.SignBytes verifies what it gives. Post-quantum keys get whole messages.
+// tokenKey is a crypto.Signer for a key in a token. certificate.SignBytes verifies its signatures. Post-quantum keys
+// sign the whole message instead of a digest.
 type tokenKey struct {
 	*token
 	public crypto.PublicKey
@@ -133,14 +134,16 @@ func (k tokenKey) Sign(_ io.Reader, digest []byte, opts crypto.SignerOpts) ([]by
 	return out.Bytes, err
 }
 
-// inToken keeps the keys in a token. A second key of a kind that the token does not know is in a file, encrypted by the token.
+// inToken keeps the keys in a token. If the token does not support the second key's algorithm, that key is in a file
+// that the token encrypts.
 type inToken struct {
 	f   *folder
 	pin []byte
 	log io.Writer
 }
 
-// keyID is the CKA_ID of a key of the root. One name has one, so that a second folder finds the key of the first.
+// keyID returns the CKA_ID of a root key. It is derived from the root's name, so that a second folder finds the key of
+// the first.
 func (p *Plan) keyID(which string) []byte {
 	sum := sha256.Sum256([]byte("csm ceremony " + which + "\n" + p.tokenLabel()))
 	return sum[:16]
@@ -153,7 +156,7 @@ func (p *Plan) tokenLabel() string {
 	return p.Root.CommonName
 }
 
-// refuseSecond stops a ceremony whose root was made in another folder: the label of a key names its ceremony.
+// refuseSecond fails if the root's key was created from another folder. The label of a key names its ceremony.
 func (s inToken) refuseSecond(t *token, id []byte, label string) error {
 	var out wire.Keys
 	if err := t.call("Keys", wire.KeysRequest{Limit: 1000}, &out, &out.Problem, openTimeout); err != nil {
@@ -213,7 +216,7 @@ func (s inToken) generate(t *token, r wire.GenerateRequest) (crypto.Signer, wire
 	return signer, k, err
 }
 
-// second gives the post-quantum key, and the hash of the file that holds it; none when the token itself does.
+// second returns the post-quantum key and the hash of its file. The hash is empty if the token holds the key.
 func (s inToken) second(t *token, p *Plan, label string) (crypto.Signer, string, error) {
 	path, id := filepath.Join(s.f.dir, sealedFile), p.keyID("second key")
 	if s.f.key != nil && s.f.key.Sealed == "" {

@@ -69,9 +69,9 @@ type KeyLine struct {
 	// First and Second are public keys (SubjectPublicKeyInfo in DER).
 	First  []byte `json:"first"`
 	Second []byte `json:"second,omitempty"`
-	// Set is that of the shares (custody.Share.Set); empty for a token.
+	// Set identifies the set of shares (shamir.Share.Set); empty for a token.
 	Set string `json:"shareSet,omitempty"`
-	// Token is what a token says of itself.
+	// Token is the token's description of itself.
 	Token string `json:"token,omitempty"`
 	// Sealed is the SHA-256 of the file with the encrypted keys; empty when there is none.
 	Sealed string `json:"sealedSHA256,omitempty"`
@@ -108,22 +108,23 @@ func (l Line) file(rehearsal bool) string {
 	return name + end
 }
 
-// SignLine is a signature over Previous of its own line, and so over all lines before.
+// SignLine is a signature over the Previous field of its line, and thus over all earlier lines.
 type SignLine struct {
 	// By is "root" or the name of a witness.
 	By        string `json:"by"`
 	Signature []byte `json:"signature"`
-	// Second is that of the root's post-quantum key.
+	// Second is the signature by the root's post-quantum key.
 	Second []byte `json:"second,omitempty"`
 }
 
-// byRoot is no name of a witness: ReadPlan refuses it.
+// byRoot is the value of By for the root. ReadPlan refuses it as the name of a witness.
 const byRoot = "root"
 
-// message is what is signed after the line with this hash. It cannot be taken for a certificate or anything else.
+// message returns the bytes to sign after the line with hash head. The prefix keeps them from being mistaken for a
+// certificate or other signed data.
 func message(head string) []byte { return []byte("csm ceremony transcript v1\n" + head) }
 
-// transcript is the lines, and their bytes as they stand in the file.
+// transcript holds the parsed lines and the bytes of the file.
 type transcript struct {
 	lines []Line
 	text  []byte
@@ -137,7 +138,7 @@ func badTranscript(line int, format string, args ...any) error {
 	return f.Do("trust nothing in this folder, and compare it with the copies that the witnesses took")
 }
 
-// parseTranscript reads the lines and checks how they hang together. What they say is checked by replay.
+// parseTranscript parses the lines and checks their hash chain. replay checks their content.
 func parseTranscript(text []byte) (*transcript, error) {
 	t := &transcript{}
 	for len(text) > 0 {
@@ -152,7 +153,7 @@ func parseTranscript(text []byte) (*transcript, error) {
 		if l.Number != n || l.Previous != t.head {
 			return nil, badTranscript(n, "it does not follow the line before: one was changed, removed or added")
 		}
-		if again, err := json.Marshal(l); err != nil || !bytes.Equal(again, raw) { // one way to write a line, so nothing hides in it
+		if again, err := json.Marshal(l); err != nil || !bytes.Equal(again, raw) { // one encoding, so no hidden data
 			return nil, badTranscript(n, "it was not written by this release of csm or an older one")
 		}
 		t.add(l, raw)

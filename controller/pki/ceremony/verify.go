@@ -19,7 +19,8 @@ type Report struct {
 	SHA256    string   `json:"sha256"`
 	Rehearsal bool     `json:"rehearsal"`
 	Plans     []string `json:"planHashes"`
-	// Head is the SHA-256 of the last line of the transcript: who notes it can later prove that nothing was removed.
+	// Head is the SHA-256 of the transcript's last line. With a copy of it, an auditor can prove that no line was
+	// removed.
 	Head  string  `json:"head"`
 	Lines []Event `json:"lines"`
 }
@@ -32,8 +33,8 @@ type Event struct {
 	Text     string    `json:"text"`
 }
 
-// Verify checks a whole folder: how the lines hang together, each certificate and list against plan and request, each signature, and each file. It
-// needs no secret and changes nothing.
+// Verify checks a whole folder: the hash chain, each signature, each file, and each certificate and list against its
+// plan and request. It needs no secret and changes nothing.
 func Verify(dir string) (*Report, error) {
 	r, err := readRecord(dir)
 	if err != nil {
@@ -50,7 +51,7 @@ func Verify(dir string) (*Report, error) {
 			return nil, fault.New(fault.Refused, "changed-file", "%s is missing, or is not what the transcript holds", name).Do("do not use this file; `csm ceremony run` writes it again from the transcript")
 		}
 	}
-	if b, err := os.ReadFile(filepath.Join(dir, sealedFile)); err == nil && hashOf(b) != r.key.Sealed { // it need not be in a copy for auditors
+	if b, err := os.ReadFile(filepath.Join(dir, sealedFile)); err == nil && hashOf(b) != r.key.Sealed { // an auditor's copy may omit it
 		return nil, fault.New(fault.Refused, "changed-file", "%s is not the file that the transcript names", sealedFile).Do("restore it from a copy of the folder: without it the root signs nothing")
 	}
 	out := &Report{Root: certificate.Subject(r.root), SHA256: hashOf(r.root.Raw), Rehearsal: r.began.Rehearsal, Head: r.head}
@@ -63,7 +64,7 @@ func Verify(dir string) (*Report, error) {
 	return out, nil
 }
 
-// words tell what a line says.
+// words describes a line in plain text.
 func (l Line) words(rehearsal bool) string {
 	by := ""
 	if len(l.Custodians) > 0 {
@@ -81,7 +82,7 @@ func (l Line) words(rehearsal bool) string {
 	}
 	c, err := certificate.Parse(l.Result.DER)
 	if err != nil {
-		return err.Error() // replay has read it before
+		return err.Error() // unreachable: replay has parsed it
 	}
 	return fmt.Sprintf("signed %s for %s, serial %x, SHA-256 %s%s", l.file(rehearsal), certificate.Subject(c), c.SerialNumber, l.Result.SHA256, by)
 }

@@ -18,7 +18,7 @@ import (
 // WitnessKey is the public key of a witness, as base64 of its SubjectPublicKeyInfo.
 type WitnessKey struct{ crypto.PublicKey }
 
-// UnmarshalText reads it, also when it is wrapped over several lines.
+// UnmarshalText parses the key, which may be wrapped over several lines.
 func (k *WitnessKey) UnmarshalText(text []byte) error {
 	spki, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(string(text)), ""))
 	if err == nil {
@@ -44,10 +44,10 @@ type Witness struct {
 	Key  crypto.Signer
 }
 
-// witnessMark stands before the key in the file of a witness.
+// witnessMark starts the first line of a witness's key file.
 const witnessMark = "# Private key of the witness "
 
-// NewWitness makes a key. file is what the witness keeps, line belongs below witnesses.keys in the plan.
+// NewWitness creates a key. The witness keeps file; line goes under witnesses.keys in the plan.
 func NewWitness(name string) (file []byte, line string, err error) {
 	if err := resource.CheckID("person", name); err != nil {
 		return nil, "", err
@@ -64,7 +64,7 @@ func NewWitness(name string) (file []byte, line string, err error) {
 	return append([]byte(witnessMark+name+"\n"), pem...), name + ": " + base64.StdEncoding.EncodeToString(spki), err
 }
 
-// ReadWitness finds out whose key a file holds: the plan names the public half.
+// ReadWitness reads a key file and finds its witness by the public keys in the plan.
 func (p *Plan) ReadWitness(file []byte) (Witness, error) {
 	key, err := certificate.DecodeKeyPEM(file)
 	if err != nil {

@@ -17,7 +17,7 @@ func (p *Plan) title() string {
 	return "the root " + p.Root.CommonName
 }
 
-// Words tell what a plan makes and permits, one fact a line, for two people to compare with the reviewed paper.
+// Words describes what a plan creates and permits, one fact per line, for comparison with the reviewed paper.
 func (p *Plan) Words() (out []string) {
 	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	r := p.Root
@@ -37,7 +37,7 @@ func (p *Plan) Words() (out []string) {
 		say("The key is in the token %q, and the PIN opens it. The library is %s.", p.Keep.Token.Label, p.Keep.Token.Module)
 	}
 	for _, name := range p.Witnesses.names() {
-		spki, _ := certificate.EncodePublicKey(p.Witnesses.Keys[name].PublicKey) // it was read from one
+		spki, _ := certificate.EncodePublicKey(p.Witnesses.Keys[name].PublicKey) // cannot fail: it was parsed from this form
 		sum := sha256.Sum256(spki)
 		say("The key of the witness %s has the fingerprint %x.", name, sum[:8])
 	}
@@ -80,7 +80,7 @@ func count(n int, one, many string) string {
 	return fmt.Sprintf("%d %s", n, many)
 }
 
-// Words tell what an order asks for.
+// Words describes what an order asks for.
 func (t Trial) Words() string {
 	switch {
 	case t.Certificate != nil:

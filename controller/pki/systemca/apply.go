@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// applyStart makes the plan again from the state, compares it with the one that a person has read, and brings the root that comes.
+// applyStart recomputes the plan, compares it with the one that the operator reviewed, and adds the new root.
 func (m machine) applyStart(a *state.Apply, c *clusterv1.StartSystemRotation) (*clusterv1.SystemRotationReply, error) {
 	if c.Reason == "" {
 		return nil, fault.NoReason()
@@ -41,7 +41,7 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartSystemRotation) (*
 	if err := authority.AddSystemRoot(a, c.Root); err != nil {
 		return nil, err
 	}
-	if _, err := a.Exec(`DELETE FROM identity_sightings`); err != nil { // nothing that was seen before counts
+	if _, err := a.Exec(`DELETE FROM identity_sightings`); err != nil { // earlier sightings do not count
 		return nil, err
 	}
 	if err := insert(a, r); err != nil {
@@ -50,7 +50,8 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartSystemRotation) (*
 	return &clusterv1.SystemRotationReply{Name: r.name, Action: "start"}, event(a, r, fmt.Sprintf("started (%s to %s): %s", short(r.before), short(r.after), c.Reason))
 }
 
-// crossed refuses a root that is the one of now, or that nothing leads to from it.
+// crossed checks that the new root differs from the old one in name and key, and that both cross-certificates are
+// valid.
 func crossed(a *state.Apply, before *authority.Issuer, c *clusterv1.StartSystemRotation) error {
 	next, err := certificate.Parse(c.GetRoot().GetCertificate())
 	if err != nil {
@@ -65,7 +66,7 @@ func crossed(a *state.Apply, before *authority.Issuer, c *clusterv1.StartSystemR
 	return authority.CheckCross(c.OldWithNew, before.Certificate, next)
 }
 
-// applyAdvance does what Decide says. It can be asked by anybody at any time: it does nothing that is not due.
+// applyAdvance carries out the result of Decide. It is safe to propose at any time: it only does what is due.
 func (m machine) applyAdvance(a *state.Apply, c *clusterv1.AdvanceSystemRotation) (*clusterv1.SystemRotationReply, error) {
 	r, err := get(a.Context(), a.Querier(), c.Name)
 	if err != nil {
@@ -95,7 +96,7 @@ func giveTurn(a *state.Apply, r row, who string) error {
 	return event(a, r, short(who)+" takes its new identity")
 }
 
-// enter does what belongs to the beginning of a phase, then enters it. Every gate was asked.
+// enter switches the roots as the new phase requires, then records the phase. The caller has checked all gates.
 func (m machine) enter(a *state.Apply, r row, to phases.Phase) (err error) {
 	switch to {
 	case phases.Reissue:
@@ -109,7 +110,7 @@ func (m machine) enter(a *state.Apply, r row, to phases.Phase) (err error) {
 	return enter(a, r, to, fmt.Sprintf("every gate of %s holds: %s begins", r.phase, to))
 }
 
-// applyControl pauses, resumes, or turns round.
+// applyControl pauses, resumes or rolls back a rotation.
 func (m machine) applyControl(a *state.Apply, c *clusterv1.ControlSystemRotation) (*clusterv1.Empty, error) {
 	r, err := get(a.Context(), a.Querier(), c.Name)
 	switch {
@@ -146,8 +147,8 @@ func pause(a *state.Apply, r row, on int, message string) error {
 	return event(a, r, message)
 }
 
-// rollback turns round: the root before signs again, then the one that came goes. After the retire there is no way back: somebody may
-// have forgotten the root before.
+// rollback makes the old root sign again; the new root is withdrawn later. It is refused after the retire, because some
+// verifiers may have dropped the old root.
 func rollback(a *state.Apply, r row, reason string) error {
 	switch {
 	case r.phase == phases.Retire:
@@ -166,7 +167,7 @@ func rollback(a *state.Apply, r row, reason string) error {
 	return enter(a, r, phases.Undoing, "turned round: "+reason)
 }
 
-// applyRetire withdraws the root before: by a person, with the hash of what that person has read.
+// applyRetire withdraws the old root. An operator requests it, with the hash of the reviewed retire plan.
 func (m machine) applyRetire(a *state.Apply, c *clusterv1.RetireSystemRotation) (*clusterv1.Empty, error) {
 	r, err := get(a.Context(), a.Querier(), c.Name)
 	switch {
@@ -201,7 +202,8 @@ func (m machine) applyRetire(a *state.Apply, c *clusterv1.RetireSystemRotation) 
 	return &clusterv1.Empty{}, enter(a, r, phases.Retire, "retired by hand: "+c.Reason)
 }
 
-// except writes down who is not waited for, by the names that the reasons give. A controller cannot be named: it is removed.
+// except records the identities that the rotation no longer waits for, named as in the gates' reasons. A controller
+// cannot be excepted; it must be removed.
 func except(a *state.Apply, r row, v View, names []string, reason string) error {
 	if len(names) > 0 && reason == "" {
 		return fault.NoReason()
@@ -232,8 +234,8 @@ func stale(why string) error {
 	return fault.New(fault.Stale, "plan-hash", "the plan is not what would be done now: %s", why).Do("look at it again with `csm rotation plan --system`, or `retire --system --dry-run`")
 }
 
-// applySaw keeps what was seen while a rotation runs. Whose leaf it is and which root signed it says the ledger; a controller is no
-// witness of itself while there is another one.
+// applySaw records sightings while a rotation runs. The ledger determines the owner and the issuer of each leaf. A
+// controller may report its own identity only if it is the only controller.
 func applySaw(a *state.Apply, c *clusterv1.SawIdentities) (*clusterv1.Empty, error) {
 	if _, ok, err := running(a.Context(), a.Querier()); err != nil || !ok {
 		return &clusterv1.Empty{}, err
@@ -242,7 +244,7 @@ func applySaw(a *state.Apply, c *clusterv1.SawIdentities) (*clusterv1.Empty, err
 	if err != nil {
 		return nil, err
 	}
-	others := slices.ContainsFunc(all, func(m members.Member) bool { return m.Trusted() && m.Name != c.By }) // who asks to be let in sees nobody
+	others := slices.ContainsFunc(all, func(m members.Member) bool { return m.Trusted() && m.Name != c.By }) // joiners cannot report yet
 	for _, s := range c.Seen {
 		id, err := identity.Parse(s.Identity)
 		if err != nil {
@@ -259,7 +261,7 @@ func applySaw(a *state.Apply, c *clusterv1.SawIdentities) (*clusterv1.Empty, err
 			return nil, err
 		}
 		if leaf.Issuer == "" {
-			a.Touch(state.Updated, authority.SystemName) // its owner is to be told: see Wish.Foreign
+			a.Touch(state.Updated, authority.SystemName) // its owner must renew: see Wish.Foreign
 		}
 		trusts, err := json.Marshal(hexes(s.Trusts))
 		if err != nil {

@@ -2,10 +2,10 @@ package systemca
 
 import "github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 
-// Action is what is to be done next.
+// Action is what the state machine does next.
 type Action string
 
-// The actions. Turn gives the next controller, or all agents, the word.
+// The actions. Turn tells the next controller, or all agents, to renew.
 const (
 	Wait  Action = "wait"
 	Turn  Action = "turn"
@@ -13,16 +13,16 @@ const (
 	Rest  Action = "rest"
 )
 
-// Decision is what the state machine does next, and why not more.
+// Decision is the next action, and the reasons that block further progress.
 type Decision struct {
 	Action Action
-	// Next is the phase to enter; Turn whose turn it is to be.
+	// Next is the phase to enter. Turn is the controller that renews next, or Agents.
 	Next    phases.Phase
 	Turn    string
 	Reasons []Reason
 }
 
-// Decide says what follows. Pure: the same view gives the same decision on every controller.
+// Decide returns the next action. It is pure: the same view gives the same decision on every controller.
 func (g Gates) Decide(v View) Decision {
 	if v.Phase.Ended() {
 		return Decision{Action: Rest}
@@ -46,7 +46,7 @@ func (g Gates) Decide(v View) Decision {
 	return Decision{Action: Enter, Next: next}
 }
 
-// turn moves one controller after the other, then all agents; false when nobody is left to be told.
+// turn gives the turn to one controller at a time, then to all agents. It returns false once all have had their turn.
 func (g Gates) turn(v View) (Decision, bool) {
 	next := Agents
 	for _, x := range v.Identities {

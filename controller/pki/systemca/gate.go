@@ -9,31 +9,31 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Step is something that could cut somebody off if it came too early.
+// Step is a transition that could lock out an identity if it happened too early.
 type Step string
 
 // The steps.
 const (
-	StepReissue  Step = "reissue"  // leave distribute: the root that comes signs
-	StepTurn     Step = "turn"     // the next controller takes its identity
+	StepReissue  Step = "reissue"  // leave distribute: the new root starts to sign
+	StepTurn     Step = "turn"     // the next controller renews its identity
 	StepReissued Step = "reissued" // leave reissue
-	StepRetire   Step = "retire"   // the root before is trusted no more
+	StepRetire   Step = "retire"   // the old root is no longer trusted
 	StepDone     Step = "done"     // nothing is left to do
-	StepWithdraw Step = "withdraw" // the root that came is trusted no more, after the identities are back
-	StepUndone   Step = "undone"   // the way back is over
+	StepWithdraw Step = "withdraw" // rollback: the new root is no longer trusted, once no identity uses it
+	StepUndone   Step = "undone"   // the rollback is complete
 )
 
-// Gate is one condition of safety. Each has a test that fails without it.
+// Gate is one safety condition. Each has a test that fails without it.
 type Gate struct {
 	Code  string
 	steps []Step
 	asks  func(s Step, v View) []Reason
 }
 
-// Gates are asked together.
+// Gates is a list of gates that are checked together.
 type Gates []Gate
 
-// Ask gives every reason against a step; none: it is safe as far as the state knows.
+// Ask returns every reason against a step. No reasons means that the step is safe, as far as the state shows.
 func (g Gates) Ask(s Step, v View) []Reason {
 	var out []Reason
 	for _, x := range g {
@@ -48,14 +48,14 @@ func (g Gates) Ask(s Step, v View) []Reason {
 	return out
 }
 
-// Without leaves one gate out: for tests that show what it prevents.
+// Without returns the gates minus one, so that a test can show what that gate prevents.
 func (g Gates) Without(code string) Gates {
 	return slices.DeleteFunc(slices.Clone(g), func(x Gate) bool { return x.Code == code })
 }
 
 var every = []Step{StepReissue, StepTurn, StepReissued, StepRetire, StepDone, StepWithdraw, StepUndone}
 
-// All are the gates, in the order in which people are told of them.
+// All returns the gates in the order in which their reasons are shown.
 func All() Gates {
 	return Gates{
 		{"frozen", every, frozenGate},
@@ -73,7 +73,7 @@ func All() Gates {
 	}
 }
 
-// each asks about every identity of a kind that nobody has named. Controllers cannot be named.
+// each builds a gate that checks every identity of a kind, skipping excepted ones. Controllers are never skipped.
 func each(k Kind, ask func(s Step, v View, x Identity) *Reason) func(Step, View) []Reason {
 	return func(s Step, v View) (out []Reason) {
 		for _, x := range v.Identities {
@@ -110,7 +110,8 @@ func signerGate(_ Step, v View) []Reason {
 	return []Reason{{Message: v.Signer, Remedy: "roll back and start again: `csm rotation rollback --system`"}}
 }
 
-// seenFor is how long a controller counts as there after another one has spoken with it. It is asked each few seconds.
+// seenFor is how long a controller counts as reachable after another one spoke with it. Controllers probe each other
+// far more often.
 const seenFor = 20 * time.Second
 
 func seenGate(_ Step, v View, x Identity) *Reason {
@@ -131,8 +132,8 @@ func controllerTrusts(s Step, v View, x Identity) *Reason {
 	return &Reason{Message: "does not hold both roots in its verifier", Remedy: "it takes them from the state by itself; see its log"}
 }
 
-// agentTrusts lets an agent that is away pass until its verifier alone decides: up to then controllers send a certificate that
-// leads from each root to the other.
+// agentTrusts checks that an agent trusts the root that stays. A disconnected agent does not block the reissue, because
+// controllers send cross-certificates for as long as both roots are trusted.
 func agentTrusts(s Step, v View, x Identity) *Reason {
 	trusts := x.TrustsAfter
 	if v.Phase.Undo() {
@@ -165,13 +166,13 @@ func leafGate(_ Step, v View, x Identity) *Reason {
 	return r
 }
 
-// issuedGate asks whether somebody was seen with a leaf that is older than a certificate of the root that goes: a reply that was on its
-// way may be taken at any time after he was seen with what he had before. Each asks for one certificate at a time, so who shows a newer
-// one takes no older one any more.
+// issuedGate blocks on identities whose last seen leaf is older than a certificate that the outgoing root signed for
+// them. That certificate may still be in flight and be installed at any time. An identity requests one certificate at a
+// time, so once it presents a newer one it cannot install an older one.
 func issuedGate(s Step, v View) (out []Reason) {
 	for _, k := range []Kind{Controller, Agent} {
 		out = append(out, each(k, func(_ Step, v View, x Identity) *Reason {
-			if !x.Stray || x.Leaf != wanted(v.Phase) { // another gate tells of that leaf
+			if !x.Stray || x.Leaf != wanted(v.Phase) { // leafGate reports a wrong leaf
 				return nil
 			}
 			r := &Reason{Message: "a certificate of the root that goes was signed for it after the one that it was seen with: it may be about to take it", Remedy: "it renews by itself when its turn comes; see its log"}
@@ -184,16 +185,16 @@ func issuedGate(s Step, v View) (out []Reason) {
 	return out
 }
 
-// usedGate asks whether an administrator has used the certificate that replaced the one of the root that goes: a file that lies where nobody
-// has it, or beside a pin of the root that goes, opens nothing.
+// usedGate checks that an administrator has used the replacement certificate. Issuing it is not enough: the file may
+// never have reached its owner, or the owner may still pin the old root.
 func usedGate(_ Step, v View, x Identity) *Reason {
-	if x.Leaf != wanted(v.Phase) || !x.Seen.IsZero() { // another gate tells of that certificate
+	if x.Leaf != wanted(v.Phase) || !x.Seen.IsZero() { // leafGate reports a wrong certificate
 		return nil
 	}
 	return &Reason{Message: "has not used the certificate of the root that stays", Remedy: "let " + short(x.Name) + " run `csm status` with it; or name " + short(x.Name) + ": " + nameIt(v, x)}
 }
 
-// nameIt is how a person says that an identity is not waited for.
+// nameIt returns the command with which an operator stops waiting for an identity.
 func nameIt(v View, x Identity) string {
 	verb := "resume"
 	if v.Phase == phases.Reissued {
@@ -206,7 +207,7 @@ func nameIt(v View, x Identity) string {
 	return fmt.Sprintf("`csm rotation %s --system --except %s --reason ...`%s", verb, x.Name, back)
 }
 
-// forgottenGate asks whether the root that goes is in nobody's verifier.
+// forgottenGate checks that no verifier still holds the outgoing root.
 func forgottenGate(_ Step, v View) (out []Reason) {
 	for _, x := range v.Identities {
 		holds := x.TrustsBefore
@@ -225,7 +226,7 @@ func forgottenGate(_ Step, v View) (out []Reason) {
 	return out
 }
 
-// refusal makes one fault of the reasons: the first in full, the number of the others.
+// refusal turns reasons into one fault, which gives the first in full and counts the others.
 func refusal(reasons []Reason) error {
 	first := reasons[0]
 	text := first.Message

@@ -4,10 +4,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// machine is the state machine with the gates that it asks.
+// machine is the state machine with its gates.
 type machine struct{ gates Gates }
 
-// Module brings the tables and commands of this package (migrations 718 to 721).
+// Module returns the tables and commands of this package (migrations 718 to 721).
 func Module() state.Module { return machine{All()}.module() }
 
 func (m machine) module() state.Module {
@@ -24,9 +24,13 @@ func (m machine) module() state.Module {
 	}
 }
 
-// Times are unix milliseconds; ended_ms is 0 while it runs, and one at most runs. issuer_before and issuer_after are full names of
-// issuers. system_rotation_exceptions names by SPIFFE ID: who joins anew is somebody else. identity_sightings holds what was seen since the newest rotation began: identity is a SPIFFE ID, issuer that of the leaf
-// (empty when the ledger does not know it), trusts a JSON array of SHA-256 in hex.
+// Times are Unix milliseconds. ended_ms is 0 while a rotation runs, and at most one runs. issuer_before and
+// issuer_after are full issuer names.
+//
+// system_rotation_exceptions is keyed by SPIFFE ID, so a node that joins again is no longer excepted.
+//
+// identity_sightings holds the sightings since the newest rotation began. identity is a SPIFFE ID, issuer is the leaf's
+// issuer (empty if the ledger does not know the leaf), and trusts is a JSON array of SHA-256 sums in hex.
 const schema = `
 CREATE TABLE system_rotations (
 	name TEXT PRIMARY KEY,

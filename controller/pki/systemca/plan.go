@@ -18,16 +18,16 @@ import (
 // SystemPlan says what a rotation of the system CA would do.
 type SystemPlan struct {
 	Kind string `json:"kind" enum:"system"`
-	// Before is the issuer that signs now; Pin that of its certificate.
+	// Before is the issuer that signs now. Pin is the pin of its certificate.
 	Before string   `json:"authorityBefore"`
 	After  string   `json:"authorityAfter"`
 	Pin    string   `json:"caPin"`
 	Phases []string `json:"phases"`
-	// Controllers and Administrators take a new identity; so do Agents, as many.
+	// Controllers and Administrators list the identities to be renewed. Agents counts the agents to be renewed.
 	Controllers    []string `json:"controllers"`
 	Administrators []string `json:"administrators"`
 	Agents         int      `json:"agents"`
-	// Away are agents without a stream, the first hundred of them: until they have come back the retire waits for them, or names them.
+	// Away lists the first hundred agents without a stream. The retire waits until they reconnect or are excepted.
 	Away      []string `json:"away"`
 	AwayTotal int      `json:"awayTotal"`
 	Notes     []string `json:"notes"`
@@ -37,10 +37,10 @@ type SystemPlan struct {
 	issuer *authority.Issuer
 }
 
-// maxAway is how many agents that are away a plan names.
+// maxAway is how many disconnected agents a plan lists.
 const maxAway = 100
 
-// plan says what a rotation would do. What changes by the minute, which agents are connected, is shown and stands not in the hash.
+// plan computes what a rotation would do. Agent connections change often, so they are shown but left out of the hash.
 func plan(ctx context.Context, q state.Querier, now time.Time) (SystemPlan, error) {
 	p := SystemPlan{Kind: "system", Controllers: []string{}, Administrators: []string{}, Away: []string{}, Blockers: []Reason{}}
 	sys, err := authority.InState(ctx, q, authority.SystemName)
@@ -101,7 +101,7 @@ func hashOf(parts any) (string, error) {
 	return hex.EncodeToString(sum[:]), nil
 }
 
-// SystemRetirePlan says what a retire would do, and what is in the way.
+// SystemRetirePlan says what a retire would do, and what blocks it.
 type SystemRetirePlan struct {
 	Rotation       string   `json:"rotation"`
 	WithdrawSHA256 []string `json:"withdrawSha256"`
@@ -118,6 +118,6 @@ func retirePlan(r row, v View, g Gates) SystemRetirePlan {
 			held = append(held, x.Code+" "+x.Node)
 		}
 	}
-	p.Hash, _ = hashOf([]any{r.name, r.phase, held}) // of strings: cannot fail
+	p.Hash, _ = hashOf([]any{r.name, r.phase, held}) // cannot fail for strings
 	return p
 }

@@ -103,7 +103,7 @@ func event(a *state.Apply, r row, message string) error {
 	return err
 }
 
-// set says which of the two roots signs and what becomes of the other.
+// set makes the root signs active, and puts the root other into state st.
 func (r row) set(a *state.Apply, signs, other string, st authority.State) error {
 	if err := authority.SetSystemRoot(a, other, st); err != nil {
 		return err

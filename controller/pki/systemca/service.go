@@ -31,12 +31,12 @@ type Store interface {
 	Watch(names ...string) *state.Watch
 }
 
-// Successions makes the root that comes; *authority.Authorities is it.
+// Successions creates the new root. *authority.Authorities implements it.
 type Successions interface {
 	Succeed(ctx context.Context, actor string) (*authority.Succession, error)
 }
 
-// Rotations forms commands and reads.
+// Rotations proposes commands for system CA rotations and reads their state.
 type Rotations struct {
 	store Store
 	log   state.Log
@@ -47,8 +47,8 @@ type Rotations struct {
 	mu      sync.Mutex
 	watch   *state.Watch
 	wish    *Wish
-	version uint64              // of the watch when wish was read
-	used    map[string]Sighting // by identity, since Used was asked last
+	version uint64              // version of the watch when wish was read
+	used    map[string]Sighting // by identity, since the last call of Used
 }
 
 // New makes Rotations.
@@ -72,10 +72,10 @@ type Rotation struct {
 	PhaseTime  time.Time `json:"phaseTime" doc:"since when it is in this phase"`
 	EndTime    time.Time `json:"endTime,omitzero"`
 	Revision   uint64    `json:"revision"`
-	// Reasons are what it waits for, as the gates say it, the first hundred of them; Next is what happens when they hold.
+	// Reasons are the first hundred reasons for which the rotation waits. Next is what happens once they are resolved.
 	Reasons []Reason `json:"reasons,omitempty"`
 	Next    string   `json:"next,omitempty"`
-	// Controllers and Administrators one by one; of the agents the first hundred that are not where this phase wants them.
+	// Controllers and Administrators are listed in full. Agents lists only the first hundred that are behind.
 	Controllers    []Identity            `json:"controllers,omitempty"`
 	Administrators []Identity            `json:"administrators,omitempty"`
 	Agents         SystemAgents          `json:"agents"`
@@ -107,7 +107,7 @@ func (r *Rotations) Plan(ctx context.Context) (SystemPlan, error) {
 	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) (SystemPlan, error) { return plan(ctx, q, r.clock.Now()) })
 }
 
-// Start makes a root and begins. Stale when the plan would be another one now.
+// Start creates the new root and starts the rotation. It returns a Stale fault if the plan has changed.
 func (r *Rotations) Start(ctx context.Context, planHash, reason, actor string) (Rotation, error) {
 	hash, err := hashFrom(planHash)
 	if err != nil {
@@ -119,7 +119,7 @@ func (r *Rotations) Start(ctx context.Context, planHash, reason, actor string) (
 		return Rotation{}, err
 	case len(p.Blockers) > 0:
 		return Rotation{}, refusal(p.Blockers)
-	case p.Hash != planHash: // before a key is made
+	case p.Hash != planHash: // check before creating a key
 		return Rotation{}, stale("controllers or administrators are others now")
 	}
 	s, err := r.roots.Succeed(ctx, actor)
@@ -147,7 +147,7 @@ func (r *Rotations) propose(ctx context.Context, actor, reason string, c proto.M
 	return err
 }
 
-// Control pauses, resumes or turns a rotation round: verb is pause, resume or rollback. except names who is not waited for any more.
+// Control applies verb, which is "pause", "resume" or "rollback". except names identities to stop waiting for.
 func (r *Rotations) Control(ctx context.Context, name, verb, reason, actor string, except ...string) (Rotation, error) {
 	if err := r.propose(ctx, actor, reason, &clusterv1.ControlSystemRotation{Name: name, Verb: verb, Reason: reason, Exceptions: except}); err != nil {
 		return Rotation{}, err
@@ -155,7 +155,7 @@ func (r *Rotations) Control(ctx context.Context, name, verb, reason, actor strin
 	return r.Get(ctx, name)
 }
 
-// PlanRetire says what a retire would do and what is in the way.
+// PlanRetire says what a retire would do and what blocks it.
 func (r *Rotations) PlanRetire(ctx context.Context, name string) (SystemRetirePlan, error) {
 	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) (SystemRetirePlan, error) {
 		x, err := get(ctx, q, name)
@@ -167,7 +167,7 @@ func (r *Rotations) PlanRetire(ctx context.Context, name string) (SystemRetirePl
 	})
 }
 
-// Retire withdraws the root before. except names agents and administrators that lose their identity by it.
+// Retire withdraws the old root. except names agents and administrators that may lose their identity as a result.
 func (r *Rotations) Retire(ctx context.Context, name, planHash string, except []string, reason, actor string) (Rotation, error) {
 	hash, err := hashFrom(planHash)
 	if err != nil {
@@ -179,7 +179,7 @@ func (r *Rotations) Retire(ctx context.Context, name, planHash string, except []
 	return r.Get(ctx, name)
 }
 
-// Watch lets the rotation that runs decide anew. The leader calls it now and then; what is decided, Apply decides again.
+// Watch advances the running rotation if a step is due. The leader calls it periodically; Apply repeats the decision.
 func (r *Rotations) Watch(ctx context.Context) error {
 	name, err := state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) (string, error) {
 		x, ok, err := running(ctx, q)
@@ -198,7 +198,7 @@ func (r *Rotations) Watch(ctx context.Context) error {
 	return r.propose(ctx, "rotation watch", "", &clusterv1.AdvanceSystemRotation{Name: name})
 }
 
-// Get reads a rotation with why it waits and its timeline.
+// Get returns a rotation with its timeline and the reasons for which it waits.
 func (r *Rotations) Get(ctx context.Context, name string) (Rotation, error) {
 	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) (Rotation, error) {
 		x, err := get(ctx, q, name)
@@ -235,7 +235,7 @@ func plain(x row) Rotation {
 	return out
 }
 
-// whole adds what the gates say now, who stands how, and the timeline.
+// whole returns a rotation with its current gate reasons, the progress of its identities, and its timeline.
 func (r *Rotations) whole(ctx context.Context, q state.Querier, x row) (Rotation, error) {
 	out := plain(x)
 	var err error
@@ -288,7 +288,7 @@ func one(b bool) int {
 	return 0
 }
 
-// next says what happens when nothing is in the way any more.
+// next describes what happens once nothing blocks the rotation.
 func next(v View) string {
 	switch {
 	case v.Paused:
@@ -319,31 +319,31 @@ func timeline(ctx context.Context, q state.Querier, name string) ([]SystemTimeli
 	return out, rows.Err()
 }
 
-// Wish is what a controller has to do now about the system CA.
+// Wish is the desired state of the system CA, which each controller acts on.
 type Wish struct {
-	// Running: a rotation has not ended; what is seen in handshakes is told. Rotation is its name.
+	// Running is true during a rotation; controllers then report their sightings. Rotation is the rotation's name.
 	Running  bool
 	Rotation string
 	Phase    phases.Phase
-	// Turn is whose turn it is: the full name of a controller, or Agents.
+	// Turn is the full name of the controller that renews now, or Agents.
 	Turn string
-	// Signing is the root that signs; Bundle are those that are trusted.
+	// Signing is the root that signs. Bundle holds the trusted roots.
 	Signing *authority.Issuer
 	Bundle  []*authority.Issuer
-	// Sums are the SHA-256 of the roots in Bundle; Signers their names in one word.
+	// Sums are the SHA-256 sums of the roots in Bundle. Signers joins their names into one string.
 	Sums    [][]byte
 	Signers string
-	// Retired are roots that are trusted no more and have not ended: what an agent has missed is told by them.
+	// Retired are roots that are no longer trusted but have not expired. They identify agents that missed a rotation.
 	Retired []*x509.Certificate
-	// Cross leads from each of the two roots to the other.
+	// Cross holds the cross-certificates between the two roots, one for each direction.
 	Cross [][]byte
-	// Agents is how many there are.
+	// Agents is the number of agents.
 	Agents int
-	// Stray are the last certificates of the root that goes again, on the way back, by SPIFFE ID. Who uses an older one may be about to
-	// take it, and is to renew all the same.
+	// Stray holds, during a rollback, the last certificate that the outgoing root signed for each SPIFFE ID. An
+	// identity with an older leaf may be about to install that certificate, so it must renew again.
 	Stray map[string]ledger.Leaf
-	// Foreign are the SHA-256 of leaves that were seen and that the ledger does not know, by SPIFFE ID: they were signed after the backup was
-	// made that this state came out of.
+	// Foreign holds, by SPIFFE ID, the SHA-256 of leaves that were seen but are not in the ledger. They were signed
+	// after the backup from which this state was restored.
 	Foreign map[string][]byte
 }
 
@@ -356,12 +356,13 @@ func (w Wish) Due(id string, leaf *x509.Certificate) bool {
 	return !bytes.Equal(leaf.AuthorityKeyId, w.Signing.Certificate.SubjectKeyId) || !leaf.NotAfter.After(w.Stray[id].NotAfter) || bytes.Equal(w.Foreign[id], sum[:])
 }
 
-// Moves says whether a controller, by its full name, or the agents (Agents) are to have an identity of the root that signs now.
+// Moves reports whether who should now have an identity from the signing root. who is a controller's full name, or
+// Agents.
 func (w Wish) Moves(who string) bool {
 	return w.Running && (w.Turn == who || w.Phase == phases.Reissued || moves(w.Phase) && who != Agents && w.Turn == Agents)
 }
 
-// Wish reads what is to be done, from memory while nothing changed.
+// Wish returns the desired state. The result is cached until the state changes.
 func (r *Rotations) Wish(ctx context.Context) (Wish, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -435,10 +436,11 @@ type Sighting struct {
 	Trusts   [][]byte
 }
 
-// maxUsed bounds who is kept between two looks; the names come from verified certificates only.
+// maxUsed bounds the identities kept between two calls of Used. The names come only from verified certificates.
 const maxUsed = 256
 
-// Use notes that somebody has used his certificate at this controller. It costs the request nothing: Used gives it to the loop that tells.
+// Use notes that a client used its certificate at this controller. It only writes to memory, so the request is not
+// delayed; the reporting loop collects the notes with Used.
 func (r *Rotations) Use(identity string, leaf [32]byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -450,7 +452,7 @@ func (r *Rotations) Use(identity string, leaf [32]byte) {
 	}
 }
 
-// Used are those who were noted since it was asked last.
+// Used returns and clears the sightings that Use has noted.
 func (r *Rotations) Used() []Sighting {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -459,13 +461,14 @@ func (r *Rotations) Used() []Sighting {
 	return out
 }
 
-// again is how often a sighting is told anew of who has not changed, so that it stays known that he is there.
+// again is how often an unchanged sighting is reported again, to show that the peer is still reachable.
 const again = 5 * time.Second
 
-// batch bounds one command.
+// batch bounds the sightings in one command.
 const batch = 200
 
-// Saw tells the state what differs from what it knows, as long as a rotation runs. keep repeats it each again.
+// Saw reports new or changed sightings while a rotation runs. If keep is set, it also repeats unchanged ones that are
+// older than the constant again.
 func (r *Rotations) Saw(ctx context.Context, by string, keep bool, saw []Sighting) error {
 	w, err := r.Wish(ctx)
 	if err != nil || !w.Running || len(saw) == 0 {

@@ -1,9 +1,10 @@
-// Package systemca owns the change of the root that signs identities of controllers, agents and administrators: distribute ->
-// reissue -> reissued -> retire -> done, with the way back open until the retire.
+// Package systemca rotates the root that signs the identities of controllers, agents and administrators. The phases are
+// distribute -> reissue -> reissued -> retire -> done. A rollback is possible until the retire.
 //
-// It keeps one invariant: no controller and no agent that counts is ever shown an identity that it cannot verify, and none that it
-// shows is refused. Each transition asks the gates in Apply again, whoever asks for it; a gate that cannot know says no. Keys
-// and certificates are made by package authority; who holds what is seen in handshakes and told by SawIdentities.
+// Its invariant: every controller, and every agent that is not excepted, can verify its peers and is accepted by them.
+// Apply checks the gates again for each transition, and a gate that lacks information refuses. Package authority
+// creates the keys and certificates. Controllers observe in handshakes which identities are in use, and report them
+// with SawIdentities.
 package systemca
 
 import (
@@ -16,7 +17,7 @@ import (
 // moves says whether identities change in this phase.
 func moves(p phases.Phase) bool { return p == phases.Reissue || p == phases.Undoing }
 
-// wanted is the side on which every identity is to be in a phase.
+// wanted returns the root that should have signed every identity in phase p.
 func wanted(p phases.Phase) phases.Side {
 	if p.Undo() {
 		return phases.Before
@@ -37,40 +38,43 @@ const (
 	Admin      Kind = "administrator"
 )
 
-// Identity is one that counts: a controller of the members table, the agent of a node whose identity was not revoked, an administrator.
+// Identity is a party that a rotation waits for: a controller in the members table, an agent whose identity is not
+// revoked, or an administrator.
 type Identity struct {
 	Kind Kind `json:"kind" enum:"controller,agent,administrator"`
 	// Name is the full name of the controller, node or administrator.
 	Name string      `json:"name"`
 	Leaf phases.Side `json:"leaf" enum:"before,after,neither,unknown" doc:"which root signed the leaf that was seen last"`
-	// TrustsBefore and TrustsAfter say which of the two roots its verifier uses, as it says itself.
+	// TrustsBefore and TrustsAfter say whether its verifier holds the old and the new root, by its own report.
 	TrustsBefore bool `json:"trustsBefore"`
 	TrustsAfter  bool `json:"trustsAfter"`
-	// Connected: an agent with a stream.
+	// Connected is true for an agent that has a stream.
 	Connected bool `json:"connected,omitempty"`
-	// Seen is when another one saw it last, of an administrator when its present certificate was used last; zero: not since the rotation began.
+	// Seen is when a controller last saw it. For an administrator, it is the last use of the current certificate. Zero
+	// means not since the rotation began.
 	Seen time.Time `json:"seen,omitzero"`
-	// Stray: on the way back, a certificate of the root that goes was signed for it after the leaf that was seen. It may be about to take it.
+	// Stray is true during a rollback if the outgoing root signed a certificate for it after the leaf that was seen. It
+	// may be about to install that certificate.
 	Stray bool `json:"stray,omitempty" doc:"on the way back: a certificate of the root that goes was signed for it after the leaf that was seen"`
-	// Named is why a person does not wait for it; empty when it is waited for.
+	// Named is the operator's reason for not waiting for it; empty if the rotation waits for it.
 	Named string `json:"named,omitempty"`
 
 	id string // SPIFFE ID
 }
 
-// View is all that decisions are made from. It is read from the state in Apply and by readers alike.
+// View is the only input of decisions. Apply and readers both load it from the state.
 type View struct {
 	Now    time.Time
 	Phase  phases.Phase
 	Paused bool
-	// Frozen is why no effect may begin; empty when the system is not frozen.
+	// Frozen describes the freeze; empty when the system is not frozen.
 	Frozen string
-	// Signer says why the root that comes cannot sign; empty when it can.
+	// Signer says why the new root cannot sign; empty when it can.
 	Signer string
-	// Turn is who takes its identity now: the full name of a controller, Agents, or empty.
+	// Turn is the full name of the controller that renews now, Agents, or empty.
 	Turn       string
 	Identities []Identity
 }
 
-// Agents is the turn of all agents: after the last controller.
+// Agents is the value of Turn for all agents. They renew after the last controller.
 const Agents = "agents"

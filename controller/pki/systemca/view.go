@@ -20,7 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// sight reads what decisions are made from.
+// sight loads a View from the state.
 type sight struct {
 	ctx context.Context
 	q   state.Querier
@@ -88,7 +88,7 @@ func look(ctx context.Context, q state.Querier, now time.Time, r row) (View, err
 	return v, nil
 }
 
-// judge fills in what was seen of an identity.
+// judge fills in an identity from its last sighting.
 func (s *sight) judge(x Identity, id identity.ID) Identity {
 	x.id = id.String()
 	x.Leaf, x.Named = phases.Unknown, s.named[x.id]
@@ -100,7 +100,7 @@ func (s *sight) judge(x Identity, id identity.ID) Identity {
 	return x
 }
 
-// strays finds who was seen with a leaf that is older than a certificate of the root that goes again.
+// strays finds identities whose last seen leaf is older than a certificate from the root that is being rolled back.
 func (s *sight) strays() error {
 	last, err := ledger.LastOf(s.ctx, s.q, s.r.after, s.now)
 	if err != nil {
@@ -149,7 +149,7 @@ func (s *sight) agents() (out []Identity, err error) {
 	return out, err
 }
 
-// admins are known by their certificates, which the ledger knows; the API sees who uses his.
+// admins returns the active administrators. The ledger gives the root of each certificate, and the API reports its use.
 func (s *sight) admins() (out []Identity, err error) {
 	all, err := access.InState(s.ctx, s.q)
 	for _, a := range all {
@@ -166,19 +166,20 @@ func (s *sight) admins() (out []Identity, err error) {
 			x.Seen = k.at
 		}
 		if x.Leaf = s.side(l.Issuer); !l.NotAfter.After(s.now) {
-			continue // it opens nothing any more: a new one is made when he comes back
+			continue // expired: the administrator needs a new certificate anyway
 		}
 		out = append(out, x)
 	}
 	return out, err
 }
 
-// sightings are what was seen in this life of the state: what a backup tells of those who went on without it is worth nothing.
+// sightings returns the sightings of the current era. Those from a backup are ignored, because peers may have changed
+// since.
 func sightings(ctx context.Context, q state.Querier) (map[string]seen, error) {
 	return readSightings(q.QueryContext(ctx, selectSightings))
 }
 
-// sightingsOf are those of some identities.
+// sightingsOf is sightings for the given identities only.
 func sightingsOf(ctx context.Context, q state.Querier, ids []string) (map[string]seen, error) {
 	list, err := json.Marshal(ids)
 	if err != nil {
@@ -229,7 +230,7 @@ func exceptions(ctx context.Context, q state.Querier, rotation string) (map[stri
 	return out, rows.Err()
 }
 
-// hexes are sums as they stand in a row: sorted.
+// hexes returns sums as a row stores them: in hex and sorted.
 func hexes(sums [][]byte) []string {
 	out := []string{}
 	for _, s := range sums {

@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// Authority is a self-signed CA that is good from a day before it was made until a day after.
+// Authority is a self-signed CA that is valid from a day before its creation until a day after.
 type Authority struct {
 	Root *x509.Certificate
 	key  crypto.Signer
@@ -47,7 +47,7 @@ func Key(t testing.TB) crypto.Signer {
 func (a *Authority) create(c, parent *x509.Certificate, public any) *x509.Certificate {
 	der, err := x509.CreateCertificate(rand.Reader, c, parent, public, a.key)
 	if err != nil {
-		panic(err) // a template of this file is wrong; no goroutine of a test may end the test itself
+		panic(err) // a bug in this file; t.Fatal is not allowed outside the test's goroutine
 	}
 	out, err := x509.ParseCertificate(der)
 	if err != nil {
@@ -56,12 +56,12 @@ func (a *Authority) create(c, parent *x509.Certificate, public any) *x509.Certif
 	return out
 }
 
-// Sign gives a leaf for a key, good for an hour before and after.
+// Sign issues a leaf for a key, valid from an hour before the authority's time until an hour after.
 func (a *Authority) Sign(id identity.ID, public crypto.PublicKey) *x509.Certificate {
 	return a.SignFor(id, public, a.now.Add(-time.Hour), a.now.Add(time.Hour))
 }
 
-// SignFor gives a leaf that is good from one time to another.
+// SignFor issues a leaf with the given validity.
 func (a *Authority) SignFor(id identity.ID, public crypto.PublicKey, from, to time.Time) *x509.Certificate {
 	var serial [15]byte
 	_, _ = rand.Read(serial[:]) // never fails (crypto/rand)
@@ -69,7 +69,7 @@ func (a *Authority) SignFor(id identity.ID, public crypto.PublicKey, from, to ti
 		NotBefore: from, NotAfter: to}, a.Root, public)
 }
 
-// Certificate is a leaf with a key of its own, and the root behind it.
+// Certificate returns a leaf with a new key, followed by the root.
 func (a *Authority) Certificate(id identity.ID) *tls.Certificate {
 	a.t.Helper()
 	key := Key(a.t)

@@ -1,4 +1,4 @@
-// Package ceremonycli is `csm ceremony`. It works on files alone: no controller is asked.
+// Package ceremonycli implements `csm ceremony`. It works only on files and never contacts a controller.
 package ceremonycli
 
 import (
@@ -79,12 +79,12 @@ func plan() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return p.CheckNewRoot() // after the hash, which a root that exists needs to sign
+		return p.CheckNewRoot() // last: an existing root still needs the hash to sign
 	}
 	return c
 }
 
-// meeting are the flags of run and sign.
+// meeting holds the flags of run and sign.
 type meeting struct {
 	folder, operator, pin string
 	rehearsal             bool

@@ -17,7 +17,7 @@ type api struct {
 	Deps
 }
 
-// Feature is what a controller runs of it.
+// Feature returns the routes as a controller feature.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Routes: d.routes}
 }

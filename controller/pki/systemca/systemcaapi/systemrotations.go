@@ -23,7 +23,7 @@ func systemRotationOf(r systemca.Rotation) SystemRotation {
 	return SystemRotation{Rotation: r, ETag: rest.Etag(r.Revision)}
 }
 
-// SystemRotationPath is that of one rotation.
+// SystemRotationPath holds the path parameter that names a rotation.
 type SystemRotationPath struct {
 	Rotation string `path:"rotation" maxLength:"63"`
 }
@@ -32,19 +32,19 @@ const systemRotations = "/v1/system/authorities/system/rotations"
 
 func (p SystemRotationPath) name() string { return systemRotations[len("/v1/"):] + "/" + p.Rotation }
 
-// SystemRotationStart begins a plan that was looked at.
+// SystemRotationStart is the request to start a reviewed plan.
 type SystemRotationStart struct {
 	PlanHash string `json:"planHash" minLength:"64" maxLength:"64" doc:"of rotations:plan"`
 	Reason   string `json:"reason" minLength:"1" maxLength:"1024"`
 }
 
-// SystemRotationControl is why, and who is not waited for.
+// SystemRotationControl is the request to pause, resume or roll back.
 type SystemRotationControl struct {
 	rest.Why
 	Except []string `json:"except,omitempty" maxItems:"1000" doc:"with resume: nodes and administrators that are not waited for any more, by full name"`
 }
 
-// SystemRotationRetire withdraws the root before.
+// SystemRotationRetire is the request to withdraw the old root.
 type SystemRotationRetire struct {
 	PlanHash string   `json:"planHash" minLength:"64" maxLength:"64" doc:"of the rotation's :planRetire"`
 	Except   []string `json:"except,omitempty" maxItems:"1000" doc:"nodes and administrators that are not waited for, by full name"`
