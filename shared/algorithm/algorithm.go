@@ -1,8 +1,8 @@
-// Package algorithm is the catalogue of key and signature algorithms and the one floor under them: what is not in the
-// catalogue is neither generated, nor requested, nor issued. It keeps no state.
+// Package algorithm is the catalogue of key and signature algorithms, and sets their minimum strength, the floor. CSM
+// generates, requests and issues only what is in the catalogue. The package keeps no state.
 //
-// The floor (CNSA 1.0 and ETSI TS 119 312 agree on it): NIST P-384, P-521 or RSA with at least 4096 bits, with SHA-384 or better.
-// P-256 exists only for benchmarks, behind AllowBenchmark, because the peers that we measure against use it.
+// The floor is NIST P-384, P-521 or RSA with at least 4096 bits, with SHA-384 or better. It satisfies both CNSA 1.0 and
+// ETSI TS 119 312. P-256 is available only after AllowBenchmark, because the products that we compare against use it.
 package algorithm
 
 import (
@@ -28,14 +28,14 @@ const (
 	P384    Key = "P-384"
 	P521    Key = "P-521"
 	RSA4096 Key = "RSA-4096"
-	// RSA6144 and RSA8192 pass, and CSM does not make them: a key of 8192 bits takes half a minute.
+	// RSA6144 and RSA8192 are accepted but not offered: generating a key of 8192 bits takes half a minute.
 	RSA6144 Key = "RSA-6144"
 	RSA8192 Key = "RSA-8192"
 	// P256 is below the floor; it passes only after AllowBenchmark.
 	P256 Key = "P-256"
 )
 
-// Default is what an agent makes unless a target asks otherwise: 0.1 ms a key, where RSA-4096 takes half a second.
+// Default is the key that an agent generates unless its target names another. It takes 0.1 ms; RSA-4096 takes 0.5 s.
 const Default = P384
 
 var benchmark atomic.Bool
@@ -43,7 +43,8 @@ var benchmark atomic.Bool
 // AllowBenchmark lets P-256 pass the floor in this process. Only benchmarks call it, and nothing undoes it.
 func AllowBenchmark() { benchmark.Store(true) }
 
-// longRSA are the sizes above 4096 that pass. Go's TLS and BoringSSL, which Cassandra's netty uses, take no key above 8192 bits.
+// longRSA lists the accepted sizes above 4096 bits. Go's TLS and BoringSSL, which Cassandra's netty uses, reject keys
+// above 8192 bits.
 var longRSA = map[Key]int{RSA6144: 6144, RSA8192: 8192}
 
 // All lists the keys that CSM makes, the default first.
@@ -125,7 +126,8 @@ func CheckFloor(pub crypto.PublicKey) error {
 	return err
 }
 
-// CheckCA refuses the key of a CA elsewhere that is weaker than the catalogue. RSA keys of any longer size pass, because CSM only verifies them.
+// CheckCA refuses an external CA's key that is below the floor. RSA keys of any size above 4096 bits pass, because CSM
+// only verifies with them.
 func CheckCA(pub crypto.PublicKey) error {
 	if p, ok := pub.(*rsa.PublicKey); ok && p.N.BitLen() > 4096 && p.E > 1<<16 && p.E&1 == 1 {
 		return nil
@@ -133,7 +135,7 @@ func CheckCA(pub crypto.PublicKey) error {
 	return CheckFloor(pub)
 }
 
-// CheckTLS refuses a post-quantum key where a certificate is for TLS connections of Cassandra or of CSM's programs.
+// CheckTLS refuses a post-quantum key. Use it for the TLS certificates of Cassandra and of CSM's programs.
 func CheckTLS(pub crypto.PublicKey) error {
 	if p, ok := pub.(*PublicKey); ok {
 		return fault.New(fault.Refused, "post-quantum-key", "a certificate of a %s key cannot be used here: the TLS of Cassandra's JVMs and of CSM knows no such keys", p.Algorithm()).
@@ -163,8 +165,9 @@ func Name(pub crypto.PublicKey) string {
 	return fmt.Sprintf("%T", pub)
 }
 
-// Signature is the signature algorithm that a key of the catalogue signs with: SHA-384 for P-384 and RSA, SHA-512
-// for P-521. RSA signs by PKCS #1 v1.5, which each JVM that runs Cassandra verifies. crypto/x509 has no names for post-quantum ones.
+// Signature returns the signature algorithm for a key of the catalogue: SHA-384 for P-384 and RSA, SHA-512 for P-521.
+// RSA uses PKCS #1 v1.5, which every JVM that runs Cassandra verifies. Post-quantum keys are a fault, because
+// crypto/x509 has no constants for them.
 func Signature(pub crypto.PublicKey) (x509.SignatureAlgorithm, error) {
 	k, err := OfPublic(pub)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/cloudflare/circl/sign/mldsa/mldsa65"
 )
 
-// What the draft signs in place of the message begins with these (draft-ietf-lamps-pq-composite-sigs-19, 2.2 and 6), so that no part of a
-// composite signature is one of the message itself.
+// The prefix and label of the signed message representative (draft-ietf-lamps-pq-composite-sigs-19, 2.2 and 6). They
+// keep either half of a composite signature from being a valid signature of the message itself.
 const (
 	compositePrefix = "CompositeAlgorithmSignatures2025"
 	compositeLabel  = "COMPSIG-MLDSA65-ECDSA-P384-SHA512"
@@ -25,8 +25,8 @@ func representative(message []byte) []byte {
 	return append(append([]byte(compositePrefix+compositeLabel), 0), hash[:]...)
 }
 
-// ecHead and ecTail stand around the 48 bytes of a P-384 key in an ECPrivateKey (RFC 5915) with the name of the curve and no public key, as
-// the draft wants it.
+// ecHead and ecTail surround the 48 bytes of a P-384 key to form an ECPrivateKey (RFC 5915) with a named curve and no
+// public key, as the draft requires.
 var (
 	ecHead = []byte{0x30, 0x3e, 0x02, 0x01, 0x01, 0x04, 0x30}
 	ecTail = []byte{0xa0, 0x07, 0x06, 0x05, 0x2b, 0x81, 0x04, 0x00, 0x22}
@@ -34,8 +34,8 @@ var (
 
 const ecScalar = 48
 
-// composite joins ML-DSA-65 and ECDSA on P-384. Keys and signatures stand one after the other: the seed and the private key, the public keys,
-// the signatures.
+// composite combines ML-DSA-65 with ECDSA on P-384. Private keys, public keys and signatures are each a concatenation
+// with the ML-DSA part first. The private ML-DSA part is the seed.
 func composite() *set {
 	s := &set{name: CompositeMLDSA65P384, oid: asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 6, 46},
 		public: mldsa65.PublicKeySize + 1 + 2*ecScalar, private: mldsa65.SeedSize + len(ecHead) + ecScalar + len(ecTail), verifier: compositeVerifier}

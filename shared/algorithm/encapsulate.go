@@ -2,7 +2,8 @@ package algorithm
 
 import "github.com/cassandra-security-manager/csm/shared/fault"
 
-// Encapsulate makes a secret of 32 bytes, and what carries it to the holder of the private key (FIPS 203, 7.2). Only keys of ML-KEM do that.
+// Encapsulate returns a new 32-byte secret and its ciphertext for the holder of the private key (FIPS 203, 7.2). It
+// requires an ML-KEM key.
 func (p *PublicKey) Encapsulate() (ciphertext, secret []byte, err error) {
 	if p.set.kem == nil {
 		return nil, nil, encryptsNothing(p.set.name)
@@ -17,7 +18,7 @@ func (p *PublicKey) Encapsulate() (ciphertext, secret []byte, err error) {
 	return ciphertext, secret, err
 }
 
-// Decapsulate reads the secret. For a ciphertext that was made for another key it gives another secret, and no error (FIPS 203, 7.3).
+// Decapsulate recovers the secret. A ciphertext for another key yields a different secret and no error (FIPS 203, 7.3).
 func (k *PrivateKey) Decapsulate(ciphertext []byte) ([]byte, error) {
 	scheme := k.public.set.kem
 	if scheme == nil {

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 )
 
-// shape is what the bytes of a whole ML-DSA private key depend on (FIPS 204, table 1).
+// shape holds the parameters that determine the layout of an expanded ML-DSA private key (FIPS 204, table 1).
 type shape struct{ k, l, eta int }
 
 // The ring of ML-DSA: polynomials of 256 coefficients modulo 8380417, of which t0 holds the lower 13 bits.
@@ -17,8 +17,9 @@ const (
 
 type polynomial [256]uint32
 
-// consistent says whether the parts of a whole key (FIPS 204, algorithm 24) belong together: the hash of the public key, the range of the
-// secret vectors, and t0, which follows from them. A key with another t0 signs well most of the time, so signatures do not show it.
+// consistent reports whether the parts of an expanded key (FIPS 204, algorithm 24) match. It checks the hash of the
+// public key, the range of the secret vectors, and t0, which is derived from them. A test signature would not do: a key
+// with a wrong t0 signs correctly most of the time.
 func (s shape) consistent(raw, public []byte) bool {
 	const head = 32 + 32 + 64
 	if hash := sha3.SumSHAKE256(public, 64); !bytes.Equal(hash, raw[64:head]) {
@@ -58,7 +59,7 @@ func (s shape) consistent(raw, public []byte) bool {
 	return true
 }
 
-// unpack reads 256 numbers of some bits each, the lowest first.
+// unpack reads 256 numbers of width bits each, least significant bit first.
 func unpack(b []byte, width int) (out polynomial) {
 	for i := range out {
 		for j := range width {

@@ -6,8 +6,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// CheckFIPS refuses an algorithm that Go's FIPS 140-3 module does not contain, with reason "not-fips", while this program runs in FIPS
-// mode. instead tells the reader what to use.
+// CheckFIPS returns a fault with reason "not-fips" if the program runs in FIPS mode. Call it before using an algorithm
+// that Go's FIPS 140-3 module lacks. instead is the remedy.
 func CheckFIPS(name, instead string) error {
 	if !fips140.Enabled() {
 		return nil

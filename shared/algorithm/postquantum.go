@@ -12,8 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// The post-quantum part of the catalogue: ML-DSA (FIPS 204) and SLH-DSA (FIPS 205) sign, ML-KEM (FIPS 203) is for certificates of
-// receivers. No TLS stack of Cassandra uses these keys, so All and Parse leave them out: they sign beside a classical key.
+// The post-quantum part of the catalogue. ML-DSA (FIPS 204) and SLH-DSA (FIPS 205) sign; ML-KEM (FIPS 203) is for
+// encryption certificates. Cassandra's TLS stacks support none of them, so All and Parse leave them out. They sign
+// alongside a classical key.
 const (
 	MLDSA44 Key = "ML-DSA-44"
 	MLDSA65 Key = "ML-DSA-65"
@@ -36,8 +37,8 @@ const (
 	MLKEM768  Key = "ML-KEM-768"
 	MLKEM1024 Key = "ML-KEM-1024"
 
-	// CompositeMLDSA65P384 is id-MLDSA65-ECDSA-P384-SHA512 of draft-ietf-lamps-pq-composite-sigs-19, which is no RFC yet: both keys sign, and
-	// software that does not know the draft reads nothing of it.
+	// CompositeMLDSA65P384 is id-MLDSA65-ECDSA-P384-SHA512 of draft-ietf-lamps-pq-composite-sigs-19, which is not yet
+	// an RFC. Both keys sign. Software that does not implement the draft can use neither.
 	CompositeMLDSA65P384 Key = "draft-19-MLDSA65-ECDSA-P384-SHA512"
 )
 
@@ -58,7 +59,8 @@ func (k Key) Signs() bool {
 	return s != nil && s.verifier != nil
 }
 
-// Sizes are the bytes of a seed, a public key and a whole private key of a post-quantum algorithm; the seed is 0 where there is none.
+// Sizes returns the sizes in bytes of a post-quantum algorithm's seed, public key and expanded private key. seed is 0
+// if the algorithm has none.
 func (k Key) Sizes() (seed, public, private int) {
 	if s := setOf(k); s != nil {
 		return s.seed, s.public, s.private
@@ -80,11 +82,11 @@ func ByOID(oid asn1.ObjectIdentifier) (Key, bool) {
 type PublicKey struct {
 	set *set
 	raw []byte
-	// open the key for signatures, once: that costs more than to verify with it. nil for ML-KEM.
+	// open returns the verifier. It is built once, because that costs more than a verification. nil for ML-KEM.
 	open func() verifier
 }
 
-// NewPublicKey takes the bytes that FIPS 203, 204 and 205 define, which are those of a certificate.
+// NewPublicKey parses a key in the encoding of FIPS 203, 204 or 205, which certificates also use.
 func NewPublicKey(k Key, raw []byte) (*PublicKey, error) {
 	s := setOf(k)
 	if s == nil {
@@ -122,8 +124,8 @@ func (p *PublicKey) Equal(x crypto.PublicKey) bool {
 	return ok && p.set == o.set && bytes.Equal(p.raw, o.raw)
 }
 
-// Verify says whether signature is that of this key over a message, with an empty context and without a hash before it. In FIPS mode no
-// signature passes: ask CheckFIPS before, to tell why.
+// Verify reports whether signature is valid for message, with an empty context and no pre-hash. In FIPS mode it always
+// returns false; call CheckFIPS first to get the reason.
 func (p *PublicKey) Verify(message, signature []byte) bool {
 	return p.open != nil && !fips140.Enabled() && p.open()(message, signature)
 }
@@ -165,7 +167,7 @@ func (k *PrivateKey) Sign(_ io.Reader, message []byte, opts crypto.SignerOpts) (
 	return k.sign(message)
 }
 
-// Matches says whether the seed of a key gives the whole key that came with it (RFC 9881, 6: a file may hold both).
+// Matches reports whether raw is the expanded form of k. A file may hold both seed and expanded key (RFC 9881, 6).
 func (k *PrivateKey) Matches(raw []byte) bool { return subtle.ConstantTimeCompare(k.raw, raw) == 1 }
 
 // SignMessage is Sign.
@@ -185,7 +187,7 @@ func NewPrivateKey(k Key, seed []byte) (*PrivateKey, error) {
 	return s.derive(bytes.Clone(seed))
 }
 
-// OpenPrivateKey takes the bytes of a whole (expanded) key. Its public half is computed from them.
+// OpenPrivateKey parses an expanded private key and computes its public key.
 func OpenPrivateKey(k Key, raw []byte) (*PrivateKey, error) {
 	s := setOf(k)
 	if s == nil {

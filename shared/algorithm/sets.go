@@ -18,18 +18,18 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// set is one parameter set of FIPS 203, 204 or 205, or a composite: sizes in bytes, and how its keys are opened.
+// set is one parameter set of FIPS 203, 204 or 205, or a composite: its sizes in bytes, and functions to load its keys.
 type set struct {
 	name                  Key
 	oid                   asn1.ObjectIdentifier
 	public, private, seed int
-	// verifier opens a public key; nil for ML-KEM, whose keys sign nothing.
+	// verifier loads a public key; nil for ML-KEM, which cannot sign.
 	verifier func(public []byte) verifier
-	// check refuses bytes that are no public key; nil: each string of the right size is one.
+	// check validates a public key. If it is nil, any bytes of the right length are valid.
 	check func(public []byte) error
-	// derive makes a key from its seed; nil for SLH-DSA and composites. open takes a whole key.
+	// derive builds a key from its seed; nil for SLH-DSA and composites. open parses an expanded key.
 	derive, open func([]byte) (*PrivateKey, error)
-	// kem is nil but for ML-KEM.
+	// kem is set only for ML-KEM.
 	kem kem.Scheme
 	// fresh makes a key where derive is nil.
 	fresh func() (*PrivateKey, error)
@@ -85,12 +85,12 @@ func badKey(s *set, err error) error {
 	return fault.Wrap(err, fault.Invalid, "bad-key", "the private key of %s cannot be read", s.name)
 }
 
-// inconsistent is a whole key whose parts do not belong together: it was damaged, or made by broken software.
+// inconsistent returns the fault for an expanded key whose parts do not match, due to damage or a faulty generator.
 func inconsistent(k Key) error {
 	return fault.New(fault.Invalid, "bad-key", "the parts of the private key of %s do not belong together", k).Do("export the key again from where it was made")
 }
 
-// opener opens public keys of circl.
+// opener returns a function that loads public keys of a circl scheme.
 func opener(scheme sign.Scheme) func([]byte) verifier {
 	return func(public []byte) verifier {
 		k, err := scheme.UnmarshalBinaryPublicKey(public)
@@ -100,7 +100,7 @@ func opener(scheme sign.Scheme) func([]byte) verifier {
 	}
 }
 
-// whole is a key of circl with its bytes and its public half.
+// whole wraps a circl key as a PrivateKey.
 func (s *set) whole(k sign.PrivateKey, seed []byte, signs signer) (*PrivateKey, error) {
 	raw, err := k.MarshalBinary()
 	if err != nil {
@@ -156,7 +156,7 @@ func hashBased(k Key, oid int, id slhdsa.ID) *set {
 		return s.whole(key, nil, signs)
 	}
 	s.open = func(raw []byte) (*PrivateKey, error) {
-		// The last quarter, the root of the tree, follows from the others, which are what a key is made of.
+		// The last quarter of the key is the root of the tree. Recompute it from the three seeds before it.
 		_, key, err := slhdsa.GenerateKey(bytes.NewReader(raw), id)
 		if err != nil {
 			return nil, badKey(s, err)

@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Description is a certificate for people and for JSON. Times are UTC.
+// Description summarizes a certificate for display and for JSON. Times are UTC.
 type Description struct {
 	SHA256             string    `json:"sha256"`
 	Serial             string    `json:"serial"`
@@ -51,7 +51,7 @@ func ParseUsage(name string) (x509.ExtKeyUsage, error) {
 	return 0, fault.New(fault.Invalid, "bad-usage", "%.40q is no extended key usage", name).Do("write serverAuth, clientAuth or another name of RFC 5280")
 }
 
-// Describe reads what people ask of a certificate.
+// Describe summarizes a certificate.
 func Describe(c *x509.Certificate) Description {
 	n := OfCertificate(c)
 	d := Description{SHA256: Hex(Fingerprint(c.Raw)), Subject: c.Subject.String(), Issuer: c.Issuer.String(),

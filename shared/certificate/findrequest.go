@@ -10,8 +10,8 @@ import (
 
 const makeRequest = "openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-384 -nodes -keyout key.pem -out request.pem -subj /CN=app -addext subjectAltName=DNS:app.example"
 
-// FindRequest finds the one certificate request of a file and gives its DER. The file is PEM, DER or base64 of either, and may
-// hold other things, like the private key: they are left alone. Two different requests are refused.
+// FindRequest returns the DER of the only certificate request in a file. The file is PEM, DER, or base64 of either.
+// Other content, such as a private key, is ignored. A file with two different requests is refused.
 func FindRequest(data []byte) ([]byte, error) {
 	in, err := readInput(data)
 	if fault.HasReason(err, "unknown-format") {

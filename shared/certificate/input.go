@@ -9,17 +9,18 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// input is what a file of a person holds: the blocks of its PEM text, or one DER value.
+// input is the content of a user-supplied file: PEM blocks or one DER value.
 type input struct {
 	blocks []*pem.Block
 	der    []byte
 }
 
-// maxWrapped is how often base64 may be wrapped around a file: Kubernetes keeps base64 of PEM, which is base64 itself.
+// maxWrapped is how many layers of base64 may surround a file. Kubernetes, for example, stores PEM in base64.
 const maxWrapped = 2
 
-// readInput finds out how a file is written: DER, PEM, base64 of either, with or without a byte-order mark, in UTF-8 or UTF-16.
-// Unlike pem.Decode it does not skip a damaged block, because half a chain would then pass for a whole one.
+// readInput detects and decodes the encoding of a file: DER, PEM, or base64 of either, in UTF-8 or UTF-16, with or
+// without a byte-order mark. Unlike pem.Decode it does not skip a damaged block, because a partial chain would then
+// look complete.
 func readInput(data []byte) (input, error) {
 	if len(data) > MaxPEM {
 		return input{}, fault.New(fault.Invalid, "pem-too-large", "the file is larger than %d bytes", MaxPEM)
@@ -79,7 +80,7 @@ func plainText(data []byte) []byte {
 	return bytes.Join(lines, []byte("\n"))
 }
 
-// fromUTF16 decodes UTF-16; low is the place of the lower byte in each pair.
+// fromUTF16 decodes UTF-16. low is the index of the low byte in each pair.
 func fromUTF16(data []byte, low int) []byte {
 	units := make([]uint16, 0, len(data)/2)
 	for i := 0; i+1 < len(data); i += 2 {
@@ -102,9 +103,9 @@ func pemBlocks(text []byte) (out []*pem.Block, err error) {
 		if i < len(lines) {
 			block, _ = pem.Decode(append(bytes.Join(lines[begin:i+1], []byte("\n")), '\n'))
 		}
-		if block == nil && bytes.Contains(lines[begin], []byte("PRIVATE KEY")) { // it is not looked for here
+		if block == nil && bytes.Contains(lines[begin], []byte("PRIVATE KEY")) { // callers want no key here
 			if i < len(lines) && bytes.HasPrefix(lines[i], []byte("-----BEGIN ")) {
-				i-- // its end is missing, and the next block begins
+				i-- // no END line: this is the next block
 			}
 			continue
 		}

@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// HiddenFromJava says why Java reads none of the alternative names of a certificate that carries this URI, its DNS names and addresses included; empty when it
-// reads them. sun.security.x509 gives up the whole extension at a URI that java.net.URI (RFC 2396) does not parse, and the certificate then fits no host.
-// package test/interop/stores compares this with a real JVM.
+// HiddenFromJava returns the reason why Java cannot parse a URI in a certificate, or "" if it can. If java.net.URI (RFC
+// 2396) rejects one URI, sun.security.x509 drops all subject alternative names, and the certificate then matches no
+// host. Package test/interop/stores compares this function with a real JVM.
 func HiddenFromJava(uri string) string {
 	if i := strings.IndexAny(uri, " \"<>\\^`{|}"); i >= 0 {
 		return "it holds " + uri[i:i+1] + ", which must be percent-encoded"

@@ -26,8 +26,9 @@ func KeyUsageNames(u x509.KeyUsage) (out []string) {
 	return out
 }
 
-// CheckKeyUsage refuses key usages that a key cannot have: keys that only sign do not encrypt (RFC 9881, 5; RFC 9909, 5; RFC 8813, 3; RFC 8410, 5),
-// and a key of ML-KEM does keyEncipherment and nothing else (RFC 9935, 5). A certificate without the extension has none, and passes.
+// CheckKeyUsage refuses key usages that a key cannot have. Signature-only keys cannot encrypt (RFC 9881, 5; RFC 9909,
+// 5; RFC 8813, 3; RFC 8410, 5), and an ML-KEM key allows only keyEncipherment (RFC 9935, 5). A certificate without the
+// extension passes.
 func CheckKeyUsage(pub crypto.PublicKey, u x509.KeyUsage) error {
 	wrong := u & (x509.KeyUsageKeyEncipherment | x509.KeyUsageDataEncipherment)
 	switch k := pub.(type) {

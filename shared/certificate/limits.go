@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Limits are what the CAs above a certificate let it be: its names (RFC 5280, 4.2.1.10) and its extended key usages. A certificate
-// outside of them can be signed and verifies nowhere.
+// Limits are the constraints that a chain of CAs puts on a leaf: names (RFC 5280, 4.2.1.10) and extended key usages. A
+// certificate that violates them can be signed, but verifiers reject it.
 type Limits struct {
 	named, used []*x509.Certificate
 }
@@ -48,7 +48,7 @@ func (l *Limits) Check(n Names, commonName string, usages ...x509.ExtKeyUsage) e
 		}
 	}
 	dns := n.DNS
-	// OpenSSL takes a common name that looks like a host name for one when there are no DNS names.
+	// Without DNS names, OpenSSL treats a common name that looks like a host name as a DNS name.
 	if cn := strings.ToLower(commonName); len(dns) == 0 && strings.Contains(cn, ".") && validDNS(cn) {
 		dns = []string{cn}
 	}
@@ -80,13 +80,13 @@ func forbidden(c *x509.Certificate, n Names) string {
 		if u, err := url.Parse(s); err == nil {
 			host = strings.ToLower(u.Hostname())
 		}
-		if _, err := netip.ParseAddr(host); err == nil || host == "" { // no constraint on URIs can be applied to it, so verifiers refuse it
+		if _, err := netip.ParseAddr(host); err == nil || host == "" { // verifiers refuse it if URIs are constrained
 			if len(c.PermittedURIDomains)+len(c.ExcludedURIDomains) > 0 {
 				return "URI:" + s
 			}
 			continue
 		}
-		// A constraint without a leading dot means one host. Some verifiers exclude what is below it too.
+		// A constraint without a leading dot means one host. Some verifiers also exclude its subdomains.
 		exactly := func(domain string) bool {
 			return strings.HasPrefix(domain, ".") && withinDomain(host, domain) || strings.EqualFold(host, domain)
 		}
@@ -110,7 +110,7 @@ func withinDomain(host, domain string) bool {
 	return strings.HasSuffix(host, "."+strings.TrimPrefix(domain, "."))
 }
 
-// allowance tells the constraints of a CA for people.
+// allowance describes the name constraints of a CA for an error message.
 func allowance(c *x509.Certificate) string {
 	var out []string
 	add := func(word string, list []string) {

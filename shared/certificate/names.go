@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// MaxNames is the most names of each sort that one certificate may carry.
+// MaxNames is the maximum number of names of each type in one certificate.
 const MaxNames = 64
 
 // Names are the subject alternative names of a certificate (RFC 5280, 4.2.1.6). The zero value is no name at all.
@@ -33,8 +33,9 @@ func ParseNames(dns, ips, uris []string) (Names, error) {
 	return n.Normalise()
 }
 
-// Normalise sorts, removes doubles, lower-cases DNS names without their last dot, unmaps IPv4-in-IPv6, and refuses what
-// cannot stand in a certificate: wildcards, bad labels, zones, relative URIs, letters outside of ASCII, more than MaxNames of a sort.
+// Normalise sorts and deduplicates the names, lower-cases DNS names and drops their trailing dot, and unmaps
+// IPv4-in-IPv6 addresses. It refuses wildcards, bad labels, IPv6 zones, relative URIs, non-ASCII characters, and more
+// than MaxNames names of one type.
 func (n Names) Normalise() (Names, error) {
 	var out Names
 	if len(n.DNS) > MaxNames || len(n.IPs) > MaxNames || len(n.URIs) > MaxNames {
@@ -94,8 +95,7 @@ func validDNS(d string) bool {
 // Empty says whether there is no name of any sort.
 func (n Names) Empty() bool { return len(n.DNS)+len(n.IPs)+len(n.URIs) == 0 }
 
-// Contains says whether each name of o is one of n. Both sides are compared in normal form; names that have none are
-// contained in nothing.
+// Contains reports whether n has every name of o, compared in normal form. It is false if o cannot be normalized.
 func (n Names) Contains(o Names) bool { return n.missing(o).Empty() && o.normal() }
 
 func (n Names) normal() bool { _, err := n.Normalise(); return err == nil }

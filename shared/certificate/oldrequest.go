@@ -11,16 +11,16 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// The attribute of a request under which the wished extensions stand, as OBJECT IDENTIFIER in DER: that of PKCS#9 (RFC 2985, 5.4.2),
-// and the one that older tools of Microsoft write.
+// DER object identifiers of the attribute that holds the requested extensions: the one from PKCS#9 (RFC 2985, 5.4.2),
+// and the one that older Microsoft tools write.
 var (
 	standardExtensions  = []byte{0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x09, 0x0e}
 	microsoftExtensions = []byte{0x06, 0x0a, 0x2b, 0x06, 0x01, 0x04, 0x01, 0x82, 0x37, 0x02, 0x01, 0x0e}
 )
 
-// readAsWritten reads two kinds of requests that openssl reads and crypto/x509 does not: without the field of attributes, which some
-// devices leave out, and with Microsoft's attribute for extensions. The signature is still checked over the bytes that the key signed.
-// cause is what crypto/x509 said, and is returned when the request is of neither kind.
+// readAsWritten parses two kinds of request that openssl accepts and crypto/x509 does not: those without the attributes
+// field, which some devices omit, and those with Microsoft's extensions attribute. The signature is still checked over
+// the original bytes. cause is the error from crypto/x509; it is returned for any other request.
 func readAsWritten(der []byte, cause error) (*x509.CertificateRequest, error) {
 	whole := cryptobyte.String(der)
 	var outer, signed, info, version, subject, key, attributes cryptobyte.String
@@ -56,7 +56,7 @@ func readAsWritten(der []byte, cause error) (*x509.CertificateRequest, error) {
 	return r, nil
 }
 
-// addStandard writes the attributes again, Microsoft's under the name of the standard.
+// addStandard copies the attributes, replacing Microsoft's object identifier with the standard one.
 func addStandard(b *cryptobyte.Builder, attributes cryptobyte.String) {
 	for !attributes.Empty() {
 		var one cryptobyte.String
@@ -73,7 +73,8 @@ func addStandard(b *cryptobyte.Builder, attributes cryptobyte.String) {
 	}
 }
 
-// unreadableRequest names the cause of what people meet; crypto/x509 has no errors to tell them apart by but their text.
+// unreadableRequest adds a remedy to a parse error. It matches the error's text, because crypto/x509 has no typed
+// errors for this.
 func unreadableRequest(err error) error {
 	f := fault.Wrap(err, fault.Invalid, "bad-csr", "the certificate request cannot be read")
 	if strings.Contains(err.Error(), "SAN dNSName is malformed") {

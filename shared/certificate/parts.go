@@ -10,11 +10,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// parts are what a TBSCertificate or TBSCertList is made of (RFC 5280, 4.1 and 5.1), each as it was encoded.
+// parts holds the encoded fields of a TBSCertificate or TBSCertList (RFC 5280, 4.1 and 5.1).
 type parts struct {
-	// before the signature algorithm: version and serial number; after it: issuer, dates and so on.
+	// before holds the fields that precede the signature algorithm (version, serial number), and after those that
+	// follow it (issuer, dates and so on).
 	before, signature, after []byte
-	// wrapper of the extensions, zero without any.
+	// wrapper is the tag around the extensions; zero if there are none.
 	wrapper    cbasn1.Tag
 	extensions [][]byte
 }
@@ -28,7 +29,7 @@ func takeApart(tbs []byte) (*parts, error) {
 	var tag cbasn1.Tag
 	p := &parts{}
 	for !content.Empty() {
-		if p.wrapper != 0 || !content.ReadAnyASN1Element(&element, &tag) { // extensions are the last
+		if p.wrapper != 0 || !content.ReadAnyASN1Element(&element, &tag) { // extensions come last
 			return nil, malformed
 		}
 		switch {
@@ -76,7 +77,7 @@ func (p *parts) join(signature bool) ([]byte, error) {
 	return b.Bytes()
 }
 
-// drop takes out the extension of an OID and gives it; nil when there is none.
+// drop removes and returns the extension with the given OID, or returns nil.
 func (p *parts) drop(id asn1.ObjectIdentifier) (out []byte) {
 	kept := p.extensions[:0:0]
 	for _, e := range p.extensions {
@@ -92,8 +93,8 @@ func (p *parts) drop(id asn1.ObjectIdentifier) (out []byte) {
 	return out
 }
 
-// replaceKey puts a public key in the place of the one in a row of elements. It is the last SEQUENCE but for attributes and the like, which
-// have tags of their own.
+// replaceKey replaces the public key in a list of DER elements. The key is the last SEQUENCE: attributes and other
+// later fields have context-specific tags.
 func replaceKey(elements, spki []byte) ([]byte, error) {
 	var all [][]byte
 	key := -1

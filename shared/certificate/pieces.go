@@ -16,9 +16,9 @@ const (
 	MaxPiecesFile = 64 << 20
 )
 
-// Pieces takes a file of any wrapping that ReadCertificates knows apart, and judges nothing: certificates, requests, revocation lists and keys,
-// each as DER under its PEM label, which is empty in a binary file and says little elsewhere. Damaged private keys are left out. The certificates
-// of PKCS#7 stand one by one.
+// Pieces splits a file into its certificates, requests, revocation lists and keys, without validating them. It accepts
+// the same encodings as ReadCertificates. Each block holds DER and its PEM label, which is unreliable and is empty for
+// a binary file. Damaged private keys are skipped. PKCS#7 yields one block per certificate.
 func Pieces(data []byte) ([]*pem.Block, error) {
 	if len(data) > MaxPiecesFile {
 		return nil, fault.New(fault.Invalid, "file-too-large", "the file is larger than %d MiB", MaxPiecesFile>>20)
@@ -32,14 +32,14 @@ func Pieces(data []byte) ([]*pem.Block, error) {
 	}
 	var out []*pem.Block
 	for _, b := range in.blocks {
-		if strings.Contains(b.Type, "PRIVATE KEY") { // of which some are not DER
+		if strings.Contains(b.Type, "PRIVATE KEY") { // some key formats are not DER
 			out = append(out, b)
 			continue
 		}
 		for rest := cryptobyte.String(b.Bytes); !rest.Empty(); {
 			var one, inner cryptobyte.String
 			if !rest.ReadASN1Element(&one, cbasn1.SEQUENCE) {
-				if b.Type == "TRUSTED CERTIFICATE" { // of openssl x509 -trustout: settings stand behind the certificate
+				if b.Type == "TRUSTED CERTIFICATE" { // openssl x509 -trustout appends trust settings
 					break
 				}
 				return nil, fault.New(fault.Invalid, "bad-der", "value %d of the file is truncated or not DER", len(out)+1).Do("copy or export the file again")

@@ -13,11 +13,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// EncodeKey writes a private key as PKCS#8 (RFC 5958) in DER, unencrypted. Of a post-quantum key it writes the seed, which RFC 9881 and
-// RFC 9935 recommend, or the whole key where the seed is not known.
+// EncodeKey writes a private key as unencrypted PKCS#8 (RFC 5958) in DER. For a post-quantum key it writes the seed, as
+// RFC 9881 and RFC 9935 recommend, or the expanded key if the seed is unknown.
 func EncodeKey(key crypto.Signer) ([]byte, error) { return EncodeKeyAs(key, "") }
 
-// KeyForm is what PKCS#8 holds of a key of ML-DSA or ML-KEM (RFC 9881, 6; RFC 9935, 6).
+// KeyForm is the form in which PKCS#8 stores an ML-DSA or ML-KEM key (RFC 9881, 6; RFC 9935, 6).
 type KeyForm string
 
 // The forms. Software that reads one may refuse another.
@@ -27,7 +27,8 @@ const (
 	BothForms    KeyForm = "both"
 )
 
-// EncodeKeyAs is EncodeKey in a form of the caller's choice; the empty one is that of EncodeKey. It refuses a form that the key does not have.
+// EncodeKeyAs is EncodeKey with a given form; an empty form selects the default. It refuses a form that the key does
+// not have.
 func EncodeKeyAs(key crypto.Signer, form KeyForm) ([]byte, error) {
 	k, ok := key.(*algorithm.PrivateKey)
 	switch {
@@ -69,14 +70,14 @@ func EncodeKeyAs(key crypto.Signer, form KeyForm) ([]byte, error) {
 	return b.Bytes()
 }
 
-// seedTag is [0] IMPLICIT OCTET STRING. The others are what may follow a key (RFC 5958, 2).
+// seedTag is [0] IMPLICIT OCTET STRING. The other tags mark optional fields after the key (RFC 5958, 2).
 const (
 	seedTag       = cbasn1.Tag(0x80)
 	attributesTag = cbasn1.Tag(0xa0)
 	publicTag     = cbasn1.Tag(0x81)
 )
 
-// hasSeed: the keys of ML-DSA and ML-KEM are a CHOICE of seed, whole key or both.
+// hasSeed is true for ML-DSA and ML-KEM, whose keys are a CHOICE of seed, expanded key or both.
 func hasSeed(k algorithm.Key) bool {
 	seed, _, _ := k.Sizes()
 	return seed > 0
@@ -119,7 +120,7 @@ func badPrivateKey(name algorithm.Key, why string) error {
 	return fault.New(fault.Invalid, "bad-key", "the private key of %s %s", name, why).Do("export the key again from where it was made")
 }
 
-// seedOrWhole reads the choice of RFC 9881, 6 and RFC 9935, 6. A seed that does not give the key beside it is refused.
+// seedOrWhole parses the CHOICE of RFC 9881, 6 and RFC 9935, 6. If both forms are present, they must match.
 func seedOrWhole(name algorithm.Key, choice cryptobyte.String) (*algorithm.PrivateKey, error) {
 	var seed, whole, both cryptobyte.String
 	if key, bare, err := bareKey(name, choice); bare {
@@ -150,8 +151,8 @@ func seedOrWhole(name algorithm.Key, choice cryptobyte.String) (*algorithm.Priva
 	return key, nil
 }
 
-// bareKey reads what was written before the RFCs, and what OpenSSL still reads: a seed, a whole key, or a whole key and its public half,
-// without a tag. No length of these is that of a tagged one.
+// bareKey parses the untagged forms that predate the RFCs and that OpenSSL still reads: a seed, an expanded key, or an
+// expanded key followed by its public key. Their lengths differ from those of all tagged forms.
 func bareKey(name algorithm.Key, b []byte) (key *algorithm.PrivateKey, bare bool, err error) {
 	seed, public, private := name.Sizes()
 	switch len(b) {

@@ -35,8 +35,8 @@ func addIdentifier(b *cryptobyte.Builder, oid asn1.ObjectIdentifier) {
 	b.AddASN1(cbasn1.SEQUENCE, func(b *cryptobyte.Builder) { b.AddASN1ObjectIdentifier(oid) })
 }
 
-// ParsePublicKey reads a SubjectPublicKeyInfo in DER, post-quantum keys included. One that nothing here can use is a fault with reason
-// "unknown-key".
+// ParsePublicKey reads a SubjectPublicKeyInfo in DER, post-quantum keys included. An unsupported key is a fault with
+// reason "unknown-key".
 func ParsePublicKey(spki []byte) (crypto.PublicKey, error) {
 	var info, identifier, key cryptobyte.String
 	var oid asn1.ObjectIdentifier
@@ -62,7 +62,7 @@ func ParsePublicKey(spki []byte) (crypto.PublicKey, error) {
 	return algorithm.NewPublicKey(name, key)
 }
 
-// KeyOf is the public key of a certificate, post-quantum keys included; nil when nothing here can use it.
+// KeyOf returns the public key of a certificate, post-quantum keys included, or nil if it is unsupported.
 func KeyOf(c *x509.Certificate) crypto.PublicKey {
 	if c.PublicKey != nil {
 		return c.PublicKey

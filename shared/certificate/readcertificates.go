@@ -11,8 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// ReadCertificates reads the certificates of a file as CAs deliver it: PEM with or without text around it, DER, PKCS#7 (.p7b)
-// in either, or base64 of them. Their order is that of the file. DecodePEM reads only what Java reads too.
+// ReadCertificates reads certificates in the formats that CAs deliver: PEM with or without surrounding text, DER,
+// PKCS#7 (.p7b) in either, or base64 of these. It keeps the order of the file. DecodePEM, in contrast, reads only what
+// Java reads.
 func ReadCertificates(data []byte) ([]*x509.Certificate, error) {
 	if len(data) > MaxPiecesFile {
 		return nil, fault.New(fault.Invalid, "pem-too-large", "the file is larger than %d MiB", MaxPiecesFile>>20).Do("split it")
@@ -31,7 +32,7 @@ func ReadCertificates(data []byte) ([]*x509.Certificate, error) {
 	found := map[string]bool{}
 	for _, b := range in.blocks {
 		found[b.Type] = true
-		if b.Type == "TRUSTED CERTIFICATE" { // of openssl x509 -trustout: settings stand behind the certificate
+		if b.Type == "TRUSTED CERTIFICATE" { // openssl x509 -trustout appends trust settings
 			first, rest := cryptobyte.String(nil), cryptobyte.String(b.Bytes)
 			if rest.ReadASN1Element(&first, cbasn1.SEQUENCE) {
 				b.Bytes = first
@@ -52,8 +53,8 @@ func ReadCertificates(data []byte) ([]*x509.Certificate, error) {
 	return nil, fault.New(fault.Invalid, "no-certificate", "there is no certificate in the PEM text")
 }
 
-// certificatesIn adds what one or more DER values hold. The label of a PEM block says little: Microsoft's CA writes PKCS#7 under
-// CERTIFICATE.
+// certificatesIn appends the certificates in one or more DER values to out. It goes by content and not by PEM label,
+// because Microsoft's CA labels PKCS#7 as CERTIFICATE.
 func certificatesIn(der []byte, out []*x509.Certificate) ([]*x509.Certificate, error) {
 	rest := cryptobyte.String(der)
 	for !rest.Empty() {
@@ -91,8 +92,8 @@ func certificatesIn(der []byte, out []*x509.Certificate) ([]*x509.Certificate, e
 
 var oidSignedData = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 7, 2}
 
-// signedData reads the certificates of PKCS#7 (RFC 2315, 9.1; RFC 5652, 5.1): a set, so without an order that means anything.
-// info is the inside of a ContentInfo.
+// signedData returns the certificates of PKCS#7 (RFC 2315, 9.1; RFC 5652, 5.1). They are a set, so their order has no
+// meaning. info is the body of a ContentInfo.
 func signedData(info cryptobyte.String) ([][]byte, error) {
 	var kind asn1.ObjectIdentifier
 	var content, signed, skipped, certs cryptobyte.String

@@ -11,8 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// ReadKeys reads the private keys of a file as people have it: PEM or DER, in PKCS#8, PKCS#1 or SEC 1, with other things beside them. open
-// decrypts an EncryptedPrivateKeyInfo (RFC 5958) to PKCS#8. None at all is a fault. DecodeKeyPEM reads only what Java reads too.
+// ReadKeys reads the private keys of a file: PKCS#8, PKCS#1 or SEC 1, in PEM or DER. It ignores other content, and
+// returns a fault if there is no key. open decrypts an EncryptedPrivateKeyInfo (RFC 5958) to PKCS#8. DecodeKeyPEM, in
+// contrast, reads only what Java reads.
 func ReadKeys(data []byte, open func(encrypted []byte) ([]byte, error)) ([]crypto.Signer, error) {
 	none := fault.New(fault.Invalid, "no-key", "the file holds no private key, or a damaged one").Do("give the file that was made with the certificate request, in PEM or DER")
 	in, err := readInput(data)
@@ -54,7 +55,8 @@ func ReadKeys(data []byte, open func(encrypted []byte) ([]byte, error)) ([]crypt
 	return out, nil
 }
 
-// encrypted sees SEQUENCE { SEQUENCE …: an unencrypted key of each format begins with its version.
+// encrypted reports whether der starts with two nested SEQUENCEs. An unencrypted key starts with a version number in
+// every format.
 func encrypted(der []byte) bool {
 	all, in := cryptobyte.String(der), cryptobyte.String(nil)
 	return all.ReadASN1(&in, cbasn1.SEQUENCE) && in.PeekASN1Tag(cbasn1.SEQUENCE)

@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// MaxRequest is the most bytes that a certificate request may have.
+// MaxRequest is the maximum size of a certificate request, in bytes.
 const MaxRequest = 16 << 10
 
 // NewRequest builds a PKCS#10 request (RFC 2986), DER, for the key and names. The subject is empty: names are the SANs.
@@ -53,10 +53,12 @@ func (n Names) X509() ([]net.IP, []*url.URL, error) {
 	return ips, uris, nil
 }
 
-// ParseRequest reads a PKCS#10 request and refuses one that is too long, broken, not signed by its own key (proof of
-// possession), signed by MD5 or SHA-1, or of a key below the floor. Its names are wishes: who issues decides.
+// ParseRequest reads a PKCS#10 request. It refuses one that is too long, malformed, not signed by its own key (proof of
+// possession), signed with MD5 or SHA-1, or for a key below the floor. The issuer decides which of the requested names
+// to grant.
 //
-// The key may be a post-quantum one (*algorithm.PublicKey), which crypto/x509 does not know. ParseTLSRequest refuses these.
+// The key may be post-quantum (*algorithm.PublicKey), which crypto/x509 does not support. ParseTLSRequest refuses such
+// keys.
 func ParseRequest(der []byte) (*x509.CertificateRequest, error) {
 	r, err := ReadRequest(der)
 	if err != nil {
@@ -77,7 +79,8 @@ func ParseTLSRequest(der []byte) (*x509.CertificateRequest, error) {
 	return r, ProveRequest(r)
 }
 
-// ReadRequest is ParseRequest without the proof of possession, which costs as much as a signature: for who may be sent away before it.
+// ReadRequest is ParseRequest without the proof of possession, which costs as much as a signature. It lets a caller
+// reject a request cheaply before calling ProveRequest.
 func ReadRequest(der []byte) (*x509.CertificateRequest, error) {
 	if len(der) > MaxRequest {
 		return nil, fault.New(fault.Invalid, "csr-too-large", "the certificate request has %d bytes, at most %d are taken", len(der), MaxRequest)
@@ -96,7 +99,7 @@ func ReadRequest(der []byte) (*x509.CertificateRequest, error) {
 	return r, nil
 }
 
-// DecodeRequest reads a PKCS#10 request and judges nothing about it, to show it.
+// DecodeRequest parses a PKCS#10 request for display, without validating it.
 func DecodeRequest(der []byte) (*x509.CertificateRequest, error) {
 	r, err := x509.ParseCertificateRequest(der)
 	if err != nil || len(r.Extensions) == 0 && bytes.Contains(der, microsoftExtensions) {
@@ -110,7 +113,7 @@ func DecodeRequest(der []byte) (*x509.CertificateRequest, error) {
 	return r, err
 }
 
-// ProveRequest refuses a request that its own key has not signed. Nothing may be issued for one that did not pass.
+// ProveRequest checks that a request is signed by its own key. It must pass before a certificate is issued.
 func ProveRequest(r *x509.CertificateRequest) error {
 	err := CheckSignature(r.Raw, r.SignatureAlgorithm, r.PublicKey)
 	if fault.HasReason(err, "cannot-sign") || fault.HasReason(err, "not-fips") {

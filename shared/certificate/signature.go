@@ -25,9 +25,9 @@ func splitSigned(der []byte) (signedValue, bool) {
 	return signedValue{signed, identifier, signature}, ok
 }
 
-// CheckSignature verifies the signature of a certificate, request or revocation list in DER with a public key, post-quantum keys included. by is
-// its SignatureAlgorithm as crypto/x509 tells it. Nothing else is looked at: a signature by SHA-1 passes, and so does one of a key that may not
-// sign. A wrong signature is a fault with reason "bad-signature".
+// CheckSignature verifies the signature of a DER certificate, request or revocation list, post-quantum keys included.
+// by is its SignatureAlgorithm as crypto/x509 reports it. It checks nothing else: SHA-1 passes, and so does a key that
+// is not allowed to sign. A wrong signature is a fault with reason "bad-signature".
 func CheckSignature(der []byte, by x509.SignatureAlgorithm, key crypto.PublicKey) error {
 	v, ok := splitSigned(der)
 	if !ok {
@@ -53,8 +53,8 @@ func CheckSignature(der []byte, by x509.SignatureAlgorithm, key crypto.PublicKey
 	return nil
 }
 
-// SignatureName tells people how a certificate, request or revocation list in DER is signed: "ECDSA-SHA384", "ML-DSA-65". by is what
-// crypto/x509 says.
+// SignatureName returns the signature algorithm of a DER certificate, request or revocation list, such as
+// "ECDSA-SHA384" or "ML-DSA-65". by is the algorithm that crypto/x509 reports.
 func SignatureName(der []byte, by x509.SignatureAlgorithm) string {
 	if by != x509.UnknownSignatureAlgorithm {
 		return by.String()

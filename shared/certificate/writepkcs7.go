@@ -10,7 +10,8 @@ import (
 	cbasn1 "golang.org/x/crypto/cryptobyte/asn1"
 )
 
-// EncodePKCS7 writes certificates as PKCS#7 in PEM (a .p7b file), as `openssl crl2pkcs7 -nocrl` does: signed data with nobody's signature.
+// EncodePKCS7 writes certificates as PKCS#7 in PEM (a .p7b file), as `openssl crl2pkcs7 -nocrl` does: SignedData
+// without signers.
 func EncodePKCS7(cs ...*x509.Certificate) ([]byte, error) {
 	none := func(*cryptobyte.Builder) {}
 	explicit := cbasn1.Tag(0).ContextSpecific().Constructed()

@@ -10,12 +10,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// ParseCertificate reads a certificate that a JVM reads. Go's parser refuses some of them, for a negative
-// serial, an @ in a PrintableString, or a curve that it does not know. A certificate that is trusted today must not be lost for that, so these
-// are read without the offending parts; Raw and the other raw fields are always those of the file.
+// ParseCertificate parses any certificate that a JVM accepts. Go's parser refuses some, for example for a negative
+// serial, an @ in a PrintableString or an unknown curve. CSM must not lose a certificate that is trusted today, so it
+// parses these without the offending parts. Raw and the other raw fields always hold the original bytes.
 func ParseCertificate(der []byte) (*x509.Certificate, error) {
 	if outer, _, err := firstElement(der); err == nil {
-		der = outer.full // a JVM takes no notice of what follows
+		der = outer.full // a JVM ignores trailing bytes
 	}
 	der = bytes.Clone(der) // the caller may wipe what it read
 	c, err := certificate.Parse(der)
@@ -31,8 +31,8 @@ func ParseCertificate(der []byte) (*x509.Certificate, error) {
 // unknownKey takes the place of a public key that Go cannot read while the rest is parsed.
 var unknownKey = append([]byte{0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00}, make([]byte, 32)...)
 
-// parseLeniently parses a copy with neutral names and serial, and then without what else Go refuses; nil when that is
-// of no use either.
+// parseLeniently parses a copy with placeholder names and serial. If that fails, it also leaves out the key, the
+// extensions, or both. It returns nil if every attempt fails.
 func parseLeniently(der []byte) *x509.Certificate {
 	parts, err := sequence(der, 3)
 	if err != nil {
@@ -93,7 +93,7 @@ func signed(b []byte) *big.Int {
 	return n
 }
 
-// lenientName reads the texts of a name, whatever letters their string types allow.
+// lenientName reads the values of a name, ignoring the character limits of their string types.
 func lenientName(name element) (n pkix.Name) {
 	var seq pkix.RDNSequence
 	rdns, _ := elements(name.body)

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Bounds of a BER text: files are at most MaxSize long, and nesting costs one look at the same bytes for each level.
+// Limits of the BER parser. Files have at most MaxSize bytes, and each nesting level scans the same bytes once more.
 const (
 	maxDepth    = 24
 	maxElements = 20_000
@@ -49,7 +49,7 @@ func readElement(data []byte, depth int) (e element, rest []byte, err error) {
 	return e, data[head+length:], nil
 }
 
-// readLength reads a definite length. A JVM refuses one that is longer than it need be, and so does this.
+// readLength reads a definite length. Like a JVM, it refuses a non-minimal encoding.
 func readLength(data []byte) (length, head int, ok bool) {
 	n := int(data[1])
 	if n < 0x80 {
@@ -65,7 +65,7 @@ func readLength(data []byte) (length, head int, ok bool) {
 	return length, 2 + n, length >= 0x80
 }
 
-// readIndefinite looks for the end-of-contents mark behind the values inside.
+// readIndefinite reads an indefinite-length value, up to its end-of-contents mark.
 func readIndefinite(e element, data []byte, depth int) (element, []byte, error) {
 	if !e.constructed {
 		return e, nil, errBER
@@ -83,7 +83,7 @@ func readIndefinite(e element, data []byte, depth int) (element, []byte, error) 
 	}
 }
 
-// elements reads all values that stand one after the other.
+// elements reads consecutive values until the end of data.
 func elements(data []byte) (out []element, err error) {
 	for len(data) > 0 {
 		var e element
@@ -97,7 +97,7 @@ func elements(data []byte) (out []element, err error) {
 	return out, nil
 }
 
-// sequence reads the values inside data, which must be one SEQUENCE with at least this many of them.
+// sequence returns the children of the SEQUENCE in data, and fails if there are fewer than least.
 func sequence(data []byte, least int) ([]element, error) {
 	e, _, err := firstElement(data)
 	if err != nil {
@@ -126,7 +126,7 @@ func (e element) inner() (element, error) {
 	return in, err
 }
 
-// octets is the content of an octet string, put together where it stands in pieces.
+// octets returns the content of an octet string, joining the pieces of a constructed one.
 func (e element) octets() ([]byte, error) {
 	if !e.is(asn1.TagOctetString) {
 		return nil, errBER

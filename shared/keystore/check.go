@@ -11,31 +11,31 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// MaxSentChain is the most bytes of DER that a node may send as its chain: between Cassandra nodes links fail above
-// 15.6 KB (seen on 5.0.8), 12 KB keeps a margin.
+// MaxSentChain is the maximum size of the chain that a node sends, in bytes of DER. Internode links fail above 15.6 KB
+// (seen on Cassandra 5.0.8); 12 KB leaves a margin.
 const MaxSentChain = 12 << 10
 
 // Expect is what a pair of stores must fulfil.
 type Expect struct {
 	Now time.Time
-	// Names that the leaf must carry; more is a problem too when Exact is set.
+	// Names that the leaf must have. If Exact is set, it must have no others.
 	Names certificate.Names
 	Exact bool
 	// EKUs that must all be usable. Nil means serverAuth and clientAuth, which one keystore for both directions needs.
 	EKUs []x509.ExtKeyUsage
-	// MinRemaining is the least time that the leaf must still live.
+	// MinRemaining is the leaf's minimum remaining lifetime.
 	MinRemaining time.Duration
 	// Roots, if set, are the anchors that the leaf must chain to instead of the truststore's own. They are given where a
 	// truststore does not hold the CA of its own node.
 	Roots []*x509.Certificate
 	// Floor also refuses keys and signatures below the floor. CSM's own stores must pass it, foreign ones need not.
 	Floor bool
-	// ClassicalLeaf permits that the leaf alone lacks the post-quantum signature of a hybrid issuer. A forged leaf lacks it too, so only who
-	// issued it can say so.
+	// ClassicalLeaf allows the leaf, but no CA, to lack the post-quantum signature of a hybrid issuer. A forged leaf
+	// lacks it too, so set this only if the issuer confirms the leaf.
 	ClassicalLeaf bool
 }
 
-// Problem is something that Cassandra would load without a word and that breaks, or soon breaks, connections.
+// Problem is a defect that Cassandra loads silently, and that breaks connections now or soon.
 type Problem struct {
 	// Code is a stable kebab-case word.
 	Code string `json:"code"`
@@ -121,7 +121,7 @@ func (c *checker) leaf(ks *KeyStore, e Expect) {
 	}
 }
 
-// moreKeys names further keys: a node that presents another certificate than the one looked at is hard to understand.
+// moreKeys warns of additional keys, because the node may then present a different certificate than the one checked.
 func (c *checker) moreKeys(ks *KeyStore) {
 	if len(ks.MoreKeys) == 0 {
 		return
@@ -172,7 +172,7 @@ func (c *checker) chain(ks *KeyStore, anchors []*x509.Certificate, e Expect) {
 			"the certificate does not chain to a trusted anchor: %v", err)
 		return
 	}
-	// Java and netty look at the classical signature alone, so the second one counts for what CSM issued itself.
+	// Java and netty check only the classical signature, so the second one is required only in CSM's own stores.
 	chain := ks.Chain
 	if e.ClassicalLeaf && !certificate.Hybrid(ks.Leaf().Extensions) {
 		chain = chain[1:]

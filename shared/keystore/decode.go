@@ -11,9 +11,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// DecodeKeyStore reads a keystore as Cassandra does and returns the key that it presents, with the chain that it sends. The
-// content decides between PKCS#12 and JKS, whichever of them f says (keystore.type.compat of the JVM). Reasons of its faults:
-// "wrong-password", "bad-keystore", "no-key", "bad-key", "chain-order", "keystore-too-large", "keystore-too-costly", "wrong-format".
+// DecodeKeyStore reads a keystore as Cassandra does, and returns the key and chain that it would present. PKCS#12 and
+// JKS are detected from the content, whichever of them f names (the JVM's keystore.type.compat).
+//
+// Its faults have the reasons "wrong-password", "bad-keystore", "no-key", "bad-key", "chain-order",
+// "keystore-too-large", "keystore-too-costly" and "wrong-format".
 func DecodeKeyStore(f Format, data, password []byte) (ks *KeyStore, err error) {
 	defer guard(f, &err)
 	if err := checkInput(f, data); err != nil {
@@ -32,9 +34,9 @@ func DecodeKeyStore(f Format, data, password []byte) (ks *KeyStore, err error) {
 	return c.keyStore()
 }
 
-// DecodeTrustStore reads the anchors of a truststore: exactly those that Cassandra's JVM trusts. A store that is well-formed
-// but empty is no fault here; Check reports it. An empty password is none to Cassandra, and without one a JVM reads all of a
-// JKS store but only what is not encrypted in PKCS#12.
+// DecodeTrustStore returns exactly the anchors that Cassandra's JVM trusts. An empty store is not a fault here; Check
+// reports it. Cassandra treats an empty password as none. Without a password, a JVM reads all of a JKS store but only
+// the unencrypted parts of a PKCS#12 store.
 func DecodeTrustStore(f Format, data, password []byte) (cs []*x509.Certificate, err error) {
 	defer guard(f, &err)
 	if err := checkInput(f, data); err != nil {
@@ -89,11 +91,11 @@ func read(data, password []byte) (*contents, error) {
 	return readJKS(data, password)
 }
 
-// keyStore opens all keys, as a JVM does at once, and returns the one that is presented.
+// keyStore decrypts all keys, as a JVM does on load, and returns the one that the JVM presents.
 func (c *contents) keyStore() (*KeyStore, error) {
 	var out *KeyStore
 	for _, e := range c.entries {
-		if len(e.Chain) == 0 { // it looks at the end of each entry's certificate, and does not expect that there is none
+		if len(e.Chain) == 0 { // Cassandra reads each entry's expiry and fails without a certificate
 			return nil, fault.New(fault.Invalid, "no-key", "the entry %.60q of the %s keystore has no certificate, and Cassandra does not start with such a keystore", e.Alias, c.format).
 				Do("remove it: `keytool -delete -alias %s`", e.Alias)
 		}
@@ -153,7 +155,7 @@ func Sniff(data []byte) Format {
 	return ""
 }
 
-// looksLikeP12 sees SEQUENCE { INTEGER 3, whatever the length of the sequence is.
+// looksLikeP12 reports whether data starts with a SEQUENCE, of any length, whose first element is INTEGER 3.
 func looksLikeP12(data []byte) bool {
 	if len(data) < 8 || data[0] != 0x30 {
 		return false
@@ -185,7 +187,7 @@ func tooLarge(data []byte) error {
 	return fault.New(fault.Invalid, "keystore-too-large", "a store of %d bytes is not read, at most %d are", len(data), MaxSize)
 }
 
-// guard turns a panic into a fault: a damaged file must never end the agent.
+// guard turns a panic into a fault: a damaged file must never crash the agent.
 func guard(f Format, err *error) {
 	if r := recover(); r != nil {
 		*err = fault.New(fault.Invalid, "bad-keystore", "the %s store cannot be read: %s", f, fmt.Sprint(r))

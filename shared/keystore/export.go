@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// FileFormat is a format in which people take certificates and keys to other software.
+// FileFormat is a format for exporting certificates and keys to other software.
 type FileFormat string
 
 // The formats. The truststores hold anchors, all others a certificate with its chain.
@@ -62,14 +62,14 @@ type Contents struct {
 	Certificates []*x509.Certificate
 	// Key of the first certificate; nil where the format needs none.
 	Key crypto.Signer
-	// KeyForm of a post-quantum key; empty for the usual one.
+	// KeyForm of a post-quantum key; empty for the default.
 	KeyForm  certificate.KeyForm
 	Password []byte
-	// Alias of the key or the first anchor; empty for a usual one.
+	// Alias of the key or the first anchor; empty for the default.
 	Alias string
 }
 
-// CheckFilePassword refuses a password that not every reader of stores takes.
+// CheckFilePassword refuses a password that some keystore readers would reject.
 func CheckFilePassword(password []byte) error {
 	if err := checkPassword(PKCS12, password); err != nil {
 		return fault.New(fault.Invalid, fault.From(err).Reason, "%s", fault.From(err).Message).Do("choose a password of six or more letters, digits and signs of ASCII")

@@ -17,11 +17,11 @@ var (
 	jceksMagic = []byte{0xce, 0xce, 0xce, 0xce}
 )
 
-// stamp is the creation time of entries. It is fixed so that the same anchors give the same truststore on each node and
-// at each writing; a JVM only shows it.
+// stamp is the creation time of entries, which a JVM only displays. It is fixed so that the same anchors always give
+// the same bytes.
 var stamp = time.UnixMilli(0)
 
-// CheckJKS refuses JKS for private keys in FIPS mode: the format encrypts them by a cipher of its own, made of SHA-1.
+// CheckJKS refuses JKS for private keys in FIPS mode, because JKS encrypts them with its own SHA-1-based cipher.
 func CheckJKS() error {
 	return algorithm.CheckFIPS("the SHA-1-based cipher that protects private keys in JKS keystores",
 		"set store_type: PKCS12 in cassandra.yaml; a running Cassandra reads both formats and needs no restart")

@@ -57,7 +57,7 @@ func readJKS(data, password []byte) (*contents, error) {
 	return c, nil
 }
 
-// openJKSKey undoes the protection of a key: a stream of chained SHA-1 sums over it, between a salt and a check sum.
+// openJKSKey decrypts a key. The data is a salt, the key XORed with a stream of chained SHA-1 sums, and a checksum.
 func openJKSKey(key, password []byte) ([]byte, error) {
 	info, err := sequence(key, 2)
 	if err != nil {
@@ -117,7 +117,7 @@ func (w *walker) entry(version uint32) (*Entry, error) {
 	return e, nil
 }
 
-// walker takes a file apart by the lengths in it and remembers when one of them leads beyond its end.
+// walker reads length-prefixed fields. ok turns false once a read passes the end of the data.
 type walker struct {
 	data []byte
 	ok   bool

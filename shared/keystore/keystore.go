@@ -1,11 +1,15 @@
-// Package keystore reads and writes the stores that a JVM loads: PKCS#12 (RFC 7292), Java's JKS, and PEM for Cassandra's
-// PEMBasedSslContextFactory. It also says what is wrong with a pair of stores, because Cassandra itself takes an expired
-// leaf, an empty truststore or a keystore without a key without a word (facts seen on 5.0.8; see Check).
+// Package keystore reads and writes the stores that a JVM loads: PKCS#12 (RFC 7292), Java's JKS, and PEM for
+// Cassandra's PEMBasedSslContextFactory. It also checks a pair of stores, because Cassandra silently accepts an expired
+// leaf, an empty truststore or a keystore without a key (seen on 5.0.8; see Check).
 //
-// It reads whatever Cassandra and its JVM read, and sees in it what they see: the same key, chain and anchors. It writes strictly:
-// each encoder reads its own result back and compares it before returning; there is exactly one private key, and its password
-// is the store's (Cassandra passes only one, and a JVM then says "Cannot recover key"). Each decoder takes at most MaxSize
-// bytes and bounded work and never panics. The package holds no state and writes no file.
+// The decoders accept what Cassandra and its JVM accept, and find the same key, chain and anchors. They read at most
+// MaxSize bytes, do bounded work and never panic.
+//
+// The encoders are strict, and each reads its result back and compares it before returning. A keystore has exactly one
+// private key, protected by the store's password: Cassandra passes only one password, and otherwise the JVM fails with
+// "Cannot recover key".
+//
+// The package holds no state and writes no files.
 package keystore
 
 import (
@@ -22,10 +26,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// MaxSize is the most bytes that a store may have.
+// MaxSize is the maximum size of a store, in bytes.
 const MaxSize = 1 << 20
 
-// MaxEntries is the most entries that a store may have.
+// MaxEntries is the maximum number of entries in a store.
 const MaxEntries = 1000
 
 // Alias is the name of the one key entry in a JKS store. In PKCS#12 the entry has no name, and a JVM calls it "1".
@@ -49,9 +53,9 @@ type KeyStore struct {
 	Key   crypto.Signer
 	Chain []*x509.Certificate
 	Alias string
-	// Others are certificates of the store that are no part of the key's chain.
+	// Others are the store's certificates that are not in the key's chain.
 	Others []*x509.Certificate
-	// MoreKeys are the certificates of further private keys. A JVM presents the first that fits what its peer asks for.
+	// MoreKeys are the certificates of additional private keys. A JVM presents the first key that suits the peer.
 	MoreKeys []*x509.Certificate
 }
 
@@ -63,8 +67,8 @@ func (k *KeyStore) Leaf() *x509.Certificate {
 	return k.Chain[0]
 }
 
-// EncodeKeyStore writes key and chain (leaf first) in the format. PKCS12 and JKS need an ASCII password of six characters
-// or more (keytool's own rule); PEM takes none, because its key stands in PKCS#8 as it is and file mode protects it.
+// EncodeKeyStore writes key and chain (leaf first) in format f. PKCS12 and JKS need an ASCII password of at least six
+// characters (keytool's rule). PEM takes no password: its key is unencrypted PKCS#8, protected by the file mode.
 func EncodeKeyStore(f Format, key crypto.Signer, chain []*x509.Certificate, password []byte) ([]byte, error) {
 	return EncodeNamedKeyStore(f, "", key, chain, password)
 }

@@ -5,8 +5,8 @@ import (
 	"unicode/utf16"
 )
 
-// keys are the entries that a JVM can present, the one that it takes first in front: its key manager goes through a
-// java.util.HashMap of the aliases and takes the first whose key is of the kind that the peer asks for.
+// keys returns the entries that a JVM can present, in its order of preference. Its key manager iterates over a
+// java.util.HashMap of the aliases and takes the first key of the type that the peer asks for.
 func (c *contents) keys() []*Entry {
 	var out []*Entry
 	for _, e := range c.entries {
@@ -36,8 +36,8 @@ func javaHash(s string) (h uint32) {
 	return h
 }
 
-// enumerated puts the entries of a JKS store into the order in which a JVM goes through them, that of a java.util.Hashtable: it decides
-// between keys that fall into one bucket above.
+// enumerated sorts the entries of a JKS store into java.util.Hashtable order, in which a JVM enumerates them. This
+// order breaks ties between keys in the same HashMap bucket (see keys).
 func enumerated(entries []*Entry) []*Entry {
 	table := make([][]*Entry, 11)
 	place := func(into [][]*Entry, e *Entry) {

@@ -120,7 +120,7 @@ func (x *Entry) attributes(set element) (trusted, named bool, err error) {
 			return false, false, err
 		}
 		if kind != oidFriendlyName && kind != oidLocalKeyID && kind != oidTrusted {
-			continue // it may have no value: so Windows marks a key of the machine store
+			continue // it may have no value, as in Windows' mark for machine keys
 		}
 		values, err := kv[1].children(17, 1)
 		if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// nameKey gives the private key of a store of go-pkcs12 a friendlyName, which that library writes for trusted certificates only. The key's bag
-// lies outside of the encrypted part, so it is enough to add the attribute there and to make the store's MAC anew.
+// nameKey adds a friendlyName to the private key in a store from go-pkcs12, which names only trusted certificates. The
+// key's bag is outside the encrypted part, so it is enough to add the attribute and recompute the MAC.
 func nameKey(store []byte, alias string, password []byte) ([]byte, error) {
 	failed := func(err error) error {
 		return fault.Wrap(err, fault.Internal, "keystore-encode", "the key of the PKCS#12 keystore could not be named")
@@ -118,7 +118,7 @@ func friendlyName(alias string) []byte {
 	return b.BytesOrPanic()
 }
 
-// macOver makes the MacData of a store (RFC 7292, section 4) for another content, with the same salt and rounds.
+// macOver recomputes the MacData of a store (RFC 7292, section 4) for new content, with the same salt and rounds.
 func macOver(mac element, content, password []byte) ([]byte, error) {
 	m, err := mac.children(tagSequence, 3)
 	if err != nil {

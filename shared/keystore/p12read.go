@@ -16,8 +16,8 @@ const (
 	oidEncrypted = "1.2.840.113549.1.7.6"
 )
 
-// p12 reads a PKCS#12 store as the JVM's own KeyStore does, which is neither strict nor complete: which key gets which
-// certificate, and which certificate counts as trusted, follows its rules and not those of the RFC.
+// p12 reads a PKCS#12 store as the JVM's KeyStore does, which is neither strict nor complete. The JVM's rules, not the
+// RFC's, decide which certificate belongs to which key and which certificates are trusted.
 type p12 struct {
 	contents
 	opener
@@ -25,11 +25,11 @@ type p12 struct {
 	keyCount    int
 	unnamed     int
 	all         []*x509.Certificate // each certificate, trusted or not
-	loose       []*Entry            // certificates without a mark: those of keys, and others
+	loose       []*Entry            // certificates not marked as trusted, including those of keys
 	rawKeys     [][]byte            // each key in PKCS#8, encrypted or not, also those that a JVM does not see
 }
 
-// readP12 reads a store. A nil password is none: then a JVM checks no MAC and passes over what is encrypted.
+// readP12 reads a store. With a nil password it skips the MAC and all encrypted parts, as a JVM does.
 func readP12(data, password []byte) (*contents, error) {
 	if bytes.ContainsFunc(password, func(c rune) bool { return c < 0x20 || c > 0x7e }) {
 		return nil, fault.New(fault.Invalid, "bad-password", "the store password holds a character outside of ASCII, and with such a password a JVM opens no PKCS#12 store").
@@ -193,8 +193,8 @@ func (r *p12) openKey(key []byte) ([]byte, error) {
 	return r.decrypt(info[0], data)
 }
 
-// p12Fault says what is wrong with a PKCS#12 store. The reason "keystore-too-costly" is a bound of this reader; with all others
-// a JVM does not read the store either.
+// p12Fault converts a PKCS#12 error to a fault. Only "keystore-too-costly" is a limit of this reader; in all other
+// cases a JVM also fails to read the store.
 func p12Fault(err error) error {
 	var algorithm unsupported
 	switch {

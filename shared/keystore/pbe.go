@@ -15,8 +15,8 @@ import (
 	"hash"
 )
 
-// maxIterations bounds the key derivation rounds that all parts of a file together may ask for: keytool writes 10,000 for
-// each, and a hostile file could ask for 2^31. A JVM has the same bound for each part.
+// maxIterations bounds the total key derivation rounds of a file. keytool uses 10,000 for each part, and a hostile file
+// could ask for 2^31. A JVM applies the same bound to each part.
 const maxIterations = 5_000_000
 
 const oidPBES2 = "1.2.840.113549.1.5.13"
@@ -26,7 +26,7 @@ var (
 	errCostly   = errors.New("too many rounds of key derivation")
 )
 
-// unsupported names an algorithm that the JVM of a Cassandra does not know either.
+// unsupported is the error for an algorithm that Cassandra's JVM does not support either.
 type unsupported string
 
 func (u unsupported) Error() string { return "a JVM does not know the algorithm " + string(u) }
@@ -55,7 +55,7 @@ var prfs = map[string]func() hash.Hash{
 	"1.2.840.113549.2.10": sha512.New384, "1.2.840.113549.2.11": sha512.New,
 }
 
-// own are PKCS#12's own schemes: SHA-1 and a key of so many bytes.
+// own lists PKCS#12's own encryption schemes, which all use SHA-1. key is the key length in bytes.
 var own = map[string]struct {
 	key    int
 	cipher func(key []byte) (cipher.Block, error)
@@ -77,8 +77,8 @@ func (o *opener) decrypt(algorithm element, data []byte) ([]byte, error) {
 	return out, err
 }
 
-// decryptWhole refuses a result that is not one SEQUENCE, as keys and stores are: a stream has no padding that would tell of a
-// wrong password, and one of 256 wrong passwords leaves padding that looks right.
+// decryptWhole treats a result that is not one SEQUENCE as a wrong password. Padding alone cannot detect that: stream
+// ciphers have none, and 1 in 256 wrong passwords gives valid padding.
 func (o *opener) decryptWhole(algorithm element, data, password []byte) ([]byte, error) {
 	out, err := o.decryptWith(algorithm, data, password)
 	if err != nil {
@@ -245,7 +245,7 @@ func prfOf(params element) (func() hash.Hash, error) {
 	return prfs[id], nil
 }
 
-// unpad decrypts CBC and takes the padding off, which is wrong with nearly every wrong password.
+// unpad decrypts CBC and removes the padding. Invalid padding means a wrong password.
 func unpad(b cipher.Block, iv, data []byte) ([]byte, error) {
 	size := b.BlockSize()
 	if len(iv) != size || len(data) == 0 || len(data)%size != 0 {

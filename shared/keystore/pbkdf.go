@@ -11,7 +11,7 @@ import (
 	"unicode/utf16"
 )
 
-// hashes of PKCS#12's own derivation in a MAC, by the object identifier of the digest.
+// macHashes maps the object identifier of a MAC's digest to its hash.
 var macHashes = map[string]func() hash.Hash{
 	"1.3.14.3.2.26": sha1.New, "2.16.840.1.101.3.4.2.4": sha256.New224, "2.16.840.1.101.3.4.2.1": sha256.New,
 	"2.16.840.1.101.3.4.2.2": sha512.New384, "2.16.840.1.101.3.4.2.3": sha512.New,
@@ -63,7 +63,7 @@ func (o *opener) checkMAC(mac element, content []byte) error {
 	return errPassword
 }
 
-// bmp is a password as PKCS#12 derives from it: UTF-16, big endian, with a terminator.
+// bmp encodes a password for PKCS#12 key derivation: big-endian UTF-16 with a terminator.
 func bmp(password []byte) []byte { return append(utf16BE(password), 0, 0) }
 
 func utf16BE(password []byte) []byte {

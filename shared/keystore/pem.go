@@ -14,8 +14,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Cassandra's PEMReader takes blocks by a pattern instead of by the rules of RFC 7468: it sees blocks without a line end
-// between them or behind a byte-order mark, and none whose lines hold a blank. These patterns accept the same texts.
+// Cassandra's PEMReader finds blocks with a regular expression instead of following RFC 7468. It accepts blocks with no
+// newline between them or after a byte-order mark, and skips blocks whose lines contain a space. These patterns accept
+// the same texts.
 var (
 	pemCertificate = pemPattern("CERTIFICATE")
 	pemKey         = pemPattern(`PRIVATE` + pemSpace + `+KEY`)
@@ -40,7 +41,7 @@ func encodeKeyPEM(key crypto.Signer, chain []*x509.Certificate) ([]byte, error) 
 	return append(data, certificate.EncodePEM(chain...)...), nil
 }
 
-// decodeKeyPEM reads the first key and all certificates, whose order Cassandra demands to be that of a chain.
+// decodeKeyPEM reads the first key and all certificates. Cassandra requires the certificates in chain order.
 func decodeKeyPEM(data, password []byte) (*KeyStore, error) {
 	key, err := keyOfPEM(data, password)
 	if err != nil {
@@ -120,7 +121,7 @@ func keyOfPEM(data, password []byte) (crypto.Signer, error) {
 	return signer, err
 }
 
-// decryptPEMKey opens an encrypted PKCS#8 key. Java 17 knows no key in PEM that is encrypted by PBES2, which is openssl's default.
+// decryptPEMKey decrypts a PKCS#8 key. It refuses PBES2, openssl's default, because Java 17 cannot read it in PEM.
 func decryptPEMKey(der, password []byte) ([]byte, error) {
 	info, err := sequence(der, 2)
 	if err != nil {

@@ -30,8 +30,8 @@ var (
 	pemJoined = regexp.MustCompile(`-END ([^-]*)-+BEGIN `)
 )
 
-// Overlooked says how many certificates of a PEM file Cassandra passes over without a word, and why: it trusts the others and
-// reports nothing. 0 when it sees all.
+// Overlooked returns how many certificates of a PEM file Cassandra silently skips, and why. Cassandra still trusts the
+// others.
 func Overlooked(data []byte) (n int, why string) {
 	if len(data) > MaxSize {
 		return 0, ""
@@ -43,7 +43,7 @@ func Overlooked(data []byte) (n int, why string) {
 	return n, badLine(data)
 }
 
-// badLine names the first line inside a block that Cassandra's pattern does not take.
+// badLine describes the first line in a block that Cassandra's pattern rejects.
 func badLine(data []byte) string {
 	begin := 0
 	for i, l := range bytes.Split(bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")), []byte("\n")) {
@@ -51,7 +51,7 @@ func badLine(data []byte) string {
 		switch {
 		case joined != nil && bytes.Contains(joined[1], []byte("CERTIFICATE")):
 			return fmt.Sprintf("in line %d a BEGIN stands right behind an END", i+1)
-		case joined != nil: // behind a key it does no harm
+		case joined != nil: // harmless after a key
 			begin = i + 1
 		case bytes.Contains(l, []byte("-BEGIN ")):
 			if begin > 0 {

@@ -16,7 +16,7 @@ func encodeKeyP12(key crypto.Signer, chain []*x509.Certificate, alias string, pa
 	return encodeP12(pkcs12.Modern2023, key, chain, alias, password)
 }
 
-// encodeLegacy writes 3DES and SHA-1, for JDKs before those, Windows Server 2016 and the keychain of macOS.
+// encodeLegacy uses 3DES and SHA-1, for JDKs before 8u301 and 11.0.12, Windows Server 2016 and the macOS keychain.
 func encodeLegacy(c Contents) ([]byte, error) {
 	if err := errors.Join(checkPassword(PKCS12, c.Password), checkAlias(c.Alias)); err != nil {
 		return nil, err

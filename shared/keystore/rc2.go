@@ -20,7 +20,7 @@ var rc2Pi, _ = hex.DecodeString("d978f9c419ddb5ed28e9fd794aa0d89dc67e37832b76538
 	"2d5dfa98e38a92ae05df2910676cbac9d300e6cfe19ea82c6316013f58e289a9" +
 	"0d38341bab33ffb0bb480c5fb9b1cd2ec5f3db47e5a59c770aa62068fe7fc1ad")
 
-// newRC2 expands a key whose effective length is its own.
+// newRC2 expands a key, using its actual length as the effective key length.
 func newRC2(key []byte) *rc2 {
 	l := make([]byte, 128)
 	copy(l, key)

@@ -16,23 +16,23 @@ type Entry struct {
 	PrivateKey bool
 	Chain      []*x509.Certificate
 
-	key   []byte // as it lies in the file, encrypted
+	key   []byte // encrypted, as in the file
 	keyID []byte // PKCS#12's localKeyId
 }
 
-// contents is what a JVM sees in a PKCS#12 or JKS store, and what it passes over.
+// contents holds what a JVM sees in a PKCS#12 or JKS store, and what it ignores.
 type contents struct {
 	format  Format
 	entries []*Entry
 	// hidden are certificates that a JVM does not see: in PKCS#12 they belong to no key and are not marked as trusted.
 	hidden []*x509.Certificate
-	// plainKeys counts private keys that lie unencrypted in a PKCS#12 store, which a JVM passes over.
+	// plainKeys counts the unencrypted private keys in a PKCS#12 store, which a JVM ignores.
 	plainKeys int
 	// open decrypts the private key of an entry to PKCS#8.
 	open func(key []byte) ([]byte, error)
 }
 
-// put adds an entry; one of the same alias takes the place of the earlier, as in a JVM.
+// put adds an entry. As in a JVM, it replaces an earlier entry with the same alias.
 func (c *contents) put(e *Entry) {
 	if i := slices.IndexFunc(c.entries, func(x *Entry) bool { return x.Alias == e.Alias }); i >= 0 {
 		c.entries[i] = e
@@ -53,7 +53,7 @@ func (c *contents) anchors() []*x509.Certificate {
 	return unique(out)
 }
 
-// sameName compares two distinguished names as Java does: text by its letters, whatever its case and string type.
+// sameName compares two distinguished names as Java does, ignoring case and string type.
 func sameName(a, b []byte) bool {
 	if string(a) == string(b) {
 		return true
@@ -116,7 +116,7 @@ func issuerOf(c *x509.Certificate, among []*x509.Certificate) *x509.Certificate 
 	return fallback
 }
 
-// chainOf follows the issuers of a leaf up to a self-signed certificate or to the last that is there.
+// chainOf follows the issuers of a leaf until it reaches a self-signed certificate or a missing issuer.
 func chainOf(leaf *x509.Certificate, among []*x509.Certificate) []*x509.Certificate {
 	var out []*x509.Certificate
 	for c := leaf; c != nil && !slices.ContainsFunc(out, c.Equal) && len(out) < 10*certificate.MaxChain; c = issuerOf(c, among) {

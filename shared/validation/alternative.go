@@ -15,25 +15,24 @@ type Alternative string
 
 // How second signatures are checked.
 const (
-	// CheckAlternative demands a right second signature of each issuer that has a second key. It is the default.
+	// CheckAlternative requires a valid second signature from each issuer that has a second key. It is the default.
 	CheckAlternative Alternative = "check"
 	// RequireAlternative also demands that each issuer has a second key.
 	RequireAlternative Alternative = "require"
-	// AlternativeOfCAs is CheckAlternative for CAs. A certificate that is none may lack the signature, as some templates leave it out: who asks
-	// knows from its issuer that it is genuine.
+	// AlternativeOfCAs is like CheckAlternative, but a leaf may lack the signature, because some templates omit it. The
+	// caller must know from the issuer that the leaf is genuine.
 	AlternativeOfCAs Alternative = "cas"
 	// IgnoreAlternative looks at the first signature alone, as Java, OpenSSL and Go do.
 	IgnoreAlternative Alternative = "ignore"
 )
 
-// alternativeKey is the issuer as package certificate reads a second key.
+// alternativeKey returns c's second key in the form that package certificate reads, and whether c has one.
 func (c *Certificate) alternativeKey() (*x509.Certificate, bool) {
 	e, ok := c.find(oidAltKey)
 	return &x509.Certificate{Extensions: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 72}, Value: e.value}}}, ok
 }
 
-// check says what is wrong with the second signature over a certificate or list, nil when nothing is. done is false when there is
-// nothing to check.
+// check verifies the second signature of a certificate or CRL. done is false if there is nothing to check.
 func (a Alternative) check(signed []byte, issuer *Certificate) (done bool, err error) {
 	key, hybrid := issuer.alternativeKey()
 	switch {
@@ -50,7 +49,7 @@ func (a Alternative) check(signed []byte, issuer *Certificate) (done bool, err e
 		return true, fmt.Errorf("the second key of %s cannot be used: %w", issuer, err)
 	}
 	err = certificate.CheckAlternative(signed, key)
-	switch { // its words name the issuer, of which it has the key alone
+	switch { // reword: these faults name the issuer, but key has no subject
 	case fault.HasReason(err, "no-alternative"):
 		err = fmt.Errorf("it is missing")
 	case fault.HasReason(err, "bad-alternative"):
@@ -59,13 +58,14 @@ func (a Alternative) check(signed []byte, issuer *Certificate) (done bool, err e
 	return true, err
 }
 
-// classicalLeaf says that a certificate of no CA lacks a second signature: it was forged, or its template leaves it out.
+// classicalLeaf reports whether c is a leaf without a second signature: either forged, or from a template that omits
+// it.
 func (c *Certificate) classicalLeaf() bool {
 	_, signed := c.find(oidAltSignature)
 	return !signed && !c.ca
 }
 
-// distrust is the way out where a second signature does not hold.
+// distrust returns the remedy for an invalid second signature.
 func distrust(c *Certificate) string {
 	remedy := "do not trust it: a certificate that was forged with the classical key alone looks like this"
 	if c.classicalLeaf() {
@@ -74,7 +74,7 @@ func distrust(c *Certificate) string {
 	return remedy
 }
 
-// second is a certificate and its issuer, whose second key is to have signed it.
+// second is the cache key for a second signature: a certificate and its issuer.
 type second struct{ of, issuer *Certificate }
 
 type secondResult struct {
@@ -82,7 +82,7 @@ type secondResult struct {
 	err  error
 }
 
-// secondSignature verifies that of a certificate, once.
+// secondSignature verifies the second signature of c and caches the result.
 func (s *search) secondSignature(c, issuer *Certificate) (done bool, err error) {
 	if s.query.Alternative == AlternativeOfCAs && c.classicalLeaf() {
 		return false, nil

@@ -17,8 +17,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Certificate is an X.509 certificate as path validation needs it. crypto/x509 refuses whole certificates for parts that Java and OpenSSL
-// accept, and does not keep what the rules on names, policies and CRLs are about.
+// Certificate is an X.509 certificate, parsed for path validation. crypto/x509 is not used: it rejects some
+// certificates that Java and OpenSSL accept, and drops fields that the rules for names, policies and CRLs need.
 type Certificate struct {
 	// Raw is the certificate in DER.
 	Raw                 []byte
@@ -35,7 +35,7 @@ type Certificate struct {
 	uniqueIDs      bool
 	generalized    [2]bool // notBefore, notAfter: written as GeneralizedTime
 	extensions     []extension
-	problems       []problem // what of the extensions cannot be processed
+	problems       []problem // extensions that cannot be processed
 	ca             bool
 	hasBasic       bool
 	pathLen        int // -1 when there is none
@@ -62,7 +62,7 @@ type extension struct {
 	value    cryptobyte.String
 }
 
-// problem is a rule that a certificate or CRL breaks so that it cannot be processed.
+// problem is a rule violation that keeps a certificate or CRL from being processed.
 type problem struct{ section, text string }
 
 // algorithmIdentifier is an AlgorithmIdentifier (RFC 5280, 4.1.1.2).
@@ -78,7 +78,8 @@ type publicKey struct {
 	bits      []byte
 }
 
-// Parse reads one certificate in DER. What cannot be processed in its extensions is no fault here: Verify reports it as a failed check.
+// Parse reads one certificate in DER. An extension that cannot be processed is not a fault here; Verify reports it as a
+// failed check.
 func Parse(der []byte) (*Certificate, error) {
 	if len(der) > certificate.MaxCertificate {
 		return nil, fault.New(fault.Invalid, "certificate-too-large", "a certificate of %d bytes is not read", len(der)).Do("certificates have at most %d bytes", certificate.MaxCertificate)
@@ -90,7 +91,7 @@ func Parse(der []byte) (*Certificate, error) {
 	return c, nil
 }
 
-// parse returns the part that cannot be read, or nothing.
+// parse returns the name of the malformed part, or "" on success.
 func (c *Certificate) parse(der cryptobyte.String) string {
 	var whole, signed, tbs cryptobyte.String
 	if !der.ReadASN1(&whole, cbasn1.SEQUENCE) || !der.Empty() {
@@ -168,7 +169,7 @@ func readAlgorithm(in *cryptobyte.String) (a algorithmIdentifier, ok bool) {
 	return algorithmIdentifier{oid(id), string(body)}, true
 }
 
-// readSignature reads a BIT STRING as a number. One that is not of whole bytes is a wrong signature, and no reason to refuse the certificate.
+// readSignature reads a BIT STRING as a number. One with unused bits is an invalid signature, not a parse error.
 func readSignature(in *cryptobyte.String, out *[]byte) bool {
 	var bits asn1.BitString
 	if !in.ReadASN1BitString(&bits) {
@@ -201,7 +202,7 @@ func readTime(in *cryptobyte.String, out *time.Time, generalized *bool) bool {
 	return in.ReadASN1UTCTime(out)
 }
 
-// readExtensions reads Extensions with its tag, and notes extensions that are there twice.
+// readExtensions reads Extensions with its tag, and records duplicates in problems.
 func readExtensions(in *cryptobyte.String, problems *[]problem) (out []extension, ok bool) {
 	var list cryptobyte.String
 	if !in.ReadASN1(&list, cbasn1.SEQUENCE) {
@@ -239,7 +240,8 @@ func findExtension(list []extension, id oid) (extension, bool) {
 // selfIssued says whether subject and issuer are the same name (RFC 5280, 6.1).
 func (c *Certificate) selfIssued() bool { return c.Subject.equal(c.Issuer) }
 
-// Issued says whether another certificate names this one as its issuer, by name and, where it does, by key. The signature is not looked at.
+// Issued reports whether o names c as its issuer, by name and, if both have one, by key ID. It does not verify the
+// signature.
 func (c *Certificate) Issued(o *Certificate) bool {
 	return c.Subject.equal(o.Issuer) && !o.selfIssued() && (c.keyID == nil || o.issuerKeyID == nil || bytes.Equal(c.keyID, o.issuerKeyID))
 }

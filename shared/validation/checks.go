@@ -7,9 +7,10 @@ import (
 	"time"
 )
 
-// The checks that a certificate passes or fails whatever path it is on. at is its place in the path.
+// This file holds the checks of a single certificate. at is its index in the path.
 
-// checkOwn looks at what a certificate says of itself. anchor is set for a trust anchor, whose signature proves nothing.
+// checkOwn runs the checks that need no other certificate. anchor is set for a trust anchor, whose signature proves
+// nothing.
 func (s *search) checkOwn(r *report, c *Certificate, at int, anchor bool) {
 	if !anchor {
 		s.checkAlgorithm(r, c, at)
@@ -35,7 +36,7 @@ func (s *search) checkValidity(r *report, c *Certificate, at int) {
 
 func stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") }
 
-// checkAlgorithm refuses signatures that prove nothing any more. RFC 5280 leaves that to the user; TLS does not.
+// checkAlgorithm checks for broken signature algorithms. RFC 5280 leaves this to the user, but TLS forbids them.
 func (s *search) checkAlgorithm(r *report, c *Certificate, at int) {
 	const name = "algorithm"
 	if c.algorithm.id != c.inner.id || c.algorithm.parameters != c.inner.parameters {
@@ -78,7 +79,8 @@ func (s *search) checkExtensions(r *report, c *Certificate, at int) {
 	}
 }
 
-// checkPurpose demands the purpose of each certificate that has extendedKeyUsage, CAs included, and of the target also a fitting keyUsage.
+// checkPurpose requires the purpose in every certificate that has extendedKeyUsage, CAs included. The target also needs
+// a matching keyUsage.
 func (s *search) checkPurpose(r *report, c *Certificate, at int) {
 	const name = "purpose"
 	wanted, bits, bitsText := usageServer, digitalSignature|keyEncipherment|keyAgreement, "digitalSignature, keyEncipherment or keyAgreement"
@@ -108,7 +110,7 @@ func (s *search) checkPurpose(r *report, c *Certificate, at int) {
 	r.pass(at, name, "RFC 5280, 4.2.1.12", "may be used for "+usageName(wanted))
 }
 
-// checkCA demands that a certificate above others is that of a CA.
+// checkCA checks that a certificate that issues others is a CA.
 func (s *search) checkCA(r *report, c *Certificate, at int) {
 	const name, section = "ca", "RFC 5280, 6.1.4 (k)"
 	switch {
@@ -125,8 +127,8 @@ func (s *search) checkCA(r *report, c *Certificate, at int) {
 	}
 }
 
-// checkDepth compares the limit of a CA with the certificates of CAs between it and the target; path are those below it. Self-issued ones do
-// not count.
+// checkDepth checks the path length constraint of c. path holds the certificates below c; self-issued ones do not
+// count.
 func (s *search) checkDepth(r *report, c *Certificate, path []*Certificate) {
 	if c.pathLen < 0 || len(path) == 0 {
 		return
@@ -145,7 +147,8 @@ func (s *search) checkDepth(r *report, c *Certificate, path []*Certificate) {
 	r.pass(len(path), name, section, fmt.Sprintf("allows %d CAs between itself and the target; the path has %d", c.pathLen, below))
 }
 
-// checkNames holds the names of a certificate against the constraints of the CAs above it. Self-issued CA certificates are exempt.
+// checkNames checks the names of a certificate against the constraints of the CAs above it. Self-issued CA certificates
+// are exempt.
 func (s *search) checkNames(r *report, c *Certificate, at int, above []*Certificate) {
 	const name, section = "names", "RFC 5280, 6.1.3 (b), (c)"
 	if at > 0 && c.selfIssued() {

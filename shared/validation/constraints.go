@@ -11,7 +11,7 @@ import (
 	cbasn1 "golang.org/x/crypto/cryptobyte/asn1"
 )
 
-// constraints are what a CA may name (RFC 5280, 4.2.1.10).
+// constraints are the name constraints of a CA (RFC 5280, 4.2.1.10).
 type constraints struct{ permitted, excluded []generalName }
 
 func (c *Certificate) readConstraints(in cryptobyte.String) error {
@@ -78,7 +78,7 @@ func readBase(tree *cryptobyte.String) (generalName, error) {
 	return base, nil
 }
 
-// network is the range of a constraint on addresses: address and mask, one behind the other.
+// network decodes an IP address constraint, which is an address followed by a mask.
 func network(base generalName) (netip.Prefix, bool) {
 	half := len(base.bytes) / 2
 	a, _ := netip.AddrFromSlice(base.bytes[:half])
@@ -106,7 +106,8 @@ func (b generalName) constraint() string {
 	return b.String()
 }
 
-// refuses says why a name is outside of the constraints, or nothing. spend counts comparisons; it is false when there were too many.
+// refuses returns why a name violates the constraints, or "". spend counts one comparison and returns false once the
+// budget is used up.
 func (l *constraints) refuses(n generalName, spend func() bool) string {
 	for _, base := range l.excluded {
 		if !spend() {
@@ -148,7 +149,8 @@ func (l *constraints) refuses(n generalName, spend func() bool) string {
 	return ""
 }
 
-// sameForm says whether a constraint is about names like this one. Constraints on e-mail hold for both kinds of mailbox (RFC 9598, 6).
+// sameForm reports whether a constraint applies to names of n's type. E-mail constraints apply to both kinds of mailbox
+// (RFC 9598, 6).
 func sameForm(n, base generalName) bool {
 	if n.kind == otherName && n.id == mailboxUTF8 && base.kind == rfc822Name {
 		return true
@@ -156,7 +158,7 @@ func sameForm(n, base generalName) bool {
 	return n.kind == base.kind && n.id == base.id
 }
 
-// inside says whether all that a name stands for is in the subtree of a constraint.
+// inside reports whether everything that n matches is in the subtree of a constraint.
 func inside(n, base generalName) (bool, error) {
 	switch base.kind {
 	case directoryName:
@@ -166,7 +168,7 @@ func inside(n, base generalName) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		// Below a constraint on one host there is no name that *. could stand for but those below it.
+		// "*.example.com" matches only names below example.com, so it also fits the constraint ".example.com".
 		return belowDomain(host, base.text) || strings.HasPrefix(n.text, "*.") && strings.EqualFold("."+host, base.text), nil
 	case rfc822Name:
 		return mailInside(n.text, base.text)
@@ -184,8 +186,8 @@ func inside(n, base generalName) (bool, error) {
 	return false, fmt.Errorf("constraints on this kind of name are not supported")
 }
 
-// reaches says whether anything that a name stands for is in the subtree of a constraint. It differs for wildcards: *.example.com stands
-// for the excluded host.example.com too.
+// reaches reports whether anything that n matches is in the subtree of a constraint. It differs from inside only for
+// wildcards: *.example.com matches an excluded host.example.com.
 func reaches(n, base generalName) (bool, error) {
 	in, err := inside(n, base)
 	if in || err != nil || base.kind != dnsName || !strings.HasPrefix(n.text, "*.") || strings.HasPrefix(base.text, ".") {
@@ -195,8 +197,8 @@ func reaches(n, base generalName) (bool, error) {
 	return strings.EqualFold(above, n.text[2:]), nil
 }
 
-// belowDomain says whether a host is the domain or below it. With a leading dot, which RFC 5280 does not know and OpenSSL's manual shows,
-// only what is below counts. The empty domain holds all hosts.
+// belowDomain reports whether host is domain or a subdomain of it. With a leading dot, only subdomains match; that form
+// is in OpenSSL's manual but not in RFC 5280. The empty domain matches all hosts.
 func belowDomain(host, domain string) bool {
 	host, domain = strings.ToLower(host), strings.ToLower(domain)
 	if domain == "" || host == domain {
@@ -213,7 +215,7 @@ func hostOrDomain(host, base string) bool {
 	return base == "" || strings.EqualFold(host, base)
 }
 
-// hostName refuses what is no host name, because it could slip through a comparison of text.
+// hostName refuses an invalid host name, which could otherwise slip through a string comparison.
 func hostName(s string) (string, error) {
 	if s == "" || len(s) > 253 {
 		return "", fmt.Errorf("it is no host name")
@@ -244,7 +246,7 @@ func mailInside(mail, base string) (bool, error) {
 // quotedString is the only form in which the local part of a mailbox may contain an @ (RFC 5321, 4.1.2).
 var quotedString = regexp.MustCompile(`^"([^"\\]|\\.)*"$`)
 
-// splitMailbox refuses an address about whose host programs disagree.
+// splitMailbox splits an address at its @. It refuses addresses in which programs would find different hosts.
 func splitMailbox(mail string) (local, host string, _ error) {
 	at := strings.LastIndexByte(mail, '@')
 	if at <= 0 {
@@ -260,7 +262,8 @@ func splitMailbox(mail string) (local, host string, _ error) {
 	return local, host, nil
 }
 
-// uriHost is the host of a URI. RFC 5280 refuses a URI that has none, or an address there, as soon as URIs are constrained.
+// uriHost returns the host of a URI. If URIs are constrained, RFC 5280 rejects one without a host or with an IP
+// address.
 func uriHost(s string) (string, error) {
 	_, rest, found := strings.Cut(s, "://")
 	if !found {
@@ -282,8 +285,8 @@ func uriHost(s string) (string, error) {
 	return hostName(rest)
 }
 
-// constrained are the names of a certificate that constraints are about: the subject, each subjectAltName, and the e-mail addresses of the
-// subject where subjectAltName has none.
+// constrained returns the names that constraints apply to: the subject, each subjectAltName, and the subject's e-mail
+// addresses if subjectAltName has none.
 func (c *Certificate) constrained() []generalName {
 	out := make([]generalName, 0, len(c.names)+1)
 	if !c.Subject.Empty() {

@@ -34,7 +34,7 @@ type CRL struct {
 	point      *issuingPoint
 }
 
-// number is a CRL number: content octets of a positive INTEGER without leading zeros, so that the longer one is the greater one.
+// number is a CRL number: the content octets of a positive INTEGER without leading zeros, so longer means greater.
 type number string
 
 func (n number) less(o number) bool { return len(n) < len(o) || len(n) == len(o) && n < o }
@@ -187,8 +187,8 @@ func (e entry) String() string {
 	return fmt.Sprintf("revoked on %s (%s)", e.time.UTC().Format(time.DateOnly), reason)
 }
 
-// find looks for a certificate by its serial number and issuer. The whole list is read, because one critical extension that is not known
-// makes all of it useless (RFC 5280, 5.3).
+// find looks up a certificate by serial number and issuer. It reads the whole list, because one unknown critical
+// extension invalidates all of it (RFC 5280, 5.3).
 func (l *CRL) find(serial string, issuer Name) (found *entry, err error) {
 	current := l.Issuer.equal(issuer)
 	for rest := l.entries; !rest.Empty(); {
@@ -214,8 +214,8 @@ func (l *CRL) find(serial string, issuer Name) (found *entry, err error) {
 	return found, nil
 }
 
-// extend reads the extensions of an entry. current says whether the entry is about a certificate of issuer; in an indirect list that stays
-// until another one is named (RFC 5280, 5.3.3).
+// extend reads the extensions of an entry. current says whether the entry belongs to issuer. In an indirect list it
+// carries over until an entry names another issuer (RFC 5280, 5.3.3).
 func (e *entry) extend(in cryptobyte.String, issuer Name, current *bool) error {
 	var problems []problem
 	list, ok := readExtensions(&in, &problems)

@@ -2,7 +2,7 @@ package validation
 
 import "fmt"
 
-// explain looks at a few paths that cannot be valid, for the one with the fewest faults.
+// explain examines a few invalid paths to find the one with the fewest failures.
 func (s *search) explain() {
 	before := *s.meter
 	s.tolerant = true
@@ -15,7 +15,8 @@ func (s *search) explain() {
 	s.meter.limit, s.meter.over = before.limit, before.over
 }
 
-// keep remembers the path that explains most: one that ends at an anchor, whose certificates belong together, with the fewest faults.
+// keep remembers the most informative path. It prefers one that ends at an anchor, then valid signatures, then few
+// failures.
 func (s *search) keep(a *attempt) {
 	if s.best == nil || a.distrust() < s.best.distrust() {
 		s.best = a
