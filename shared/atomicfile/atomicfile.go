@@ -1,6 +1,8 @@
-// Package atomicfile writes files so that after a crash, a full disk or a lost power supply there is the old content or the
-// new, never a part, and so that what was written stays written once the call returned. It knows no owners and labels of
-// other programs' files: agent/install, which writes into Cassandra's folders, has a transaction of its own.
+// Package atomicfile writes files atomically and durably. After a crash, a full disk or a power loss, a file has its
+// old or its new content, never a part. Once a call returns, the content is on disk.
+//
+// It does not manage the owners and labels of other programs' files. agent/install, which writes into Cassandra's
+// folders, has its own transaction.
 package atomicfile
 
 import (
@@ -10,13 +12,13 @@ import (
 	"path/filepath"
 )
 
-// Replace writes the whole of a file in the place of what is there, if anything. The mode is set whatever the umask is; on
-// Windows only its write bit counts. A symbolic link is replaced, not followed.
+// Replace creates or replaces a file. It sets mode regardless of the umask; on Windows only the write bit counts. A
+// symbolic link is replaced, not followed.
 func Replace(path string, data []byte, mode fs.FileMode) error {
 	return write(path, data, mode, os.Rename)
 }
 
-// Update writes the whole of a file that is there, and keeps its mode and owner. Of a symbolic link the target is replaced.
+// Update replaces the content of an existing file, and keeps its mode and owner. It follows symbolic links.
 func Update(path string, data []byte) error {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {
@@ -34,15 +36,16 @@ func Update(path string, data []byte) error {
 	})
 }
 
-// Create writes a file that must not be there yet; the error is fs.ErrExist otherwise, even if it was made meanwhile.
+// Create writes a new file. It returns fs.ErrExist if the file exists, even if it was created concurrently.
 func Create(path string, data []byte, mode fs.FileMode) error {
-	return write(path, data, mode, os.Link) // unlike a rename, a link never replaces; the temporary name is removed after it
+	return write(path, data, mode, os.Link) // unlike a rename, a link never overwrites; write removes the temporary name
 }
 
-// write puts the data beside the path, so in the same file system, and gives it its name when it is on disk.
+// write writes data to a temporary file beside path, so on the same file system. It syncs the file, then calls name to
+// put it in place.
 func write(path string, data []byte, mode fs.FileMode, name func(from, to string) error) error {
 	dir := filepath.Dir(path)
-	f, err := os.CreateTemp(dir, "."+filepath.Base(path)+"-*") // mode 0600 until it is whole
+	f, err := os.CreateTemp(dir, "."+filepath.Base(path)+"-*") // mode 0600 until it is complete
 	if err != nil {
 		return err
 	}

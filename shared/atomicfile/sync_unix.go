@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// SyncFolder makes the names in a folder durable: what was made, renamed and removed there.
+// SyncFolder makes the creations, renames and removals in a folder durable.
 func SyncFolder(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/text/width"
 )
 
-// clean keeps a cell in its line, takes terminal control characters out, and what turns the direction of writing or is not seen:
-// names come from others.
+// clean makes untrusted text safe for one line of a terminal. It replaces line breaks and tabs with spaces, and removes
+// control characters, bidirectional marks and other invisible characters.
 func clean(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '\n' || r == '\t' || r == '\u2028' || r == '\u2029' {
@@ -21,7 +21,7 @@ func clean(s string) string {
 	}, s)
 }
 
-// OneLine makes text of others fit to be printed within a line: without terminal control characters and line ends.
+// OneLine makes untrusted text safe to print on one line, by removing control characters and line breaks.
 func OneLine(s string) string { return clean(s) }
 
 // cleanText is clean for a text of several lines.
@@ -37,7 +37,7 @@ func cleanText(s string) string {
 	return strings.Join(lines, "\n")
 }
 
-// Columns of a terminal that a text takes: two for wide characters of East Asia, none for marks above or below others.
+// Columns returns the display width of s. Wide East Asian characters count as two, and combining marks as zero.
 func Columns(s string) (n int) {
 	for _, r := range s {
 		n += columns(r)
@@ -56,7 +56,7 @@ func columns(r rune) int {
 	return 1
 }
 
-// Cut shortens a text to columns; one that is cut ends in "…".
+// Cut shortens s to at most most columns. A shortened text ends in "…".
 func Cut(s string, most int) string {
 	if Columns(s) <= most {
 		return s
@@ -73,7 +73,7 @@ func Cut(s string, most int) string {
 	return s
 }
 
-// Wrap breaks a text between words so that no line takes more columns; a word that is longer is broken.
+// Wrap breaks s between words into lines of at most most columns. It splits a word that is longer than a line.
 func Wrap(s string, most int) (out []string) {
 	most = max(most, 2)
 	line := ""

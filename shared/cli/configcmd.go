@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// ConfigCommand makes `config check [FILE]` for a program with a configuration of type T. options gives where it comes
-// from; the file named as an argument goes before options.Path. The exit code is 2 when something is wrong.
+// ConfigCommand returns `config check [FILE]` for a program whose configuration has type T. options returns the
+// configuration's sources; FILE overrides their Path. The exit code is 2 if there are problems.
 func ConfigCommand[T any](defaults func() T, options func(cmd *cobra.Command) config.Options) *cobra.Command {
 	group := &cobra.Command{Use: "config", Short: "Check the configuration, or list its keys"}
 	check := &cobra.Command{
@@ -35,8 +35,8 @@ func ConfigCommand[T any](defaults func() T, options func(cmd *cobra.Command) co
 	return group
 }
 
-// startChecker is a configuration that needs more to run than to load. CheckStart adds to problems what stops the program,
-// and to warnings what may be right on another host or for another command.
+// startChecker is a configuration with extra checks for starting the program. CheckStart adds to problems what prevents
+// a start, and to warnings what may be correct on another host or for another command.
 type startChecker interface {
 	CheckStart(problems, warnings *config.Problems)
 }

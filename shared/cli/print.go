@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// View is one answer in each format. Only what a command can show needs to be set.
+// View is a command's result in each output format. A command sets only the fields that it supports.
 type View struct {
 	// Object is printed by json and yaml: a json.RawMessage (the REST resource, byte for byte but for indentation) or
 	// anything encoding/json takes.
@@ -22,7 +22,7 @@ type View struct {
 	Items []any
 	// Name gives the name of an item, for -o name.
 	Name func(item any) string
-	// Table or Pairs or Text is for people; the first that is set.
+	// Table, Pairs and Text are the human-readable forms. The first one that is set is printed.
 	Table *Table
 	Pairs Pairs
 	Text  string
@@ -107,8 +107,8 @@ func writeJSON(w io.Writer, v any, indent string) error {
 	return err
 }
 
-// escapeUnseen writes as \uXXXX what JSON allows as it is and a terminal obeys (C1 controls) or hides (marks of writing direction).
-// Outside of strings JSON has none of them.
+// escapeUnseen writes C1 controls and invisible format characters as \uXXXX. JSON allows them unescaped, but a terminal
+// would execute or hide them. They can occur only inside JSON strings.
 func escapeUnseen(doc []byte) []byte {
 	if bytes.IndexFunc(doc, unseen) < 0 {
 		return doc
@@ -148,7 +148,8 @@ func writeYAML(w io.Writer, v any) error {
 	return err
 }
 
-// block takes the braces and quotes of JSON away; the encoder puts back what is needed. Only a text in quotes can have escapes.
+// block removes JSON's braces and quotes; the encoder adds back those it needs. Strings with invisible characters keep
+// their quotes, because escapes need them.
 func block(n *yaml.Node) {
 	n.Style = 0
 	if strings.IndexFunc(n.Value, unseen) >= 0 {

@@ -1,8 +1,11 @@
-// Package cli is what the three programs have in common on the command line: global flags, output formats, exit codes,
-// how an error is told, version, completion, logs.
+// Package cli holds the command-line code that the three programs share: global flags, output formats, exit codes,
+// error reporting, version, completion and logs.
 //
-// It keeps these promises: data goes to stdout and everything else to stderr; an error says what went wrong and what to
-// do next; the exit code follows one table (shared/fault); nothing is coloured when it is piped.
+// It guarantees that:
+//   - Data goes to stdout, and everything else to stderr.
+//   - An error says what went wrong and what to do next.
+//   - Exit codes follow the table in shared/fault.
+//   - Piped output has no colors.
 package cli
 
 import (
@@ -22,7 +25,7 @@ import (
 // Formats of -o.
 var Formats = []string{"table", "wide", "json", "yaml", "jsonl", "name"}
 
-// Global are the flags that every command has, and where it reads and writes.
+// Global holds the flags that every command has, and its input and output streams.
 type Global struct {
 	Output  string
 	Timeout time.Duration
@@ -38,7 +41,7 @@ type Global struct {
 	Env func(string) string
 }
 
-// DefaultTimeout of a command that asks somebody else.
+// DefaultTimeout is the default of --timeout.
 const DefaultTimeout = 30 * time.Second
 
 // Root makes the root command of a program with the global flags, version and completion. example is shown by --help.
@@ -118,7 +121,7 @@ func (g *Global) check() error {
 // Machine reports whether the output is for a program.
 func (g *Global) Machine() bool { f := g.Format(); return f == "json" || f == "yaml" || f == "jsonl" }
 
-// Context ends after --timeout.
+// Context returns a context that ends after --timeout.
 func (g *Global) Context(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, g.Timeout)
 }

@@ -16,11 +16,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// ExitInterrupted is the exit code after Ctrl-C; what was asked of a controller goes on there.
+// ExitInterrupted is the exit code after Ctrl-C. An operation that a controller has accepted continues there.
 const ExitInterrupted = 130
 
-// Exit ends a command with an exit code of its own and without a word: it has said what there was to say. Only what
-// speaks another program's language (Nagios) needs it.
+// Exit is an error that ends a command with the given exit code and no message. It is only for commands that follow
+// another program's conventions (Nagios).
 type Exit int
 
 func (e Exit) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
@@ -64,8 +64,8 @@ func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	return fault.ExitCode(err)
 }
 
-// prepare makes groups of commands refuse unknown verbs, and notes when a command itself begins: an error before that is
-// a usage error.
+// prepare makes command groups refuse unknown verbs, and sets entered when a command starts to run. Any earlier error
+// is a usage error.
 func prepare(c *cobra.Command, g *Global, entered *bool) {
 	if run := c.RunE; run != nil {
 		c.RunE = func(cmd *cobra.Command, args []string) error {
@@ -105,7 +105,7 @@ func usage(c *cobra.Command, msg string) error {
 	return fault.New(fault.Invalid, "usage", "%s", msg).Do("see `%s --help`", c.CommandPath())
 }
 
-// Problem is an error as -o json tells it (RFC 9457).
+// Problem is an error as -o json prints it (RFC 9457).
 type Problem struct {
 	Type   string `json:"type"`
 	Title  string `json:"title"`
@@ -115,8 +115,8 @@ type Problem struct {
 	Remedy string `json:"remedy,omitempty"`
 }
 
-// Fail tells an error on stderr: "error: …" and "  do: …", or a problem document where the output is JSON. Without -v it
-// shortens an error that would not fit on a screen.
+// Fail prints an error on stderr: as "error: …" and "do: …" lines, or as a Problem for machine-readable output. Without
+// -v it shortens an error that would not fit on a screen.
 func (g *Global) Fail(err error) {
 	f := fault.From(err)
 	if f.Code == fault.Differs && f.Message == "" {
@@ -124,7 +124,7 @@ func (g *Global) Fail(err error) {
 	}
 	msg, remedy := f.Message, f.Remedy
 	if !g.Machine() && f.Code == fault.Internal && f.Unwrap() != nil {
-		// The words around a cause that is no fault of ours are in the chain.
+		// The error may not be a fault, so print the whole chain with its context.
 		msg = err.Error()
 	}
 	if !g.Verbose {

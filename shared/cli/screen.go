@@ -11,21 +11,21 @@ import (
 	"golang.org/x/term"
 )
 
-// Piece of a line, and how it looks on a terminal. Its text may come from others: control characters are taken out of it.
+// Piece is a part of a line with one style. Its text may be untrusted: control characters are removed.
 type Piece struct {
 	Text  string
 	Style Style
 }
 
-// Line of a picture.
+// Line is one line of a Screen.
 type Line []Piece
 
-// Text is a line of one look.
+// Text returns a line in one style.
 func Text(st Style, format string, args ...any) Line {
 	return Line{{fmt.Sprintf(format, args...), st}}
 }
 
-// String is the line without its looks.
+// String returns the line without styles.
 func (l Line) String() string {
 	var b strings.Builder
 	for _, p := range l {
@@ -34,26 +34,26 @@ func (l Line) String() string {
 	return strings.TrimRight(b.String(), " ")
 }
 
-// Screen shows a picture that changes: drawn over itself on a terminal, coloured where that is wanted; elsewhere one plain line, with
-// the time, for each thing that is new.
+// Screen shows a changing display. On a terminal it redraws in place, in color if enabled. Otherwise it prints one
+// timestamped line for each new fact.
 type Screen struct {
 	mu           sync.Mutex
 	w            io.Writer
 	size         func() (width, height int) // 0: no terminal
 	now          func() time.Time
 	color, quiet bool
-	// What was drawn last, and on how large a terminal.
+	// The number of lines last drawn, and the terminal's size at that time.
 	drawn, width, height int
 	said                 map[string]bool
 }
 
-// Screen on stdout: what it shows is the answer. A terminal that cannot move its cursor gets plain lines.
+// Screen returns a Screen on stdout, because the display is the command's result. A dumb terminal gets plain lines.
 func (g *Global) Screen() *Screen {
 	size := func() (int, int) { return 0, 0 }
 	if f, ok := g.Out.(*os.File); ok && Terminal(f) && g.Env("TERM") != "dumb" {
 		size = func() (int, int) {
 			w, h, err := term.GetSize(int(f.Fd()))
-			if err != nil || w < 1 || h < 1 { // a serial line tells nothing
+			if err != nil || w < 1 || h < 1 { // a serial line reports no size
 				return 80, 24
 			}
 			return w, h
@@ -64,16 +64,16 @@ func (g *Global) Screen() *Screen {
 	return s
 }
 
-// NewScreen draws on a terminal of a size that may change, 0 for none.
+// NewScreen returns a Screen on w. size returns the terminal's current size, or zeros if there is no terminal.
 func NewScreen(w io.Writer, size func() (width, height int), color bool, now func() time.Time) *Screen {
 	return &Screen{w: w, size: size, color: color, now: now, said: map[string]bool{}}
 }
 
-// Live says whether pictures are drawn over themselves.
+// Live reports whether the screen redraws in place.
 func (s *Screen) Live() bool { w, _ := s.size(); return w > 0 && !s.quiet }
 
-// Show replaces the picture that draw makes for the size of the terminal; what is higher than it is cut. facts are what it
-// says, one thing each, for where there is no terminal: each is told once until it is no longer true.
+// Show redraws the screen with the lines from draw, cut to the terminal's height. Without a terminal it prints facts
+// instead. A fact is printed once, and again only if it disappears and returns.
 func (s *Screen) Show(draw func(width, height int) []Line, facts func() []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -90,9 +90,9 @@ func (s *Screen) Show(draw func(width, height int) []Line, facts func() []string
 		lines = lines[:max(height-1, 0)]
 	}
 	var b strings.Builder
-	b.WriteString("\x1b[?7l") // a line that some font makes wider than we think is cut, not wrapped
+	b.WriteString("\x1b[?7l") // turn off wrapping: a font may make a line wider than we computed
 	switch {
-	case s.drawn > 0 && (width != s.width || height != s.height): // terminals wrap what is there anew, each in its own way
+	case s.drawn > 0 && (width != s.width || height != s.height): // each terminal rewraps differently on resize
 		b.WriteString("\x1b[H\x1b[2J")
 	case s.drawn > 0:
 		fmt.Fprintf(&b, "\x1b[%dA\r", s.drawn)
@@ -127,7 +127,7 @@ func (l Line) fit(width int, color bool) string {
 		text = text[:min(len(text), rest)] // no blanks at the end
 		rest -= len(text)
 		if n := Columns(text); !whole && n >= left {
-			b.WriteString(paint(Cut(text+" ", left), p.Style, color)) // the blank makes it too long, so that it ends in …
+			b.WriteString(paint(Cut(text+" ", left), p.Style, color)) // the extra space forces the …
 			break
 		}
 		left -= Columns(text)

@@ -2,7 +2,7 @@ package cli
 
 import "fmt"
 
-// An error fits on a terminal of 80 by 24, with its labels and the prompt.
+// These limits make an error fit on an 80 by 24 terminal, with its labels and the prompt.
 const (
 	rowWidth    = 72
 	messageRows = 17

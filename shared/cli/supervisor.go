@@ -8,15 +8,15 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 )
 
-// Ready tells systemd that the program serves (sd_notify(3)); without systemd it does nothing.
+// Ready tells systemd that the program is ready (sd_notify(3)). Without systemd it does nothing.
 func Ready(log *slog.Logger) { notify(log, daemon.SdNotifyReady) }
 
-// Stopping tells systemd that the program has begun to end.
+// Stopping tells systemd that the program is shutting down.
 func Stopping(log *slog.Logger) { notify(log, daemon.SdNotifyStopping) }
 
-// ExitInvalidEnv names the variable in which a service manager asks for another exit code than 2 when the configuration is invalid.
-// The Go runtime ends a program with 2 as well, after a panic or a fatal error in any goroutine: a unit that does not restart a
-// program after 2 leaves it down after a crash.
+// ExitInvalidEnv names the variable with which a service manager replaces exit code 2 (invalid configuration). The Go
+// runtime also exits with 2 after a panic or fatal error, so a unit that does not restart on 2 would stay down after a
+// crash.
 const ExitInvalidEnv = "CSM_EXIT_INVALID"
 
 // superviseExit gives the exit code that the service manager asked for.

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// never is the end of a certificate that has none (RFC 5280, 4.1.2.5).
+// never is the NotAfter of a certificate that does not expire (RFC 5280, 4.1.2.5).
 var never = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
 
-// Ago tells a time relative to now, as people say it: "4m ago", "in 62d"; "" for the zero time, "never" for the end of a certificate
-// that has none.
+// Ago formats t relative to now, such as "4m ago" or "in 62d". It returns "" for the zero time, and "never" for the
+// NotAfter of a certificate that does not expire.
 func Ago(now, t time.Time) string {
 	switch {
 	case t.IsZero() || t.Unix() == 0:
@@ -17,7 +17,7 @@ func Ago(now, t time.Time) string {
 	case t.Equal(never):
 		return "never"
 	}
-	if days := (t.Unix() - now.Unix()) / 86400; days > 100_000 { // a time.Duration ends after 292 years
+	if days := (t.Unix() - now.Unix()) / 86400; days > 100_000 { // time.Duration overflows at 292 years
 		return fmt.Sprintf("in %dd", days)
 	}
 	d := now.Sub(t)
@@ -30,7 +30,7 @@ func Ago(now, t time.Time) string {
 	return Span(d) + " ago"
 }
 
-// Span tells a length of time in its largest unit: "850ms", "12s", "5m", "3h", "62d".
+// Span formats a duration in one unit: "850ms", "12s", "5m", "3h", "62d".
 func Span(d time.Duration) string {
 	switch {
 	case d < time.Second:

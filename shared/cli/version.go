@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Version is set by the linker: -X github.com/cassandra-security-manager/csm/shared/cli.Version=v1.2.3.
-// `go install MODULE@v1.2.3` sets none: then it is that of the module.
+// Version is set by the linker: -X github.com/cassandra-security-manager/csm/shared/cli.Version=v1.2.3. After `go
+// install MODULE@v1.2.3`, it is the module's version.
 var Version = "dev"
 
 func init() {
@@ -19,7 +19,7 @@ func init() {
 	}
 }
 
-// versionOf gives the module's version where no other was set and the program was not built from a checkout. Pure.
+// versionOf returns the module's version if the linker set none and the program was not built from a checkout.
 func versionOf(set string, info *debug.BuildInfo) string {
 	fromCheckout := slices.ContainsFunc(info.Settings, func(s debug.BuildSetting) bool { return s.Key == "vcs" })
 	if v := info.Main.Version; set == "dev" && v != "" && v != "(devel)" && !fromCheckout {
@@ -40,8 +40,8 @@ type Build struct {
 	FIPSModule string `json:"fips140Module,omitempty"`
 }
 
-// FIPS says whether this program runs in FIPS 140-3 mode, and with which version of the Go Cryptographic Module: "latest" is that of
-// the toolchain's own source, which no certificate covers.
+// FIPS reports whether this program runs in FIPS 140-3 mode, and the version of the Go Cryptographic Module. "latest"
+// means the toolchain's own source, which is not certified.
 func FIPS() (on bool, module string) {
 	if !fips140.Enabled() {
 		return false, ""
@@ -49,7 +49,7 @@ func FIPS() (on bool, module string) {
 	return true, fips140.Version()
 }
 
-// FIPSText is FIPS for people.
+// FIPSText formats the results of FIPS for display.
 func FIPSText(on bool, module string) string {
 	if !on {
 		return "off"

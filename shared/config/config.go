@@ -1,11 +1,12 @@
-// Package config reads the YAML files that people type. Load reads the configuration of a program: defaults, then a file, then
-// CSM_* environment variables, then flags, each over the one before. Text reads any other document, such as a policy.
+// Package config reads YAML files that users write. Load reads the configuration of a program from defaults, a file,
+// CSM_* environment variables and flags, each overriding the one before. Text reads any other document, such as a
+// policy.
 //
-// A file means what was typed, or it is refused: text that looks like a number stays text, and nothing that YAML would drop is
-// dropped in silence. Every problem names the file, the line, the key and what to do, and all problems are reported at once.
-// A configuration holds no secret, only a Reference to it.
+// A file is read as typed, or refused: text that looks like a number stays text, and input that YAML would silently
+// drop is an error. Every problem names the file, line, key and remedy, and all problems are reported at once. A
+// configuration holds no secret, only a Reference to it.
 //
-// Fields carry the tag `yaml:"key"`. The environment variable of the key listen.api is CSM_LISTEN_API; a list is
+// Fields carry the tag `yaml:"key"`. The environment variable for the key listen.api is CSM_LISTEN_API; lists are
 // comma-separated there.
 package config
 
@@ -36,17 +37,17 @@ type Options struct {
 	Optional bool
 	// Environ is the environment as "NAME=value"; os.Environ() when nil.
 	Environ []string
-	// Flags that were set on the command line win over all. FlagKeys maps a flag's name to its key where they differ
-	// ("data-dir" is data_dir without being told); a flag whose key the struct does not have is left alone.
+	// Flags that were set on the command line override all other sources. FlagKeys maps a flag's name to its key where
+	// they differ; "data-dir" maps to data_dir by default. Flags without a matching key are ignored.
 	Flags    *pflag.FlagSet
 	FlagKeys map[string]string
 }
 
-// Checker is what a configuration type implements to be checked after loading; problems get their line by their key.
+// Checker is implemented by configuration types that validate themselves after loading.
 type Checker interface{ Check(*Problems) }
 
-// Load reads a configuration over defaults, which is the value that untouched keys keep. T is a struct. The error is a
-// fault of code Invalid whose message lists the problems, one per line.
+// Load reads a configuration into a copy of defaults, which must be a struct. The error is a fault of code Invalid
+// whose message lists the problems, one per line.
 func Load[T any](defaults T, o Options) (T, error) {
 	text, err := o.readFile()
 	if err != nil {
@@ -104,7 +105,8 @@ func readAtMost(path string, limit int64) ([]byte, error) {
 	return b, err
 }
 
-// applyEnvironment finds variables by the keys that exist, because a key may hold underscores itself.
+// applyEnvironment looks up the variable of each known key. It cannot derive keys from variable names, because keys may
+// contain underscores.
 func (o Options) applyEnvironment(v reflect.Value, p *Problems) {
 	environ := o.Environ
 	if environ == nil {

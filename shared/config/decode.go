@@ -9,7 +9,7 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// maxNodes bounds the values of one document. Aliases can repeat a small file many times over.
+// maxNodes bounds the number of values in a document. Aliases can expand a small file enormously.
 const maxNodes = 200_000
 
 // decoder copies the nodes of a document into a value, and remembers the line of each key.
@@ -82,7 +82,7 @@ func setEmpty(v reflect.Value) *mistake {
 	case reflect.String, reflect.Slice, reflect.Map, reflect.Pointer, reflect.Interface:
 		v.SetZero()
 	default:
-		if !v.IsZero() { // it could mean the default as well as false or 0
+		if !v.IsZero() { // ambiguous: the default, or false or 0?
 			return &mistake{"the key has no value", fmt.Sprintf("write a value, or remove the key to get the default %v", v)}
 		}
 	}
@@ -110,7 +110,8 @@ func (d *decoder) scalar(n *yaml.Node, v reflect.Value, path string) *mistake {
 	return setScalar(v, n.Value)
 }
 
-// list also takes a single word for a list of one. A list type that implements encoding.TextUnmarshaler takes any single value.
+// list reads a list, and accepts a single word as a list of one. A list type that implements encoding.TextUnmarshaler
+// accepts any scalar.
 func (d *decoder) list(n *yaml.Node, v reflect.Value, path string, depth int) {
 	items, ofScalars := n.Content, isScalar(indirect(v.Type().Elem()))
 	switch {

@@ -11,7 +11,7 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// decode reads the one document of a file into v, a struct. What is wrong goes to p.
+// decode reads the only document of a file into the struct v, and reports problems to p.
 func decode(text []byte, v reflect.Value, p *Problems) {
 	root, ok := onlyDocument(text, p)
 	switch {
@@ -54,7 +54,7 @@ func onlyDocument(text []byte, p *Problems) (root *yaml.Node, ok bool) {
 
 func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
 
-// source is the text as it was typed. It shows what the parser leaves out of its nodes.
+// source is the original text. It reveals what the parser leaves out of its nodes.
 type source struct {
 	lines [][]rune
 	// referred are the nodes that an alias names.
@@ -120,7 +120,7 @@ func (s source) misreading(n *yaml.Node) *mistake {
 	return nil
 }
 
-// lostWords is misreading for free text, of which YAML can take the first word for an anchor and the last for a comment.
+// lostWords is like misreading, for free text. YAML may take its first word for an anchor or its last for a comment.
 func (s source) lostWords(n *yaml.Node) *mistake {
 	switch {
 	case n.Style != 0:

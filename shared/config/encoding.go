@@ -12,8 +12,8 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// NotUTF8 is the first line, from 1, that is not UTF-8; 0 where there is none. Text in UTF-16 that begins with a byte-order mark is good:
-// YAML knows it.
+// NotUTF8 returns the number, from 1, of the first line that is not valid UTF-8, or 0. It accepts UTF-16 with a
+// byte-order mark, which YAML supports.
 func NotUTF8(text []byte) int {
 	if bytes.HasPrefix(text, []byte{0xfe, 0xff}) || bytes.HasPrefix(text, []byte{0xff, 0xfe}) || utf8.Valid(text) {
 		return 0
@@ -39,7 +39,7 @@ func toUTF8(text []byte) []byte {
 
 const quoteIt = "put the whole value into single quotes"
 
-// invisible are characters that look like a space or like nothing, and are letters to YAML.
+// invisible lists characters that look like a space or like nothing, but are ordinary text to YAML.
 var invisible = map[rune]string{
 	'\u00a0': "a no-break space", '\u2007': "a figure space", '\u202f': "a narrow no-break space", '\u3000': "an ideographic space",
 	'\u200b': "a zero-width space", '\u2060': "a word joiner", '\u200e': "a left-to-right mark", '\u00ad': "a soft hyphen",
@@ -47,7 +47,8 @@ var invisible = map[rune]string{
 
 var star = regexp.MustCompile(`(^|[:\[{,-])\s*\*`)
 
-// unquoted finds a value, usually an expression, whose start YAML takes for syntax: !, or a quoted text or list that more follows.
+// unquoted matches a value, usually an expression, whose start YAML takes for syntax: a !, or a quoted string or list
+// followed by more text.
 var unquoted = regexp.MustCompile(`^[\s-]*([\w.]+):\s+(!|("[^"\\]*"|'[^']*'|\[[^\[\]]*\]|\{[^{}]*\})\s*[^\s#,'}\]])`)
 
 // innerColon finds a value without quotes that holds a colon and a space.
@@ -55,8 +56,8 @@ var innerColon = regexp.MustCompile(`^[\s-]*([\w.]+):\s+[^\s"'\[{#][^#]*:(\s|$)`
 
 var position = regexp.MustCompile(`line \d+: `)
 
-// Unparsed says why YAML could not be parsed: the line where the cause stands (0 when it is not known), what is wrong, and what to do. The
-// parser names the place where it gave up, which may be lines further down.
+// Unparsed explains a YAML parse error. It returns the line of the cause (0 if unknown), a message and a remedy. The
+// parser only reports where it gave up, which may be many lines later.
 func Unparsed(text []byte, err error) (line int, message, remedy string) {
 	if line := NotUTF8(text); line > 0 {
 		return line, "the file is not UTF-8: this line holds a character in another encoding", "save the file as UTF-8, for example: iconv -f ISO-8859-1 -t UTF-8"

@@ -11,7 +11,7 @@ import (
 
 // Problem is one thing wrong with a configuration.
 type Problem struct {
-	// File and Line (from 1) where it stands; Line is 0 when it stands in no file.
+	// File and Line (from 1) locate the problem. Line is 0 if it is not in a file.
 	File    string `json:"file,omitempty"`
 	Line    int    `json:"line,omitempty"`
 	Key     string `json:"key,omitempty"`
@@ -41,9 +41,9 @@ type Problems struct {
 	Path  string
 	lines map[string]int
 	list  []Problem
-	// text says that this is not the configuration of a program.
+	// text is true for a document that is not a program's configuration.
 	text bool
-	// stored says that a release has accepted the text before.
+	// stored is true for a document that an earlier run accepted. See Stored.
 	stored bool
 }
 
@@ -51,8 +51,8 @@ type Problems struct {
 // first release of its format.
 func (p *Problems) Stored() bool { return p.stored }
 
-// Add tells a problem of a key ("listen.api", "cassandra[0].config"); its line is found by the key, or by the nearest
-// key above it that the file holds.
+// Add reports a problem with a key, such as "listen.api" or "cassandra[0].config". The line is that of the key, or of
+// its nearest parent in the file.
 func (p *Problems) Add(key, message, remedy string) {
 	line := 0
 	for k := key; k != "" && line == 0; k = k[:max(strings.LastIndexAny(k, ".["), 0)] {
@@ -71,10 +71,10 @@ func (p *Problems) addLine(line int, key, message, remedy string) {
 
 func (p *Problems) add(pr Problem) { p.list = append(p.list, pr) }
 
-// List is what was told, in order.
+// List returns the problems in the order in which they were added.
 func (p *Problems) List() []Problem { return slices.Clone(p.list) }
 
-// Err is nil when nothing was told, else a fault that lists the first problems; Of returns them all.
+// Err returns nil if there are no problems, or else a fault that lists the first ones. Of returns them all.
 func (p *Problems) Err() error {
 	if len(p.list) == 0 {
 		return nil
@@ -125,7 +125,7 @@ func suggest(key string, known []field) string {
 	return "remove it; known here: " + strings.Join(names, ", ")
 }
 
-// Nearest is the name that someone who wrote word may have meant; empty when none is close.
+// Nearest returns the name that is most similar to a misspelled word, or "" if none is close.
 func Nearest(word string, names []string) string {
 	best, at := "", 1<<30
 	for _, n := range names {

@@ -18,7 +18,7 @@ type Reference string
 // fromVault reads a secret of Vault.
 var fromVault atomic.Pointer[func(reference string) ([]byte, error)]
 
-// ReadVault says how this program reads references to Vault. Until then they are refused.
+// ReadVault sets the function that resolves Vault references. Until it is called, they are refused.
 func ReadVault(read func(reference string) ([]byte, error)) { fromVault.Store(&read) }
 
 // maxSecret bounds a secret, in bytes.
@@ -39,7 +39,7 @@ func ParseReference(s string) (Reference, *fault.Error) {
 	return Reference(s), nil
 }
 
-// Resolve reads the secret. One line end at its end is cut off. The caller zeroes the bytes after use.
+// Resolve reads the secret, without one trailing newline. The caller zeroes the bytes after use.
 func (r Reference) Resolve() ([]byte, error) {
 	if _, err := ParseReference(string(r)); err != nil {
 		return nil, err

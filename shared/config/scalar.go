@@ -15,10 +15,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// mistake is a problem whose place is not known yet.
+// mistake is a problem that has no location yet.
 type mistake struct{ message, remedy string }
 
-// setScalar sets v from text as it was typed. The type of v decides what the text means, never the look of the text.
+// setScalar parses text into v. The type of v, never the look of the text, decides how it is parsed.
 func setScalar(v reflect.Value, text string) *mistake {
 	if u, ok := v.Addr().Interface().(encoding.TextUnmarshaler); ok {
 		if err := u.UnmarshalText([]byte(text)); err != nil {

@@ -6,15 +6,15 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Text reads one YAML document that is not the configuration of a program: no environment or flags apply, and an empty document
-// is refused. name stands before the line of each problem. The error is a fault of code Invalid.
+// Text reads one YAML document that is not a program's configuration. No environment or flags apply, and an empty
+// document is refused. name is the file name in problems. The error is a fault of code Invalid.
 func Text[T any](name string, text []byte) (T, error) {
 	return read[T](text, &Problems{Path: name, lines: map[string]int{}, text: true})
 }
 
-// Stored reads a document that a release has accepted and CSM has kept, such as a policy in the state or a plan in a transcript.
-// It returns the same as Text for all that Text accepts. Where Text refuses because YAML would drop or change something, Stored
-// follows YAML as the first releases did: an upgrade must not make a kept document unreadable.
+// Stored reads a document that CSM accepted earlier and kept, such as a policy in the state or a plan in a transcript.
+// It agrees with Text on everything that Text accepts. Where Text refuses because YAML would drop or change something,
+// Stored follows YAML as the first releases did: an upgrade must not make a stored document unreadable.
 func Stored[T any](name string, text []byte) (T, error) {
 	return read[T](text, &Problems{Path: name, lines: map[string]int{}, text: true, stored: true})
 }

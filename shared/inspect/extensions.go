@@ -78,7 +78,7 @@ func extensions(all []pkix.Extension) []Extension {
 	return out
 }
 
-// hexOf shows bytes, long ones only by their beginning.
+// hexOf formats bytes in hex, truncating long values.
 func hexOf(b []byte) string {
 	if len(b) > 64 {
 		return fmt.Sprintf("%s... (%d bytes)", hex.EncodeToString(b[:32]), len(b))
@@ -158,7 +158,7 @@ func usageLines(in cryptobyte.String) []string {
 var usages = map[string]string{"2.5.29.37.0": "any", "1.3.6.1.5.5.7.3.1": "serverAuth", "1.3.6.1.5.5.7.3.2": "clientAuth", "1.3.6.1.5.5.7.3.3": "codeSigning",
 	"1.3.6.1.5.5.7.3.4": "emailProtection", "1.3.6.1.5.5.7.3.8": "timeStamping", "1.3.6.1.5.5.7.3.9": "ocspSigning", "1.3.6.1.4.1.311.20.2.2": "smartcardLogon"}
 
-// firstOIDs are the identifiers with which the values of a sequence begin.
+// firstOIDs returns the leading object identifier of each element of a sequence.
 func firstOIDs(in cryptobyte.String) []string {
 	var list, one cryptobyte.String
 	if !in.ReadASN1(&list, cbasn1.SEQUENCE) {

@@ -20,7 +20,7 @@ func (i *Item) checkKey() {
 	}
 }
 
-// checkCertificate adds to what package scan says of every certificate what concerns its form and its use in Cassandra.
+// checkCertificate adds the findings of package scan, and those about the certificate's form and its use in Cassandra.
 func (i *Item) checkCertificate(c *x509.Certificate, now time.Time) {
 	i.Findings = append(i.Findings, scan.Weaknesses(c, now, 0)...)
 	if _, err := certificate.Parse(c.Raw); err != nil {

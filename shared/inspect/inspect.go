@@ -1,8 +1,9 @@
-// Package inspect says what a file holds, for people: certificates, requests, revocation lists, keys and keystores in any wrapping, with their
-// extensions decoded, and what is weak or unusual about each for Cassandra. It verifies a signature when the key that made it is in the same
-// file. It trusts nothing and refuses only what cannot be read; whether a chain is valid is package certificate's word.
+// Package inspect describes the contents of a file: certificates, requests, revocation lists, keys and keystores in any
+// encoding. It decodes their extensions and reports what is weak or unusual for Cassandra. It verifies a signature if
+// the signer's key is in the same file. It refuses only unreadable input and makes no trust decisions; packages
+// certificate and validation verify chains.
 //
-// Its invariant: what it returns holds no private key and no password.
+// Its results never contain a private key or a password.
 package inspect
 
 import (
@@ -83,7 +84,7 @@ const (
 	Unchecked State = "unchecked"
 )
 
-// Signature says how something was signed, and what came of checking it.
+// Signature holds the algorithm of a signature and the result of checking it.
 type Signature struct {
 	Algorithm string `json:"algorithm"`
 	State     State  `json:"state"`
@@ -113,7 +114,8 @@ func (i *Item) find(code, severity, message string) {
 	i.Findings = append(i.Findings, scan.Weakness{Code: code, Severity: severity, Message: message})
 }
 
-// Read takes a file apart. password opens a keystore, and may be empty: a JKS store shows its certificates without one.
+// Read returns the items in a file. password opens a keystore. It may be empty: a JKS store shows its certificates
+// without one.
 func Read(data, password []byte, now time.Time) ([]*Item, error) {
 	var items []*Item
 	if f := keystore.Sniff(data); f == keystore.PKCS12 || f == keystore.JKS {
@@ -161,7 +163,7 @@ func label(b *pem.Block) string {
 	return b.Type
 }
 
-// of finds out what a value is. The label of PEM decides only about private keys, which have several forms.
+// of identifies a block by its content. The PEM label matters only for private keys, which have several formats.
 func of(b *pem.Block, now time.Time) *Item {
 	if strings.HasSuffix(b.Type, "PRIVATE KEY") {
 		return ofPrivateKey(b)
@@ -198,7 +200,7 @@ func keyOf(pub crypto.PublicKey, spki []byte) *Key {
 	return k
 }
 
-// ofPrivateKey tells the public half of a key, and nothing else.
+// ofPrivateKey describes a private key by its public half only.
 func ofPrivateKey(b *pem.Block) *Item {
 	item := &Item{Kind: PrivateKey}
 	var key any

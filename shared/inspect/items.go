@@ -48,8 +48,8 @@ func ofRequest(r *x509.CertificateRequest, unknown error) *Item {
 	return i
 }
 
-// parseList reads a revocation list; nil when it is none. crypto/x509 refuses those of version 1, which openssl ca makes without a crlnumber, so the
-// version is written into a copy of them.
+// parseList parses a revocation list, or returns nil. crypto/x509 refuses version 1 lists, which openssl ca writes
+// without a crlnumber, so parseList adds a version to a copy.
 func parseList(der []byte) *x509.RevocationList {
 	l, err := x509.ParseRevocationList(der)
 	if err == nil {
@@ -109,7 +109,7 @@ func ofList(l *x509.RevocationList, now time.Time) *Item {
 	return i
 }
 
-// second tells how the post-quantum signature of a hybrid certificate or list is made; nil for others.
+// second describes the post-quantum signature of a hybrid certificate or list, or returns nil.
 func second(all []pkix.Extension) *Signature {
 	for _, e := range all {
 		var id pkix.AlgorithmIdentifier

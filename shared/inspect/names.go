@@ -85,7 +85,7 @@ func constraintLines(in cryptobyte.String) []string {
 // maxDepth bounds how deep urlsWithin looks: a distribution point has its URLs four levels down.
 const maxDepth = 6
 
-// urlsWithin collects the URIs of distribution points, whatever stands around them.
+// urlsWithin collects the URIs of distribution points, ignoring the structure around them.
 func urlsWithin(in cryptobyte.String) []string { return urls(in, maxDepth) }
 
 func urls(in cryptobyte.String, depth int) []string {

@@ -41,7 +41,7 @@ func relate(items []*Item) {
 // maxIssuers bounds how many keys are tried for one signature: a file may hold thousands of CAs of one name.
 const maxIssuers = 8
 
-// issuersOf are the certificates of a name; with a key identifier those that have it come first.
+// issuersOf returns the candidate issuers with the given name. Those with a matching key ID come first.
 func issuersOf(bySubject map[string][]*Item, name, keyID []byte) []*Item {
 	var first, rest []*Item
 	for _, i := range bySubject[string(name)] {

@@ -7,7 +7,7 @@ import (
 	"unicode"
 )
 
-// Text is the item for people, with a line end. Letters that a terminal would obey are replaced.
+// Text formats the item for display, with a final newline. Terminal control characters are replaced.
 func (i *Item) Text() string {
 	var b strings.Builder
 	line := func(name, format string, args ...any) {

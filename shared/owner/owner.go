@@ -1,13 +1,13 @@
-// Package owner keeps a command that root types from spoiling a folder of a service: files that root makes in it could not
-// be read by the service's own user afterwards, and the service would fail at its next start.
+// Package owner keeps a command run as root from writing into a service's folder. The service's user could not read the
+// files that root creates there, and the service would fail at its next start.
 package owner
 
 import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Check refuses, with reason "wrong-user", when root is about to write into a folder that belongs to another user. The
-// folder need not exist: the nearest one above it that does is looked at. A folder of root's own is root's to use.
+// Check returns a fault with reason "wrong-user" if the process runs as root and dir belongs to another user. If dir
+// does not exist, it checks the nearest existing parent.
 func Check(dir string) error {
 	name, foreign := ownerOf(dir)
 	if !foreign {

@@ -1,8 +1,8 @@
-// Package possession is the proof that who asks for an identity holds a private key that is in use already: a signature
-// by that key over what ties it to one TLS connection, one new key and one cluster.
+// Package possession implements the proof that the requester of an identity holds a private key that is already in use.
+// The proof is a signature by that key over a statement that names one TLS connection, one new key and one cluster.
 //
-// It owns the bytes that are signed. A signature that was overheard or handed on is worth nothing: on another connection
-// the exporter is another (RFC 8446, 7.5), and for another new key or cluster the statement is. A key that cannot sign answers a challenge.
+// A signature cannot be replayed: the TLS exporter differs on every connection (RFC 8446, 7.5), and the statement
+// differs for every new key and cluster. A key that cannot sign answers a challenge instead.
 package possession
 
 import (
@@ -22,10 +22,10 @@ import (
 // Label of the TLS exporter (RFC 5705), in the range that needs no registration.
 const Label = "EXPERIMENTAL-csm-join-possession"
 
-// prefix begins every statement, so that no other protocol's signature is one.
+// prefix begins every statement, so that a signature from another protocol is never a valid proof.
 const prefix = "csm join by possession, version 1\x00"
 
-// Binding is the value that both ends of one TLS connection know and nobody else.
+// Binding is a secret that only the two ends of one TLS connection know.
 type Binding [32]byte
 
 // BindingOf exports the binding of an established connection of TLS 1.3.
@@ -41,7 +41,7 @@ func BindingOf(cs tls.ConnectionState) (b Binding, err error) {
 	return b, nil
 }
 
-// Challenge is what may be told and stored of a binding.
+// Challenge returns a hash of the binding that is safe to send and store.
 func (b Binding) Challenge() [32]byte { return sha256.Sum256(b[:]) }
 
 // Statement is what is signed: the binding, the SubjectPublicKeyInfo of the new key, and the cluster as the request names it.

@@ -7,8 +7,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
-// Answer proves possession of a key of ML-KEM, which signs nothing: only its holder reads the secret that the ciphertext carries. The secret itself
-// is never sent, so a key that answers decrypts nothing for others.
+// Answer proves possession of an ML-KEM key, which cannot sign: only its holder can recover the secret from the
+// ciphertext. The secret is never sent, so a peer cannot use Answer to decrypt.
 func Answer(key *algorithm.PrivateKey, ciphertext, challenge []byte) ([]byte, error) {
 	secret, err := key.Decapsulate(ciphertext)
 	if err != nil {

@@ -6,8 +6,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
-// nextKey reports a key that the node's template forbids, or that some peers could not use. An agent chooses the key by its
-// own cipher_suites, and a neighbour's proof does not use the list of that neighbour's Cassandra.
+// nextKey reports a next key that the node's template forbids, or that some peers could not use. Nothing else catches
+// the latter: an agent chooses the key from its own cipher_suites, and a neighbour's proof does not use that
+// neighbour's list.
 func (j *judge) nextKey() {
 	i := j.node.Instance
 	getsRSA := false

@@ -97,7 +97,7 @@ func (j *judge) served(s *agentv1.StoreFacts, leaf *x509.Certificate) (out HostN
 	names := certificate.OfCertificate(leaf)
 	switch cn := leaf.Subject.CommonName; {
 	case s.State != agentv1.InstallState_INSTALL_STATE_FOREIGN:
-		names.DNS, names.URIs = nil, nil // they come from the node's names and its template, and so do the next ones
+		names.DNS, names.URIs = nil, nil // the next certificate gets these from the same node names and template
 	case len(names.DNS) == 0 && isHostName(cn):
 		names.DNS = []string{cn} // Java and OpenSSL match the common name when there is no DNS name (RFC 6125, 6.4.4)
 	}

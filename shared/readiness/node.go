@@ -8,7 +8,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// membership says whether an agent speaks for the node at all.
+// membership reports the state of the node's agent.
 func (j *judge) membership() {
 	n := j.node
 	switch n.State {
@@ -64,7 +64,7 @@ func (j *judge) configuration() {
 	}
 }
 
-// clients reports who speaks plaintext CQL.
+// clients reports the clients that use plaintext CQL.
 func (j *judge) clients() {
 	i := j.node.Instance
 	if i == nil {
@@ -93,7 +93,7 @@ func (j *judge) clients() {
 		Evidence: some(who), Remedy: "move these clients to TLS before optional: false"})
 }
 
-// some shows at most five.
+// some joins the first five items and counts the rest.
 func some(all []string) string {
 	if len(all) > 5 {
 		return strings.Join(all[:5], ", ") + fmt.Sprintf(" and %d more", len(all)-5)

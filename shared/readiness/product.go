@@ -7,8 +7,8 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// checks are those that apply to the node. For a relative of Cassandra that CSM does not manage, only the expiry of its
-// certificates is added to the agent's finding: all other advice assumes Apache Cassandra.
+// checks returns the checks that apply to the node. A Cassandra-compatible product that CSM does not manage gets only
+// the agent's findings and the expiry check, because all other advice assumes Apache Cassandra.
 func (j *judge) checks() []check {
 	if slices.ContainsFunc(j.node.Instance.GetFindings(), func(f *agentv1.Finding) bool { return f.Code == "other-product" }) {
 		return []check{(*judge).configuration, (*judge).expiries}

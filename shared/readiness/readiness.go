@@ -1,8 +1,9 @@
-// Package readiness judges how ready a ring is to be managed: what expires when, which keys are shared, which names are
-// missing, whom nobody trusts, what cannot be replaced by a rename. It is pure: facts and certificates in, findings out;
-// the same judgement stands behind `csm cluster readiness` and `csm-agent inspect`.
+// Package readiness assesses whether CSM can manage a ring. It reports expiry dates, shared keys, missing names,
+// untrusted certificates, and stores that a rename cannot replace. It is pure: facts and certificates go in, and
+// findings come out. `csm cluster readiness` and `csm-agent inspect` both use it.
 //
-// It never guesses: what was not looked at, or could not be, is listed as unseen with the reason, and counts neither for nor against.
+// It never guesses. Anything that was not or could not be checked is listed as unseen, with the reason, and does not
+// affect the result.
 package readiness
 
 import (
@@ -17,16 +18,16 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// Severity of a finding, the gravest first.
+// Severity is the severity of a finding.
 type Severity string
 
-// The severities.
+// The severities, most severe first.
 const (
 	// Blocker: CSM cannot manage the node as it is, or the next restart, reload or reconnect breaks it.
 	Blocker Severity = "blocker"
-	// Error: a hole today.
+	// Error: a security hole today.
 	Error Severity = "error"
-	// Warning: will be a hole or an outage, or makes one easier.
+	// Warning: will cause a security hole or an outage, or makes one more likely.
 	Warning Severity = "warning"
 	// Info: worth knowing.
 	Info Severity = "info"
@@ -34,10 +35,10 @@ const (
 
 var rank = map[Severity]int{Blocker: 0, Error: 1, Warning: 2, Info: 3}
 
-// Soon is how long before its end a certificate is an error: the repair floor, 21 days.
+// Soon is the remaining lifetime below which a certificate is an error: the repair floor, 21 days.
 const Soon = 21 * 24 * time.Hour
 
-// Parsed is a certificate, shared by all the places where it lies.
+// Parsed is a parsed certificate, shared by all the places where it was found.
 type Parsed struct {
 	SHA256, SPKI [sha256.Size]byte
 	X            *x509.Certificate
@@ -63,12 +64,13 @@ type Found struct {
 // Node is everything known of one node.
 type Node struct {
 	Name string
-	// State of its agent's identity and why, as the controllers have it; empty in a report of the node itself.
+	// State and StateReason describe the agent's identity, as the controllers record it. They are empty in a node's
+	// local report.
 	State, StateReason string
 	Connected          bool
 	// Since is when it connected or was last seen.
 	Since time.Time
-	// Scanned says that an inventory came.
+	// Scanned says that the agent has sent an inventory.
 	Scanned  bool
 	Agent    *agentv1.AgentFacts
 	Instance *agentv1.InstanceFacts
@@ -80,7 +82,7 @@ type Node struct {
 	AllowedKeys []algorithm.Key
 }
 
-// Concern is one thing to know, with what shows it and what to do.
+// Concern is one finding, with its evidence and remedy.
 type Concern struct {
 	Severity Severity `json:"severity" enum:"blocker,error,warning,info"`
 	Code     string   `json:"code" doc:"stable word"`
@@ -90,7 +92,7 @@ type Concern struct {
 	Remedy   string   `json:"remedy,omitempty"`
 }
 
-// Expiry is the end of one certificate that Cassandra uses.
+// Expiry is the expiry date of one certificate that Cassandra uses.
 type Expiry struct {
 	Store    string    `json:"store"`
 	Kind     string    `json:"kind" enum:"leaf,issuer,anchor"`
@@ -100,14 +102,14 @@ type Expiry struct {
 	Path     string    `json:"path"`
 }
 
-// Unseen is what was not looked at or could not be.
+// Unseen is something that was not or could not be checked.
 type Unseen struct {
 	What   string `json:"what"`
 	Why    string `json:"why"`
 	Remedy string `json:"remedy,omitempty"`
 }
 
-// NodeReport is how one node stands.
+// NodeReport is the readiness of one node.
 type NodeReport struct {
 	Node      string    `json:"node"`
 	Ready     bool      `json:"ready" doc:"no blocker"`
@@ -121,7 +123,7 @@ type NodeReport struct {
 	MissingNames *HostNames `json:"missingNames,omitempty" doc:"names that the node has or needs today and that its next certificate would lack"`
 }
 
-// Report is how a cluster stands.
+// Report is the readiness of a cluster.
 type Report struct {
 	Time     time.Time    `json:"time"`
 	Total    int          `json:"total" doc:"nodes"`
@@ -133,7 +135,7 @@ type Report struct {
 	Nodes    []NodeReport `json:"nodes"`
 }
 
-// Judge reports on the nodes of one cluster, in the order given. What concerns several nodes (keys, trust) is judged among them.
+// Judge reports on the nodes of one cluster, in the order given. Shared keys and trust are checked across these nodes.
 func Judge(nodes []Node, now time.Time) Report {
 	r := newRing(nodes)
 	out := Report{Time: now, Total: len(nodes), Nodes: make([]NodeReport, 0, len(nodes))}
@@ -169,7 +171,7 @@ func (r *Report) take(n NodeReport) {
 	r.Nodes = append(r.Nodes, n)
 }
 
-// judge carries the judgement of one node.
+// judge holds the state for assessing one node.
 type judge struct {
 	node   *Node
 	ring   *ring
@@ -177,10 +179,10 @@ type judge struct {
 	report NodeReport
 }
 
-// check looks at one side of a node.
+// check examines one aspect of a node.
 type check func(*judge)
 
-// checks in the order in which findings of one severity are told.
+// checks lists all checks. Findings of equal severity are reported in this order.
 var checks = []check{(*judge).membership, (*judge).configuration, (*judge).version, (*judge).jmx, (*judge).clients, (*judge).stores,
 	(*judge).nextNames, (*judge).nextKey, (*judge).otherFiles}
 

@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// leaf of a store that links between nodes use, with the anchors that it chains to.
+// leaf is the certificate of an internode store, with the anchors that it chains to.
 type leaf struct {
 	node    *Node
 	store   string
@@ -22,7 +22,7 @@ type leaf struct {
 // ring is what several nodes have in common. Work is done once per certificate, not once per pair of nodes.
 type ring struct {
 	certificates map[[sha256.Size]byte]*Parsed
-	// keys are the nodes whose files hold a private key.
+	// keys maps the hash of a public key to the nodes that hold its private key.
 	keys   map[[sha256.Size]byte][]*Node
 	leaves []*leaf
 	// used are the anchors that some certificate chains to.
@@ -78,22 +78,22 @@ func newRing(nodes []Node) *ring {
 	return r
 }
 
-// signed says whether p's key made the signature of c. Algorithms that Go no longer verifies count as signed: that they
-// are weak is another finding.
+// signed reports whether p's key signed c. An algorithm that Go no longer verifies counts as valid; another finding
+// reports it as weak.
 func signed(c, p *x509.Certificate) bool {
 	err := p.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature)
 	var old x509.InsecureAlgorithmError
 	return err == nil || errors.As(err, &old)
 }
 
-// chain gives the certificates that c chains to among all those seen, itself included: each would be an anchor for it.
-// Only the issuer's signature counts here; time is another finding.
+// chain returns all known certificates that c chains to, including c. Each could serve as its anchor. It checks only
+// signatures; another finding reports expiry.
 func (r *ring) chain(c *Parsed) map[[sha256.Size]byte]bool {
 	if known := r.chains[c.SHA256]; known != nil {
 		return known
 	}
 	out := map[[sha256.Size]byte]bool{c.SHA256: true}
-	r.chains[c.SHA256] = out // a circle of cross-signed CAs ends here
+	r.chains[c.SHA256] = out // stops cycles of cross-signed CAs
 	if certificate.SelfIssued(c.X) {
 		return out
 	}

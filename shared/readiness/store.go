@@ -32,8 +32,8 @@ func (j *judge) stores() {
 	}
 }
 
-// explained says whether a finding tells already why a node with TLS has no store: its keys stand in cassandra.yaml, or the section is not
-// understood.
+// explained reports whether a blocking finding already explains why a node with TLS has no store: for example, its keys
+// are inline in cassandra.yaml, or the section is not understood.
 func (j *judge) explained() bool {
 	return slices.ContainsFunc(j.node.Instance.Findings, func(f *agentv1.Finding) bool { return f.Blocks })
 }
@@ -51,7 +51,7 @@ func (j *judge) state(s *agentv1.StoreFacts) {
 		say(Warning, "store-rolled-back", "the last move was rolled back", "see `csm node moves`; `csm node renew` tries again")
 	case agentv1.InstallState_INSTALL_STATE_ABSENT:
 		if s.KeystorePath == "" {
-			return // where it lies is not known, and a finding says so
+			return // the path is unknown, which another finding reports
 		}
 		say(Info, "store-absent", "there is no store yet", "")
 	case agentv1.InstallState_INSTALL_STATE_FOREIGN:
@@ -103,7 +103,7 @@ func (j *judge) leaf(s *agentv1.StoreFacts, leaf *Found) {
 		case "near-expiry":
 			f.Severity, f.Remedy = Error, "renew it before any restart"
 		case "no-names":
-			continue // names says it better
+			continue // judge.names reports this better
 		}
 		j.add(f)
 	}
@@ -117,7 +117,7 @@ func (j *judge) leaf(s *agentv1.StoreFacts, leaf *Found) {
 	}
 }
 
-// names tells which addresses endpoint verification would not find in the certificate.
+// names reports the addresses that endpoint verification would not find in the certificate.
 func (j *judge) names(s *agentv1.StoreFacts, leaf *Found) {
 	want, err := certificate.ParseNames(s.Required.GetDns(), s.Required.GetIps(), nil)
 	if s.Required == nil {
@@ -142,7 +142,7 @@ func (j *judge) names(s *agentv1.StoreFacts, leaf *Found) {
 	j.add(f)
 }
 
-// addresses are what an older agent tells of the names.
+// addresses returns the node's addresses, for older agents that do not report required names.
 func (j *judge) addresses() (certificate.Names, error) {
 	i := j.node.Instance
 	var ips []string
@@ -177,7 +177,7 @@ func (j *judge) shared(s *agentv1.StoreFacts, leaf *Found) {
 	}
 }
 
-// trust says whether the ring takes this node's certificate, and this node that of the others.
+// trust checks that this node's truststore holds the CAs of its peers and of its own certificate.
 func (j *judge) trust(s *agentv1.StoreFacts, leaf *Found) {
 	if s.Store == "client" {
 		return

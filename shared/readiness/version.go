@@ -7,7 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/release"
 )
 
-// version says whether this release reads changed stores without a restart, and how well.
+// version reports whether the node's Cassandra release reloads stores without a restart, and with which limits.
 func (j *judge) version() {
 	i := j.node.Instance
 	if i == nil {

@@ -1,5 +1,5 @@
-// Package region holds the words for how an agent knows its region and why it uses the controller that it uses, so that the agent's own
-// status and `csm node get` say the same.
+// Package region holds the text that explains how an agent determined its region and chose its controller. The agent's
+// status and `csm node get` share it, so that they agree.
 package region
 
 import "fmt"
@@ -7,7 +7,7 @@ import "fmt"
 // Source is how an agent knows its region.
 type Source string
 
-// The sources. The first one that gives a region with controllers counts.
+// The sources, in order of precedence. The first that yields a region with controllers is used.
 const (
 	Config     Source = "config"
 	Datacenter Source = "datacenter"

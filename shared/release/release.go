@@ -1,8 +1,8 @@
-// Package release knows what Cassandra's releases do differently when they read their TLS stores again. It is one table,
-// read from the sources at the releases' tags (SSLFactory.java, MessagingServiceMBeanImpl.java) and asked with what a node
-// reports at that minute, because nodes are upgraded while certificates change.
+// Package release describes how Cassandra releases differ in reloading their TLS stores. Its table comes from the
+// sources at the release tags (SSLFactory.java, MessagingServiceMBeanImpl.java). Callers look up the version that a
+// node reports now, because nodes may be upgraded while certificates change.
 //
-// It refuses to guess: a release that it cannot read has no behaviour, and who needs one waits.
+// It does not guess: a version that it cannot parse has no behaviour, and a caller that needs one must wait.
 package release
 
 import (
@@ -15,10 +15,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Release is a release of Cassandra. What comes before one (alpha, rc, SNAPSHOT) counts as that one.
+// Release is a Cassandra release. A pre-release (alpha, rc, SNAPSHOT) counts as the release that it precedes.
 type Release struct{ Major, Minor, Patch int }
 
-// Parse reads what Cassandra calls itself, such as "5.0.8" or "6.0-alpha2".
+// Parse reads a Cassandra version, such as "5.0.8" or "6.0-alpha2".
 func Parse(s string) (r Release, ok bool) {
 	s, _, _ = strings.Cut(s, "-")
 	parts := strings.Split(s, ".")
@@ -51,24 +51,24 @@ func (r Release) Before(o Release) bool {
 	return r.Patch < o.Patch
 }
 
-// Reload is how a release reads changed stores again.
+// Reload is how a release reloads changed stores.
 type Reload string
 
-// The behaviours, each since the release beside it in the table.
+// The behaviours. The table since gives the first release of each.
 const (
 	// None: stores are read at start only (before CASSANDRA-14222).
 	None Reload = "none"
-	// Joint: reloadssl validates both TLS sections as one and fails on a bad store; a broken client store keeps the internode
-	// certificate old as well. Stores are read again only where a file's time has changed.
+	// Joint: reloadssl validates both TLS sections together and fails on a bad store, so a broken client store also
+	// blocks a new internode certificate. A store is reloaded only if its modification time changed.
 	Joint Reload = "joint"
 	// Apart: as Joint, but each section by itself (CASSANDRA-16666).
 	Apart Reload = "apart"
-	// Forced: every cached context is built anew; what could not be loaded is only logged and reloadssl exits 0
-	// (CASSANDRA-18681). The legacy port 7001, which kept its old certificate before, is reloaded too.
+	// Forced: every cached context is rebuilt. A store that fails to load is only logged, and reloadssl exits 0
+	// (CASSANDRA-18681). The legacy port 7001, which earlier releases never reload, is reloaded too.
 	Forced Reload = "forced"
 )
 
-// since is the table, newest first.
+// since lists the first release of each behaviour, newest first.
 var since = []struct {
 	from   Release
 	reload Reload
@@ -88,16 +88,16 @@ func (r Release) Reload() Reload {
 	return None
 }
 
-// Tells says whether the exit code of reloadssl tells of a store that could not be loaded.
+// Tells reports whether reloadssl's exit code shows that a store failed to load.
 func (r Reload) Tells() bool { return r == Joint || r == Apart }
 
-// ByTime says whether a store is read again only when its file's time has changed since the last look.
+// ByTime reports whether a store is reloaded only if its modification time changed.
 func (r Reload) ByTime() bool { return r == Joint || r == Apart }
 
-// OneReload refuses a ring whose nodes do not all read changed stores again, and in one way: such a ring may renew, for that
-// concerns one node at a time, but trust that each node reads at another moment and in another way is not rotated. Patches of one
-// release line that reload alike pass; lines (4.1 beside 5.0) are mixed only during an upgrade and never pass. versions are
-// what the nodes report now, by node.
+// OneReload refuses a ring unless all its nodes reload stores, and in the same way. A mixed ring may still renew
+// certificates, which affects one node at a time, but it must not rotate trust. Patch releases of one line pass if they
+// reload alike. Different lines (4.1 and 5.0) are mixed only during an upgrade and never pass. versions maps each node
+// to the version that it reports now.
 func OneReload(versions map[string]string) error {
 	var node, version string
 	var line Release

@@ -1,5 +1,5 @@
-// Package resource forms and takes apart the names of things, after Google's AIP-122. A name is the path of the
-// resource under /v1/, the key in the replicated state, the scope of a permission and the subject of an audit entry.
+// Package resource builds and parses resource names, following Google's AIP-122. A name is the path of the resource
+// under /v1/, the key in the replicated state, the scope of a permission and the subject of an audit entry.
 package resource
 
 import (
@@ -12,7 +12,7 @@ import (
 // DefaultTenant exists from the start.
 const DefaultTenant = "default"
 
-// Names of the two roots' children.
+// Tenant returns the full name of a tenant. The functions below do the same for other resources.
 func Tenant(t string) string                      { return "tenants/" + t }
 func Cluster(t, c string) string                  { return Tenant(t) + "/clusters/" + c }
 func Node(t, c, n string) string                  { return Cluster(t, c) + "/nodes/" + n }
@@ -35,8 +35,8 @@ func ControllerJoinToken(id string) string   { return "system/controllerJoinToke
 
 var id = regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]{0,61}[a-z0-9])?$`)
 
-// CheckID refuses what cannot be one segment of a name: 1 to 63 of a-z, 0-9, dot, dash, underscore, beginning and
-// ending with a letter or digit.
+// CheckID checks that s is a valid segment of a name: 1 to 63 characters of a-z, 0-9, dot, dash and underscore,
+// beginning and ending with a letter or digit.
 func CheckID(what, s string) error {
 	if !id.MatchString(s) {
 		return fault.New(fault.Invalid, "bad-name", "%s %.80q is not a valid name", what, s).
@@ -61,7 +61,7 @@ func Segment(name, collection string) string {
 // Last is the last segment of a name.
 func Last(name string) string { return name[strings.LastIndexByte(name, '/')+1:] }
 
-// Short is how people name a node or cluster: "prod-eu/n7", "prod-eu".
+// Short returns the short name of a node or cluster: "prod-eu/n7", "prod-eu".
 func Short(name string) string {
 	c := Segment(name, "clusters")
 	if n := Segment(name, "nodes"); n != "" {
@@ -70,7 +70,7 @@ func Short(name string) string {
 	return c
 }
 
-// Parent is the name without its last collection and id; empty for a root's child.
+// Parent returns the name without its last collection and id, or "" for a top-level resource.
 func Parent(name string) string {
 	if strings.Count(name, "/") < 3 {
 		return ""

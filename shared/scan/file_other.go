@@ -11,5 +11,5 @@ func openRegular(path string) (*os.File, error) { return os.Open(path) }
 
 func owner(fs.FileInfo) string { return "" }
 
-// worldReadable is not told by mode bits here; access lists are another matter.
+// worldReadable is always false here: access is set by ACLs, which are not checked.
 func worldReadable(fs.FileMode) bool { return false }

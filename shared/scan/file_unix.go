@@ -10,7 +10,8 @@ import (
 	"syscall"
 )
 
-// openRegular never follows a last symbolic link and never blocks on a pipe that took the file's place.
+// openRegular opens a regular file. It does not follow a final symbolic link, and does not block if a pipe has replaced
+// the file.
 func openRegular(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
 	if err != nil {

@@ -1,8 +1,8 @@
-// Package scan finds certificates in files (PEM, DER, PKCS#12, JKS) and says what is weak about each. It only reads; it
-// keeps no state, and never returns or logs a private key: it reports that there is one.
+// Package scan finds certificates in files (PEM, DER, PKCS#12, JKS) and reports their weaknesses. It only reads, and
+// keeps no state. It reports that a private key is present, but never returns or logs one.
 //
-// It is bounded in files, bytes, depth and certificates; past the last bound the most urgent certificates are kept. Symbolic links are never followed out of the roots: a link is
-// read only if its target lies within one of them, and each file is read once.
+// A scan is bounded in files, bytes, depth and certificates. If there are too many certificates, it keeps the most
+// urgent. It follows a symbolic link only if the target is within one of the roots, and reads each file once.
 package scan
 
 import (
@@ -38,7 +38,7 @@ const (
 // Options of a scan. The zero value of each bound means its default.
 type Options struct {
 	Now time.Time
-	// Near is how long before its end a certificate counts as near expiry.
+	// Near is the remaining lifetime below which a certificate counts as near expiry.
 	Near time.Duration
 	// Passwords tried on PKCS#12 and JKS files, in order. An empty one is always tried.
 	Passwords [][]byte
@@ -50,7 +50,7 @@ type Options struct {
 // Found is one certificate in one place.
 type Found struct {
 	Path string
-	// Entry is the alias inside a store, with the place in the chain of a key, or the index inside a file, counted from 0.
+	// Entry is the alias in a store, plus the position for a key's chain, or the index in a file, from 0.
 	Entry         string
 	Format        string // "PEM", "DER", "PKCS12", "JKS"
 	DER           []byte
@@ -68,15 +68,15 @@ type Result struct {
 	// Truncated says that a bound was reached: certificates are missing in Found.
 	Truncated bool
 	Files     int
-	// Left is how many certificates were found and are left off. Those that remain come first by WorstFirst.
+	// Left counts the certificates that were dropped from Found: the least urgent ones, by WorstFirst.
 	Left int
 }
 
 // Unread is a file that looks like a store but gave no certificate.
 type Unread struct{ Path, Reason string }
 
-// Files looks for certificates under the roots (files or folders). Roots that do not exist are skipped. The error is that
-// of the context only: whatever cannot be read is part of the result.
+// Files looks for certificates under roots, which are files or folders. It skips roots that do not exist. It returns an
+// error only if ctx ends; unreadable files are listed in the result.
 func Files(ctx context.Context, roots []string, o Options) (Result, error) {
 	s := &scanner{o: o, seen: map[string]bool{}}
 	if s.o.MaxFiles <= 0 {
@@ -102,7 +102,7 @@ func Files(ctx context.Context, roots []string, o Options) (Result, error) {
 	return s.res, nil
 }
 
-// keepWorst leaves the least urgent certificates off where there are more than most.
+// keepWorst trims the result to the MaxCertificates most urgent certificates, once it has more than most.
 func (s *scanner) keepWorst(most int) {
 	if len(s.res.Found) <= most {
 		return
@@ -113,8 +113,7 @@ func (s *scanner) keepWorst(most int) {
 	s.res.Found = s.res.Found[:MaxCertificates]
 }
 
-// WorstFirst sorts by what a person should see first: errors before warnings, then certificates that have their key beside them, then
-// those that end first.
+// WorstFirst sorts by urgency: errors before warnings, then certificates with a private key, then earliest expiry.
 func WorstFirst(found []Found) {
 	rank := func(f Found) int {
 		worst := 3
@@ -274,7 +273,7 @@ func (s *scanner) read(data []byte) ([]Found, error) {
 	case keystore.PKCS12, keystore.JKS:
 		return s.readStore(f, data)
 	}
-	cs, err := x509.ParseCertificates(bytes.Clone(data)) // certificates keep pointing into what they were read from
+	cs, err := x509.ParseCertificates(bytes.Clone(data)) // certificates alias their input
 	if err != nil {
 		return nil, nil
 	}
@@ -285,7 +284,8 @@ func (s *scanner) read(data []byte) ([]Found, error) {
 	return out, nil
 }
 
-// readPEM also finds blocks that do not begin a line: behind a byte-order mark, or behind a file without a last line end.
+// readPEM also finds blocks that start in mid-line: after a byte-order mark, or after a concatenated file that lacks a
+// final newline.
 func readPEM(data []byte) []Found {
 	data = bytes.ReplaceAll(data, []byte("-----BEGIN "), []byte("\n-----BEGIN "))
 	defer clear(data)
@@ -316,7 +316,7 @@ func readPEM(data []byte) []Found {
 			out[i].HasPrivateKey = out[i].HasPrivateKey || certificate.SameKey(k, out[i].Certificate.PublicKey)
 		}
 	}
-	// A key that cannot be opened is taken for that of the first certificate beside it.
+	// Assume that an unreadable key belongs to the first certificate in the file.
 	if encrypted && len(out) > 0 {
 		out[0].HasPrivateKey = true
 	}

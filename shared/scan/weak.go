@@ -19,7 +19,7 @@ type Weakness struct {
 	Message  string `json:"message"`
 }
 
-// NearExpiry is when a certificate that still lives is called near its end: the repair floor, 21 days.
+// NearExpiry is the remaining lifetime below which a certificate is near expiry: the repair floor, 21 days.
 const NearExpiry = 21 * 24 * time.Hour
 
 // Weaknesses says what is weak about a certificate in itself: time, key, signature, names. near <= 0 means NearExpiry.
@@ -76,8 +76,8 @@ func KeyWeakness(pub crypto.PublicKey) *Weakness {
 	return nil
 }
 
-// sharedKeys marks each certificate whose public key stands in several different certificates of the findings with a
-// private key, in files of different folders: one stolen file is then several stolen identities.
+// sharedKeys marks certificates that have a private key and share their public key with a different such certificate.
+// One stolen file then compromises several identities.
 func sharedKeys(found []Found) {
 	type use struct {
 		leaf string

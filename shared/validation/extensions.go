@@ -21,7 +21,7 @@ const (
 // mapping says that a policy of the issuer's domain is equal to one of the subject's (RFC 5280, 4.2.1.5).
 type mapping struct{ issuer, subject oid }
 
-// known extensions: their name, and how a certificate reads them. An extension that is here may be critical.
+// readers maps each known extension to its name and parser. Only these extensions may be critical.
 var readers = map[oid]struct {
 	name string
 	read func(*Certificate, cryptobyte.String) error
@@ -55,7 +55,7 @@ func extensionName(id oid) string {
 	return id.String()
 }
 
-// sections of RFC 5280 that define what an extension holds; others are in 4.2.
+// sections maps extensions to their section in RFC 5280. All others fall under 4.2.
 var sections = map[oid]string{
 	oidAuthorityKeyID: "4.2.1.1", oidSubjectKeyID: "4.2.1.2", oidKeyUsage: "4.2.1.3", oidPolicies: "4.2.1.4", oidMappings: "4.2.1.5", oidSubjectAltName: "4.2.1.6",
 	oidBasicConstraints: "4.2.1.9", oidNameConstraints: "4.2.1.10", oidPolicyLimits: "4.2.1.11", oidExtKeyUsage: "4.2.1.12", oidCRLPoints: "4.2.1.13", oidInhibitAny: "4.2.1.14",
@@ -162,13 +162,13 @@ func (c *Certificate) readBasic(in cryptobyte.String) error {
 	}
 	var ok bool
 	if c.pathLen, ok = readCount(&body, cbasn1.INTEGER); !ok || !body.Empty() {
-		c.pathLen = 0 // a limit that cannot be read allows nothing
+		c.pathLen = 0 // a malformed limit allows nothing
 		return errEncoding
 	}
 	return nil
 }
 
-// readCount reads an INTEGER (0..MAX). What no path can reach is cut.
+// readCount reads an INTEGER (0..MAX), capped at a value that no path can reach.
 func readCount(in *cryptobyte.String, tag cbasn1.Tag) (int, bool) {
 	var body cryptobyte.String
 	if !in.ReadASN1(&body, tag) || len(body) == 0 || body[0]&0x80 != 0 {

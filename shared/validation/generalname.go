@@ -28,7 +28,7 @@ var kindNames = [...]string{"otherName", "e-mail address", "DNS name", "X.400 ad
 
 func (k nameKind) String() string { return kindNames[k] }
 
-// mailboxUTF8 is the otherName of e-mail addresses with letters outside of ASCII (RFC 9598); constraints on e-mail hold for it too.
+// mailboxUTF8 is the otherName type of non-ASCII e-mail addresses (RFC 9598). E-mail constraints apply to it too.
 var mailboxUTF8 = known("1.3.6.1.5.5.7.8.9")
 
 // generalName is one name of a certificate, or the base of a constraint on names.
@@ -57,7 +57,7 @@ func (n generalName) String() string {
 	return fmt.Sprintf("%x", n.bytes)
 }
 
-// readGeneralNames reads the content of GeneralNames, of which there must be one.
+// readGeneralNames reads the content of GeneralNames, which must hold at least one name.
 func readGeneralNames(in cryptobyte.String) (out []generalName, err error) {
 	for !in.Empty() {
 		n, err := readGeneralName(&in)

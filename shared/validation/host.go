@@ -39,7 +39,7 @@ func matchesPattern(host, pattern string) bool {
 	return pattern != "" && strings.EqualFold(host, pattern)
 }
 
-// hostNames are the names that a server may be reached by, for a message.
+// hostNames lists the DNS names and IP addresses of c, for a message.
 func (c *Certificate) hostNames() string {
 	var out []string
 	for _, n := range c.names {

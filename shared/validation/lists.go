@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// look finds a certificate in a list and in the newest delta to it: 6.3.3 (c) to (k).
+// look looks up a certificate in a CRL and its newest delta (RFC 5280, 6.3.3 (c) to (k)).
 func (s *search) look(l *CRL, path []*Certificate, i int) (o opinion, err error) {
 	if len(l.problems) > 0 {
 		return o, fmt.Errorf("%s", l.problems[0].text)
@@ -49,7 +49,7 @@ func (s *search) look(l *CRL, path []*Certificate, i int) (o opinion, err error)
 	return o, nil
 }
 
-// lookup is a certificate that was looked for in a list. Lists are long, and a certificate may be on many paths.
+// lookup is the cache key for a certificate in a CRL. CRLs are long, and a certificate may be on many paths.
 type lookup struct {
 	list *CRL
 	of   *Certificate
@@ -69,7 +69,7 @@ func (s *search) find(l *CRL, c *Certificate) (*entry, error) {
 	return f.entry, f.err
 }
 
-// updates says whether a delta list continues a complete one and is newer than what is known (6.3.3 (c); 5.2.4).
+// updates reports whether l is a delta for complete and is newer than newest (RFC 5280, 6.3.3 (c) and 5.2.4).
 func (l *CRL) updates(newest, complete *CRL) bool {
 	return l.delta && len(l.problems) == 0 && l.Issuer.equal(complete.Issuer) && (l.point == nil) == (complete.point == nil) &&
 		(l.point == nil || l.point.raw == complete.point.raw) && string(l.keyID) == string(complete.keyID) &&
@@ -106,7 +106,7 @@ func (s *search) signer(l *CRL, path []*Certificate, i int) (*Certificate, publi
 			err = fmt.Errorf("%s may not sign revocation lists: its keyUsage has no cRLSign", c)
 			continue
 		}
-		if c == anchor || s.lists[l] { // the list decides about its own signer
+		if c == anchor || s.lists[l] { // l covers its own signer: do not recurse
 			return c, c.key, nil
 		}
 		s.lists[l] = true
@@ -131,7 +131,7 @@ func (r *report) firstFailure() string {
 
 func (c *Certificate) mayList() bool { return !c.hasUsage || c.usage&crlSign != 0 }
 
-// below is a search for a path to one anchor, for a certificate that signs lists. It shares the meter and what is known of signatures.
+// below returns a search from a CRL signer to one anchor. It shares the meter and the signature caches with s.
 func (s *search) below(anchor *Certificate) *search {
 	sub := *s
 	sub.anchors, sub.cas = newDirectory([]*Certificate{anchor}), newDirectory(slices.Concat(s.query.Chain, s.query.Anchors), anchor)

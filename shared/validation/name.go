@@ -14,14 +14,14 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Name is a distinguished name. Two names are equal when their attributes are, whatever string type, letter case and white space they were
-// written in (RFC 5280, 7.1). crypto/x509 compares bytes, so it does not follow a CA that changed from PrintableString to UTF8String.
+// Name is a distinguished name. Names are compared by their attributes, ignoring string type, case and white space (RFC
+// 5280, 7.1). crypto/x509 compares bytes, so it fails if a CA changes from PrintableString to UTF8String.
 type Name struct {
 	raw  string
-	rdns []string // each in a form that is the same for equal ones
-	form string   // all of them
+	rdns []string // each RDN in canonical form
+	form string   // the whole name in canonical form
 	text string
-	mail []string // values of emailAddress, which fall under constraints on e-mail
+	mail []string // emailAddress values, to which e-mail constraints apply
 }
 
 // String is the name as RFC 4514 writes it, the most specific part first.
@@ -32,7 +32,7 @@ func (n Name) Empty() bool { return len(n.rdns) == 0 }
 
 func (n Name) equal(o Name) bool { return n.form == o.form }
 
-// with is the name of something below this one, which one more RDN names.
+// with returns the name extended by one RDN.
 func (n Name) with(rdn cryptobyte.String) (Name, bool) {
 	var texts []string
 	out := Name{rdns: slices.Clone(n.rdns)}
@@ -112,7 +112,7 @@ func (n *Name) add(rdn cryptobyte.String, texts *[]string) bool {
 	return true
 }
 
-// prepare is the form in which two texts are compared: LDAP's string preparation (RFC 4518) as RFC 5280, 7.1 asks for it.
+// prepare normalizes a string for comparison, using LDAP string preparation (RFC 4518) as RFC 5280, 7.1 requires.
 func prepare(s string) string {
 	s = norm.NFKC.String(cases.Fold().String(norm.NFKC.String(s)))
 	return strings.Join(strings.FieldsFunc(s, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }), " ")
@@ -135,7 +135,7 @@ func decodeText(tag cbasn1.Tag, value []byte) (string, bool) {
 	switch tag {
 	case cbasn1.UTF8String, cbasn1.PrintableString, cbasn1.IA5String, cbasn1.Tag(18), cbasn1.Tag(26): // and NumericString, VisibleString
 		return strings.ToValidUTF8(string(value), "\ufffd"), true
-	case cbasn1.T61String: // what people write into it is Latin-1
+	case cbasn1.T61String: // in practice, Latin-1
 		out := make([]rune, len(value))
 		for i, c := range value {
 			out[i] = rune(c)

@@ -14,13 +14,14 @@ import (
 // MaxOCSP bounds an OCSP response, in bytes.
 const MaxOCSP = 1 << 20
 
-// OCSP is an OCSP response (RFC 6960, 4.2.1): the status of some certificates, signed by their CA or by a responder that the CA appointed.
+// OCSP is an OCSP response (RFC 6960, 4.2.1): the status of some certificates, signed by their CA or by a delegated
+// responder.
 type OCSP struct {
 	signed     []byte
 	algorithm  algorithmIdentifier
 	signature  []byte
 	byName     Name
-	byKey      []byte // SHA-1 of the responder's key; nil when it is named
+	byKey      []byte // SHA-1 of the responder's key; nil if byName is set
 	answers    []answer
 	certs      []*Certificate
 	extensions []extension
@@ -35,7 +36,7 @@ type answer struct {
 	status                int // 0 good, 1 revoked, 2 unknown
 	revoked               entry
 	from, until           time.Time // until is zero when there is none
-	critical              string    // an extension that is not known
+	critical              string    // an unknown critical extension
 }
 
 var oidBasicResponse = known("1.3.6.1.5.5.7.48.1.1")
@@ -88,7 +89,7 @@ func (o *OCSP) parse(response cryptobyte.String) string {
 		if !list.ReadASN1Element(&one, cbasn1.SEQUENCE) {
 			return "list of certificates"
 		}
-		if c, err := Parse(one); err == nil { // one that cannot be read signs nothing
+		if c, err := Parse(one); err == nil { // a malformed certificate cannot be the signer
 			o.certs = append(o.certs, c)
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// validate applies RFC 5280, 6.1 to a path that ends with an anchor: from the anchor down to the target, then what the user asks of the
-// target, then revocation, which costs most.
+// validate applies RFC 5280, 6.1 to a path that ends at an anchor. It checks from the anchor down to the target, then
+// the query's requirements for the target, and last revocation, which costs most.
 func (s *search) validate(path []*Certificate) *attempt {
 	a := &attempt{path: path, finished: true}
 	last := len(path) - 1
@@ -19,7 +19,7 @@ func (s *search) validate(path []*Certificate) *attempt {
 	case last > 0:
 		s.checkAnchorCA(&a.report, anchor, path)
 	case anchor.selfIssued() && (anchor.issuerKeyID == nil || bytes.Equal(anchor.issuerKeyID, anchor.keyID)):
-		s.checkSignature(&a.report, anchor, 0, anchor, anchor.key) // not needed to trust it, but a damaged file shows
+		s.checkSignature(&a.report, anchor, 0, anchor, anchor.key) // not needed for trust, but detects a damaged file
 	}
 	key, policies := anchor.key, newPolicies(s, last)
 	for i := last - 1; i >= 0; i-- {
@@ -46,7 +46,8 @@ func (s *search) validate(path []*Certificate) *attempt {
 	return a
 }
 
-// checkAnchorCA holds an anchor that is given as a certificate to the limits that stand in it, as Go and OpenSSL do (RFC 5937). One of version 1 has none.
+// checkAnchorCA enforces the constraints in an anchor's certificate, as Go and OpenSSL do (RFC 5937). A version 1
+// certificate has none.
 func (s *search) checkAnchorCA(r *report, anchor *Certificate, path []*Certificate) {
 	if anchor.version == 3 {
 		s.checkCA(r, anchor, len(path)-1)

@@ -13,7 +13,7 @@ type reasons uint16
 
 const allReasons reasons = 1<<9 - 1 - 1 // bits 1 to 8; bit 0 is unused
 
-// distributionPoint is where a CA publishes a part of what it revoked (RFC 5280, 4.2.1.13).
+// distributionPoint is a place where a CA publishes some of its revocations (RFC 5280, 4.2.1.13).
 type distributionPoint struct {
 	names   []generalName
 	reasons reasons
@@ -69,7 +69,7 @@ func (p distributionPoint) issuer(ca Name) Name {
 	return ca
 }
 
-// readPointName reads DistributionPointName; issuer is the name that a relative one is below.
+// readPointName reads a DistributionPointName. A relative name is appended to issuer.
 func readPointName(in cryptobyte.String, issuer Name) ([]generalName, error) {
 	var body cryptobyte.String
 	if in.PeekASN1Tag(cbasn1.Tag(0).ContextSpecific().Constructed()) {

@@ -2,8 +2,9 @@ package validation
 
 import "slices"
 
-// policyGraph is the valid_policy_graph of RFC 9618: for each depth of the path the policies that are valid there. A policy has one node
-// at each depth, with all its parents, so the graph grows with the certificates and not with the paths through it.
+// policyGraph is the valid_policy_graph of RFC 9618: the valid policies at each depth of the path. A policy has at most
+// one node per depth, which lists all its parents. The graph therefore grows with the number of certificates, not with
+// the number of paths through it.
 type policyGraph struct{ levels []map[oid]*policyNode }
 
 type policyNode struct {
@@ -20,7 +21,8 @@ func (g *policyGraph) null() bool { return len(g.levels) == 0 }
 
 func (g *policyGraph) last() map[oid]*policyNode { return g.levels[len(g.levels)-1] }
 
-// add processes the policies of the next certificate (6.1.3 (d) and (e) in the words of RFC 9618). withAny says whether anyPolicy counts in it.
+// add processes the policies of the next certificate (6.1.3 (d) and (e), as updated by RFC 9618). withAny says whether
+// its anyPolicy counts.
 func (g *policyGraph) add(c *Certificate, withAny bool) {
 	if !c.hasPolicies {
 		g.levels = nil
@@ -55,7 +57,8 @@ func (g *policyGraph) add(c *Certificate, withAny bool) {
 	g.prune()
 }
 
-// mapPolicies processes the policy mappings of the last certificate that was added (6.1.4 (b)). Where mapping is inhibited, mapped policies end.
+// mapPolicies processes the policy mappings of the last added certificate (6.1.4 (b)). If mapping is inhibited, it
+// removes the mapped policies.
 func (g *policyGraph) mapPolicies(mappings []mapping, allowed bool) {
 	if g.null() || len(mappings) == 0 {
 		return
@@ -102,8 +105,8 @@ func (g *policyGraph) prune() {
 	}
 }
 
-// valid are the policies under which the path is valid, in the words of the anchor's domain, limited to those that the user accepts
-// (6.1.5 (g)). anyPolicy among accepted, or none at all, accepts each.
+// valid returns the policies, in the anchor's domain, under which the path is valid and that are in accepted (6.1.5
+// (g)). An empty accepted, or one with anyPolicy, accepts all.
 func (g *policyGraph) valid(accepted []oid) []oid {
 	if g.null() {
 		return nil

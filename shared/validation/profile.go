@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// rule is a demand of RFC 5280 on CAs that path validation does not make. What breaks it verifies almost everywhere, so it is a warning.
+// rule is a requirement that RFC 5280 puts on CAs but that path validation does not check. Almost all software accepts
+// a certificate that breaks one, so it is only a warning.
 type rule struct {
 	section string
 	text    string
@@ -92,7 +93,8 @@ var profile = []rule{
 	{"4.2.2.2", "subjectInfoAccess is critical", critical(oidSubjectInfo)},
 }
 
-// checkProfile tells of rules that a certificate breaks. A certificate without extensions breaks most of them, and is told of once.
+// checkProfile reports the rules that a certificate breaks. A version 1 or 2 certificate breaks most of them, so it
+// gets a single finding.
 func (s *search) checkProfile(r *report, c *Certificate, at int, path []*Certificate) {
 	outcome, remedy := Warning, ""
 	if s.query.Strict {
@@ -117,7 +119,7 @@ func (s *search) checkProfile(r *report, c *Certificate, at int, path []*Certifi
 	}
 }
 
-// unusual says which rule for CAs a list breaks (RFC 5280, 5.1 and 5.2).
+// unusual returns the first rule for CAs that a CRL breaks (RFC 5280, 5.1 and 5.2), or "".
 func (l *CRL) unusual() string {
 	point, scoped := findExtension(l.extensions, oidIssuingPoint)
 	number, _ := findExtension(l.extensions, oidCRLNumber)

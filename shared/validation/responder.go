@@ -33,7 +33,7 @@ func (s *search) answered(path []*Certificate, i int) status {
 	return st
 }
 
-// reliable applies RFC 6960, 3.2: the signer is the CA or was appointed by it, and the answer is current.
+// reliable applies RFC 6960, 3.2: the signer is the CA or its delegated responder, and the answer is current.
 func (s *search) reliable(o *OCSP, a answer, path []*Certificate, i int) error {
 	issuer := path[i+1]
 	switch now := s.query.At; {
@@ -63,7 +63,8 @@ func (s *search) reliable(o *OCSP, a answer, path []*Certificate, i int) error {
 	return err
 }
 
-// appointed checks the certificate of a responder (RFC 6960, 4.2.2.2). Its own status is looked up in lists, unless it says that this is not needed.
+// appointed checks the certificate of a delegated responder (RFC 6960, 4.2.2.2). Its revocation status is looked up in
+// the CRLs, unless it has the ocsp-nocheck extension.
 func (s *search) appointed(c *Certificate, path []*Certificate, i int) error {
 	var r report
 	s.checkValidity(&r, c, 0)

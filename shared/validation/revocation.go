@@ -7,17 +7,17 @@ import (
 	"time"
 )
 
-// status is what lists and answers say of one certificate.
+// status is the revocation status of one certificate, from CRLs and OCSP answers.
 type status struct {
 	known   bool
 	revoked *entry
 	source  string
 	section string
-	// notes say why a list or answer was of no use.
+	// notes say why a CRL or an answer could not be used.
 	notes []string
 }
 
-// checkRevocation asks lists and answers about each certificate of a path that is valid otherwise.
+// checkRevocation checks the revocation status of each certificate of an otherwise valid path.
 func (s *search) checkRevocation(a *attempt) {
 	const name = "revocation"
 	mode := s.query.Revocation
@@ -67,17 +67,17 @@ type opinion struct {
 	covers reasons
 	source string
 	at     time.Time
-	// signer and scope of the list: a newer list of the same ones takes its place.
+	// signer and scope identify the CRL. A newer CRL with the same values replaces it.
 	signer string
 	scope  string
 }
 
-// listed applies RFC 5280, 6.3.3 to the lists at hand. It does not stop at the first list that covers all reasons: a list that was signed by a
-// stolen key must not hide the one that says so.
+// listed applies RFC 5280, 6.3.3 to the given CRLs. It does not stop at the first CRL that covers all reasons: a CRL
+// signed with a stolen key must not hide the one that reports the theft.
 func (s *search) listed(path []*Certificate, i int) status {
 	c := path[i]
 	st := status{section: "RFC 5280, 6.3.3"}
-	// The CA's own lists count too, as if they stood at a point with its name.
+	// The CA's own CRLs count too, as if from a distribution point with the CA's name.
 	points := append(slices.Clone(c.points), distributionPoint{names: []generalName{{kind: directoryName, dir: c.Issuer}}, reasons: allReasons})
 	var said []opinion
 	for _, p := range points {
@@ -134,7 +134,7 @@ func (o opinion) join(said []opinion) []opinion {
 
 const otherIssuer = "is of another CA"
 
-// outOfScope says why a list is not about a certificate at a distribution point: 6.3.3 (b).
+// outOfScope returns why a CRL does not cover a certificate at a distribution point, or "" (RFC 5280, 6.3.3 (b)).
 func (l *CRL) outOfScope(c *Certificate, p distributionPoint) string {
 	if p.issuers != nil {
 		if !shareName(p.issuers, []generalName{{kind: directoryName, dir: l.Issuer}}) || l.point == nil || !l.point.others {

@@ -12,9 +12,11 @@ import (
 // maxPath bounds the certificates of a path. OpenSSL follows 100, Java 5.
 const maxPath = 50
 
-// search looks for a path from a target to an anchor. It goes up from the target, tries shorter paths before longer ones, and leaves a certificate
-// as soon as no path through it can be valid. How far each CA is from an anchor is measured by names, and again when a signature proves a step
-// wrong: a graph of cross-certificates that leads nowhere is left at once, however many ways lead through it.
+// search looks for a path from a target up to an anchor. It tries shorter paths first, and abandons a certificate as
+// soon as no valid path can lead through it.
+//
+// It computes each CA's distance to an anchor from the names, and recomputes it whenever a signature check fails. A
+// graph of cross-certificates that leads to no anchor is thus dropped at once, however many paths it has.
 type search struct {
 	query       Query
 	target      *Certificate
@@ -25,11 +27,11 @@ type search struct {
 	usable      map[place]bool
 	signed      map[step]error
 	distance    map[*Certificate]int
-	lists       map[*CRL]bool // whose signers are being validated
+	lists       map[*CRL]bool // CRLs whose signers are being validated
 	signedLists map[signedList]error
 	found       map[lookup]finding
 	seconds     map[second]secondResult
-	// length is that of the paths that are looked at now; longer says that there are longer ones.
+	// length is the path length of the current round. longer records that longer paths exist.
 	length int
 	longer bool
 	// tolerant also follows steps that cannot be valid, to explain what is wrong with them.
@@ -43,7 +45,7 @@ type directory struct {
 	byName map[string][]*Certificate
 }
 
-// newDirectory leaves out doubles, and what is in another directory.
+// newDirectory indexes certs, leaving out duplicates and the certificates in except.
 func newDirectory(certs []*Certificate, except ...*Certificate) directory {
 	d, seen := directory{byName: map[string][]*Certificate{}}, map[string]bool{}
 	for _, c := range except {
@@ -61,19 +63,19 @@ func newDirectory(certs []*Certificate, except ...*Certificate) directory {
 
 func (d directory) named(n Name) []*Certificate { return d.byName[n.form] }
 
-// place is a certificate above the target: a trust anchor or a CA between.
+// place is a certificate above the target, in the role of trust anchor or intermediate CA.
 type place struct {
 	of     *Certificate
 	anchor bool
 }
 
-// step is a certificate and the key that is to have signed it. Cross-certificates of one CA share its key.
+// step is a certificate and the key of a candidate issuer. Cross-certificates of one CA share its key.
 type step struct {
 	of  *Certificate
 	key string
 }
 
-// attempt is a path that was looked at.
+// attempt is a path that was examined.
 type attempt struct {
 	path []*Certificate
 	// finished says that it ends with an anchor.
@@ -99,7 +101,7 @@ func newSearch(ctx context.Context, q Query) *search {
 	return s
 }
 
-// run returns the first valid path, or the invalid one that explains most.
+// run returns the first valid path, or else the most informative invalid one.
 func (s *search) run(target *Certificate) *attempt {
 	s.target = target
 	if s.build() {
@@ -121,7 +123,7 @@ func (s *search) run(target *Certificate) *attempt {
 	return s.best
 }
 
-// build says whether there is a valid path. It looks at paths by their length, because a graph has few short ones.
+// build reports whether a valid path exists. It tries paths in order of length, because a graph has few short ones.
 func (s *search) build() bool {
 	path := []*Certificate{s.target}
 	if slices.ContainsFunc(s.anchors.named(s.target.Subject), func(a *Certificate) bool { return bytes.Equal(a.Raw, s.target.Raw) }) {
@@ -169,7 +171,7 @@ func (s *search) extend(path []*Certificate) bool {
 	return false
 }
 
-// reaches says whether an anchor can be reached from a CA at this place within the length that is looked at now.
+// reaches reports whether a CA at this position can reach an anchor within the current path length.
 func (s *search) reaches(c *Certificate, place int) bool {
 	distance, leads := s.distance[c]
 	if leads && place+distance > s.length {
@@ -194,7 +196,7 @@ func loops(path []*Certificate, c *Certificate) bool {
 	return slices.ContainsFunc(path, func(p *Certificate) bool { return p.key.raw == c.key.raw && p.Subject.equal(c.Subject) })
 }
 
-// ranked orders possible issuers: the nearest to an anchor first, then those whose key the certificate names, then those valid now.
+// ranked sorts candidate issuers: nearest to an anchor first, then by matching key ID, then latest expiry first.
 func (s *search) ranked(c *Certificate, issuers []*Certificate) []*Certificate {
 	if len(issuers) < 2 {
 		return issuers
@@ -247,10 +249,10 @@ func (s *search) allows(issuer *Certificate, path []*Certificate) bool {
 	return r.failures == 0
 }
 
-// follows says whether the key of an issuer signed a certificate. When it did not, the ways to an anchor are measured again.
+// follows reports whether the issuer's key signed c. If not, it recomputes the distances to the anchors.
 func (s *search) follows(c, issuer *Certificate) bool {
 	if issuer.key.inherits() {
-		return true // the whole path decides
+		return true // decided when the whole path is validated
 	}
 	_, known := s.signed[step{c, issuer.key.raw}]
 	if s.signature(c, issuer.key) == nil {
@@ -262,7 +264,7 @@ func (s *search) follows(c, issuer *Certificate) bool {
 	return false
 }
 
-// signature verifies one step, once.
+// signature verifies one step and caches the result.
 func (s *search) signature(c *Certificate, key publicKey) error {
 	err, known := s.signed[step{c, key.raw}]
 	if known {
@@ -276,7 +278,7 @@ func (s *search) signature(c *Certificate, key publicKey) error {
 	return err
 }
 
-// measure counts for each certificate of a CA the steps to the nearest anchor. Certificates that lead to none are left out.
+// measure computes each CA's distance to the nearest anchor. CAs that reach no anchor get no entry.
 func (s *search) measure() {
 	s.distance = map[*Certificate]int{}
 	below := map[string][]*Certificate{}

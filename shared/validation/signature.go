@@ -25,7 +25,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// errSignature says that a signature is not that of the key. Other errors of verify say that it cannot be checked at all.
+// errSignature means that the signature is invalid. Other errors of verify mean that it could not be checked.
 var errSignature = errors.New("the signature does not fit the key")
 
 type scheme struct {
@@ -97,7 +97,7 @@ func (a algorithmIdentifier) hash() crypto.Hash {
 	return schemes[a.id].hash
 }
 
-// verify says whether signature is that of an issuer's key over signed, made by the algorithm that stands beside it.
+// verify checks a signature over signed, with the issuer's key and the algorithm by.
 func verify(key publicKey, signed []byte, by algorithmIdentifier, signature []byte) error {
 	public, err := key.parse()
 	if err != nil {
@@ -149,7 +149,7 @@ func signedIf(ok bool) error {
 	return errSignature
 }
 
-// The longest keys that are used, in bits, as in OpenSSL. A certificate has room for one that takes minutes for each signature.
+// Maximum key sizes in bits, as in OpenSSL. A certificate could hold a key that takes minutes per verification.
 const (
 	maxModulus = 16384
 	maxDSA     = 10000
@@ -189,7 +189,7 @@ func (k publicKey) parseAny() (crypto.PublicKey, error) {
 	return certificate.ParsePublicKey([]byte(k.raw))
 }
 
-// verifyDSA takes the left part of a digest that is longer than the key allows (FIPS 186-4, 4.6).
+// verifyDSA verifies a DSA signature. It truncates a digest that is longer than the key allows (FIPS 186-4, 4.6).
 func verifyDSA(k *dsa.PublicKey, digest, signature []byte) bool {
 	var body cryptobyte.String
 	r, s, in := new(big.Int), new(big.Int), cryptobyte.String(signature)
@@ -199,12 +199,12 @@ func verifyDSA(k *dsa.PublicKey, digest, signature []byte) bool {
 	return dsa.Verify(k, digest[:min(len(digest), k.Q.BitLen()/8)], r, s)
 }
 
-// inherits says whether a DSA key leaves its parameters to the issuer's key (RFC 3279, 2.3.2).
+// inherits reports whether a DSA key inherits its parameters from the issuer's key (RFC 3279, 2.3.2).
 func (k publicKey) inherits() bool {
 	return k.algorithm.id == oidDSA && len(k.algorithm.parameters) < 3
 }
 
-// from is the key with the parameters of the issuer's key, if it leaves them there (RFC 5280, 6.1.4 (e)).
+// from returns k with any inherited parameters filled in from the issuer's key (RFC 5280, 6.1.4 (e)).
 func (k publicKey) from(issuer publicKey) publicKey {
 	if !k.inherits() || issuer.algorithm.id != oidDSA {
 		return k
@@ -222,7 +222,7 @@ func (k publicKey) from(issuer publicKey) publicKey {
 	return k
 }
 
-// pssOptions reads RSASSA-PSS-params (RFC 4055, 3.1). The mask function must use the same hash, as all issuers let it.
+// pssOptions reads RSASSA-PSS-params (RFC 4055, 3.1). The mask function must use the same hash, as it does in practice.
 func pssOptions(parameters string) (*rsa.PSSOptions, error) {
 	bad := errors.New("the parameters of RSA-PSS are not supported")
 	o := &rsa.PSSOptions{Hash: crypto.SHA1, SaltLength: 20}
@@ -268,7 +268,7 @@ func pssOptions(parameters string) (*rsa.PSSOptions, error) {
 	return o, nil
 }
 
-// strength describes a key, with the size of its modulus where that says how weak it is; 0 otherwise.
+// strength returns the name of a key and, for RSA and DSA, its modulus size in bits; otherwise bits is 0.
 func (k publicKey) strength() (name string, bits int) {
 	public, err := k.parse()
 	if err != nil {

@@ -1,11 +1,14 @@
-// Package validation decides whether a certificate is valid: it builds paths from it to a trust anchor (RFC 4158) and validates them
-// (RFC 5280, 6; RFC 9618 for policies), with revocation lists, OCSP answers (RFC 6960) and second, post-quantum signatures.
+// Package validation decides whether a certificate is valid. It builds paths to a trust anchor (RFC 4158) and validates
+// them (RFC 5280, 6; RFC 9618 for policies), including CRLs, OCSP answers (RFC 6960) and second, post-quantum
+// signatures.
 //
-// It keeps no state, has no clock and uses no network: the caller brings certificates, lists, answers, anchors and the time. A verdict comes
-// with each check that led to it. The work on hostile input is bounded by counters, so a verdict does not depend on the speed of a machine.
+// It keeps no state, has no clock and uses no network: the caller supplies certificates, CRLs, answers, anchors and the
+// time. A result lists every check that led to it. Counters bound the work on hostile input, so a result does not
+// depend on the machine's speed.
 //
-// crypto/x509 is not used to parse or to verify chains: it refuses certificates that Java and OpenSSL accept, and does not know constraints on
-// directory names, revocation, or policies of a path that it did not choose.
+// It does not use crypto/x509 to parse or verify chains. That package rejects certificates that Java and OpenSSL
+// accept, does not support directory name constraints or revocation, and checks policies only on paths that it chose
+// itself.
 package validation
 
 import (
@@ -17,7 +20,8 @@ import (
 // Purpose is what the certificate is to be used for.
 type Purpose string
 
-// Purposes. A CA whose extendedKeyUsage leaves a purpose out cannot issue certificates for it, as browsers, Go and OpenSSL have it.
+// Purposes. As in browsers, Go and OpenSSL, a CA whose extendedKeyUsage omits a purpose cannot issue certificates for
+// it.
 const (
 	AnyPurpose Purpose = "any"
 	Server     Purpose = "server"
@@ -29,20 +33,20 @@ type Revocation string
 
 // Revocation modes.
 const (
-	// NoRevocation looks at no list and no answer.
+	// NoRevocation ignores CRLs and OCSP answers.
 	NoRevocation Revocation = "none"
-	// RevocationOfAll demands the status of each certificate but the anchor.
+	// RevocationOfAll requires the status of every certificate except the anchor.
 	RevocationOfAll Revocation = "all"
-	// RevocationOfTarget demands that of the target, and uses what is known of the others.
+	// RevocationOfTarget requires the status of the target, and checks the others where their status is known.
 	RevocationOfTarget Revocation = "target"
-	// KnownRevocation uses what is known and demands nothing.
+	// KnownRevocation checks every known status, and requires none.
 	KnownRevocation Revocation = "known"
 )
 
-// Query is what to verify, and by what.
+// Query is the input of Verify.
 type Query struct {
 	Target *Certificate
-	// Chain are further certificates in any order: those of CAs, and of signers of revocation lists.
+	// Chain holds the certificates of intermediate CAs and CRL signers, in any order.
 	Chain   []*Certificate
 	Anchors []*Certificate
 	CRLs    []*CRL
@@ -58,13 +62,14 @@ type Query struct {
 	ExplicitPolicy, InhibitMapping, InhibitAny bool
 	Revocation                                 Revocation
 	Alternative                                Alternative
-	// Strict fails certificates that break a rule for CAs (RFC 5280, 4 and 5) which path validation does not ask for. They are warned of otherwise.
+	// Strict fails certificates that break a rule for CAs (RFC 5280, 4 and 5) that path validation does not require.
+	// Otherwise they get a warning.
 	Strict bool
-	// Limits of the work; zero values are those of DefaultWork.
+	// Limits bound the work. Zero fields take their value from DefaultWork.
 	Limits Work
 }
 
-// Result is a verdict and how it came about.
+// Result is a verdict with the checks that led to it.
 type Result struct {
 	Valid bool
 	// Path begins with the target. It ends with the anchor, or where no issuer was found. Of several invalid paths it is the one with the fewest
@@ -72,7 +77,7 @@ type Result struct {
 	Path []*Certificate
 	// Checks in the order in which they were done.
 	Checks []Check
-	// Policies under which the path is valid, in the words of the anchor's domain.
+	// Policies are the policies, in the anchor's domain, under which the path is valid.
 	Policies []string
 	Work     Work
 }
@@ -103,16 +108,16 @@ type Check struct {
 	// Name is a stable word: signature, validity, names, …
 	Name    string
 	Outcome Outcome
-	// Section is where the rule stands: "RFC 5280, 6.1.3 (a)(1)".
+	// Section is the source of the rule: "RFC 5280, 6.1.3 (a)(1)".
 	Section string
-	// Certificate is the place in Result.Path, 0 for the target.
+	// Certificate is the index in Result.Path; 0 is the target.
 	Certificate int
 	Message     string
 	// Remedy says what to do when the check failed.
 	Remedy string
 }
 
-// Verify looks for a valid path. Only a context that ends makes the verdict depend on time; Work counts the rest.
+// Verify looks for a valid path. Query.Limits bounds the work, so the result depends on timing only if ctx ends.
 func Verify(ctx context.Context, q Query) *Result {
 	s := newSearch(ctx, q)
 	a := s.run(q.Target)

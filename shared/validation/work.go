@@ -4,7 +4,7 @@ import "context"
 
 // Work counts what a verification costs.
 type Work struct {
-	// Signatures that were verified. One costs up to half a millisecond; that of a long revocation list counts once more for each MiB.
+	// Signatures counts verified signatures, each up to 0.5 ms. A large CRL counts once more for each MiB.
 	Signatures int
 	// Paths that were validated whole.
 	Paths int
@@ -14,7 +14,7 @@ type Work struct {
 	Comparisons int
 }
 
-// DefaultWork is more than a lawful chain needs, and less than a second or two.
+// DefaultWork is more than any legitimate chain needs, and takes at most a second or two.
 var DefaultWork = Work{Signatures: 2000, Paths: 500, Steps: 200_000, Comparisons: 1 << 20}
 
 // maxVisits bounds the certificates that are looked at while distances are measured. A visit costs a hundredth of a step.
@@ -25,7 +25,7 @@ type meter struct {
 	visits       int
 	ctx          context.Context
 	spent, limit Work
-	// over is what ran out.
+	// over names the limit that was reached.
 	over string
 }
 

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// histogram counts latencies in buckets that grow with the value: 32 of them to each power of two of a microsecond, so
-// a quantile is right within about 3 %. Two states of it can be subtracted, which a reservoir cannot.
+// histogram counts latencies in logarithmic buckets, 32 for each power of two in microseconds, so a quantile is
+// accurate to about 3%. Unlike a reservoir, two snapshots of it can be subtracted.
 type histogram struct {
 	counts [buckets]uint64
 }
@@ -47,7 +47,7 @@ func (h *histogram) minus(o *histogram) *histogram {
 	return out
 }
 
-// quantile is the latency that a share q of all stay at or under; 0 when there are none.
+// quantile returns the q-quantile of the latencies, or 0 if there are none.
 func (h *histogram) quantile(q float64) time.Duration {
 	var total uint64
 	for _, c := range h.counts {

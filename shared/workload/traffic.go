@@ -69,7 +69,7 @@ func (l *Load) worker(w int) {
 	}
 }
 
-// pair counts a write and a read.
+// pair performs and counts one write and one read.
 func (l *Load) pair(s *gocql.Session, k *key) {
 	began := time.Now()
 	err := k.write(l.run, s, l.quorum())
@@ -82,11 +82,11 @@ func (l *Load) pair(s *gocql.Session, k *key) {
 	l.count(&l.now.reads, time.Since(began), wrong, err)
 }
 
-// newcomers open a session to one node after the other, use it and close it.
+// newcomers opens a session to each node in turn, uses it and closes it.
 func (l *Load) newcomers() {
 	tick := time.NewTicker(time.Second / time.Duration(l.o.NewSessions))
 	defer tick.Stop()
-	// As many workers as hosts, behind those with long-lived connections, so that no two share a row.
+	// One row per host, with worker numbers above those of the long-lived workers, so that no row is shared.
 	keys := make([]key, len(l.o.Hosts))
 	for i := 0; ; i++ {
 		select {
@@ -144,8 +144,8 @@ func (l *Load) fail(err error) {
 	l.now.errors[text]++
 }
 
-// dialer builds the TLS configuration anew for each connection, so that a renewed client certificate and a changed
-// bundle are used at once. A connection that cannot be opened is a failure, also one that the driver opens by itself.
+// dialer builds a new TLS configuration for each connection, so that a renewed client certificate or a changed bundle
+// takes effect at once. Every failed dial counts as a failure, including those that the driver starts itself.
 type dialer struct{ l *Load }
 
 func (d dialer) DialHost(ctx context.Context, h *gocql.HostInfo) (*gocql.DialedHost, error) {
@@ -155,7 +155,7 @@ func (d dialer) DialHost(ctx context.Context, h *gocql.HostInfo) (*gocql.DialedH
 		host, err = gocql.WrapTLS(ctx, conn, h.ConnectAddressAndPort(), d.l.o.TLS())
 	}
 	if err != nil {
-		if !errors.Is(ctx.Err(), context.Canceled) { // the session that wanted it was closed by us meanwhile: nobody's failure
+		if !errors.Is(ctx.Err(), context.Canceled) { // not a failure if we closed the session
 			d.l.fail(fmt.Errorf("connection to %s: %w", h.ConnectAddress(), err))
 		}
 		return nil, err
@@ -166,7 +166,7 @@ func (d dialer) DialHost(ctx context.Context, h *gocql.HostInfo) (*gocql.DialedH
 	return host, nil
 }
 
-// silent keeps the driver's own log out: what matters is counted.
+// silent discards the driver's log; failures are counted instead.
 type silent struct{}
 
 func (silent) Error(string, ...gocql.LogField)   {}

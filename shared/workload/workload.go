@@ -1,8 +1,9 @@
-// Package workload keeps a Cassandra ring busy as applications do, and counts every failure that they would see.
+// Package workload puts application-like load on a Cassandra ring, and counts every failure that an application would
+// see.
 //
-// It writes and reads at QUORUM over TLS with a client certificate, checks each read against what was written, keeps
-// long-lived connections, and opens new ones all the time, because a certificate is only looked at when a connection
-// begins. Nothing is retried: an error that a retry would hide is an error.
+// It writes and reads at QUORUM over TLS with a client certificate, and checks each read against what was written. It
+// keeps long-lived connections and also opens new ones continually, because certificates are checked only in the
+// handshake. It never retries, because a retry would hide errors.
 package workload
 
 import (
@@ -21,28 +22,28 @@ import (
 
 // Options of a load.
 type Options struct {
-	// Hosts are the addresses of the nodes that are asked: all of a ring, or those of one data centre.
+	// Hosts are the addresses of the nodes to query: a whole ring, or one data centre.
 	Hosts []string
-	// Keyspace is the load's own; two loads on a ring have two. Default "load".
+	// Keyspace is the keyspace to use; each load on a ring needs its own. Default "load".
 	Keyspace string
-	// Own refuses a keyspace that is there already: it is made by this load, so that it may Drop it.
+	// Own refuses an existing keyspace, so that the load can safely Drop it.
 	Own bool
 	// Replication is how many replicas each data centre has. Default: one on each host, all of them in dc1.
 	Replication map[string]int
-	// Datacenter is that of an application that keeps to its own: LOCAL_QUORUM there instead of QUORUM everywhere.
+	// Datacenter, if set, makes the load use LOCAL_QUORUM in that data centre instead of QUORUM.
 	Datacenter string
 	// Port of CQL on each of the hosts. Default 9042.
 	Port int
 	// User and Password, where the ring asks for a login.
 	User, Password string
-	// TLS holds the client certificate and the roots; it is asked at each new connection, so that both may change.
+	// TLS returns the client certificate and the roots. It is called for each new connection, so both may change.
 	TLS func() *tls.Config
 	// Workers share one long-lived session; each does a write and a read in turn. Default 8.
 	Workers int
 	// Rate is the number of queries a second over all workers. Default 200.
 	Rate int
-	// NewSessions is how many sessions a second are opened anew, used for a write and a read, and closed. Each makes
-	// two connections. Default 2.
+	// NewSessions is how many sessions per second are opened, used for a write and a read, and closed. Each makes two
+	// connections. Default 2.
 	NewSessions int
 }
 
@@ -52,14 +53,14 @@ type Load struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
-	// long guards the long-lived session: who uses it holds it for reading.
+	// long guards the long-lived session. Queries hold it for reading.
 	long    sync.RWMutex
 	session *gocql.Session
 
-	// made: the keyspace is there because this load asked for it.
+	// made is true once this load has run CREATE KEYSPACE successfully.
 	made bool
 
-	// run ends when the load does: what fails because of that is no failure of the ring.
+	// run is canceled when the load stops. Errors caused by that are not counted.
 	run context.Context
 
 	mu    sync.Mutex
@@ -74,10 +75,10 @@ type counts struct {
 	errors                                  map[string]uint64
 }
 
-// Mark is a moment of a load, for Since.
+// Mark is a snapshot of a load's counters, for Since.
 type Mark struct{ counts }
 
-// Report is what happened in a time.
+// Report describes the load during a period.
 type Report struct {
 	Took time.Duration
 	// Queries are reads and writes that were sent; Connections those opened in this time.
@@ -89,7 +90,7 @@ type Report struct {
 	Errors map[string]uint64
 }
 
-// Start makes the keyspace and begins. It fails if the ring does not take a first write and read within ctx.
+// Start creates the keyspace and starts the load. It fails if a first write and read do not succeed before ctx ends.
 func Start(ctx context.Context, o Options) (*Load, error) {
 	if o.Workers == 0 {
 		o.Workers = 8
@@ -119,7 +120,7 @@ func Start(ctx context.Context, o Options) (*Load, error) {
 	return l, nil
 }
 
-// unmake removes a keyspace of the load's own that a start has made in vain.
+// unmake drops the keyspace that a failed Start created, if Options.Own is set.
 func (l *Load) unmake(ctx context.Context) error {
 	if !l.o.Own || !l.made {
 		return nil
@@ -179,7 +180,7 @@ func (l *Load) tryOpen(ctx context.Context) error {
 	return nil
 }
 
-// ErrKeyspace says that a keyspace of that name is there, and may be anybody's.
+// ErrKeyspace means that the keyspace already exists, and may belong to an application.
 var ErrKeyspace = errors.New("a keyspace of this name is there already")
 
 // schema makes keyspace and table.
@@ -199,7 +200,7 @@ func (l *Load) schema(ctx context.Context, s *gocql.Session) error {
 	return s.Query(fmt.Sprintf(`CREATE TABLE IF NOT EXISTS %s.kv (worker int, slot int, seq bigint, body blob, PRIMARY KEY ((worker, slot)))`, l.o.Keyspace)).Consistency(gocql.All).ExecContext(ctx)
 }
 
-// replicas is the part of a replication's map that names the data centres, in their order.
+// replicas returns the data centre entries of a CQL replication map, sorted by name.
 func replicas(of map[string]int) string {
 	var b strings.Builder
 	for _, dc := range slices.Sorted(maps.Keys(of)) {
@@ -226,7 +227,7 @@ func (l *Load) cluster(hosts []string) *gocql.ClusterConfig {
 	c.ReconnectInterval = time.Second
 	c.Metadata.CacheMode = gocql.Disabled
 	c.PoolConfig.HostSelectionPolicy = gocql.RoundRobinHostPolicy()
-	if l.o.Datacenter != "" { // the driver would else connect to every host that it hears of
+	if l.o.Datacenter != "" { // otherwise the driver connects to every host that it discovers
 		c.HostFilter = gocql.WhiteListHostFilter(hosts...)
 	}
 	if l.o.Port != 0 {
@@ -272,8 +273,8 @@ func (m Mark) Sub(earlier Mark) Report {
 // Begin is the mark of the load's start.
 func (l *Load) Begin() Mark { return Mark{counts{at: l.begin, errors: map[string]uint64{}}} }
 
-// Reconnect makes the long-lived connections anew, as an application does whose instances are restarted one by one: queries under
-// way end over the old ones.
+// Reconnect replaces the long-lived connections, like a rolling restart of an application. Queries in flight finish on
+// the old connections.
 func (l *Load) Reconnect() error {
 	s, err := l.cluster(l.o.Hosts).CreateSession()
 	if err != nil {
@@ -294,7 +295,7 @@ func (l *Load) Drop(ctx context.Context) error {
 	return l.session.Query(`DROP KEYSPACE IF EXISTS ` + l.o.Keyspace).Consistency(gocql.All).ExecContext(ctx)
 }
 
-// Pause lets the load send nothing more; its connections stay until Stop.
+// Pause stops sending queries. The connections stay open until Stop.
 func (l *Load) Pause() {
 	l.cancel()
 	l.done.Wait()
@@ -307,8 +308,8 @@ func (l *Load) Stop() {
 	hangUp(l.session)
 }
 
-// hangUp closes a session, and stops waiting for that after a while: Close of gocql 2.1.2 never returns if the control
-// connection is just then made anew, for it waits for an answer of the schema refresher that Close has stopped.
+// hangUp closes a session, and waits at most five seconds. In gocql 2.1.2, Close hangs if the control connection is
+// reconnecting: it waits for the schema refresher, which it has already stopped.
 func hangUp(s *gocql.Session) {
 	closed := make(chan struct{})
 	go func() {
