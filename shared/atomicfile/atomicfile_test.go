@@ -118,7 +118,7 @@ func is(t *testing.T, path, want string) {
 	}
 }
 
-// alone says that no temporary file stayed beside it.
+// alone checks that no temporary file remains beside path.
 func alone(t *testing.T, path string) {
 	t.Helper()
 	entries, err := os.ReadDir(filepath.Dir(path))

@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// signRequest signs a request of P-384 whose attributes are given as they stand in DER; nil leaves the field out.
+// signRequest signs a P-384 request with the given DER attributes; nil omits the field.
 func signRequest(t *testing.T, key crypto.Signer, subject string, attributes []byte) []byte {
 	t.Helper()
 	spki, err := x509.MarshalPKIXPublicKey(key.Public())

@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// FuzzParts: what is taken apart is joined to the same bytes, for everything that crypto/x509 reads, and nothing of it is lost on others.
+// FuzzParts checks that splitting and joining gives the same bytes for all that crypto/x509 reads, and loses nothing of
+// other input.
 func FuzzParts(f *testing.F) {
 	files, _ := filepath.Glob("testdata/postquantum/ML-DSA-*.crt")
 	for _, name := range files {

@@ -19,7 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// vectors are the files of others that fit a pattern, as DER by name.
+// vectors returns the third-party test files that match a pattern, as DER by name.
 func vectors(t testing.TB, pattern string) map[string][]byte {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join("testdata", "postquantum", pattern))
@@ -269,7 +269,7 @@ func TestSignaturesOfABrokenTokenLeaveNothing(t *testing.T) {
 	}
 }
 
-// FuzzKeys: what crypto/x509 reads is read the same, and a post-quantum key that is read can be written and read again.
+// FuzzKeys checks that we agree with crypto/x509 on the keys that it reads, and that post-quantum keys round-trip.
 func FuzzKeys(f *testing.F) {
 	for _, der := range vectors(f, "*.priv") {
 		if len(der) < 4<<10 {

@@ -63,7 +63,7 @@ func asUTF16(text []byte) []byte {
 	return out
 }
 
-// spellings are the forms in which people have the same PEM text.
+// spellings returns the encodings in which users may have the same PEM text.
 func spellings(text []byte) map[string][]byte {
 	one := strings.TrimRight(string(text), "\n")
 	return map[string][]byte{

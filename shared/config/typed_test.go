@@ -59,7 +59,7 @@ func TestAValueMeansWhatWasTyped(t *testing.T) {
 	}
 }
 
-// misread are documents of which YAML drops or changes a part.
+// misread lists documents in which YAML drops or changes something.
 var misread = map[string]string{
 	"days: 1\ntext: ! x":                  "f:2: text: the value begins with !",
 	"days: 1\rtext:\r  ! x":               "f:3: text: the value begins with !",

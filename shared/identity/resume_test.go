@@ -52,13 +52,13 @@ func newResumption(t *testing.T, system ca) *resumption {
 	return r
 }
 
-// turn makes the keys of tickets others.
+// turn rotates the ticket keys.
 func (r *resumption) turn(n byte) {
 	r.keys = &tls.Config{Time: func() time.Time { return r.clock }}
 	r.keys.SetSessionTicketKeys([][32]byte{{n}})
 }
 
-// meet shakes hands with a controller, and says what became of it.
+// meet performs a handshake with a controller and returns the outcome.
 func (r *resumption) meet(server string) string {
 	r.t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

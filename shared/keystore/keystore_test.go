@@ -363,7 +363,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// Without a password nothing is derived, so this one looks at many more structures in the same time.
+// Without a password no key is derived, so this target tries many more inputs in the same time.
 func FuzzEntries(f *testing.F) {
 	p, key := newPKI(f), newKey(f)
 	leaf := p.leaf(f, key.Public(), nil)

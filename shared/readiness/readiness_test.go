@@ -252,7 +252,7 @@ func TestTrustIsJudgedBetweenNodes(t *testing.T) {
 	one.Found = append(one.Found, readiness.Found{Parsed: inter.p, Path: ks})
 	two := member(2, leafOf(t, other, key(t), nil, "10.0.0.2"), other) // does not trust root
 	self := leafOf(t, nil, key(t), nil, "10.0.0.3")
-	three := member(3, self, root, other) // nobody trusts its self-signed certificate, not even itself
+	three := member(3, self, root, other) // no node trusts its self-signed certificate, not even itself
 	r := readiness.Judge([]readiness.Node{one, two, three}, now)
 	for i, want := range [][]string{{"blocker peer-untrusted"}, {"blocker peer-untrusted"}, {"warning own-ca-untrusted"}} {
 		for _, w := range want {
@@ -294,7 +294,7 @@ func TestWhatNobodyCouldLookAtIsListedAndNotCounted(t *testing.T) {
 	}
 }
 
-// The worst ring for the judge: 600 nodes, each with a self-signed certificate that lies in each truststore.
+// The worst case: 600 nodes, each with a self-signed certificate that is in every truststore.
 func BenchmarkSixHundredSelfSigned(b *testing.B) {
 	var all []*signer
 	for i := range 600 {

@@ -112,7 +112,7 @@ func TestCertificatesAreFoundInEachFormat(t *testing.T) {
 	}
 }
 
-// Stores and bundles as people have them: nothing in them goes missing because this package knows no password or reads by other rules.
+// Real-world stores and bundles: no certificate is missed because of an unknown password or different parsing rules.
 func TestNothingIsLeftOutOfAnOrdinaryFile(t *testing.T) {
 	dir, key := t.TempDir(), newKey(t)
 	one, two := self(t, key, "n1", now.AddDate(1, 0, 0)), self(t, newKey(t), "ca", now.AddDate(1, 0, 0))
@@ -197,7 +197,7 @@ func TestAScanIsBounded(t *testing.T) {
 	}
 }
 
-// A host with very many copies of a certificate must not hide the one that has ended.
+// Many copies of one certificate must not hide another that has expired.
 func TestTheMostUrgentCertificatesAreKept(t *testing.T) {
 	dir := t.TempDir()
 	plain := certificate.EncodePEM(self(t, newKey(t), "copy", now.AddDate(1, 0, 0)))

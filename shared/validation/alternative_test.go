@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/validation"
 )
 
-// keys of a CA; with a second one it is hybrid.
+// signing generates the keys of a CA. With a second key it is hybrid.
 func signing(t *testing.T, first, second algorithm.Key) (s certificate.Signing) {
 	t.Helper()
 	var err error

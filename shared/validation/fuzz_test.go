@@ -34,7 +34,7 @@ func FuzzCertificate(f *testing.F) {
 		if err != nil {
 			return
 		}
-		// Whatever can be read can be judged, as target and as CA.
+		// Every certificate that parses must be verifiable, as target and as CA.
 		r := validation.Verify(context.Background(), validation.Query{Target: c, Chain: append(root, c), Anchors: root, At: now, Host: "n1.example", Purpose: validation.Server})
 		if r.Valid == (len(r.Failed()) > 0) {
 			t.Errorf("valid = %t with %v", r.Valid, r.Failed())

@@ -11,7 +11,7 @@ import (
 	cbasn1 "golang.org/x/crypto/cryptobyte/asn1"
 )
 
-// directory makes a name of attributes like CN=x; a leading ! writes the value as UTF8String instead of PrintableString.
+// dn builds a name from attributes like CN=x. A leading ! encodes the value as UTF8String instead of PrintableString.
 func dn(t testing.TB, parts ...string) Name {
 	t.Helper()
 	var b cryptobyte.Builder

@@ -31,7 +31,8 @@ func under(root *authority, leaf *x509.Certificate, between ...*x509.Certificate
 	return presented{leaf: leaf.Raw, root: root.cert.Raw, between: certificate.Raw(between)}
 }
 
-// peerCases: by names the validators that accept the certificates, of us, Go, OpenSSL and Java; why explains each difference.
+// peerCases lists certificates on which validators may differ. by names those that accept them (CSM, Go, OpenSSL,
+// Java), and why explains each difference.
 var peerCases = []struct {
 	what, by, why string
 	make          func(t *testing.T, root *authority) presented

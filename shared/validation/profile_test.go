@@ -18,7 +18,7 @@ func extension(last int, critical bool, value []byte) change {
 	}
 }
 
-// What breaks a rule for CAs is valid with a warning, and invalid where the rules are asked for.
+// A certificate that breaks a rule for CAs is valid with a warning, and invalid with Strict.
 func TestRulesForCAsAreWarningsUnlessStrict(t *testing.T) {
 	root := newRoot(t, "root")
 	ca := []byte{0x30, 3, 1, 1, 0xff}

@@ -45,8 +45,8 @@ func limit(r *rand.Rand, c *x509.Certificate) {
 	c.ExtKeyUsage = [][]x509.ExtKeyUsage{nil, nil, nil, {x509.ExtKeyUsageServerAuth}, {x509.ExtKeyUsageAny}, {x509.ExtKeyUsageClientAuth}, {x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth}}[r.IntN(7)]
 }
 
-// Go decides by code of its own. Left out is what it decides otherwise than the RFC: it counts self-issued CAs in path lengths, and takes a host in a
-// constraint on e-mail addresses or URIs for a domain.
+// crypto/x509 is an independent implementation. The test avoids the cases in which it departs from the RFC: it counts
+// self-issued CAs in path lengths, and treats a host in an e-mail or URI constraint as a domain.
 func TestGoAgreesAboutChainsAtRandom(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	valid := 0

@@ -8,7 +8,7 @@ import (
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 )
 
-// A node that takes no connection is a failure; a dial that ended because we closed its session is none.
+// A refused connection is a failure. A dial that ended because we closed its session is not.
 func TestADialThatWeGaveUpIsNobodysFailure(t *testing.T) {
 	free, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

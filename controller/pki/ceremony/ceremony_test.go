@@ -168,7 +168,7 @@ func TestARehearsalCannotBeTakenForTheRealThing(t *testing.T) {
 	must(t, err)
 	wantReason(t, authority.CheckInstalled(append(chain, practice), day0.Add(time.Hour)), "expired-chain")
 	must(t, os.Rename(m.path("root"), m.path("rehearsal")))
-	_, err = m.session(false).Run(t.Context()) // its shares lie where the real ones go
+	_, err = m.session(false).Run(t.Context()) // its shares are at the paths of the real ones
 	wantReason(t, err, "share-exists")
 }
 

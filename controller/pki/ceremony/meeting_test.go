@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// day0 is when the people of these tests meet.
+// day0 is the time of the ceremony in these tests.
 var day0 = time.Date(2026, 3, 14, 9, 0, 0, 0, time.UTC)
 
 // meeting is a folder with media of three custodians and a witness, for one plan.
@@ -91,7 +91,7 @@ func made(t *testing.T) *meeting {
 	return m
 }
 
-// signing is a session in which some custodians are here.
+// signing returns a session with the given custodians present.
 func (m *meeting) signing(shares ...string) *Session {
 	s := m.session(false)
 	s.Shares = nil
@@ -156,7 +156,7 @@ func write(t *testing.T, path, text string) {
 	must(t, os.WriteFile(path, []byte(text), 0o600))
 }
 
-// run runs a program of somebody else.
+// run runs a shell script with external programs.
 func run(t *testing.T, dir, script string) string {
 	t.Helper()
 	c := exec.Command("sh", "-ec", script)

@@ -12,7 +12,8 @@ import (
 	"testing"
 )
 
-// TestMain is also the program that loses its power: with CSM_TEST_MEETING it is one command, which kills itself after some writes.
+// TestMain doubles as the process that loses power. With CSM_TEST_MEETING set, it runs one command and kills itself
+// after some writes.
 func TestMain(m *testing.M) {
 	if dir := os.Getenv("CSM_TEST_MEETING"); dir != "" {
 		os.Exit(command(dir))

@@ -107,7 +107,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// issue signs an identity by whatever root signs now.
+// issue has the current root sign an identity.
 func (w *world) issue(id identity.ID) []*x509.Certificate {
 	w.t.Helper()
 	k, err := algorithm.Generate(algorithm.P384, rand.Reader)
@@ -147,7 +147,7 @@ func (w *world) trusted() (out [][]byte) {
 	return x.Sums
 }
 
-// see lets every controller be seen by another one with the leaf that it has and these roots.
+// see reports a sighting of each named controller by another one, with its current leaf and the given trusted roots.
 func (w *world) see(trusts [][]byte, who ...string) {
 	w.t.Helper()
 	for _, name := range who {
@@ -168,7 +168,7 @@ func (w *world) start() systemca.Rotation {
 	return r
 }
 
-// settle lets the leader look until nothing more follows, and gives the rotation.
+// settle runs Watch until the rotation stops advancing, and returns the rotation.
 func (w *world) settle(r systemca.Rotation) systemca.Rotation {
 	w.t.Helper()
 	for range 8 {
@@ -354,7 +354,7 @@ func TestWhatIsNotSafeIsRefusedHoweverItIsAsked(t *testing.T) {
 	if _, err := w.Start(ctx, p.Hash, "again", "test"); !fault.HasReason(err, "gate-one-at-a-time") {
 		t.Errorf("two at once: %v", err)
 	}
-	w.must(w.propose(&clusterv1.AdvanceSystemRotation{Name: r.Name})) // by anybody, at any time: nothing is due
+	w.must(w.propose(&clusterv1.AdvanceSystemRotation{Name: r.Name})) // allowed at any time; nothing is due
 	w.want(w.settle(r), fleetphases.Distribute)
 	w.refused(w.retire(r), "rotation-phase")
 	self := &clusterv1.SawIdentities{By: "csm1", Seen: []*clusterv1.IdentitySighting{{Identity: identity.ControllerID(td, "csm1").String(), LeafSha256: make([]byte, 32)}}}
@@ -368,7 +368,7 @@ func TestWhatIsNotSafeIsRefusedHoweverItIsAsked(t *testing.T) {
 
 	r = w.reissue(r)
 	w.want(r, fleetphases.Reissued)
-	// A machine that is put back shows an old identity, or somebody shows the leaf of another one: the gate closes again.
+	// A restored machine presents an old identity, or a controller presents another one's leaf: the gate closes again.
 	w.must(w.Saw(ctx, "csm1", true, []systemca.Sighting{{Identity: identity.ControllerID(td, "csm2").String(), Leaf: sha256.Sum256(w.leaf["csm3"].Raw), Trusts: w.trusted()}}))
 	w.refused(w.retire(r, "system/admins/ada"), "gate-controller-leaf")
 	w.see(w.trusted(), controllers...)

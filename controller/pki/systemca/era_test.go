@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// reborn lets the state go on with one controller alone, as a restore and a recovery do.
+// reborn starts a new era with a single controller, as a restore or a recovery does.
 func (k *beings) reborn(name string) {
 	k.t.Helper()
 	b := k.by(name)
@@ -29,8 +29,8 @@ func (k *beings) reborn(name string) {
 	k.all = slices.DeleteFunc(k.all, func(x *being) bool { return x.controller() && x != b })
 }
 
-// In each phase one controller goes on alone with the state, after a restore or a recovery: what others saw before counts no more, and the
-// rotation goes on to its end with whoever is there.
+// In each phase, one controller continues alone after a restore or a recovery. Earlier sightings no longer count, and
+// the rotation finishes with the remaining members.
 func TestARotationGoesOnInANewEra(t *testing.T) {
 	for _, phase := range []fleetphases.Phase{fleetphases.Distribute, fleetphases.Reissue, fleetphases.Reissued, fleetphases.Retire, fleetphases.Undoing, fleetphases.Withdrawing} {
 		t.Run(string(phase), func(t *testing.T) {
@@ -63,8 +63,8 @@ func TestARotationGoesOnInANewEra(t *testing.T) {
 	}
 }
 
-// A backup of distribute is brought back after the world has gone on to the end: agents hold the root that came and nothing else. What the
-// backup says of them is worth nothing, and the way back waits until they hold the root before again.
+// A backup from phase distribute is restored after the rotation has finished, so agents trust only the new root. The
+// backup's sightings must not count, and a rollback waits until the agents trust the old root again.
 func TestABackupOfAnEarlierPhaseStrandsNobody(t *testing.T) {
 	for _, verb := range []string{"on", "back"} {
 		t.Run(verb, func(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 var now = time.Date(2026, time.March, 1, 12, 0, 0, 0, time.UTC)
 
-// good is a view in which nothing is in the way in a phase.
+// good returns a view in which no gate blocks phase p.
 func good(p fleetphases.Phase) systemca.View {
 	side := fleetphases.After
 	before, after := true, true
@@ -73,7 +73,7 @@ var faults = []struct {
 
 var (
 	all = []systemca.Step{systemca.StepReissue, systemca.StepTurn, systemca.StepReissued, systemca.StepRetire, systemca.StepDone, systemca.StepWithdraw, systemca.StepUndone}
-	// leaves: a leaf that is not where the phase wants it.
+	// leaves are the steps that check which root signed a leaf.
 	leaves = []systemca.Step{systemca.StepReissued, systemca.StepRetire, systemca.StepWithdraw}
 )
 
@@ -175,7 +175,7 @@ func TestControllersTakeTheirTurnsThenTheAgents(t *testing.T) {
 		if d = systemca.All().Decide(v); d.Action != systemca.Enter {
 			t.Fatalf("%s: %+v", p, d)
 		}
-		// One that falls back, a restored machine, takes its turn again.
+		// A controller that falls back, such as a restored machine, gets another turn.
 		v.Identities[1].Leaf = fleetphases.Neither
 		if d = systemca.All().Decide(v); d.Action != systemca.Turn || d.Turn != v.Identities[1].Name {
 			t.Fatalf("%s: %+v", p, d)
@@ -183,7 +183,7 @@ func TestControllersTakeTheirTurnsThenTheAgents(t *testing.T) {
 	}
 }
 
-// The boundaries of each gate, beside the faults above: what is just not one.
+// The boundary of each gate: cases close to the faults above that must still pass.
 func TestWhatIsJustNotInTheWay(t *testing.T) {
 	for what, c := range map[string]struct {
 		step  systemca.Step
@@ -208,7 +208,7 @@ func TestWhatIsJustNotInTheWay(t *testing.T) {
 	}
 }
 
-// A certificate that was signed before the way back is a reason to move once more, and told by one gate.
+// A certificate signed before the rollback forces another renewal, and only one gate reports it.
 func TestWhoMayBeAboutToTakeWhatGoesTakesItsTurnAgain(t *testing.T) {
 	v := good(fleetphases.Undoing)
 	v.Identities[1].Stray, v.Turn = true, ""

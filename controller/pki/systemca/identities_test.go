@@ -28,18 +28,18 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// being is a controller or an agent as it is on its machine, whatever the state believes of it.
+// being is the actual condition of a controller or an agent, which may differ from what the state records.
 type being struct {
 	id     identity.ID
-	name   string // full
+	name   string // full name
 	up     bool
-	leaf   *x509.Certificate   // what it shows
-	roots  []*x509.Certificate // what its verifier takes
-	coming *x509.Certificate   // signed, and on its way to it
-	behind bool                // it came back from an old disk and has not followed yet: agents go to another controller
-	named  bool                // not waited for, by a person
-	past   []*x509.Certificate // what it has shown, the newest last
-	image  func()              // sets it back to the disk that it had when the rotation began
+	leaf   *x509.Certificate   // the leaf that it presents
+	roots  []*x509.Certificate // the roots that it trusts
+	coming *x509.Certificate   // signed, but not yet delivered
+	behind bool                // restored from an old disk and not caught up; agents use another controller
+	named  bool                // excepted by an operator
+	past   []*x509.Certificate // the leaves that it has presented, newest last
+	image  func()              // restores the disk that it had when the rotation began
 
 	csr     []byte
 	request int
@@ -56,7 +56,7 @@ func signed(leaf, root *x509.Certificate) bool {
 	return bytes.Equal(leaf.AuthorityKeyId, root.SubjectKeyId)
 }
 
-// takes says whether b takes what another one shows. A controller with two roots sends what leads from each to the other.
+// takes reports whether b accepts other's leaf. A controller with two roots also sends the cross-certificates.
 func (b *being) takes(other *being) bool {
 	return slices.ContainsFunc(b.roots, func(r *x509.Certificate) bool {
 		return signed(other.leaf, r) || other.controller() && len(other.roots) == 2 && slices.ContainsFunc(other.roots, r.Equal)
@@ -69,7 +69,7 @@ func proposal(c proto.Message) state.Proposal {
 
 func talks(a, b *being) bool { return a.takes(b) && b.takes(a) }
 
-// beings is a world with everybody in it.
+// beings is a world with simulated controllers and agents.
 type beings struct {
 	*world
 	all      []*being
@@ -78,7 +78,7 @@ type beings struct {
 
 const cluster = "tenants/default/clusters/prod"
 
-// newBeings are three controllers and two agents, all well.
+// newBeings returns three controllers and two agents, all healthy.
 func newBeings(t *testing.T) *beings {
 	t.Helper()
 	k := &beings{world: newWorld(t)}
@@ -116,7 +116,7 @@ func (k *beings) bundle() []*x509.Certificate {
 	return out
 }
 
-// join lets an agent in; its first leaf is on its way.
+// join admits an agent. Its first leaf is signed but not yet delivered.
 func (k *beings) join(node string) *being {
 	k.t.Helper()
 	spec := joining.TokenSpec{Node: node, Names: fleet.Names{DNS: []string{node + ".example"}, IPs: []string{"10.0.0.1"}}}
@@ -136,7 +136,7 @@ func (k *beings) join(node string) *being {
 	return b
 }
 
-// launch lets one whose first leaf has come begin.
+// launch delivers b's first leaf and starts it.
 func (k *beings) launch(b *being) {
 	k.t.Helper()
 	b.leaf, b.coming, b.roots, b.up = b.coming, nil, k.bundle(), true
@@ -165,7 +165,7 @@ func (k *beings) wake(b *being) {
 	k.connect(b)
 }
 
-// sign has a leaf signed by whatever root signs now; it has not come yet.
+// sign has the current root sign a leaf for b, without delivering it.
 func (k *beings) sign(b *being) error {
 	b.request++
 	chain, _, err := k.door.IssueIdentity(ctx, b.id, b.csr, "test", fmt.Sprintf("b-%d", b.request))
@@ -183,7 +183,7 @@ func (b *being) take() {
 	}
 }
 
-// due says whether it is asked to take another identity.
+// due reports whether b is asked to renew.
 func (k *beings) due(b *being) bool {
 	k.t.Helper()
 	w, err := k.Wish(ctx)
@@ -195,12 +195,12 @@ func (k *beings) due(b *being) bool {
 	return b.live() && k.reachable(b) && w.Moves(who) && w.Due(b.id.String(), b.leaf)
 }
 
-// reachable: a controller talks to itself; an agent needs one that takes it.
+// reachable reports whether b can reach a controller. A controller always can; an agent needs one that accepts it.
 func (k *beings) reachable(b *being) bool {
 	return b.controller() || k.witness(b) != nil
 }
 
-// witness is another controller that speaks with it.
+// witness returns another controller that can talk to b, or nil.
 func (k *beings) witness(b *being) *being {
 	for _, c := range k.all {
 		if c != b && c.controller() && c.live() && b.leaf != nil && talks(b, c) {
@@ -210,7 +210,8 @@ func (k *beings) witness(b *being) *being {
 	return nil
 }
 
-// follow takes the roots of the state into the verifier. An agent hears of them from a controller, and refuses those that do not know it.
+// follow loads the state's roots into b's verifier. An agent gets them from a controller, and refuses roots that do not
+// verify its own leaf.
 func (k *beings) follow(b *being) {
 	k.t.Helper()
 	roots := k.bundle()
@@ -219,12 +220,12 @@ func (k *beings) follow(b *being) {
 	}
 }
 
-// seen tells the state what a witness has seen of it.
+// seen reports a witness's sighting of b.
 func (k *beings) seen(b *being) {
 	k.t.Helper()
 	c := k.witness(b)
 	if b.controller() && !slices.ContainsFunc(k.all, func(x *being) bool { return x != b && x.controller() }) {
-		c = b // the only one there is
+		c = b // the only controller
 	}
 	if c == nil || !b.live() {
 		return
@@ -240,7 +241,7 @@ func sums(roots []*x509.Certificate) (out [][]byte) {
 	return out
 }
 
-// everybody does what he is to do, and is seen.
+// everybody lets each controller and agent do its work, and reports the sightings.
 func (k *beings) everybody() {
 	k.t.Helper()
 	k.log.Clock.Advance(6 * time.Second)
@@ -276,7 +277,7 @@ func (k *beings) begin() {
 	}
 }
 
-// ready goes on until a phase has nothing to wait for any more, and stops before it ends.
+// ready advances until nothing blocks phase p, and stops before the phase ends.
 func (k *beings) ready(p fleetphases.Phase) {
 	k.t.Helper()
 	for range 60 {
@@ -298,7 +299,8 @@ func (k *beings) ready(p fleetphases.Phase) {
 	k.t.Fatalf("%s was not reached: %+v", p, k.now())
 }
 
-// broken says which two who are alive do not take each other, or who has an identity of a root that is gone. Who was named is nobody's business.
+// broken describes two live parties that reject each other, or a party whose root is no longer trusted. It ignores
+// excepted parties.
 func (k *beings) broken() string {
 	k.t.Helper()
 	trusted := k.bundle()

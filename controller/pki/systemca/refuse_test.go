@@ -21,7 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// by gives one of them by the end of its name.
+// by returns the controller or agent with the given short name.
 func (k *beings) by(short string) *being {
 	k.t.Helper()
 	i := slices.IndexFunc(k.all, func(b *being) bool { return b.id.Path == short || b.name == cluster+"/nodes/"+short })
@@ -31,7 +31,7 @@ func (k *beings) by(short string) *being {
 	return k.all[i]
 }
 
-// shows lets somebody be seen with a leaf and these roots.
+// shows reports a sighting of b with the given leaf and trusted roots.
 func (k *beings) shows(b *being, leaf *x509.Certificate, roots ...*x509.Certificate) {
 	k.t.Helper()
 	by := "csm1"
@@ -76,7 +76,7 @@ var (
 	}}
 )
 
-// approve lets a controller in that does not run yet.
+// approve admits a controller that is not running yet.
 func (k *beings) approve(name string) {
 	k.t.Helper()
 	token, key := sha256.Sum256([]byte("token of "+name)), sha256.Sum256([]byte("key of "+name))
@@ -127,8 +127,8 @@ var obstacles = map[fleetphases.Phase][]obstacle{
 	fleetphases.Withdrawing: {frozen, pausedByMe, unseen, joiner, {"forgotten", "an agent holds the root that goes", agentShows(1)}},
 }
 
-// Whatever is in the way, the raw command to go on changes nothing, the raw command to retire is refused, and people are told why; without
-// it the same command goes on.
+// With any obstacle, a direct advance command changes nothing, a direct retire command is refused, and the reason is
+// shown. Without the obstacle, the same command succeeds.
 func TestNoTransitionIsMadeBeforeItsTimeHoweverItIsAsked(t *testing.T) {
 	for phase, list := range obstacles {
 		for _, o := range append([]obstacle{{what: "nothing is in the way"}}, list...) {
@@ -169,7 +169,7 @@ func TestNoTransitionIsMadeBeforeItsTimeHoweverItIsAsked(t *testing.T) {
 	}
 }
 
-// raw asks for the retire with the hash of now, as nobody's client would.
+// raw requests the retire with the current hash, whatever the plan says. No real client would.
 func (k *beings) raw(except ...string) error {
 	k.t.Helper()
 	p, err := k.PlanRetire(ctx, k.rotation)
@@ -186,7 +186,7 @@ func (k *beings) whole() {
 	}
 }
 
-// What cannot be taken back, and who is not waited for, is written down with a reason or not done.
+// A retire and an exception each need a reason.
 func TestNothingIsWithdrawnOrLeftBehindWithoutAReason(t *testing.T) {
 	k := newBeings(t)
 	k.begin()
@@ -212,7 +212,7 @@ func TestNothingIsWithdrawnOrLeftBehindWithoutAReason(t *testing.T) {
 	k.must(k.propose(&clusterv1.RetireSystemRotation{Name: k.rotation, PlanHash: hash, Reason: "raw"}))
 }
 
-// A leaf that the ledger does not know is one of a life that a backup has not seen: its owner gets another, and is told so at once.
+// A leaf that is not in the ledger was signed after the restored backup. Its owner is told to renew at once.
 func TestWhoShowsALeafThatTheLedgerDoesNotKnowIsToldToRenew(t *testing.T) {
 	k := newBeings(t)
 	k.begin()
@@ -255,7 +255,7 @@ func TestTheRetireIsRefusedInEveryOtherPhase(t *testing.T) {
 	}
 }
 
-// A reply that was on its way when the rotation was turned round is the one thing that no sighting shows.
+// No sighting can reveal a reply that was in flight when the rollback began.
 func TestTheWayBackWaitsForWhatWasSignedAndNotTaken(t *testing.T) {
 	for _, who := range []string{"csm2", "n2", "csm2 lost", "n2 lost"} {
 		t.Run(who, func(t *testing.T) {
@@ -264,14 +264,14 @@ func TestTheWayBackWaitsForWhatWasSignedAndNotTaken(t *testing.T) {
 			k := newBeings(t)
 			k.begin()
 			k.ready(fleetphases.Distribute)
-			k.must(k.Watch(ctx)) // the root that comes signs; nobody has moved
+			k.must(k.Watch(ctx)) // the new root signs; nothing has renewed yet
 			b := k.by(who)
 			k.must(k.sign(b))
 			late := b.coming
 			_, err := k.Control(ctx, k.rotation, "rollback", "test", "test")
 			k.must(err)
 			b.coming = nil
-			for range 4 { // its reply has not come, and it asks for no other while it waits
+			for range 4 { // it waits for its reply and sends no other request
 				for _, x := range k.all {
 					k.log.Clock.Advance(time.Second)
 					k.follow(x)
@@ -295,7 +295,8 @@ func TestTheWayBackWaitsForWhatWasSignedAndNotTaken(t *testing.T) {
 	}
 }
 
-// The same request gets the same answer, but for one of a root that signs no more: that identity would soon be nobody's.
+// A repeated request gets the same answer, unless that came from a root that no longer signs: such an identity would
+// soon be untrusted.
 func TestALostAnswerOfARootThatSignsNoMoreIsNotGivenAgain(t *testing.T) {
 	k := newBeings(t)
 	k.begin()
@@ -310,7 +311,7 @@ func TestALostAnswerOfARootThatSignsNoMoreIsNotGivenAgain(t *testing.T) {
 	b.coming = nil
 	k.ready(fleetphases.Reissue)
 	_, after := k.sides()
-	b.request = 0 // as it asked for its first leaf, before the rotation
+	b.request = 0 // repeat its first request, from before the rotation
 	k.must(k.sign(b))
 	if !signed(b.coming, after) {
 		t.Error("a certificate of the root that signs no more was given again")
@@ -322,7 +323,7 @@ func TestALostAnswerOfARootThatSignsNoMoreIsNotGivenAgain(t *testing.T) {
 	}
 }
 
-// Who asks to be let in is no witness, and keeps nobody from being one.
+// A controller that is still joining is not a witness, and does not stop the only controller from reporting itself.
 func TestTheOnlyControllerSpeaksForItselfWhoeverKnocks(t *testing.T) {
 	k := newBeings(t)
 	k.begin()
@@ -348,7 +349,7 @@ func (k *beings) remove(name string) {
 	k.all = slices.DeleteFunc(k.all, func(b *being) bool { return b.controller() && b.id.Path == name })
 }
 
-// Who was named is named with the identity that he had: a host that joins anew meanwhile is waited for like any other.
+// An exception applies to one identity. If the host joins again, the rotation waits for it.
 func TestWhoJoinsAnewIsWaitedForAgain(t *testing.T) {
 	k := newBeings(t)
 	k.begin()
@@ -366,7 +367,7 @@ func TestWhoJoinsAnewIsWaitedForAgain(t *testing.T) {
 	k.whole()
 }
 
-// A plan that names its blocker has a hash too; and what was seen in the rotation before counts for nothing in the next one.
+// A plan with blockers has a hash too. Sightings from the previous rotation do not count in the next one.
 func TestTheNextRotationBeginsWithNothing(t *testing.T) {
 	k := newBeings(t)
 	k.begin()

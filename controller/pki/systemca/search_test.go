@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/systemca"
 )
 
-// A small system in which everything that can happen is tried, in every order: messages are lost or late, processes die and come back, a
-// machine is set back to an old disk, somebody joins, somebody is removed, people turn round. What may follow is asked of the real gates,
-// so this model cannot say anything else than the code.
+// This file searches every order of events in a small system: messages are lost or late, processes die and restart, a
+// machine is restored from an old disk, members join or are removed, and operators roll back. The real gates decide
+// each transition, so the model cannot disagree with the code.
 
 // Roots, as bits.
 const (
@@ -28,8 +28,8 @@ type party struct {
 	trusts     uint8 // the roots in its verifier
 	leaf       uint8 // the root of the leaf that it shows; 0: it has none yet
 	coming     uint8 // the root of a leaf that is signed and on its way
-	leafOld    bool  // one of the next root was signed after its leaf
-	seenOld    bool  // and after the leaf that was seen
+	leafOld    bool  // the next root signed a certificate after its current leaf
+	seenOld    bool  // the same, for its last seen leaf
 	seen, says uint8 // the root of the leaf that was seen last, and the roots that it said it trusts; 0: never
 	fresh      bool  // seen within the last seconds
 	removed    bool
@@ -38,11 +38,11 @@ type party struct {
 // system is the whole: controllers, an agent, an administrator, and the rotation as the state holds it.
 type system struct {
 	phase       uint8
-	turn        uint8 // 0 nobody, 1 to 3 a controller, 4 the agents
+	turn        uint8 // 0 none, 1 to 3 a controller, 4 the agents
 	controllers [3]party
 	agent       party
 	admin       uint8
-	setBack     bool // one machine was set back already
+	setBack     bool // one machine was already restored from an old disk
 }
 
 var phases = []fleetphases.Phase{fleetphases.Distribute, fleetphases.Reissue, fleetphases.Reissued, fleetphases.Retire, fleetphases.Done, fleetphases.Undoing, fleetphases.Withdrawing, fleetphases.RolledBack}
@@ -51,7 +51,7 @@ func (w system) is(p ...fleetphases.Phase) bool { return slices.Contains(p, phas
 
 func (w *system) enter(p fleetphases.Phase) { w.phase, w.turn = uint8(slices.Index(phases, p)), 0 }
 
-// trusted are the roots that the state trusts, signs the one that signs.
+// trusted returns the roots that the state trusts.
 func (w system) trusted() uint8 {
 	switch {
 	case w.is(fleetphases.Retire, fleetphases.Done):
@@ -69,12 +69,13 @@ func (w system) signs() uint8 {
 	return old
 }
 
-// takes says whether a verifier takes a leaf. Whoever holds both roots sends with his chain what leads from each to the other.
+// takes reports whether p accepts a leaf. crossed means that the peer holds both roots and sends the
+// cross-certificates.
 func (p party) takes(leaf uint8, crossed bool) bool {
 	return p.trusts&leaf != 0 || crossed && p.trusts != 0
 }
 
-// sign lets a leaf be on its way to it.
+// sign puts a leaf from root in flight to p.
 func (p *party) sign(root uint8) {
 	p.coming = root
 	if root == next {
@@ -88,12 +89,12 @@ func (p *party) witness() { p.seen, p.says, p.seenOld = p.leaf, p.trusts, p.leaf
 
 func (p party) live() bool { return p.member && p.up && p.leaf != 0 }
 
-// talk says whether two controllers, or a controller and an agent, take each other.
+// talk reports whether two controllers, or a controller and an agent, accept each other.
 func talk(c, other party, agent bool) bool {
 	return other.takes(c.leaf, c.trusts == both) && c.takes(other.leaf, !agent && other.trusts == both)
 }
 
-// cut says who is cut off, or holds what is gone.
+// cut describes a party that is locked out or still holds a withdrawn root.
 func (w system) cut() string {
 	for i, c := range w.controllers {
 		if !c.live() {
@@ -104,7 +105,7 @@ func (w system) cut() string {
 				return fmt.Sprintf("controllers %d and %d do not take each other", k, i)
 			}
 		}
-		lags := w.setBack && c.trusts == old // it has not followed yet; the agent goes to another one
+		lags := w.setBack && c.trusts == old // not caught up yet; the agent uses another controller
 		if w.agent.live() && !lags && !talk(c, w.agent, true) {
 			return fmt.Sprintf("controller %d and the agent do not take each other", i)
 		}
@@ -114,7 +115,7 @@ func (w system) cut() string {
 		switch {
 		case p.member && p.leaf&gone != 0:
 			return "an identity is of the root that is gone"
-		case p.member && p.trusts&gone != 0 && (w.is(fleetphases.Done) || w.is(fleetphases.RolledBack) && p != w.agent): // an agent that came late is told, also afterwards
+		case p.member && p.trusts&gone != 0 && (w.is(fleetphases.Done) || w.is(fleetphases.RolledBack) && p != w.agent): // a late agent is still updated afterwards
 			return "it is over, and somebody still trusts the root that is gone"
 		}
 	}
@@ -144,7 +145,7 @@ func (p party) identity(k systemca.Kind, name string, undo bool) systemca.Identi
 	return x
 }
 
-// view is what the state knows of it.
+// view returns what the state knows about w.
 func (w system) view() systemca.View {
 	v := systemca.View{Now: now, Phase: phases[w.phase]}
 	switch w.turn {
@@ -166,7 +167,7 @@ func (w system) view() systemca.View {
 	return v
 }
 
-// due says whether who has these is asked to renew.
+// due reports whether p is asked to renew.
 func (w system) due(p party) bool {
 	return p.leaf != w.signs() || phases[w.phase].Undo() && p.leafOld
 }
@@ -176,7 +177,7 @@ func (w system) moves(who uint8) bool {
 	return w.turn == who || w.is(fleetphases.Reissued) || w.is(fleetphases.Reissue, fleetphases.Undoing) && who != 4 && w.turn == 4
 }
 
-// steps gives each world that may follow.
+// steps calls found for each state that can follow w.
 func (w system) steps(g systemca.Gates, found func(what string, next system)) {
 	for i := range w.controllers {
 		w.controller(i, found)
@@ -210,7 +211,7 @@ func (w system) steps(g systemca.Gates, found func(what string, next system)) {
 	}
 }
 
-// controller is what may happen to one of them.
+// controller enumerates the events of controller i.
 func (w system) controller(i int, found func(string, system)) {
 	do := func(what string, change func(p *party)) {
 		x := w
@@ -253,7 +254,7 @@ func (w system) controller(i int, found func(string, system)) {
 	}
 }
 
-// witnessed says whether another controller speaks with this one; the only one there is speaks for itself.
+// witnessed reports whether another controller can talk to controller i. A sole controller is its own witness.
 func (w system) witnessed(i int) bool {
 	others := 0
 	for k, d := range w.controllers {
@@ -267,7 +268,7 @@ func (w system) witnessed(i int) bool {
 	return others == 0
 }
 
-// agents is what may happen to the agent.
+// agents enumerates the events of the agent.
 func (w system) agents(found func(string, system)) {
 	do := func(what string, change func(p *party)) {
 		x := w
@@ -285,7 +286,7 @@ func (w system) agents(found func(string, system)) {
 		do("is signed its first leaf again", func(p *party) { p.sign(w.signs()) })
 	case a.leaf == 0:
 		do("loses the reply to its join", func(p *party) { p.coming = 0 })
-		if a.coming&w.trusted() != 0 { // it looks whether the chain leads to the roots that come with it
+		if a.coming&w.trusted() != 0 { // it verifies the chain against the roots that come with it
 			do("starts", func(p *party) { p.take(); p.trusts, p.up = w.trusted(), true })
 		}
 	case !a.up:
@@ -327,7 +328,7 @@ func begin(controllers int, joiner, agent bool) (w system) {
 	return w
 }
 
-// small are the systems that are searched: everything at once would be too much.
+// small lists the systems to search. One system with everything in it would have too many states.
 var small = map[string]system{
 	"two controllers":                     begin(2, false, false),
 	"two controllers and one that joins":  begin(2, true, false),
@@ -335,16 +336,16 @@ var small = map[string]system{
 	"two controllers and an agent":        begin(2, false, true),
 }
 
-// search is every world that can be reached, with the one before it.
+// search holds every reachable state, with its predecessor.
 type search struct {
 	ids   map[system]int32
 	all   []system
 	from  []int32
 	what  []string
-	edges [][]int32 // of each world to those that it follows
+	edges [][]int32 // from each state to its predecessors
 }
 
-// explore goes through all of it, or to the first world in which somebody is cut off.
+// explore visits every reachable state, and stops at the first in which a party is locked out.
 func explore(g systemca.Gates, start system, edges bool) (s *search, broken string) {
 	s = &search{ids: map[system]int32{start: 0}, all: []system{start}, from: []int32{-1}, what: []string{"it begins"}}
 	for at := 0; at < len(s.all) && broken == ""; at++ {
@@ -366,7 +367,7 @@ func explore(g systemca.Gates, start system, edges bool) (s *search, broken stri
 	return s, broken
 }
 
-// way tells how a world was come to, the newest by default.
+// way returns the events that lead to state id.
 func (s *search) way(id int32) string {
 	var lines []string
 	for ; id >= 0; id = s.from[id] {
@@ -378,7 +379,7 @@ func (s *search) way(id int32) string {
 
 func (s *search) newest() int32 { return int32(len(s.all) - 1) }
 
-// In no order of events is anybody cut off; and wherever the system is, it can still come to an end.
+// No order of events locks a party out, and the rotation can end from every state.
 func TestNoWorldCutsAnybodyOffAndEachCanComeToAnEnd(t *testing.T) {
 	for name, start := range small {
 		t.Run(name, func(t *testing.T) {
@@ -416,7 +417,7 @@ func TestNoWorldCutsAnybodyOffAndEachCanComeToAnEnd(t *testing.T) {
 	}
 }
 
-// Each gate of safety is needed: without it somebody is cut off, and this is the shortest way to it.
+// Each safety gate is needed: without it, the search finds a shortest path to a lockout.
 func TestWithoutAGateSomebodyIsCutOff(t *testing.T) {
 	people := []string{"frozen", "paused", "signer", "used"} // about people and time: TestEachGateNoticesItsFault
 	for _, g := range systemca.All() {

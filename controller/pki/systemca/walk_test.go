@@ -17,8 +17,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// walk is a random life of a system whose CA changes: whatever controllers, agents, machines and people do in whatever order, nobody who is
-// alive is cut off; and when everybody is well again, what was begun comes to its end.
+// walk is a random history of a system whose CA is rotated. No order of events may lock out a live party, and once all
+// parties are healthy again, the rotation must end.
 type walk struct {
 	*beings
 	joined int
@@ -27,7 +27,7 @@ type walk struct {
 
 func (k *walk) pick(t *rapid.T) *being { return rapid.SampledFrom(k.all).Draw(t, "who") }
 
-// does is one thing that somebody does by itself.
+// does performs one spontaneous action of a random party.
 func (k *walk) does(t *rapid.T) {
 	b := k.pick(t)
 	if !b.live() {
@@ -49,7 +49,7 @@ func (k *walk) does(t *rapid.T) {
 	}
 }
 
-// round lets most of them do what they have to, so that walks come to the later phases.
+// round lets most parties do their work, so that walks reach the later phases.
 func (k *walk) round(t *rapid.T) {
 	k.log.Clock.Advance(6 * time.Second)
 	for _, b := range rapid.Permutation(k.all).Draw(t, "order") {
@@ -69,7 +69,7 @@ func (k *walk) round(t *rapid.T) {
 	k.must(k.Watch(ctx))
 }
 
-// power kills, starts, and sets a controller that was away for long back to an old disk while both roots are trusted.
+// power kills or starts a party. While both roots are trusted, it may also restore a controller from an old disk.
 func (k *walk) power(t *rapid.T) {
 	b := k.pick(t)
 	switch {
@@ -87,7 +87,7 @@ func (k *walk) power(t *rapid.T) {
 	k.wake(b)
 }
 
-// first lets somebody who was let in begin.
+// first starts a party that was just admitted.
 func (k *walk) first(b *being) {
 	if b.coming == nil {
 		k.must(k.sign(b))
@@ -95,7 +95,7 @@ func (k *walk) first(b *being) {
 	k.launch(b)
 }
 
-// comes lets somebody join, or a controller that is down be removed.
+// comes adds a controller or an agent, or removes a controller that is down.
 func (k *walk) comes(t *rapid.T) {
 	switch rapid.SampledFrom([]string{"controller", "agent", "remove"}).Draw(t, "what") {
 	case "controller":
@@ -142,9 +142,9 @@ func (k *walk) people(t *rapid.T) {
 		if _, err := k.Control(ctx, k.rotation, "resume", "gone", "test", b.name); err == nil {
 			b.named = true
 		}
-	case "advance": // anybody may ask
+	case "advance": // allowed at any time
 		_, _ = k.log.Propose(ctx, proposal(&clusterv1.AdvanceSystemRotation{Name: k.rotation}))
-	case "lie": // a leaf of somebody else
+	case "lie": // another party's leaf
 		a, b := k.pick(t), k.pick(t)
 		if c := k.witness(a); c != nil && b.leaf != nil {
 			_ = k.Saw(ctx, c.id.Path, false, []systemca.Sighting{{Identity: a.id.String(), Leaf: sha256.Sum256(append([]byte(a.name), b.leaf.Raw...)), Trusts: sums(a.roots)}})
@@ -152,7 +152,7 @@ func (k *walk) people(t *rapid.T) {
 	}
 }
 
-// again begins another rotation. Who was named in the one before and has lost its identity by that is named again.
+// again begins another rotation. It excepts again the parties that lost their identity through an earlier exception.
 func (k *walk) again() {
 	k.begin()
 	for _, b := range k.all {
@@ -169,7 +169,7 @@ func (k *walk) check(t *rapid.T) {
 	}
 }
 
-// heal brings everybody back; then the rotation that runs comes to an end, with nothing that a person could not do.
+// heal brings all parties back, then finishes the running rotation using only operator actions.
 func (k *walk) heal(t *rapid.T) {
 	if k.rotation == "" {
 		return

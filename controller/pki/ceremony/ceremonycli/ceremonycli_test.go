@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
 )
 
-// user types commands in a folder; typed is what stands on stdin.
+// user runs commands in a folder. typed is their stdin.
 type user struct {
 	t          *testing.T
 	dir, typed string
