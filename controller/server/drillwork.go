@@ -247,7 +247,7 @@ func (t *twin) sign(ctx context.Context) (signed int, err error) {
 	dom := assemble(t.cfg, s.in, kek, store, node)
 	dom.keyring.Use(keyring.HSM, s.tokens)
 	if s.vault != nil {
-		dom.keyring.Use(keyring.Vault, newVaultKeys(s.vault, dom.keyring))
+		dom.keyring.Use(keyring.Vault, s.uses.VaultKeys(newVaultKeys(s.vault, dom.keyring)))
 	}
 	if err := dom.keyring.Unseal(ctx); err != nil {
 		return 0, err

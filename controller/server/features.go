@@ -138,7 +138,7 @@ func (s Services) hsm() feature.Feature {
 }
 
 func (s Services) authority() feature.Feature {
-	d := authorityapi.Deps{Authorities: s.Authorities}
+	d := authorityapi.Deps{Authorities: s.Authorities, Uses: s.Uses}
 	if s.Vault != nil { // a nil client in the interface would not be nil
 		d.Parent = s.Vault
 	}

@@ -184,7 +184,8 @@ func (c *Config) checkVault(p *config.Problems) {
 
 // localVault is this controller's use of Vault, for administrators.
 func (s *Server) localVault(kek *keyring.KEK) *vaultapi.Local {
-	l := &vaultapi.Local{Controller: s.in.Name, Client: s.vault, KEK: kek, Keyring: s.dom.keyring, Authorities: s.dom.authorities, Logger: s.log}
+	l := &vaultapi.Local{Controller: s.in.Name, Client: s.vault, KEK: kek, Keyring: s.dom.keyring, Authorities: s.dom.authorities,
+		Uses: s.uses, Logger: s.log}
 	for _, seal := range s.cfg.Seal.all() {
 		if seal.Type == "vault" {
 			l.SealKey = seal.Name

@@ -6758,10 +6758,10 @@ components:
           description: "software: the token holds only the key by which this one is encrypted"
           type: string
         object:
-          description: "what was signed: certificate, crl, ocsp-signer or request"
+          description: "what was signed: certificate, crl, ocsp-signer, request or test-text"
           type: string
         operation:
-          description: "sign, generate, find, test, or share N: a custodian handed in a share of the PIN"
+          description: "sign, generate, find, test, rewrap, or share N: a custodian handed in a share of the PIN"
           type: string
         problem:
           description: empty when it succeeded

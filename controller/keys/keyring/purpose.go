@@ -31,6 +31,8 @@ const (
 	CRL         Object = "crl"
 	OCSPSigner  Object = "ocsp-signer"
 	Request     Object = "request"
+	// TestText is a fixed text that proves that the key works.
+	TestText Object = "test-text"
 )
 
 // CertificatePurpose is the purpose of signing a certificate for an actor.
@@ -70,7 +72,7 @@ func (h *held) describe(ctx context.Context) context.Context {
 	return WithPurpose(ctx, p)
 }
 
-// UseLog is the record of what HSMs and Vault did (package hsm/uses).
+// UseLog is the record of what HSMs and Vault did (package hsmlog).
 type UseLog interface {
 	// Flush returns when all uses so far are in the replicated state.
 	Flush(ctx context.Context) error

@@ -56,6 +56,8 @@ type IntermediateRequest struct {
 
 // Intermediate is the answer to an IntermediateRequest.
 type Intermediate struct {
+	// Signed is the new certificate. It is also set beside an error, if Vault signed a certificate that cannot be used.
+	Signed *x509.Certificate
 	// Chain is one certification path: the new certificate first, the root last.
 	Chain []*x509.Certificate
 	// Shortened explains why the lifetime is less than was asked for. It is empty if Vault granted all of it.
@@ -98,11 +100,11 @@ func (c *Client) SignIntermediate(ctx context.Context, r IntermediateRequest) (I
 		certs = append(certs, made)
 	}
 	if !bytes.Equal(certs[0].RawSubjectPublicKeyInfo, r.CSR.RawSubjectPublicKeyInfo) || !certs[0].IsCA {
-		return Intermediate{}, unusable(path, "the certificate is not for the CA that asked")
+		return Intermediate{Signed: certs[0]}, unusable(path, "the certificate is not for the CA that asked")
 	}
-	out := Intermediate{Chain: shortestPath(certs[0], certs[1:], r.Root, c.clock.Now())}
+	out := Intermediate{Signed: certs[0], Chain: shortestPath(certs[0], certs[1:], r.Root, c.clock.Now())}
 	if out.Chain == nil {
-		return Intermediate{}, noPath(r, certs[0])
+		return out, noPath(r, certs[0])
 	}
 	out.Shortened = explainLifetime(r, out.Chain)
 	for _, w := range s.Warnings {

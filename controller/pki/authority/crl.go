@@ -215,7 +215,7 @@ func (s *Authorities) signEdition(ctx context.Context, i *Issuer, shard int, nex
 		return List{}, err
 	}
 	tmpl := &x509.RevocationList{Number: next.number(), ThisUpdate: next.time, NextUpdate: next.nextUpdate}
-	purpose := keyring.Purpose{Object: keyring.CRL}
+	purpose := keyring.Purpose{Actor: keyring.PurposeOf(ctx).Actor, Object: keyring.CRL}
 	signer, other = keyring.For(signer, purpose), keyring.For(other, purpose)
 	if tmpl.ExtraExtensions, err = i.listExtensions(shard, next.base); err != nil {
 		return List{}, err

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -97,11 +98,12 @@ func (s *Authorities) CheckRenewByParent(ctx context.Context, i *Issuer) error {
 }
 
 // RenewalRequest is a certificate request (PKCS#10, DER) for the name and key that an issuing CA already has.
-func (s *Authorities) RenewalRequest(ctx context.Context, i *Issuer) ([]byte, error) {
+func (s *Authorities) RenewalRequest(ctx context.Context, i *Issuer, actor string) ([]byte, error) {
 	signer, err := s.keys.Signer(ctx, i.Key)
 	if err != nil {
 		return nil, err
 	}
+	signer = keyring.For(signer, keyring.Purpose{Actor: actor, Object: keyring.Request})
 	return certificate.CreateRequest(&x509.CertificateRequest{RawSubject: i.Certificate.RawSubject}, signer)
 }
 

@@ -60,11 +60,11 @@ type TokenKey struct {
 // TokenOperation is one thing that a token, or Vault, did with a key of a CA.
 type TokenOperation struct {
 	Time      time.Time `json:"time"`
-	Operation string    `json:"operation" doc:"sign, generate, find, test, or share N: a custodian handed in a share of the PIN"`
+	Operation string    `json:"operation" doc:"sign, generate, find, test, rewrap, or share N: a custodian handed in a share of the PIN"`
 	Actor     string    `json:"actor,omitempty" doc:"the person or agent that asked; system: CSM by itself"`
 	Authority string    `json:"authority,omitempty" doc:"name of the authority that the key belongs to"`
 	Issuer    string    `json:"issuer,omitempty" doc:"name of the CA that the key belongs to"`
-	Object    string    `json:"object,omitempty" doc:"what was signed: certificate, crl, ocsp-signer or request"`
+	Object    string    `json:"object,omitempty" doc:"what was signed: certificate, crl, ocsp-signer, request or test-text"`
 	Serial    string    `json:"serial,omitempty" doc:"serial number of the certificate, in hex"`
 	Key       string    `json:"key,omitempty" doc:"SHA-256 of the public key"`
 	Mechanism string    `json:"mechanism,omitempty" doc:"software: the token holds only the key by which this one is encrypted"`

@@ -89,7 +89,7 @@ func mechanismOf(u hsm.Use) string {
 	_, postQuantum := public.(*algorithm.PublicKey)
 	switch {
 	case u.Sealed:
-		return "software"
+		return software
 	case u.Operation == "generate" && postQuantum:
 		return "CKM_ML_DSA_KEY_PAIR_GEN"
 	case postQuantum:

@@ -3,7 +3,6 @@ package hsmlog
 import (
 	"context"
 	"crypto"
-	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
@@ -14,6 +13,32 @@ import (
 // Vault stands in the records in place of a token. The name of a token always has a dot.
 const Vault = "vault"
 
+// How Vault takes part in an operation.
+const (
+	// Transit is the transit engine.
+	Transit = "transit"
+	// PKI is a PKI engine that signs an issuing CA.
+	PKI = "pki"
+	// software is a key that the transit engine only encrypts.
+	software = "software"
+)
+
+// VaultUse is one operation of Vault.
+type VaultUse struct {
+	Operation, Mechanism string
+	keyring.Purpose
+	// SPKI is the public half of the key that the operation is about; nil if it is not known.
+	SPKI []byte
+}
+
+// StartVault starts to time an operation of Vault. The function that it returns records the operation, without waiting.
+func (r *Recorder) StartVault() func(VaultUse, error) {
+	began := r.clock.Now()
+	return func(u VaultUse, err error) {
+		r.note(Vault, u.Mechanism, hsm.Use{Operation: u.Operation, Purpose: u.Purpose, Public: u.SPKI, Took: r.clock.Since(began), Err: err})
+	}
+}
+
 // VaultKeys records each use of the keys in Vault.
 func (r *Recorder) VaultKeys(h keyring.Holder) keyring.Holder { return vaultKeys{h, r} }
 
@@ -23,36 +48,35 @@ type vaultKeys struct {
 }
 
 func (v vaultKeys) Generate(ctx context.Context, region string, k algorithm.Key, id []byte, label string) (crypto.PublicKey, []byte, error) {
-	began := v.recorder.clock.Now()
+	record := v.recorder.StartVault()
 	public, sealed, err := v.Holder.Generate(ctx, region, k, id, label)
-	v.note(ctx, "generate", public, sealed, began, err)
+	record(keyUse(ctx, "generate", public, sealed), err)
 	return public, sealed, err
 }
 
 func (v vaultKeys) Sign(ctx context.Context, public crypto.PublicKey, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
-	began := v.recorder.clock.Now()
+	record := v.recorder.StartVault()
 	signature, err := v.Holder.Sign(ctx, public, reference, digest, opts)
 	_, sealed := keyring.SplitReference(reference)
-	v.note(ctx, "sign", public, sealed, began, err)
+	record(keyUse(ctx, "sign", public, sealed), err)
 	return signature, err
 }
 
 func (v vaultKeys) SignNow(ctx context.Context, public crypto.PublicKey, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
-	began := v.recorder.clock.Now()
+	record := v.recorder.StartVault()
 	signature, err := v.Holder.SignNow(ctx, public, reference, digest, opts)
 	_, sealed := keyring.SplitReference(reference)
-	v.note(ctx, "sign", public, sealed, began, err)
+	record(keyUse(ctx, "sign", public, sealed), err)
 	return signature, err
 }
 
-func (v vaultKeys) note(ctx context.Context, operation string, public crypto.PublicKey, sealed []byte, began time.Time, err error) {
-	u := hsm.Use{Operation: operation, Purpose: keyring.PurposeOf(ctx), Took: v.recorder.clock.Since(began), Err: err}
+func keyUse(ctx context.Context, operation string, public crypto.PublicKey, sealed []byte) VaultUse {
+	u := VaultUse{Operation: operation, Mechanism: Transit, Purpose: keyring.PurposeOf(ctx)}
 	if public != nil {
-		u.Public, _ = certificate.EncodePublicKey(public) // the record names the key without it too
+		u.SPKI, _ = certificate.EncodePublicKey(public) // the record names the key without it too
 	}
-	mechanism := "transit"
 	if len(sealed) > 0 {
-		mechanism = "software"
+		u.Mechanism = software
 	}
-	v.recorder.note(Vault, mechanism, u)
+	return u
 }

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -28,6 +29,7 @@ type Local struct {
 	KEK         *keyring.KEK
 	Keyring     *keyring.Keyring
 	Authorities *authority.Authorities
+	Uses        *hsmlog.Recorder
 	Logger      *slog.Logger
 }
 
@@ -76,7 +78,9 @@ func (l *Local) test(ctx context.Context, r *clusterv1.VaultTestRequest) (*clust
 	}
 	if sealed, aad := l.KEK.CopyBy(string(keyring.Vault)); l.SealKey != "" && sealed != nil {
 		sealer := l.Client.Sealer(l.SealKey)
+		record := l.Uses.StartVault()
 		_, err := sealer.Rewrap(sealed, aad) // needs both permissions; the result is not kept
+		record(transitUse("test", r.GetActor(), kekName(l.Controller), nil), err)
 		report("seal", sealer.Path(), err)
 	}
 	keys, err := l.Keyring.VaultKeys(ctx)
@@ -92,22 +96,33 @@ func (l *Local) test(ctx context.Context, r *clusterv1.VaultTestRequest) (*clust
 			return nil, err
 		case issuer.State != authority.Active || !strings.HasPrefix(key.Name, issuer.Key):
 		case len(key.Ciphertext) == 0:
-			report("sign", issuer.Name, l.testSignature(ctx, key.Name))
+			report("sign", issuer.Name, l.testSignature(ctx, key.Name, r.GetActor()))
 		default:
+			record := l.Uses.StartVault()
 			plain, err := l.Client.KeySealer().Open(key.Ciphertext, key.SPKI)
 			plain.Zero()
+			record(transitUse("test", r.GetActor(), key.Name, key.SPKI), err)
 			report("decrypt", issuer.Name, err)
 		}
 	}
 	return out, nil
 }
 
+// transitUse describes the decryption or re-encryption of a key.
+func transitUse(operation, actor, key string, spki []byte) hsmlog.VaultUse {
+	return hsmlog.VaultUse{Operation: operation, Mechanism: hsmlog.Transit, Purpose: keyring.Purpose{Actor: actor, Key: key}, SPKI: spki}
+}
+
+// kekName is the name of a controller's key-encryption key.
+func kekName(controller string) string { return "system/keks/" + controller }
+
 // testSignature signs a fixed text that is no certificate. The keyring verifies the signature.
-func (l *Local) testSignature(ctx context.Context, key string) error {
+func (l *Local) testSignature(ctx context.Context, key, actor string) error {
 	signer, err := l.Keyring.Signer(ctx, key)
 	if err != nil {
 		return err
 	}
+	signer = keyring.For(signer, keyring.Purpose{Actor: actor, Object: keyring.TestText})
 	digest := sha512.Sum384([]byte("csm vault test"))
 	_, err = keyring.Prompt(ctx, signer).Sign(nil, digest[:], crypto.SHA384)
 	return err
@@ -124,7 +139,9 @@ func (l *Local) reseal(r *clusterv1.VaultResealRequest) (*clusterv1.VaultResealR
 	}
 	out := &clusterv1.VaultResealResponse{Key: l.Client.Sealer(l.SealKey).Path(), PreviousVersion: version()}
 	if !r.GetDryRun() {
-		if err := l.KEK.Rewrap(); err != nil {
+		record := l.Uses.StartVault()
+		err := l.KEK.Rewrap()
+		if record(transitUse("rewrap", r.GetActor(), kekName(l.Controller), nil), err); err != nil {
 			return nil, err
 		}
 		l.Logger.Info("rewrapped the key-encryption key", "key", out.Key, "version", version(), "actor", r.GetActor())
@@ -161,7 +178,9 @@ func (l *Local) rewrapKeys(ctx context.Context, tenant, actor, reason string, dr
 // rewrapKey returns the version that encrypts the key afterwards.
 func (l *Local) rewrapKey(ctx context.Context, key keyring.VaultKey, actor, reason string) (int, error) {
 	previous := vault.KeyVersion(key.Ciphertext)
+	record := l.Uses.StartVault()
 	ciphertext, err := l.Client.KeySealer().Rewrap(key.Ciphertext, key.SPKI)
+	record(transitUse("rewrap", actor, key.Name, key.SPKI), err)
 	if err != nil || vault.KeyVersion(ciphertext) == previous {
 		return previous, err
 	}

@@ -200,7 +200,7 @@ func (s *api) resealOn(ctx context.Context, controller string, request *clusterv
 	if err == nil {
 		r, err = c.VaultReseal(ctx, request)
 	}
-	out := Rewrapped{Name: "system/keks/" + controller, TransitKey: r.GetKey(), PreviousVersion: int(r.GetPreviousVersion()),
+	out := Rewrapped{Name: kekName(controller), TransitKey: r.GetKey(), PreviousVersion: int(r.GetPreviousVersion()),
 		Version: int(r.GetVersion())}
 	if err != nil {
 		out.Problem, out.Remedy = describe(unanswered(controller, err))

@@ -4,6 +4,7 @@ package authorityapi
 import (
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -14,6 +15,8 @@ type Deps struct {
 	Authorities *authority.Authorities
 	// Parent is Vault; nil without one.
 	Parent Parent
+	// Uses records what Parent signs.
+	Uses *hsmlog.Recorder
 }
 
 type api struct {

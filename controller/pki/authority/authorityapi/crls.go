@@ -11,6 +11,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -115,6 +116,7 @@ func (s *api) crls(base string, tags []string) {
 			if in.ValidateOnly {
 				return s.lists(ctx, in.name(), true, s.published(ctx))
 			}
+			ctx = keyring.WithPurpose(ctx, keyring.Purpose{Actor: rest.Actor(ctx)})
 			return s.lists(ctx, in.name(), true, func(i *authority.Issuer, shard int, delta bool) (authority.List, error) {
 				return s.Authorities.BuildCRL(ctx, i.PublicID, shard, delta)
 			})

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -89,7 +90,7 @@ func (d Deps) signInVault(ctx context.Context, v vaultSigning) (_ *authority.Iss
 	if v.renews != nil {
 		r.KeyID = v.renews.SubjectKeyId
 	}
-	signed, err := d.Parent.SignIntermediate(ctx, r)
+	signed, err := d.signAndRecord(ctx, v, r)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -116,9 +117,27 @@ func (d Deps) signInVault(ctx context.Context, v vaultSigning) (_ *authority.Iss
 	return i, warnings, nil
 }
 
+// signAndRecord returns Vault's answer when the record of the signature is committed.
+func (d Deps) signAndRecord(ctx context.Context, v vaultSigning, r vault.IntermediateRequest) (vault.Intermediate, error) {
+	record := d.Uses.StartVault()
+	signed, err := d.Parent.SignIntermediate(ctx, r)
+	use := hsmlog.VaultUse{Operation: "sign", Mechanism: hsmlog.PKI, Purpose: keyring.Purpose{Actor: v.actor, Object: keyring.Certificate}}
+	if signed.Signed != nil {
+		use.Purpose = keyring.CertificatePurpose(v.actor, signed.Signed)
+	}
+	if err == nil {
+		use.SPKI = signed.Chain[1].RawSubjectPublicKeyInfo
+	}
+	use.Key = v.authority
+	if record(use, err); err != nil {
+		return signed, err
+	}
+	return signed, d.Uses.Flush(ctx)
+}
+
 // renewInVault has Vault certify the key of an issuing CA again. The previous issuer is retired.
 func (d Deps) renewInVault(ctx context.Context, old *authority.Issuer, parent, actor, reason string) (*authority.Issuer, []string, error) {
-	csr, err := d.Authorities.RenewalRequest(ctx, old)
+	csr, err := d.Authorities.RenewalRequest(ctx, old, actor)
 	if err != nil {
 		return nil, nil, err
 	}
