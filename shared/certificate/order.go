@@ -32,9 +32,6 @@ func Order(certs []*x509.Certificate) ([]*x509.Certificate, error) {
 	for next := lowest; next >= 0; {
 		c := left[next]
 		out, left = append(out, c), slices.Delete(left, next, next+1)
-		if SelfSigned(c) { // a cross-certificate of the root would match too, but a root ends the chain
-			break
-		}
 		next = slices.IndexFunc(left, func(above *x509.Certificate) bool { return SignedBy(c, above) })
 	}
 	if len(left) == 0 {

@@ -101,11 +101,8 @@ func TestOnePathIsChosenDuringARootRotation(t *testing.T) {
 	csr := w.Write("pki/intermediate/cross-sign", map[string]any{"common_name": "new", "key_ref": "new"}).Data["csr"]
 	cross := w.Write("pki/issuer/old/sign-intermediate", map[string]any{"csr": csr, "common_name": "new", "ttl": "70000h"})
 	w.Write("pki/intermediate/set-signed", map[string]any{"certificate": cross.Data["certificate"]})
-	nearest := signs(t, c, r, "eu", "new").Chain
-	crossed := signs(t, c, anchored, "eu", "new", "old").Chain
-	if _, err := certificate.Order(append(nearest, crossed[1:]...)); err == nil {
-		t.Error("the certificates of two paths were taken for one chain")
-	}
+	signs(t, c, r, "eu", "new")
+	signs(t, c, anchored, "eu", "new", "old")
 	r.Parent.Issuer = "old"
 	signs(t, c, r, "eu", "old")
 }

@@ -17,6 +17,17 @@ import (
 // minInstalled is how long a chain must still be valid to be worth installing.
 const minInstalled = 30 * 24 * time.Hour
 
+// withoutInnerRoots drops a root that is followed by its cross-certificate or by its renewed certificate. The path is complete
+// without it, and OpenSSL stops at the first self-signed certificate of a chain.
+func withoutInnerRoots(chain []*x509.Certificate) (out []*x509.Certificate) {
+	for i, c := range chain {
+		if i == 0 || i == len(chain)-1 || !certificate.SelfSigned(c) {
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
 // CheckInstalled says whether a chain, issuing CA first and root last, may sign for us now: a pure rule.
 func CheckInstalled(chain []*x509.Certificate, now time.Time) error {
 	const wholeChain = "add what is missing, up to the root: csm ca install takes --chain once for each file, PEM or DER"

@@ -131,7 +131,7 @@ func (s *Authorities) planImport(ctx context.Context, name string, in Import) (*
 	if own < 0 {
 		return nil, fault.New(fault.Invalid, "key-mismatch", "the key belongs to none of the certificates").Do("give the private key of the CA and its own certificate")
 	}
-	chain = chain[own:] // what is below was signed by the CA
+	chain = withoutInnerRoots(chain[own:]) // what is below was signed by the CA
 	if err := s.checkImported(chain, in.Key.Public()); err != nil {
 		return nil, err
 	}

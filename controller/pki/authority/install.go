@@ -89,6 +89,7 @@ func (s *Authorities) planInstall(ctx context.Context, name string, certs []*x50
 	if err != nil {
 		return nil, err
 	}
+	chain = withoutInnerRoots(chain)
 	a, err := s.Get(ctx, name)
 	if fault.Is(err, fault.NotFound) {
 		a = &Authority{Name: name}

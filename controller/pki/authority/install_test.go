@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
 // newRoot makes the root of a company again, with other arguments for openssl req, and signs the intermediate again.
@@ -228,5 +229,37 @@ func TestAChainThatBeginsInMinutesIsRefusedWithThatTime(t *testing.T) {
 	err := authority.CheckInstalled(chain, chain[0].NotBefore.Add(-5*time.Minute))
 	if want := "not yet valid: it begins at " + chain[0].NotBefore.Format(time.RFC3339) + ", in 5m"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
+	}
+}
+
+func TestARootWithItsCrossCertificateLeadsToTheRootThatSignedIt(t *testing.T) {
+	w, c := today(t), newCorporate(t, "1")
+	c.openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "old.key", "-out", "old.pem",
+		"-days", "3650", "-subj", "/CN=Old Root")
+	c.openssl("x509", "-in", "root.pem", "-CA", "old.pem", "-CAkey", "old.key", "-days", "3000", "-out", "cross.pem")
+	read := func(name string) []byte {
+		b, err := os.ReadFile(filepath.Join(c.dir, name))
+		must(t, err)
+		return b
+	}
+	above, err := certificate.DecodePEM(append(read("cross.pem"), read("old.pem")...))
+	must(t, err)
+	file := append(c.sign(w.request(t, "eu-west"), subordinate, "900"), above...)
+	_, err = w.Install(ctx, external, file, "test")
+	must(t, err)
+	const imported = "tenants/default/authorities/imported"
+	keys, err := keystore.ReadKeys(read("mid.key"), nil)
+	must(t, err)
+	_, err = w.Import(ctx, imported, authority.Import{Key: keys[0], Chain: file[1:], Region: "eu", Actor: "test"})
+	must(t, err)
+	for _, name := range []string{external, imported} {
+		a, err := w.Get(ctx, name)
+		must(t, err)
+		if !a.Anchor().Equal(above[1]) {
+			t.Errorf("%s is anchored in %s", name, a.Anchor().Subject)
+		}
+		if slices.ContainsFunc(a.Issuers, func(i authority.Issuer) bool { return i.Certificate.Equal(file[2]) }) {
+			t.Errorf("%s has a self-signed certificate inside its chain", name)
+		}
 	}
 }
