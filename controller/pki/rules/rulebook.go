@@ -7,6 +7,7 @@ package rules
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -211,15 +212,30 @@ func (b *Book) add(ctx context.Context, x Rule, bases template.Bases, exists pol
 
 // addStored compiles a version from the state. One that could not be set today still applies, and gets a warning.
 func (b *Book) addStored(ctx context.Context, x Rule, bases template.Bases) error {
+	if x.Kind == Templates {
+		return b.addStoredTemplate(x, bases)
+	}
 	err := b.add(ctx, x, bases, nil)
 	if err == nil {
 		return nil
 	}
 	b.warnings[x.resource()] = err.Error()
-	if x.Kind == Templates {
-		return b.keepTemplate(template.CompileStored(x.Name, x.Version, x.Text, bases))
-	}
 	return b.keepPolicy(policy.CompileStored(ctx, x.Name, x.Version, x.Text))
+}
+
+func (b *Book) addStoredTemplate(x Rule, bases template.Bases) error {
+	t, refused := template.Compile(x.Name, x.Version, x.Text, bases, nil)
+	if refused != nil {
+		var err error
+		if t, err = template.CompileStored(x.Name, x.Version, x.Text, bases); err != nil {
+			return err
+		}
+	}
+	if err := errors.Join(refused, t.KeepGrants(x.grants)); err != nil {
+		b.warnings[x.resource()] = err.Error()
+	}
+	b.Templates = append(b.Templates, t)
+	return nil
 }
 
 func (b *Book) keepTemplate(t *template.Template, err error) error {

@@ -24,15 +24,17 @@ type Rule struct {
 	CreateTime time.Time
 	// Revision is the raft index that recorded it.
 	Revision uint64
+	// grants are those of a template, as they were stored with it.
+	grants string
 }
 
 func (x Rule) resource() string { return x.Kind.Resource(x.Tenant, x.Name) }
 
-const columns = `SELECT tenant, kind, name, version, text, actor, reason, create_time, revision FROM rules `
+const columns = `SELECT tenant, kind, name, version, text, actor, reason, create_time, revision, grants FROM rules `
 
 func scan(s state.Scanner) (x Rule, err error) {
 	var at int64
-	err = s.Scan(&x.Tenant, &x.Kind, &x.Name, &x.Version, &x.Text, &x.Actor, &x.Reason, &at, &x.Revision)
+	err = s.Scan(&x.Tenant, &x.Kind, &x.Name, &x.Version, &x.Text, &x.Actor, &x.Reason, &at, &x.Revision, &x.grants)
 	x.CreateTime = state.Time(at)
 	return x, err
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server"
-	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
@@ -144,9 +143,7 @@ func TestTheLengthOfACommonNameIsCountedInCharacters(t *testing.T) {
 func TestRevokingACompromisedKeyWarnsWhileTheUpgradeIsNotFinalized(t *testing.T) {
 	// The routes ask this store which schema is in force.
 	unfinalized := statetest.Released(t, ledger.Module(authority.Issuers{})).Store
-	w := resttest.New(t, func(_ *rest.Deps, s *server.Services) { s.Store = unfinalized })
-	old := user{t, w, map[string]string{"HOME": t.TempDir()}}
-	old.ok(old.run("context", "set", "test", "--server", w.Server.URL, "--ca-pin", w.Pin, "--cert", w.AdaCert, "--key", w.AdaKey))
+	old := newUserWith(t, func(_ *rest.Deps, s *server.Services) { s.Store = unfinalized })
 	for _, c := range []struct {
 		u     user
 		why   string

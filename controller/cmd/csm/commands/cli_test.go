@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/cmd/csm/commands"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -32,8 +34,11 @@ type result struct {
 	out, err string
 }
 
-func newUser(t *testing.T) user {
-	w := resttest.New(t, nil)
+func newUser(t *testing.T) user { return newUserWith(t, nil) }
+
+// newUserWith edits the controller first.
+func newUserWith(t *testing.T, change func(*rest.Deps, *server.Services)) user {
+	w := resttest.New(t, change)
 	u := user{t, w, map[string]string{"HOME": t.TempDir()}}
 	u.ok(u.run("context", "set", "test", "--server", w.Server.URL, "--ca-pin", w.Pin, "--cert", w.AdaCert, "--key", w.AdaKey))
 	return u

@@ -13,7 +13,8 @@ import (
 // Doctor is the command doctor.
 func Doctor(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "doctor", Short: "List problems, most serious first, each with the next command", Args: cobra.NoArgs,
-		Long: "Checks every controller of the context, the quorum, CAs, nodes, freezes and clocks. It changes nothing, and lists what it could not check.\n" +
+		Long: "Checks every controller of the context, the quorum, CAs, nodes, freezes, clocks, policies and templates.\n" +
+			"It changes nothing, and lists what it could not check.\n" +
 			"If the certificate of a running node is about to expire, the first line says: do NOT restart that node.\n" +
 			"Exit code 0 when there is no problem, 10 otherwise. If no controller answers, run `csm-agent doctor` on a node.",
 		Example: "  csm doctor\n  csm doctor -c prod-eu\n  csm doctor -o json | jq '.[] | select(.severity==\"critical\")'"}
@@ -26,6 +27,9 @@ func Doctor(a *cli.App) *cobra.Command {
 			}
 		}
 		f := gather(s, cluster)
+		if f.status != nil {
+			f.gatherStoredRules(s)
+		}
 		findings := judge(f, defaultLimits)
 		for _, err := range f.missing {
 			findings = append(findings, found(warning, "not-asked", "", remedyOf(err), fault.From(err).Message))

@@ -27,6 +27,7 @@ type facts struct {
 	nodes       []view.Node
 	tokens      []hsmToken
 	vaults      []vaultState
+	storedRules []storedRule
 	// missing says what could not be asked although a controller answers.
 	missing []error
 }

@@ -46,6 +46,7 @@ var rules = []struct {
 	{"agents", []rule{nodeRule, graceRule}},
 	{"freeze", []rule{freezeRule, holdRule}},
 	{"addresses", []rule{addressRule}},
+	{"rules", []rule{misreadRule}},
 }
 
 // judge runs the rules of these names, all when there are none, and puts the worst first.

@@ -1,6 +1,7 @@
 package template
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -94,6 +95,27 @@ func (t *Template) Grants() (out []string) {
 		out = append(out, "cn "+t.Subject.CommonName)
 	}
 	return out
+}
+
+// KeepGrants makes a stored template give a node the names that were stored with it, one grant in each line. Apply accepts no
+// others, and an earlier release stored "cn 34" for "common_name: 0042". The error says how they differ from the text.
+func (t *Template) KeepGrants(stored string) error {
+	if stored == strings.Join(t.Grants(), "\n") {
+		return nil
+	}
+	t.Names.DNS, t.Names.URIs, t.Subject.CommonName = nil, nil, ""
+	for grant := range strings.SplitSeq(stored, "\n") {
+		switch kind, value, _ := strings.Cut(grant, " "); kind {
+		case "dns":
+			t.Names.DNS = append(t.Names.DNS, value)
+		case "uri":
+			t.Names.URIs = append(t.Names.URIs, value)
+		case "cn":
+			t.Subject.CommonName = value
+		}
+	}
+	return fmt.Errorf("an earlier release took a name for a number, a date or a boolean, so nodes get %.200q; put the name into quotes",
+		strings.ReplaceAll(stored, "\n", ", "))
 }
 
 // Asked are the names of a certificate without those that the template added.
