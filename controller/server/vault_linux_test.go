@@ -55,7 +55,7 @@ func startWithVault(t *testing.T) *withVault {
 	w.World = resttest.New(t, func(_ *rest.Deps, s *server.Services) {
 		s.Keyring.LogUses(s.Uses)
 		s.Keyring.Use(keyring.Vault, s.Uses.VaultKeys(server.NewVaultKeys(client, s.Keyring)))
-		s.Vault, s.Dialer = client, s.Members.(vaultapi.Members)
+		s.Vault = client
 		s.VaultUse = &vaultapi.Local{Controller: "csm1", Client: client, SealKey: "csm-seal", KEK: kek, Keyring: s.Keyring,
 			Authorities: s.Authorities, Uses: s.Uses, Logger: log}
 		w.services = *s

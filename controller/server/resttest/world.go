@@ -32,6 +32,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaultapi"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
@@ -121,6 +122,8 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	services := server.Services{Keyring: ring, Tokens: tokens, Peers: hsmapi.NewPeers("csm1", "eu", w.Quorum), Uses: hsmlog.NewRecorder("csm1", log, w.Log.Clock),
 		Region: "eu", Store: w.Log.Store, Members: w.Quorum, Authorities: authorities, Ledger: ledger.NewReplicated(w.Log.Store, w.Log.Clock), Issuance: w.Issue, Rules: rules, Handout: serverkeys.New(w.Log.Store, log, ring, w.Log.Clock),
 		Fleet: w.Fleet, Joining: w.Joining, Rollouts: w.Rollouts, Rotations: w.Rotations, SystemCA: w.SystemCA, People: w.People, Grace: w.Grace, Unsealed: ring.Unsealed}
+	services.Dialer = w.Quorum
+	services.VaultUse = &vaultapi.Local{Controller: "csm1", Keyring: ring, Authorities: authorities, Uses: services.Uses}
 	if change != nil {
 		change(&d, &services)
 	}

@@ -61,7 +61,7 @@ func (u user) foreignCA(padding int) (cert, key, crl []byte) {
 func TestAnImportThatLeavesOutACertificateExitsWith8(t *testing.T) {
 	u := newUser(t)
 	small, _, _ := u.foreignCA(1)
-	large, _, _ := u.foreignCA(65 << 10)
+	large, _, _ := u.foreignCA(50 << 10)
 	r := u.exits(8, u.run("certificate", "import", u.joined(small, large)))
 	if !strings.Contains(r.out, "imported 1 ") || !strings.Contains(r.err, "left out") {
 		t.Errorf("%+v", r)
@@ -76,7 +76,7 @@ func TestAnImportThatStopsHalfwayExitsWith8AndCanBeRepeated(t *testing.T) {
 		certs = append(certs, c)
 	}
 	file := u.joined(certs...)
-	u.w.LoseAnswer(2)
+	u.w.LoseAnswer(3) // the first request is two commands
 	if r := u.exits(8, u.run("certificate", "import", file)); !strings.Contains(r.err, "stopped after 4 of 6") {
 		t.Errorf("%+v", r)
 	}
