@@ -42,7 +42,8 @@ func startWithVault(t *testing.T) *withVault {
 	w.vault.Write("sys/mounts/transit", map[string]any{"type": "transit"})
 	w.vault.Write("transit/keys/csm-seal", nil)
 	w.vault.Write("sys/mounts/pki", map[string]any{"type": "pki", "config": map[string]any{"max_lease_ttl": "87600h"}})
-	w.vault.Write("pki/root/generate/internal", map[string]any{"common_name": "root", "key_type": "ec", "key_bits": 384, "ttl": "87600h"})
+	w.vault.Write("pki/root/generate/internal", map[string]any{"common_name": "root", "key_type": "ec", "key_bits": 384,
+		"ttl": "87600h"})
 	token, log := filepath.Join(t.TempDir(), "token"), slog.New(slog.DiscardHandler)
 	w.must(os.WriteFile(token, []byte(w.vault.RootToken), 0o600))
 	cfg := vault.DefaultConfig()

@@ -35,7 +35,8 @@ type VaultUse struct {
 func (r *Recorder) StartVault() func(VaultUse, error) {
 	began := r.clock.Now()
 	return func(u VaultUse, err error) {
-		r.note(Vault, u.Mechanism, hsm.Use{Operation: u.Operation, Purpose: u.Purpose, Public: u.SPKI, Took: r.clock.Since(began), Err: err})
+		took := r.clock.Since(began)
+		r.note(Vault, u.Mechanism, hsm.Use{Operation: u.Operation, Purpose: u.Purpose, Public: u.SPKI, Took: took, Err: err})
 	}
 }
 

@@ -121,7 +121,8 @@ func (d Deps) signInVault(ctx context.Context, v vaultSigning) (_ *authority.Iss
 func (d Deps) signAndRecord(ctx context.Context, v vaultSigning, r vault.IntermediateRequest) (vault.Intermediate, error) {
 	record := d.Uses.StartVault()
 	signed, err := d.Parent.SignIntermediate(ctx, r)
-	use := hsmlog.VaultUse{Operation: "sign", Mechanism: hsmlog.PKI, Purpose: keyring.Purpose{Actor: v.actor, Object: keyring.Certificate}}
+	use := hsmlog.VaultUse{Operation: "sign", Mechanism: hsmlog.PKI}
+	use.Actor, use.Object = v.actor, keyring.Certificate
 	if signed.Signed != nil {
 		use.Purpose = keyring.CertificatePurpose(v.actor, signed.Signed)
 	}
