@@ -121,8 +121,9 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	w.must(err)
 	services := server.Services{Keyring: ring, Tokens: tokens, Peers: hsmapi.NewPeers("csm1", "eu", w.Quorum), Uses: hsmlog.NewRecorder("csm1", log, w.Log.Clock),
 		Region: "eu", Store: w.Log.Store, Members: w.Quorum, Authorities: authorities, Ledger: ledger.NewReplicated(w.Log.Store, w.Log.Clock), Issuance: w.Issue, Rules: rules, Handout: serverkeys.New(w.Log.Store, log, ring, w.Log.Clock),
-		Fleet: w.Fleet, Joining: w.Joining, Rollouts: w.Rollouts, Rotations: w.Rotations, SystemCA: w.SystemCA, People: w.People, Grace: w.Grace, Unsealed: ring.Unsealed,
-		Dialer: w.Quorum, VaultUse: &vaultapi.Local{Controller: "csm1"}}
+		Fleet: w.Fleet, Joining: w.Joining, Rollouts: w.Rollouts, Rotations: w.Rotations, SystemCA: w.SystemCA, People: w.People, Grace: w.Grace, Unsealed: ring.Unsealed}
+	services.Dialer = w.Quorum
+	services.VaultUse = &vaultapi.Local{Controller: "csm1", Keyring: ring, Authorities: authorities, Uses: services.Uses}
 	if change != nil {
 		change(&d, &services)
 	}
