@@ -8030,11 +8030,11 @@ paths:
     post:
       operationId: startSystemRotation
       parameters:
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -8235,11 +8235,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -8449,11 +8449,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -8568,11 +8568,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -8687,11 +8687,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -9097,11 +9097,11 @@ paths:
     post:
       operationId: createBackup
       parameters:
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -9302,11 +9302,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -9734,11 +9734,11 @@ paths:
     post:
       operationId: createControllerJoinToken
       parameters:
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -10156,11 +10156,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -10275,11 +10275,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -10387,11 +10387,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -10574,11 +10574,11 @@ paths:
     post:
       operationId: replaceCustodians
       parameters:
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -10799,11 +10799,11 @@ paths:
     post:
       operationId: rotateDataKeys
       parameters:
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -11179,11 +11179,11 @@ paths:
           schema:
             maxLength: 32
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -11602,11 +11602,11 @@ paths:
           schema:
             maxLength: 32
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -11827,11 +11827,11 @@ paths:
     post:
       operationId: replaceRecoveryKey
       parameters:
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -11932,11 +11932,11 @@ paths:
     post:
       operationId: rotateKeks
       parameters:
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -12625,11 +12625,11 @@ paths:
             description: controller and token, with a dot between them
             maxLength: 127
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -13135,11 +13135,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -13248,11 +13248,11 @@ paths:
     post:
       operationId: rewrapVaults
       parameters:
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -13361,11 +13361,11 @@ paths:
     post:
       operationId: endGrace
       parameters:
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -13471,11 +13471,11 @@ paths:
       description: Refused while a controller runs the old release or does not answer. Once more it changes nothing. With validateOnly=true it answers what would open.
       operationId: finalizeUpgrade
       parameters:
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -13580,11 +13580,11 @@ paths:
     post:
       operationId: freezeSystem
       parameters:
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -13689,11 +13689,11 @@ paths:
     post:
       operationId: giveGrace
       parameters:
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -13798,11 +13798,11 @@ paths:
     post:
       operationId: unfreezeSystem
       parameters:
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -14228,11 +14228,11 @@ paths:
             description: a tenant; - reads across all
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -14588,11 +14588,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -14721,11 +14721,11 @@ paths:
           schema:
             maxLength: 64
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -14979,11 +14979,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -15327,11 +15327,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -15450,11 +15450,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -15583,11 +15583,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -15716,11 +15716,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -16039,11 +16039,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -16166,11 +16166,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -16431,11 +16431,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -16558,11 +16558,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -16685,11 +16685,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -17284,11 +17284,11 @@ paths:
             description: SHA-256 of the DER in hex
             pattern: ^[0-9a-f]{64}$
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -17545,11 +17545,11 @@ paths:
             description: SHA-256 of the DER in hex
             pattern: ^[0-9a-f]{64}$
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -17671,11 +17671,11 @@ paths:
             description: SHA-256 of the DER in hex
             pattern: ^[0-9a-f]{64}$
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -17996,11 +17996,11 @@ paths:
             description: a tenant; - reads across all
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -18118,11 +18118,11 @@ paths:
             description: a tenant; - reads across all
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -18522,11 +18522,11 @@ paths:
             description: a tenant; - reads across all
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -18983,11 +18983,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -19763,11 +19763,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -19897,11 +19897,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -20026,11 +20026,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -20151,11 +20151,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -20284,11 +20284,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -20413,11 +20413,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -20546,11 +20546,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -20676,11 +20676,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -20811,11 +20811,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -20945,11 +20945,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -21084,11 +21084,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -21217,11 +21217,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -21600,11 +21600,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -21835,11 +21835,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -21974,11 +21974,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -22113,11 +22113,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -22355,11 +22355,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -22482,11 +22482,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -22781,11 +22781,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -22900,11 +22900,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -23027,11 +23027,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -23154,11 +23154,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -23281,11 +23281,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -23408,11 +23408,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -23664,11 +23664,11 @@ paths:
             description: a tenant; - reads across all
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -24114,11 +24114,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -24811,11 +24811,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -24938,11 +24938,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -25392,11 +25392,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -26239,11 +26239,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -26472,11 +26472,11 @@ paths:
           schema:
             maxLength: 64
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -26748,11 +26748,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -26981,11 +26981,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -27223,11 +27223,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -27356,11 +27356,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -27489,11 +27489,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -27622,11 +27622,11 @@ paths:
           schema:
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -27852,11 +27852,11 @@ paths:
             description: a tenant; - reads across all
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -27973,11 +27973,11 @@ paths:
             description: a tenant; - reads across all
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing
@@ -28086,11 +28086,11 @@ paths:
             description: a tenant; - reads across all
             maxLength: 63
             type: string
-        - description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+        - description: a repeat with the same key gets the first answer, for 24 hours after a success
           in: header
           name: Idempotency-Key
           schema:
-            description: the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)
+            description: a repeat with the same key gets the first answer, for 24 hours after a success
             maxLength: 128
             type: string
         - description: check, change nothing

@@ -31,7 +31,7 @@ func (p ClusterPath) Name() string { return resource.Cluster(p.Tenant, p.Cluster
 
 // Created holds the parameters of every POST that creates a resource.
 type Created struct {
-	IdempotencyKey string `header:"Idempotency-Key" maxLength:"128" doc:"the same key again is the same request, for as long as the controllers remember it (about a minute after its deadline)"`
+	IdempotencyKey string `header:"Idempotency-Key" maxLength:"128" doc:"a repeat with the same key gets the first answer, for 24 hours after a success"`
 	ValidateOnly   bool   `query:"validateOnly" doc:"check, change nothing"`
 }
 

@@ -114,7 +114,7 @@ func TestTheTemplatesAndPoliciesOfTheDocumentWork(t *testing.T) {
 		t.Error(out)
 	}
 	w.must(os.WriteFile(file, []byte("rules:\n  - name: a\n    message: b\n    deny: names.hosts.size() > 1\n"), 0o600))
-	if out := csm(2, "policy", "set", "closed", "-f", file); !strings.Contains(out, "closed:4: rules[0].deny: undefined field 'hosts'") {
+	if out := csm(2, "policy", "set", "closed", "-f", file); !strings.Contains(out, "rule.yaml:4: rules[0].deny: undefined field 'hosts'") {
 		t.Error(out)
 	}
 }
