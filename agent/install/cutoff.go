@@ -7,7 +7,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
-// cutOff tells a file that ends too early from one that is only not understood: by the lengths that the file itself names.
+// cutOff reports whether a file is truncated, rather than just unreadable. It goes by the lengths and markers in the
+// file itself.
 func cutOff(f keystore.Format, data []byte) bool {
 	text := bytes.TrimSpace(data)
 	switch {
@@ -49,7 +50,7 @@ func derLength(b []byte) uint64 {
 
 var jksMagic = []byte{0xfe, 0xed, 0xfe, 0xed}
 
-// cursor walks over the parts of a JKS keystore (sun.security.provider.JavaKeyStore) without looking into them.
+// cursor skips over the parts of a JKS keystore (sun.security.provider.JavaKeyStore) without decoding them.
 type cursor struct {
 	rest []byte
 	over bool

@@ -14,12 +14,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
-// disk does every effect on files, and asks gate before each of them.
+// disk makes all changes to files, and calls gate before each one.
 type disk struct {
 	gate func(do, path string) error
 }
 
-// meta is what a replaced file passes on to its successor.
+// meta holds the attributes that a new file inherits from the file it replaces.
 type meta struct {
 	Mode   fs.FileMode       `json:"mode"`
 	UID    int               `json:"uid"`
@@ -62,7 +62,7 @@ func read(path string) (file, error) {
 	return file{data: data, sum: hash(data), mtime: st.ModTime(), meta: metaOf(path, st), exists: true}, nil
 }
 
-// stage writes a complete file under a temporary name beside its target, with owner, mode and attributes, on the disk.
+// stage writes and syncs a complete file, with owner, mode and attributes. path is a temporary name beside the target.
 func (d disk) stage(path string, data []byte, m meta) (err error) {
 	if err := d.remove(path); err != nil {
 		return err
@@ -97,8 +97,8 @@ func (d disk) stage(path string, data []byte, m meta) (err error) {
 	return f.Sync()
 }
 
-// place makes the staged file the target, with a time of change that Cassandra's poll cannot miss: 4.0 to 4.1.3 compare
-// whole seconds and never load an older file.
+// place renames the staged file to the target and sets its modification time. Cassandra's poll must notice that time:
+// 4.0 to 4.1.3 compare whole seconds and never load an older file.
 func (d disk) place(staged, target string, mtime time.Time) error {
 	if err := d.gate("times", staged); err != nil {
 		return err
@@ -115,7 +115,7 @@ func (d disk) place(staged, target string, mtime time.Time) error {
 	return d.syncFolder(filepath.Dir(target))
 }
 
-// fresh is the time of change of a file that replaces one of previous.
+// fresh returns the modification time for a new file: now, but at least 2 s after previous.
 func fresh(now, previous time.Time) time.Time {
 	if least := previous.Add(2 * time.Second); now.Before(least) {
 		return least
@@ -155,7 +155,7 @@ func stateMeta(path string) meta {
 	return m
 }
 
-// remove deletes a file; one that is absent costs nothing.
+// remove deletes a file. A missing file is not an error.
 func (d disk) remove(path string) error {
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -176,7 +176,7 @@ func (d disk) removeAll(dir string) error {
 	return os.RemoveAll(dir)
 }
 
-// replace writes a file of the state folder as a whole: temporary, fsync, rename, fsync of the folder.
+// replace atomically writes a file in the state folder: temporary file, fsync, rename, fsync of the folder.
 func (d disk) replace(path string, data []byte) error {
 	if err := d.mkdir(filepath.Dir(path)); err != nil {
 		return err
@@ -194,8 +194,8 @@ func (d disk) replace(path string, data []byte) error {
 	return d.syncFolder(filepath.Dir(path))
 }
 
-// apply gives the file its mode, owner and attributes. What cannot be kept is an error: a file that Cassandra's user may
-// no longer read would be worse than none.
+// apply sets the file's mode, owner and attributes. Any failure is an error, because Cassandra's user might be unable
+// to read the file.
 func (m meta) apply(path string, f *os.File) error {
 	if m.UID >= 0 {
 		if err := chown(f, m.UID, m.GID); err != nil {

@@ -19,7 +19,7 @@ func metaOf(path string, st fs.FileInfo) meta {
 	return m
 }
 
-// folderOwner is who should own the first file of a folder: an agent started as root must not leave files that
+// folderOwner returns the owner for the first file in a folder. An agent that runs as root must not leave files that
 // Cassandra's user cannot read.
 func folderOwner(dir string) (uid, gid int) {
 	if os.Geteuid() != 0 {
@@ -33,7 +33,7 @@ func folderOwner(dir string) (uid, gid int) {
 	return m.UID, m.GID
 }
 
-// chown changes the owner only where it differs: an unprivileged agent may keep its own.
+// chown changes the owner only if it differs, so that an unprivileged agent does not fail on its own files.
 func chown(f *os.File, uid, gid int) error {
 	st, err := f.Stat()
 	if err != nil {
@@ -45,7 +45,7 @@ func chown(f *os.File, uid, gid int) error {
 	return f.Chown(uid, gid)
 }
 
-// lockFolder takes the folder's own lock (flock(2) on its descriptor: no file is left behind) or says that it is taken.
+// lockFolder locks the folder itself with flock(2), which leaves no file behind. taken is true if it is already locked.
 func lockFolder(dir string) (unlock func(), taken bool, err error) {
 	d, err := os.Open(dir)
 	if err != nil {

@@ -18,14 +18,14 @@ func (i *Installer) folder(site Site) folder {
 	return folder{dir: filepath.Join(i.o.StateDir, site.Store.Name), d: disk{gate: func(do, path string) error { return i.o.Before(Op{Do: do, Path: path}) }}}
 }
 
-// Record is the file that keeps what CSM did with a store. `csm-agent release` changes it beside a running agent.
+// Record returns the path of the store's record. `csm-agent release` may change that file while the agent runs.
 func (i *Installer) Record(site Site) string { return i.folder(site).path("record.json") }
 
 func (t *transaction) checkNow(p pair) []keystore.Problem {
 	return t.site.Store.Check(p.key, p.anchors, keystore.Expect{Now: t.i.o.Now()})
 }
 
-// Facts is the store as it is on disk, for Hello and Report. It reads, and never fails: what is wrong is in the detail.
+// Facts describes the store on disk, for Hello and Report. It only reads and never fails: problems go into Detail.
 func (i *Installer) Facts(site Site) *agentv1.StoreFacts {
 	s := site.Store
 	f := &agentv1.StoreFacts{Store: s.Name, KeystorePath: s.KeystorePath, TruststorePath: s.TruststorePath, Format: protoFormat(s.Format)}
@@ -50,7 +50,7 @@ func (i *Installer) Facts(site Site) *agentv1.StoreFacts {
 		f.LeafSha256, f.NotAfter = l[:], timestamppb.New(disk.key.Leaf().NotAfter)
 	}
 	for n, a := range disk.anchors {
-		if n == 256 { // the wire's bound
+		if n == 256 { // the protocol's limit
 			break
 		}
 		id := fingerprint(a)
@@ -85,7 +85,7 @@ func firstError(errs ...error) error {
 	return nil
 }
 
-// stateOf judges by the disk first: a record tells what CSM did, not what lies there now.
+// stateOf derives the store's state. The disk takes precedence, because the record only says what CSM last did.
 func stateOf(r *record, j *journal, disk pair) (agentv1.InstallState, uint64, string) {
 	switch {
 	case j != nil:
@@ -109,7 +109,7 @@ func generationOf(r *record) uint64 {
 	return r.Generation
 }
 
-// Last is how the last move on this store ended, for a report that was lost with the process; nil when there was none.
+// Last returns the outcome of the store's last move, or nil. It replaces a report that was lost when the process ended.
 func (i *Installer) Last(site Site) (*Outcome, error) {
 	r, err := i.folder(site).record()
 	if err != nil || r == nil {
@@ -118,7 +118,7 @@ func (i *Installer) Last(site Site) (*Outcome, error) {
 	return r.Last, nil
 }
 
-// Certificate is the node's own certificate as it lies in the store: what the agent shows to its neighbours' ports.
+// Certificate returns the certificate and key in the store. The agent presents them when it probes neighbours.
 func Certificate(s *cassandra.Store) (*tls.Certificate, error) {
 	t := &transaction{site: Site{Store: s}}
 	p, err := t.open()

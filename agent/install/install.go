@@ -1,9 +1,11 @@
-// Package install puts a new keystore and truststore under a running Cassandra without its ever serving a bad one.
+// Package install replaces the keystore and truststore of a running Cassandra, which never serves a bad pair meanwhile.
 //
-// It owns the transaction of an install (README.md says why each step is where it is), the journal and the old
-// generations in the state folder, and the decision what to do after a kill. It refuses to begin where it knows no way
-// back, where files are not as it left them, and while the HOLD file stands. The invariant: at every moment the pair of
-// files on disk is valid and trusted, since Cassandra's poll, a handshake after an emptied cache, or a restart may load it.
+// It owns the install transaction, its journal, the old generations in the state folder, and crash recovery. README.md
+// explains the order of the steps. It refuses to start if it could not roll back, if another program changed the files,
+// or while the HOLD file exists.
+//
+// The invariant is that the pair of files on disk is always valid and trusted. Cassandra may load it at any time: at
+// its poll, at the first handshake after a reload, or on a restart.
 package install
 
 import (
@@ -28,15 +30,15 @@ import (
 // Defaults.
 const (
 	DefaultHold = "/etc/csm/HOLD"
-	// Poll is how often Cassandra looks at its files (hard-coded there since 4.0).
+	// Poll is how often Cassandra checks its files (hard-coded since 4.0).
 	Poll = 600 * time.Second
 	// KeepGenerations is how many old generations stay in the state folder beside the current one.
 	KeepGenerations = 2
-	// HoldGrace is how long a transaction may still go forward, and BackGrace how long back, once a HOLD file has appeared
-	// or the node was frozen: together, with a look each second, less than 30 s.
+	// HoldGrace is how long a transaction may continue after a HOLD file or a freeze appears. BackGrace is the same for
+	// its rollback. With one check a second, they add up to less than 30 s.
 	HoldGrace = 10 * time.Second
 	BackGrace = 15 * time.Second
-	// ContestWindow: a second foreign change within it makes a store contested.
+	// ContestWindow is the period within which a second foreign change marks a store as contested.
 	ContestWindow = 24 * time.Hour
 )
 
@@ -46,8 +48,8 @@ type Options struct {
 	StateDir string
 	// Hold is the kill switch's file; empty is DefaultHold.
 	Hold string
-	// Frozen says why no effect may begin (a freeze, a suspended identity, a mode that was lowered), nil while it may; it may be
-	// nil. Unlike HOLD it does not keep Recover from bringing an interrupted install to its end.
+	// Frozen returns an error while a freeze, a suspension or a lowered mode forbids changes. It may be nil. Unlike
+	// HOLD, it does not stop Recover from finishing an interrupted install.
 	Frozen func() error
 	// Reloader makes the instance reload. Budget limits reloads that are not rollbacks; nil is no limit.
 	Reloader reload.Reloader
@@ -58,25 +60,28 @@ type Options struct {
 	Detect func(context.Context, *cassandra.Instance) cassandra.Presence
 	Clock  clockwork.Clock
 	Logger *slog.Logger
-	// Now is the time by which certificates are judged: not a clock that was set a moment ago. Nil is Clock.Now.
+	// Now returns the time used to check certificates, which should ignore recent clock steps. Nil means Clock.Now.
 	Now func() time.Time
-	// Before is asked before each step and each effect on files; an error makes that step fail. It exists so that tests
-	// can fail or stop the program at every point; nil in production.
+	// Before is called before each step and each file change, and an error fails that step. Tests use it to inject a
+	// failure or a crash at every point. It is nil in production.
 	Before func(op Op) error
-	// ProveFor is how long a proof is tried again while the port says nothing; 0 is 15 s. Between tries: ProveEvery, 0 is 1 s.
+	// ProveFor is how long a probe is retried while the port does not answer; 0 means 15 s. ProveEvery is the delay
+	// between attempts; 0 means 1 s.
 	ProveFor, ProveEvery time.Duration
 	// NeighbourFor bounds the neighbour's proof; 0 is 60 s. HOLD and freeze shorten it to HoldGrace.
 	NeighbourFor time.Duration
-	// Poll says that nothing reloads but Cassandra's own poll: Run waits for it, at most PollBound forth and as long back, and looks at
-	// the ports each PollEvery, 0 is 20 s. The Reloader changes nothing then: it is told when a wait begins and when it has ended.
+	// Poll means that only Cassandra's own poll reloads the stores. Run waits up to PollBound for it, and as long again
+	// in a rollback. It checks the ports every PollEvery; 0 means 20 s. The Reloader must then do no reload: it is only
+	// called at the start and end of each wait.
 	Poll      bool
 	PollEvery time.Duration
-	// Waiting, if set, is told at each look which store waits for the poll and until when at most; an empty name when it waits no longer.
+	// Waiting, if set, is called at each check with the waiting store and the deadline. store is empty when the wait
+	// ends.
 	Waiting func(store string, until time.Time)
 }
 
-// Neighbour asks other nodes to prove what this node serves and waits for their answers. It returns no proof and no
-// error when the cluster has no other node that could: then the own proof is all there is.
+// Neighbour asks other nodes to verify what this node serves, and waits for their answers. It returns no proof and no
+// error if no other node could do so. The local proof is then enough.
 type Neighbour func(ctx context.Context, leaf [32]byte, ports []cassandra.Port) ([]*agentv1.Proof, error)
 
 // Site is one store of one instance.
@@ -87,40 +92,40 @@ type Site struct {
 	Neighbour Neighbour
 }
 
-// Plan is one install. It grows trust and/or swaps the leaf, or only shrinks trust; never both.
+// Plan is one install. It either adds anchors, replaces the leaf or does both, or else it only removes anchors.
 type Plan struct {
 	Site
-	// Claim under which the effect happens, and the target's generation.
+	// Claim authorises the change. Generation is the target's generation.
 	Claim      string
 	Generation uint64
 	// Key and Chain (leaf first, without the root) of the new keystore. Both nil: the keystore stays, only trust changes.
 	Key   crypto.Signer
 	Chain []*x509.Certificate
-	// Classical is the controllers' word that the leaf was issued without the post-quantum signature of its hybrid issuer.
+	// Classical is true if the controllers issued the leaf without the post-quantum signature of its hybrid issuer.
 	Classical bool
-	// Anchors are ours from now on. All anchors found in the truststore are kept beside them, but those of Withdraw.
+	// Anchors are the anchors that CSM installs. Those already in the truststore stay, except for Withdraw.
 	Anchors []*x509.Certificate
-	// Shrink says that trust shrinks: of the anchors that CSM placed, those named by their SHA-256 in Withdraw go, and
-	// nothing else changes. Without it nothing goes, whatever Withdraw names.
+	// Shrink removes the anchors whose SHA-256 is in Withdraw, if CSM added them, and changes nothing else. Without
+	// Shrink, Withdraw is ignored.
 	Shrink   bool
 	Withdraw [][32]byte
-	// GiveBack is the SHA-256 of a leaf of another CA that was kept when ours took its place: it is put back. Zero: none is.
+	// GiveBack, if not zero, is the SHA-256 of another CA's saved leaf to put back.
 	GiveBack [32]byte
-	// Names that the target demands; the addresses of Instance.RequiredNamesFor are demanded besides.
+	// Names are the names that the target requires, in addition to Instance.RequiredNamesFor.
 	Names certificate.Names
 	// Members are the addresses of the ring. Each must accept a certificate that changes the node's SPIFFE identity.
 	Members []netip.Addr
-	// MinRemaining life of the new leaf; 0 is 24 h.
+	// MinRemaining is the minimum remaining lifetime of the new leaf; 0 means 24 h.
 	MinRemaining time.Duration
-	// Given says that the controllers gave the leaf in place: anchors of the plan that lie beside it are ours, though no record
-	// of this agent says so.
+	// Given is true if the controllers issued the current leaf. The plan's anchors that are already in the truststore
+	// then count as ours, even without a record.
 	Given bool
-	// NoWayBack allows an install although the old pair is broken or expired and could not be put back: an operator's
-	// word, never a default.
+	// NoWayBack allows an install although the old pair is broken or expired, so that no rollback is possible. Only an
+	// operator may ask for it.
 	NoWayBack bool
 }
 
-// Outcome is how a move ended. It is complete for agentv1.ReportMoveRequest.
+// Outcome is how a move ended. It has everything that agentv1.ReportMoveRequest needs.
 type Outcome struct {
 	Result agentv1.MoveOutcome
 	State  agentv1.InstallState
@@ -134,7 +139,7 @@ type Outcome struct {
 	// Reason is a stable kebab-case word, Detail is for people.
 	Reason, Detail string
 	Took           time.Duration
-	// Reload is what the last reload left, nil when there was none.
+	// Reload is the output of the last reload, or nil.
 	Reload *reload.Output
 }
 

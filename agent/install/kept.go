@@ -16,14 +16,15 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
-// ReturnBefore is how long before its end a kept leaf is not put back any more; one that lives shortly by design has a third of
-// its life.
+// ReturnBefore is the minimum remaining lifetime for putting a saved leaf back. For a short-lived leaf the minimum is a
+// third of its lifetime.
 const ReturnBefore = 7 * 24 * time.Hour
 
-// original describes the keystore of another CA that ours took the place of: one for each store, until nobody wants it back.
+// original describes another CA's keystore that ours replaced. Each store keeps at most one, until it is no longer
+// needed for a rollback.
 type original struct {
 	Format int `json:"format"`
-	// Dir holds the keystore as the store held it, beside this file.
+	// Dir is the folder, beside original.json, that holds the unchanged keystore.
 	Dir       string    `json:"dir"`
 	Keystore  string    `json:"keystore"` // hex SHA-256 of the file
 	Leaf      string    `json:"leaf"`     // hex SHA-256 of the certificate
@@ -32,7 +33,7 @@ type original struct {
 	Since     time.Time `json:"since"`
 }
 
-// until is when it is not put back any more.
+// until returns the deadline for putting the keystore back.
 func (o *original) until() time.Time {
 	return o.NotAfter.Add(-min(ReturnBefore, o.NotAfter.Sub(o.NotBefore)/3))
 }
@@ -41,7 +42,7 @@ func (f folder) original() (*original, error) {
 	return load(f.path("original.json"), func(o *original) int { return o.Format })
 }
 
-// originalData reads the kept keystore; an error when it is gone or is not what was kept.
+// originalData reads the saved keystore. It fails if the file is missing or has changed.
 func (f folder) originalData(o *original) ([]byte, error) {
 	path := f.path(filepath.Join(filepath.Base(o.Dir), "keystore"))
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
@@ -57,13 +58,13 @@ func (f folder) originalData(o *original) ([]byte, error) {
 	return x.data, nil
 }
 
-// takesOver says whether the leaf in place is another CA's and one of ours takes its place.
+// takesOver reports whether this install replaces another CA's leaf with ours.
 func (t *transaction) takesOver() bool {
 	return t.plan.Key != nil && !t.plan.Given && t.old.key != nil && t.old.key.Leaf() != nil && (t.rec == nil || t.rec.Theirs || len(t.rec.History) == 0)
 }
 
-// keepOriginal writes the keystore of another CA into the state folder, on the disk, before the first rename: CSM cannot make it
-// again. One that was kept earlier and is another goes afterwards, so that there is one at most.
+// keepOriginal durably saves another CA's keystore in the state folder before the first rename, because CSM cannot
+// recreate it. It then removes any other saved keystore.
 func (t *transaction) keepOriginal() error {
 	if !t.takesOver() {
 		return nil
@@ -91,7 +92,7 @@ func (t *transaction) keepOriginal() error {
 	return unwritableOrNil(t.f.dropOriginals(o.Dir), t.f.path("original.json"))
 }
 
-// dropOriginals removes kept keystores but one.
+// dropOriginals removes all saved keystores except the folder named but.
 func (f folder) dropOriginals(but string) error {
 	dirs, _ := filepath.Glob(f.path("original-*"))
 	for _, d := range dirs {
@@ -108,7 +109,7 @@ func (f folder) dropOriginals(but string) error {
 // givesBack says whether the plan puts a kept leaf of another CA back.
 func (p Plan) givesBack() bool { return p.GiveBack != [32]byte{} }
 
-// returning is the kept keystore as the new one of this move, if it is the one that is wanted and is good for long enough.
+// returning loads the saved keystore for this move. It must hold the requested leaf, with enough lifetime left.
 func (t *transaction) returning() (file, *keystore.KeyStore, error) {
 	refuse := func(reason, format string, args ...any) (file, *keystore.KeyStore, error) {
 		return file{}, nil, fault.New(fault.Refused, reason, format, args...).Do("this node keeps the certificate of CSM: name it with --except when you roll the rotation back")
@@ -140,16 +141,16 @@ func (t *transaction) returning() (file, *keystore.KeyStore, error) {
 	return t.inherit(f, t.site.Store.KeystorePath, 0o600), key, nil
 }
 
-// Kept is what an installer keeps of another CA, for status and for people.
+// Kept describes the saved keystore of another CA, for the status.
 type Kept struct {
 	Leaf [32]byte
-	// Path is the folder that holds the keystore as the store held it. It holds a private key.
+	// Path is the folder with the unchanged keystore, which includes a private key.
 	Path string
-	// NotAfter is the certificate's end; up to Until it is put back.
+	// NotAfter is when the certificate expires. Until is the deadline for putting it back.
 	NotAfter, Until time.Time
 }
 
-// Kept reads what is kept for a store; ok is false when nothing is.
+// Kept returns the saved keystore of a store. ok is false if there is none.
 func (i *Installer) Kept(site Site) (k Kept, ok bool) {
 	f := i.folder(site)
 	o, err := f.original()
@@ -161,7 +162,7 @@ func (i *Installer) Kept(site Site) (k Kept, ok bool) {
 	return k, true
 }
 
-// Forget removes what is kept of one leaf, key first. Anything else that is kept stays.
+// Forget removes the saved keystore if it holds this leaf. It removes the key first.
 func (i *Installer) Forget(_ context.Context, site Site, leaf [32]byte) error {
 	t, end, err := i.begin(site)
 	if err != nil {
@@ -181,7 +182,7 @@ func (i *Installer) Forget(_ context.Context, site Site, leaf [32]byte) error {
 	return unwritableOrNil(t.f.d.syncFolder(t.f.dir), t.f.dir)
 }
 
-// keptFacts tells of a kept leaf that could come back: one whose file is gone, changed or unreadable is not told.
+// keptFacts adds the saved leaf to the facts, unless its file is missing, changed or unreadable.
 func (f folder) keptFacts(t *transaction, disk pair, to *agentv1.StoreFacts) {
 	o, err := f.original()
 	if err != nil || o == nil {

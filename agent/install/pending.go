@@ -14,9 +14,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// PendingKey is the private key made for one generation of a store: the same one however often it is asked for, so that a
-// request whose answer was lost is repeated with the same key. It leaves the state folder only in the keystore, and is
-// removed when the store of its generation, or a later one, is proved.
+// PendingKey returns the private key for one generation of a store. It returns the same key on every call, so that a
+// request whose answer was lost can be repeated. The key leaves the state folder only in the keystore. It is removed
+// once that generation, or a later one, is proved.
 func (i *Installer) PendingKey(site Site, generation uint64, k algorithm.Key) (crypto.Signer, error) {
 	if err := i.held(); err != nil {
 		return nil, err

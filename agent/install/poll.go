@@ -10,20 +10,22 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// PollBound is how long after a write Cassandra may take to serve both files by itself: one poll and, where that fell between the
-// two renames, another.
+// PollBound is the longest that Cassandra may take to serve both files by itself. It allows for a second poll, in case
+// the first one fell between the two renames.
 const PollBound = 2*Poll + time.Minute
 
-// errLeft: the agent ends while Cassandra's poll is waited for. The pair on disk is valid and the journal stays open: Recover goes on.
+// errLeft means that the agent stopped while it waited for Cassandra's poll. The pair on disk is valid, and the journal
+// stays open for Recover.
 var errLeft = errors.New("the agent ends while it waits for Cassandra's own look at its files")
 
-// awaitPoll waits until Cassandra has looked at its files by itself and serves the pair's leaf; where only trust changes, which no
-// port shows, until one poll must have passed. Who does not wait (a recovery, a restore) is answered at once: later proofs tell.
+// awaitPoll waits until Cassandra's poll has loaded the files and it serves the pair's leaf. No port shows a trust-only
+// change, so for one it waits a full poll interval. A recovery or restore does not wait: it gets "poll-pending" at once
+// and relies on later proofs.
 func (t *transaction) awaitPoll(ctx context.Context, p pair) error {
 	if t.stay == nil {
 		return fault.New(fault.Unavailable, "poll-pending", "Cassandra has not checked its files yet").Do("it does so within %s", PollBound)
 	}
-	// What a poll does not reach is noted as for a reload: what stands now, and once more what came until the new files were served.
+	// As with a reload, record the open connections now and again once the new files are served.
 	if _, err := t.i.o.Reloader.Reload(ctx); err != nil {
 		return err
 	}
@@ -67,8 +69,8 @@ func (t *transaction) watchPorts(ctx context.Context, p pair, until time.Time) e
 	}
 }
 
-// shows says whether each port serves the pair's leaf. The certificate of before is shown: it is trusted before the poll and after
-// it, while a new one that is refused would write an ERROR into Cassandra's log at each look.
+// shows reports whether every port serves the pair's leaf. It presents the previous certificate, which is trusted
+// before and after the poll. The new one might be refused, and each refusal logs an ERROR in Cassandra.
 func (t *transaction) shows(ctx context.Context, p pair) bool {
 	with := t.old
 	if t.old.key == nil || fatal("old", t.checkNow(t.old)) != nil {
@@ -93,7 +95,7 @@ func (t *transaction) pending(err error, written time.Time) bool {
 		(fault.HasReason(err, "poll-pending") || fault.HasReason(err, "proof-wrong-leaf") || fault.HasReason(err, "proof-refused"))
 }
 
-// left ends a transaction that Recover takes up.
+// left leaves the transaction open for Recover.
 func (t *transaction) left() (Outcome, error) {
 	err := fault.Wrap(errLeft, fault.Unavailable, "interrupted", "the agent was stopped in the middle of the install").Do("it is settled when the agent starts")
 	o := t.outcome(agentv1.MoveOutcome_MOVE_OUTCOME_UNSPECIFIED, err)
@@ -101,5 +103,5 @@ func (t *transaction) left() (Outcome, error) {
 	return o, err
 }
 
-// Left says whether a transaction was left open because the agent ends: there is nothing to report yet.
+// Left reports whether a transaction was left open because the agent is stopping. There is no outcome to report yet.
 func Left(err error) bool { return errors.Is(err, errLeft) }

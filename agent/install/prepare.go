@@ -24,7 +24,7 @@ func anchorID(c *x509.Certificate) string {
 	return hex.EncodeToString(s[:])
 }
 
-// open reads both files of the store and what they hold as far as it can be understood; the first fault says what not.
+// open reads both files of the store and decodes as much as it can. It returns the first error.
 func (t *transaction) open() (pair, error) {
 	var p pair
 	var err error
@@ -41,14 +41,14 @@ func (t *transaction) open() (pair, error) {
 	}
 	if p.truststore.exists {
 		p.anchors, err = keystore.DecodeTrustStore(s.Format, p.truststore.data, s.TruststorePassword)
-		if first == nil && !s.TrustUnused { // a truststore that Cassandra does not load is written again by the next move
+		if first == nil && !s.TrustUnused { // the next move rewrites a truststore that Cassandra does not load
 			first = err
 		}
 	}
 	return p, first
 }
 
-// compare looks whether the files are as CSM left them, and whether an older transaction is still open.
+// compare fails if the files are not as CSM left them, or if an earlier transaction is still open.
 func (t *transaction) compare(context.Context) error {
 	j, err := t.f.journal()
 	if err != nil {
@@ -77,8 +77,8 @@ func (t *transaction) compare(context.Context) error {
 	return nil
 }
 
-// taken counts how often somebody else took our anchors out of a truststore that is theirs: after the second time within
-// ContestWindow they are not put in again.
+// taken counts how often another program removed our anchors from its own truststore. After the second time within
+// ContestWindow, the store is contested and the agent stops adding them.
 func (t *transaction) taken() error {
 	if t.rec == nil || !t.rec.Theirs || len(t.rec.Ours) == 0 || t.rec.current().same(t.old.snapshot(0)) {
 		return nil
@@ -86,7 +86,7 @@ func (t *transaction) taken() error {
 	if !t.untrusted(t.old) {
 		return nil
 	}
-	// A move that failed finds the same files again: they were taken out once.
+	// The retry of a failed move finds the same files. Count the removal only once.
 	found := t.old.snapshot(0)
 	if t.rec.Restoring != nil && t.rec.Restoring.same(found) {
 		return nil
@@ -116,7 +116,7 @@ func (t *transaction) preflightNew(context.Context) error {
 	if !s.Manageable {
 		return refuse("unmanageable", "store %s may only be observed", s.Name).Do("`csm-agent inspect` says why")
 	}
-	if t.rec != nil && p.Generation < t.rec.Generation { // a renewal whose time has come has the generation that is installed
+	if t.rec != nil && p.Generation < t.rec.Generation { // a scheduled renewal keeps the installed generation
 		return fault.New(fault.Stale, "old-generation", "generation %d is older than the installed %d", p.Generation, t.rec.Generation).Do("ask for the current target")
 	}
 	if (p.Key == nil) != (len(p.Chain) == 0) || len(p.Anchors) == 0 || p.Key != nil && p.givesBack() {
@@ -127,7 +127,8 @@ func (t *transaction) preflightNew(context.Context) error {
 	if err := t.shrinkFits(grows, anchors); err != nil {
 		return err
 	}
-	// The same anchors under a higher generation, or without a record of them, are a move too: it writes nothing, and proves what is there.
+	// Unchanged anchors are still a move if the generation is higher or there is no record. It writes nothing and
+	// proves the existing files.
 	if p.Key == nil && !p.givesBack() && grows+shrinks == 0 && t.rec != nil && p.Generation <= t.rec.Generation {
 		return refuse("nothing-to-do", "the store holds these anchors already")
 	}
@@ -166,11 +167,11 @@ func (t *transaction) preflightNew(context.Context) error {
 	}
 	e := keystore.Expect{Now: t.i.o.Now(), Names: need, MinRemaining: orElse(p.MinRemaining, 24*time.Hour), Floor: p.Key != nil, ClassicalLeaf: p.Classical}
 	if p.Key == nil {
-		e.MinRemaining, e.Names, e.EKUs = 0, certificate.Names{}, []x509.ExtKeyUsage{} // the leaf in place is not on trial, nor is one that was there before
+		e.MinRemaining, e.Names, e.EKUs = 0, certificate.Names{}, []x509.ExtKeyUsage{} // these requirements apply only to a newly issued leaf
 	}
 	check := t.site.Store.Check
 	if p.Key != nil {
-		check = keystore.Check // what CSM brings is whole, whatever the port makes of it today
+		check = keystore.Check // a pair from CSM must pass every check, whatever the port needs today
 	}
 	if err := fatal("new", check(t.new.key, anchors, e)); err != nil {
 		return err
@@ -207,12 +208,12 @@ func (t *transaction) inherit(f file, path string, mode fs.FileMode) file {
 	}
 	f.exists = true
 	if mode == 0o600 {
-		f.meta.Mode &^= 0o007 // a private key is nobody else's, whatever the old file allowed
+		f.meta.Mode &^= 0o007 // other users must not read a private key, whatever the old mode was
 	}
 	return f
 }
 
-// anchors are ours from the plan, then all others found in the truststore but those that go.
+// anchors returns the plan's anchors, followed by the others in the truststore that are not withdrawn.
 func (t *transaction) anchors() []*x509.Certificate {
 	var out []*x509.Certificate
 	have := map[string]bool{}
@@ -242,7 +243,7 @@ func (t *transaction) ours() []string {
 		return slices.ContainsFunc(t.old.anchors, func(c *x509.Certificate) bool { return anchorID(c) == id })
 	}
 	for _, c := range t.plan.Anchors {
-		// An anchor that somebody else had put there before us stays theirs: it is never retired by CSM alone.
+		// An anchor that was there before CSM added it stays foreign, so CSM never removes it.
 		if id := anchorID(c); !slices.Contains(out, id) && (t.plan.Given || !foreign(id)) {
 			out = append(out, id)
 		}
@@ -265,8 +266,7 @@ func (t *transaction) oldBroken() error {
 	return fatal("old", t.site.Store.Check(t.old.key, t.old.anchors, keystore.Expect{Now: t.i.o.Now()}))
 }
 
-// preflightOld looks whether there is a way back. Under a running Cassandra none means stop; under a stopped one there is
-// nothing to lose.
+// preflightOld checks that a rollback is possible. This is required only while Cassandra runs.
 func (t *transaction) preflightOld(ctx context.Context) error {
 	p := t.i.o.Detect(ctx, t.site.Instance)
 	t.running = !p.Down()
@@ -283,8 +283,8 @@ func (t *transaction) preflightOld(ctx context.Context) error {
 		Do("check the node; an operator must confirm an install in this state")
 }
 
-// baseline shakes hands with each port: what is served now, and that our own certificate is accepted. It also makes
-// Cassandra cache the context in force, which it keeps if the new one cannot be loaded.
+// baseline probes each port to learn what it serves and that it accepts our current certificate. The handshake also
+// makes Cassandra cache its current TLS context, which it keeps if the new one fails to load.
 func (t *transaction) baseline(ctx context.Context) error {
 	if !t.running || !t.old.keystore.exists {
 		return nil

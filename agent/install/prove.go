@@ -15,7 +15,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// probe asks one port with the pair's own certificate, again while it says nothing. Only an error of the gate is an error.
+// probe connects to one port with the pair's certificate, and retries while there is no answer. It returns an error
+// only if gateProbe does.
 func (t *transaction) probe(ctx context.Context, port cassandra.Port, with pair, expect [32]byte) (probe.Result, error) {
 	q := probe.Request{Kind: port.Kind, Address: port.Address.String(), Port: port.Port, Local: localFor(t.site.Instance, port),
 		Certificate: with.certificate(), Roots: with.anchors, ExpectLeaf: expect, Now: t.i.o.Now}
@@ -33,7 +34,7 @@ func (t *transaction) probe(ctx context.Context, port cassandra.Port, with pair,
 				return r, nil
 			}
 		default:
-			return r, nil // a refusal is not tried again: each one costs an ERROR in Cassandra's log
+			return r, nil // do not retry a refusal: each one logs an ERROR in Cassandra
 		}
 		if ctx.Err() != nil || !t.i.o.Clock.Now().Before(until) {
 			return r, nil
@@ -42,13 +43,13 @@ func (t *transaction) probe(ctx context.Context, port cassandra.Port, with pair,
 	}
 }
 
-// gateProbe lets tests stop at a probe; looking is free under HOLD and freeze.
+// gateProbe lets tests stop at a probe. HOLD and freezes do not block probes.
 func (t *transaction) gateProbe(port cassandra.Port) error {
 	return t.i.o.Before(Op{Step: t.step, Do: "probe", Path: fmt.Sprintf("%s:%d", port.Address, port.Port)})
 }
 
-// localFor is the address a probe of this host must come from: with endpoint verification a certificate passes only from
-// an address that it names.
+// localFor returns the source address for probing this host. With endpoint verification, Cassandra accepts a
+// certificate only from an address that it contains.
 func localFor(i *cassandra.Instance, port cassandra.Port) netip.Addr {
 	if i.Listen.IsValid() && !i.Listen.IsUnspecified() && i.Listen.Is4() == port.Address.Is4() {
 		return i.Listen
@@ -56,8 +57,8 @@ func localFor(i *cassandra.Instance, port cassandra.Port) netip.Addr {
 	return netip.Addr{}
 }
 
-// prove demands the pair's leaf on every port. All ports are asked even when one fails: the first handshake after a
-// reload is what makes Cassandra read the files again.
+// prove checks that every port serves the pair's leaf. It probes all ports even if one fails, because the first
+// handshake after a reload makes Cassandra reread the files.
 func (t *transaction) prove(ctx context.Context, p pair) error {
 	var first error
 	for _, port := range t.ports() {
@@ -92,8 +93,8 @@ func proofOf(port cassandra.Port, r probe.Result, now time.Time) *agentv1.Proof 
 	return p
 }
 
-// doReload runs the reload command, or waits for Cassandra's poll. Its exit code is kept for people; whether the stores were
-// loaded only the proof tells.
+// doReload runs the reload command, or waits for Cassandra's poll. The exit code is informational: only the proof shows
+// whether the stores were loaded.
 func (t *transaction) doReload(ctx context.Context, p pair) error {
 	if err := t.i.o.Before(Op{Step: t.step, Do: "reload"}); err != nil {
 		return err
@@ -124,7 +125,7 @@ func clip(s string) string {
 	return s
 }
 
-// askNeighbour lets other nodes prove. What they do not prove is taken back.
+// askNeighbour has other nodes verify this one. An error causes a rollback.
 func (t *transaction) askNeighbour(ctx context.Context) error {
 	if t.site.Neighbour == nil {
 		return nil
@@ -149,7 +150,7 @@ func (t *transaction) askNeighbour(ctx context.Context) error {
 	return nil
 }
 
-// unproved tells a neighbour that gave no answer from controllers that could not even name one.
+// unproved distinguishes a neighbour that did not answer from controllers that could not be asked for one.
 func unproved(err error) error {
 	if fault.HasReason(err, "proof-not-asked") {
 		return err

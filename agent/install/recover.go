@@ -13,14 +13,14 @@ import (
 type course string
 
 const (
-	settled course = "settled" // committed, only the cleaning is left
+	settled course = "settled" // committed; only the cleanup is left
 	forth   course = "forth"   // both files are new: prove, then commit
 	back    course = "back"    // some file is old, or a rollback had begun
-	alien   course = "alien"   // somebody else wrote meanwhile
+	alien   course = "alien"   // another program wrote the files meanwhile
 )
 
-// decide chooses by the files on disk and the record; the journal says only what old and new are, and whether the way back
-// had begun.
+// decide picks a course from the files on disk and the record. The journal only supplies the old and new hashes, and
+// whether a rollback had started.
 func decide(j *journal, rec *record, keystoreSum, truststoreSum string) course {
 	on := func(sum, old, new string) bool { return sum == old || sum == new }
 	switch {
@@ -35,9 +35,9 @@ func decide(j *journal, rec *record, keystoreSum, truststoreSum string) course {
 	return back
 }
 
-// Recover settles a transaction that a kill, a crash or a full disk has left open: by file hashes and by what is served,
-// never by the journal alone. It is called at each start before anything else, and again while it fails. A nil outcome
-// means that there was nothing to settle.
+// Recover finishes a transaction that a kill, a crash or a full disk left open. It goes by file hashes and by what
+// Cassandra serves, never by the journal alone. Call it first at every start, and again while it fails. A nil outcome
+// means that no transaction was open.
 func (i *Installer) Recover(ctx context.Context, site Site) (*Outcome, error) {
 	t, end, err := i.begin(site)
 	if err != nil {
@@ -125,7 +125,7 @@ func (t *transaction) resume(ctx context.Context, c course, disk pair, normal bo
 	return t.back(ctx, interrupted, false)
 }
 
-// servedIsOld says whether nothing but the old leaf is in force: then there is nothing to undo.
+// servedIsOld reports whether Cassandra serves only the old leaf, so that there is nothing to undo.
 func (t *transaction) servedIsOld(ctx context.Context) bool {
 	if !t.running || !t.old.keystore.exists {
 		return true
@@ -134,11 +134,11 @@ func (t *transaction) servedIsOld(ctx context.Context) bool {
 	return t.prove(ctx, t.old) == nil
 }
 
-// resumeForth proves the new pair as it is served; a reload that was lost is made up for once.
+// resumeForth proves the new pair. It reloads once, in case the reload was missed.
 func (t *transaction) resumeForth(ctx context.Context) error {
 	t.step = StepProve
 	err := error(nil)
-	if !t.trustOnly() { // where the leaf stays, what is served tells nothing: reload in any case
+	if !t.trustOnly() { // an unchanged leaf does not show a reload, so a trust-only move always reloads
 		err = t.prove(ctx, t.new)
 	}
 	if err != nil || t.trustOnly() {
@@ -176,7 +176,7 @@ func (t *transaction) fromKept(s snapshot) (p pair, err error) {
 	return p, nil
 }
 
-// adopt takes a foreign pair as it is: observed, no longer ours.
+// adopt records the pair on disk as foreign. From then on the agent only observes it.
 func (t *transaction) adopt(disk pair, cause error) (Outcome, error) {
 	s := disk.snapshot(0)
 	if err := t.f.keep(&s, disk.keystore.data, disk.truststore.data); err != nil {

@@ -10,18 +10,18 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// pollSlack is how long after a poll its effect is looked for: the poll itself builds contexts and may be late.
+// pollSlack is the extra wait after a poll, which may run late and needs time to build TLS contexts.
 const pollSlack = 15 * time.Second
 
-// Again is how soon a proof that could not be had is tried again.
+// Again is the delay before an inconclusive proof is retried.
 const Again = time.Minute
 
-// AtRest is how often a store is proved when nothing happens.
+// AtRest is the interval between proofs of an unchanged store.
 const AtRest = time.Hour
 
-// Schedule is when a store must be proved again after files were written at installed: once after each of the polls by
-// which Cassandra drops its caches and reads the files again. It handles one changed file a poll, so (files + 1) polls
-// pass until all is quiet. Poll n falls somewhere within the n-th interval after the write.
+// Schedule returns when to prove a store again after its files were written at installed. There is one proof after each
+// poll in which Cassandra may drop its caches and reread the files. Cassandra handles one changed file per poll, so it
+// is stable after files + 1 polls. Poll n falls within the n-th interval after the write.
 func Schedule(installed time.Time, files int) []time.Time {
 	var out []time.Time
 	for n := 1; n <= files+1; n++ {
@@ -30,9 +30,9 @@ func Schedule(installed time.Time, files int) []time.Time {
 	return out
 }
 
-// Next is when the next proof is due at now: the first of the schedule that no proof has followed, else an hour after the
-// last. A time ahead of now was written by a clock that was set back since: the polls after that install are not awaited, and
-// a proof of then counts for none.
+// Next returns when the next proof is due: the first time in Schedule after proved, or else AtRest after proved. A time
+// later than now means that the clock was set back. Next then ignores such a proof, and does not wait for the polls
+// after such an install.
 func Next(installed, proved, now time.Time, files int) time.Time {
 	if proved.After(now) {
 		return now
@@ -48,14 +48,14 @@ func Next(installed, proved, now time.Time, files int) time.Time {
 	return proved.Add(AtRest)
 }
 
-// Settled says at now whether all polls have passed and been followed by a proof: only then is a reload really over. An install
-// ahead of now is as old as nobody knows: nothing is turned back for it.
+// Settled reports whether a proof has followed the last poll in Schedule. Only then is a reload complete. An install
+// dated in the future has an unknown age and counts as settled, so it is never rolled back.
 func Settled(installed, proved, now time.Time, files int) bool {
 	s := Schedule(installed, files)
 	return installed.After(now) || !proved.Before(s[len(s)-1])
 }
 
-// trusts says whether files that are somebody else's hold anchors that CSM put beside theirs.
+// trusts reports whether the files are foreign and hold anchors that CSM added.
 func (r *record) trusts() bool { return r.Theirs && r.Generation > 0 && len(r.Ours) > 0 }
 
 // NextProof is when Reprove should be called for this store; zero when CSM wrote nothing there. A store that waits for its
@@ -73,10 +73,10 @@ func (i *Installer) NextProof(site Site) (time.Time, error) {
 	case agentv1.InstallState_INSTALL_STATE_FAILED:
 		due = tried.Add(AtRest) // each refused probe writes an ERROR into Cassandra's log
 		if i.o.Poll {
-			due = tried.Add(Poll + pollSlack) // what was put back may be in force by then
+			due = tried.Add(Poll + pollSlack) // Cassandra may have loaded the restored files by then
 		}
 		if r.Restoring != nil {
-			due = tried.Add(Again) // a broken file lies under a running node
+			due = tried.Add(Again) // a running node has a broken file
 		}
 	case agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN:
 		due = tried.Add(Again)
@@ -87,11 +87,13 @@ func (i *Installer) NextProof(site Site) (time.Time, error) {
 	return due, nil
 }
 
-// Reprove proves what CSM wrote once more. Files that somebody changed are restored. A pair that is no longer served is
-// reloaded; if that does not help and its polls have not all passed, the generation before it is put back, where both are of one
-// CA and trust the same: the ring, which nobody asks here, may have gone on by the change between them. Files of somebody
-// else are proved as they are while they hold our anchors, and never turned back. A nil outcome means that there is nothing of
-// ours or that Cassandra does not run.
+// Reprove proves the files that CSM wrote again, and restores them if another program changed them.
+//
+// If Cassandra no longer serves the pair, Reprove reloads. If that does not help and the install is not yet Settled, it
+// rolls back one generation, provided that both have the same CA and anchors. Otherwise the ring may already depend on
+// the change. Foreign files are proved while they hold our anchors, and are never rolled back.
+//
+// A nil outcome means that CSM wrote nothing here or that Cassandra is not running.
 func (i *Installer) Reprove(ctx context.Context, site Site) (*Outcome, error) {
 	t, end, err := i.begin(site)
 	if err != nil {
@@ -120,7 +122,7 @@ func (i *Installer) Reprove(ctx context.Context, site Site) (*Outcome, error) {
 	t.old = t.new
 	if !t.rec.current().same(t.new.snapshot(0)) {
 		if !t.rec.trusts() || t.untrusted(t.new) {
-			return nil, nil // changed by them, and our anchors are gone: that is a move's business
+			return nil, nil // their owner removed our anchors; a move handles that
 		}
 		if err := t.follow(t.new); err != nil {
 			return nil, err
@@ -144,7 +146,7 @@ func (i *Installer) Reprove(ctx context.Context, site Site) (*Outcome, error) {
 	return &o, err
 }
 
-// again proves, and reloads once where the leaf in place is not what is served.
+// again proves the pair. It reloads once if Cassandra serves another leaf or refuses ours.
 func (t *transaction) again(ctx context.Context) error {
 	t.step = StepProve
 	err := t.prove(ctx, t.new)
@@ -186,8 +188,8 @@ func (t *transaction) proved(o Outcome) (*Outcome, error) {
 	return &o, nil
 }
 
-// retreat puts the generation before the current one back, as a rollback of its own. It has no claim: so it only exchanges leaves
-// of one CA, which every member trusts or mistrusts alike. What changed anchors or the CA stays, failed, and the ring decides.
+// retreat rolls back to the previous generation. It has no claim, so it only swaps leaves of the same CA, which every
+// member treats alike. A change of anchors or CA stays in place, marked as failed, for a ring-wide decision.
 func (t *transaction) retreat(ctx context.Context, cause error) (Outcome, error) {
 	if err := t.i.stopped(); err != nil {
 		return t.failedRestore(err)
@@ -211,8 +213,8 @@ func (t *transaction) retreat(ctx context.Context, cause error) (Outcome, error)
 	return t.back(ctx, cause, false)
 }
 
-// alike says whether two pairs trust the same anchors and show leaves that chain to the same one of them: whoever trusts one pair,
-// and is trusted by it, is as well off with the other.
+// alike reports whether two pairs have the same anchors and their leaves chain to the same one. If so, they are
+// interchangeable for every peer.
 func alike(a, b pair) bool {
 	ids := func(p pair) (out []string) {
 		for _, c := range p.anchors {
@@ -239,13 +241,13 @@ func (p pair) root() string {
 	return ""
 }
 
-// untrusted says whether none of our anchors is in a truststore.
+// untrusted reports whether the pair's truststore holds none of our anchors.
 func (t *transaction) untrusted(p pair) bool {
 	return !slices.ContainsFunc(p.anchors, func(c *x509.Certificate) bool { return slices.Contains(t.rec.Ours, anchorID(c)) })
 }
 
-// follow takes files that their owner has changed for the pair in place, our anchors being in them still: Cassandra's polls
-// come for them as for ours.
+// follow records foreign files that their owner changed and that still hold our anchors. Cassandra polls them too, so
+// the proof schedule restarts.
 func (t *transaction) follow(disk pair) error {
 	s := disk.snapshot(t.rec.Generation)
 	if err := t.f.keep(&s, disk.keystore.data, disk.truststore.data); err != nil {

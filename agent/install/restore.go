@@ -9,9 +9,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Restore looks whether the files are still as CSM left them. If not, the first time within ContestWindow it puts its own
-// copy back, reloads and proves; the second time it stops and calls the store contested. The watch of the store folder
-// calls it after each change, and at start. A nil outcome means that nothing was to be done.
+// Restore checks whether the files are still as CSM left them. After the first change within ContestWindow it puts its
+// copy back, reloads and proves. After the second it marks the store as contested and stops. Call it at startup and
+// after each change in the store folder. A nil outcome means that there was nothing to do.
 func (i *Installer) Restore(ctx context.Context, site Site) (*Outcome, error) {
 	t, end, err := i.begin(site)
 	if err != nil {
@@ -27,7 +27,7 @@ func (t *transaction) restore(ctx context.Context) (*Outcome, error) {
 		return nil, err
 	}
 	if t.rec, err = t.f.record(); err != nil || t.rec == nil || t.rec.Theirs || len(t.rec.History) == 0 || j != nil {
-		return nil, err // nothing of ours here, or Recover's business
+		return nil, err // CSM wrote nothing here, or Recover must run first
 	}
 	disk, err := t.open()
 	if fault.HasReason(err, "store-unreadable") {
@@ -83,7 +83,7 @@ func (t *transaction) restore(ctx context.Context) (*Outcome, error) {
 	return &o, err
 }
 
-// interrupted says whether the files are what an unfinished restore of ours leaves: each one ours or as it was found.
+// interrupted reports whether an unfinished restore left these files: each is either ours or the one that it found.
 func (r *record) interrupted(disk pair) bool {
 	if r.Restoring == nil {
 		return false
@@ -93,7 +93,7 @@ func (r *record) interrupted(disk pair) bool {
 		(disk.truststore.sum == ours.Truststore || disk.truststore.sum == found.Truststore)
 }
 
-// countForeign remembers a foreign change and decides whether the store is contested by it.
+// countForeign records a foreign change. The second one within ContestWindow marks the store as contested.
 func (r *record) countForeign(now time.Time) {
 	r.Foreign = slices.DeleteFunc(r.Foreign, func(at time.Time) bool { return now.Sub(at).Abs() >= ContestWindow })
 	r.Foreign = append(r.Foreign, now)
@@ -102,8 +102,8 @@ func (r *record) countForeign(now time.Time) {
 	}
 }
 
-// rewrite puts the recorded pair over what is there, with the anchors that somebody added: truststore first, since more trust
-// never hurts.
+// rewrite writes the recorded pair over the files on disk, keeping anchors that others added. It writes the truststore
+// first, because extra trust breaks no connection.
 func (t *transaction) rewrite(ctx context.Context, disk pair) (Outcome, error) {
 	ours, err := t.fromKept(t.rec.current())
 	if err == nil {
@@ -173,8 +173,8 @@ func (t *transaction) failedRestore(err error) (Outcome, error) {
 	return o, err
 }
 
-// Release is an operator's word that a contested or changed store is as it should be: what lies there is adopted as
-// foreign and may be replaced by the next move.
+// Release accepts a contested or changed store at an operator's request. It records changed files as foreign, and the
+// next move may replace them.
 func (i *Installer) Release(ctx context.Context, site Site) error {
 	t, end, err := i.begin(site)
 	if err != nil {
@@ -191,7 +191,7 @@ func (i *Installer) Release(ctx context.Context, site Site) error {
 	if err != nil {
 		return err
 	}
-	t.exempt = true // HOLD still stands, so that the agent does not restore the files first
+	t.exempt = true // the HOLD file still exists, so that the agent does not restore the files first
 	t.rec.Contested, t.rec.Foreign = false, nil
 	if t.rec.current().same(disk.snapshot(0)) || t.isReencoded(t.rec, disk) {
 		t.rec.State = agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN

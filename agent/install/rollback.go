@@ -20,19 +20,18 @@ func (t *transaction) rollback(ctx context.Context, cause error) (Outcome, error
 		return t.failed(fault.Wrap(cause, fault.Internal, "no-way-back", "the new pair is not proved and the old one was broken already").
 			Do("look into Cassandra's log; the new pair stays"), true)
 	}
-	// A good file that somebody else put there meanwhile is left to the watch; one that cannot be loaded is not worth keeping.
+	// If another program wrote a good file meanwhile, leave it to Restore. Overwrite one that cannot be loaded.
 	disk, broken := t.open()
 	return t.back(ctx, cause, broken != nil && t.otherPassword(disk) == nil)
 }
 
-// back is the way back itself. force also replaces files that are neither old nor new.
+// back performs the rollback. With force it also replaces files that are neither the old nor the new ones.
 func (t *transaction) back(ctx context.Context, cause error, force bool) (Outcome, error) {
 	t.exempt = true
 	err := t.at(StepBack, true)
 	if err == nil {
 		t.j.Back = fault.From(cause).Reason
-		// A state folder that cannot be written must not keep a bad pair in place: without this mark Recover decides by what
-		// is served.
+		// Roll back even if the journal cannot be written. Without this mark, Recover decides by what is served.
 		if e := t.f.saveJournal(t.j); e != nil {
 			t.i.o.Logger.Error("failed to write the journal; rolling back anyway", "error", e)
 		}
@@ -82,12 +81,12 @@ func (t *transaction) putBackBoth(force bool) error {
 		return err
 	}
 	if disk, _ := t.open(); len(disk.anchors) > 0 && len(missing(t.old.anchors, disk.anchors)) == 0 {
-		force = false // somebody else's truststore that holds all of the old one loses nothing
+		force = false // keep a foreign truststore that contains all the old anchors
 	}
 	return t.putBack(s.TruststorePath, t.old.truststore, t.new.truststore, force)
 }
 
-// putBack rewrites one file with a fresh time of change: 4.0 to 4.1.3 never load an older one.
+// putBack rewrites one file with a fresh modification time, because 4.0 to 4.1.3 never load an older file.
 func (t *transaction) putBack(path string, old, new file, force bool) error {
 	now, err := read(path)
 	if err != nil {
@@ -155,7 +154,7 @@ func (t *transaction) settleBack(cause error, result agentv1.MoveOutcome, state 
 	return o, cause
 }
 
-// failed ends a transaction that a person must look at. The journal stays open for Recover unless settled.
+// failed ends a transaction that needs an operator. Unless settled is set, the journal stays open for Recover.
 func (t *transaction) failed(err error, settled bool) (Outcome, error) {
 	o := t.outcome(agentv1.MoveOutcome_MOVE_OUTCOME_FAILED, err)
 	o.State = agentv1.InstallState_INSTALL_STATE_FAILED

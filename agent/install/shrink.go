@@ -17,13 +17,13 @@ func (t *transaction) withdrawn(id string) bool {
 	return t.plan.Shrink && slices.ContainsFunc(t.plan.Withdraw, func(w [32]byte) bool { return hex.EncodeToString(w[:]) == id })
 }
 
-// goes says whether an anchor found in the truststore is taken out: it is named, and it was CSM that placed it.
+// goes reports whether this move removes an anchor: the plan must name it, and CSM must have added it.
 func (t *transaction) goes(c *x509.Certificate) bool {
 	id := anchorID(c)
 	return t.withdrawn(id) && t.rec != nil && slices.Contains(t.rec.Ours, id)
 }
 
-// shrinkFits refuses a shrinking that would do more than shrink, or that takes away what is wanted or needed.
+// shrinkFits refuses a shrink that also makes other changes, or that removes an anchor that is wanted or needed.
 func (t *transaction) shrinkFits(grows int, anchors []*x509.Certificate) error {
 	p := t.plan
 	if !p.Shrink {
@@ -38,7 +38,7 @@ func (t *transaction) shrinkFits(grows int, anchors []*x509.Certificate) error {
 	return t.stillNeeded(anchors)
 }
 
-// stillNeeded refuses when the leaf in the store would no longer lead to an anchor.
+// stillNeeded fails if the leaf in the store would no longer chain to an anchor.
 func (t *transaction) stillNeeded(anchors []*x509.Certificate) error {
 	if t.old.key == nil {
 		return nil
@@ -50,7 +50,7 @@ func (t *transaction) stillNeeded(anchors []*x509.Certificate) error {
 	return nil
 }
 
-// servedNeeds refuses when what a port serves, which may be older than the file, would no longer lead to an anchor.
+// servedNeeds fails if the leaf that a port serves would no longer chain to an anchor. It may be older than the file.
 func (t *transaction) servedNeeds(port cassandra.Port, r probe.Result) error {
 	if !t.plan.Shrink || len(r.Chain) == 0 {
 		return nil
@@ -66,9 +66,8 @@ func needed(what string) error {
 	return fault.New(fault.Refused, "anchor-needed", "%s chains to an anchor that is to go", what).Do("bring this node a certificate of the new CA first: `csm node renew`")
 }
 
-// distributed refuses a leaf of another CA than the one in use while the truststore on disk does not hold that CA: where it
-// has not come to this node, it need not have come to the others either. A first install, or one over another CA's leaf,
-// brings both.
+// distributed refuses a leaf whose CA is not yet in the truststore on disk. If this node lacks the CA, other nodes may
+// lack it too. A first install and a take-over are exempt, because they bring leaf and CA together.
 func (t *transaction) distributed() error {
 	if t.plan.Key == nil && !t.plan.givesBack() || t.old.key == nil || t.rec == nil || t.rec.Theirs || len(t.rec.History) == 0 || t.oldBroken() != nil {
 		return nil

@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// format of record and journal. A newer one is refused: an older agent must not act on what it does not understand.
+// format is the version of the record and the journal. The agent refuses other versions rather than misread them.
 const format = 1
 
 // snapshot is one pair of files. Hashes are hex SHA-256, empty where a file is absent.
@@ -48,18 +48,19 @@ type record struct {
 	Ours []string `json:"ours,omitempty"`
 	// Withdrawn are anchors that CSM took out of the truststore, by hex SHA-256: a restore does not keep them.
 	Withdrawn []string `json:"withdrawn,omitempty"`
-	// Installed is when the files were last written; Files how many were.
+	// Installed is when the files were last written. Files is how many were written.
 	Installed time.Time `json:"installed"`
 	Files     int       `json:"files"`
 	// Proved is the last proof on all ports.
 	Proved time.Time `json:"proved"`
-	// Foreign are the times at which somebody else's change was seen, within ContestWindow.
+	// Foreign holds the times of foreign changes within ContestWindow.
 	Foreign   []time.Time `json:"foreign,omitempty"`
 	Contested bool        `json:"contested,omitempty"`
-	// Restoring is the foreign pair that is being replaced: a restore or a move that was interrupted is not a second foreign change.
+	// Restoring is the foreign pair being replaced. It keeps an interrupted restore or move from counting as a second
+	// foreign change.
 	Restoring *snapshot `json:"restoring,omitempty"`
-	// Theirs says that the pair in place is somebody else's: adopted, or put back after a first install failed. It is
-	// never restored over a newer one of theirs.
+	// Theirs is true if the current pair is foreign: adopted, or put back after a first install failed. The agent never
+	// restores it over a newer foreign pair.
 	Theirs bool `json:"theirs,omitempty"`
 	// Stale is the Cassandra that ran while the password of the files was changed.
 	Stale *staleProcess `json:"stale,omitempty"`
@@ -86,15 +87,15 @@ type journal struct {
 	// Ours and Withdrawn as the record will have them after the commit.
 	Ours      []string `json:"ours,omitempty"`
 	Withdrawn []string `json:"withdrawn,omitempty"`
-	// Back is why a rollback has begun; a transaction that turned never goes forward again.
+	// Back is why a rollback started. Once it is set, the transaction never goes forward again.
 	Back string `json:"back,omitempty"`
 	// NoWayBack: the old pair was known to be broken.
 	NoWayBack bool `json:"no_way_back,omitempty"`
-	// TrustOnly: the leaf stays, so that the served leaf tells nothing of the reload.
+	// TrustOnly is true if the leaf stays the same. The served leaf then does not show whether the reload worked.
 	TrustOnly bool `json:"trust_only,omitempty"`
-	// Given is that of the plan.
+	// Given is Plan.Given.
 	Given bool `json:"given,omitempty"`
-	// GiveBack: a leaf of another CA is put back, so that the files are theirs again.
+	// GiveBack is true if another CA's leaf is put back, which makes the files foreign again.
 	GiveBack bool      `json:"give_back,omitempty"`
 	Begun    time.Time `json:"begun"`
 }
@@ -162,7 +163,7 @@ func (f folder) closeJournal() error {
 	return f.d.syncFolder(f.dir)
 }
 
-// keep copies a pair into the state folder under its own content's name, so that keeping it twice costs nothing.
+// keep copies a pair into the state folder. The folder is named after the content, so a second copy costs nothing.
 func (f folder) keep(s *snapshot, keystore, truststore []byte) error {
 	s.Dir = hash([]byte(s.Keystore + "/" + s.Truststore))[:24]
 	dir := f.path(filepath.Join("generations", s.Dir))
@@ -212,8 +213,8 @@ func (f folder) prune(r *record) error {
 	return nil
 }
 
-// succeed puts a pair first in the history and lets the oldest go, but only where proved: a key is never deleted before its
-// successor is proved.
+// succeed puts a pair first in the history. It drops the oldest entries only if proved is set: a key is never deleted
+// before its successor is proved.
 func (r *record) succeed(s snapshot, proved bool) {
 	h := slices.DeleteFunc(slices.Clone(r.History), func(o snapshot) bool { return o.same(s) || o.absent() })
 	r.History = append([]snapshot{s}, h...)

@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Step is one step of a transaction, in the words of logs and tests.
+// Step names one step of a transaction, as logs and tests show it.
 type Step string
 
 // The steps forward, and those of a rollback.
@@ -49,8 +49,8 @@ func RollbackSteps() []Step {
 	return []Step{StepBack, StepBackKeystore, StepBackTruststore, StepBackReload, StepBackProve, StepBackCommit, StepBackClean}
 }
 
-// Op is one thing that is about to be done: the begin of a step, or an effect within it on a file, on Cassandra or on the
-// network. It is what Options.Before sees.
+// Op describes the next operation to Options.Before: the start of a step, or an action on a file, on Cassandra or on
+// the network.
 type Op struct {
 	Step Step
 	// Do is "begin", or the effect: mkdir, create, write, owner, sync, times, rename, sync-folder, remove, reload, probe, ask.
@@ -60,7 +60,7 @@ type Op struct {
 
 func (o Op) String() string { return strings.TrimSpace(fmt.Sprintf("%s/%s %s", o.Step, o.Do, o.Path)) }
 
-// Held reads the kill switch: the first line of the HOLD file, and whether it stands. A file that cannot be read holds.
+// Held reports whether the HOLD file exists, and returns its first line. An unreadable file counts as held.
 func Held(path string) (reason string, held bool) {
 	data, err := os.ReadFile(path)
 	if os.IsNotExist(err) {
@@ -86,10 +86,10 @@ func (i *Installer) held() error {
 	return nil
 }
 
-// stops are the reasons of stopped: nothing is wrong with the store, and the matter waits.
+// stops holds the reasons that stopped returns. They delay the work and do not mean that the store is broken.
 var stops = map[string]bool{"held": true, "frozen": true, "suspended": true, "mode-lowered": true}
 
-// stopped says why no effect may begin: HOLD, or what Options.Frozen says.
+// stopped returns an error if the HOLD file or Options.Frozen forbids changes.
 func (i *Installer) stopped() error {
 	if err := i.held(); err != nil {
 		return err

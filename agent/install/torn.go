@@ -6,9 +6,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
-// Torn returns a fault when Cassandra must not be started with a store: CSM wrote it, a file of it is proved to be gone, cut off or of two
-// halves that do not fit, and no kept copy could take its place. What is somebody else's, what cannot be read and what is merely unfit is
-// never torn. It reads only.
+// Torn returns a fault if Cassandra must not start with a store. That is so if CSM wrote the store, no saved copy can
+// replace it, and a file is missing, truncated, or has a key that does not match its certificate. A store that is
+// foreign, unreadable or merely unsuitable is never torn. Torn only reads.
 func (i *Installer) Torn(site Site) error {
 	t := &transaction{i: i, site: site, f: i.folder(site)}
 	r, err := t.f.record()
@@ -43,7 +43,7 @@ func (i *Installer) Torn(site Site) error {
 		Do("start csm-agent within reach of a controller: it writes a new store before Cassandra runs")
 }
 
-// broken says what is proved to be wrong with the files themselves; empty when nothing is.
+// broken describes definite damage to the files, or returns "".
 func (t *transaction) broken(p pair) string {
 	s := t.site.Store
 	_, keyErr := keystore.DecodeKeyStore(s.Format, p.keystore.data, s.KeystorePassword)

@@ -58,11 +58,11 @@ type transaction struct {
 	f     folder
 	begun time.Time
 
-	// stay ends when the agent does; nil where Cassandra's poll is not waited for.
+	// stay is cancelled when the agent stops. It is nil if the transaction does not wait for Cassandra's poll.
 	stay context.Context
 
 	step   Step
-	exempt bool // HOLD and freeze no longer stop effects: the way back, and the end after a reload
+	exempt bool // ignore HOLD and freezes: set for a rollback, and from the reload on
 	rec    *record
 	j      *journal
 
@@ -100,7 +100,7 @@ func (i *Installer) begin(site Site) (*transaction, func(), error) {
 	return t, func() { unlock(); <-i.turn }, nil
 }
 
-// at enters a step. Free steps read only and go on under HOLD and freeze.
+// at enters a step. A free step runs even under HOLD or a freeze.
 func (t *transaction) at(s Step, free bool) error {
 	t.step = s
 	if !free && !t.exempt {
@@ -111,7 +111,7 @@ func (t *transaction) at(s Step, free bool) error {
 	return t.i.o.Before(Op{Step: s, Do: "begin"})
 }
 
-// gate is asked before each effect.
+// gate is called before each change.
 func (t *transaction) gate(do, path string) error {
 	if !t.exempt {
 		if err := t.i.stopped(); err != nil {
@@ -121,9 +121,9 @@ func (t *transaction) gate(do, path string) error {
 	return t.i.o.Before(Op{Step: t.step, Do: do, Path: path})
 }
 
-// Run does one install from the first look to the proof. The outcome is complete whatever happens. The error is nil when the
-// new pair is in place (proven, or unproven because Cassandra does not run); otherwise it is the fault behind the
-// outcome: REFUSED (nothing changed), ROLLED_BACK or FAILED.
+// Run performs one install, from the first check to the proof. It always returns a complete outcome. The error is nil
+// if the new pair is in place: proven, or unproven because Cassandra is not running. Otherwise it is the cause of the
+// outcome REFUSED (nothing changed), ROLLED_BACK or FAILED.
 func (i *Installer) Run(ctx context.Context, p Plan) (Outcome, error) {
 	t, end, err := i.begin(p.Site)
 	if err != nil {
@@ -132,12 +132,12 @@ func (i *Installer) Run(ctx context.Context, p Plan) (Outcome, error) {
 	defer end()
 	t.plan, t.stay = p, ctx
 	if err := t.prepare(ctx); err != nil {
-		if t.j != nil { // else nothing was staged, and an open journal is another transaction's
+		if t.j != nil { // otherwise nothing was staged, and an open journal belongs to another transaction
 			t.sweep()
 		}
 		return t.outcome(agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED, err), err
 	}
-	// From the first rename on the transaction ends by itself: a caller that goes away must not leave it half done.
+	// Ignore cancellation from the first rename on, so that the caller cannot leave the transaction half done.
 	work := context.WithoutCancel(ctx)
 	switch err := t.within(work, HoldGrace, t.forward); {
 	case Left(err):
@@ -148,7 +148,7 @@ func (i *Installer) Run(ctx context.Context, p Plan) (Outcome, error) {
 	return t.commit(work)
 }
 
-// within ends what is done some time after a HOLD file has appeared or the node was frozen.
+// within runs do, and cancels it grace after a HOLD file or a freeze appears.
 func (t *transaction) within(ctx context.Context, grace time.Duration, do func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -156,7 +156,8 @@ func (t *transaction) within(ctx context.Context, grace time.Duration, do func(c
 	return do(ctx)
 }
 
-// shortenWhenStopped cancels grace after HOLD or a freeze was seen: a running transaction ends or rolls back within 30 s.
+// shortenWhenStopped calls cancel grace after it sees HOLD or a freeze. A running transaction thus finishes or rolls
+// back within 30 s.
 func (t *transaction) shortenWhenStopped(ctx context.Context, grace time.Duration, cancel context.CancelFunc) {
 	for t.i.stopped() == nil {
 		if !t.wait(ctx, time.Second) {
@@ -168,7 +169,7 @@ func (t *transaction) shortenWhenStopped(ctx context.Context, grace time.Duratio
 	}
 }
 
-// wait is false when the context ended before the time was over.
+// wait sleeps for d. It returns false if ctx ends first.
 func (t *transaction) wait(ctx context.Context, d time.Duration) bool {
 	timer := t.i.o.Clock.NewTimer(d)
 	defer timer.Stop()
@@ -217,7 +218,7 @@ func (t *transaction) prepare(ctx context.Context) error {
 	return nil
 }
 
-// forward replaces the files, reloads and proves. An error means that the way back must be taken.
+// forward replaces the files, reloads and proves. After an error the caller must roll back.
 func (t *transaction) forward(ctx context.Context) error {
 	if err := t.at(StepTruststore, false); err != nil {
 		return err
@@ -237,7 +238,7 @@ func (t *transaction) forward(ctx context.Context) error {
 	if err := t.at(StepReload, false); err != nil {
 		return err
 	}
-	t.exempt = true // files and reload are done: what follows looks, and ends the matter
+	t.exempt = true // the files are in place: finish the transaction even under HOLD
 	if err := t.doReload(ctx, t.new); err != nil && (t.trustOnly() || Left(err)) {
 		return err
 	}
@@ -253,7 +254,7 @@ func (t *transaction) forward(ctx context.Context) error {
 	return t.askNeighbour(ctx)
 }
 
-// theirs says whether the move only adds trust to files with somebody else's leaf, which stay somebody else's.
+// theirs reports whether the move only adds anchors to a store with a foreign leaf. The store then stays foreign.
 func (t *transaction) theirs() bool {
 	return t.j != nil && t.j.TrustOnly && !t.j.Given && (t.rec == nil || t.rec.Theirs || len(t.rec.History) == 0)
 }
@@ -264,7 +265,7 @@ func stagedName(path, kind string) string {
 	return filepath.Join(filepath.Dir(path), ".csm-"+filepath.Base(path)+"."+kind)
 }
 
-// swap renames a staged file over its target, if it changes and if the target is still what was compared.
+// swap renames a staged file over its target, unless they are equal. It fails if the target changed after compare.
 func (t *transaction) swap(path string, old, new file) error {
 	if old.sum == new.sum {
 		return nil
@@ -321,7 +322,8 @@ func (t *transaction) keep(context.Context) error {
 	return nil
 }
 
-// stage writes the new files and copies of the old ones beside their targets, so that neither way needs space later.
+// stage writes the new files and copies of the old ones beside their targets. After that, neither the install nor its
+// rollback needs disk space.
 func (t *transaction) stage(context.Context) error {
 	s := t.site.Store
 	for _, f := range []struct {
@@ -372,7 +374,7 @@ func unwritableOrNil(err error, path string) error {
 	return unwritable(err, path)
 }
 
-// sweep removes staged files and an empty journal after a refusal. What it cannot remove is removed by the next Recover.
+// sweep removes the staged files and closes the journal. The next Recover removes whatever is left.
 func (t *transaction) sweep() {
 	t.exempt = true
 	for _, p := range []string{t.site.Store.TruststorePath, t.site.Store.KeystorePath} {
@@ -382,7 +384,7 @@ func (t *transaction) sweep() {
 	t.f.closeJournal()
 }
 
-// commit records the new pair as ours and removes what was needed to go back at once.
+// commit records the new pair and removes the files staged for a rollback.
 func (t *transaction) commit(context.Context) (Outcome, error) {
 	t.exempt = true
 	proved := t.running && t.old.keystore.sum != ""
@@ -427,7 +429,7 @@ func (t *transaction) commit(context.Context) (Outcome, error) {
 	return o, nil
 }
 
-// recordFor begins the next record from the one in force.
+// recordFor returns a copy of the current record with a new state.
 func (t *transaction) recordFor(state agentv1.InstallState, now time.Time) *record {
 	r := &record{}
 	if t.rec != nil {

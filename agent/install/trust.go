@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
-// maxWithdrawn is how many anchors that a shrink took out are remembered.
+// maxWithdrawn is how many withdrawn anchors the record keeps.
 const maxWithdrawn = 100
 
 // missing returns the certificates of a that are not in b.
@@ -22,7 +22,8 @@ func missing(a, b []*x509.Certificate) (out []*x509.Certificate) {
 	return out
 }
 
-// encodeTrust writes a truststore in the format that the file in place has, whatever store_type says: its readers open that one.
+// encodeTrust encodes a truststore in the format of the existing file, whatever store_type says. Other programs that
+// read the file may support only that format.
 func (t *transaction) encodeTrust(anchors []*x509.Certificate, inPlace file) ([]byte, error) {
 	s, f := t.site.Store, t.site.Store.Format
 	if have := keystore.Sniff(inPlace.data); f != keystore.PEM && (have == keystore.PKCS12 || have == keystore.JKS) {
@@ -31,8 +32,8 @@ func (t *transaction) encodeTrust(anchors []*x509.Certificate, inPlace file) ([]
 	return keystore.EncodeTrustStore(f, anchors, s.TruststorePassword)
 }
 
-// keepsTrust refuses a new truststore in which Cassandra would no longer trust a certificate that it trusts by the one in place.
-// Both files are read in the same way; only what a shrink withdraws may be gone.
+// keepsTrust refuses a new truststore that lacks a certificate that Cassandra trusts now, unless a shrink withdraws it.
+// It decodes both files in the same way.
 func (t *transaction) keepsTrust() error {
 	s := t.site.Store
 	if t.new.truststore.sum == t.old.truststore.sum {
@@ -54,8 +55,8 @@ func (t *transaction) keepsTrust() error {
 	return nil
 }
 
-// trustKnown refuses to replace a truststore whose anchors cannot be told, or in which Cassandra overlooks some that its owner put
-// there. NoWayBack is no word about trust: who needs nothing in the file moves it away.
+// trustKnown refuses to replace a truststore that cannot be read, or that holds certificates that Cassandra ignores.
+// NoWayBack does not override this. An operator who needs nothing in the file can move it away.
 func (t *transaction) trustKnown() error {
 	s, old := t.site.Store, t.old.truststore
 	if len(old.data) == 0 || s.TrustUnused {
@@ -75,7 +76,7 @@ func (t *transaction) trustKnown() error {
 	return nil
 }
 
-// withdrawnNow are the anchors that stay out of the truststore after this move, because CSM took them out.
+// withdrawnNow returns the anchors that CSM has removed and that stay out of the truststore after this move.
 func (t *transaction) withdrawnNow() []string {
 	var out []string
 	if t.rec != nil {
@@ -92,14 +93,14 @@ func (t *transaction) withdrawnNow() []string {
 	return out[max(0, len(out)-maxWithdrawn):]
 }
 
-// added are the anchors that somebody put into our truststore. One that CSM took out is not among them: a tool that brings an
-// old file back does not undo a retire.
+// added returns the anchors that others added to our truststore. It omits those that CSM withdrew, so that a tool that
+// restores an old file does not bring back a retired CA.
 func (t *transaction) added(disk, ours pair) []*x509.Certificate {
 	return slices.DeleteFunc(missing(disk.anchors, ours.anchors), func(c *x509.Certificate) bool { return slices.Contains(t.rec.Withdrawn, anchorID(c)) })
 }
 
-// grown says whether nothing happened to our files but that somebody added anchors to the truststore. Then the files are as good
-// as before and become the pair in place: an anchor of somebody else stays.
+// grown reports whether the only change to our files is anchors that others added. If so, it records the files as the
+// current pair, and the anchors stay.
 func (t *transaction) grown(disk, ours pair) (bool, error) {
 	more := t.added(disk, ours)
 	if disk.keystore.sum != ours.keystore.sum || len(more) == 0 || len(more) != len(missing(disk.anchors, ours.anchors)) || len(missing(ours.anchors, disk.anchors)) > 0 {
@@ -122,7 +123,7 @@ func (t *transaction) grown(disk, ours pair) (bool, error) {
 	return true, nil
 }
 
-// withAdded is our pair with the anchors that somebody put beside ours, so that a restore takes no trust away.
+// withAdded returns our pair plus the anchors that others added, so that a restore removes no trust.
 func (t *transaction) withAdded(disk, ours pair) (pair, error) {
 	more := t.added(disk, ours)
 	if len(more) == 0 || !ours.truststore.exists {
@@ -139,5 +140,5 @@ func (t *transaction) withAdded(disk, ours pair) (pair, error) {
 		return ours, unwritable(err, t.f.path("generations"))
 	}
 	t.rec.succeed(s, false)
-	return ours, unwritableOrNil(t.f.saveRecord(t.rec), t.f.dir) // what an interrupted restore leaves is then known as ours
+	return ours, unwritableOrNil(t.f.saveRecord(t.rec), t.f.dir) // so that the files of an interrupted restore are recognised as ours
 }

@@ -19,19 +19,19 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// How long calls may take and are tried again while the outcome is not known or no quorum answers.
+// Timeouts of calls. A call is retried while its outcome is unknown or the controllers have no quorum.
 const (
 	callFor = 15 * time.Second
 	// defaultClaimFor is for claims and reports.
 	defaultClaimFor = 10 * time.Second
 	issueFor        = 45 * time.Second
-	// turnFor is how long a claim waits for its turn at a busy signer; what is left of the claim's life is for the install.
+	// turnFor limits the wait for a busy signer. The rest of the claim's lifetime is left for the install.
 	turnFor = 8 * time.Minute
-	// proofFor is how long one prober has; the controller then names another.
+	// proofFor is how long one prober has to answer. After that the controller picks another.
 	proofFor = 25 * time.Second
 )
 
-// do does one thing. A nil error means that it is done, whatever the node then looks like.
+// do runs one action. A nil error means that the action finished, whatever state it left the node in.
 func (n *Node) do(ctx context.Context, s *cassandra.Store, a Action) error {
 	n.log.Info("begin", "store", s.Name, "do", a.Do, "reason", a.Reason, "why", a.Message)
 	switch a.Do {
@@ -53,7 +53,7 @@ func (n *Node) do(ctx context.Context, s *cassandra.Store, a Action) error {
 	return nil
 }
 
-// after remembers how a step went, so that a failing one is not repeated at once.
+// after records the result of an action and, if it failed, when to retry it.
 func (n *Node) after(store string, a Action, err error) {
 	if n.o.Notify != nil {
 		n.o.Notify(store, a, err)
@@ -68,7 +68,7 @@ func (n *Node) after(store string, a Action, err error) {
 	f := fault.From(err)
 	level := slog.LevelError
 	if claimed(a) && (f.Reason == "wave-busy" || unheard[f.Reason]) {
-		level = slog.LevelInfo // its turn comes
+		level = slog.LevelInfo // not a failure: the claim is granted later
 	}
 	n.log.Log(context.Background(), level, "not done", "store", store, "do", a.Do, "reason", f.Reason, "error", f.Error())
 	now := n.o.Clock.Now()
@@ -80,17 +80,18 @@ func (n *Node) after(store string, a Action, err error) {
 	att := &Attempt{Do: a.Do, Reason: f.Reason, Message: f.Error(), Generation: n.targetGeneration(store)}
 	switch {
 	case unheard[f.Reason] && claimed(a):
-		// The controllers have not taken our newest report yet (they take one a second), or we not their newest target.
+		// The controllers have not processed our latest report yet (they accept one a second), or we have not received
+		// their latest target.
 		att.Again = now.Add(min(time.Second<<min(n.failures[store], 6), time.Minute))
 		if n.failures[store]++; n.failures[store]%unheardFor == 0 {
-			// Perhaps they hold something else for our newest word: a new stream begins with all of it.
+			// The controllers may have missed a report. A new stream starts by sending all facts.
 			n.log.Warn("the controllers have outdated facts of this node; reporting again", "store", store, "reason", f.Reason)
 			n.client.Reconnect()
 		}
 	case f.RetryAfter > 0:
 		att.Again = now.Add(f.RetryAfter)
 	case f.Reason == "wave-busy":
-		att.Again = now.Add(2 * time.Minute) // the controllers say sooner when it is free; this is for a word that was lost
+		att.Again = now.Add(2 * time.Minute) // a fallback: the controllers normally announce a free wave sooner
 	case lacksProof(err) || f.Code == fault.Unavailable || f.Code == fault.Unknown || f.Code == fault.Stale:
 		att.Again = now.Add(min(5*time.Second<<min(n.failures[store], 6), 5*time.Minute))
 		n.failures[store]++
@@ -101,14 +102,14 @@ func (n *Node) after(store string, a Action, err error) {
 	n.attempts[store] = att
 }
 
-// unheardFor is how many claims in a row are refused so until everything is told anew.
+// unheardFor is how many consecutive refusals from unheard make the agent reconnect and resend all facts.
 const unheardFor = 4
 
-// unheard are refusals of a claim by what we have already told otherwise.
+// unheard holds the reasons for refusing a claim that mean that agent and controllers have different facts.
 var unheard = map[string]bool{"store-changed": true, "no-store": true, "generation-superseded": true, "generation-unknown": true,
 	"plan-unknown": true, "plan-missing": true, "other-move": true, "held": true, "mode": true, "store-contested": true, "store-foreign": true, "not-first": true}
 
-// reopened forgets refused claims when the controllers say that it is worth asking again.
+// reopened clears the backoff of claims refused with "wave-busy" once claims may be open again.
 func (n *Node) reopened() {
 	n.mu.Lock()
 	open := n.reopen
@@ -149,7 +150,7 @@ func (n *Node) anchors() ([]*x509.Certificate, error) {
 	return certificate.ParseAll(ders)
 }
 
-// withdrawn are the anchors that the controllers want to go.
+// withdrawn returns the fingerprints of the anchors that the controllers want removed.
 func (n *Node) withdrawn() (out [][32]byte) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -161,8 +162,8 @@ func (n *Node) withdrawn() (out [][32]byte) {
 	return out
 }
 
-// call runs a call with its own deadline, and again while the outcome is unknown or nobody answers: every call is
-// idempotent by its request id or claim.
+// call runs f with a deadline and retries it, for up to total, while the outcome is unknown or no controller answers.
+// Retrying is safe: a request ID or a claim makes every call idempotent.
 func (n *Node) call(ctx context.Context, total time.Duration, f func(context.Context, agentv1.AgentServiceClient) error) error {
 	ctx, cancel := context.WithTimeout(ctx, total)
 	defer cancel()
@@ -181,7 +182,7 @@ func (n *Node) call(ctx context.Context, total time.Duration, f func(context.Con
 	}
 }
 
-// inTurn asks again when the controllers say that the signer has time, until waiting is not worth the claim any more.
+// inTurn calls ask and retries after the delay that a busy signer asks for, for up to turnFor.
 func (n *Node) inTurn(ctx context.Context, ask func() error) error {
 	for end := n.now().Add(turnFor); ; {
 		err := ask()
@@ -221,11 +222,11 @@ func (n *Node) claim(ctx context.Context, s *cassandra.Store, kind agentv1.MoveK
 	})
 }
 
-// unansweredClaims are the requests for a claim whose answer was never heard, by store. The claim may be open: who asked under
-// another id would stand before it until it lapses.
+// unansweredClaims holds, by store, the claim requests that got no answer. Such a claim may have been granted, and it
+// would block a request with a new ID until it expires.
 type unansweredClaims map[string]*agentv1.ClaimMoveRequest
 
-// claim asks under the id of the request that was not answered, if it was for the same, and remembers one that is not answered now.
+// claim calls ask, reusing the request ID of an identical unanswered request. It records r if r gets no answer.
 func (u unansweredClaims) claim(r *agentv1.ClaimMoveRequest, ask func() (string, error)) (string, error) {
 	r.RequestId = requestID()
 	if before := u[r.Store]; before != nil && before.Generation == r.Generation && before.Incarnation == r.Incarnation && before.Kind == r.Kind {
@@ -265,7 +266,7 @@ func (n *Node) install(ctx context.Context, s *cassandra.Store, a Action) error 
 	return err
 }
 
-// plan makes key and certificate, or takes only the anchors.
+// plan builds the install plan for a move, with a new key and certificate if the move needs them.
 func (n *Node) plan(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTarget, claim string, kind agentv1.MoveKind) (install.Plan, error) {
 	f := n.factsOf(s.Name)
 	p := install.Plan{Site: n.site(s), Claim: claim, Generation: t.Generation, Given: len(f.LeafSha256) > 0 && bytes.Equal(f.LeafSha256, t.LeafSha256)}
@@ -296,7 +297,7 @@ func (n *Node) plan(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTar
 	return p, n.issue(ctx, s, t, &p)
 }
 
-// issue makes the key of a plan, and has its certificate signed.
+// issue generates the plan's key and asks the controllers for its certificate.
 func (n *Node) issue(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTarget, p *install.Plan) error {
 	key, err := algorithm.Generate(s.KeyAlgorithm(algorithm.Key(t.KeyAlgorithm)), rand.Reader)
 	if err != nil {
@@ -325,7 +326,7 @@ func (n *Node) issue(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTa
 	return nil
 }
 
-// prove brings an installed store from unproven to proven: own proof, then neighbours', under a claim.
+// prove verifies an installed but unproven store under a claim: first locally, then through neighbours.
 func (n *Node) prove(ctx context.Context, s *cassandra.Store, a Action) error {
 	t, f := n.targetOf(s.Name), n.factsOf(s.Name)
 	if t == nil {
@@ -357,7 +358,7 @@ func (n *Node) prove(ctx context.Context, s *cassandra.Store, a Action) error {
 	}
 	out.Took = n.o.Clock.Since(began)
 	if err != nil {
-		// The files stay as they are: they are no worse than before, and the next try is a claim of its own.
+		// Leave the files in place: they are no worse than before. The next attempt takes a new claim.
 		f := fault.From(err)
 		out.Result, out.Reason, out.Detail = agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN, f.Reason, f.Error()
 	}
@@ -377,10 +378,10 @@ func accepted(proofs []*agentv1.Proof, leaf [32]byte) error {
 	return nil
 }
 
-// settle brings an interrupted install to its end and reports it.
+// settle finishes an interrupted install and reports the result.
 func (n *Node) settle(ctx context.Context, s *cassandra.Store) error {
-	// No neighbour is asked: the claim may have lapsed. What is proved by ourselves alone is reported as such, and the
-	// proof by others follows under a claim of its own.
+	// Do not ask a neighbour, because the claim may have expired. The report carries only the local proof. The
+	// neighbours' proof follows under a new claim.
 	o, err := n.installer.Recover(ctx, n.site(s))
 	if o != nil && o.Claim != "" {
 		if kerr := n.keep(s, o.Claim, o); kerr != nil {
@@ -451,7 +452,7 @@ func (n *Node) keep(s *cassandra.Store, claim string, o *install.Outcome) error 
 	return n.folder.KeepReport(n.message(s, claim, o))
 }
 
-// report keeps the outcome and sends it.
+// report saves the outcome to disk and sends it.
 func (n *Node) report(ctx context.Context, s *cassandra.Store, claim string, o *install.Outcome) error {
 	r := n.message(s, claim, o)
 	if err := n.folder.KeepReport(r); err != nil {
@@ -460,8 +461,8 @@ func (n *Node) report(ctx context.Context, s *cassandra.Store, claim string, o *
 	return n.send(context.WithoutCancel(ctx), r, n.o.ClaimFor)
 }
 
-// send reports one outcome. What a controller will never take is dropped: the store's facts tell the rest. A fault with
-// reason "not-proved" says that the move was taken, but as unproven.
+// send reports one outcome. It drops a report that the controllers refuse for good; the store's facts still show the
+// result. The error "not-proved" means that the controllers recorded the move as unproven.
 func (n *Node) send(ctx context.Context, r *agentv1.ReportMoveRequest, total time.Duration) error {
 	post := func() error {
 		return n.call(ctx, total, func(ctx context.Context, c agentv1.AgentServiceClient) error {
@@ -472,7 +473,7 @@ func (n *Node) send(ctx context.Context, r *agentv1.ReportMoveRequest, total tim
 	err := post()
 	var lacking error
 	if lacksProof(err) {
-		// The controllers want more proof than we have: the move is done, its proof comes later by a claim of its own.
+		// The controllers need more proof. Report the move as unproven and prove it later under a new claim.
 		n.log.Warn("the controllers have not confirmed the verification yet", "claim", r.Claim, "error", err)
 		lacking = err
 		r.Outcome, r.Detail = agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN, clip(fault.From(err).Reason+": "+fault.From(err).Error(), 2048)
@@ -504,7 +505,7 @@ func lacksProof(err error) bool {
 	return fault.HasReason(err, "not-proved") || fault.HasReason(err, "nothing-to-prove")
 }
 
-// flushPause is how long a report rests that was not accepted.
+// flushPause is the delay before a report that was not accepted is sent again.
 const flushPause = 5 * time.Second
 
 // flush sends reports that were not acknowledged.
@@ -514,7 +515,7 @@ func (n *Node) flush(ctx context.Context) {
 	n.mu.Lock()
 	connected := n.online.Connected
 	n.mu.Unlock()
-	if left := n.flushAt.Sub(now); !connected || left > 0 && left <= flushPause { // more is left only when the clock was set back
+	if left := n.flushAt.Sub(now); !connected || left > 0 && left <= flushPause { // left exceeds flushPause only if the clock was set back
 		return
 	}
 	for _, r := range n.folder.Reports() {

@@ -12,20 +12,21 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// ClientsFile is the record of applications' connections within the node's state folder.
+// ClientsFile is the file in the node's state folder that records application connections.
 const ClientsFile = "clients.json"
 
-// Applications that still live on connections from before a reload are looked for more often, for a while: a rotation waits for
-// them to come back. Soon after the reload that is each time when as long again has passed, later every clientsEvery.
+// A rotation waits for applications to reconnect. So for clientsFor after a reload, the agent checks more often while
+// pre-reload connections remain. The interval doubles up to clientsEvery.
 const (
 	clientsFor   = time.Hour
 	clientsEvery = time.Minute
-	// swapWithin is how long after a reload the leaf that it brought is first seen by a look; a leaf that is new later came by
-	// Cassandra's own poll or by its start.
+	// swapWithin is how soon after a reload a health check sees the new leaf. A leaf that first appears later was
+	// loaded by Cassandra's poll or by a restart.
 	swapWithin = 10 * time.Minute
 )
 
-// clientPort is the CQL port on every address, when it speaks TLS: an application may run on the node itself.
+// clientPort returns the CQL port if it uses TLS. The address is left unset, so that connections of applications on the
+// node itself count too.
 func clientPort(inst *cassandra.Instance) (links.Port, bool) {
 	if inst == nil || !inst.NativeTransport || !inst.Client.Active() {
 		return links.Port{}, false
@@ -33,7 +34,7 @@ func clientPort(inst *cassandra.Instance) (links.Port, bool) {
 	return links.Port{Number: inst.NativePort, PID: inst.Process.PID}, true
 }
 
-// noteClients notes the connections of applications that a reload does not reach.
+// noteClients records the open application connections, which keep their certificates across a reload.
 func (n *Node) noteClients() {
 	p, ok := clientPort(n.inst)
 	if !ok {
@@ -48,7 +49,7 @@ func (n *Node) noteClients() {
 	n.healthSoon()
 }
 
-// everyHealth is how long to rest before the next look.
+// everyHealth returns the delay until the next health check.
 func (n *Node) everyHealth(every time.Duration) time.Duration {
 	n.mu.Lock()
 	since := n.o.Clock.Since(n.health.reloaded)
@@ -59,8 +60,8 @@ func (n *Node) everyHealth(every time.Duration) time.Duration {
 	return every
 }
 
-// freshClients tells connections made since the leaf of now is served from older ones; nil, and why in the facts, where it
-// cannot. A connection is fresh only when it certainly is.
+// freshClients returns a function that reports whether a connection was certainly opened after Cassandra began to serve
+// leaf. If that cannot be determined, it returns nil and puts the reason in c.
 func (n *Node) freshClients(inst *cassandra.Instance, leaf []byte, c *agentv1.ClientFacts) func(netip.AddrPort) bool {
 	p, ok := clientPort(inst)
 	if !ok || len(leaf) == 0 {
@@ -73,7 +74,7 @@ func (n *Node) freshClients(inst *cassandra.Instance, leaf []byte, c *agentv1.Cl
 	n.health.leaf = leaf
 	n.mu.Unlock()
 	if m := book.Memory(); changed && n.o.Clock.Since(m.Recorded) > swapWithin {
-		if err := book.Record(p); err != nil { // nobody knows when it came: all that is there now counts as older
+		if err := book.Record(p); err != nil { // the time of the swap is unknown, so all open connections count as old
 			c.FreshUnseen = clip(fault.From(err).Error(), 500)
 			return nil
 		}

@@ -6,32 +6,32 @@ import (
 	"github.com/jonboulle/clockwork"
 )
 
-// maxLeap is how far this host's clock may be set while a stream lives before the controllers are asked to judge it. Smaller
-// steps are what time daemons do.
+// maxLeap is the largest step of this host's clock that the agent tolerates on an open stream. After a larger one it
+// asks the controllers to check the clock. Time daemons make smaller steps.
 const maxLeap = time.Minute
 
-// reading is a look at the wall clock beside the monotonic one, which nobody sets.
+// reading is the wall clock and the monotonic clock at one moment. Only the wall clock can be set.
 type reading struct{ wall, mono time.Time }
 
 func read(c clockwork.Clock) reading { return reading{c.Now().Round(0), time.Now()} }
 
-// skew is the controllers' clock minus this host's, as of a reading of the latter. The controllers say their time when a
-// stream opens; that this host's is set meanwhile is seen by the monotonic clock. Without a stream nothing is known: a machine
-// that slept has a monotonic clock that slept too.
+// skew is the controllers' clock minus this host's at one reading. The controllers send their time when a stream opens.
+// The monotonic clock reveals later steps of this host's clock. Without a stream the skew is unknown, because the
+// monotonic clock stops while a machine is suspended.
 type skew struct {
 	known bool
 	by    time.Duration
 	from  reading
-	// undo takes back what this host's clock was set by since the stream opened, up to from.
+	// undo cancels the steps of this host's clock between the opening of the stream and from.
 	undo time.Duration
 }
 
-// measure takes a word of the controllers about their time.
+// measure returns the skew for a time that the controllers sent.
 func (s skew) measure(own reading, theirs time.Time) skew {
 	return skew{true, theirs.Sub(own.wall), own, s.undone(own)}
 }
 
-// set is how far the clock was set since; forward is positive. Pure.
+// set returns how far the clock was stepped since s.from. Forward is positive.
 func (s skew) set(now reading) time.Duration {
 	if !s.known {
 		return 0
@@ -39,21 +39,22 @@ func (s skew) set(now reading) time.Duration {
 	return now.wall.Sub(s.from.wall) - now.mono.Sub(s.from.mono)
 }
 
-// at is the difference as it is at a later reading; zero while nothing is known. Pure.
+// at returns the skew at a later reading, or zero if it is unknown.
 func (s skew) at(now reading) time.Duration { return s.by - s.set(now) }
 
-// undone takes back all that the clock was set by since the stream opened. Pure.
+// undone returns the offset that cancels all clock steps since the stream opened.
 func (s skew) undone(now reading) time.Duration { return s.undo - s.set(now) }
 
-// now is the time by which certificates, deadlines and freezes are judged: this host's, as it was before it was set while a
-// stream lives. It never follows a controller's: one whose own clock is wrong must not make stores look expired.
+// now returns the time used to check certificates, deadlines and freezes. It is this host's time without large steps
+// made while the stream was open. It never follows a controller's clock, which could be wrong and make stores look
+// expired.
 func (n *Node) now() time.Time {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.told()
 }
 
-// told is now for who holds the lock.
+// told is now for callers that hold n.mu.
 func (n *Node) told() time.Time {
 	r := read(n.o.Clock)
 	if by := n.skew.undone(r); by.Abs() > maxLeap {
@@ -62,8 +63,8 @@ func (n *Node) told() time.Time {
 	return r.wall
 }
 
-// watchClock opens the stream anew when this host's clock was set: a controller refuses one that is wrong, in words, and
-// says the time to one that is right again.
+// watchClock reconnects after this host's clock was stepped. The controller then refuses a wrong clock with an
+// explanation, or sends its time if the clock is right.
 func (n *Node) watchClock() {
 	now := read(n.o.Clock)
 	n.mu.Lock()

@@ -7,37 +7,38 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// Floors: defaults of the product.
+// Built-in limits.
 const (
-	// RepairFloor is the remaining life below which a leaf is renewed at once and a node is red.
+	// RepairFloor is the remaining lifetime below which a leaf is renewed at once and the node's health is red.
 	RepairFloor = 21 * 24 * time.Hour
 	// MaxSkew is the most that this host's clock may differ from the controllers'.
 	MaxSkew = 10 * time.Minute
 )
 
-// View is everything that the next step of one store depends on. Decide is pure: what is not in here does not count.
+// View is the whole input of Decide for one store.
 type View struct {
 	Now time.Time
-	// Mode is the local ceiling, Hold the reason of a HOLD file, Copied says that the state folder is another machine's.
+	// Mode is the most that agent.yaml allows. Hold is the reason in the HOLD file. Copied is true if the state folder
+	// was copied from another machine.
 	Mode   agentv1.Mode
 	Hold   string
 	Copied bool
-	// Suspended is why the controllers suspended this identity, Frozen what freezes the node.
+	// Suspended is why the controllers suspended this identity. Frozen is the freeze in force, if any.
 	Suspended string
 	Frozen    *agentv1.Frozen
-	// Connected says that a stream lives; Skew is controller's clock minus ours.
+	// Connected is true while a stream is open. Skew is the controller's clock minus ours.
 	Connected bool
 	Skew      time.Duration
-	// Unreported: the outcome of an earlier move has yet to reach the controllers.
+	// Unreported is true until the outcome of the previous move has reached the controllers.
 	Unreported bool
-	// Running: something of Cassandra listens. Settled: everything that should listen does, or nothing does.
+	// Running is true if any Cassandra port listens. Settled is true if all expected ports listen, or none does.
 	Running, Settled bool
-	// Store as it is, Target as it should be (nil when no controller ever said).
+	// Store is the actual state and Target the desired one. Target is nil until a controller sends it.
 	Store  StoreView
 	Target *agentv1.StoreTarget
 	// Anchors are the fingerprints that the target wants trusted.
 	Anchors [][]byte
-	// Released is why the controllers let the cluster go; empty when they did not.
+	// Released is why the controllers stopped managing the cluster; empty while they manage it.
 	Released string
 	// Last is how the last attempt ended, if it did not succeed.
 	Last *Attempt
@@ -45,11 +46,11 @@ type View struct {
 	NextProof time.Time
 }
 
-// StoreView is one pair of files as it is.
+// StoreView is the actual state of one keystore and truststore.
 type StoreView struct {
 	Name       string
 	Manageable bool
-	// Why it is not manageable.
+	// Blocked is why the store is not manageable.
 	Blocked    string
 	State      agentv1.InstallState
 	Generation uint64
@@ -61,7 +62,7 @@ type StoreView struct {
 	Changed, Unsettled bool
 	// Password is set while a person has to finish a change of the store's password or format.
 	Password *agentv1.Finding
-	// Acknowledged is the leaf that the controllers hold for proven.
+	// Acknowledged is the leaf that the controllers have recorded as proven.
 	Acknowledged []byte
 }
 
@@ -71,39 +72,40 @@ type Attempt struct {
 	Generation uint64
 	// Reason is a stable word; Message is for people.
 	Reason, Message string
-	// Again is when the same may be tried once more; a newer generation is tried at once.
+	// Again is the earliest time for a retry. A newer generation is tried at once.
 	Again time.Time
 }
 
-// Do is what comes next.
+// Do is the kind of an Action.
 type Do string
 
-// The things to do.
+// The kinds of action.
 const (
-	Rest    Do = "rest"    // as it should be, or nothing can be done
-	Wait    Do = "wait"    // something is to be done and a gate says no
-	Settle  Do = "settle"  // an interrupted install is to be brought to an end
-	Restore Do = "restore" // somebody changed the files
+	Rest    Do = "rest"    // nothing is needed, or nothing can be done
+	Wait    Do = "wait"    // a gate blocks the needed action
+	Settle  Do = "settle"  // finish an interrupted install
+	Restore Do = "restore" // undo another program's change to the files
 	Install Do = "install" // claim, key, certificate, install
 	Prove   Do = "prove"   // claim, proof by neighbours, report
-	Reprove Do = "reprove" // prove at rest, without a claim
+	Reprove Do = "reprove" // periodic proof, without a claim
 )
 
-// Action is the decision, with the words that explain it.
+// Action is a decision and its explanation.
 type Action struct {
 	Do Do `json:"do"`
 	// Move is the kind of claim that Install and Prove need.
 	Move agentv1.MoveKind `json:"-"`
-	// Wants is what would be done if no gate said no; equal to Do when none did.
+	// Wants is the action that a gate blocks. It equals Do if no gate blocks.
 	Wants Do `json:"wants,omitempty"`
 	// Reason is a stable kebab-case word.
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
-	// Again is when to decide again without a change; zero: only a change matters.
+	// Again is when to decide again even if nothing changes. Zero means only after a change.
 	Again time.Time `json:"again,omitzero"`
 }
 
-// Decide says what to do next with one store, and why. The same words go to the log, to status and to `csm-agent plan`.
+// Decide returns the next action for one store, and why. It is pure. The log, the status and `csm-agent plan` all show
+// the same explanation.
 func Decide(v View) Action {
 	want := need(v)
 	want.Wants = want.Do
@@ -118,7 +120,7 @@ func Decide(v View) Action {
 	return want
 }
 
-// need says what the store lacks, without asking whether it may be done now.
+// need returns the action that the store needs, ignoring the gates.
 func need(v View) Action {
 	s, t := v.Store, v.Target
 	act := func(do Do, kind agentv1.MoveKind, reason, format string, args ...any) Action {
@@ -155,14 +157,14 @@ func need(v View) Action {
 	return due(v)
 }
 
-// given says whether the leaf in the files is one that the controllers gave this store, although this agent knows nothing of
-// it: its state folder was lost, or an operator released the store.
+// given reports whether the controllers issued the leaf on disk for this store. The agent may have no record of it,
+// because its state folder was lost or an operator released the store.
 func given(v View) bool {
 	return len(v.Store.Leaf) > 0 && string(v.Target.GetLeafSha256()) == string(v.Store.Leaf)
 }
 
-// trustFirst is all that may be done to files with another CA's leaf: our anchors are added beside theirs, and proved. The leaf
-// is replaced only where that is asked by its own name, and never before our anchors are there.
+// trustFirst decides for a store that holds another CA's leaf. It adds our anchors beside the existing ones and proves
+// them. It replaces the leaf only for an explicit take-over, and only once our anchors are in place.
 func trustFirst(v View) Action {
 	s, trust := v.Store, agentv1.MoveKind_MOVE_KIND_TRUST
 	t := v.Target
@@ -174,19 +176,19 @@ func trustFirst(v View) Action {
 		return Action{Do: Install, Move: t.Move, Reason: "new-generation", Message: "the truststore is to change (" + t.Reason + "); the certificate of another CA stays in service"}
 	case raised && missing(v.Anchors, s.Anchors):
 		return Action{Do: Install, Move: trust, Reason: "trust-first", Message: "our CA is added to the truststore; the certificate of another CA stays in service"}
-	case raised && s.Generation == 0: // the agent's state folder was lost, or somebody else put our anchors there: nobody defends or proves them
+	case raised && s.Generation == 0: // our anchors are there without a record (lost state folder, or added by hand), so they are not guarded or proved
 		return Action{Do: Install, Move: trust, Reason: "trust-first", Message: "the truststore holds our CA, and this agent has no record of it; the certificate of another CA stays in service"}
 	case v.Running && s.Generation > 0 && len(s.Leaf) > 0 && string(s.Acknowledged) != string(s.Leaf):
 		return Action{Do: Prove, Move: trust, Reason: "unproven", Message: "Cassandra is up and its new truststore is not proved yet"}
 	}
-	a := due(v) // Cassandra's polls come for a truststore of theirs as for one of ours
+	a := due(v) // Cassandra polls a foreign truststore too
 	if a.Do == Reprove {
 		return a
 	}
 	return Action{Do: Rest, Reason: "store-foreign", Message: "the truststore holds our CA; the certificate is another CA's and is observed", Again: a.Again}
 }
 
-// move says whether the store must change, and how: the first cause counts.
+// move returns the kind of move that the store needs, with a reason and a message. The first matching cause wins.
 func move(v View) (agentv1.MoveKind, string, string) {
 	s, t := v.Store, v.Target
 	kind := agentv1.MoveKind_MOVE_KIND_RENEW
@@ -210,7 +212,7 @@ func move(v View) (agentv1.MoveKind, string, string) {
 	return agentv1.MoveKind_MOVE_KIND_UNSPECIFIED, "", ""
 }
 
-// floor is the repair floor; a leaf that lives shortly by design has a third of its life.
+// floor returns RepairFloor, or a third of the leaf's lifetime if that is shorter.
 func floor(s StoreView) time.Duration {
 	if s.NotBefore.IsZero() {
 		return 0
@@ -231,13 +233,13 @@ func missing(want, have [][]byte) bool {
 	return false
 }
 
-// due says whether a proof at rest is due.
+// due decides whether a periodic proof is due.
 func due(v View) Action {
 	switch {
 	case v.NextProof.IsZero():
 		return Action{Do: Rest, Reason: "as-wanted", Message: "nothing of ours to prove"}
 	case v.Mode != agentv1.Mode_MODE_MANAGE:
-		// A proof that fails leads back to the old store, and what is found changed is put back: both write.
+		// A proof may write: it rolls back after a failure and restores changed files.
 		return Action{Do: Rest, Reason: "not-managed", Message: "the mode in agent.yaml is not manage: what CSM installed earlier is left alone and not proved again"}
 	case !v.Running:
 		return Action{Do: Rest, Reason: "cassandra-down", Message: "Cassandra does not run; its store is in place"}
@@ -247,10 +249,10 @@ func due(v View) Action {
 	return Action{Do: Rest, Reason: "as-wanted", Message: "the store is as it should be", Again: v.NextProof}
 }
 
-// gate says whether what is wanted may be done now: the reason, for people, and when to look again (zero: at a change).
+// gate reports whether it blocks an action, why, and when to check again (zero: after a change).
 type gate func(v View, want Action) (reason, message string, again time.Time, closed bool)
 
-// gates in the order in which they are told. Looking (Reprove) passes those that stop effects only.
+// gates are checked in order, and the first closed one is reported. Gates that only block changes let Reprove pass.
 var gates = []gate{
 	func(v View, w Action) (string, string, time.Time, bool) {
 		return "observe", "mode is observe: nothing is changed", time.Time{}, v.Mode != agentv1.Mode_MODE_MANAGE && v.Mode != agentv1.Mode_MODE_STAGE && effect(w)
@@ -272,7 +274,7 @@ var gates = []gate{
 	},
 	func(v View, w Action) (string, string, time.Time, bool) {
 		f := v.Frozen
-		// An interrupted install ends in a freeze too: a half-written node is worse than a change.
+		// Finish an interrupted install even in a freeze: a half-written store is worse than a change.
 		if !f.GetActive() || !effect(w) || w.Do == Settle {
 			return "", "", time.Time{}, false
 		}
@@ -304,14 +306,13 @@ var gates = []gate{
 	},
 }
 
-// effect says whether doing it may change something on the node.
+// effect reports whether the action may change the node.
 func effect(w Action) bool { return w.Do != Reprove }
 
-// claimed says whether doing it needs a claim.
+// claimed reports whether the action needs a claim.
 func claimed(w Action) bool { return w.Do == Install || w.Do == Prove }
 
-// Pause is how long to wait after n failures of one step in a row: 30 s, doubled up to 4 h. A claim that was refused
-// because others are on the move is asked again when the controllers say so, at the latest after 20 s.
+// Pause returns the delay after n consecutive failures of one step: 30 s, doubling up to 4 h.
 func Pause(n int) time.Duration {
 	return min(30*time.Second<<min(n, 20), 4*time.Hour)
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/links"
 )
 
-// Detect says which ports of the instance listen, by the kernel's table of sockets: unlike a connection it costs Cassandra nothing and
-// leaves no line in its log. Where the kernel is not to be asked it connects.
+// Detect asks the kernel which ports of the instance listen. Unlike connecting, this costs Cassandra nothing and leaves
+// no line in its log. If the kernel cannot be queried, Detect connects instead.
 func Detect(ctx context.Context, i *cassandra.Instance) cassandra.Presence {
 	p := cassandra.Presence{CQLExpected: i.NativeTransport}
 	var err error

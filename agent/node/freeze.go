@@ -8,7 +8,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// inForce is the freeze if it stops effects at a time, else nil. One with an end lifts itself, controllers or not.
+// inForce returns f if it is active at now, and otherwise nil. A freeze with an end time expires even while the
+// controllers are unreachable.
 func inForce(f *agentv1.Frozen, now time.Time) *agentv1.Frozen {
 	if !f.GetActive() || f.Until != nil && !now.Before(f.Until.AsTime()) {
 		return nil
@@ -16,8 +17,8 @@ func inForce(f *agentv1.Frozen, now time.Time) *agentv1.Frozen {
 	return f
 }
 
-// halted says why no effect may begin now: suspension, a lowered mode, a freeze. The installer asks it before each effect, so
-// that one that arrives in the middle of a move stops it as a HOLD file does.
+// halted returns an error if a suspension, a lowered mode or a freeze forbids changes. The installer calls it before
+// each change, so these stop a running move as a HOLD file does.
 func (n *Node) halted() error {
 	n.mu.Lock()
 	f, suspended := inForce(n.frozenBy, n.told()), n.suspended
@@ -34,7 +35,7 @@ func (n *Node) halted() error {
 	return fault.New(fault.Refused, "frozen", "%s", freezeWords(f)).Do("`csm status` shows the freeze; there is nothing to do on the node")
 }
 
-// freezeWords says what is frozen, by whom, since and until when, and why.
+// freezeWords describes a freeze: its scope, author, period and reason.
 func freezeWords(f *agentv1.Frozen) string {
 	span := ""
 	if f.Since != nil {

@@ -15,40 +15,43 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// How often the node is asked over CQL how it finds its ring and who its clients are.
+// Timing of the health check, which reads ring health and connected clients over CQL.
 const (
 	healthEvery = time.Hour
-	// healthFirst is after the start.
+	// healthFirst is the delay of the first check after the agent starts.
 	healthFirst = 10 * time.Second
-	// healthPause is the least time from one look to the next that controllers ask for. They ask a whole ring at once, and a wave of a
-	// rollout waits for the answers. So that controllers, and hosts that share a machine, do not have it all in one moment, each node answers
-	// up to healthEach later for each member where nodetool lists the ring, a quarter of the time that it takes, and healthSpread at most. A
-	// ring that is listed without a program costs next to nothing: healthLeast is what a controller needs to take one answer.
+	// healthPause is the minimum interval between checks that the controllers request.
+	//
+	// The controllers ask a whole ring at once, and a rollout wave waits for the answers. To spread the load on
+	// controllers and shared machines, each node adds a random delay of up to healthSpread. Each ring member adds a
+	// quarter of the time that listing the ring took to the bound, between healthLeast and healthEach. healthLeast is
+	// the time that a controller needs to process one answer.
 	healthPause  = 2 * time.Second
 	healthEach   = 250 * time.Millisecond
 	healthLeast  = 5 * time.Millisecond
 	healthSpread = 15 * time.Second
-	// healthFor bounds one look over CQL: five members, two reads of each that are late, and the rest.
+	// healthFor limits one check over CQL. It allows for two slow reads from each of five members, and the other
+	// queries.
 	healthFor = 45 * time.Second
 )
 
-// health is what the node's Cassandra last told over CQL. It is read beside the deciding goroutine, which takes it up.
+// health is the result of the last health check. The health goroutine writes it and the main loop reads it.
 type health struct {
 	facts   *agentv1.HealthFacts
 	clients *agentv1.ClientFacts
 	finding *agentv1.Finding
-	// asked is the newest question of the controllers.
+	// asked is the number of the controllers' latest request for a check.
 	asked uint64
 	soon  chan struct{}
-	// looked is when the last look ended.
+	// looked is when the last check ended.
 	looked time.Time
-	// leaf is what the last look was shown; reloaded when the stores were last read again.
+	// leaf is the certificate served at the last check. reloaded is when the stores were last reloaded.
 	leaf     []byte
 	reloaded time.Time
 }
 
-// watchHealth looks again and again until ctx ends: at rest by time, soon after Cassandra came or went, and when asked. In between it keeps the
-// login alive that the controllers lend, and looks at once when there is one again.
+// watchHealth runs health checks until ctx ends: periodically, soon after Cassandra starts or stops, and on request.
+// Between checks it renews the leased CQL login, and it checks at once when a login becomes available again.
 func (n *Node) watchHealth(ctx context.Context) {
 	defer n.lent.End()
 	every := cmp.Or(n.o.Instance.CQL.Every, healthEvery)
@@ -78,7 +81,7 @@ func (n *Node) watchHealth(ctx context.Context) {
 	}
 }
 
-// restBeforeLook waits until a look is due. A question that comes meanwhile may bring it forward. False: ctx has ended.
+// restBeforeLook waits until a check is due. A new request may shorten the wait. It returns false if ctx ends.
 func (n *Node) restBeforeLook(ctx context.Context) bool {
 	due := n.o.Clock.Now().Add(n.untilLook())
 	for {
@@ -98,8 +101,8 @@ func (n *Node) restBeforeLook(ctx context.Context) bool {
 	}
 }
 
-// untilLook is the pause before the next look. It is short after a question of the controllers and after a reload, because a rotation waits for
-// the clients that connect then.
+// untilLook returns the delay before the next check. It is short after a request from the controllers, and after a
+// reload, when a rotation waits for clients to reconnect.
 func (n *Node) untilLook() time.Duration {
 	asked := n.isAsked()
 	n.mu.Lock()
@@ -114,8 +117,8 @@ func (n *Node) untilLook() time.Duration {
 	return ringSoon
 }
 
-// spread is how much later than others this node answers a question that all were asked. Where nodetool has just run out of time, the host is
-// busy, perhaps with the nodetools of its neighbours: they go further apart.
+// spread returns a random delay for answering a request that went to the whole ring. If listing the ring just failed,
+// the host may be busy with other nodetool runs, so spread uses the widest range.
 func (n *Node) spread() time.Duration {
 	n.mu.Lock()
 	members, failed := len(n.ring.view.GetMembers()), n.ring.view.GetError() != ""
@@ -134,7 +137,7 @@ func (n *Node) isAsked() bool {
 	return n.health.asked > n.health.facts.GetLook()
 }
 
-// askHealth takes a question of the controllers; n.mu is held.
+// askHealth records the controllers' request for a check. The caller holds n.mu.
 func (n *Node) askHealth(look uint64) {
 	if look > n.health.asked {
 		n.health.asked = look
@@ -149,7 +152,7 @@ func (n *Node) healthSoon() {
 	}
 }
 
-// lookHealth looks once. An asked look lists the ring too: what gossip says is then as new as the rest.
+// lookHealth runs one health check. A requested check also lists the ring, so that the gossip state is equally fresh.
 func (n *Node) lookHealth(ctx context.Context) {
 	n.mu.Lock()
 	inst, up, look := n.ownCert, n.up, n.health.asked
@@ -178,7 +181,7 @@ func (n *Node) lookHealth(ctx context.Context) {
 	n.poke()
 }
 
-// survey reads what the node tells over CQL, and asks nodetool for what it does not.
+// survey reads health and clients over CQL, and falls back to nodetool for running operations.
 func (n *Node) survey(ctx context.Context, inst *cassandra.Instance, up bool) (*agentv1.HealthFacts, *agentv1.ClientFacts, *agentv1.Finding) {
 	h, c := &agentv1.HealthFacts{}, &agentv1.ClientFacts{}
 	if !up || !inst.NativeTransport {
@@ -209,7 +212,7 @@ func (n *Node) survey(ctx context.Context, inst *cassandra.Instance, up bool) (*
 	return h, c, loginFinding(err)
 }
 
-// surveyCQL fills in what can be read; the first thing that could not is the error.
+// surveyCQL fills in everything that it can read, and returns the first error.
 func (n *Node) surveyCQL(ctx context.Context, inst *cassandra.Instance, h *agentv1.HealthFacts, c *agentv1.ClientFacts) error {
 	ctx, cancel := context.WithTimeout(ctx, healthFor)
 	defer cancel()
@@ -244,7 +247,7 @@ func (n *Node) surveyCQL(ctx context.Context, inst *cassandra.Instance, h *agent
 	return first
 }
 
-// askNetstats asks nodetool what is under way, where virtual tables do not tell it.
+// askNetstats asks nodetool for running operations. It is the fallback where virtual tables do not show them.
 func (n *Node) askNetstats(ctx context.Context, h *agentv1.HealthFacts) {
 	s, ok := n.o.Reloader.(reload.Streamer)
 	if !ok {

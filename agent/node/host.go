@@ -14,7 +14,8 @@ import (
 // needed is the free space in bytes under a store: a new pair, its copies and the journal take some hundred kilobytes.
 const needed = 4 << 20
 
-// SpaceFindings are the stores whose disk has no room for a new certificate. They hold no figures, which would change with each look.
+// SpaceFindings reports the stores whose disk has no space for a new certificate. The findings contain no numbers,
+// which would change at every check.
 func SpaceFindings(i *cassandra.Instance) (out []*agentv1.Finding) {
 	for _, s := range i.Stores {
 		dir := filepath.Dir(s.KeystorePath)
@@ -37,7 +38,7 @@ func RestartFinding(s *cassandra.Store) *agentv1.Finding {
 		Remedy:  cmp.Or(f.Remedy, "restore the file, or correct its password in cassandra.yaml, before Cassandra is restarted")}
 }
 
-// hostFindings are those of the last looks. A store is opened once more only where its facts say that something is wrong with it.
+// hostFindings returns the findings about this host. It reopens a store only if the store's facts show a problem.
 func (n *Node) hostFindings() (out []*agentv1.Finding) {
 	if n.inst.Product != "" {
 		return nil

@@ -17,7 +17,7 @@ func nodeIdentity(id *state.Identity) string {
 	return identity.NodeID(id.TrustDomain, tenant, cluster, resource.Last(id.Node)).String()
 }
 
-// memberAddresses are those of the ring as it was last listed.
+// memberAddresses returns the addresses from the last listing of the ring.
 func (n *Node) memberAddresses() (out []netip.Addr) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -15,15 +15,15 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/scan"
 )
 
-// inventory is when to scan, and what was told last.
+// inventory holds the scan schedule and the last reported result.
 type inventory struct {
 	every time.Duration
 	next  time.Time
 	seen  [sha256.Size]byte
 	told  bool
-	// files is what the watched files looked like at the last scan.
+	// files is a hash of the state of the watched files at the last scan.
 	files [sha256.Size]byte
-	// cut says that the last scan did not tell all, and how much; nil when it did.
+	// cut describes what the last scan left out; nil if it was complete.
 	cut *agentv1.Finding
 }
 
@@ -33,8 +33,8 @@ const (
 	maxInventoryBytes = 3 << 20
 )
 
-// scan looks for certificates when it is time, when a store changed, or when a controller asks, and tells what is there if
-// that has changed. It reads only.
+// scan searches for certificates periodically, after a store changed, and on request. It reports the result if it has
+// changed or was requested.
 func (n *Node) scan(ctx context.Context) {
 	now := n.o.Clock.Now()
 	n.mu.Lock()
@@ -110,7 +110,7 @@ func (n *Node) Scan(ctx context.Context) ([]*agentv1.FoundCertificate, error) {
 	return out, nil
 }
 
-// worth gives the certificates that fit into one message: all, or the most urgent.
+// worth returns the certificates that fit into one message: all of them, or the most urgent.
 func worth(found []scan.Found) []scan.Found {
 	fits := func() int {
 		size := 0
@@ -154,8 +154,8 @@ func ScanRoots(conf config.Config, in config.Instance, inst *cassandra.Instance)
 	return slices.Compact(roots)
 }
 
-// ScanOptions open the stores that cassandra.yaml names. Our own state folder is left out: its copies of old stores are
-// nobody's certificates in use.
+// ScanOptions returns options with the passwords of the stores in cassandra.yaml. They skip the agent's state folder,
+// whose copies of old stores are not in use.
 func ScanOptions(conf config.Config, inst *cassandra.Instance, now time.Time) scan.Options {
 	o := scan.Options{Now: now, Skip: func(path string) bool {
 		return path == conf.StateDir || strings.HasPrefix(path, conf.StateDir+string(filepath.Separator))

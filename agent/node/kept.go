@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// forgetKept removes what was kept of another CA's leaf when the controllers say, of exactly that leaf, that nobody wants it back.
+// forgetKept removes the saved keystore of another CA once the controllers name exactly its leaf as no longer needed.
 func (n *Node) forgetKept(ctx context.Context, s *cassandra.Store) {
 	t := n.targetOf(s.Name)
 	if !t.GetKeptDone() {

@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// borrow prepares to get the login of Cassandra from the controllers, where agent.yaml says so.
+// borrow sets up leasing of the CQL login from the controllers, if agent.yaml asks for it.
 func (n *Node) borrow() {
 	if n.o.Instance.CQL.Login != config.LoginVault {
 		return
@@ -19,7 +19,8 @@ func (n *Node) borrow() {
 	n.lent = lease.New(lease.Options{Call: n.client.Call, Last: apart.Call, Clock: n.o.Clock, Jitter: n.o.Jitter, Logger: n.log})
 }
 
-// openLent logs in with what the controllers lend. A login that Cassandra refuses may have been revoked in Vault: one other is tried.
+// openLent logs in with the leased login. If Cassandra refuses it, Vault may have revoked it, so openLent tries once
+// with a new one.
 func (n *Node) openLent(ctx context.Context, o cql.Options) (*cql.Conn, error) {
 	var err error
 	if o.Username, o.Password, err = n.lent.Login(ctx); err != nil {

@@ -19,7 +19,7 @@ import (
 // LinksFile is the record of connections within the node's state folder.
 const LinksFile = "links.json"
 
-// linkWork is what the deciding goroutine knows of connections that live on old certificates.
+// linkWork is the main loop's state for connections that still use old certificates.
 type linkWork struct {
 	book       *links.Book
 	table      links.Table
@@ -42,13 +42,14 @@ func (n *Node) openLinks() {
 		clients: links.Open(filepath.Join(n.folder.Dir(), ClientsFile), t, n.o.Clock)}
 }
 
-// noting is a Reloader that notes the connections which a reload does not reach.
+// noting is a Reloader that records the connections that keep their old certificates across a reload.
 type noting struct {
 	reload.Reloader
 	n *Node
 }
 
-// Reload notes before, so that a kill leaves no gap, and after, for a connection that was opened meanwhile may be of either kind.
+// Reload records connections before the reload, in case the agent is killed. It records them again afterwards, because
+// a connection opened during the reload may use either certificate.
 func (r noting) Reload(ctx context.Context) (reload.Output, error) {
 	r.n.noteLinks()
 	defer r.n.noteLinks()
@@ -66,7 +67,7 @@ func (n *Node) noteLinks() {
 	}
 }
 
-// internode is the port whose connections count: one that speaks TLS.
+// internode returns the internode port if it uses TLS.
 func (n *Node) internode() (links.Port, bool) {
 	if n.inst == nil || !n.inst.Internode.Active() {
 		return links.Port{}, false
@@ -74,7 +75,7 @@ func (n *Node) internode() (links.Port, bool) {
 	return links.PortOf(n.inst), true
 }
 
-// cycle goes on with a wish to end old connections, and returns when to come again.
+// cycle continues a request to close old connections. It returns when to call it again.
 func (n *Node) cycle(ctx context.Context) time.Time {
 	for ctx.Err() == nil {
 		v := n.linkView()
@@ -123,7 +124,7 @@ func (n *Node) linkView() links.View {
 	return v
 }
 
-// linksClosed asks the gates that every effect is asked for, without a claim.
+// linksClosed returns why connections may not be closed now. It checks the gates for changes that need no claim.
 func (n *Node) linksClosed() links.Reason {
 	v := View{Now: n.o.Clock.Now(), Mode: n.mode(), Copied: n.folder.Copied(), Store: StoreView{Manageable: true}}
 	if why, held := install.Held(n.o.Config.HoldFile); held {
@@ -153,14 +154,14 @@ func (n *Node) linksClosed() links.Reason {
 	return links.Reason{}
 }
 
-// endLinks asks Cassandra whether it streams, and has the connections of one peer ended.
+// endLinks closes the connections of one peer, unless Cassandra is streaming.
 func (n *Node) endLinks(ctx context.Context, v links.View, a links.Action) error {
 	n.links.asked = v.Now
 	if n.links.busy = n.streaming(ctx); n.links.busy.Code != "" {
 		return nil
 	}
 	if closed := n.linksClosed(); closed.Code != "" {
-		return nil // since the decision; it is made again
+		return nil // a gate closed after the decision; the caller decides again
 	}
 	if n.o.Cutter == nil {
 		return n.links.book.Finish(v.Wish, "no-helper", "this agent was started without a helper that may end connections")
@@ -177,7 +178,7 @@ func (n *Node) endLinks(ctx context.Context, v links.View, a links.Action) error
 	return nil
 }
 
-// streaming asks Cassandra; what it does not say keeps its connections as they are.
+// streaming returns why Cassandra must not be disturbed. An unclear answer also counts as a reason.
 func (n *Node) streaming(ctx context.Context) links.Reason {
 	s, ok := n.o.Reloader.(reload.Streamer)
 	if !ok {
@@ -195,7 +196,7 @@ func (n *Node) streaming(ctx context.Context) links.Reason {
 	return busy
 }
 
-// linkFacts are for the controllers.
+// linkFacts describes old connections for the controllers.
 func (n *Node) linkFacts() *agentv1.LinkFacts {
 	if n.links.book == nil {
 		return nil
@@ -224,7 +225,7 @@ func (n *Node) linkFacts() *agentv1.LinkFacts {
 	return f
 }
 
-// LinkStatus is what `csm-agent status` tells of old connections.
+// LinkStatus describes old connections for `csm-agent status`.
 type LinkStatus struct {
 	Old      int       `json:"old"`
 	Peers    []string  `json:"peers,omitempty"`

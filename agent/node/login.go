@@ -20,19 +20,19 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// refusedFor is how long a login that Cassandra has refused is not tried again: an authenticator behind which a directory stands
-// may lock a role that fails too often. Another password is tried at once.
+// refusedFor is how long the agent does not retry a login that Cassandra refused. An authenticator backed by a
+// directory may lock a role after repeated failures. A different password is tried at once.
 const refusedFor = time.Hour
 
-// login is which login was refused. It belongs to the goroutine that looks at the ring.
+// login records the last refused login. Only the health goroutine uses it.
 type login struct {
 	refused  [sha256.Size]byte
 	until    time.Time
 	lastTold error
 }
 
-// openCQL connects to the node's own CQL port and logs in. What cannot work is not tried: a certificate that would be refused
-// writes a line into Cassandra's log, and a password that was refused counts against its role.
+// openCQL connects to the node's own CQL port and logs in. It skips attempts that must fail: a refused certificate adds
+// a line to Cassandra's log, and a refused password counts against the role.
 func (n *Node) openCQL(ctx context.Context, inst *cassandra.Instance) (*cql.Conn, error) {
 	conf := n.o.Instance.CQL
 	asks := asksForPassword(inst.Authenticator)
@@ -70,7 +70,7 @@ func logsInByCertificate(inst *cassandra.Instance) bool {
 		inst.Authenticator == "MutualTlsWithPasswordFallbackAuthenticator" && inst.Client.ClientAuth == "true")
 }
 
-// openByCertificate logs in with the node's certificate. A refusal locks no role, so the next look tries again.
+// openByCertificate logs in with the node's certificate. A refusal locks no role, so the next health check retries.
 func openByCertificate(ctx context.Context, inst *cassandra.Instance, o cql.Options) (*cql.Conn, error) {
 	o.Username = ""
 	c, err := cql.Open(ctx, o)
@@ -110,7 +110,7 @@ func (l login) refuses(sum [sha256.Size]byte, now time.Time) bool {
 	return sum == l.refused && now.Before(l.until)
 }
 
-// asksForPassword says whether a class of authenticator is known to ask for a user: nothing is tried without one then.
+// asksForPassword reports whether an authenticator class needs a username and password.
 func asksForPassword(class string) bool {
 	switch class {
 	case "", "AllowAllAuthenticator", "MutualTlsAuthenticator", "MutualTlsWithPasswordFallbackAuthenticator":
@@ -119,7 +119,7 @@ func asksForPassword(class string) bool {
 	return true
 }
 
-// cqlTLS is the TLS that the node's CQL port speaks: nil where that is plaintext alone.
+// cqlTLS returns the TLS configuration for the node's CQL port, or nil if the port is plaintext only.
 func (n *Node) cqlTLS(inst *cassandra.Instance) (*tls.Config, error) {
 	s := inst.Client
 	if !s.Active() {
@@ -143,10 +143,10 @@ func (n *Node) cqlTLS(inst *cassandra.Instance) (*tls.Config, error) {
 	}
 	address := inst.CQLPort().Address.String()
 	return &tls.Config{
-		MinVersion:   tls.VersionTLS12, // Cassandra's side decides; 4.0 on Java 8 speaks no more
+		MinVersion:   tls.VersionTLS12, // Cassandra decides; 4.0 on Java 8 has nothing newer
 		CipherSuites: probe.CipherSuites(),
 		ServerName:   address,
-		// The name is checked below, where the certificate is not the one in the node's own store.
+		// VerifyConnection checks chain and name, unless the server presents the node's own certificate.
 		InsecureSkipVerify: true,
 		VerifyConnection:   func(cs tls.ConnectionState) error { return itself(cs.PeerCertificates, own, anchors, address, now) },
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
@@ -158,7 +158,7 @@ func (n *Node) cqlTLS(inst *cassandra.Instance) (*tls.Config, error) {
 	}, nil
 }
 
-// wouldRefuse says why Cassandra would not take the certificate of a client; empty when it would. Pure.
+// wouldRefuse returns why Cassandra would refuse own as a client certificate, or "" if it would accept it.
 func wouldRefuse(own *tls.Certificate, anchors []*x509.Certificate, now time.Time) string {
 	switch l := own.Leaf; {
 	case l == nil:
@@ -182,8 +182,8 @@ func rest(c *tls.Certificate) (out []*x509.Certificate) {
 	return out
 }
 
-// itself takes the node's own certificate, whatever it chains to, and otherwise one of the node's address that its truststore
-// trusts: between two writes of an install the file may be newer than what is served. Pure.
+// itself verifies the server's chain. It accepts the node's own certificate, whatever that chains to. It also accepts a
+// trusted certificate for the node's address, because during an install the file may be newer than the served one.
 func itself(served []*x509.Certificate, own *tls.Certificate, anchors []*x509.Certificate, address string, now time.Time) error {
 	if len(served) == 0 {
 		return errors.New("the server sent no certificate")
@@ -206,7 +206,8 @@ func verify(chain, anchors []*x509.Certificate, name string, now time.Time, usag
 	return err
 }
 
-// loginFinding is what a person must put right before Cassandra can be read; nil when nothing is wrong, or only not set up.
+// loginFinding returns a finding for a CQL error that an operator must fix. It returns nil for other errors, and if CQL
+// access is simply not configured.
 func loginFinding(err error) *agentv1.Finding {
 	if err == nil {
 		return nil

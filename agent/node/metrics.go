@@ -18,17 +18,17 @@ import (
 // textfile collector. The agent opens no port for it.
 const MetricsFolder = "metrics"
 
-// syncStep is how exactly the time of the last sync is told: without a change the file is written no more often.
+// syncStep is the resolution of the last sync time. It limits how often an otherwise unchanged file is rewritten.
 const syncStep = 5 * time.Minute
 
-// metrics count since the agent's start; that they begin again at zero is what Prometheus expects of counters.
+// metrics holds counters since the agent started. Prometheus expects counters to reset on a restart.
 type metrics struct {
 	rollbacks int
 	failures  map[[2]string]int // port, verdict
 	written   []byte
 }
 
-// outcome counts what a step ended with.
+// outcome counts the rollbacks and failed proofs of a step.
 func (m *metrics) outcome(o *install.Outcome) {
 	if o.Result == agentv1.MoveOutcome_MOVE_OUTCOME_ROLLED_BACK {
 		m.rollbacks++

@@ -4,7 +4,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// mode is what may be done: that of the start, or less when agent.yaml says less now. Nothing raises it while the agent runs.
+// mode returns the lower of the mode at startup and the current mode in agent.yaml. Raising it needs a restart.
 func (n *Node) mode() agentv1.Mode {
 	m := n.o.Config.AgentMode()
 	if n.o.Mode != nil {

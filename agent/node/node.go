@@ -1,10 +1,13 @@
-// Package node is the agent of one Cassandra: it looks at the files and at the process, decides what comes next (Decide, a
-// pure function) and does it: claim, key, request, certificate, install, proof by neighbours, report. README.md says how.
+// Package node manages one Cassandra instance. It inspects the files and the process, picks the next action with the
+// pure function Decide, and runs it: claim, key, request, certificate, install, proof by neighbours, report. One
+// goroutine, the main loop, decides and acts. Messages from the stream only wake it. See README.md.
 //
-// It keeps these promises: no effect without a claim, except bringing an interrupted install to its end and putting back
-// what CSM wrote; nothing at all outside the state folder in mode observe or stage; a report is sent until it is
-// acknowledged; a private key is made here and goes into the keystore and nowhere else; losing the controllers changes
-// nothing on the node. One goroutine decides and acts; what comes over the stream only wakes it.
+// The package keeps these invariants:
+//   - Changing a store needs a claim, except to finish an interrupted install or restore files that CSM wrote.
+//   - In mode observe or stage, nothing outside the state folder is written.
+//   - A report is resent until it is acknowledged.
+//   - A private key is generated here, and goes into the keystore and nowhere else.
+//   - Losing the controllers changes nothing on the node.
 package node
 
 import (
@@ -44,11 +47,10 @@ import (
 // Protocol is the version of the agent's protocol that this agent speaks.
 const Protocol = 1
 
-// How often the agent looks without being woken. Looking reads file times and the table of listening sockets; it opens no
-// connection to Cassandra.
+// Polling intervals. A poll reads file times and the table of listening sockets. It does not connect to Cassandra.
 const (
 	tick = 15 * time.Second
-	// firstTick grows to tick while something is expected to happen: Cassandra's start.
+	// firstTick is the interval while a change is expected, such as Cassandra's start. It grows to tick.
 	firstTick = time.Second
 	// fullLook is how often everything is read again although nothing seems to have changed.
 	fullLook = 10 * time.Minute
@@ -61,37 +63,39 @@ type Options struct {
 	Reloader reload.Reloader
 	Clock    clockwork.Clock
 	Logger   *slog.Logger
-	// Install is handed to the installer after the fields that the node owns are filled in; tests shorten its waits.
+	// Install holds the installer's options. The node fills in the fields that it owns; tests shorten the waits.
 	Install install.Options
 	// Detect says which ports listen; nil asks the system.
 	Detect func(context.Context, *cassandra.Instance) cassandra.Presence
 	// Machine is the hash of the machine id; nil asks the system.
 	Machine func() [32]byte
-	// ClaimFor is how long a claim and a report are tried again while no controller answers; 0 is 10 s. The question for a neighbour is tried
-	// three times as long: the certificate is in place by then, and would be taken back.
+	// ClaimFor is how long claims and reports are retried while no controller answers; 0 means 10 s. A request for a
+	// neighbour's proof is retried three times as long, because giving up rolls back an installed certificate.
 	ClaimFor time.Duration
-	// Links is the table of connections; nil is the kernel's. Cutter ends some of them; nil can end none.
+	// Links is the connection table; nil means the kernel's. Cutter closes connections; if it is nil, none are closed.
 	Links  links.Table
 	Cutter *links.Cutter
-	// Mode is the mode of agent.yaml as it is now; one below that of the start stops a running move. Nil: it stays as at the start.
+	// Mode returns the current mode in agent.yaml. A mode below the one at startup stops a running move. If Mode is
+	// nil, the mode never changes.
 	Mode func() agentv1.Mode
-	// Watched is agent.yaml, looked at when it changes; may be empty.
+	// Watched is the path of agent.yaml, which is watched for changes. It may be empty.
 	Watched string
 	// Read reads cassandra.yaml; nil reads it as Instance says. Probe proves ports of neighbours; nil is probe.Probe.
 	Read  func() (*cassandra.Instance, []cassandra.Finding, error)
 	Probe func(context.Context, probe.Request) probe.Result
-	// Survey reads what the node tells over CQL into both; nil asks its port.
+	// Survey fills in health and client facts; nil queries the CQL port.
 	Survey func(context.Context, *agentv1.HealthFacts, *agentv1.ClientFacts) error
-	// Dialer opens connections to controllers; may be nil. Jitter draws from [0, 1); nil draws anew each time.
+	// Dialer opens connections to controllers and may be nil. Jitter returns a number in [0, 1); nil means random.
 	Dialer connection.Dialer
 	Jitter func() float64
-	// Unwatched looks at files by time alone: a kernel gives notifications to some hundred agents, not to thousands.
+	// Unwatched turns file notifications off and relies on polling. One kernel can notify hundreds of agents, but not
+	// thousands.
 	Unwatched bool
-	// Notify, if set, is told each action that was done, after it is done.
+	// Notify, if set, is called after each action.
 	Notify func(store string, a Action, err error)
 }
 
-// Node is the agent of one Cassandra. Run makes it work.
+// Node is the agent of one Cassandra instance. Run starts it.
 type Node struct {
 	o         Options
 	log       *slog.Logger
@@ -105,20 +109,20 @@ type Node struct {
 	// known is what the last run learnt of the controllers.
 	known connection.Known
 
-	// Of the deciding goroutine alone.
+	// Only the main loop uses these fields.
 	inst       *cassandra.Instance
 	instErr    error
 	presence   cassandra.Presence
 	stores     []*agentv1.StoreFacts
 	passwords  []*agentv1.Finding   // stores whose password change is not finished
 	births     map[string]time.Time // hex leaf -> notBefore
-	outcomes   uint32               // of moves that were reported since the start
+	outcomes   uint32               // moves reported since the start
 	attempts   map[string]*Attempt
 	unanswered unansweredClaims
 	failures   map[string]int
-	rest       map[string]time.Time // store -> no proof at rest before
+	rest       map[string]time.Time // store -> earliest time of the next periodic proof
 	actions    map[string]Action
-	stamps     map[string]string // what the files looked like at the last full look
+	stamps     map[string]string // path -> its stamp at the last full look
 	looked     time.Time
 	pace       time.Duration
 	sent       *agentv1.Report
@@ -127,7 +131,7 @@ type Node struct {
 	// flushBroken: a kept report failed with an internal error, so waiting for it may never end.
 	flushBroken bool
 	renewAt     time.Time
-	// renewTries counts the renewals of the identity that brought nothing, since the last that did; renewSaid is what was logged of them.
+	// renewTries counts consecutive failed renewals of the identity. renewSaid is the kind of error last logged.
 	renewTries int
 	renewSaid  string
 	published  []byte
@@ -138,12 +142,12 @@ type Node struct {
 	mu         stdsync.Mutex
 	online     Link
 	target     *agentv1.Target
-	frozenBy   *agentv1.Frozen // of the newest target; that of the last run until one comes
+	frozenBy   *agentv1.Frozen // from the latest target, or from the previous run until a target arrives
 	released   string
 	suspended  string
 	skew       skew
 	succession succession
-	reopen     bool // claims may be asked again
+	reopen     bool // refused claims may be retried
 	wantScan   bool
 	waiting    map[string]chan *agentv1.Proof
 	early      map[string]*agentv1.Proof
@@ -151,25 +155,25 @@ type Node struct {
 	snapshot   *agentv1.Hello
 	ownCert    *cassandra.Instance
 	roots      [][]byte
-	wanted     []string // fingerprints of roots; those of the last run until a target comes
+	wanted     []string // root fingerprints; from the previous run until a target arrives
 	up         bool     // all of Cassandra's ports listen
 	ring       ring
 	offers     offers
 	health     health
 
-	// login and lent are of the goroutine that looks at the ring; lent is nil where the login is not the controllers'.
+	// Only the health goroutine uses login and lent. lent is nil unless the controllers lease the login.
 	login login
 	lent  *lease.Keeper
 }
 
-// Link is what is known of the stream.
+// Link is the state of the stream to the controllers.
 type Link struct {
 	Connected  bool   `json:"connected"`
 	Controller string `json:"controller,omitempty"`
-	// Region of the controller, where the controllers tell it.
+	// Region is the controller's region, if known.
 	Region string    `json:"region,omitempty"`
 	Since  time.Time `json:"since,omitzero"`
-	// LastContact is when a controller last said something.
+	// LastContact is when the last message from a controller arrived.
 	LastContact time.Time `json:"lastContact,omitzero"`
 	Error       string    `json:"error,omitempty"`
 }
@@ -221,7 +225,7 @@ func Open(o Options) (*Node, error) {
 	return n, nil
 }
 
-// Close lets go of the state folder.
+// Close releases the state folder.
 func (n *Node) Close() {
 	n.watch.Close()
 	n.folder.Close()
@@ -241,8 +245,8 @@ func (n *Node) poke() {
 	}
 }
 
-// Run joins if need be, keeps the stream, and looks, decides and acts until ctx ends. A running install is brought to its
-// end first. The error tells what a person must put right before the agent can work at all.
+// Run joins if necessary, keeps the stream open, and runs the main loop until ctx ends. It finishes a running install
+// before it returns. An error is a problem that an operator must fix before the agent can work.
 func (n *Node) Run(ctx context.Context) error {
 	n.look(ctx, true)
 	if err := n.settleAll(ctx); err != nil {
@@ -289,7 +293,7 @@ func (n *Node) Join(ctx context.Context) (*state.Identity, error) {
 		Method: j.Method, EvidenceFile: j.File, Cassandra: n.cassandraKey, Wish: n.wish(j), Agent: n.agentFacts(), Instance: n.instanceFacts(), Now: n.o.Clock.Now, Dialer: n.o.Dialer, Jitter: n.o.Jitter})
 }
 
-// join asks for an identity until it gets one or is refused. Meanwhile the node is observed and its status told.
+// join requests an identity until it gets one or is refused. Meanwhile it observes the node and publishes its status.
 func (n *Node) join(ctx context.Context) error {
 	for round := 0; ; round++ {
 		id, err := n.Join(ctx)
@@ -314,7 +318,7 @@ func (n *Node) join(ctx context.Context) error {
 	}
 }
 
-// step looks, decides and does at most one thing for each store. It returns when to come again.
+// step inspects the node and runs at most one action for each store. It returns when to call it again.
 func (n *Node) step(ctx context.Context) time.Time {
 	// A restart of Cassandra ends a password change, and only a full look sees the new process.
 	n.look(ctx, n.changed() || len(n.passwords) > 0 || n.o.Clock.Since(n.looked) >= fullLook)
@@ -358,7 +362,7 @@ func (n *Node) step(ctx context.Context) time.Time {
 	return next
 }
 
-// pause waits for a change, for the time that the decisions named, or for the next tick.
+// pause waits for a change, the time again or the next tick, whichever comes first.
 func (n *Node) pause(ctx context.Context, again time.Time) {
 	d := n.pace
 	n.pace = min(n.pace*3/2, tick)
@@ -377,7 +381,7 @@ func (n *Node) pause(ctx context.Context, again time.Time) {
 	}
 }
 
-// look reads what may have changed: cheap things always, files and cassandra.yaml when full.
+// look refreshes what is cheap to read. If full is set, it also rereads the stores and cassandra.yaml.
 func (n *Node) look(ctx context.Context, full bool) {
 	if full {
 		inst, findings, err := n.o.Read()
@@ -399,7 +403,7 @@ func (n *Node) look(ctx context.Context, full bool) {
 	n.presence = n.o.Detect(ctx, n.inst)
 	if was != n.presence {
 		if !full {
-			n.looked = time.Time{} // Cassandra came or went: read its command line at the next look
+			n.looked = time.Time{} // Cassandra started or stopped: reread its command line next time
 		}
 		n.pace = firstTick
 		n.ringMoved()
@@ -441,7 +445,7 @@ func (n *Node) changed() bool {
 	return false
 }
 
-// facts are the installer's, with the state that a controller must not mistake.
+// facts returns the installer's facts about a store, stamped with their age. It also caches the leaf's notBefore.
 func (n *Node) facts(s *cassandra.Store) *agentv1.StoreFacts {
 	f := n.installer.Facts(install.Site{Instance: n.inst, Store: s})
 	f.Age = n.age()
@@ -518,7 +522,7 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 	return f
 }
 
-// prepareHello keeps what a new stream begins with, so that the stream's goroutine needs nothing of the deciding one.
+// prepareHello saves a snapshot for the next Hello, so that the stream's goroutine does not depend on the main loop.
 func (n *Node) prepareHello() {
 	h := &agentv1.Hello{Agent: n.agentFacts(), Instance: n.instanceFacts(), HighestGeneration: n.folder.Highest(), Trusts: n.trusts()}
 	for _, s := range n.stores {
@@ -529,7 +533,7 @@ func (n *Node) prepareHello() {
 	n.mu.Unlock()
 }
 
-// tell reports what has changed since the last report.
+// tell sends a report if the facts have changed since the last one.
 func (n *Node) tell() {
 	n.mu.Lock()
 	h, connected := n.snapshot, n.online.Connected
@@ -586,7 +590,7 @@ func blockedBy(i *cassandra.Instance, s *cassandra.Store) string {
 	return ""
 }
 
-// local is the address that probes of neighbours come from: certificates of nodes name it.
+// local returns the source address for probes of neighbours. The node's certificate contains it.
 func local(i *cassandra.Instance) netip.Addr {
 	if i.Listen.IsUnspecified() {
 		return netip.Addr{}
@@ -594,7 +598,7 @@ func local(i *cassandra.Instance) netip.Addr {
 	return i.Listen
 }
 
-// stamp is what can be told of a file without reading it; a missing one has its own.
+// stamp returns the modification time and size of a file, or "absent".
 func stamp(path string) string {
 	fi, err := os.Stat(path)
 	if err != nil {

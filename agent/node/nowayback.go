@@ -8,13 +8,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// wordFile in the state folder is an operator's word that an install may go on although there is no way back.
+// wordFile is a file in the state folder. With it an operator allows an install that cannot be rolled back.
 const wordFile = "no-way-back"
 
-// wordFor is how long that word holds.
+// wordFor is how long that permission lasts.
 const wordFor = time.Hour
 
-// AllowNoWayBack gives the word for the node of a state folder.
+// AllowNoWayBack allows installs without a rollback for one hour, on the node that owns the state folder.
 func AllowNoWayBack(folder string) error {
 	if err := os.WriteFile(filepath.Join(folder, wordFile), []byte("an operator's word: csm-agent renew --no-way-back\n"), 0o600); err != nil {
 		return fault.Wrap(err, fault.Internal, "no-way-back", "the word could not be written to %s", folder).Do("run this as the user of the agent, where it has run before")
@@ -22,8 +22,8 @@ func AllowNoWayBack(folder string) error {
 	return nil
 }
 
-// noWayBack says whether an operator's word covers an install over a leaf that ends at notAfter: it was given within the
-// hour, and the leaf has expired. What is still valid keeps its way back, whatever was said.
+// noWayBack reports whether an install may go ahead without a rollback. The operator must have allowed it within
+// wordFor, and the current leaf must have expired. The permission never applies to a valid leaf.
 func noWayBack(folder string, notAfter, now time.Time) bool {
 	if notAfter.IsZero() || now.Before(notAfter) {
 		return false

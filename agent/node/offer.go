@@ -16,14 +16,14 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// offers are certificates of other authorities that this node may offer to its neighbours' ports. Their keys are nowhere
-// but here, and end with the process; the certificates live for minutes.
+// offers caches certificates of other authorities, which this node presents when it probes neighbours. The keys exist
+// only in memory, and the certificates are valid for minutes.
 type offers struct {
 	mu   sync.Mutex
 	held map[string]*tls.Certificate // by authority
 }
 
-// offerLeft is how much of its life a held certificate must have left to be offered.
+// offerLeft is the minimum remaining lifetime of a cached certificate.
 const offerLeft = 2 * time.Minute
 
 func (o *offers) get(authority string, now time.Time) *tls.Certificate {
@@ -46,7 +46,7 @@ func (o *offers) keep(authority string, c *tls.Certificate) {
 	o.held[authority] = c
 }
 
-// offered is the certificate that a task is answered with: the node's own, or one of the authority that the task names.
+// offered returns the certificate to present for a task: the node's own, or one from the task's authority.
 func (n *Node) offered(ctx context.Context, inst *cassandra.Instance, t *agentv1.ProofTask) (*tls.Certificate, error) {
 	if t.Authority == "" {
 		return ownCertificate(inst, t.GetPort().GetKind())
@@ -62,7 +62,7 @@ func (n *Node) offered(ctx context.Context, inst *cassandra.Instance, t *agentv1
 	return c, nil
 }
 
-// askOffer makes a key and has it signed for the task.
+// askOffer generates a key and requests a certificate for the task.
 func (n *Node) askOffer(ctx context.Context, t *agentv1.ProofTask) (*tls.Certificate, error) {
 	key, err := algorithm.Generate(algorithm.Default, rand.Reader)
 	if err != nil {
@@ -86,8 +86,8 @@ func (n *Node) askOffer(ctx context.Context, t *agentv1.ProofTask) (*tls.Certifi
 	return offerOf(key, chain, n.now())
 }
 
-// offerOf puts key and chain together, and refuses what must not be shown to a neighbour's port: each refusal is an ERROR in
-// its log.
+// offerOf combines key and chain. It rejects a certificate that a neighbour would refuse, because each refusal logs an
+// ERROR there.
 func offerOf(key crypto.Signer, chain []*x509.Certificate, now time.Time) (*tls.Certificate, error) {
 	leaf := chain[0]
 	switch {

@@ -7,7 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// PasswordFindings are the stores that wait for a person to finish a change of their password or format.
+// PasswordFindings reports the stores whose password or format change an operator has yet to finish.
 func PasswordFindings(installer *install.Installer, i *cassandra.Instance) (out []*agentv1.Finding) {
 	for _, s := range i.Stores {
 		if err := installer.PasswordFault(install.Site{Instance: i, Store: s}); err != nil && s.Manageable {
@@ -19,7 +19,7 @@ func PasswordFindings(installer *install.Installer, i *cassandra.Instance) (out 
 	return out
 }
 
-// passwordFinding is that of one store at the last full look; nil if it has none.
+// passwordFinding returns the store's password finding from the last full look, or nil.
 func (n *Node) passwordFinding(store string) *agentv1.Finding {
 	for _, f := range n.passwords {
 		if f.Store == store {

@@ -12,7 +12,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// polled is the Reloader where nothing reloads but Cassandra's own poll.
+// polled is a Reloader that does nothing. It is used when only Cassandra's own poll reloads the stores.
 type polled struct{}
 
 func (polled) Reload(context.Context) (reload.Output, error) { return reload.Output{}, nil }
@@ -23,7 +23,7 @@ type pollWait struct {
 	until time.Time
 }
 
-// reloader is what the installer reloads by.
+// reloader returns the Reloader for the installer.
 func (n *Node) reloader() noting {
 	if n.o.Instance.Reload.Polls() {
 		return noting{polled{}, n}
@@ -31,7 +31,8 @@ func (n *Node) reloader() noting {
 	return noting{n.o.Reloader, n}
 }
 
-// awaitsPoll is told by the installer, in the deciding goroutine, at the begin of a wait, at each look and at its end.
+// awaitsPoll publishes that a store waits for Cassandra's poll. The installer calls it on the main loop when the wait
+// starts, at each check, and when the wait ends.
 func (n *Node) awaitsPoll(store string, until time.Time) {
 	n.waits = pollWait{store, until}
 	if store != "" {
@@ -43,7 +44,7 @@ func (n *Node) awaitsPoll(store string, until time.Time) {
 	n.publish()
 }
 
-// reloadFacts are for the controllers, which give a node that waits for its Cassandra more time.
+// reloadFacts describes how the node reloads. The controllers give a node more time if it waits for Cassandra's poll.
 func (n *Node) reloadFacts() *agentv1.ReloadFacts {
 	r := n.o.Instance.Reload
 	f := &agentv1.ReloadFacts{Way: r.Way}

@@ -19,8 +19,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// neighbour asks the controllers that another node prove this one's ports, and waits. A prober that says nothing or knows
-// nothing is replaced by another until the context ends. No proofs and no error means that there is nobody to ask.
+// neighbour returns a function that asks the controllers to have another node probe this one, and waits for the result.
+// If the prober is silent or inconclusive, it asks for another until the context ends. It returns no proofs and no
+// error if there is no other node.
 func (n *Node) neighbour(claim, store string) install.Neighbour {
 	return func(ctx context.Context, leaf [32]byte, ports []cassandra.Port) ([]*agentv1.Proof, error) {
 		var seen error
@@ -82,7 +83,7 @@ func (n *Node) askOnce(ctx context.Context, claim, store string, leaf [32]byte, 
 	return out, nil
 }
 
-// notAsked says of a proof that no controller could ask for why that is: it is not the neighbours, if there are any.
+// notAsked rewords an error to show that the controllers were unavailable, not the neighbours.
 func notAsked(err error) error {
 	if !fault.Is(err, fault.Unavailable) && !fault.Is(err, fault.Unknown) {
 		return err
@@ -91,7 +92,7 @@ func notAsked(err error) error {
 		Do("bring back a quorum of controllers (`csm status`); the move is then tried again by itself")
 }
 
-// probeNeighbours proves other nodes when asked, one port after the other.
+// probeNeighbours probes other nodes on request, one port at a time.
 func (n *Node) probeNeighbours(ctx context.Context) {
 	for {
 		select {
@@ -130,7 +131,7 @@ func (n *Node) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv
 	q := probe.Request{Kind: t.GetPort().GetKind(), Address: t.GetPort().GetAddress(), Port: uint16(t.GetPort().GetPort()), Local: local(inst), Certificate: cert, Now: n.now}
 	copy(q.ExpectLeaf[:], t.LeafSha256)
 	q.Roots, _ = certificate.ParseAll(roots)
-	if foreign { // the ring lives by another CA: what this node's Cassandra trusts is what counts
+	if foreign { // the ring may use another CA, so trust what this node's Cassandra trusts
 		q.Roots = append(q.Roots, install.Trusted(storeFor(inst, t.GetPort().GetKind()))...)
 	}
 	r := n.o.Probe(ctx, q)
@@ -153,15 +154,15 @@ func (n *Node) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv
 	return p
 }
 
-// livesByAnother says whether nodes of the ring may serve certificates of another CA: this one's stores hold one, or held it before a
-// take-over whose way back is open, so that neighbours may serve theirs again.
+// livesByAnother reports whether ring members may serve certificates of another CA. That is so if a store of this node
+// holds one, or held one before a take-over that can still be rolled back.
 func livesByAnother(t *agentv1.Target) bool {
 	return slices.ContainsFunc(t.GetStores(), func(s *agentv1.StoreTarget) bool {
 		return s.TrustOnly || len(s.KeptSha256) > 0 && !s.KeptDone
 	})
 }
 
-// storeFor is the store that serves a kind of port, else any.
+// storeFor returns the store that serves a kind of port, or else the first store.
 func storeFor(inst *cassandra.Instance, kind agentv1.PortKind) *cassandra.Store {
 	best := inst.Stores[0]
 	for _, s := range inst.Stores {
@@ -174,8 +175,7 @@ func storeFor(inst *cassandra.Instance, kind agentv1.PortKind) *cassandra.Store 
 	return best
 }
 
-// ownCertificate is the node's certificate that a neighbour's port of this kind should accept: that of the store that
-// serves the same kind of port here, else any.
+// ownCertificate returns the certificate to present to a neighbour's port. It comes from the store that storeFor picks.
 func ownCertificate(inst *cassandra.Instance, kind agentv1.PortKind) (*tls.Certificate, error) {
 	if inst == nil || len(inst.Stores) == 0 {
 		return nil, fault.New(fault.Unavailable, "no-store", "this node has no certificate to prove with")
@@ -190,7 +190,7 @@ func ownCertificate(inst *cassandra.Instance, kind agentv1.PortKind) (*tls.Certi
 	return c, nil
 }
 
-// usable: a certificate that would be refused must not be shown, since each refusal is an ERROR in a neighbour's log.
+// usable reports whether l allows client authentication. Presenting one that does not logs an ERROR on the neighbour.
 func usable(l *x509.Certificate) bool {
 	if len(l.ExtKeyUsage)+len(l.UnknownExtKeyUsage) == 0 {
 		return true

@@ -5,7 +5,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/region"
 )
 
-// datacenter of the node; empty while it is not known. The connection asks for it.
+// datacenter returns the node's data centre, or "" while it is unknown.
 func (n *Node) datacenter() string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -15,7 +15,7 @@ func (n *Node) datacenter() string {
 	return n.ownCert.Datacenter
 }
 
-// own is the agent's own region; it has none before it was told which there are.
+// own returns the agent's region. It is empty until the agent has learnt the controllers' regions.
 func (n *Node) own() connection.Own {
 	if n.client == nil {
 		return connection.Own{}
@@ -23,7 +23,7 @@ func (n *Node) own() connection.Own {
 	return n.client.Own()
 }
 
-// knownControllers are those that this run was told of, or the last one.
+// knownControllers returns the controllers learnt in this run or the previous one.
 func (n *Node) knownControllers() connection.Known {
 	if n.client == nil {
 		return n.known
@@ -31,7 +31,7 @@ func (n *Node) knownControllers() connection.Known {
 	return n.client.Known()
 }
 
-// WhyController says in a sentence why the agent uses the controller that it uses; empty without one.
+// WhyController explains in one sentence why the agent uses its current controller. It is empty if there is none.
 func (s Status) WhyController() string {
 	return region.Why(s.Link.Controller, s.Link.Region, s.Region.Region, s.Region.Source)
 }

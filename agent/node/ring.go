@@ -12,25 +12,26 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// How often the ring is listed while Cassandra runs: each time costs a JVM that lives a second or two.
+// Intervals for listing the ring while Cassandra runs. Each listing starts a JVM for a second or two.
 const (
 	ringEvery = 10 * time.Minute
-	// ringSoon is after the ports have changed: a node that came or went shows a little later.
+	// ringSoon is the delay after a port opens or closes. The ring shows a node's start or stop a little later.
 	ringSoon = 20 * time.Second
-	// ringAgain is after a list that failed or has a member that is down or on its way, twice as long each time up to ringEvery: many
-	// nodes that start on busy hosts fail together, and what was seen in a start should not hold others for ten minutes.
+	// ringAgain is the delay after a listing that failed or showed a member that is down or not normal. It doubles up
+	// to ringEvery. Listings often fail together when many nodes start on busy hosts, and a view from that time should
+	// not block other nodes for ten minutes.
 	ringAgain = 30 * time.Second
 )
 
-// ring is what the node's Cassandra says of its ring. It is read beside the deciding goroutine, which takes it up.
+// ring is Cassandra's view of its ring. Background goroutines write it and the main loop reads it.
 type ring struct {
 	view *agentv1.RingView
-	// took is how long Cassandra was asked for it.
+	// took is how long the listing took.
 	took time.Duration
 	soon chan struct{}
 }
 
-// watchRing lists the ring again and again until ctx ends.
+// watchRing lists the ring periodically until ctx ends.
 func (n *Node) watchRing(ctx context.Context) {
 	if _, ok := n.o.Reloader.(reload.Lister); !ok {
 		return
@@ -63,7 +64,7 @@ func (n *Node) watchRing(ctx context.Context) {
 	}
 }
 
-// settled: everybody was seen, up and at rest.
+// settled reports whether the listing succeeded and all members are up and normal.
 func settled(v *agentv1.RingView) bool {
 	for _, m := range v.GetMembers() {
 		if !m.Up || m.State != agentv1.RingState_RING_STATE_NORMAL {
@@ -73,7 +74,7 @@ func settled(v *agentv1.RingView) bool {
 	return v.GetError() == ""
 }
 
-// ringMoved asks for the ring soon: Cassandra came or went.
+// ringMoved schedules a listing soon, because Cassandra started or stopped.
 func (n *Node) ringMoved() {
 	select {
 	case n.ring.soon <- struct{}{}:
@@ -81,8 +82,8 @@ func (n *Node) ringMoved() {
 	}
 }
 
-// listRing asks Cassandra once, if it runs. What it last said of the ring stays while it is down: the others' views
-// count then, and its own host id is still its own.
+// listRing lists the ring once, if Cassandra runs. While Cassandra is down the last view stays: its host ID is still
+// valid, and the controllers use the other nodes' views for the rest.
 func (n *Node) listRing(ctx context.Context) {
 	l, ok := n.o.Reloader.(reload.Lister)
 	n.mu.Lock()

@@ -38,7 +38,7 @@ type Status struct {
 	Hold             string    `json:"hold,omitempty"`
 	Frozen           string    `json:"frozen,omitempty"`
 	Link             Link      `json:"link"`
-	// Controllers are those that the agent was told of, and Region is its own.
+	// Controllers lists the known controllers. Region is the agent's own region.
 	Controllers connection.Known `json:"controllers,omitzero"`
 	Region      connection.Own   `json:"region,omitzero"`
 	Running     bool             `json:"running"`
@@ -46,19 +46,19 @@ type Status struct {
 	Findings    int              `json:"findings"`
 	// NodeIdentity is the SPIFFE ID in the certificates of Cassandra; empty before joining.
 	NodeIdentity string `json:"nodeIdentity,omitempty"`
-	// WorkDir is the folder that Cassandra was last seen to run in: relative paths of cassandra.yaml begin there.
+	// WorkDir is Cassandra's last known working directory, the base of relative paths in cassandra.yaml.
 	WorkDir string        `json:"workDir,omitempty"`
 	Stores  []StoreStatus `json:"stores"`
-	// Links are internode connections that live on certificates of before the last reload.
+	// Links describes internode connections that still use pre-reload certificates.
 	Links *LinkStatus `json:"links,omitempty"`
-	// Wanted are the anchors that the newest target wants trusted, as far as one came: `csm-agent ensure` compares.
+	// Wanted lists the anchors of the latest target, if any. `csm-agent ensure` compares them with the truststores.
 	Wanted []string `json:"wantedAnchors,omitempty"`
-	// Unreported outcomes wait for a controller.
+	// Unreported counts the outcomes that no controller has accepted yet.
 	Unreported int       `json:"unreported,omitempty"`
 	Updated    time.Time `json:"updated"`
 }
 
-// StoreStatus is one pair of files, and what comes next.
+// StoreStatus is the state of one store and its next action.
 type StoreStatus struct {
 	Name       string    `json:"name"`
 	Format     string    `json:"format"`
@@ -76,15 +76,15 @@ type StoreStatus struct {
 	Detail     string    `json:"detail,omitempty"`
 	// Revoked: the certificate in the files was revoked.
 	Revoked bool `json:"revoked,omitempty"`
-	// Kept is the certificate of another CA that ours took the place of, with its key.
+	// Kept is the saved keystore of another CA that ours replaced.
 	Kept *KeptStatus `json:"kept,omitempty"`
 	Next Action      `json:"next"`
 }
 
-// KeptStatus is what is kept of a certificate for the way back of a take-over.
+// KeptStatus describes the keystore saved for rolling back a take-over.
 type KeptStatus struct {
 	Leaf string `json:"leaf"`
-	// Path holds the keystore as the store held it, with the private key.
+	// Path is the folder with the unchanged keystore, which includes the private key.
 	Path  string    `json:"path"`
 	Until time.Time `json:"until"`
 }
@@ -163,7 +163,7 @@ func (n *Node) status() Status {
 	return s
 }
 
-// publish writes the status when it has changed, and at least each hour.
+// publish writes the status file if the status has changed.
 func (n *Node) publish() {
 	s := n.status()
 	n.publishMetrics(s)
@@ -199,7 +199,7 @@ func ReadStatus(dir string) (s Status, running bool, err error) {
 // Level of health.
 type Level int
 
-// The levels: as it should be; something to look at; a person is needed.
+// The levels: healthy, worth a look, needs an operator.
 const (
 	Green Level = iota
 	Yellow
@@ -215,7 +215,8 @@ type Note struct {
 	Remedy  string `json:"remedy,omitempty"`
 }
 
-// Health judges a status at a time; it is pure, so that a stopped agent's last words still turn red in time.
+// Health rates a status at the given time. It is pure, so the last status of a stopped agent still turns red as
+// certificates near expiry.
 func Health(s Status, running bool, now time.Time) (Level, []Note) {
 	level := Green
 	var notes []Note

@@ -20,25 +20,25 @@ func fingerprint(der []byte) []byte {
 
 func itoa(n int64) string { return strconv.FormatInt(n, 10) }
 
-// storeChanged says whether the installer found other files than it left.
+// storeChanged reports whether the files differ from those that the installer wrote.
 func storeChanged(f *agentv1.StoreFacts) bool {
 	return f.State == agentv1.InstallState_INSTALL_STATE_FAILED && strings.HasPrefix(f.Detail, "store-changed") ||
 		f.Detail == install.DetailReencoded
 }
 
-// The methods below are sync.Handler: they only keep what came and wake the deciding goroutine.
+// The methods below implement connection.Handler. They only store the message and wake the main loop.
 
-// Hello is what the stream begins with.
+// Hello returns the first message of a stream.
 func (n *Node) Hello() *agentv1.Hello {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	// The clock is that of now: a snapshot may be as old as the step that is being done.
+	// Use the current time: the snapshot may be as old as the running step.
 	a := proto.CloneOf(n.snapshot.Agent)
 	a.Clock = timestamppb.New(n.o.Clock.Now())
 	return &agentv1.Hello{Agent: a, Instance: n.snapshot.Instance, Stores: n.snapshot.Stores, HighestGeneration: n.folder.Highest(), Trusts: n.trusts()}
 }
 
-// Target takes a wish that is not older than the newest one ever taken.
+// Target accepts a target, unless it is older than the newest one ever accepted.
 func (n *Node) Target(t *agentv1.Target) {
 	if err := n.folder.Raise(t.Generation); err != nil {
 		n.log.Warn("target refused", "generation", t.Generation, "error", err)
@@ -59,7 +59,8 @@ func (n *Node) Target(t *agentv1.Target) {
 	n.poke()
 }
 
-// ProofTask queues a probe of a neighbour. A full queue drops it: the controller asks another node when its time is over.
+// ProofTask queues a probe of a neighbour. If the queue is full it drops the task, and the controller asks another node
+// after its timeout.
 func (n *Node) ProofTask(t *agentv1.ProofTask) {
 	n.mu.Lock()
 	known := n.doing[t.Task]
@@ -82,7 +83,8 @@ func (n *Node) doneTask(task string) {
 	delete(n.doing, task)
 }
 
-// ProofResult hands a neighbour's proof to the install that waits for it. One that comes before its task is known waits.
+// ProofResult passes a neighbour's proof to the waiting install. It buffers a proof that arrives before its task ID is
+// known.
 func (n *Node) ProofResult(r *agentv1.ProofResult) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -97,7 +99,7 @@ func (n *Node) ProofResult(r *agentv1.ProofResult) {
 	n.early[r.Task] = r.Proof
 }
 
-// expect gives the channel on which the proof of a task comes.
+// expect returns the channel that delivers the proof for a task.
 func (n *Node) expect(task string) <-chan *agentv1.Proof {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -119,7 +121,7 @@ func (n *Node) forget(tasks []string) {
 	}
 }
 
-// Control takes suspension, the clock, and hints.
+// Control handles suspension, the controller's time and hints.
 func (n *Node) Control(c *agentv1.Control) {
 	now := n.o.Clock.Now()
 	n.mu.Lock()
@@ -144,7 +146,8 @@ func (n *Node) Control(c *agentv1.Control) {
 	n.online.LastContact = now
 	n.mu.Unlock()
 	if far && n.client != nil {
-		// It let this agent in a while ago by the same time, so either clock was set since: the next controller judges.
+		// This controller accepted our clock when the stream opened, so one of the two clocks has been set since. Let
+		// another controller decide.
 		n.log.Warn("the clock of the controller differs too much from this host's; trying another controller", "says", c.ServerTime.AsTime())
 		n.client.Reconnect()
 	}
@@ -154,18 +157,18 @@ func (n *Node) Control(c *agentv1.Control) {
 	n.poke()
 }
 
-// Connected is told that a stream lives.
+// Connected records that a stream is open.
 func (n *Node) Connected(controller string) {
 	now := n.o.Clock.Now()
 	n.mu.Lock()
-	// What a controller holds against this identity stays until its first word, which is a Control.
+	// A suspension stays in force until the controller's first message, which is a Control.
 	n.online = Link{Connected: true, Controller: controller, Since: now, LastContact: now}
 	n.reopen = true // this controller does not know what another one refused
 	n.mu.Unlock()
 	n.poke()
 }
 
-// Disconnected is told that none does.
+// Disconnected records that no stream is open.
 func (n *Node) Disconnected(why error) {
 	now := n.o.Clock.Now()
 	n.mu.Lock()

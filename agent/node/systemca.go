@@ -11,16 +11,16 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// succession is what the controllers asked for because the root of the system CA changes.
+// succession holds the controllers' requests during a rotation of the system CA's root.
 type succession struct {
-	// roots are those to trust from now on; none: as before.
+	// roots are the roots to trust from now on; empty means no change.
 	roots [][]byte
 	// renewAt is when to renew the identity with this leaf.
 	renewAt time.Time
 	leaf    []byte
 }
 
-// askRenewal draws when to renew because another root signs. The lock is held.
+// askRenewal schedules a renewal of the identity at a random time, because a new root signs now. The caller holds n.mu.
 func (n *Node) askRenewal(withinMs int64) {
 	id := n.folder.Identity()
 	if withinMs <= 0 || id == nil || bytes.Equal(n.succession.leaf, fingerprint(id.Chain[0].Raw)) {
@@ -31,15 +31,15 @@ func (n *Node) askRenewal(withinMs int64) {
 	n.o.Clock.AfterFunc(pause, n.poke)
 }
 
-// renewalAsked says whether this identity is to be renewed now though it is not due.
+// renewalAsked reports whether an early renewal that the controllers requested is due.
 func (n *Node) renewalAsked(id *state.Identity) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return bytes.Equal(n.succession.leaf, fingerprint(id.Chain[0].Raw)) && !n.o.Clock.Now().Before(n.succession.renewAt)
 }
 
-// adoptRoots takes the roots that a controller offered over a stream that this agent trusts. It refuses those under which its own identity
-// would be nobody's: it could not come back.
+// adoptRoots saves the roots that a controller sent over the authenticated stream. It rejects roots that do not verify
+// the agent's own identity, because the agent could not reconnect with them.
 func (n *Node) adoptRoots() {
 	n.mu.Lock()
 	offered := n.succession.roots

@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// renewIdentity renews the agent's own identity when its drawn time has come.
+// renewIdentity renews the agent's own identity when its randomised renewal time has come.
 func (n *Node) renewIdentity(ctx context.Context) {
 	id, now, own := n.folder.Identity(), n.now(), n.o.Clock.Now()
 	n.mu.Lock()
@@ -27,7 +27,7 @@ func (n *Node) renewIdentity(ctx context.Context) {
 	n.renewAt = own.Add(identityPause(n.renewTries, n.o.Jitter()))
 	n.renewTries++
 	var caller join.Caller = n.client
-	if expired { // no stream opens for it, but within the grace it may still be renewed
+	if expired { // an expired identity cannot open a stream, but can be renewed within the grace period
 		caller = connection.Apart{Controllers: n.o.Config.Controllers, TLS: connection.IdentityTLS(n.folder.Identity, n.now), Dialer: n.o.Dialer}
 	}
 	next, err := join.Renew(ctx, n.folder, caller, now, n.o.Jitter())
@@ -40,7 +40,8 @@ func (n *Node) renewIdentity(ctx context.Context) {
 	n.client.Reconnect()
 }
 
-// notRenewed says once why the identity is not renewed; what is said each few minutes for months is read by nobody.
+// notRenewed logs why the renewal failed. Repeats go to debug level, because they may recur every few minutes for
+// months.
 func (n *Node) notRenewed(id *state.Identity, expired bool, err error) {
 	level, said := slog.LevelDebug, connection.Kind(err)
 	if said != n.renewSaid {
@@ -56,7 +57,7 @@ func (n *Node) notRenewed(id *state.Identity, expired bool, err error) {
 	n.log.Log(context.Background(), level, "the agent's identity was not renewed", "expires", id.Chain[0].NotAfter, "error", err)
 }
 
-// expired says whether the agent's identity is over: then no stream opens, and only a renewal can help.
+// expired reports whether the agent's identity has expired. If so, no stream opens until it is renewed.
 func (n *Node) expired() bool {
 	id := n.folder.Identity()
 	return id != nil && n.now().After(id.Chain[0].NotAfter)
@@ -67,14 +68,14 @@ const (
 	lastIdentityPause  = 5 * time.Minute
 )
 
-// identityPause is how long to wait after the given number of fruitless renewals of the identity. The first ones follow soon: a site that
-// comes back is given its grace while its agents already ask. jitter is drawn from [0, 1).
+// identityPause returns the delay after the given number of failed renewals. The first retries are quick, because an
+// operator may grant a recovering site its grace period while its agents are already asking. jitter is in [0, 1).
 func identityPause(tries int, jitter float64) time.Duration {
 	p := min(firstIdentityPause<<min(tries, 16), lastIdentityPause)
 	return time.Duration(float64(p) * (0.5 + 0.5*jitter))
 }
 
-// expiredRemedy is what brings an agent back whose identity has expired.
+// expiredRemedy explains how to recover an agent whose identity has expired.
 func expiredRemedy(node string) string {
 	return "it is renewed by itself for 180 days after its end; later, `csm system grace --until 24h --reason '...'` lets every agent renew for a day; when that is refused: " +
 		"`csm cluster join-command " + resource.Last(resource.Parent(node)) + "/" + resource.Last(node) +

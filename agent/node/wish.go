@@ -22,8 +22,8 @@ func (n *Node) cassandraKey() (*tls.Certificate, error) {
 		Do("join this node by a token: `csm cluster join-command`")
 }
 
-// wish is what the node asks to be called: its configured name or the host's, the addresses that its certificates need,
-// and the DNS names that the certificate in use carries.
+// wish returns the names that the node requests when it joins: its configured name or host name, the addresses that its
+// certificates need, and the DNS names in its current certificate.
 func (n *Node) wish(j config.Join) join.Wish {
 	w := join.Wish{Node: j.Node}
 	if w.Node == "" {
@@ -47,7 +47,7 @@ func (n *Node) wish(j config.Join) join.Wish {
 	return w
 }
 
-// carried are the DNS names of the certificate in use that one of ours could carry: no wildcards, nothing malformed.
+// carried returns the DNS names of c that CSM could issue. It skips wildcards and malformed names.
 func carried(c *tls.Certificate) (out []string) {
 	if c.Leaf == nil {
 		return nil
@@ -60,7 +60,7 @@ func carried(c *tls.Certificate) (out []string) {
 	return out
 }
 
-// hostLabel makes a node's short name of a host's: its first label, as far as it can be one.
+// hostLabel derives a valid node name from the first label of a host name.
 func hostLabel(host string) string {
 	label, _, _ := strings.Cut(strings.ToLower(host), ".")
 	label = strings.Map(func(r rune) rune {

@@ -6,16 +6,16 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/state"
 )
 
-// Reading is how cassandra.yaml of an instance is read: relative paths begin where Cassandra runs, and while it is stopped, where the
-// agent last saw it run.
+// Reading returns the options for reading an instance's cassandra.yaml. Relative paths start at Cassandra's working
+// directory or, while it is stopped, at the last known one.
 func Reading(c config.Config, in config.Instance) cassandra.Options {
 	o := in.ReadOptions()
-	last, _, _ := ReadStatus(c.Folder(in)) // an agent that has never run has seen nothing
+	last, _, _ := ReadStatus(c.Folder(in)) // there is no status before the first run
 	o.LastWorkDir, o.Identity = last.WorkDir, last.NodeIdentity
 	return o
 }
 
-// reader reads again and again, and remembers between two writings of the status.
+// reader returns a function that reads cassandra.yaml and remembers Cassandra's working directory between calls.
 func reader(c config.Config, in config.Instance, id func() *state.Identity) func() (*cassandra.Instance, []cassandra.Finding, error) {
 	o := Reading(c, in)
 	return func() (*cassandra.Instance, []cassandra.Finding, error) {
