@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// addresses computes where the node listens and what it tells others, in Cassandra's order of precedence
+// addresses computes the node's listen and broadcast addresses, in Cassandra's order of precedence
 // (DatabaseDescriptor.applyAddressConfig).
 func (r *reader) addresses(top *mapping) {
 	i := r.inst
@@ -88,7 +88,7 @@ func (r *reader) address(top *mapping, key, ifKey string, absent func() (netip.A
 		return bad(ifKey, "the interface "+name+" has none")
 	}
 	if host == "" && ok {
-		return netip.AddrFrom4([4]byte{127, 0, 0, 1}) // java.net.InetAddress takes an empty name for loopback
+		return netip.AddrFrom4([4]byte{127, 0, 0, 1}) // java.net.InetAddress resolves an empty name to loopback
 	}
 	if host == "" {
 		a, err := absent()

@@ -13,18 +13,18 @@ import (
 // Presence says which ports of an instance take connections.
 type Presence struct {
 	Internode, CQL bool
-	// Expected says whether CQL is started with the node.
+	// CQLExpected is true if the node starts CQL.
 	CQLExpected bool
 }
 
 // Down means that nothing of the node listens.
 func (p Presence) Down() bool { return !p.Internode && !p.CQL }
 
-// Normal means that everything that should listen does. A node that is joining, draining or decommissioned listens on
-// its internode port alone: nothing is changed under it.
+// Normal reports whether all expected ports listen. A joining, draining or decommissioned node listens only on its
+// internode port, and the agent does not change it.
 func (p Presence) Normal() bool { return p.Internode && (p.CQL || !p.CQLExpected) }
 
-// Detect connects to the ports and closes at once. A port that answers neither way within a second counts as closed.
+// Detect connects to each port and closes at once. A port that does not answer within a second counts as closed.
 func (i *Instance) Detect(ctx context.Context) Presence {
 	p := Presence{CQLExpected: i.NativeTransport}
 	p.Internode = open(ctx, i.InternodePort())

@@ -12,7 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// mapping is a YAML mapping as Cassandra's reader (SnakeYAML) builds it: merged, with the last of doubled keys.
+// mapping is a YAML mapping as Cassandra's parser (SnakeYAML) builds it: merges are applied, and the last duplicate key
+// wins.
 type mapping struct {
 	line       int
 	values     map[string]*yaml.Node
@@ -21,7 +22,7 @@ type mapping struct {
 	duplicates []doubled
 }
 
-// doubled is a key that stands in two lines; the one in line counts.
+// doubled is a duplicate key. The occurrence at line wins.
 type doubled struct {
 	key         string
 	first, line int
@@ -82,7 +83,7 @@ func asMapping(n *yaml.Node) *mapping {
 	return m
 }
 
-// set takes a key; one that was there already is doubled, and the later one counts.
+// set stores a key. It records a duplicate, and the later value wins.
 func (m *mapping) set(key string, line int, v *yaml.Node) {
 	if _, twice := m.values[key]; twice {
 		m.duplicates = append(m.duplicates, doubled{key, m.lines[key], line})
@@ -117,7 +118,7 @@ func isNull(n *yaml.Node) bool {
 
 func (m *mapping) has(key string) bool { return m.get(key) != nil }
 
-// empty says whether a key stands there without a value.
+// empty reports whether a key is present without a value.
 func (m *mapping) empty(key string) bool {
 	if m == nil {
 		return false

@@ -15,7 +15,7 @@ const (
 	FactoryPEM      = "PEMBasedSslContextFactory"
 )
 
-// factory reads the class that builds TLS contexts, and by it the format of the stores.
+// factory reads the class that builds TLS contexts, and derives the store format from it.
 func (x *sectionReader) factory() {
 	s, m := x.s, x.m
 	s.format = ""
@@ -51,7 +51,7 @@ func (x *sectionReader) factory() {
 	}
 }
 
-// parameters finds keys and certificates that stand in cassandra.yaml itself.
+// parameters checks the factory's options and reports keys and certificates that are inline in cassandra.yaml.
 func (x *sectionReader) parameters(f *mapping) {
 	if f == nil {
 		return

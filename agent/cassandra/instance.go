@@ -1,8 +1,8 @@
-// Package cassandra reads what one Apache Cassandra on this host is configured to do with TLS: cassandra.yaml of 4.0 to
-// 6.0, the files it names, the addresses and ports, and whether it runs.
+// Package cassandra reads the TLS configuration of one Apache Cassandra (4.0 to 6.0) on this host: cassandra.yaml, the
+// files it names, the addresses and ports, and whether the node runs.
 //
-// It owns the understanding of that file and never guesses: what it cannot understand is a Finding with a remedy, and
-// the store concerned is unmanageable, that is observed and never written. It writes nothing, asks Cassandra nothing, and
+// It never guesses. Anything that it does not understand becomes a Finding with a remedy, and the affected store is
+// unmanageable: the agent observes it and never writes it. The package writes nothing, sends Cassandra no queries, and
 // keeps no state. Passwords that it reads stay in this process.
 package cassandra
 
@@ -38,18 +38,18 @@ type Finding struct {
 	Severity Severity `json:"severity"`
 	Message  string   `json:"message"`
 	Remedy   string   `json:"remedy"`
-	// Store it concerns; empty when it concerns the whole instance.
+	// Store names the affected store; empty means the whole instance.
 	Store string `json:"store,omitempty"`
-	// Line of cassandra.yaml, from 1; 0 when it is about no line of it.
+	// Line is the line in cassandra.yaml, starting at 1; 0 means none.
 	Line int `json:"line,omitempty"`
-	// Blocks says that the store (each store, when Store is empty) is unmanageable because of it.
+	// Blocks is true if the finding makes the store unmanageable, or all stores if Store is empty.
 	Blocks bool `json:"blocks,omitempty"`
 
-	// trust says that it is about a truststore alone.
+	// trust is true if the finding concerns only a truststore.
 	trust bool
 }
 
-// Proto is the finding on the wire.
+// Proto converts the finding to its protocol message.
 func (f Finding) Proto() *agentv1.Finding {
 	return &agentv1.Finding{Code: f.Code, Severity: string(f.Severity), Message: clip(f.Message, 1000), Remedy: clip(f.Remedy, 1000), Store: f.Store, Blocks: f.Blocks, Line: uint32(f.Line)}
 }
@@ -61,32 +61,33 @@ type Instance struct {
 	ClusterName string
 	// Product is DSE or ScyllaDB, which CSM does not manage; empty for Apache Cassandra.
 	Product string
-	// WorkDir is the folder at which relative paths begin; empty where it is not known.
+	// WorkDir is the base of relative paths; empty if unknown.
 	WorkDir string
-	// Listen is where internode connections come in; Broadcast what peers are told (equal to Listen unless set).
+	// Listen accepts internode connections. Broadcast is the address advertised to peers, and defaults to Listen.
 	Listen, Broadcast netip.Addr
-	// RPC is where CQL listens and may be 0.0.0.0; BroadcastRPC is what drivers are told.
+	// RPC is where CQL listens and may be 0.0.0.0. BroadcastRPC is the address advertised to drivers.
 	RPC, BroadcastRPC netip.Addr
 	// StoragePort and NativePort are TCP ports, 7000 and 9042 by default.
 	StoragePort, NativePort uint16
 	// NativeTransport says whether CQL is started with the node (start_native_transport).
 	NativeTransport bool
-	// Datacenter and Rack are of cassandra-rackdc.properties; empty where the snitch does not use it.
+	// Datacenter and Rack come from cassandra-rackdc.properties; empty if the snitch does not use it.
 	Datacenter, Rack, Snitch string
-	// Authenticator is the class that logs CQL clients in, InternodeAuthenticator the one that lets peers in, without their package.
+	// Authenticator and InternodeAuthenticator are the classes that authenticate CQL clients and peers, without their
+	// package.
 	Authenticator, InternodeAuthenticator string
 	// OldProtocols says whether CQL before version 5 is spoken (native_transport_allow_older_protocols).
 	OldProtocols bool
-	// JMX is the management port as this instance has it: by cassandra.yaml (6.0), or by the command line of the running process.
+	// JMX describes the management port, from cassandra.yaml (6.0) or the command line of the running process.
 	JMX JMX
 	// Internode and Client are the two TLS sections as Cassandra computes them.
 	Internode, Client Section
 	// Stores are the pairs of files to manage or observe, at most two; none where no TLS is configured.
 	Stores []*Store
-	// Findings are everything seen, most severe first.
+	// Findings holds all findings, most severe first.
 	Findings []Finding
-	// Process is the running Cassandra where it could be recognised in the process table; zero otherwise. Its absence
-	// proves nothing: Detect asks the ports.
+	// Process is the running Cassandra, or zero if it was not found in the process table. Zero does not mean that
+	// Cassandra is down: use Detect for that.
 	Process Process
 	// LinkSources are the local addresses of the internode links that Cassandra has opened. Read leaves them to its caller.
 	LinkSources []netip.Addr
@@ -94,13 +95,14 @@ type Instance struct {
 
 // Section is one TLS section after Cassandra's own computation of defaults.
 type Section struct {
-	// Present says whether the section stands in the file.
+	// Present is true if the file has the section.
 	Present bool
 	// Enabled: client_encryption_options.enabled, or internode_encryption other than none.
 	Enabled bool
 	// Mode is internode_encryption: none, dc, rack or all; empty for the client section.
 	Mode string
-	// Unknown says that the file does not tell whether the section is on. Enabled and Optional are false then and mean nothing.
+	// Unknown is true if the file does not show whether the section is on. Enabled and Optional are then false and
+	// meaningless.
 	Unknown bool
 	// Optional says that plaintext is accepted beside TLS.
 	Optional bool
@@ -121,21 +123,21 @@ type Section struct {
 	keystore, truststore       string
 	keystorePass, truststorePw []byte
 	truststoreSet              bool
-	// inline and inlineTrust say that key or anchors stand in cassandra.yaml itself.
+	// inline and inlineTrust are true if the key or the anchors are inline in cassandra.yaml.
 	inline, inlineTrust bool
 	format              keystore.Format
 	blocks              []Finding
 	rsaOnly             bool
 }
 
-// Active says whether a port of the section speaks TLS at all: it is enabled, or accepts TLS beside plaintext, or may do so.
+// Active reports whether the section's port may use TLS: it is enabled, optional or unknown.
 func (s *Section) Active() bool { return s.Enabled || s.Optional || s.Unknown }
 
 // files says whether Cassandra loads a keystore from a file for this section.
 func (s *Section) files() bool { return s.Active() && !s.inline && s.keystore != "" }
 
-// loadsTrust says whether Cassandra loads the truststore: nodes always verify whom they call, the CQL port only clients that show a
-// certificate (SSLFactory.validateSslContext).
+// loadsTrust reports whether Cassandra loads the truststore. It always does for internode links, and for CQL only if
+// the port asks for client certificates (SSLFactory.validateSslContext).
 func (s *Section) loadsTrust() bool { return s.server || s.ClientAuth != "false" }
 
 // Store is one keystore and truststore pair.
@@ -153,10 +155,10 @@ type Store struct {
 	ClientAuth bool
 	// EndpointVerification says whether names are checked against addresses by Cassandra itself.
 	EndpointVerification bool
-	// TrustUnused says that Cassandra loads no truststore with this keystore. What the agent wants trusted is kept in TruststorePath all the
-	// same, for the day on which the port asks for client certificates.
+	// TrustUnused is true if Cassandra loads no truststore with this keystore. The agent still writes its anchors to
+	// TruststorePath, in case the port later asks for client certificates.
 	TrustUnused bool
-	// Manageable says whether the agent may write these files. The reasons why not are the findings that block it.
+	// Manageable is true if the agent may write these files. If not, the blocking findings say why.
 	Manageable bool
 
 	sections []*Section
@@ -170,7 +172,7 @@ type Port struct {
 	Port    uint16
 }
 
-// Proto is the port on the wire.
+// Proto converts the port to its protocol message.
 func (p Port) Proto() *agentv1.Port {
 	return &agentv1.Port{Kind: p.Kind, Address: p.Address.String(), Port: uint32(p.Port)}
 }
@@ -190,8 +192,8 @@ func (i *Instance) RequiredNames() certificate.Names {
 	return i.names(true, true)
 }
 
-// RequiredNamesFor are the names that the certificate of one store must carry: what peers and drivers compare with the
-// address they connect to, and, on internode ports with endpoint verification, with the address we come from
+// RequiredNamesFor returns the names that one store's certificate must contain. Peers and drivers compare them with the
+// address that they dial. With endpoint verification, internode ports also compare them with our source address
 // (CASSANDRA-9220; 5.0 checks inbound peers by remote address).
 func (i *Instance) RequiredNamesFor(store string) certificate.Names {
 	return i.names(store != StoreClient, store != StoreInternode)
@@ -226,7 +228,7 @@ func (i *Instance) names(internode, client bool) certificate.Names {
 	return n
 }
 
-// Facts is the instance on the wire. running is what Detect found.
+// Facts converts the instance to its protocol message. running is the result of Detect.
 func (i *Instance) Facts(running bool) *agentv1.InstanceFacts {
 	f := &agentv1.InstanceFacts{
 		ClusterName: i.ClusterName, ConfigPath: i.ConfigPath, ListenAddress: text(i.Listen), BroadcastAddress: text(i.Broadcast),
@@ -238,7 +240,7 @@ func (i *Instance) Facts(running bool) *agentv1.InstanceFacts {
 		f.LinkSources = append(f.LinkSources, a.String())
 	}
 	for n, x := range i.Findings {
-		if n == 100 { // the wire's bound
+		if n == 100 { // the protocol's limit
 			break
 		}
 		f.Findings = append(f.Findings, x.Proto())
@@ -253,7 +255,7 @@ func text(a netip.Addr) string {
 	return a.String()
 }
 
-// proto is nil, which means not known, where the file does not tell.
+// proto returns nil, meaning unknown, if the file does not show whether the section is on.
 func (s *Section) proto() *agentv1.TLSSection {
 	if s.Unknown {
 		return nil

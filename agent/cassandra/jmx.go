@@ -8,13 +8,13 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// JMX is how the management port is open.
+// JMX describes how the management port is exposed.
 type JMX struct {
 	// Port is 0 where none is opened. Remote says that it is not bound to loopback.
 	Port                           uint16
 	Remote, TLS, ClientAuth, Login bool
 	seen                           bool
-	// agent says that the JVM's own management agent listens, which Cassandra leaves alone.
+	// agent is true if the JVM's own management agent listens. Cassandra then starts no JMX server.
 	agent bool
 	// keystoreOf and truststoreOf name the stores of the node whose files JMX uses.
 	keystoreOf, truststoreOf string
@@ -26,13 +26,14 @@ func (j JMX) proto() *agentv1.JMXFacts {
 		KeystoreOf: j.keystoreOf, TruststoreOf: j.truststoreOf, TruststoreChanged: j.truststoreChanged}
 }
 
-// jvm begins the properties of the JVM's own management agent. Cassandra's server reads some of them too.
+// jvm is the property prefix of the JVM's own management agent. Cassandra's server reads some of these properties too.
 const jvm = "com.sun.management.jmxremote."
 
-// readJMX follows CassandraDaemon.maybeInitJmx and JMXServerUtils of 5.0.8. Where com.sun.management.jmxremote.port is
-// set, the JVM's own agent listens and Cassandra's server does not; its TLS and login are on unless turned off. Otherwise
-// Cassandra listens on cassandra.jmx.remote.port, or on cassandra.jmx.local.port, with TLS and login only where they are
-// turned on: a password file or login.config without authenticate=true asks nobody for a password.
+// readJMX follows CassandraDaemon.maybeInitJmx and JMXServerUtils of 5.0.8.
+//
+// If com.sun.management.jmxremote.port is set, the JVM's own agent listens instead of Cassandra's server, with TLS and
+// login on by default. Otherwise Cassandra listens on cassandra.jmx.remote.port or cassandra.jmx.local.port, with TLS
+// and login off by default. A password file or login.config has no effect without authenticate=true.
 func readJMX(args []string) JMX {
 	set := map[string]string{}
 	for _, a := range args {
@@ -57,7 +58,7 @@ func readJMX(args []string) JMX {
 		j.Port, j.Remote = n, true
 		return j
 	}
-	// The socket factory of TLS takes no address (SslRMIServerSocketFactory): with TLS the local port is open to all.
+	// SslRMIServerSocketFactory takes no address, so with TLS the local port listens on all addresses.
 	j.Port = jmxPort(set["cassandra.jmx.local.port"])
 	j.Remote = j.Port != 0 && j.TLS
 	return j
@@ -68,8 +69,8 @@ func jmxPort(s string) uint16 {
 	return uint16(n)
 }
 
-// jmx is the port as this instance has it. Since 6.0 cassandra.yaml may say it (jmx_server_options, CASSANDRA-11695), and Cassandra does not
-// start when the command line says it too; the JVM's own agent goes before both.
+// jmx returns the instance's JMX settings. Since 6.0 they may be in cassandra.yaml (jmx_server_options,
+// CASSANDRA-11695), and Cassandra does not start if the command line has them too. The JVM's own agent overrides both.
 func (r *reader) jmx(top *mapping) JMX {
 	j := r.inst.Process.JMX
 	if !top.has("jmx_server_options") || j.agent {
@@ -103,13 +104,13 @@ func (r *reader) jmx(top *mapping) JMX {
 		j = JMX{seen: true}
 	}
 	if len(r.inst.Findings) > before {
-		return JMX{} // not looked at, rather than half understood
+		return JMX{} // report unknown rather than a partial result
 	}
 	j.Remote = j.Remote || j.TLS && j.Port != 0 // TLS binds to all addresses here too
 	return j
 }
 
-// notUnderstoodJMX blocks nothing: JMX has no part in the stores.
+// notUnderstoodJMX adds a finding that blocks nothing, because JMX does not affect the stores.
 func (r *reader) notUnderstoodJMX(line int, key string) {
 	r.add(Finding{Code: "not-understood", Severity: Error, Line: line, Message: "the value of " + key + " is not understood, so JMX is not judged", Remedy: "write it as Cassandra's documentation does, or report the line"})
 }

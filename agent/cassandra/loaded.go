@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/release"
 )
 
-// findingsOf tells what is wrong with a section's files, but nothing about a truststore that Cassandra does not load.
+// findingsOf reports problems with a section's files. It skips a truststore that Cassandra does not load.
 func (r *reader) findingsOf(s *Section, store string) {
 	for _, f := range s.blocks {
 		if f.trust && !s.loadsTrust() {
@@ -21,10 +21,10 @@ func (r *reader) findingsOf(s *Section, store string) {
 	}
 }
 
-// refusals are findings about lines with which Cassandra does not start, whether the section is on or not.
+// refusals are the codes of findings that stop Cassandra from starting, even if the section is off.
 var refusals = []string{"not-understood", "unknown-option", "empty-option", "client-auth-spelling"}
 
-// unloaded tells what is wrong with a section that loads no files. Where TLS is off, a store that nobody loads is no matter.
+// unloaded reports problems of a section that loads no files. With TLS off, it ignores problems of the unused store.
 func (r *reader) unloaded(s *Section) {
 	if s.files() || !s.Present {
 		return
@@ -44,8 +44,9 @@ func (r *reader) unloaded(s *Section) {
 	}
 }
 
-// ownTruststore finds a place for the anchors of a store whose truststore Cassandra does not load: the file that cassandra.yaml names,
-// where the agent may write it and no other store has it, else one beside the keystore.
+// ownTruststore picks the file for the anchors of a store whose truststore Cassandra does not load. It uses the file
+// named in cassandra.yaml if the agent may write it and no other store uses it, and otherwise a file beside the
+// keystore.
 func (r *reader) ownTruststore(s *Store) {
 	first := s.sections[0]
 	if s.KeystorePath == "" {
@@ -66,8 +67,8 @@ func (r *reader) ownTruststore(s *Store) {
 	s.TruststorePath = filepath.Join(filepath.Dir(s.KeystorePath), "csm-anchors-"+filepath.Base(s.KeystorePath))
 }
 
-// Check is keystore.Check with what this store is used for: a keystore of the CQL port alone is never shown to a server, and a truststore
-// that Cassandra does not load breaks nothing.
+// Check is keystore.Check adapted to the store's use. A keystore that serves only CQL needs no clientAuth, and problems
+// of a truststore that Cassandra does not load are ignored.
 func (s *Store) Check(ks *keystore.KeyStore, anchors []*x509.Certificate, e keystore.Expect) []keystore.Problem {
 	if s.Name == StoreClient && e.EKUs == nil {
 		e.EKUs = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
@@ -77,7 +78,7 @@ func (s *Store) Check(ks *keystore.KeyStore, anchors []*x509.Certificate, e keys
 	})
 }
 
-// fallback tells of links that may be dialled in plaintext though nobody wrote so.
+// fallback reports that links may fall back to plaintext although the configuration does not ask for it.
 func (r *reader) fallback(server *Section) {
 	v, known := release.Parse(r.inst.Process.Version)
 	if !server.Fallback || server.Optional || known && v.Before(release.Release{Major: 5}) {

@@ -117,7 +117,8 @@ func configAt(path string) string {
 	return ""
 }
 
-// runningCassandras lists the Cassandras in the process table. hidden is the id of one whose configuration is out of sight.
+// runningCassandras lists the Cassandras in the process table. hidden is the PID of one whose configuration this user
+// cannot see.
 func runningCassandras(proc string) (found []Located, hidden int) {
 	lines, _ := filepath.Glob(filepath.Join(proc, "[0-9]*", "cmdline"))
 	for _, path := range lines {

@@ -6,11 +6,11 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// mergeTag is that of the key << (yaml.org/type/merge).
+// mergeTag is the tag of the key << (yaml.org/type/merge).
 const mergeTag = "!!merge"
 
-// merge adds the keys of other mappings that this one does not have itself, wherever the merge key stands; of several the first
-// counts. False means that a merge key names something else than mappings. Each mapping is read once, however often it is named.
+// merge adds the keys of other mappings that m lacks, regardless of the merge key's position. The first mapping with a
+// key wins, and each mapping is read only once. It returns false if a merge key refers to anything but mappings.
 func (m *mapping) merge(from []*yaml.Node) bool {
 	seen := map[*yaml.Node]bool{}
 	for len(from) > 0 {
@@ -45,8 +45,8 @@ func (m *mapping) merge(from []*yaml.Node) bool {
 	return true
 }
 
-// nest takes a key like client_encryption_options.enabled (4.1 and later, YamlConfigurationLoader.getNestedProperty): it changes
-// one option of a section that stands above it, and begins the section where there is none.
+// nest handles a dotted key such as client_encryption_options.enabled (4.1 and later,
+// YamlConfigurationLoader.getNestedProperty). It changes one option of an earlier section, or creates the section.
 func (m *mapping) nest(nested map[string]*yaml.Node, outer string, inner, v *yaml.Node) {
 	section := nested[outer]
 	if section == nil {

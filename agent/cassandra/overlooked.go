@@ -6,15 +6,15 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
-// overlooked reports certificates of a PEM store that Cassandra passes over without a word: the others work, so nobody notices
-// until a peer of the missing CA comes.
+// overlooked reports certificates in a PEM store that Cassandra silently skips. The others work, so the problem stays
+// hidden until a peer of the missing CA connects.
 func (r *reader) overlooked(s *Store, what, path string, line int) {
 	if s.Format != keystore.PEM {
 		return
 	}
 	data, err := readBounded(path)
 	if err != nil {
-		return // whoever reads the store for its content says why not
+		return // the code that decodes the store reports this error
 	}
 	if n, why := keystore.Overlooked(data); n > 0 {
 		r.add(Finding{Code: what + "-overlooked", Severity: Error, Store: s.Name, Line: line,

@@ -35,7 +35,7 @@ func (x *sectionReader) paths() {
 	}
 }
 
-// blockTrust is about a truststore, and so about nothing where Cassandra loads none.
+// blockTrust adds a blocking finding that applies only if Cassandra loads the truststore.
 func (s *Section) blockTrust(code string, line int, message, remedy string) {
 	s.block(code, line, message, remedy)
 	s.blocks[len(s.blocks)-1].trust = true

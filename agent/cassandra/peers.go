@@ -35,7 +35,7 @@ func PeerIdentity(leaf *x509.Certificate) string {
 	return ""
 }
 
-// peers reports on whom the internode port accepts.
+// peers adds findings about which peers the internode port accepts.
 func (r *reader) peers(top *mapping) {
 	switch r.inst.InternodeAuthenticator {
 	case mutualTLSInternode:
@@ -88,7 +88,7 @@ func (r *reader) peerIdentities(top *mapping) {
 	}
 }
 
-// mayBeOwnIdentity takes any identity of a node for this node's, until the agent has joined and knows better.
+// mayBeOwnIdentity reports whether uri is this node's identity. Before the agent has joined, any node identity matches.
 func (r *reader) mayBeOwnIdentity(uri string) bool {
 	if r.o.Identity != "" {
 		return uri == r.o.Identity

@@ -14,9 +14,9 @@ type Process struct {
 	PID int
 	// Started is when it started; zero when that is not known.
 	Started time.Time
-	// WorkDir against which it resolves relative paths; empty when this user may not see it.
+	// WorkDir is its working directory; empty if this user cannot see it.
 	WorkDir string
-	// Version by the name of its jar; empty when that does not tell.
+	// Version comes from the name of its jar; empty if unknown.
 	Version string
 	JMX     JMX
 }
@@ -25,7 +25,7 @@ const daemon = "org.apache.cassandra.service.CassandraDaemon"
 
 var jar = regexp.MustCompile(`(?:apache-cassandra|cassandra-all)-(\d[0-9A-Za-z.\-]*)\.jar`)
 
-// findProcess looks for the Cassandra that was started with this configuration. Two that fit are none: never guess.
+// findProcess finds the Cassandra that was started with this configuration. If several match, it returns none.
 func findProcess(proc, config string) Process {
 	lines, _ := filepath.Glob(filepath.Join(proc, "[0-9]*", "cmdline"))
 	var found []Process
@@ -53,7 +53,8 @@ func findProcess(proc, config string) Process {
 	return found[0]
 }
 
-// versionOf reads the release out of the name of Cassandra's jar: on the command line, or in a folder of which the class path takes every jar.
+// versionOf reads the release from the name of Cassandra's jar, on the command line or in a wildcard folder of the
+// class path.
 func versionOf(args []string, work string) string {
 	for _, a := range args {
 		if m := jar.FindStringSubmatch(a); m != nil {
@@ -75,7 +76,7 @@ func versionOf(args []string, work string) string {
 	return ""
 }
 
-// classPath is that of a JVM's command line.
+// classPath returns the class path from a JVM's command line.
 func classPath(args []string) (path string) {
 	for n, a := range args {
 		switch {
@@ -88,9 +89,9 @@ func classPath(args []string) (path string) {
 	return path
 }
 
-// startedWith says whether the command line of a JVM runs Cassandra with this configuration: cassandra.config is a URL, or, as the
-// default cassandra.yaml, a file in the first folder of the class path that has it (YamlConfigurationLoader.getStorageConfigURL). What is
-// relative begins at the working directory of the process, which is empty where it is not known.
+// startedWith reports whether a JVM's command line runs Cassandra with this configuration. cassandra.config is a URL or
+// a file name, by default cassandra.yaml, that is looked up in the class path
+// (YamlConfigurationLoader.getStorageConfigURL). Relative paths start at work, which is empty if unknown.
 func startedWith(args []string, work, config string) bool {
 	main, name := false, "cassandra.yaml"
 	for _, a := range args {
@@ -116,13 +117,13 @@ func startedWith(args []string, work, config string) bool {
 			return true
 		}
 		if _, err := os.Stat(path); err == nil && path != "" {
-			return false // this one comes first
+			return false // another file comes first in the class path
 		}
 	}
 	return false
 }
 
-// from makes a path absolute; empty where the folder it begins at is not known.
+// from resolves path against work. It returns "" if path is relative and work is empty.
 func from(work, path string) string {
 	switch {
 	case filepath.IsAbs(path):
@@ -133,7 +134,7 @@ func from(work, path string) string {
 	return filepath.Join(work, path)
 }
 
-// sameFile compares paths, and where they differ the files behind them: packages link their configuration folder.
+// sameFile reports whether two paths name the same file. Packages symlink their configuration folder.
 func sameFile(a, b string) bool {
 	if a == "" || a == b {
 		return a != ""

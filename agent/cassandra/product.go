@@ -16,7 +16,7 @@ const (
 // relatives are recognised by options that no release of Apache Cassandra has.
 var relatives = []struct {
 	product string
-	// options stand at the top of the file, tlsOptions in a TLS section.
+	// options are top-level keys. tlsOptions are keys of a TLS section.
 	options, tlsOptions []string
 }{
 	{DSE, strings.Fields(`native_transport_address native_transport_interface native_transport_broadcast_address
@@ -25,7 +25,8 @@ var relatives = []struct {
 		developer_mode workdir`), []string{"certificate", "keyfile", "priority_string"}},
 }
 
-// relative recognises a product other than Apache Cassandra. evidence says by what, and line where; product is empty for Cassandra.
+// relative recognises a product other than Apache Cassandra, and returns the evidence and its line. product is empty
+// for Cassandra.
 func (r *reader) relative(top *mapping) (product, evidence string, line int) {
 	if r.inst.Process.Version != "" {
 		return "", "", 0 // Apache's own jar runs with this file, so a foreign option is a mistake

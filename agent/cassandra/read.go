@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// DefaultRoot is the store folder that an agent may write without being told so.
+// DefaultRoot is the store folder that an agent may write by default.
 const DefaultRoot = "/etc/cassandra/tls"
 
 // MaxConfig bounds cassandra.yaml and each file it names, in bytes.
@@ -28,7 +28,7 @@ type Options struct {
 	// WorkDir is the working directory of the Cassandra process, against which it resolves relative paths. Empty: taken
 	// from the running process where it can be seen, else a relative path is a finding.
 	WorkDir string
-	// LastWorkDir is that of the process when it was last seen. It counts while none is seen.
+	// LastWorkDir is the last known working directory. It applies while no process is visible.
 	LastWorkDir string
 	// Identity is the SPIFFE ID that CSM gives this node; empty before the agent has joined.
 	Identity string
@@ -41,8 +41,8 @@ type Options struct {
 	Proc string
 }
 
-// Read reads cassandra.yaml with the zero Options. The error is a fault and means that nothing at all was understood;
-// everything less is a finding, and the findings are also in the Instance.
+// Read reads cassandra.yaml with the zero Options. It returns a fault only if the file cannot be read or parsed at all.
+// Lesser problems are findings, which are also in the Instance.
 func Read(configPath string) (*Instance, []Finding, error) { return Options{}.Read(configPath) }
 
 // Read reads cassandra.yaml and the files beside it.
@@ -86,11 +86,11 @@ func (o Options) fill() Options {
 	return o
 }
 
-// reader carries one reading.
+// reader holds the state of one Read.
 type reader struct {
 	o    Options
 	inst *Instance
-	dir  string // of cassandra.yaml
+	dir  string // the folder of cassandra.yaml
 }
 
 func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
@@ -126,7 +126,7 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 	return r.inst, r.inst.Findings, nil
 }
 
-// authenticators reads who lets clients and peers in.
+// authenticators reads the authenticator classes for clients and peers.
 func (r *reader) authenticators(top *mapping) {
 	i := r.inst
 	client, _, _ := top.class("authenticator")
@@ -145,7 +145,7 @@ func (r *reader) authenticators(top *mapping) {
 
 const authPackage = "org.apache.cassandra.auth."
 
-// doubled tells of a key that stands twice. It is no mistake to Cassandra, so it blocks nothing.
+// doubled reports a duplicate key. Cassandra accepts duplicates, so the finding blocks nothing.
 func (r *reader) doubled(d doubled) {
 	r.add(Finding{Code: "duplicate-key", Severity: Warning, Line: d.line,
 		Message: fmt.Sprintf("the key %s stands in line %d and again in line %d: Cassandra takes the last", d.key, d.first, d.line), Remedy: "remove the line that is not meant"})
@@ -165,7 +165,7 @@ func (r *reader) finish() {
 	slices.SortStableFunc(r.inst.Findings, func(a, b Finding) int { return rank[a.Severity] - rank[b.Severity] })
 }
 
-// once leaves out what was said already: both sections may name the same wrong file.
+// once removes duplicate findings. Both sections may name the same bad file.
 func once(all []Finding) (out []Finding) {
 	type said struct{ code, store, message string }
 	seen := map[said]bool{}

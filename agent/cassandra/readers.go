@@ -150,7 +150,7 @@ func (r *reader) storeWith(path string) *Store {
 	path = r.absolute(path)
 	for _, s := range r.inst.Stores {
 		for _, file := range []string{s.KeystorePath, s.TruststorePath} {
-			// The extension keeps data folders, which may be on a failed disk, from being touched.
+			// Compare extensions first, to avoid touching data folders, which may be on a failed disk.
 			if filepath.Ext(path) == filepath.Ext(file) && sameFile(path, file) {
 				return s
 			}

@@ -11,15 +11,15 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// MaxMembers is how many members of a ring are told, the wire's bound.
+// MaxMembers is the protocol's limit on the ring members in one report.
 const MaxMembers = 1000
 
 var ringStates = map[byte]agentv1.RingState{'N': agentv1.RingState_RING_STATE_NORMAL, 'J': agentv1.RingState_RING_STATE_JOINING,
 	'L': agentv1.RingState_RING_STATE_LEAVING, 'M': agentv1.RingState_RING_STATE_MOVING}
 
-// ParseRing reads what `nodetool status` printed: a line for each member, which begins with U (up), D (down) or ? and its
-// state, names its address and, in a column that differs between versions, its host id. Members come sorted by host id. An
-// output without any member is an error: a ring has at least the node that was asked.
+// ParseRing parses the output of `nodetool status`. Each member's line starts with U (up), D (down) or ? and its state,
+// followed by its address. The column of the host ID differs between versions. The members are sorted by host ID.
+// Output without members is an error, because a ring contains at least the queried node.
 func ParseRing(out string) (*agentv1.RingView, error) {
 	v := &agentv1.RingView{Source: "nodetool"}
 	for line := range strings.Lines(out) {
@@ -65,7 +65,7 @@ func parseAddress(s string) netip.Addr {
 	return netip.Addr{}
 }
 
-// ParseHostID gives the 16 bytes of a UUID in text, nil when it is none.
+// ParseHostID returns the 16 bytes of a UUID, or nil if s is not one.
 func ParseHostID(s string) []byte {
 	if len(s) != 36 || s[8] != '-' || s[13] != '-' || s[18] != '-' || s[23] != '-' {
 		return nil
@@ -77,8 +77,7 @@ func ParseHostID(s string) []byte {
 	return b
 }
 
-// HostID finds this instance among the members of a view, by its address, and gives its host id as text; empty when it is
-// not among them.
+// HostID finds this instance in a view by its address and returns its host ID, or "" if it is not a member.
 func (i *Instance) HostID(v *agentv1.RingView) string {
 	for _, m := range v.GetMembers() {
 		if a, ok := netip.AddrFromSlice(m.Address); ok && (a == i.Broadcast.Unmap() || !i.Broadcast.IsValid() && a == i.Listen.Unmap()) {
@@ -88,7 +87,7 @@ func (i *Instance) HostID(v *agentv1.RingView) string {
 	return ""
 }
 
-// FormatHostID is the text of a host id; empty when it is none.
+// FormatHostID formats a host ID as a UUID. It returns "" unless b has 16 bytes.
 func FormatHostID(b []byte) string {
 	if len(b) != 16 {
 		return ""

@@ -24,8 +24,8 @@ func (m *mapping) text(key, absent string) string {
 	return absent
 }
 
-// boolean takes what SnakeYAML takes for an option of type boolean: these words in any case, quoted or not. ok is false when
-// the value is something else, which Cassandra refuses.
+// boolean parses a boolean as SnakeYAML does: in any case, quoted or not. ok is false for a value that Cassandra
+// refuses.
 func (m *mapping) boolean(key string, absent bool) (value, ok bool) {
 	if !m.has(key) {
 		return absent, !m.empty(key)
@@ -43,7 +43,8 @@ func (m *mapping) boolean(key string, absent bool) (value, ok bool) {
 	return absent, false
 }
 
-// integer takes YAML 1.1's numbers as SnakeYAML does: underscores, a sign, 0x, 0b, a leading zero for octal, and parts of sixty.
+// integer parses a YAML 1.1 integer as SnakeYAML does: underscores, a sign, 0x, 0b, a leading zero for octal, and base
+// 60.
 func integer(s string) (int64, bool) {
 	s = strings.ReplaceAll(s, "_", "")
 	sign := int64(1)
@@ -111,7 +112,7 @@ func (m *mapping) class(key string) (name string, options *mapping, ok bool) {
 	return name, options, ok
 }
 
-// inPackage gives a class its full name as Cassandra does: a name without a dot is one of its own package.
+// inPackage qualifies a class name as Cassandra does: a name without a dot belongs to pkg.
 func inPackage(class, pkg string) string {
 	if class == "" || strings.Contains(class, ".") {
 		return class

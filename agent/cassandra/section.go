@@ -21,8 +21,8 @@ var (
 		ssl_context_factory enable_legacy_ssl_storage_port legacy_ssl_storage_port_enabled`)
 )
 
-// section reads server_encryption_options or client_encryption_options as Cassandra computes it. What concerns a store
-// is kept in the section until stores says which store that is.
+// section reads server_encryption_options or client_encryption_options as Cassandra computes it. Findings about a store
+// stay in the section until stores assigns them to one.
 func (r *reader) section(top *mapping, server bool) {
 	key, s := "client_encryption_options", &r.inst.Client
 	if server {
@@ -54,7 +54,7 @@ func (r *reader) section(top *mapping, server bool) {
 	sr.read()
 }
 
-// unknownSection is one of which nothing is known, not even which files it shares with the other: every store is only observed.
+// unknownSection marks a section as unreadable. It may share files with the other section, so all stores are blocked.
 func (r *reader) unknownSection(s *Section, code, message, remedy string) {
 	s.Unknown = true
 	r.add(Finding{Code: code, Severity: Error, Line: s.Line, Message: message, Remedy: remedy, Blocks: true})
@@ -87,7 +87,7 @@ func (x *sectionReader) boolean(key string, absent bool) bool {
 	return v
 }
 
-// policy is a boolean that decides whether the section is on: what is not understood leaves that unknown.
+// policy reads a boolean that decides whether the section is on. An invalid value marks the section as Unknown.
 func (x *sectionReader) policy(key string) bool {
 	v, ok := x.m.boolean(key, false)
 	x.s.Unknown = x.s.Unknown || !ok
@@ -140,7 +140,8 @@ func (x *sectionReader) protocols() {
 	}
 }
 
-// clientAuth takes a boolean up to 5.0. Since 6.0 it is text: true, false, optional, or the names of ClientAuth; yes and no are refused.
+// clientAuth reads require_client_auth. Up to 5.0 it is a boolean. Since 6.0 it is true, false, optional or a name from
+// ClientAuth, and yes and no are refused.
 func (x *sectionReader) clientAuth() {
 	s, key := x.s, "require_client_auth"
 	v := strings.ToLower(x.string(key, "false"))
@@ -153,7 +154,7 @@ func (x *sectionReader) clientAuth() {
 		s.ClientAuth = "optional"
 	default:
 		x.unclear(key)
-		s.ClientAuth = "true" // the side on which nothing is taken for unused
+		s.ClientAuth = "true" // the safe guess: the truststore counts as in use
 	}
 	if !slices.Contains([]string{"yes", "on", "no", "off"}, v) {
 		return
@@ -198,9 +199,10 @@ func (x *sectionReader) enabled() {
 	}
 }
 
-// computeOptional follows EncryptionOptions.applyConfig: unset, it is true where a keystore exists and `enabled` is not true.
-// server_encryption_options has no use for `enabled` but this one. So with internode_encryption: all and no word of `optional` a node
-// refuses plaintext that comes in (isExplicitlyOptional), and falls back to it when it dials (5.0 and later, CASSANDRA-17923).
+// computeOptional follows EncryptionOptions.applyConfig. If `optional` is unset, it is true when a keystore exists and
+// `enabled` is not true. That is the only use of `enabled` in server_encryption_options. With internode_encryption: all
+// and `optional` unset, a node refuses inbound plaintext (isExplicitlyOptional) but falls back to plaintext when it
+// dials (5.0 and later, CASSANDRA-17923).
 func (x *sectionReader) computeOptional() {
 	s := x.s
 	switch {

@@ -19,7 +19,7 @@ func publicBySnitch(top *mapping) string {
 	return ""
 }
 
-// broadcastUnset is the address that peers know where cassandra.yaml names none: invalid where it is not known.
+// broadcastUnset returns the broadcast address if cassandra.yaml sets none. The result is invalid if it is unknown.
 func (r *reader) broadcastUnset(top *mapping) netip.Addr {
 	class := publicBySnitch(top)
 	if class == "" {
@@ -37,7 +37,7 @@ func verifiesNames(top *mapping) bool {
 	return on
 }
 
-// snitch reads datacenter and rack where they stand in a file: GossipingPropertyFileSnitch and its 6.0 successor.
+// snitch reads the data centre and rack for the simple snitch, GossipingPropertyFileSnitch and their 6.0 successors.
 func (r *reader) snitch(top *mapping) {
 	i := r.inst
 	i.Snitch = lastPart(top.text("endpoint_snitch", top.text("initial_location_provider", "")))

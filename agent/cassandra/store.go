@@ -34,13 +34,13 @@ func (r *reader) stores() {
 	}
 }
 
-// shared says whether both sections load the same pair of files. What the CQL port does not load is no difference.
+// shared reports whether both sections load the same pair of files. It ignores a truststore that CQL does not load.
 func shared(server, client *Section) bool {
 	return server.keystore == client.keystore && server.format == client.format && server.format != "" && bytes.Equal(server.keystorePass, client.keystorePass) &&
 		(!client.loadsTrust() || server.truststore == client.truststore && bytes.Equal(server.truststorePw, client.truststorePw))
 }
 
-// overlap refuses pairs that share one file but not all: writing one would change the other unseen.
+// overlap blocks two stores that share only one file, because writing one store would silently change the other.
 func (r *reader) overlap(a, b *Store) {
 	if a.KeystorePath == "" || a.KeystorePath != b.KeystorePath && a.TruststorePath != b.TruststorePath {
 		return
@@ -93,8 +93,8 @@ func (r *reader) block(s *Store, code string, line int, message, remedy string) 
 	r.add(Finding{Code: code, Severity: Error, Message: message, Remedy: remedy, Store: s.Name, Line: line, Blocks: true})
 }
 
-// file resolves one store file to the path that a rename would replace: symbolic links are followed once, and never out of
-// the roots. It returns the path also where the file cannot be managed, so that it can be observed.
+// file resolves a store file to the path that a rename would replace. It follows symbolic links once, and never out of
+// the roots. It returns the path even for an unmanageable file, so that the agent can observe it.
 func (r *reader) file(s *Store, what, configured string, line int) string {
 	p := r.absolute(configured)
 	if p == "" {

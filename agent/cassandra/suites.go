@@ -79,7 +79,8 @@ func readTLSSettings(top *mapping, s *Section) tlsSettings {
 	return t
 }
 
-// needsRSA is also true beside TLS 1.3 suites, which fit every key: clients that speak only TLS 1.2 would be cut off.
+// needsRSA reports whether the TLS 1.2 suites require an RSA key. TLS 1.3 suites fit every key but do not change the
+// result, because clients that support only TLS 1.2 would be cut off.
 func (t tlsSettings) needsRSA() bool {
 	return t.tls12 && !t.lists(isECDSA) && slices.ContainsFunc(t.suites, isRSA)
 }

@@ -8,14 +8,14 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// maxWorks is how much of what is under way is told, the wire's bound.
+// maxWorks is the protocol's limit on the running operations in one report.
 const maxWorks = 20
 
-// modes are what `nodetool netstats` calls a node that is not NORMAL (StorageService.Mode), as works.
+// modes maps the modes of `nodetool netstats` other than NORMAL (StorageService.Mode) to kinds of work.
 var modes = map[string]string{"STARTING": "bootstrap", "JOINING": "bootstrap", "JOINING_FAILED": "bootstrap", "LEAVING": "decommission", "DECOMMISSIONED": "decommission",
 	"DECOMMISSION_FAILED": "decommission", "MOVING": "move", "MOVE_FAILED": "move", "DRAINING": "drain", "DRAINED": "drain"}
 
-// operations are how netstats names a plan of streams (StreamOperation.getDescription), as works.
+// operations maps the stream plans of `nodetool netstats` (StreamOperation.getDescription) to kinds of work.
 var operations = map[string]string{"Repair": "repair", "Bootstrap": "bootstrap", "Unbootstrap": "decommission", "Relocation": "move", "Rebuild": "stream",
 	"Bulk Load": "stream", "Restore replica count": "stream", "Other": "stream", "Unknown": "stream"}
 
@@ -54,8 +54,8 @@ func ParseNetstats(out string) ([]*agentv1.Work, error) {
 	return works[:min(len(works), maxWorks)], nil
 }
 
-// Working is what a node is at by its own word in its view of the ring: joining, leaving, moving. Nil when it is normal, or not
-// in the view.
+// Working returns the operation that the node's own view of the ring shows for it: joining, leaving or moving. It
+// returns nil if the node is normal or not in the view.
 func (i *Instance) Working(v *agentv1.RingView) *agentv1.Work {
 	id := i.HostID(v)
 	at := slices.IndexFunc(v.GetMembers(), func(m *agentv1.RingMember) bool { return id != "" && FormatHostID(m.HostId) == id })

@@ -1,8 +1,9 @@
-// Package connection keeps the one stream to the control plane: it goes through the controllers until one answers, those of the agent's
-// own region first, says what the agent has, hands what comes back to its handler, and starts again with growing, jittered pauses.
+// Package connection maintains the agent's one stream to the control plane. It tries the controllers in turn, starting
+// with the agent's own region. It sends the agent's state, passes incoming messages to a handler, and reconnects with
+// jittered backoff.
 //
-// It promises that a report which replaces an unsent one replaces it (a slow link never builds up a queue), that calls use
-// the connection whose stream lives, and that losing every controller changes nothing on the node. It keeps no state on disk.
+// A new report replaces an unsent one, so a slow link never builds up a queue. Calls use the connection of the open
+// stream. Losing every controller changes nothing on the node. The package keeps no state on disk.
 package connection
 
 import (
@@ -25,31 +26,32 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// Pauses between rounds over the whole list: doubled each round, then jittered to 20-100 %. The longest is short because
-// it is what an agent may still wait when a controller answers again, and long enough for 1000 agents to come back to one
-// controller at 250 a second, about what it can shake hands with on two cores. A controller without a quorum costs few
-// handshakes: it keeps each stream that opens waiting for a leader, for seconds, before it sends it away.
+// The pause between rounds over all controllers doubles each round and is jittered to 20-100%. lastPause is short,
+// because an agent may wait that long after a controller recovers. It is long enough to spread 1000 agents at 250 a
+// second, about the handshake rate of a controller on two cores. A controller without a quorum sees few handshakes,
+// because it holds each new stream for seconds while it waits for a leader.
 const (
 	firstPause = time.Second
 	lastPause  = 5 * time.Second
-	// settled is how long a stream must live for the next failure to start from the first pause.
+	// settled is how long a stream must stay open to reset the backoff.
 	settled = 30 * time.Second
-	// openFor bounds connecting to one controller, and after it all until its first answer: when thousands come at once, a controller lets
-	// each wait for its turn. hurriedFor is openFor while there are others to try: a whole region may be lost.
+	// openFor limits connecting to one controller. hurriedFor replaces it in the first round, because a whole region
+	// may be down. answerFor limits the wait for the first answer after that: a controller queues agents when thousands
+	// connect at once.
 	openFor, hurriedFor, answerFor = 10 * time.Second, 3 * time.Second, time.Minute
-	// hopelessPause is between rounds while no stream can open by itself.
+	// hopelessPause is the pause between rounds while Options.Hopeless is true.
 	hopelessPause = 2 * time.Minute
 )
 
-// Handler is told what comes over the stream. Its methods return soon.
+// Handler receives the messages of the stream. Its methods must not block.
 type Handler interface {
-	// Hello is what the stream begins with.
+	// Hello returns the first message of a stream.
 	Hello() *agentv1.Hello
 	Target(*agentv1.Target)
 	ProofTask(*agentv1.ProofTask)
 	ProofResult(*agentv1.ProofResult)
 	Control(*agentv1.Control)
-	// Connected is told that a stream to a controller lives, Disconnected that none does, and why.
+	// Connected is called when a stream opens. Disconnected is called when a stream ends or fails to open.
 	Connected(controller string)
 	Disconnected(why error)
 }
@@ -65,14 +67,14 @@ type Options struct {
 	// Jitter draws from [0, 1).
 	Jitter func() float64
 	Logger *slog.Logger
-	// Region is the agent's own by agent.yaml, and Datacenter that of its node; both may be missing.
+	// Region is the agent's region from agent.yaml. Datacenter returns its node's data centre. Both are optional.
 	Region     string
 	Datacenter func() string
-	// Known is what the last run learnt; Learnt is told when Known or Own may have changed. It may be nil.
+	// Known is what the previous run learnt. Learnt, if set, is called when Known or Own may have changed.
 	Known  Known
 	Learnt func()
-	// Hopeless says that no stream can open as things are, because the identity has expired: rounds are then minutes apart until
-	// Reconnect. It may be nil.
+	// Hopeless, if set, reports that no stream can open because the identity has expired. Rounds are then minutes apart
+	// until Reconnect is called.
 	Hopeless func() bool
 }
 
@@ -93,14 +95,13 @@ type Client struct {
 	learnt learnt
 }
 
-// New makes a client; Run makes it work.
+// New returns a client. Run starts it.
 func New(o Options) *Client {
 	return &Client{o: o, report: make(chan *agentv1.Report, 1), again: make(chan struct{}, 1), ready: make(chan struct{}),
 		learnt: learnt{known: o.Known, names: map[string]string{}, failed: map[string]time.Time{}}}
 }
 
-// Run keeps the stream until ctx ends. It returns nil then, and never otherwise. Why there is no stream is logged once for each
-// controller and cause.
+// Run keeps a stream open until ctx ends, and then returns nil. It logs a failure once per controller and cause.
 func (c *Client) Run(ctx context.Context) error {
 	said := map[string]string{}
 	for round := 0; ctx.Err() == nil; round++ {
@@ -109,7 +110,7 @@ func (c *Client) Run(ctx context.Context) error {
 			patience = openFor
 		}
 		if c.round(ctx, patience, said) {
-			round = -1 // what ends after a good while was no failure: look anew, at once
+			round = -1 // a long-lived stream ended, which is not a failure: reconnect at once
 			continue
 		}
 		c.rest(ctx, round)
@@ -117,7 +118,7 @@ func (c *Client) Run(ctx context.Context) error {
 	return nil
 }
 
-// round tries each controller once. It says whether a stream has lived for long, or another connection is to be gone on with.
+// round tries each controller once. It returns true after a stream that stayed open for at least settled.
 func (c *Client) round(ctx context.Context, patience time.Duration, said map[string]string) bool {
 	for _, address := range c.order() {
 		began := c.o.Clock.Now()
@@ -148,7 +149,7 @@ func (c *Client) round(ctx context.Context, patience time.Duration, said map[str
 	return false
 }
 
-// rest waits between two rounds: seconds, or minutes while it is hopeless, and not after Reconnect.
+// rest waits between two rounds: seconds, or minutes while Options.Hopeless is true. Reconnect ends the wait.
 func (c *Client) rest(ctx context.Context, round int) {
 	enough := time.Duration(float64(hopelessPause) * (0.5 + 0.5*c.o.Jitter()))
 	for waited := time.Duration(0); waited < enough; {
@@ -166,14 +167,15 @@ func (c *Client) rest(ctx context.Context, round int) {
 	}
 }
 
-// Pause is how long to wait after the given number of fruitless rounds. jitter is drawn from [0, 1).
+// Pause returns the delay after the given number of failed rounds. jitter is in [0, 1).
 func Pause(round int, jitter float64) time.Duration {
 	p := firstPause << min(round, 16)
 	p = min(p, lastPause)
 	return time.Duration(float64(p) * (0.2 + 0.8*jitter))
 }
 
-// Kind is an error without what differs each time: times, ports, counts. Two errors of one kind are told once.
+// Kind returns an error's text without digits, so that errors that differ only in times, ports or counts are logged
+// once.
 func Kind(err error) string {
 	if err == nil {
 		return ""
@@ -186,7 +188,7 @@ func Kind(err error) string {
 	}, err.Error())
 }
 
-// Reconnect ends the stream, or the pause before the next, which uses the identity as it is now.
+// Reconnect ends the current stream or pause. The next stream uses the current identity.
 func (c *Client) Reconnect() {
 	select {
 	case c.again <- struct{}{}:
@@ -199,7 +201,7 @@ func (c *Client) Reconnect() {
 	}
 }
 
-// stream lives on conn, or on a connection of its own when that is nil.
+// stream runs one stream on conn, or on a new connection if conn is nil.
 func (c *Client) stream(ctx context.Context, address string, conn *grpc.ClientConn, patience time.Duration) (opened bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -250,8 +252,8 @@ func (c *Client) stream(ctx context.Context, address string, conn *grpc.ClientCo
 	}
 }
 
-// dialOnce opens a lazy connection and calls giveUp when it is not there within patience, or the timer that it returns is not stopped in
-// answerFor after that.
+// dialOnce opens a lazy connection. It calls giveUp if the transport does not connect within patience, or if the
+// returned timer is not stopped within answerFor after that.
 func dialOnce(address string, t *tls.Config, through Dialer, patience time.Duration, giveUp func()) (*grpc.ClientConn, *time.Timer, error) {
 	tooLate := time.AfterFunc(patience, giveUp)
 	conn, err := Dial(address, answered{credentials.NewTLS(identity.ForDial(t)), func() { tooLate.Reset(answerFor) }}, through)
@@ -261,23 +263,22 @@ func dialOnce(address string, t *tls.Config, through Dialer, patience time.Durat
 	return conn, tooLate, err
 }
 
-// answered says when a connection is there on which the handshake begins.
+// answered calls say when the transport has connected and the TLS handshake starts.
 type answered struct {
 	credentials.TransportCredentials
 	say func()
 }
 
-// Clone is of credentials.TransportCredentials.
+// Clone implements credentials.TransportCredentials.
 func (a answered) Clone() credentials.TransportCredentials {
 	a.TransportCredentials = a.TransportCredentials.Clone()
 	return a
 }
 
-// ClientHandshake is of credentials.TransportCredentials.
+// ClientHandshake implements credentials.TransportCredentials.
 func (a answered) ClientHandshake(ctx context.Context, authority string, c net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	a.say()
-	// A host that is gone says nothing: the kernel asks it, which costs neither side's program anything. What fails is not worth a word:
-	// then the path is given up later.
+	// TCP keepalives detect a dead host without work for either program. An error here only delays the detection.
 	if t, ok := c.(*net.TCPConn); ok {
 		_ = t.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: deadIdle, Interval: deadAgain, Count: 2})
 	}
@@ -343,8 +344,8 @@ func (c *Client) Report(r *agentv1.Report) {
 	}
 }
 
-// Apart makes calls without a stream, each on a connection of its own: what an agent needs whose identity has expired, for
-// which no stream opens.
+// Apart makes calls without a stream, each on its own connection. An agent with an expired identity needs it, because
+// it cannot open a stream.
 type Apart struct {
 	Controllers []string
 	TLS         *tls.Config
@@ -352,7 +353,7 @@ type Apart struct {
 	Dialer Dialer
 }
 
-// Call asks one controller after the other until one answers; a fault that a controller sent is an answer.
+// Call tries the controllers in turn until one answers. A fault other than Unavailable or Unknown counts as an answer.
 func (a Apart) Call(ctx context.Context, call func(context.Context, agentv1.AgentServiceClient) error) error {
 	err := error(fault.New(fault.Unavailable, "no-controller", "no controller is configured").Do("name them in agent.yaml"))
 	for _, address := range a.Controllers {
@@ -383,8 +384,8 @@ func noAnswer(address string) error {
 	return fault.New(fault.Unavailable, "no-answer", "the controller %s did not answer in time", address)
 }
 
-// Call runs a call on the connection whose stream lives, and waits for one until ctx ends. Faults come back as they were
-// sent.
+// Call runs a call on the connection of the open stream, and waits for one until ctx ends. It returns the controller's
+// faults unchanged.
 func (c *Client) Call(ctx context.Context, call func(context.Context, agentv1.AgentServiceClient) error) error {
 	for {
 		c.mu.Lock()

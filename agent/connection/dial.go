@@ -21,8 +21,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// PinnedTLS is TLS towards a controller for who holds only the pin of the system CA: the chain that the controller sends
-// must contain the pinned root, and verify against it.
+// PinnedTLS returns the TLS configuration for an agent that has only the pin of the system CA. The controller's chain
+// must contain the pinned root and verify against it.
 func PinnedTLS(pin string, now func() time.Time) (*tls.Config, error) {
 	p, err := identity.ParsePin(pin)
 	if err != nil {
@@ -40,8 +40,8 @@ func PinnedTLS(pin string, now func() time.Time) (*tls.Config, error) {
 	return c, nil
 }
 
-// IdentityTLS is TLS towards a controller with the agent's identity and the system bundle. current is asked at each
-// handshake, so a renewed identity and a grown bundle count from the next connection on. Sessions with controllers are resumed.
+// IdentityTLS returns the TLS configuration that uses the agent's identity and the system bundle. It calls current at
+// each handshake, so a renewed identity or a new bundle applies to the next connection. It resumes sessions.
 func IdentityTLS(current func() *state.Identity, now func() time.Time) *tls.Config {
 	own := func() (*tls.Certificate, error) {
 		id := current()
@@ -73,7 +73,7 @@ func IdentityTLS(current func() *state.Identity, now func() time.Time) *tls.Conf
 		if id := current(); id != nil {
 			v.TrustDomain = id.TrustDomain
 		}
-		if cs.DidResume { // under this identity and this bundle, or there would be no session
+		if cs.DidResume { // sessions resume only with the same identity and bundle
 			return v.Recheck(cs.PeerCertificates)
 		}
 		err := v.VerifyConnection(cs)
@@ -86,7 +86,8 @@ func IdentityTLS(current func() *state.Identity, now func() time.Time) *tls.Conf
 	return c
 }
 
-// missed says whether a chain claims to end at a root of this system that the agent does not know. That is no trust: anybody can write so.
+// missed reports whether a chain claims a root of this trust domain that the agent does not know. The claim is easy to
+// forge, so it only selects the error message.
 func missed(id *state.Identity, chain []*x509.Certificate) bool {
 	if id == nil || len(chain) < 2 {
 		return false
@@ -99,29 +100,29 @@ func missed(id *state.Identity, chain []*x509.Certificate) bool {
 	return false
 }
 
-// nodeOf is the node as commands take it: cluster/node.
+// nodeOf returns the node's name as commands take it: cluster/node.
 func nodeOf(id *state.Identity) string {
 	return resource.Last(resource.Parent(id.Node)) + "/" + resource.Last(id.Node)
 }
 
-// Dialer opens what a connection to a controller runs over; nil is TCP as the system routes it.
+// Dialer opens the transport to a controller. Nil means plain TCP.
 type Dialer func(ctx context.Context, address string) (net.Conn, error)
 
-// A path at rest is asked whether it lives after deadIdle, and again each deadAgain.
+// TCP keepalives start after deadIdle and repeat every deadAgain.
 const deadIdle, deadAgain = 8 * time.Second, 2 * time.Second
 
 // Dial opens a lazy connection to one controller.
 func Dial(address string, c credentials.TransportCredentials, through Dialer) (*grpc.ClientConn, error) {
 	options := []grpc.DialOption{grpc.WithTransportCredentials(c),
-		// A controller pings each half minute, so these pings begin only when it hangs. The time-out also ends a path whose other end the
-		// kernel does not hear any more (TCP_USER_TIMEOUT).
+		// A controller pings every 30 s, so these pings start only when it hangs. The timeout also sets
+		// TCP_USER_TIMEOUT, which ends a connection whose peer stops acknowledging.
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 45 * time.Second, Timeout: 10 * time.Second}),
-		// What a controller sends is bounded like what is sent to it.
+		// Messages from a controller have the same limits as messages to it.
 		grpc.WithUnaryInterceptor(bounds.UnaryClient), grpc.WithStreamInterceptor(bounds.StreamClient),
-		// One attempt each: whoever dials knows when to give up.
+		// Allow time for one full attempt. The caller decides when to give up.
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: openFor + answerFor}),
 		grpc.WithDisableServiceConfig(), grpc.WithIdleTimeout(0), grpc.WithUserAgent("csm-agent"),
-		// Small buffers: an agent sends little, and 30 MB is all it may have.
+		// Use small buffers: an agent sends little and must stay under 30 MB.
 		grpc.WithReadBufferSize(8 << 10), grpc.WithWriteBufferSize(8 << 10)}
 	if through != nil {
 		options = append(options, grpc.WithContextDialer(through))

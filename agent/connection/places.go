@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/region"
 )
 
-// Place is one controller, as a controller told of it.
+// Place is one entry in the list of controllers that a controller sends.
 type Place struct {
 	Name    string `json:"name"`
 	Region  string `json:"region"`
@@ -17,17 +17,17 @@ type Place struct {
 	Ready   bool   `json:"ready"`
 }
 
-// Known is what an agent has learnt of the controllers. It is worth keeping: an agent that starts anew goes to its own region at once.
+// Known is what an agent has learnt about the controllers. Saving it lets a restarted agent go straight to its region.
 type Known struct {
 	Places []Place `json:"places,omitempty"`
-	// Nearest is the region that answered quickest, of those in Measured.
+	// Nearest is the region in Measured that answered fastest.
 	Nearest  string   `json:"nearest,omitempty"`
 	Measured []string `json:"measured,omitempty"`
 }
 
 // Own is the agent's own region and how it is known.
 type Own struct {
-	// Region is empty while there is none: then all controllers are alike.
+	// Region is empty if the agent has none. It then prefers no controller.
 	Region string        `json:"region,omitempty"`
 	Source region.Source `json:"source,omitempty"`
 }
@@ -42,7 +42,7 @@ func (k Known) regions() []string {
 	return slices.Compact(out)
 }
 
-// own finds the agent's region: that of agent.yaml, else that with the name of its data centre, else the nearest.
+// own returns the agent's region: the one in agent.yaml, else the one named like its data centre, else the nearest.
 func (k Known) own(configured, datacenter string) Own {
 	all := k.regions()
 	for _, way := range []struct {
@@ -56,13 +56,13 @@ func (k Known) own(configured, datacenter string) Own {
 	return Own{}
 }
 
-// Differences of round trips that say nothing: a busy processor makes as much.
+// Latency differences below noise, or below 1/noiseShare of the best time, are ignored. A busy CPU causes as much.
 const (
 	noise      = 5 * time.Millisecond
 	noiseShare = 4
 )
 
-// nearest chooses the region with the shortest time, unless the present one is as near.
+// nearest returns the region with the lowest latency, or present if it is about as fast.
 func nearest(times map[string]time.Duration, present string) string {
 	best := ""
 	for r, t := range times {
@@ -76,16 +76,16 @@ func nearest(times map[string]time.Duration, present string) string {
 	return best
 }
 
-// candidate is an address with what decides when it is tried.
+// candidate is an address and the facts that rank it.
 type candidate struct {
 	address string
-	// own region, and expected to answer.
+	// own is true in the agent's region. hopeful is true if the controller is expected to answer.
 	own, hopeful bool
 }
 
-// candidates lists where a controller may be reached: first its own region, then the others, and last what did not answer a moment ago. Each
-// address of agent.yaml is among them. names are the controllers that answered at addresses of agent.yaml; start, in [0, 1), turns the
-// list, so that the agents of a region spread over its controllers.
+// candidates lists controller addresses in the order to try: the agent's region, other regions, then those that failed
+// recently. It includes every address in agent.yaml. names maps those addresses to the controllers that answered there.
+// start, in [0, 1), rotates the list to spread a region's agents over its controllers.
 func (k Known) candidates(configured []string, names map[string]string, own string, failed func(address string) bool, start float64) []candidate {
 	var out []candidate
 	covered := map[string]bool{}

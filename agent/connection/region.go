@@ -17,30 +17,30 @@ import (
 const (
 	// avoidFor is how long a controller that did not answer is tried after all others.
 	avoidFor = time.Minute
-	// Regions are measured when neither agent.yaml nor the data centre names one: measureRounds times each, with a random pause of up to
-	// measurePause, so that a fleet which learns of regions at once does not shake hands with every controller at once.
+	// If neither agent.yaml nor the data centre names a region, the agent measures each region measureRounds times. It
+	// waits up to measurePause before each round, so that a whole fleet does not connect to every controller at once.
 	measureRounds, measurePause = 3, 4 * time.Minute
-	// standFor bounds a connection that is made beside the stream.
+	// standFor is the timeout for opening a connection beside the stream.
 	standFor = 5 * time.Second
 )
 
-// learnt is what the client knows of controllers. It has a lock of its own: the stream writes it, the node reads it.
+// learnt is what the client knows about controllers. It has its own lock: the stream writes it and the node reads it.
 type learnt struct {
 	mu    sync.Mutex
 	known Known
-	// names are the controllers that answered at an address; empty when several do: a balancer stands there.
+	// names maps an address to the controller that answered there, or to "" if several did (a load balancer).
 	names map[string]string
-	// failed is when an address did not answer last.
+	// failed is when each address last failed to answer.
 	failed map[string]time.Time
-	// turn: the controllers asked this agent to go back to its region.
+	// turn is true if the controllers asked this agent to return to its region.
 	turn bool
-	// measuring runs once at a time.
+	// measuring is true while a measurement runs.
 	measuring bool
-	// next is a connection that takes the place of the present one.
+	// next is the connection that replaces the current one.
 	next *standing
 }
 
-// standing is a connection that is there.
+// standing is an established connection.
 type standing struct {
 	address string
 	conn    *grpc.ClientConn
@@ -82,7 +82,7 @@ func (c *Client) datacenter() string {
 	return c.o.Datacenter()
 }
 
-// order is in which order the controllers are tried now.
+// order returns the controller addresses in the order to try.
 func (c *Client) order() (out []string) {
 	own, now := c.Own(), c.o.Clock.Now()
 	c.learnt.mu.Lock()
@@ -94,7 +94,7 @@ func (c *Client) order() (out []string) {
 	return out
 }
 
-// tried remembers how a try ended.
+// tried records whether an address answered.
 func (c *Client) tried(address string, answered bool) {
 	c.learnt.mu.Lock()
 	defer c.learnt.mu.Unlock()
@@ -103,7 +103,7 @@ func (c *Client) tried(address string, answered bool) {
 	}
 }
 
-// heard takes in what a controller told of all.
+// heard records the list of controllers that the controller at address sent.
 func (c *Client) heard(address string, m *agentv1.Controllers) {
 	l := &c.learnt
 	l.mu.Lock()
@@ -123,8 +123,8 @@ func (c *Client) heard(address string, m *agentv1.Controllers) {
 	}
 }
 
-// Return brings the agent back to a controller of its own region when the controllers have said that it is its turn. The old stream ends
-// only once the new connection stands. The node calls it when it has nothing to do.
+// Return moves the agent back to a controller in its own region, if the controllers have asked for that. The old stream
+// ends only after the new connection is established. The node calls Return when it is idle.
 func (c *Client) Return(ctx context.Context) {
 	c.learnt.mu.Lock()
 	turn := c.learnt.turn
@@ -156,7 +156,7 @@ func (c *Client) Return(ctx context.Context) {
 	}
 }
 
-// takeNext is the connection to go on with, if one was made.
+// takeNext returns and clears the replacement connection, if there is one.
 func (c *Client) takeNext() *standing {
 	c.learnt.mu.Lock()
 	defer c.learnt.mu.Unlock()
@@ -165,7 +165,7 @@ func (c *Client) takeNext() *standing {
 	return next
 }
 
-// stand makes a connection and waits until it is there.
+// stand opens a connection and waits until it is ready.
 func (c *Client) stand(ctx context.Context, address string) (*grpc.ClientConn, error) {
 	ctx, cancel := context.WithTimeout(ctx, standFor)
 	defer cancel()
@@ -184,7 +184,7 @@ func (c *Client) stand(ctx context.Context, address string) (*grpc.ClientConn, e
 	return conn, nil
 }
 
-// measure finds the nearest region once, when nothing else says which one is this agent's.
+// measure finds the nearest region in the background, unless the configuration or the data centre names one.
 func (c *Client) measure(ctx context.Context) {
 	own, present := c.Own(), c.RegionOf(c.at())
 	c.learnt.mu.Lock()
@@ -210,7 +210,7 @@ func (c *Client) measure(ctx context.Context) {
 	}()
 }
 
-// times is how long a connection to a controller of each region takes to stand, TLS included: the shortest of a few.
+// times returns, for each region, the shortest of a few times to connect to a controller, including TLS.
 func (c *Client) times(ctx context.Context, known Known) map[string]time.Duration {
 	out := map[string]time.Duration{}
 	for range measureRounds {

@@ -17,17 +17,17 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// MaxOld bounds what is remembered: six connections to each of some thousand peers.
+// MaxOld limits the recorded connections. It allows six connections each to over a thousand peers.
 const MaxOld = 8192
 
-// Old is a connection that was there when the stores were last reloaded, or an earlier time.
+// Old is a connection that was already open when the stores were last reloaded.
 type Old struct {
 	Link
-	// Since is the end of the first reload that it has outlived.
+	// Since is when the first reload that the connection survived ended.
 	Since time.Time `json:"since"`
 }
 
-// Cut is a peer whose connections were ended and that has to come back.
+// Cut is a peer whose connections were closed and that has yet to reconnect.
 type Cut struct {
 	Wish  uint64     `json:"wish"`
 	Peer  netip.Addr `json:"peer"`
@@ -37,18 +37,18 @@ type Cut struct {
 
 // Memory is what a Book keeps.
 type Memory struct {
-	// Recorded is the end of the newest reload at which connections were looked at; Unseen why that failed.
+	// Recorded is when connections were last recorded for a reload. Unseen is why recording them failed.
 	Recorded time.Time `json:"recorded,omitzero"`
 	Unseen   string    `json:"unseen,omitempty"`
 	Old      []Old     `json:"old,omitempty"`
-	// Done is the newest wish that came to its end, Result a stable word, Detail for people.
+	// Done is the latest finished cycle request. Result is its stable result code, and Detail explains it.
 	Done   uint64 `json:"done,omitempty"`
 	Result string `json:"result,omitempty"`
 	Detail string `json:"detail,omitempty"`
 	Cut    *Cut   `json:"cut,omitempty"`
 }
 
-// Book remembers old connections over restarts of the agent. It is safe for concurrent use.
+// Book keeps track of old connections across restarts of the agent. It is safe for concurrent use.
 type Book struct {
 	path  string
 	table Table
@@ -58,7 +58,7 @@ type Book struct {
 	m  Memory
 }
 
-// Open reads the book of a file, which need not be there. One that cannot be read says so until the next reload.
+// Open loads a book from a file, which may be missing. A read error shows in Memory.Unseen until the next reload.
 func Open(path string, table Table, clock clockwork.Clock) *Book {
 	b := &Book{path: path, table: table, clock: clock}
 	data, err := os.ReadFile(path)
@@ -74,7 +74,7 @@ func Open(path string, table Table, clock clockwork.Clock) *Book {
 	return b
 }
 
-// Memory is a copy of what is remembered.
+// Memory returns a copy of the book's state.
 func (b *Book) Memory() Memory {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -83,8 +83,8 @@ func (b *Book) Memory() Memory {
 	return m
 }
 
-// Record notes every connection that is there now: it is on certificates from before. It is called before a reload, so that a kill
-// leaves no gap, and again when its command has ended, for what came in between may be of either kind.
+// Record marks every open connection as old. Call it before a reload, in case the agent is killed. Call it again
+// afterwards, because a connection opened during the reload may use either certificate.
 func (b *Book) Record(p Port) error {
 	now := b.clock.Now().UTC()
 	present, err := b.table.Links(p)
@@ -112,7 +112,8 @@ func (b *Book) Record(p Port) error {
 	return b.save()
 }
 
-// Look forgets what is there no more, and gives what is there now. With nothing to forget it asks nobody unless asked to by always.
+// Look drops closed connections from the book and returns the open ones. If the book is empty and always is false, it
+// returns nil without querying the kernel.
 func (b *Book) Look(p Port, always bool) ([]Link, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -135,13 +136,13 @@ func (b *Book) Look(p Port, always bool) ([]Link, error) {
 	return present, b.save()
 }
 
-// Begin notes that connections of a peer are about to be ended. It is on disk before they are.
+// Begin records on disk that a peer's connections are about to be closed.
 func (b *Book) Begin(c Cut) error { return b.change(func(m *Memory) { m.Cut = &c }) }
 
-// Back notes that the peer has come back.
+// Back records that the peer has reconnected.
 func (b *Book) Back() error { return b.change(func(m *Memory) { m.Cut = nil }) }
 
-// Finish notes how a wish ended.
+// Finish records the result of a cycle request.
 func (b *Book) Finish(wish uint64, result, detail string) error {
 	return b.change(func(m *Memory) { m.Cut, m.Done, m.Result, m.Detail = nil, wish, result, detail })
 }

@@ -8,15 +8,16 @@ import (
 )
 
 const (
-	// BackFor is how long a peer has to come back in each direction that was cut. A ring without load opens a connection when gossip
-	// chooses the peer: with a hundred nodes that takes a minute.
+	// BackFor is how long a peer has to reconnect in each direction that was closed. An idle ring connects only when
+	// gossip picks the peer, which takes a minute with a hundred nodes.
 	BackFor = 3 * time.Minute
-	// lookBack is how often it is looked for, busyFor how long a streaming Cassandra is left alone before it is asked again.
+	// lookBack is how often to check whether the peer has reconnected. busyFor is the delay before asking a streaming
+	// Cassandra again.
 	lookBack = time.Second
 	busyFor  = 30 * time.Second
 )
 
-// Results of a wish.
+// Results of a cycle request.
 const (
 	ResultDone    = "done"
 	ResultLapsed  = "lapsed"
@@ -27,43 +28,43 @@ const (
 // View is everything that the next step of a cycle depends on.
 type View struct {
 	Now time.Time
-	// Wish is the newest wish to cycle, 0 where there is none, and Until when it lapses.
+	// Wish is the number of the latest cycle request, or 0. Until is when it expires.
 	Wish  uint64
 	Until time.Time
-	// Closed is why nothing may be done now, as the node says it: mode, HOLD, freeze, suspension, a node that is not normal.
+	// Closed is why the node forbids changes now: mode, HOLD, freeze, suspension, or a state other than normal.
 	Closed Reason
-	// Busy is why Cassandra could not be disturbed when it was asked last, and Asked when that was.
+	// Busy is why Cassandra must not be disturbed, as of the time Asked.
 	Busy  Reason
 	Asked time.Time
-	// Uncuttable is why this kernel cannot do it, Unread why the table cannot be read.
+	// Uncuttable is why this kernel cannot close connections. Unread is why its table cannot be read.
 	Uncuttable, Unread error
 	Memory             Memory
 	Present            []Link
 }
 
-// Reason is a stable word and a sentence; the zero value is none.
+// Reason is a stable code and a message. The zero value means no reason.
 type Reason struct {
 	Code    string `json:"code,omitempty"`
 	Message string `json:"message,omitempty"`
 }
 
-// Do is what comes next.
+// Do is the kind of an Action.
 type Do string
 
-// The things to do.
+// The kinds of action.
 const (
 	Rest   Do = "rest"
 	Wait   Do = "wait"
-	End    Do = "cut"    // end the connections of one peer, after Cassandra was asked whether it streams
-	Return Do = "back"   // the peer has come back
-	Finish Do = "finish" // the wish has come to its end
+	End    Do = "cut"    // close the connections of one peer, unless Cassandra is streaming
+	Return Do = "back"   // the peer has reconnected
+	Finish Do = "finish" // the request is finished
 )
 
-// Action is the decision with its words.
+// Action is a decision and its explanation.
 type Action struct {
 	Do Do
 	Reason
-	// Peer and Links are what End is about.
+	// Peer and Links name the connections that End closes.
 	Peer  netip.Addr
 	Links []Link
 	Again time.Time
@@ -115,7 +116,7 @@ func Decide(v View) Action {
 	return a
 }
 
-// comeBack demands a new connection in each direction in which one was ended, before the next peer's turn.
+// comeBack waits for a new connection in each direction that was closed, before the next peer is handled.
 func comeBack(v View, c Cut) Action {
 	var missing, left []string
 	for _, outbound := range []bool{true, false} {
@@ -156,7 +157,7 @@ func first(all ...Reason) Reason {
 	return Reason{}
 }
 
-// Peers are the addresses at the other end, sorted, each once.
+// Peers returns the distinct remote addresses, sorted.
 func Peers(old []Old) (out []netip.Addr) {
 	for _, o := range old {
 		out = append(out, o.Peer())

@@ -10,34 +10,35 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// MaxCut is how many connections one request may name: a peer has six, and some more that stream.
+// MaxCut is how many connections one request may name. A peer has six, and a few more while it streams.
 const MaxCut = 256
 
 const remedy = "check that csm-agent-links.socket is enabled: `systemctl enable --now csm-agent-links.socket`; without systemd that csm-agent may start itself"
 
-// request asks to end connections with one peer.
+// request asks the helper to close connections with one peer.
 type request struct {
 	Instance string     `json:"instance"`
 	Peer     netip.Addr `json:"peer"`
 	Links    []Link     `json:"links"`
 }
 
-// ended says what was done.
+// ended is the helper's reply.
 type ended struct {
-	// Cut is how many were ended; the others had gone.
+	// Cut is how many connections the helper closed. The others were already closed.
 	Cut int `json:"cut"`
 }
 
-// Site is what a helper knows of one Cassandra by its own configuration.
+// Site is one Cassandra as the helper's own configuration describes it.
 type Site struct {
-	// Port is read when it is needed, of cassandra.yaml itself.
+	// Port reads the internode port from cassandra.yaml on each call.
 	Port func() (Port, error)
-	// Stopped says why nothing may be done on this host: HOLD, or a mode that is not manage.
+	// Stopped returns an error if HOLD or a mode other than manage forbids changes on this host.
 	Stopped func() error
 }
 
-// Serve is the helper: it ends those of the named connections that are, now, connections of the internode port of the named
-// Cassandra with the named peer. Keys of sites are paths of cassandra.yaml. It returns nil when the agent has gone.
+// Serve runs the helper. It closes a requested connection only if that is currently an internode connection between the
+// named Cassandra and the named peer. sites is keyed by the path of cassandra.yaml. Serve returns nil when the agent
+// disconnects.
 func Serve(rw io.ReadWriter, sites map[string]Site, table Table) error {
 	return helper.Serve(rw, func(q request) (ended, error) {
 		site, known := sites[q.Instance]
@@ -89,18 +90,19 @@ func refused(format string, args ...any) error {
 	return fault.New(fault.Refused, "helper-refused", format, args...).Do("agent and helper must be of one version and read the same agent.yaml")
 }
 
-// Cutter is the agent's side.
+// Cutter is the agent's client for the helper.
 type Cutter struct{ client *helper.Client }
 
 // Dial uses the socket on which systemd starts the helper for each request.
 func Dial(socket string) *Cutter { return &Cutter{helper.Dial(remedy, socket)} }
 
-// Spawn starts the helper program (the agent itself with the arguments "helper links") for each request. It can do what its user can.
+// Spawn starts the helper program (the agent itself with the arguments "helper links") for each request. The helper has
+// only the privileges of the agent's user.
 func Spawn(program string, args ...string) *Cutter {
 	return &Cutter{helper.Spawn(remedy, program, args...)}
 }
 
-// Over uses any connection maker; tests need it.
+// Over reaches the helper through dial. Tests use it.
 func Over(dial func() (io.ReadWriteCloser, error)) (*Cutter, error) {
 	c, err := helper.Over(remedy, dial)
 	return &Cutter{c}, err
@@ -109,7 +111,8 @@ func Over(dial func() (io.ReadWriteCloser, error)) (*Cutter, error) {
 // Close ends the helper.
 func (c *Cutter) Close() error { return c.client.Close() }
 
-// End ends connections of one instance with one peer, and says how many were still there. Some may have been ended when it fails.
+// End closes connections between one instance and one peer, and returns how many were still open. After an error, some
+// may already be closed.
 func (c *Cutter) End(ctx context.Context, instance string, peer netip.Addr, links []Link) (int, error) {
 	var e ended
 	err := c.client.Call(ctx, request{Instance: instance, Peer: peer, Links: links}, &e)

@@ -1,9 +1,9 @@
-// Package links knows the TCP connections of Cassandra's internode port by the kernel's own table, remembers which of them
-// were there when the stores were last reloaded, and has those ended that live on old certificates. README.md says why it is so.
+// Package links finds and closes internode connections that still use old certificates. It reads the kernel's
+// connection table and records which connections were open at the last reload. README.md explains the design.
 //
-// A reload changes no connection that exists: it lives on with the certificates of its handshake (no nodetool or JMX
-// operation reconnects it). Looking needs no right; ending one needs CAP_NET_ADMIN and is done by a helper, which
-// takes the connections of one peer at a time and refuses whatever is not one of Cassandra's own port.
+// A reload does not affect open connections: they keep the certificates of their handshake, and no nodetool or JMX
+// operation reconnects them. Listing connections needs no privilege. Closing one needs CAP_NET_ADMIN, so a helper does
+// it. The helper handles one peer at a time and refuses connections that are not on Cassandra's internode port.
 package links
 
 import (
@@ -15,12 +15,12 @@ import (
 
 // Port is the internode port of one Cassandra.
 type Port struct {
-	// Address it listens on; connections that come in are told by it. Unspecified or invalid: every address.
+	// Address is the listen address, which identifies inbound connections. Unspecified or invalid means any address.
 	Address netip.Addr
 	// Number is the storage port, of this node and of its peers.
 	Number uint16
-	// PID of the Cassandra, 0 where it is not known. With it outbound connections are told apart from those of another
-	// Cassandra of the same user on this host.
+	// PID is Cassandra's process ID, or 0 if unknown. It separates its outbound connections from those of another
+	// Cassandra that the same user runs on this host.
 	PID int
 }
 
@@ -28,11 +28,11 @@ type Port struct {
 type Link struct {
 	Local  netip.AddrPort `json:"local"`
 	Remote netip.AddrPort `json:"remote"`
-	// Cookie is the kernel's name of the socket: no other one gets it until the host starts again (sock_diag(7)).
+	// Cookie is the kernel's ID for the socket. It is unique until the host reboots (sock_diag(7)).
 	Cookie uint64 `json:"cookie"`
 	// Device is the index of the device that the socket is bound to, mostly 0.
 	Device uint32 `json:"device,omitempty"`
-	// Outbound: this node has opened it.
+	// Outbound is true if this node opened the connection.
 	Outbound bool `json:"outbound,omitempty"`
 }
 
@@ -47,23 +47,24 @@ func (l Link) String() string { return l.Local.String() + " - " + l.Remote.Strin
 
 // Table is the kernel's table of TCP connections.
 type Table interface {
-	// Links are the connections of the port in both directions, sorted. A fault says why they cannot be told.
+	// Links returns the port's inbound and outbound connections, sorted.
 	Links(Port) ([]Link, error)
-	// Cuttable is nil where this kernel can end a connection of another process: CONFIG_INET_DIAG_DESTROY. It needs no right and ends nothing.
+	// Cuttable returns nil if this kernel can close another process's connection (CONFIG_INET_DIAG_DESTROY). It needs
+	// no privilege and closes nothing.
 	Cuttable() error
-	// Cut ends one connection: both ends notice at once. One that is there no more is no error.
+	// Cut closes one connection, and both ends notice at once. A connection that is already closed is not an error.
 	Cut(Link) error
 }
 
-// socket is what the kernel says of one.
+// socket is one entry of the kernel's table.
 type socket struct {
 	Link
 	uid, inode uint32
 	listening  bool
 }
 
-// pick selects those of the port. owned are the inodes of the Cassandra's process, nil where they are not known: then a
-// connection that goes out counts when it belongs to the user whose socket listens on the port.
+// pick selects the port's connections. owned holds the socket inodes of the Cassandra process. If it is nil, an
+// outbound connection counts if it belongs to the user that listens on the port.
 func pick(all []socket, p Port, owned map[uint32]bool) ([]Link, error) {
 	user, listens := uint32(0), false
 	for _, s := range all {
@@ -98,7 +99,7 @@ func (p Port) is(a netip.Addr) bool {
 	return !p.Address.IsValid() || p.Address.IsUnspecified() || p.Address.Unmap() == a
 }
 
-// own says whether a is certainly this node itself: the agent's own probe, for one.
+// own reports whether a is certainly this node's address, as with the agent's own probes.
 func (p Port) own(a netip.Addr) bool {
 	return p.Address.IsValid() && !p.Address.IsUnspecified() && p.Address.Unmap() == a
 }
@@ -112,7 +113,7 @@ func unread(err error) error {
 		Do("let the agent open netlink sockets: RestrictAddressFamilies of its unit must name AF_NETLINK")
 }
 
-// ErrUncuttable is what is said of a kernel that cannot end a connection of another process.
+// ErrUncuttable returns the error for a kernel that cannot close another process's connection.
 func ErrUncuttable(why string) error {
 	return fault.New(fault.Refused, "kernel-cannot-cut", "this kernel cannot end a connection of another process: %s", why).
 		Do("links on old certificates go when Cassandra is restarted, one node after the other, or when they break by themselves: a person decides; a kernel with CONFIG_INET_DIAG_DESTROY can do it without a restart")

@@ -6,8 +6,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Streaming reads what `nodetool netstats` printed (4.0 to 6.0, NetStats.java): the zero Reason when the node is in mode NORMAL and
-// streams nothing in either direction, otherwise why its connections must be left alone. An output that says neither is a fault.
+// Streaming parses the output of `nodetool netstats` (4.0 to 6.0, NetStats.java). It returns the zero Reason if the
+// node is in mode NORMAL and not streaming, and otherwise why its connections must stay open. Output without a mode is
+// an error.
 func Streaming(netstats string) (Reason, error) {
 	mode, idle := "", false
 	for line := range strings.Lines(netstats) {

@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Of linux/sock_diag.h and linux/inet_diag.h.
+// Constants from linux/sock_diag.h and linux/inet_diag.h.
 const (
 	sockDiagByFamily = 20
 	sockDestroy      = 21
@@ -31,7 +31,7 @@ const (
 	listening   = 10
 )
 
-// answerFor bounds one question to the kernel.
+// answerFor is the timeout of one kernel query.
 const answerFor = 5 * time.Second
 
 // Kernel is the table of the network namespace that this process is in.
@@ -54,7 +54,7 @@ func (k kernel) dial() (*netlink.Conn, error) {
 	return c, nil
 }
 
-// Links is of Table.
+// Links implements Table.
 func (k kernel) Links(p Port) ([]Link, error) {
 	c, err := k.dial()
 	if err != nil {
@@ -83,9 +83,11 @@ func (k kernel) Links(p Port) ([]Link, error) {
 	return pick(all, p, owned("/proc", p.PID))
 }
 
-// Listens says whether something takes connections to an address of this host. The kernel looks it up as it does for a connection that
-// comes in, wildcard and dual-stack sockets too. To read its whole table would not do: it is handed out piece by piece, and who listens
-// is left out of it while others begin and end to listen (/proc/net/tcp more than a dump).
+// Listens reports whether a socket accepts connections to a local address. The kernel looks it up as for an incoming
+// connection, so wildcard and dual-stack sockets count.
+//
+// Reading the whole table is unreliable. The kernel returns it in pieces, and may skip a listener while other listeners
+// open and close. /proc/net/tcp does so more often than a netlink dump.
 func Listens(address netip.Addr, port uint16) (bool, error) {
 	c, err := kernel{}.dial()
 	if err != nil {
@@ -108,7 +110,8 @@ func Listens(address netip.Addr, port uint16) (bool, error) {
 	return ok && s.listening, nil
 }
 
-// Cuttable asks the kernel to end a connection that cannot be: one that knows how looks for it, another says that it does not know how.
+// Cuttable asks the kernel to close a connection that cannot exist. A capable kernel answers "not found", and any other
+// answers "not supported".
 func (k kernel) Cuttable() error {
 	nowhere := netip.AddrPortFrom(netip.AddrFrom4([4]byte{}), 0)
 	err := k.destroy(Link{Local: nowhere, Remote: nowhere, Cookie: ^uint64(0) - 1})
@@ -121,12 +124,12 @@ func (k kernel) Cuttable() error {
 	return fault.Wrap(err, fault.Unavailable, "links-unread", "cannot determine whether the kernel can close connections").Do("look into the agent's unit: it needs AF_NETLINK")
 }
 
-// Cut is of Table.
+// Cut implements Table.
 func (k kernel) Cut(l Link) error {
 	err := k.destroy(l)
 	switch {
 	case err == nil, errors.Is(err, unix.ENOENT), errors.Is(err, unix.ESTALE):
-		return nil // it has gone, or another one has its place
+		return nil // already closed, or a new socket has the same addresses
 	case errors.Is(err, unix.EOPNOTSUPP):
 		return ErrUncuttable("CONFIG_INET_DIAG_DESTROY is not set")
 	case errors.Is(err, unix.EPERM):
@@ -194,8 +197,8 @@ func parse(b []byte) (s socket, ok bool) {
 	return s, true
 }
 
-// onPort is the kernel's filter program (struct inet_diag_bc_op): the local or the remote port is n. So a host with a hundred thousand
-// connections of clients costs no more than one without.
+// onPort returns a kernel filter (struct inet_diag_bc_op) that matches local or remote port n. With it, a hundred
+// thousand client connections add no cost.
 func onPort(n uint16) (b []byte) {
 	const (
 		jump = 1 + iota
@@ -204,7 +207,7 @@ func onPort(n uint16) (b []byte) {
 		remoteAtLeast
 		remoteAtMost
 	)
-	const size, refuse = 36, 4 // a jump of 4 beyond the end refuses, one to the end accepts
+	const size, refuse = 36, 4 // a jump to 4 past the end rejects; a jump to the end accepts
 	op := func(code, yes byte, no int) {
 		b = append(b, code, yes)
 		b = binary.NativeEndian.AppendUint16(b, uint16(no))
@@ -221,7 +224,7 @@ func onPort(n uint16) (b []byte) {
 	return b
 }
 
-// owned are the inodes of the sockets of a process; nil where this user may not see them, or there is none of that number.
+// owned returns the socket inodes of a process, or nil if the process does not exist or this user cannot inspect it.
 func owned(proc string, pid int) map[uint32]bool {
 	if pid == 0 {
 		return nil

@@ -4,19 +4,19 @@ package links
 
 import "github.com/cassandra-security-manager/csm/shared/fault"
 
-// Kernel is a table that can tell nothing: connections are only looked at on Linux.
+// Kernel returns a table whose methods all fail. Connections can be listed only on Linux.
 func Kernel() Table { return kernel{} }
 
 type kernel struct{}
 
-// Links is of Table.
+// Links implements Table.
 func (kernel) Links(Port) ([]Link, error) {
 	return nil, fault.New(fault.Unavailable, "links-unread", "connections of other processes can only be listed on Linux").
 		Do("links on old certificates go when Cassandra is restarted")
 }
 
-// Cuttable is of Table.
+// Cuttable implements Table.
 func (kernel) Cuttable() error { return ErrUncuttable("it is not Linux") }
 
-// Cut is of Table.
+// Cut implements Table.
 func (kernel) Cut(Link) error { return ErrUncuttable("it is not Linux") }
