@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
-// advise says what is wrong with one store. It is advice: nothing that it finds keeps a Cassandra from starting.
+// advise reports the problems of one store. None of them blocks Cassandra's start.
 func advise(i *cassandra.Instance, s *cassandra.Store, f *agentv1.StoreFacts, last node.Status, now time.Time) (out []ensured) {
 	add := func(fatal bool, code, message, remedy string) {
 		out = append(out, ensured{Fatal: fatal, Code: code, Message: message, Remedy: remedy})
@@ -50,7 +50,7 @@ func advise(i *cassandra.Instance, s *cassandra.Store, f *agentv1.StoreFacts, la
 	case strings.HasPrefix(f.Detail, "store-changed"):
 		add(false, "store-changed", "the files are not as CSM left them", "start csm-agent, which restores them; or `csm-agent release`")
 	}
-	if f.Generation == 0 { // not ours: what CSM wants trusted does not hold here
+	if f.Generation == 0 { // a foreign store need not hold CSM's anchors
 		return out
 	}
 	have := map[string]bool{}

@@ -12,11 +12,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// startWaits is how long a start of Cassandra waits for this check: names that no resolver answers cost three seconds each.
+// startWaits limits how long this check delays Cassandra's start. Each name that no resolver answers takes three
+// seconds.
 const startWaits = 20 * time.Second
 
-// beforeStart stands between a person and a running Cassandra, so it fails open: only a finding that blocks refuses the start. A
-// configuration that cannot be read, a slow resolver and a defect of the check itself are printed, and Cassandra starts.
+// beforeStart runs before Cassandra starts, so it fails open: only a blocking finding stops the start. It prints an
+// unreadable configuration, a slow resolver or a bug in the check, and lets Cassandra start.
 func beforeStart(cmd *cobra.Command, args []string) error {
 	ctx, cancel := context.WithTimeout(cmd.Context(), startWaits)
 	defer cancel()

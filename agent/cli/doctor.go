@@ -77,7 +77,7 @@ func doctorCommand() *cobra.Command {
 
 var worst = map[string]int{"bad": 0, "warning": 1, "good": 2}
 
-// print shows the worst first; what must not be done before all.
+// print lists the checks, worst first, with doNotRestart at the top.
 func (d *doctor) print(g *cli.Global) error {
 	slices.SortStableFunc(d.checks, func(a, b check) int {
 		if r := worst[a.Result] - worst[b.Result]; r != 0 {
@@ -164,7 +164,7 @@ func (d *doctor) controllers(ctx context.Context, conf config.Config) {
 	}
 }
 
-// pin says when the pinned root is the one that goes: a chain that is trusted by it tells which one signs now.
+// pin warns if the pinned root is being replaced. The verified chain shows which root signs now.
 func (d *doctor) pin(pin string, chain []*x509.Certificate) {
 	for _, root := range chain[1:] {
 		if chain[0].CheckSignatureFrom(root) == nil && bytes.Equal(root.RawSubject, root.RawIssuer) && identity.Pin(root) != pin {
@@ -236,7 +236,7 @@ func (d *doctor) folder(conf config.Config, in config.Instance) {
 	d.known(in.StateName(), s)
 }
 
-// known judges what the agent wrote down last.
+// known checks the agent's last saved status.
 func (d *doctor) known(instance string, s node.Status) {
 	if s.Copied {
 		d.add(instance+" identity", "bad", "on the copy remove the state folder; then csm node resume", "this state folder was copied from another machine, or to one")
@@ -266,13 +266,13 @@ func (d *doctor) known(instance string, s node.Status) {
 	}
 }
 
-// leaf looks at the certificate in a keystore as it lies there. Cassandra checks certificates in handshakes only: the links
-// of a running node outlive its certificate, and after a restart no peer would take it back.
+// leaf checks the certificate in a keystore on disk. Cassandra checks certificates only in handshakes. A running node
+// keeps its links after its certificate expires, but no peer would accept it after a restart.
 func (d *doctor) leaf(instance string, s *cassandra.Store, running bool) {
 	name := instance + " certificate " + s.Name
 	keys, _, err := readPair(s)
 	if err != nil || keys == nil || len(keys.Chain) == 0 {
-		return // an absent or unreadable store is the agent's and inspect's finding
+		return // the agent and inspect report a missing or unreadable store
 	}
 	end := keys.Leaf().NotAfter
 	left := end.Sub(d.now)

@@ -15,13 +15,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// ensured is what is wrong with one store.
+// ensured is one problem of a store.
 type ensured struct {
 	Instance string `json:"instance"`
 	Store    string `json:"store"`
 	// Fatal: with such a store Cassandra does not start, or does not join its ring.
 	Fatal bool `json:"fatal"`
-	// Blocks: Cassandra must not be started. Only blocking makes it so, never advise.
+	// Blocks is true if Cassandra must not start. Only a torn store sets it.
 	Blocks  bool   `json:"blocks,omitempty"`
 	Code    string `json:"code"`
 	Message string `json:"message"`
@@ -72,8 +72,8 @@ func printEnsured(g *cli.Global, all []ensured) error {
 	return g.Print(cli.View{Object: all, Items: items, Table: t, Name: func(i any) string { return i.(ensured).Code }})
 }
 
-// ensure looks at the stores of all instances asked for. The error means that a configuration was not understood; what was found until
-// then comes with it.
+// ensure checks the stores of the selected instances. It returns an error if a configuration was not understood,
+// together with the problems that it did find.
 func ensure(cmd *cobra.Command, args []string) ([]ensured, error) {
 	all := []ensured{}
 	conf, err := load(cmd)
@@ -96,7 +96,7 @@ func ensure(cmd *cobra.Command, args []string) ([]ensured, error) {
 }
 
 func ensureInstance(conf config.Config, in config.Instance, now time.Time) ([]ensured, error) {
-	// What the agent last knew; a node that has never run has no such memory, and is judged without.
+	// A node that has never run has no status, and is checked without one.
 	last, _, _ := node.ReadStatus(conf.Folder(in))
 	inst, _, err := node.Reading(conf, in).Read(in.Config)
 	if err != nil {

@@ -51,7 +51,7 @@ func releaseCommand() *cobra.Command {
 				return err
 			}
 			g := cli.Of(cmd)
-			// The stores come first: once HOLD is gone, the agent restores what it has not been told to accept.
+			// Release the stores first: once HOLD is gone, the agent restores any files that it was not told to accept.
 			failed := releaseInstances(cmd, conf, args)
 			switch err := os.Remove(conf.HoldFile); {
 			case err == nil:

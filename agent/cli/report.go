@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/scan"
 )
 
-// report judges this node alone, as the controllers judge it among its neighbours: the same facts, the same words.
+// report rates this node alone, with the same facts and wording that the controllers use for a whole ring.
 func report(ctx context.Context, conf config.Config, in config.Instance, inst *cassandra.Instance, now time.Time) (readiness.NodeReport, error) {
 	installer, err := install.New(install.Options{StateDir: filepath.Join(conf.Folder(in), "install"), Hold: conf.HoldFile, Reloader: noReload{}, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {

@@ -24,7 +24,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Memory that the Go heap may take before the collector works harder, in bytes. The whole process stays below 30 MB.
+// softMemory is the soft limit of the Go heap, in bytes. It keeps the whole process below 30 MB.
 const softMemory = 14 << 20
 
 func limitMemory() {
@@ -54,7 +54,8 @@ func runCommand() *cobra.Command {
 	return c
 }
 
-// ceiling follows the mode of the file while the agent runs, unless the mode came from elsewhere.
+// ceiling returns a function that tracks the mode in the file. It returns nil if a flag or the environment set the
+// mode.
 func ceiling(cmd *cobra.Command, conf config.Config, path string) func() agentv1.Mode {
 	if _, set := os.LookupEnv(shared.EnvPrefix + "MODE"); set || cmd.Flags().Changed("mode") || path == "" {
 		return nil
@@ -62,7 +63,7 @@ func ceiling(cmd *cobra.Command, conf config.Config, path string) func() agentv1
 	return config.Ceiling(path, conf.AgentMode())
 }
 
-// run runs one node for each Cassandra. A node that cannot work at all ends by itself; the others go on.
+// run runs one node for each Cassandra. If one node fails for good, the others continue.
 func run(ctx context.Context, conf config.Config, path string, mode func() agentv1.Mode, log *slog.Logger) error {
 	self, err := os.Executable()
 	if err != nil {
@@ -159,7 +160,7 @@ func helperCommand() *cobra.Command {
 		}}
 }
 
-// linkSites are the Cassandras whose connections a helper may end, as the local files tell.
+// linkSites returns the Cassandras whose connections the helper may close, according to the local files.
 func linkSites(conf config.Config) map[string]links.Site {
 	out := map[string]links.Site{}
 	for _, in := range conf.Cassandra {

@@ -59,7 +59,8 @@ func sealCommand() *cobra.Command {
 	return c
 }
 
-// toSeal says what goes, and which keys stay. A running agent would write it all again.
+// toSeal returns the paths to remove and the keystores that stay. It fails while an agent runs, which would recreate
+// them.
 func toSeal(conf config.Config, stores bool) (gone, kept []string, err error) {
 	for _, in := range conf.Cassandra {
 		dir := conf.Folder(in)

@@ -1,5 +1,5 @@
-// Package config is the agent's configuration, agent.yaml: what it is, what it refuses, and what follows from it. The
-// local file is the ceiling of what an agent may do: no controller can raise the mode, name a command, a folder or a port.
+// Package config defines and validates the agent's configuration, agent.yaml. This local file limits what the agent may
+// do: no controller can raise the mode or name a command, a folder or a port.
 package config
 
 import (
@@ -286,7 +286,7 @@ func (r Reload) checkWay(p *config.Problems, key string) {
 	}
 }
 
-// Polls says that nothing makes the instance read its stores again but Cassandra itself.
+// Polls reports whether only Cassandra's own poll reloads the stores.
 func (r Reload) Polls() bool { return reload.Way(r.Way) == reload.Poll }
 
 var tableName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]{0,47}\.[A-Za-z][A-Za-z0-9_]{0,47}$`)
@@ -328,7 +328,7 @@ func (c *Config) ForRun(p *config.Problems) {
 	}
 }
 
-// AgentMode is the mode on the wire; unspecified when the word is none.
+// AgentMode returns the mode as a protocol value, or unspecified if it is invalid.
 func (c *Config) AgentMode() agentv1.Mode {
 	switch c.Mode {
 	case "observe":
@@ -341,7 +341,7 @@ func (c *Config) AgentMode() agentv1.Mode {
 	return agentv1.Mode_MODE_UNSPECIFIED
 }
 
-// JoinFor is the evidence of one instance.
+// JoinFor returns the join settings of one instance.
 func (c *Config) JoinFor(in Instance) Join {
 	j := c.Join
 	if in.Join.Method != "" {
@@ -398,7 +398,7 @@ func (in Instance) Command() reload.Command {
 	return c
 }
 
-// login are the arguments of nodetool by which it logs in.
+// login returns nodetool's arguments for TLS and login.
 func (j JMX) login() (args []string) {
 	if j.TLS {
 		args = append(args, "--ssl")

@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
 
-// Ceiling gives the mode that an agent.yaml names now; the file is read again when it has changed, so it may be asked before
-// each effect. A file that cannot be read or understood, which an editor leaves for a moment, changes nothing; a word that is no
-// mode is none, and lets nothing be done.
+// Ceiling returns a function that gives the current mode in an agent.yaml. It rereads the file only after a change, so
+// it is cheap enough to call before each write. An unreadable or invalid file, which an editor may leave for a moment,
+// keeps the previous mode. An unknown mode allows nothing.
 func Ceiling(path string, start agentv1.Mode) func() agentv1.Mode {
 	var mu sync.Mutex
 	var seen time.Time

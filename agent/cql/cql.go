@@ -1,10 +1,10 @@
-// Package cql logs in to the agent's own Cassandra and reads from it, by as much of the native protocol as that takes.
+// Package cql is a minimal client of the native protocol, for reading from the agent's own Cassandra.
 //
-// It owns the frames of version 4, which every release from 4.0 to 6.0 speaks: OPTIONS (for package probe), STARTUP, a login by
-// SASL PLAIN, and QUERY with pages. It refuses to say a password to anyone but the node whose certificate is the node's
-// own, or, in plaintext, to an address of another host. The invariant: one connection, opened for a look and closed after it;
-// each answer is bounded in size, the whole in time by the context. It prepares nothing, retries nothing and keeps nothing.
-// README.md says why it is not the driver.
+// It implements version 4, which all releases from 4.0 to 6.0 support: OPTIONS (for package probe), STARTUP, SASL PLAIN
+// login, and paged QUERY. It sends a password only over the TLS that the caller sets up to verify the node, or in
+// plaintext to this host. A connection serves one health check. Each answer is limited in size, and the context limits
+// the time. There are no prepared statements, retries or caches. README.md explains why the agent does not use the
+// driver.
 package cql
 
 import (
@@ -25,27 +25,27 @@ import (
 // DriverName is what the agent's own connection is called in system_views.clients.
 const DriverName = "csm-agent"
 
-// ErrLate is that no answer came in time. The connection is still good: what comes late is passed over.
+// ErrLate means that no answer came in time. The connection stays usable and skips the late answer.
 var ErrLate = errors.New("no answer in time")
 
 // Options of a connection.
 type Options struct {
 	// Address is host:port of the node's CQL port.
 	Address string
-	// TLS, if set, is spoken; nil is plaintext.
+	// TLS is the TLS configuration; nil means plaintext.
 	TLS *tls.Config
-	// Username and Password log in where the node asks. An empty Username can only speak to a node that does not ask.
+	// Username and Password are sent if the node asks for a login.
 	Username string
 	Password []byte
 }
 
-// Conn is one connection. It is for one goroutine.
+// Conn is one connection. It is not safe for concurrent use.
 type Conn struct {
 	c      net.Conn
 	stream uint16
 	// Authenticator is the class that asked for a login; empty when none did.
 	Authenticator string
-	// Leaf is the certificate that the node has shown, DER; nil in plaintext.
+	// Leaf is the node's certificate in DER; nil for plaintext.
 	Leaf []byte
 }
 
@@ -78,13 +78,13 @@ func Open(ctx context.Context, o Options) (*Conn, error) {
 	return c, nil
 }
 
-// bound ends what is under way on the connection when ctx does. end must be called; the connection has no deadline then.
+// bound interrupts I/O on the connection when ctx ends. The caller must call end, which clears the read deadline.
 func (c *Conn) bound(ctx context.Context) (end func()) {
 	d, _ := ctx.Deadline() // zero is none
 	_ = c.c.SetWriteDeadline(d)
 	done := make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {
-		_ = c.c.SetReadDeadline(time.Unix(1, 0)) // a write is short, and one that was cut leaves TLS unusable
+		_ = c.c.SetReadDeadline(time.Unix(1, 0)) // reads only: writes are short, and interrupting one breaks TLS
 		close(done)
 	})
 	return func() {
@@ -144,7 +144,8 @@ func unspoken(err error) error {
 	return fault.Wrap(err, fault.Unavailable, "cql-protocol", "the CQL port gave no answer that is understood")
 }
 
-// byCertificate: the certificate of the connection is the login, and what is said then counts for nothing (MutualTls of 5.0).
+// byCertificate reports whether the authenticator logs clients in by certificate and ignores the SASL response
+// (MutualTls, 5.0).
 func byCertificate(class string) bool {
 	for _, known := range []string{"org.apache.cassandra.auth.MutualTlsAuthenticator", "org.apache.cassandra.auth.MutualTlsWithPasswordFallbackAuthenticator"} {
 		if class == known {
@@ -160,7 +161,7 @@ func plain(user string, password []byte) []byte {
 	return append(append(out, 0), password...)
 }
 
-// sameHost: a connection to an address of one's own has that address at both ends.
+// sameHost reports whether c stays on this host: the peer is loopback, or both ends have the same address.
 func sameHost(c net.Conn) bool {
 	own, ok := c.LocalAddr().(*net.TCPAddr)
 	peer, ok2 := c.RemoteAddr().(*net.TCPAddr)
@@ -179,7 +180,7 @@ func (c *Conn) call(op byte, b []byte) (byte, []byte, error) {
 			return 0, nil, err
 		}
 		if stream != c.stream {
-			continue // a late answer to nobody
+			continue // a late answer to an abandoned request
 		}
 		if got == opError {
 			return got, nil, parseError(answer)
@@ -188,8 +189,8 @@ func (c *Conn) call(op byte, b []byte) (byte, []byte, error) {
 	}
 }
 
-// Ask sends OPTIONS and says what answered. It needs no login: whoever gets as far has been accepted by TLS. So has who is told that this
-// version of the protocol is refused (native_transport_allow_older_protocols: false).
+// Ask sends OPTIONS and describes the answer. It needs no login, and an answer shows that TLS accepted the client. That
+// includes a refusal of this protocol version (native_transport_allow_older_protocols: false).
 func Ask(c net.Conn) (string, error) {
 	if err := writeFrame(c, 0, opOptions, nil); err != nil {
 		return "", err

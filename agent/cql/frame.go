@@ -36,7 +36,7 @@ const (
 	codeInvalid        = 0x2200
 )
 
-// Error is what Cassandra answered instead.
+// Error is an ERROR response from Cassandra.
 type Error struct {
 	Code    uint32
 	Message string
@@ -63,7 +63,7 @@ func NotThere(err error) bool {
 	return errors.As(err, &e) && e.Code == codeInvalid
 }
 
-// Answered says whether Cassandra gave this error, so that the connection is still good.
+// Answered reports whether err came from Cassandra, so that the connection is still usable.
 func Answered(err error) bool {
 	var e *Error
 	return errors.As(err, &e)
@@ -103,7 +103,7 @@ func (b *body) texts(pairs ...[2]string) {
 	}
 }
 
-// reader reads an answer; the first error stays, and everything after it is zero.
+// reader decodes an answer. After the first error, every read returns zero.
 type reader struct {
 	b   []byte
 	err error

@@ -8,10 +8,10 @@ import (
 	"net/netip"
 )
 
-// Consistency levels, section 3.
+// Consistency is a consistency level (native_protocol_v4.spec, section 3).
 type Consistency uint16
 
-// The levels that are read at.
+// The levels that the agent uses.
 const (
 	One         Consistency = 0x0001
 	Quorum      Consistency = 0x0004
@@ -30,7 +30,8 @@ const pageRows = 500
 // maxDepth bounds types within types.
 const maxDepth = 8
 
-// Query reads up to limit rows of a SELECT. more says that there were more. An error that Answered leaves the connection usable.
+// Query reads up to limit rows of a SELECT. more is true if there were more. The connection stays usable after an error
+// for which Answered is true.
 func (c *Conn) Query(ctx context.Context, statement string, level Consistency, limit int) (rows []Row, more bool, err error) {
 	stop := c.bound(ctx)
 	defer stop()
@@ -74,7 +75,7 @@ func (c *Conn) page(statement string, level Consistency, state []byte, size int)
 	return parseRows(answer)
 }
 
-// Row is one row: values by the names of their columns, undecoded. Columns of a type that is not read are there as bytes.
+// Row maps column names to undecoded values.
 type Row map[string][]byte
 
 func parseRows(b []byte) (rows []Row, next []byte, err error) {
@@ -117,7 +118,7 @@ func parseRows(b []byte) (rows []Row, next []byte, err error) {
 	return rows, next, r.err
 }
 
-// skipType passes over a column's type: what it means is known to who asks.
+// skipType skips a column's type. The caller knows the types of the columns that it selects.
 func (r *reader) skipType(depth int) {
 	if depth > maxDepth {
 		r.err = errors.New("a type nested too deeply")

@@ -28,14 +28,14 @@ type Client struct {
 	next   uint64
 }
 
-// Start runs program as a child and connects to its stdin and stdout. A helper that has died is started again at the next
-// request. remedy is what a person does about a helper that cannot be reached.
+// Start runs program as a child and connects to its stdin and stdout. It restarts a dead helper at the next request.
+// remedy tells the operator what to do if the helper is unreachable.
 func Start(remedy, program string, args ...string) (*Client, error) {
 	return Over(remedy, func() (io.ReadWriteCloser, error) { return startChild(program, args) })
 }
 
-// Dial uses a unix socket on which systemd starts a helper for each connection. It connects for each request and no longer,
-// so that nothing stays in memory between two, and a socket that is not there yet is no reason not to start.
+// Dial uses a unix socket on which systemd starts a helper for each connection. It connects once per request, so no
+// helper stays in memory between requests, and the agent can start before the socket exists.
 func Dial(remedy, socket string) *Client {
 	dial := func() (io.ReadWriteCloser, error) { return net.DialTimeout("unix", socket, 5*time.Second) }
 	return &Client{open: dial, remedy: remedy, turn: make(chan struct{}, 1), once: true}
@@ -46,7 +46,7 @@ func Spawn(remedy, program string, args ...string) *Client {
 	return &Client{open: func() (io.ReadWriteCloser, error) { return startChild(program, args) }, remedy: remedy, turn: make(chan struct{}, 1), once: true}
 }
 
-// Over uses any connection maker, and makes the first connection at once.
+// Over reaches the helper through dial, and connects at once.
 func Over(remedy string, dial func() (io.ReadWriteCloser, error)) (*Client, error) {
 	c := &Client{open: dial, remedy: remedy, turn: make(chan struct{}, 1)}
 	conn, err := dial()
@@ -83,7 +83,7 @@ func (c *Client) Close() error {
 	return err
 }
 
-// Call asks one thing. What the helper answers is in answer even where it also reports a fault.
+// Call sends one request. It fills in answer even if the helper also returns a fault.
 func (c *Client) Call(ctx context.Context, request, answer any) error {
 	select {
 	case c.turn <- struct{}{}:
@@ -95,7 +95,7 @@ func (c *Client) Call(ctx context.Context, request, answer any) error {
 	if err != nil {
 		return err
 	}
-	// A caller that gives up breaks the connection: the answer that still comes must not be taken for the next one's.
+	// Drop the connection on cancellation, so that a late answer is not mistaken for the next one.
 	stop := context.AfterFunc(ctx, func() { c.drop(conn) })
 	defer stop()
 	if c.once {
@@ -167,7 +167,7 @@ type child struct {
 
 func (c *child) Read(p []byte) (int, error) { return c.out.Read(p) }
 
-// Close ends the helper by closing its stdin; one that does not go is killed.
+// Close stops the helper by closing its stdin, and kills it if it has not exited after 2 s.
 func (c *child) Close() error {
 	err := c.WriteCloser.Close()
 	timer := time.AfterFunc(2*time.Second, func() { c.cmd.Process.Kill() })

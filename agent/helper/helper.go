@@ -1,9 +1,9 @@
-// Package helper carries requests from the agent to a small process that may do one thing which the agent may not: start
-// nodetool (package reload), or end a connection (package links). systemd starts one for each request behind a socket;
-// without systemd the agent starts one as its child.
+// Package helper carries requests from the agent to a small process with one privilege that the agent lacks: running
+// nodetool (package reload) or closing a connection (package links). systemd starts a helper behind a socket for each
+// request. Without systemd the agent starts it as a child.
 //
-// A request names what is meant and never how it is done: what a helper does is fixed by its own local configuration.
-// Messages are bounded, answers carry the number of their request, and one request is under way at a time.
+// A request names a goal and never a program: the helper's local configuration fixes what it does. Messages are limited
+// in size, each answer carries its request's ID, and only one request is in flight at a time.
 package helper
 
 import (
@@ -20,7 +20,7 @@ import (
 // maxFrame bounds a message, in bytes.
 const maxFrame = 512 << 10
 
-// message is a request, or its answer, or the fault in the place of one.
+// message is a request, an answer or a fault.
 type message struct {
 	ID     uint64          `json:"id"`
 	Body   json.RawMessage `json:"body,omitempty"`
@@ -29,8 +29,8 @@ type message struct {
 	Remedy string          `json:"remedy,omitempty"`
 }
 
-// Serve is the helper's side: it answers requests on rw one after the other until the agent has gone, and then returns nil. do gets
-// each as it came; its answer is carried even beside an error.
+// Serve runs the helper's side. It passes requests from rw to do one at a time, and returns nil when the agent
+// disconnects. It sends do's answer even if do also returns an error.
 func Serve[Q, A any](rw io.ReadWriter, do func(Q) (A, error)) error {
 	for {
 		var m message

@@ -1,9 +1,9 @@
-// Package jmx asks the beans of a running JVM over plain RMI, without a JVM of its own: a nodetool costs a second of CPU and more, which is
-// half a minute on a host that is busy, and a reload waits for it.
+// Package jmx calls the MBeans of a running JVM over plain RMI, without starting a JVM. nodetool needs a second of CPU
+// or more, which can delay a reload by half a minute on a busy host.
 //
-// It speaks as much of Java's RMI wire protocol and of its object serialization as a JMX connector needs for reading attributes and for
-// calling operations without arguments: strings, numbers, lists, sets and maps come back. It refuses what it does not know, TLS included:
-// the caller then runs nodetool. It connects to the address that it is given and to no other, whatever a stub names. Answers and time are bounded.
+// It implements enough of RMI and Java serialization to read attributes and call operations without arguments. Results
+// may be strings, numbers, lists, sets and maps. It refuses anything else, including TLS, and the caller then runs
+// nodetool. It connects only to the given host, whatever host a stub names. Answers are limited in size and time.
 package jmx
 
 import (
@@ -18,16 +18,16 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// maxWait bounds a connection whose context has no end.
+// maxWait limits a connection whose context has no deadline.
 const maxWait = 30 * time.Second
 
-// remote is an exported object: its port and what the server knows it by.
+// remote is an exported object: its port and its object ID.
 type remote struct {
 	port uint16
 	id   [22]byte
 }
 
-// registry is where each JMX connector is listed; its object id is all zeros.
+// Constants for looking up the JMX connector in the RMI registry, whose object ID is all zeros.
 const (
 	registryLookup = 2
 	registryHash   = 0x44154dc9d4e63bdf
@@ -48,7 +48,7 @@ func method(signature string) int64 {
 	return int64(binary.LittleEndian.Uint64(sum[:8]))
 }
 
-// Login is a user with a password; nil asks without one.
+// Login is a user and password. A nil Login connects without credentials.
 type Login struct{ User, Password string }
 
 // Conn is a session with the beans of one JVM.
@@ -75,14 +75,14 @@ func Dial(ctx context.Context, host string, port uint16, login *Login) (*Conn, e
 	return c, nil
 }
 
-// Close ends the session. A server that does not hear of it ends it by its own time.
+// Close ends the session. If the call fails, the server times the session out.
 func (c *Conn) Close() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_, _ = c.call(ctx, c.session, -1, closeClient)
 }
 
-// Invoke calls an operation that takes nothing, and gives nothing back that matters.
+// Invoke calls an operation without arguments and discards its result.
 func (c *Conn) Invoke(ctx context.Context, bean, operation string) error {
 	_, err := c.call(ctx, c.session, -1, invoke, objectName(bean), text(operation), null(), null(), null())
 	return err
@@ -93,7 +93,7 @@ func (c *Conn) Attribute(ctx context.Context, bean, name string) (any, error) {
 	return c.call(ctx, c.session, -1, getAttribute, objectName(bean), text(name), null())
 }
 
-// object is the remote object that a call has given.
+// object converts the result of a call to a remote object.
 func (c *Conn) object(v any, err error) (remote, error) {
 	if err != nil {
 		return remote{}, err
@@ -101,7 +101,7 @@ func (c *Conn) object(v any, err error) (remote, error) {
 	return remoteOf(v)
 }
 
-// The words of the transport (Java Remote Method Invocation Specification, 10.2).
+// Transport constants (Java Remote Method Invocation Specification, 10.2).
 const (
 	singleOp   = 0x4c
 	callWord   = 0x50
@@ -110,8 +110,8 @@ const (
 	threw      = 2
 )
 
-// call asks one thing over a connection of its own. An exception of the other side has the reason "jmx-refused"; everything else that is not
-// as it should be has "jmx-unknown".
+// call makes one call on a new connection. A remote exception has the reason "jmx-refused", and any other error
+// "jmx-unknown".
 func (c *Conn) call(ctx context.Context, to remote, operation int32, hash int64, arguments ...[]byte) (any, error) {
 	ctx, cancel := context.WithTimeout(ctx, maxWait)
 	defer cancel()

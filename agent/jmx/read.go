@@ -8,16 +8,17 @@ import (
 	"io"
 )
 
-// Bounds of one answer. A ring of a thousand nodes with 256 tokens each tells some seven megabytes.
+// Limits on one answer. A ring of a thousand nodes with 256 tokens each takes about seven megabytes.
 const (
 	maxAnswer = 16 << 20
 	maxDepth  = 64
 )
 
-// Object is an instance of a class as it was written.
+// Object is a deserialized Java object.
 type Object struct {
 	Class string
-	// Fields are of the class and its super classes. Data is what their own write methods added: blocks of bytes, and objects.
+	// Fields holds the fields of the class and its superclasses. Data holds the byte blocks and objects that their
+	// writeObject methods added.
 	Fields map[string]any
 	Data   []any
 }
@@ -77,7 +78,8 @@ func (r *reader) int() int32     { return int32(binary.BigEndian.Uint32(r.bytes(
 func (r *reader) long() int64    { return int64(binary.BigEndian.Uint64(r.bytes(8))) }
 func (r *reader) string() string { return string(r.bytes(int(r.short()))) }
 
-// reply is what follows the word of a return: its kind, and a value or an exception. A method that returns nothing ends there.
+// reply reads a return message after its first byte: the kind, then a value or an exception. A void method has no
+// value.
 func (r *reader) reply() (kind byte, value any) {
 	if string(r.bytes(4)) != string(streamHeader) {
 		r.fail(errForm)
@@ -86,7 +88,7 @@ func (r *reader) reply() (kind byte, value any) {
 		r.fail(errForm)
 	}
 	kind = r.byte()
-	r.bytes(14) // the call's own id, for the collection of garbage
+	r.bytes(14) // the call's ID, for distributed garbage collection
 	if r.err != nil {
 		return 0, nil
 	}
@@ -101,7 +103,7 @@ func (r *reader) keep(v any) int {
 	return len(r.handles) - 1
 }
 
-// firstHandle is the number of the first thing that a stream may refer to.
+// firstHandle is the first object handle of a stream.
 const firstHandle = 0x7e0000
 
 func (r *reader) reference() any {
@@ -112,7 +114,7 @@ func (r *reader) reference() any {
 	return nil
 }
 
-// value reads one thing: nil, a string, an *Object, a []any, a *class, or []byte of a block. The end of a block is the type itself.
+// value reads one element: nil, a string, an *Object, a []any, a *class, a []byte for a block, or end.
 func (r *reader) value() any {
 	if r.depth++; r.depth > maxDepth {
 		r.fail(errForm)
@@ -166,7 +168,7 @@ func (r *reader) value() any {
 	}
 }
 
-// end closes what a class's own write method has written.
+// end marks the end of the data from a writeObject method.
 type end struct{}
 
 func (r *reader) kept(v any) any {
@@ -174,7 +176,7 @@ func (r *reader) kept(v any) any {
 	return v
 }
 
-// description is that of a class, new or known; nil is none.
+// description reads a class description or a reference to one. It returns nil for null.
 func (r *reader) description() *class {
 	c, _ := r.value().(*class)
 	return c
@@ -205,7 +207,7 @@ func (r *reader) described(code byte) *class {
 	return c
 }
 
-// rest reads what a write method has added, to its end.
+// rest reads the data from a writeObject method, up to its end marker.
 func (r *reader) rest() (out []any) {
 	for r.err == nil {
 		v := r.value()
@@ -266,7 +268,7 @@ func (r *reader) array() any {
 	return out
 }
 
-// element is a field, or a member of an array, of a kind as descriptors name it.
+// element reads a field or array element of the given type code.
 func (r *reader) element(kind byte) any {
 	switch kind {
 	case 'B', 'Z':

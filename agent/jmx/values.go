@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// remoteOf finds in a stub where its object is exported. A stub is a java.rmi.server.RemoteObject, which writes the kind of its reference, an
-// address, a port and the object's id (its serialized form in the documentation of Java).
+// remoteOf extracts the port and object ID from a stub. A stub is a java.rmi.server.RemoteObject, which serializes its
+// reference type, host, port and object ID (see "Serialized Form" in the Java documentation).
 func remoteOf(v any) (out remote, err error) {
 	o, _ := v.(*Object)
 	if o == nil {
@@ -48,7 +48,7 @@ func cutUTF(b []byte) (s string, rest []byte) {
 	return string(b[2:n]), b[n:]
 }
 
-// exception says what was thrown, with its causes; what JMX only wraps is left out.
+// exception describes a Java exception and its causes, without JMX's wrapper exceptions.
 func exception(v any) string {
 	var said []string
 	for depth := 0; depth < 5; depth++ {
@@ -84,13 +84,13 @@ var collections = map[string]string{
 	"com.google.common.collect.ImmutableList$SerializedForm": "elements", "com.google.common.collect.ImmutableSet$SerializedForm": "elements",
 }
 
-// wrappers only forbid changes to what is in their field.
+// wrappers maps the unmodifiable wrapper classes to the field that holds the collection.
 var wrappers = map[string]string{
 	"java.util.Collections$UnmodifiableList": "c", "java.util.Collections$UnmodifiableRandomAccessList": "c", "java.util.Collections$UnmodifiableCollection": "c",
 	"java.util.Collections$UnmodifiableSet": "c", "java.util.Collections$UnmodifiableMap": "m",
 }
 
-// bare gives the object within wrappers; nil for what is no object.
+// bare unwraps v. It returns nil if v is not an object.
 func bare(v any) *Object {
 	o, _ := v.(*Object)
 	for range 4 {
@@ -102,7 +102,7 @@ func bare(v any) *Object {
 	return nil
 }
 
-// written are the objects that a class has written itself, without its blocks of bytes.
+// written returns the objects in o.Data, without the byte blocks.
 func (o *Object) written() []any {
 	return slices.DeleteFunc(slices.Clone(o.Data), func(x any) bool { _, block := x.([]byte); return block })
 }

@@ -41,8 +41,7 @@ func null() []byte { return []byte{tcNull} }
 
 func text(s string) []byte { return appendUTF([]byte{tcString}, s) }
 
-// described is the description of a class without fields and without a super class. RMI writes after each class where it can be loaded
-// from: nowhere.
+// described encodes a class description without fields or superclass. The codebase that RMI adds to each class is null.
 func described(name string, version uint64, flags byte) []byte {
 	b := appendUTF([]byte{tcClassDesc}, name)
 	b = binary.BigEndian.AppendUint64(b, version)

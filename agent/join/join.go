@@ -1,8 +1,8 @@
-// Package join gets the agent its identity: the first one by evidence under the pinned system CA, later ones by renewal.
+// Package join obtains the agent's identity: the first with a token or a proof of possession, later ones by renewal.
 //
-// It refuses a controller that cannot show the pinned root, and an answer whose certificate is not for the key that was
-// made here or does not chain to the bundle that came with it. Asking again after a lost answer uses the same key, so the
-// same token gives the same identity.
+// It refuses a controller that does not present the pinned root of the system CA. It also refuses a certificate that is
+// for another key or does not chain to the bundle sent with it. A retry after a lost answer uses the same key, so the
+// same token yields the same identity.
 package join
 
 import (
@@ -28,7 +28,7 @@ import (
 // maxEvidence bounds the token file, in bytes.
 const maxEvidence = 16 << 10
 
-// joinFor bounds asking one controller. Where thousands join at once it lets each wait for its turn.
+// joinFor limits the request to one controller, which queues agents when thousands join at once.
 const joinFor = 70 * time.Second
 
 // Options of joining.
@@ -41,7 +41,7 @@ type Options struct {
 	EvidenceFile string
 	// Cassandra gives the certificate and key that Cassandra uses today, for possession.
 	Cassandra func() (*tls.Certificate, error)
-	// Wish is what the agent asks to be called, for possession.
+	// Wish holds the names that the agent requests when it joins by possession.
 	Wish     Wish
 	Agent    *agentv1.AgentFacts
 	Instance *agentv1.InstanceFacts
@@ -52,8 +52,8 @@ type Options struct {
 	Jitter func() float64
 }
 
-// Join asks each controller in turn until one answers, and keeps the identity. A refusal ends it: another controller would
-// say the same.
+// Join tries each controller until one answers, and saves the identity. It stops at a refusal, because every controller
+// would refuse.
 func Join(ctx context.Context, f *state.Folder, o Options) (*state.Identity, error) {
 	evidence, inUse, err := evidenceOf(o)
 	if err != nil {
@@ -89,7 +89,7 @@ func Join(ctx context.Context, f *state.Folder, o Options) (*state.Identity, err
 	return nil, err
 }
 
-// final says whether asking another controller makes no sense.
+// final reports whether every other controller would return the same error.
 func final(err error) bool {
 	for _, c := range []fault.Code{fault.Invalid, fault.Refused, fault.NotFound, fault.Conflict, fault.Unauthenticated} {
 		if fault.Is(err, c) && !fault.HasReason(err, "pin-mismatch") {
@@ -137,7 +137,7 @@ func readEvidence(o Options) ([]byte, error) {
 }
 
 func ask(ctx context.Context, address string, conf *tls.Config, through connection.Dialer, req *agentv1.JoinRequest, inUse *tls.Certificate) (*agentv1.JoinResponse, error) {
-	// grpc tells a failed handshake as text only; the reason is wanted as it is.
+	// gRPC reports a failed handshake only as text, so keep the original error.
 	var refused error
 	c := conf.Clone()
 	c.VerifyConnection = func(cs tls.ConnectionState) error {
@@ -219,14 +219,14 @@ func accept(id *state.Identity, chain, bundle [][]byte, now time.Time, jitter fl
 	return nil
 }
 
-// RenewAt draws when to renew: at 60 to 70 % of the lifetime, once for each certificate, so that agents that joined
-// together do not come back together.
+// RenewAt picks a renewal time at 60 to 70% of the lifetime, so that agents that joined together do not renew together.
+// Call it once per certificate.
 func RenewAt(notBefore, notAfter time.Time, jitter float64) time.Time {
 	life := notAfter.Sub(notBefore)
 	return notBefore.Add(time.Duration(float64(life) * (0.60 + 0.10*jitter)))
 }
 
-// Caller runs a call on a live connection; *sync.Client is one.
+// Caller runs a call on a connection to a controller. *connection.Client and connection.Apart implement it.
 type Caller interface {
 	Call(ctx context.Context, call func(context.Context, agentv1.AgentServiceClient) error) error
 }

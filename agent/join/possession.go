@@ -18,13 +18,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/possession"
 )
 
-// Wish is what an agent asks to be called where its evidence does not say it.
+// Wish holds the names that an agent requests if its evidence does not determine them.
 type Wish struct {
 	Node  string
 	Names certificate.Names
 }
 
-// bound remembers the exporter of the newest connection: evidence is made for one connection.
+// bound records the TLS exporter value of the latest connection, because evidence is valid for one connection only.
 type bound struct {
 	credentials.TransportCredentials
 
@@ -49,7 +49,7 @@ func (b *bound) ClientHandshake(ctx context.Context, authority string, raw net.C
 	return conn, info, nil
 }
 
-// Clone shares what is remembered: grpc clones what it is given.
+// Clone returns b itself, so that the copy that gRPC makes records into the same value.
 func (b *bound) Clone() credentials.TransportCredentials { return b }
 
 func (b *bound) binding() (possession.Binding, error) {
@@ -58,7 +58,7 @@ func (b *bound) binding() (possession.Binding, error) {
 	return b.value, b.err
 }
 
-// ready waits until the connection stands.
+// ready waits until the connection is established.
 func ready(ctx context.Context, conn *grpc.ClientConn) error {
 	conn.Connect()
 	for s := conn.GetState(); s != connectivity.Ready; s = conn.GetState() {

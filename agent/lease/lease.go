@@ -1,7 +1,8 @@
-// Package lease keeps the login of Cassandra that the controllers lend to this agent.
+// Package lease manages the Cassandra login that the controllers lease to this agent.
 //
-// It owns one login, in memory alone. It asks for a longer life before the login ends, and for a new login where there is no longer life. It never
-// asks more often than its pauses allow, whatever the controllers answer. While they cannot help, the login is used until it ends.
+// It holds one login, in memory only. It extends the lease before it expires, and requests a new login when the lease
+// cannot be extended. It keeps to its backoff whatever the controllers answer. While they are unavailable, it uses the
+// login until it expires.
 package lease
 
 import (
@@ -21,7 +22,7 @@ import (
 const Missing = "cql-no-vault-login"
 
 const (
-	// callFor bounds one request: a controller lets agents wait for their turn, then Vault makes the login.
+	// callFor limits one request, which waits in the controller's queue and then for Vault.
 	callFor = 20 * time.Second
 	// endFor bounds the return of the login when the agent stops.
 	endFor = 3 * time.Second
@@ -32,7 +33,7 @@ type Caller func(ctx context.Context, call func(context.Context, agentv1.AgentSe
 
 // Options of a Keeper.
 type Options struct {
-	// Call is used while the agent runs, Last for the one call after its stream has ended.
+	// Call is used while the agent runs. Last makes the final call, after the stream has closed.
 	Call, Last Caller
 	Clock      clockwork.Clock
 	// Jitter draws from [0, 1).
@@ -40,7 +41,7 @@ type Options struct {
 	Logger *slog.Logger
 }
 
-// Keeper keeps the login. It is for one goroutine. A nil Keeper never has anything to do.
+// Keeper holds the login. It is not safe for concurrent use. Next and End may be called on a nil Keeper.
 type Keeper struct {
 	o    Options
 	loan loan
@@ -54,7 +55,7 @@ type Keeper struct {
 // New makes a Keeper without a login.
 func New(o Options) *Keeper { return &Keeper{o: o} }
 
-// Next is when to call Tend; zero: not before Login.
+// Next returns when to call Tend. It is zero until Login has been called.
 func (k *Keeper) Next() time.Time {
 	if k == nil {
 		return time.Time{}
@@ -62,7 +63,7 @@ func (k *Keeper) Next() time.Time {
 	return k.next
 }
 
-// Tend asks for a longer life or a new login when that is due. True: there is a login again after there was none.
+// Tend extends or replaces the login when that is due. It returns true if it got a login after having none.
 func (k *Keeper) Tend(ctx context.Context) bool {
 	now := k.o.Clock.Now()
 	if k.next.IsZero() || now.Before(k.next) {
@@ -72,7 +73,8 @@ func (k *Keeper) Tend(ctx context.Context) bool {
 	return k.renew(ctx, true) == nil && !had
 }
 
-// Login gives user name and password, which the caller clears. It asks the controllers only when there is no login that will last for a look.
+// Login returns the username and password. The caller must clear the password. Login calls the controllers only if the
+// current login would not last for one health check.
 func (k *Keeper) Login(ctx context.Context) (username string, password []byte, err error) {
 	now := k.o.Clock.Now()
 	if !k.loan.usable(now) {
@@ -86,7 +88,7 @@ func (k *Keeper) Login(ctx context.Context) (username string, password []byte, e
 	return k.loan.username, bytes.Clone(k.loan.password), nil
 }
 
-// Replace gives another login because Cassandra refuses this one, although its life is not over.
+// Replace requests a new login because Cassandra refuses the current, unexpired one.
 func (k *Keeper) Replace(ctx context.Context) (username string, password []byte, err error) {
 	k.o.Logger.Warn("Cassandra refuses a login before its end; asking for a new one", "role", k.loan.username)
 	if err := k.renew(ctx, false); err != nil {
@@ -96,7 +98,7 @@ func (k *Keeper) Replace(ctx context.Context) (username string, password []byte,
 	return k.loan.username, bytes.Clone(k.loan.password), nil
 }
 
-// End returns the login: the agent stops.
+// End gives the login back. Call it when the agent stops.
 func (k *Keeper) End() {
 	if k == nil {
 		return
@@ -115,7 +117,7 @@ func (k *Keeper) drop() {
 	k.loan = loan{}
 }
 
-// renew extends the login, or puts a new one into its place. extend is false where the one that is held is worth nothing.
+// renew extends or replaces the login. If extend is false, it always replaces it.
 func (k *Keeper) renew(outer context.Context, extend bool) error {
 	ctx, cancel := context.WithTimeout(outer, callFor)
 	defer cancel()
@@ -129,11 +131,11 @@ func (k *Keeper) renew(outer context.Context, extend bool) error {
 			k.worked()
 			return nil
 		}
-		r, err = k.ask(ctx, "") // the login nears the end of what Vault allows
+		r, err = k.ask(ctx, "") // the lease is near Vault's maximum lifetime
 	}
 	switch {
 	case outer.Err() != nil && err != nil:
-		return err // the agent stops: nothing failed
+		return err // the agent is stopping, which is not a failure
 	case err != nil:
 		return k.fail(err)
 	}
@@ -149,7 +151,7 @@ func (k *Keeper) renew(outer context.Context, extend bool) error {
 	return nil
 }
 
-// ask makes the request. Without a lease to extend, an answer has a login.
+// ask sends the request. If held is empty, the answer must contain a login.
 func (k *Keeper) ask(ctx context.Context, held string) (r *agentv1.LeaseLoginResponse, err error) {
 	err = k.o.Call(ctx, func(ctx context.Context, c agentv1.AgentServiceClient) (err error) {
 		r, err = c.LeaseLogin(ctx, &agentv1.LeaseLoginRequest{Held: held})
@@ -175,12 +177,12 @@ func (k *Keeper) worked() {
 	k.next, k.tries, k.failed, k.said = k.loan.due, 0, nil, ""
 }
 
-// fail plans the next request, and says each cause once.
+// fail schedules the next request and logs each cause once.
 func (k *Keeper) fail(err error) error {
 	now, cause := k.o.Clock.Now(), fault.From(err)
 	k.next = now.Add(max(pause(k.tries, k.o.Jitter()), cause.RetryAfter))
 	k.tries++
-	if cause.Reason == "rpc-refused" { // what a controller answers to a call that it does not know
+	if cause.Reason == "rpc-refused" { // the controller does not know this call
 		cause = fault.New(fault.Unavailable, "old-controller", "the controller is of a release that lends no logins").Do("update the controllers, or set cql.username and cql.password in agent.yaml")
 	}
 	k.failed = fault.New(fault.Unavailable, Missing, "the controllers give no login for Cassandra: %s", cause.Message).Do("%s", cause.Remedy)

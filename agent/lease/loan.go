@@ -3,23 +3,23 @@ package lease
 import "time"
 
 const (
-	// reserve is what must be left of a login for a look to begin with it.
+	// reserve is the lifetime that a login must have left to start a health check.
 	reserve = 45 * time.Second
 	// shortest is the least time between two requests for the same login.
 	shortest = time.Second
-	// rotated is how long after its time a password of a static role is replaced at the latest.
+	// rotated is how late Vault may be in rotating the password of a static role.
 	rotated = 10 * time.Second
 )
 
-// loan is a login as a controller gave it. The zero value is none.
+// loan is a login from a controller. The zero value means no login.
 type loan struct {
 	username string
 	password []byte
-	// lease is empty where Vault replaces the password of a static role: that one stays good until it is replaced, however long it takes.
+	// lease is empty for a static role, whose password stays valid until Vault rotates it.
 	lease string
-	// full is the life that the login began with.
+	// full is the login's initial lifetime.
 	full time.Duration
-	// due is when to ask for a longer life. until is when no look may begin with it any more; zero: there is no such time.
+	// due is when to extend the lease. until is the last time to start a health check with it; zero means no limit.
 	due, until time.Time
 }
 
@@ -27,8 +27,8 @@ func (l *loan) usable(now time.Time) bool {
 	return l.username != "" && (l.until.IsZero() || now.Before(l.until))
 }
 
-// live counts a life that begins now. It says whether that is enough: Vault extends a lease up to a maximum, and a life of less than half comes
-// shortly before it. jitter is drawn from [0, 1).
+// live records a lifetime that starts now, and reports whether it is long enough. Less than half of the initial
+// lifetime means that the lease is near Vault's maximum. jitter is in [0, 1).
 func (l *loan) live(now time.Time, lasts time.Duration, jitter float64) bool {
 	if l.full == 0 {
 		l.full = lasts
@@ -42,7 +42,7 @@ func (l *loan) live(now time.Time, lasts time.Duration, jitter float64) bool {
 	return lasts >= l.full/2
 }
 
-// pause is how long to wait after the given number of fruitless requests. jitter is drawn from [0, 1).
+// pause returns the delay after the given number of failed requests. jitter is in [0, 1).
 func pause(tries int, jitter float64) time.Duration {
 	const first, last = 5 * time.Second, 5 * time.Minute
 	p := min(first<<min(tries, 16), last)

@@ -1,10 +1,9 @@
-// Package probe proves over the network what a Cassandra node serves and whether it takes our certificate.
+// Package probe checks over the network which certificate a Cassandra node serves and whether it accepts ours.
 //
-// It owns the bytes of the two probes: an Initiate frame answered by an Accept frame on the internode port, and OPTIONS
-// answered by SUPPORTED on the CQL port. It refuses to take silence for consent: under TLS 1.3 a refusal of the client's
-// certificate comes after the handshake, and a stalled JVM sends nothing at all, so only an application-level answer is
-// counted as accepted. The invariant: a Result is ACCEPTED only if the expected leaf was served by a peer that proved
-// possession of its key, and that peer answered after having seen our certificate.
+// On the internode port it sends an Initiate frame and expects Accept. On the CQL port it sends OPTIONS and expects
+// SUPPORTED. Only such an answer counts as acceptance: TLS 1.3 refuses a client certificate after the handshake, and a
+// stalled JVM sends nothing. A Result is ACCEPTED only if the peer served the expected leaf, proved possession of its
+// key, and answered after seeing our certificate.
 package probe
 
 import (
@@ -29,7 +28,7 @@ const DefaultTimeout = 5 * time.Second
 
 // Request says what to probe and with what.
 type Request struct {
-	// Kind chooses the language spoken after the handshake: PORT_KIND_INTERNODE or PORT_KIND_CQL.
+	// Kind selects the protocol after the handshake: PORT_KIND_INTERNODE or PORT_KIND_CQL.
 	Kind agentv1.PortKind
 	// Address is an IP address or a host name; Port is the TCP port.
 	Address string
@@ -37,8 +36,8 @@ type Request struct {
 	// Local is the source address, if valid. An internode port with endpoint verification takes a certificate only from
 	// an address that the certificate names, so an agent binds its node's listen address here.
 	Local netip.Addr
-	// Certificate is presented whatever the server's list of authorities says. Nil presents none: on an internode port
-	// that asks for one this writes an ERROR into Cassandra's log, so do it only to such as do not ask.
+	// Certificate is presented regardless of the server's list of authorities. Nil presents none, which logs an ERROR
+	// in Cassandra if an internode port asks for one.
 	Certificate *tls.Certificate
 	// Roots are the anchors the served chain is verified against; empty leaves the chain unverified.
 	Roots []*x509.Certificate
@@ -50,17 +49,17 @@ type Request struct {
 	Now func() time.Time
 }
 
-// Result is what was seen. Served and Chain are filled as soon as the server has sent its certificate, also when the
-// probe is refused later.
+// Result is the outcome of a probe. Served and Chain are set if the server sent a certificate, even if it then refused
+// ours.
 type Result struct {
 	Verdict agentv1.Verdict
 	// Served is the SHA-256 of the served leaf's DER; zero when none was seen.
 	Served [32]byte
 	// Chain is what was served, leaf first.
 	Chain []*x509.Certificate
-	// Anchor is the one of Roots that the served chain leads to; nil when none was given or found.
+	// Anchor is the root in Roots that the served chain verifies against, or nil.
 	Anchor *x509.Certificate
-	// Asked says that the server asked for a client certificate. Only then does its answer say that it trusts ours.
+	// Asked is true if the server asked for a client certificate. Only then does its answer show that it trusts ours.
 	Asked bool
 	asks  *tls.CertificateRequestInfo
 	// Untrusted says why the served chain does not verify against Roots; empty when it does or when none were given.
@@ -80,7 +79,7 @@ func (r Result) Proven() bool {
 	return r.Verdict == agentv1.Verdict_VERDICT_ACCEPTED && r.Untrusted == ""
 }
 
-// Probe runs one probe. It never fails: what went wrong is the Result.
+// Probe runs one probe. Failures are part of the Result.
 func Probe(ctx context.Context, q Request) Result {
 	start := time.Now()
 	timeout := q.Timeout
@@ -145,12 +144,12 @@ func (q Request) dial(ctx context.Context) (net.Conn, error) {
 	return d.DialContext(ctx, "tcp", net.JoinHostPort(q.Address, strconv.Itoa(int(q.Port))))
 }
 
-// config captures the served chain in r before the handshake can fail on our certificate. Trust is judged apart from
-// the handshake: a probe must see what an untrusted peer serves.
+// config returns a TLS configuration that saves the served chain in r before the handshake can fail on our certificate.
+// It checks trust separately, because a probe must also see what an untrusted peer serves.
 func (q Request) config(r *Result) *tls.Config {
 	name := q.Address
 	return &tls.Config{
-		MinVersion:         tls.VersionTLS12, // Cassandra's side decides; 4.0 on Java 8 speaks no more
+		MinVersion:         tls.VersionTLS12, // Cassandra decides; 4.0 on Java 8 has nothing newer
 		CipherSuites:       CipherSuites(),
 		ServerName:         name,
 		InsecureSkipVerify: true,
@@ -173,8 +172,9 @@ func (q Request) config(r *Result) *tls.Config {
 	}
 }
 
-// Takes says why the server could not take a certificate from a client, whoever issued it: its TLS library verifies no signature of that
-// kind of key. BoringSSL, which Cassandra uses where it can, verifies none of P-521. Nil where no certificate was asked for.
+// Takes returns an error if the server's TLS library cannot verify signatures of c's key type, whatever the issuer. For
+// example BoringSSL, which Cassandra prefers, does not support P-521. It returns nil if the server asked for no
+// certificate.
 func (r Result) Takes(c *tls.Certificate) error {
 	if r.asks == nil || c == nil {
 		return nil
@@ -207,8 +207,7 @@ func (q Request) leads(chain []*x509.Certificate) (anchor *x509.Certificate, unt
 	return found[0][len(found[0])-1], ""
 }
 
-// Issuer is the certificate in the served chain that signed the leaf; the anchor where nothing was served between the two.
-// Nil when neither is known.
+// Issuer returns the leaf's issuer: the second certificate served, or else the anchor. It is nil if neither is known.
 func (r Result) Issuer() *x509.Certificate {
 	if len(r.Chain) > 1 {
 		return r.Chain[1]
@@ -216,7 +215,8 @@ func (r Result) Issuer() *x509.Certificate {
 	return r.Anchor
 }
 
-// judge turns an error after the connection stood into a verdict: an alert is a refusal, all else is not known.
+// judge turns an error on an established connection into a verdict. A TLS alert is a refusal, and anything else is
+// unknown.
 func (r *Result) judge(err error) {
 	var header tls.RecordHeaderError
 	switch {
@@ -233,8 +233,8 @@ func (r *Result) judge(err error) {
 	}
 }
 
-// isRemote tells an alert that the peer sent from one that we sent: crypto/tls wraps both in a net.OpError around an
-// unexported type (tls.AlertError is QUIC's alone), so the operation is all there is to go by.
+// isRemote reports whether err is an alert from the peer rather than one that we sent. Only Op differs: crypto/tls
+// wraps both in a net.OpError around an unexported type (tls.AlertError is only for QUIC).
 func isRemote(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && op.Op == "remote error"

@@ -7,7 +7,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// Tell writes into a proof whether a certificate was asked for and where the served chain leads.
+// Tell copies Asked and the fingerprints of issuer and anchor into a proof.
 func (r Result) Tell(p *agentv1.Proof) {
 	p.Asked, p.IssuerSha256, p.AnchorSha256 = r.Asked, sumOf(r.Issuer()), sumOf(r.Anchor)
 }

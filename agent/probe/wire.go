@@ -15,11 +15,11 @@ import (
 // The internode handshake (org.apache.cassandra.net.HandshakeProtocol, messaging versions 12 and later).
 const (
 	magic = 0xCA552DFA
-	// A messaging connection for small messages, CRC framing. The version asked for is 12 (4.0), the accepted range starts
-	// and ends at 200, which no release knows: Cassandra answers with the versions it has and closes without
-	// registering a link.
+	// flags select a messaging connection for small messages with CRC framing. They request version 12 (4.0) but accept
+	// only 200, which no release has. Cassandra therefore answers with its versions and closes without registering a
+	// link.
 	flags = uint32(2 | 2<<4 | 12<<8 | 200<<16 | 200<<24)
-	// AcceptSize is the length of Cassandra's answer: max version, version used, CRC.
+	// acceptSize is the length of Cassandra's answer: max version, version used, CRC.
 	acceptSize = 12
 )
 
@@ -69,7 +69,7 @@ func initiate(c net.Conn) (string, error) {
 	return fmt.Sprintf("Accept frame, messaging version %d of at most %d", use, maximum), nil
 }
 
-// options asks the CQL port what it speaks.
+// options sends OPTIONS to the CQL port and describes the answer.
 func options(c net.Conn) (string, error) {
 	answer, err := cql.Ask(c)
 	var op *net.OpError
@@ -79,7 +79,7 @@ func options(c net.Conn) (string, error) {
 	return answer, err
 }
 
-// readAlert prefers the alert that a peer sent before it closed over our own failed write.
+// readAlert returns the alert that the peer sent before it closed, if any, and otherwise the write error.
 func readAlert(c net.Conn, write error) error {
 	if _, err := c.Read(make([]byte, 1)); err != nil && isRemote(err) {
 		return err

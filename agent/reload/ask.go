@@ -7,36 +7,36 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Lister is a Reloader that can also list the ring, by a command that is as fixed as the other.
+// Lister is a Reloader that can also list the ring. That command is fixed by the local configuration too.
 type Lister interface {
-	// Ring gives what `nodetool status` printed.
+	// Ring returns the output of `nodetool status`.
 	Ring(ctx context.Context) (string, error)
 }
 
 // Streamer is a Reloader that can also say whether its Cassandra streams.
 type Streamer interface {
-	// Netstats gives what `nodetool netstats` printed.
+	// Netstats returns the output of `nodetool netstats`.
 	Netstats(ctx context.Context) (string, error)
 }
 
-// question is what is asked of Cassandra without changing it.
+// question is a read-only nodetool command.
 type question struct {
-	// word is nodetool's command, which takes the place of reloadssl.
+	// word is the nodetool subcommand that replaces reloadssl.
 	word string
-	// own is the whole command that agent.yaml names, if it does, under the key of the same name.
+	// own returns the command that agent.yaml sets under key, if any.
 	own func(Command) []string
 	key string
-	// missing and unknown are reasons: no command is known, and the command failed.
+	// missing is the fault reason if no command is known. unknown is the reason if the command fails.
 	missing, unknown string
 }
 
-// questions are all that a helper asks; keys are words of the wire between agent and helper.
+// questions lists the read-only commands of the helper. The keys are part of the protocol between agent and helper.
 var questions = map[string]question{
 	"ring":     {"status", func(c Command) []string { return c.Ring }, "ring", "no-ring-command", "ring-unknown"},
 	"netstats": {"netstats", func(c Command) []string { return c.Netstats }, "netstats", "no-netstats-command", "streams-unknown"},
 }
 
-// command is the one that asks: the configured one, or nodetool's with another word.
+// command returns the configured command for q, or the reload command with q.word in place of reloadssl.
 func (q question) command(c Command) (Command, error) {
 	out := c
 	out.Timeout = askTimeout

@@ -15,14 +15,14 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// The most reloads of one node, rollbacks not counted.
+// A node may reload BudgetReloads times per BudgetWindow. Rollbacks do not count.
 const (
 	BudgetReloads = 6
 	BudgetWindow  = time.Hour
 )
 
-// Budget limits how often a node is reloaded. It is kept in a file, so that a restart of the agent does not renew it.
-// Rollbacks do not ask.
+// Budget limits how often a node reloads. It is stored in a file, so that restarting the agent does not reset it.
+// Rollbacks bypass it.
 type Budget struct {
 	path  string
 	clock clockwork.Clock
@@ -34,7 +34,7 @@ func NewBudget(path string, clock clockwork.Clock) *Budget {
 	return &Budget{path: path, clock: clock}
 }
 
-// Left is how many reloads are free now, and when the next one becomes so if there is none.
+// Left returns how many reloads remain. If none do, it also returns when the next one becomes available.
 func (b *Budget) Left() (int, time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -45,7 +45,7 @@ func (b *Budget) Left() (int, time.Time) {
 	return 0, used[len(used)-BudgetReloads].Add(BudgetWindow)
 }
 
-// Take uses one reload up, or refuses with reason "reload-budget". It is asked before anything is written.
+// Take uses one reload, or fails with reason "reload-budget". Call it before changing a store.
 func (b *Budget) Take() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -69,8 +69,8 @@ func (b *Budget) Take() error {
 	return nil
 }
 
-// within drops what is older than the window. A clock that is set back a little frees nothing early; what lies further ahead than the
-// window was written by a clock that was wrong, and would block the node until that time comes.
+// within drops the times that are a window or more away from now. Setting the clock back a little frees no reload
+// early. A time further in the future came from a wrong clock, and would block the node until then.
 func within(times []time.Time, now time.Time) []time.Time {
 	out := times[:0]
 	for _, t := range times {
@@ -81,8 +81,8 @@ func within(times []time.Time, now time.Time) []time.Time {
 	return out
 }
 
-// load reads the file. One that cannot be read counts as used up for the window of its own age, for the limit protects a
-// node: it is treated as full from the time it was written.
+// load reads the file. To protect the node, an unreadable file counts as a budget that was used up when the file was
+// written.
 func (b *Budget) load() []time.Time {
 	data, err := os.ReadFile(b.path)
 	if errors.Is(err, fs.ErrNotExist) {

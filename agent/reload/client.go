@@ -13,18 +13,18 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Way is how Cassandra is made to read its stores again.
+// Way is the method of reloading Cassandra's stores.
 type Way string
 
-// The ways. Polling is never chosen by itself: a nodetool that is away for a moment must not turn seconds into minutes.
+// The reload methods. The agent never falls back to Poll: a briefly missing nodetool must not turn a reload of seconds
+// into minutes.
 const (
-	// Auto is nodetool, and our own client where no nodetool is found.
+	// Auto asks over plain JMX from this process. If that fails it runs nodetool or, without one, our own Java client.
 	Auto Way = "auto"
-	// Nodetool is nodetool alone, JMX our own client alone.
+	// Nodetool uses only nodetool. JMX is like Auto, but never runs nodetool.
 	Nodetool Way = "nodetool"
 	JMX      Way = "jmx"
-	// Poll is nothing: Cassandra is left to look at its files by itself, each ten minutes. What is asked without changing
-	// anything is asked as by Auto.
+	// Poll runs no reload: Cassandra checks its files every ten minutes. Read-only commands work as with Auto.
 	Poll Way = "poll"
 )
 
@@ -33,10 +33,10 @@ const (
 //go:embed client/Client.class
 var class []byte
 
-// light are options of a JVM that lives for a second.
+// light holds the options for a short-lived JVM.
 var light = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xmx96m"}
 
-// Program is what would be run now in the place of c.Path: c.Path itself or, where own is set, the Java that runs our client.
+// Program returns the program that c would run now: c.Path or, if own is true, the Java for our own client.
 func (c Command) Program() (path string, own bool, err error) {
 	if c.Way != JMX {
 		path, err = exec.LookPath(c.Path)
@@ -50,11 +50,11 @@ func (c Command) Program() (path string, own bool, err error) {
 	return path, true, nil
 }
 
-// ready gives the command as it is run now, and what to do when it has ended.
+// ready returns the command to run now, and a cleanup function.
 func (c Command) ready() (Command, func(), error) {
 	path, own, err := c.Program()
 	if !own {
-		return c, func() {}, nil // a program that cannot be found is told where it is run
+		return c, func() {}, nil // running the command reports a missing program
 	}
 	if err != nil {
 		return c, nil, err
@@ -67,8 +67,8 @@ func (c Command) ready() (Command, func(), error) {
 	return c, func() { os.RemoveAll(dir) }, nil
 }
 
-// place puts our client into a new folder in Home or, where that cannot be written, as under systemd's read-only view, in the
-// folder for temporary files. It is written for each run: nobody else's file is ever run in its place.
+// place writes our client into a new folder in Home. If Home is read-only, as under systemd, it uses the temporary
+// folder. It writes the file for each run, so that nothing else can take its place.
 func (c Command) place() (dir string, err error) {
 	err = fs.ErrNotExist
 	if c.Home != "" && os.MkdirAll(c.Home, 0o700) == nil {
@@ -85,8 +85,8 @@ func (c Command) place() (dir string, err error) {
 	return dir, err
 }
 
-// java finds the Java that runs our client: the configured one alone; else that of JAVA_HOME, the one on the path, that of a
-// Cassandra that runs as our own user, or one where packages put it.
+// java finds a Java for our client. If one is configured, it uses only that. Otherwise it tries JAVA_HOME, PATH, the
+// Java of a Cassandra that runs as our user, and the usual package locations.
 func (c Command) java() (string, error) {
 	if c.Java != "" {
 		path, err := exec.LookPath(c.Java)

@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// The beans that are asked, as nodetool and client/Client.java ask them.
+// The MBeans that nodetool and client/Client.java use.
 const (
 	messaging = "org.apache.cassandra.net:type=MessagingService"
 	storage   = "org.apache.cassandra.db:type=StorageService"
@@ -26,7 +26,7 @@ const (
 // maxPasswords bounds a file of passwords, in bytes.
 const maxPasswords = 64 << 10
 
-// target is what the options of a command by nodetool say.
+// target holds the parsed options of a nodetool command.
 type target struct {
 	host  string
 	port  uint16
@@ -34,11 +34,11 @@ type target struct {
 	word  string
 }
 
-// errIndirect: only a program can do it.
+// errIndirect means that the request needs an external program.
 var errIndirect = errors.New("not by plain JMX")
 
-// direct does what the command would do, without a JVM: this process asks Cassandra's beans itself. ok is false where it cannot (TLS, a
-// refused login, an answer of a form that it does not know); a program then does it, or says why not.
+// direct runs the command over JMX from this process, without starting a JVM. ok is false if it cannot (TLS, a refused
+// login, an unknown answer format). The caller then runs a program instead.
 func (c Command) direct(ctx context.Context) (out Output, ok bool, err error) {
 	if c.Way != Auto && c.Way != JMX && c.Way != Poll {
 		return out, false, nil
@@ -102,7 +102,7 @@ func targetOf(args []string) (t target, err error) {
 	return t, nil
 }
 
-// passwordOf finds the line `user password` of a user, as nodetool's -pwf has it.
+// passwordOf returns a user's password from a file of `user password` lines, as for nodetool's -pwf.
 func passwordOf(path, user string) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -118,7 +118,7 @@ func passwordOf(path, user string) (string, error) {
 	return "", errIndirect
 }
 
-// ask does the one word, and prints as much as the agent reads of what nodetool prints.
+// ask runs the subcommand. It returns the parts of nodetool's output that the agent parses.
 func (t target) ask(ctx context.Context, c *jmx.Conn) (string, error) {
 	switch t.word {
 	case "reloadssl":

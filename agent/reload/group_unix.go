@@ -7,8 +7,9 @@ import (
 	"syscall"
 )
 
-// ownGroup lets a timeout kill the JVM that nodetool's shell script has started, not the script alone. Where the system can, the
-// command dies with a helper that is killed; what it has started itself is ended by systemd, with the unit's control group.
+// ownGroup runs the command in its own process group, so that a timeout also kills the JVM that nodetool's script
+// starts. Where the system supports it, the command dies when the helper is killed. systemd then ends its children with
+// the unit's control group.
 func ownGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	dieWithUs(cmd.SysProcAttr)

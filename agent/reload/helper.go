@@ -8,18 +8,18 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// request names what to do. There is no field for a program: that is the point.
+// request names an action. It deliberately has no field for a program.
 type request struct {
-	// Do is "reload", or what is asked of nodetool: a key of questions.
+	// Do is "reload" or a key of questions.
 	Do       string `json:"do"`
 	Instance string `json:"instance"`
 }
 
 const remedy = "check that csm-agent may start itself, or that csm-agent-reload.socket is enabled"
 
-// Serve is the helper: it answers requests on rw one after the other until it is closed, and runs nothing but the
-// commands given here, which `csm-agent helper` reads from its own local configuration. Keys are instance names (the path
-// of cassandra.yaml). It returns nil when the agent has gone.
+// Serve runs the helper: it answers requests on rw one at a time, and returns nil when the agent disconnects. It runs
+// only the given commands, which `csm-agent helper` reads from its local configuration. commands is keyed by instance
+// (the path of cassandra.yaml).
 func Serve(ctx context.Context, rw io.ReadWriter, commands map[string]Command) error {
 	return helper.Serve(rw, func(q request) (Output, error) {
 		c, known := commands[q.Instance]
@@ -57,7 +57,7 @@ func Start(program string, args ...string) (*Helper, error) {
 // Dial uses a unix socket on which systemd starts a helper for each connection.
 func Dial(socket string) *Helper { return &Helper{helper.Dial(remedy, socket)} }
 
-// Over uses any connection maker; tests and other platforms need it.
+// Over reaches the helper through dial. Tests and other platforms use it.
 func Over(dial func() (io.ReadWriteCloser, error)) (*Helper, error) {
 	return wrap(helper.Over(remedy, dial))
 }
@@ -88,10 +88,10 @@ func (r instanceReloader) Reload(ctx context.Context) (out Output, err error) {
 	return out, err
 }
 
-// Ring is of Lister.
+// Ring implements Lister.
 func (r instanceReloader) Ring(ctx context.Context) (string, error) { return r.ask(ctx, "ring") }
 
-// Netstats is of Streamer.
+// Netstats implements Streamer.
 func (r instanceReloader) Netstats(ctx context.Context) (string, error) {
 	return r.ask(ctx, "netstats")
 }

@@ -16,10 +16,10 @@ import (
 // maxOutput bounds what is kept of each of stdout and stderr, in bytes.
 const maxOutput = 16 << 10
 
-// maxRing bounds what is kept of the list of a ring: some two thousand members.
+// maxRing limits the captured ring listing, in bytes: about two thousand members.
 const maxRing = 192 << 10
 
-// run executes the command to its end or its timeout, and kills what it has started. It keeps the last of what was printed.
+// run executes the command, and kills it and its children on timeout. It returns the end of the output.
 func (c Command) run(ctx context.Context, kept int) (Output, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.limit())
 	defer cancel()
@@ -83,8 +83,8 @@ func keep(names ...string) []string {
 	return env
 }
 
-// enter makes home, or a folder that leave removes where it cannot be made, as under systemd's read-only view: nodetool of
-// Cassandra 5.0 fails when it cannot make the folder of its history.
+// enter creates home. If it cannot, as on systemd's read-only file system, it creates a temporary folder that leave
+// removes. nodetool of Cassandra 5.0 fails if it cannot create its history folder.
 func enter(home string) (dir string, leave func()) {
 	if os.MkdirAll(filepath.Join(home, ".cassandra"), 0o700) == nil {
 		return home, func() {}
@@ -98,7 +98,8 @@ func enter(home string) (dir string, leave func()) {
 
 const javaOptions = "JAVA_TOOL_OPTIONS="
 
-// atHome makes each JVM of the command keep its files in home, and none of its performance data in /tmp. Options that env has already stay and, being last, win.
+// atHome makes the command's JVMs keep their files in home and write no performance data to /tmp. Options already in
+// env come last, so they win.
 func atHome(env []string, home string) []string {
 	options := javaOptions + "-Duser.home='" + home + "' -XX:-UsePerfData"
 	out := []string{}

@@ -7,7 +7,8 @@ import (
 	"syscall"
 )
 
-// running are the Javas that run a Cassandra as our own user. Another user's process could call itself a Cassandra to have its program run.
+// running returns the Java programs of Cassandras that run as our user. It ignores other users, who could fake a
+// Cassandra process to get their program run.
 func running() (out []string) {
 	lines, _ := filepath.Glob("/proc/[0-9]*/cmdline")
 	for _, path := range lines {

@@ -140,9 +140,8 @@ func (m manager) State() (State, error) {
 	return state, err
 }
 
-// Run runs the agent under the service control manager, which stops it; its log goes to the event log. That it was
-// started as a service is said by the command line, not guessed from the session: Wine, and containers, run services in
-// a session where the guess is wrong.
+// Run runs the agent under the service control manager, and logs to the event log. The command line says that the agent
+// runs as a service. Guessing it from the session fails under Wine and in containers.
 func Run(ctx context.Context, do func(ctx context.Context, log io.Writer) error) error {
 	h := &handler{ctx: ctx, do: do}
 	if err := svc.Run(Name, h); err != nil {

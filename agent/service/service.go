@@ -55,11 +55,11 @@ type Manager interface {
 // New is the manager of this host.
 func New(o Options) (Manager, error) { return newManager(o) }
 
-// Arguments that the service manager gives to the program.
+// arguments returns the arguments that the service manager passes to the program.
 func (o Options) arguments() []string { return []string{"service", "run", "--config", o.ConfigPath} }
 
-// Joined refuses, with reason "not-joined", unless an instance of the configuration has an identity, or has asked for one: an agent that
-// waits for approval goes on by itself.
+// Joined fails with reason "not-joined" unless some instance has an identity or has requested one. An agent that waits
+// for approval continues by itself.
 func Joined(c config.Config) error {
 	for _, in := range c.Cassandra {
 		for _, name := range []string{"identity.json", "next.key"} {
@@ -93,7 +93,7 @@ func failed(err error, what string) error {
 	return f.Do("run this as an administrator of the host")
 }
 
-// ErrNotInstalled is what is said about a service that is not there.
+// ErrNotInstalled returns the error for a service that is not installed.
 func ErrNotInstalled() error {
 	return fault.New(fault.NotFound, "not-installed", "the service is not installed").Do("csm-agent service install")
 }

@@ -8,8 +8,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// unit is the systemd unit of a host without packages: one file, so the agent starts nodetool's helper itself, and the
-// unit must let it start programs and a JVM write code. All else is closed as in systemd/csm-agent.service.
+// unit returns the systemd unit for a host without packages. It is a single file, so the agent starts the reload helper
+// itself, and the unit must allow exec and a JVM's writable code pages. All other restrictions match
+// systemd/csm-agent.service.
 func (o Options) unit() (string, error) {
 	var folders []string
 	for _, f := range writable(o.Config) {

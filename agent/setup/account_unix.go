@@ -24,7 +24,7 @@ type Account struct {
 	home     string
 }
 
-// chooseAccount takes the named user, else the user of the running Cassandra, else the best sign of who will run it.
+// chooseAccount takes the named user, else the user of the running Cassandra, else the user most likely to run it.
 func chooseAccount(named string, l cassandra.Located, i *cassandra.Instance) (Account, error) {
 	self := os.Geteuid()
 	a := accountOf(self)
@@ -125,7 +125,7 @@ func (a Account) Do(f func() error) error {
 	return err
 }
 
-// Become gives up root for good, in favour of the account.
+// Become permanently drops root and switches to the account.
 func (a Account) Become() error {
 	if a.uid == os.Geteuid() {
 		return nil

@@ -59,7 +59,7 @@ func (h *Host) setInstance() {
 func (h *Host) setJoin() {
 	d, r := h.doc, h.request
 	switch {
-	case r.Rejoin && len(d.config.Controllers) > 0: // the mode belongs to the host that joins again
+	case r.Rejoin && len(d.config.Controllers) > 0: // a rejoin keeps the host's mode
 	case r.Mode != "":
 		d.set(d.top(), "mode", r.Mode)
 	case h.Identity == nil && !r.fromFile:

@@ -195,7 +195,7 @@ func makeFolder(dir string, mode fs.FileMode, owner *Account) error {
 	return unwritable(err, dir)
 }
 
-// Rejoin runs join without the present identity, and puts that back if join fails for another reason than a pending approval.
+// Rejoin runs join without the current identity. It restores that identity if join fails, unless approval is pending.
 func (h *Host) Rejoin(join func() error) error {
 	file := state.IdentityFile(h.StateFolder())
 	previous := file + ".previous"

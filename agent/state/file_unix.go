@@ -23,7 +23,8 @@ func lock(path string) (func(), error) {
 	return func() { f.Close() }, nil
 }
 
-// Machine is a hash of the host's machine id (machine-id(5)), keyed so that the id itself is not told; zero without one.
+// Machine returns a hash of the host's machine ID (machine-id(5)), or zero if it has none. The hash does not reveal the
+// ID.
 func Machine() [32]byte {
 	for _, p := range []string{"/etc/machine-id", "/var/lib/dbus/machine-id"} {
 		if b, err := os.ReadFile(p); err == nil {

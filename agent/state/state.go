@@ -1,9 +1,9 @@
-// Package state is the agent's memory of one Cassandra node: its identity, the highest generation it has taken, the
-// counter that shows copied folders, the freeze it is under, and reports that have not been acknowledged. README.md says why it is so.
+// Package state stores the agent's state for one Cassandra node: its identity, the highest accepted generation, a start
+// counter that reveals copied folders, the current freeze, and unacknowledged reports. README.md explains the design.
 //
-// It keeps these promises: whatever was saved is there after kill -9 and after a power cut (each file is written beside,
-// fsynced, renamed, and its folder fsynced); generations and the counter never go back; one process at a time uses a
-// folder; keys are readable by their owner alone. It refuses a folder of a newer format.
+// Saved data survives kill -9 and a power cut: each file is written to a temporary name, fsynced and renamed, and its
+// folder is fsynced. Generations and the counter never decrease. Only one process uses a folder at a time. Only the
+// owner can read keys. The package refuses a folder of a newer format.
 package state
 
 import (
@@ -42,9 +42,9 @@ type memory struct {
 	// Counter counts the starts of an agent on this folder.
 	Counter uint64 `json:"counter"`
 	Highest uint64 `json:"highest_generation"`
-	// Proved is the leaf of each store that the controllers hold for proven, in hex.
+	// Proved maps each store to the leaf that the controllers have recorded as proven, in hex.
 	Proved map[string]string `json:"proved,omitempty"`
-	// Frozen is the newest freeze, as protobuf in JSON; Released is why the cluster was let go.
+	// Frozen is the latest freeze, as protobuf JSON. Released is why the controllers stopped managing the cluster.
 	Frozen   json.RawMessage `json:"frozen,omitempty"`
 	Released string          `json:"released,omitempty"`
 }
@@ -58,7 +58,7 @@ type Identity struct {
 	Key         crypto.Signer
 	// Chain is leaf first; Bundle are the roots of the system CA.
 	Chain, Bundle []*x509.Certificate
-	// RenewAt was drawn once for this certificate.
+	// RenewAt is when to renew. It is chosen at random, once per certificate.
 	RenewAt time.Time
 }
 
@@ -86,10 +86,10 @@ type Folder struct {
 	identity *Identity
 }
 
-// Open locks the folder, makes it if need be, and counts this start. machine is the hash of the host's machine id, zero
-// when the host has none.
+// Open creates the folder if necessary, locks it, and counts this start. machine is the hash of the host's machine ID,
+// or zero if it has none.
 //
-// Root is refused in the folder of another user: the agent could not read what root leaves there.
+// Open refuses to run as root in another user's folder, because the agent could not read the files that root creates.
 func Open(dir string, machine [32]byte) (*Folder, error) {
 	if err := owner.Check(dir); err != nil {
 		return nil, err
@@ -175,14 +175,14 @@ func (i identityFile) open() (*Identity, error) {
 	return &Identity{Node: i.Node, UID: i.UID, Incarnation: i.Incarnation, TrustDomain: i.TrustDomain, Key: key, Chain: chain, Bundle: bundle, RenewAt: i.RenewAt}, nil
 }
 
-// Close lets go of the folder.
+// Close unlocks the folder.
 func (f *Folder) Close() { f.unlock() }
 
 // InUse says whether an agent has the folder open.
 func InUse(dir string) bool {
 	path := filepath.Join(dir, "lock")
 	if _, err := os.Stat(path); err != nil {
-		return false // and none is made: root may be asking, whose file the agent could not open
+		return false // do not create the file: the caller may be root, and the agent could not open it
 	}
 	unlock, err := lock(path)
 	if err == nil {
@@ -204,7 +204,8 @@ func (f *Folder) Counter() uint64 {
 	return f.m.Counter
 }
 
-// Copied says that the folder was made on another machine: a cloned image. Nothing may be changed then.
+// Copied reports whether the folder was created on another machine, as in a cloned image. The agent then changes
+// nothing.
 func (f *Folder) Copied() bool { return f.copied }
 
 // Highest is the highest generation ever taken.
@@ -214,7 +215,7 @@ func (f *Folder) Highest() uint64 {
 	return f.m.Highest
 }
 
-// Raise keeps a generation before anything is done by it. A lower one is refused as stale.
+// Raise saves a generation before the agent acts on it. It refuses a lower one as stale.
 func (f *Folder) Raise(generation uint64) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -234,8 +235,8 @@ func (f *Folder) Raise(generation uint64) error {
 	return nil
 }
 
-// KeepStop keeps what stops effects on this node: the freeze in force, nil for none, and why the cluster was let go, empty
-// when it was not. A later start honours both before a controller has said anything.
+// KeepStop saves what forbids changes on this node: the freeze (nil for none) and why the cluster was released (empty
+// if it was not). After a restart the agent obeys both before it reaches a controller.
 func (f *Folder) KeepStop(frozen *agentv1.Frozen, released string) error {
 	if !frozen.GetActive() {
 		frozen = nil
@@ -261,14 +262,14 @@ func (f *Folder) KeepStop(frozen *agentv1.Frozen, released string) error {
 	return nil
 }
 
-// Stop is what KeepStop kept.
+// Stop returns what KeepStop saved.
 func (f *Folder) Stop() (frozen *agentv1.Frozen, released string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return proto.CloneOf(f.frozen), f.m.Released
 }
 
-// Acknowledge keeps that the controllers hold a store's leaf for proven.
+// Acknowledge saves that the controllers have recorded a store's leaf as proven.
 func (f *Folder) Acknowledge(store string, leaf []byte) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -285,7 +286,7 @@ func (f *Folder) Acknowledge(store string, leaf []byte) error {
 	return nil
 }
 
-// Acknowledged is the leaf of a store that the controllers hold for proven; empty when none is.
+// Acknowledged returns the store's leaf that the controllers have recorded as proven. It is empty if there is none.
 func (f *Folder) Acknowledged(store string) []byte {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -337,8 +338,8 @@ func (f *Folder) SaveBundle(roots []*x509.Certificate) error {
 	return f.saveIdentity(&next)
 }
 
-// NextKey is the key of the identity that is asked for. It is kept until SaveIdentity, so that the same token comes again
-// with the same key when an answer was lost.
+// NextKey returns the key for the identity being requested. The key stays the same until SaveIdentity, so that a retry
+// after a lost answer sends the same token with the same key.
 func (f *Folder) NextKey() (crypto.Signer, error) {
 	path := filepath.Join(f.dir, "next.key")
 	data, err := os.ReadFile(path)
@@ -386,7 +387,8 @@ func (f *Folder) DropReport(claim string) error {
 	return atomicfile.SyncFolder(filepath.Join(f.dir, "reports"))
 }
 
-// Reports are those not yet acknowledged, oldest first. One that cannot be read is dropped: the store's facts tell the rest.
+// Reports returns the unacknowledged reports, oldest first. It drops unreadable ones; the store's facts still show the
+// result.
 func (f *Folder) Reports() []*agentv1.ReportMoveRequest {
 	entries, _ := os.ReadDir(filepath.Join(f.dir, "reports"))
 	type dated struct {

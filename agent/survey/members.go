@@ -13,8 +13,9 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cql"
 )
 
-// Whom one node reads ranges of, in the order of data centre and host id: the next members of the whole ring, so that each member has
-// three readers, and the next of the node's own data centre, so that a quorum there is asked for too where the order leaves it.
+// Each node probes the members that follow it, ordered by data centre and host ID. It takes the next probed of the
+// whole ring, so that each member has three readers. It also takes the next probedHere of its own data centre, so that
+// a local quorum is checked even where the order leaves that data centre.
 const (
 	probed     = 3
 	probedHere = 2
@@ -22,18 +23,18 @@ const (
 
 const maxMembers = 5000
 
-// member is a node as system.local and system.peers_v2 tell of it.
+// member is a node from system.local or system.peers_v2.
 type member struct {
 	hostID []byte
 	peer   netip.Addr
 	port   int
 	dc     string
-	// tokens are read when they are asked for: those of a large ring are megabytes.
+	// tokens are loaded on demand, because those of a large ring take megabytes.
 	tokens []int64
 	read   bool
 }
 
-// members are all of a ring, self first. Who owns no token (join_ring: false) holds no replica.
+// members holds all members of a ring, this node first. A member without tokens (join_ring: false) holds no replica.
 type members struct {
 	reader Reader
 	all    []*member
@@ -61,7 +62,7 @@ func membersOf(ctx context.Context, r Reader) (ms members, partitioner string, e
 
 func (ms members) self() *member { return ms.all[0] }
 
-// next are the members that self reads ranges of. Pure.
+// next returns the members whose ranges this node probes.
 func (ms members) next() []*member {
 	self := ms.self()
 	order := func(a, b *member) int { return cmp.Or(cmp.Compare(a.dc, b.dc), bytes.Compare(a.hostID, b.hostID)) }
@@ -102,7 +103,7 @@ func (ms members) tokensOf(ctx context.Context, m *member) ([]int64, error) {
 	return m.tokens, nil
 }
 
-// owners counts the members with tokens among some, up to enough.
+// owners counts the members that match among and have tokens. It stops at enough.
 func (ms members) owners(ctx context.Context, enough int, among func(*member) bool) (n int, err error) {
 	for _, m := range ms.all {
 		if n >= enough {
@@ -120,7 +121,7 @@ func (ms members) owners(ctx context.Context, enough int, among func(*member) bo
 	return n, nil
 }
 
-// vnodes reads all tokens of the ring. An owner's number is its place among the members.
+// vnodes reads all tokens of the ring. An owner is an index into ms.all.
 func (ms members) vnodes(ctx context.Context) (out vnodes, err error) {
 	for i, m := range ms.all {
 		tokens, err := ms.tokensOf(ctx, m)
@@ -134,7 +135,7 @@ func (ms members) vnodes(ctx context.Context) (out vnodes, err error) {
 	return sorted(out), nil
 }
 
-// anyToken is one to read of a member's tokens: the smallest that has one before it, so that it does not change with others.
+// anyToken picks the token to probe: the smallest readable one, so that the choice does not depend on other members.
 func anyToken(tokens []int64) (token int64, ok bool) {
 	token = math.MaxInt64
 	for _, t := range tokens {
@@ -143,7 +144,7 @@ func anyToken(tokens []int64) (token int64, ok bool) {
 	return token, ok
 }
 
-// readable is a token in the range that t ends. The smallest of all ends the range that goes around the ring, and no key has it.
+// readable returns a token in the range that ends at t. The minimum token ends the wrapping range, and no key has it.
 func readable(t int64) int64 {
 	if t == math.MinInt64 {
 		return math.MaxInt64

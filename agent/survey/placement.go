@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cql"
 )
 
-// Replication strategies of which it is known who holds a replica, and what a quorum counts.
+// The replication strategies whose replica placement and quorums this package knows.
 const (
 	simpleStrategy     = "SimpleStrategy"
 	topologyStrategy   = "NetworkTopologyStrategy"
@@ -22,7 +22,8 @@ const (
 type replication struct {
 	// class of the strategy, without its package.
 	class string
-	// factors are the replicas wanted: by data centre, or in all under "replication_factor". Transient ones count.
+	// factors are the replication factors, by data centre or under "replication_factor". They include transient
+	// replicas.
 	factors map[string]int
 }
 
@@ -38,16 +39,17 @@ func replicationOf(options map[string]string) replication {
 	return r
 }
 
-// spread is how many replicas each range of a keyspace has while every member is up, and how many are wanted. Cassandra counts its
-// quorums of those that are wanted, so that a ring with too few members can never reach some of them.
+// spread holds how many replicas each range has while all members are up, and how many the keyspace asks for. Cassandra
+// computes quorums from the latter, so a ring with too few members can never reach some levels.
 type spread struct {
 	all, wanted int
-	// here is the fewest that any range has in the reader's data centre; wantedHere is what LOCAL_QUORUM counts its quorum of.
+	// here is the fewest replicas that any range has in the reader's data centre. wantedHere is the base of
+	// LOCAL_QUORUM.
 	here, wantedHere int
 }
 
-// levels are the consistency levels at which a healthy ring answers for every range. LOCAL_QUORUM is asked of members of the
-// reader's data centre only: it says nothing of others. Pure.
+// levels returns the consistency levels at which a healthy ring answers for every range. It includes LOCAL_QUORUM only
+// for members in the reader's data centre, because that level shows nothing about others.
 func (s spread) levels(sameDC bool) (out []cql.Consistency) {
 	if sameDC && s.wantedHere > 0 && s.here >= s.wantedHere/2+1 {
 		out = append(out, cql.LocalQuorum)
@@ -79,8 +81,9 @@ func sorted(v vnodes) vnodes {
 	return v
 }
 
-// ranges gives each range by the token that ends it, with its replicas under SimpleStrategy: the owner of that token and the next other
-// owners around the ring. There must be as many owners as replicas. holders is good until each returns. Pure.
+// ranges calls each for every range, with its end token and its replicas under SimpleStrategy: the token's owner and
+// the next distinct owners around the ring. There must be at least as many owners as replicas. holders is valid only
+// during the call.
 func (v vnodes) ranges(replicas int, each func(token int64, holders []int)) {
 	holders := make([]int, 0, replicas)
 	for i := range v {
@@ -94,14 +97,15 @@ func (v vnodes) ranges(replicas int, each func(token int64, holders []int)) {
 	}
 }
 
-// fewest is the smallest number of replicas that a range has among some owners.
+// fewest returns the smallest number of replicas that any range has on the owners that match among.
 func (v vnodes) fewest(replicas int, among func(owner int) bool) int {
 	least := replicas
 	v.ranges(replicas, func(_ int64, holders []int) { least = min(least, count(holders, among)) })
 	return least
 }
 
-// weakest is, of the ranges that an owner holds a replica of, the one with the fewest replicas among some owners: it fails first.
+// weakest returns the token of owner's range with the fewest replicas on the owners that match among. That range fails
+// first.
 func (v vnodes) weakest(replicas, owner int, among func(owner int) bool) (token int64, ok bool) {
 	least := replicas + 1
 	v.ranges(replicas, func(t int64, holders []int) {

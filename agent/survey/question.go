@@ -8,12 +8,12 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cql"
 )
 
-// questions are what may be asked of the ranges of a keyspace: only what a healthy ring answers.
+// questions chooses the reads for a keyspace. It includes only reads that a healthy ring can answer.
 type questions struct {
 	members     members
 	replication replication
 	spread      spread
-	// ring is read where ranges differ in how many replicas the reader's data centre has of them; nil otherwise.
+	// ring is loaded only if ranges may differ in their number of local replicas. Otherwise it is nil.
 	ring vnodes
 }
 
@@ -30,7 +30,8 @@ func questionsOf(ctx context.Context, ms members, how replication) (q questions,
 	return q, err
 }
 
-// byTopology: each data centre has as many replicas of each range as are wanted there, or as it has owners.
+// byTopology computes the spread for NetworkTopologyStrategy. Each data centre has its replication factor or its number
+// of owners, whichever is less.
 func (ms members) byTopology(ctx context.Context, factors map[string]int) (s spread, err error) {
 	for dc, wanted := range factors {
 		n, err := ms.owners(ctx, wanted, func(m *member) bool { return m.dc == dc })
@@ -45,8 +46,9 @@ func (ms members) byTopology(ctx context.Context, factors map[string]int) (s spr
 	return s, nil
 }
 
-// simply: SimpleStrategy knows no data centres, but LOCAL_QUORUM does: it wants a quorum of all replicas in the reader's. With owners in
-// several data centres the tokens decide whether each range has that many there.
+// simply computes the spread for SimpleStrategy. The strategy ignores data centres, but LOCAL_QUORUM needs a quorum of
+// all replicas in the reader's. With owners in several data centres, the tokens decide whether each range has that
+// many.
 func (ms members) simply(ctx context.Context, wanted int) (s spread, ring vnodes, err error) {
 	everyone := func(*member) bool { return true }
 	n, err := ms.owners(ctx, wanted, everyone)
@@ -77,7 +79,8 @@ func (ms members) everywhere(ctx context.Context) (s spread, err error) {
 // here says whether an owner is in the reader's data centre.
 func (ms members) here(owner int) bool { return ms.all[owner].dc == ms.self().dc }
 
-// of says which token to read of a member, and at which levels; none when it holds no replica, or nothing could be answered.
+// of returns the token and the levels for probing a member. It returns no levels if the member holds no replica or no
+// read could succeed.
 func (q questions) of(ctx context.Context, m *member) (token int64, levels []cql.Consistency, err error) {
 	if q.replication.class == topologyStrategy && q.replication.factors[m.dc] == 0 {
 		return 0, nil, nil
@@ -99,7 +102,7 @@ func (q questions) of(ctx context.Context, m *member) (token int64, levels []cql
 	return token, levels, nil
 }
 
-// silent says why no range of a table is read at all; empty when some member may be asked. Pure.
+// silent returns why no range of the table can be probed, or "" if some can.
 func (q questions) silent() string {
 	switch c := q.replication.class; {
 	case c == localStrategy:

@@ -8,11 +8,13 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cql"
 )
 
-// unread by applications: Cassandra ships both under SimpleStrategy, keeps its own history of repairs and traces there, and writes it at ONE.
+// own lists keyspaces that applications do not read. Cassandra ships both with SimpleStrategy, keeps its repair history
+// and traces there, and writes them at ONE.
 var own = []string{"system_distributed", "system_traces"}
 
-// placementOf says how many racks a data centre must have so that each holds one replica of any range at most, and for which keyspaces
-// no number of them is enough. NetworkTopologyStrategy takes another rack for each replica while there is one. Pure.
+// placementOf computes how many racks a data centre needs so that no rack holds two replicas of a range. It also lists
+// the keyspaces for which no number is enough. NetworkTopologyStrategy puts each replica in a different rack while it
+// can.
 func placementOf(keyspaces []cql.Row) *agentv1.Placement {
 	p := &agentv1.Placement{}
 	for _, k := range keyspaces {

@@ -16,7 +16,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// DefaultTable is there in every release, is small, and is replicated as the operator has set system_distributed.
+// DefaultTable is the table that probes read. It is small and exists in every release. The operator sets its
+// replication.
 const DefaultTable = "system_distributed.view_build_status"
 
 // readFor is how long one read of a range may take.
@@ -45,8 +46,8 @@ type table struct {
 
 func (t table) String() string { return t.keyspace + "." + t.name }
 
-// Ring reads one token of each of the next members' ranges. What it cannot read is in the facts, in words; the error is of the
-// connection or of what all the rest stands on.
+// Ring probes one token of each of the next members. It describes failed probes in the facts. It returns an error only
+// if the connection fails or the ring's metadata cannot be read.
 func Ring(ctx context.Context, r Reader, tableName string) (*agentv1.HealthFacts, error) {
 	f := &agentv1.HealthFacts{}
 	ms, partitioner, err := membersOf(ctx, r)
@@ -130,8 +131,8 @@ func describe(ctx context.Context, r Reader, name string, keyspaces []cql.Row) (
 	return t, nil
 }
 
-// probe reads one token of a range that m holds a replica of. refused is why Cassandra would not take a question at all: a guardrail
-// that forbids a level says nothing of the ring.
+// probe reads one token of a range that m holds a replica of. refused is set if Cassandra rejects the statement itself.
+// For example, a guardrail that forbids a level shows nothing about the ring.
 func probe(ctx context.Context, r Reader, t table, q questions, m *member) (p *agentv1.RangeProbe, refused string, err error) {
 	p = &agentv1.RangeProbe{HostId: m.hostID, Address: m.peer.AsSlice(), Table: t.String()}
 	token, levels, err := q.of(ctx, m)
@@ -142,7 +143,7 @@ func probe(ctx context.Context, r Reader, t table, q questions, m *member) (p *a
 	late := false
 	for _, level := range levels {
 		if late && level == cql.All {
-			break // it decides nothing, and a look has to end
+			break // ALL is only informational, and the check must finish in time
 		}
 		err := readOne(ctx, r, t.read(token), level)
 		if err != nil && !cql.Answered(err) && (!errors.Is(err, cql.ErrLate) || ctx.Err() != nil) {
@@ -172,14 +173,15 @@ func answerOf(level cql.Consistency, err error) *agentv1.ProbeAnswer {
 	return a
 }
 
-// misasked says whether Cassandra refuses the statement itself (native_protocol_v4.spec, section 9: codes from 0x2000 on), the same on
-// the healthiest ring.
+// misasked reports whether Cassandra rejects the statement itself, as it would on a healthy ring
+// (native_protocol_v4.spec, section 9: codes from 0x2000).
 func misasked(err error) bool {
 	var e *cql.Error
 	return errors.As(err, &e) && e.Code >= 0x2000 && !cql.NotGranted(err)
 }
 
-// readOne gives a coordinator less time than it gives its replicas (10 s): a member that has just died makes each read late.
+// readOne runs one read with a timeout below the coordinator's own (10 s). A member that has just died delays every
+// read.
 func readOne(ctx context.Context, r Reader, statement string, level cql.Consistency) error {
 	ctx, cancel := context.WithTimeout(ctx, readFor)
 	defer cancel()

@@ -1,8 +1,8 @@
-// Package survey reads over CQL what one Cassandra tells of its clients and of its ring: system_views.clients, and one token
-// of a table at each quorum of ranges that named other members own. package cql carries it.
+// Package survey reads one Cassandra's clients and ring health over CQL. It queries system_views.clients, and reads one
+// token of other members' ranges at each quorum level. Package cql is the transport.
 //
-// It only ever sends SELECT, each with a limit, each at most once per survey. It refuses to judge: an answer is told as it came.
-// README.md says why a read of one token is the probe.
+// It sends only SELECTs, each with a limit and at most once per survey. It reports the answers without rating them.
+// README.md explains why a probe reads one token.
 package survey
 
 import (
@@ -23,7 +23,7 @@ type Reader interface {
 	Query(ctx context.Context, statement string, level cql.Consistency, limit int) (rows []cql.Row, more bool, err error)
 }
 
-// Bounds of what is told; the wire's own.
+// The protocol's limits on reported clients.
 const (
 	maxSeen      = 200
 	maxPlaintext = 50
@@ -33,10 +33,11 @@ const (
 
 const clientsQuery = `SELECT address, port, username, driver_name, driver_version, protocol_version, ssl_enabled, ssl_protocol FROM system_views.clients`
 
-// Clients reads who is connected now, without the agent's own connections. The error has the reason cql-not-granted or
+// Clients lists the connected clients, without the agent's own connections. An error has the reason cql-not-granted or
 // cql-failed.
 //
-// fresh says whether the connection from an address and port was made since the leaf of now is served; nil: nobody knows.
+// fresh reports whether a connection was opened after Cassandra began to serve its current leaf. It is nil if that is
+// unknown.
 func Clients(ctx context.Context, r Reader, fresh func(netip.AddrPort) bool) (*agentv1.ClientFacts, error) {
 	rows, more, err := r.Query(ctx, clientsQuery, cql.One, maxConnections)
 	if err != nil {
@@ -54,7 +55,7 @@ func unread(err error, what string) error {
 	return fault.Wrap(err, fault.Unavailable, "cql-failed", "%s cannot be read", what)
 }
 
-// clientFacts counts connections by who and how. Pure.
+// clientFacts groups and counts connections by address, user, driver and protocol.
 func clientFacts(rows []cql.Row, fresh func(netip.AddrPort) bool) *agentv1.ClientFacts {
 	type who struct {
 		address, user, driver, version, tls string
@@ -84,7 +85,7 @@ func clientFacts(rows []cql.Row, fresh func(netip.AddrPort) bool) *agentv1.Clien
 	for w, n := range count {
 		f.Seen = append(f.Seen, &agentv1.SeenClient{Address: []byte(w.address), User: w.user, Driver: w.driver, DriverVersion: w.version, Tls: w.tls, Protocol: uint32(w.protocol), Connections: n, Fresh: made[w]})
 	}
-	// Plaintext first: it is what must not fall out where there are too many.
+	// Sort plaintext clients first, so that truncation keeps them.
 	slices.SortFunc(f.Seen, func(a, b *agentv1.SeenClient) int {
 		return cmp.Or(cmp.Compare(min(len(a.Tls), 1), min(len(b.Tls), 1)), slices.Compare(a.Address, b.Address), cmp.Compare(a.User, b.User), cmp.Compare(a.Driver, b.Driver),
 			cmp.Compare(a.DriverVersion, b.DriverVersion), cmp.Compare(a.Tls, b.Tls), cmp.Compare(a.Protocol, b.Protocol))

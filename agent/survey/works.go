@@ -10,15 +10,15 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// maxWorks is how much of what is under way is told, the wire's bound; maxPlans how many plans are looked through: the tables
-// keep the finished ones for days.
+// maxWorks is the protocol's limit on reported operations. maxPlans limits the rows read, because the tables keep
+// finished operations for days.
 const (
 	maxWorks = 20
 	maxPlans = 5000
 )
 
-// Works reads which streams and repairs are under way, from virtual tables that exist since 4.1. The error has the reason
-// cql-no-table (an older release), cql-not-granted or cql-failed: nodetool must be asked then.
+// Works lists the running streams and repairs from virtual tables (4.1 and later). An error has the reason cql-no-table
+// (an older release), cql-not-granted or cql-failed. The caller must then ask nodetool.
 func Works(ctx context.Context, r Reader) ([]*agentv1.Work, error) {
 	var works []*agentv1.Work
 	for _, from := range []struct {

@@ -1,8 +1,8 @@
-// Package watch says at once that somebody has touched one of a few files. It watches their folders, because writers
-// replace files by renaming, and it reports only the names that it was given: the agent's own temporary files do not wake it.
+// Package watch signals changes to a few files. It watches their folders, because writers replace files by renaming. It
+// ignores other names, so the agent's own temporary files do not trigger it.
 //
-// It is a hint and no more: who is woken looks at the files, and looks by itself from time to time, because a notification
-// can be lost (a full queue, a network file system, a folder made later). It keeps no state.
+// A signal is only a hint. The caller must inspect the files, and must also poll them, because notifications can be
+// lost (a full queue, a network file system, a folder created later). The package keeps no state.
 package watch
 
 import (
@@ -15,10 +15,10 @@ import (
 	"github.com/fsnotify/fsnotify"
 )
 
-// Quiet is how long a file must be left alone before its change is told: writers write in several steps.
+// Quiet is how long a file must stay unchanged before the change is signalled. Writers often take several steps.
 const Quiet = 150 * time.Millisecond
 
-// Watch tells changes of a set of files.
+// Watch signals changes to a set of files.
 type Watch struct {
 	w    *fsnotify.Watcher
 	c    chan struct{}
@@ -30,7 +30,7 @@ type Watch struct {
 	folders map[string]bool
 }
 
-// New makes a watch of nothing. A system without notifications gives one that never tells anything.
+// New returns an empty watch. On a system without file notifications, the watch never signals.
 func New(log *slog.Logger) *Watch {
 	w := None()
 	w.log = log
@@ -44,12 +44,12 @@ func New(log *slog.Logger) *Watch {
 	return w
 }
 
-// None makes a watch that never tells anything.
+// None returns a watch that never signals.
 func None() *Watch {
 	return &Watch{c: make(chan struct{}, 1), done: make(chan struct{}), log: slog.New(slog.DiscardHandler), files: map[string]bool{}, folders: map[string]bool{}}
 }
 
-// C tells that something changed; several changes may be told once.
+// C returns the channel that signals changes. One signal may stand for several changes.
 func (w *Watch) C() <-chan struct{} { return w.c }
 
 // Set replaces the files that are watched. Folders that do not exist are left out until the next call.
@@ -111,7 +111,7 @@ func (w *Watch) run() {
 			if !w.ours(e.Name) {
 				continue
 			}
-			// A file that never rests is told all the same after ten quiet times.
+			// Signal after 10*Quiet even if the file keeps changing.
 			if quiet == nil {
 				first = time.Now()
 			}
