@@ -25,7 +25,7 @@ type severed struct {
 	a    *host
 	link *link
 	old  string
-	// moves and certificates there were before.
+	// moves and certificates are the counts before the test.
 	moves, certificates int
 	step                atomic.Pointer[func(install.Op)]
 	// gone is closed when the network was cut, in the phase that a case is about.
@@ -142,10 +142,10 @@ func TestACutFromAllControllersInEachPhaseOfAnInstall(t *testing.T) {
 	}
 	for what, c := range map[string]struct {
 		arm func(*severed)
-		// until is when the network comes back: at once when the agent has tried to connect again, or when it has done a thing.
+		// until is when the network returns: after the agent's next attempt to connect, or after the named action.
 		until   string
 		restart bool
-		// renewed says whether the new pair lies on disk by then; only asked when the agent has done a thing.
+		// renewed is whether the new pair is on disk by then. It is checked only after an action.
 		renewed bool
 		// outcomes of all moves that were made in the end.
 		outcomes []string
@@ -162,7 +162,7 @@ func TestACutFromAllControllersInEachPhaseOfAnInstall(t *testing.T) {
 		t.Run(what, func(t *testing.T) {
 			t.Parallel()
 			var claimFor, neighbourFor time.Duration
-			switch c.until { // where the agent is to give up, it does so soon; elsewhere a slow machine must not make it
+			switch c.until { // use short timeouts only where the agent should give up, so that a slow machine does not fail the others
 			case tried:
 			case "install failed":
 				claimFor, neighbourFor = 2*time.Second, 8*time.Second
@@ -216,11 +216,11 @@ func TestACutFromAllControllersInEachPhaseOfAnInstall(t *testing.T) {
 	}
 }
 
-// healed restores the network: the agent renews, tells every outcome, and all agree on what is served.
+// healed restores the network and checks that the agent renews, reports every outcome, and agrees with the controller.
 func (s *severed) healed(generation uint64, want []string) {
 	s.Helper()
 	s.w.spy.Store(nil)
-	s.w.leap(50 * time.Second) // a step that failed is tried again after a while; a clock set by a minute would open every stream anew, the neighbour's too
+	s.w.leap(50 * time.Second) // past the retry delay, but under a minute, which would make every agent reconnect
 	s.link.heal()
 	s.a.await("renewed when the network is back", func(st fleet.Store) bool {
 		return st.State == "proven" && st.Installed == st.Generation && st.Installed >= generation && st.Proven == st.Leaf && st.Leaf != s.old

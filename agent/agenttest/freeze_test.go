@@ -44,7 +44,8 @@ func TestAFreezeOutlivesARestartWithoutControllers(t *testing.T) {
 	}
 }
 
-// A stopped node looks on: who loses his identity could not be released, and whose neighbours are not proved could not renew.
+// A stopped node still renews its identity, or it could not be released. It still proves its neighbours, or they could
+// not renew.
 func TestAStoppedNodeRenewsItsIdentityAndProvesItsNeighbour(t *testing.T) {
 	t.Parallel()
 	const n1, n2 = cluster + "/nodes/n1", cluster + "/nodes/n2"

@@ -25,7 +25,7 @@ func TestEachAgentAnswersHowItFindsItsRingWhenControllersAsk(t *testing.T) {
 	seen, err := w.fleet.Clients(t.Context(), cluster)
 	must(t, err)
 	for _, l := range seen.Looks {
-		// This Cassandra speaks no more CQL than OPTIONS: it is told so, and is no reason not to answer.
+		// This fake answers only OPTIONS. The agent still answers, and reports that limit.
 		if l.Reason != "cql-protocol" || l.Unseen == "" || l.Time.IsZero() {
 			t.Errorf("%+v", l)
 		}

@@ -19,7 +19,7 @@ type link struct {
 	mu    sync.Mutex
 	heals *sync.Cond
 	down  bool // connections are reset, none is let in
-	mute  bool // what is sent is on its way until the network is back, as after lost packets
+	mute  bool // data is held until the network returns, as after packet loss
 	over  bool
 	conns map[net.Conn]bool
 	// refused tells that a connection was tried while the network was cut.
@@ -55,14 +55,14 @@ func (k *link) cut() {
 	}
 }
 
-// silence lets nothing through, and tells nobody.
+// silence holds all data without closing connections.
 func (k *link) silence() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.mute = true
 }
 
-// heal ends a cut or a silence: what was held back goes on.
+// heal ends a cut or a silence, and delivers the held data.
 func (k *link) heal() {
 	k.mu.Lock()
 	defer k.mu.Unlock()

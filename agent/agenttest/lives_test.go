@@ -166,7 +166,7 @@ func TestAnAgentThatWasAwayRenewsItsExpiredIdentityOrSaysWhatToType(t *testing.T
 			return strings.Contains(n.Message, "identity expired") && strings.Contains(n.Remedy, "csm cluster join-command prod/n1 --rejoin")
 		})
 	})
-	// What it says, done.
+	// Follow the remedy.
 	secret, _, err := w.joining.CreateToken(t.Context(), cluster, joining.TokenSpec{Node: "n1", Rejoin: true}, ann)
 	must(t, err)
 	must(t, h.end())
@@ -176,7 +176,7 @@ func TestAnAgentThatWasAwayRenewsItsExpiredIdentityOrSaysWhatToType(t *testing.T
 	w.await("joined anew", func() bool { s := h.status(); return s.Link.Connected && s.Incarnation == 2 })
 }
 
-// A host that was rebuilt around its files, or lost its state folder, knows nothing of what it installed. The controllers do.
+// A host that lost its state folder has no record of what it installed, but the controllers do.
 func TestANodeWhoseStateFolderIsLostRejoinsAndIsRenewed(t *testing.T) {
 	t.Parallel()
 	w, a, b := ring(t)
@@ -201,6 +201,6 @@ func TestANodeWhoseStateFolderIsLostRejoinsAndIsRenewed(t *testing.T) {
 	if moves, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/n1", fleet.Page{}); err != nil || moves[0].Kind != "renew" || moves[0].Outcome != "proven" {
 		t.Errorf("%+v %v", moves, err)
 	}
-	must(t, os.Truncate(a.cass.Store.KeystorePath, 10)) // and defended again
+	must(t, os.Truncate(a.cass.Store.KeystorePath, 10)) // and the agent restores it again
 	a.did("restore done")
 }

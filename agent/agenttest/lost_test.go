@@ -32,14 +32,15 @@ func (h *host) loses(meanwhile func()) {
 
 func nothing() {}
 
-// known says whether the agent has a record of the files again, and whose they are: without one it defends and proves nothing.
+// known reports whether the agent has a record of the files again, in the given state. Without one it restores and
+// proves nothing.
 func (h *host) known(as string) bool {
 	s := h.status()
 	return len(s.Stores) == 1 && s.Stores[0].Generation > 0 && s.Stores[0].State == as
 }
 
-// A rotation asks three things of a store, one after the other. Whoever loses its state folder before or after any of them must be
-// where the others are, or it holds the whole ring.
+// A rotation moves a store through three phases. A node that loses its state folder in any of them must catch up, or it
+// blocks the whole ring.
 func TestAStateFolderLostInAnyPhaseOfARotationHoldsNobody(t *testing.T) {
 	t.Parallel()
 	w, a, b := ring(t)
@@ -69,7 +70,7 @@ func TestAStateFolderLostInAnyPhaseOfARotationHoldsNobody(t *testing.T) {
 	} {
 		phase.begin()
 		a.loses(nothing)
-		w.raise(a, phase.move, phase.authority) // perhaps before it has come to itself
+		w.raise(a, phase.move, phase.authority) // possibly before the agent has recovered
 		a.await(phase.name+" after the loss", func(s fleet.Store) bool { return done(s) && a.known("proven") })
 		w.raise(b, phase.move, phase.authority)
 		b.await(phase.name, done)

@@ -46,7 +46,8 @@ func TestNodetoolWritesNothingOutsideOfTheStateFolder(t *testing.T) {
 	}
 }
 
-// traceRing lists the ring by the helper under strace, and gives what the agent is told. What it changes lies in the state folder.
+// traceRing lists the ring through the helper under strace, and returns the helper's answer. All writes must be in the
+// state folder.
 func traceRing(t *testing.T, strace, config, how string, look func(state string)) string {
 	t.Helper()
 	bin, dir := program(t), t.TempDir()

@@ -49,7 +49,7 @@ func violations(trace, dir string) (bad []string, changes int) {
 				continue
 			}
 		case strings.HasSuffix(name, "kill") || name == "pidfd_send_signal":
-			// Go's scheduler wakes its own threads by SIGURG; signal 0 only asks whether somebody is there.
+			// Go's scheduler wakes its own threads with SIGURG. Signal 0 only checks that a process exists.
 			if strings.Contains(args, "SIGURG") || strings.Contains(args, ", 0, NULL, 0") {
 				continue
 			}
@@ -79,7 +79,7 @@ func violations(trace, dir string) (bad []string, changes int) {
 	return bad, changes
 }
 
-// joined puts the two halves of each call together that another thread's call has interrupted.
+// joined merges the two halves of each call that another thread interrupted in the trace.
 func joined(trace string) string {
 	var out strings.Builder
 	begun := map[string]string{}
@@ -200,8 +200,7 @@ func TestAnAgentInObserveChangesNothingOutsideOfItsStateFolder(t *testing.T) {
 	s.changedNothing()
 }
 
-// TestAnAgentInObserveWithALoginReadsOfCassandraAndChangesNothing: with a role of Cassandra's it asks for the members of the ring, reads of
-// their ranges, and lists the connected clients.
+// With a CQL login, an observing agent lists the ring's members, probes their ranges and lists the connected clients.
 func TestAnAgentInObserveWithALoginReadsOfCassandraAndChangesNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

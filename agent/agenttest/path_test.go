@@ -156,7 +156,7 @@ func TestATruncatedStoreIsRestoredOnceThenContested(t *testing.T) {
 		t.Error("a contested store was written")
 	}
 
-	// What `csm-agent release` does beside the running agent is taken up at once.
+	// The running agent notices `csm-agent release` at once.
 	foreign := cassandratest.NewCA(t, "the other tool's")
 	cassandratest.Write(t, a.cass.Store, foreign.Leaf(), foreign.Root)
 	other, err := install.New(install.Options{StateDir: filepath.Join(a.conf.Folder(a.conf.Cassandra[0]), "install"), Hold: a.conf.HoldFile, Reloader: a.cass, Logger: slog.New(slog.DiscardHandler)})

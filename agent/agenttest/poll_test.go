@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
-// polled is a member of the ring whose agent may only wait for Cassandra's own look at its files.
+// polled returns a ring member whose agent relies on Cassandra's poll.
 func polled(w *world) *host {
 	w.t.Helper()
 	h := newHost(w, "n1", keystore.PKCS12)
@@ -25,7 +25,7 @@ func polled(w *world) *host {
 	return h
 }
 
-// renewal asks for one and waits until its files are written and waited for.
+// renewal requests a renewal, and returns once the files are written and the agent waits for the poll.
 func (h *host) renewal() (claim fleet.Move) {
 	h.t.Helper()
 	_, err := h.w.fleet.RequestRenewal(h.t.Context(), cluster+"/nodes/n1", "", "for the test", ann)

@@ -40,7 +40,7 @@ func TestANodeJoinsByPossessionOnceAPersonApproves(t *testing.T) {
 	must(t, err)
 	h := foreign(w, ca, "p1", keystore.PKCS12)
 	_, err = w.fleet.GetNode(t.Context(), cluster+"/nodes/p1")
-	must(t, err) // a token was made for it, so a person has set its names
+	must(t, err) // it has a token, so an operator has set its names
 	h.conf.Mode = "observe"
 	h.start()
 	var request joining.JoinRequest
@@ -129,7 +129,7 @@ func TestARingOfAnotherCATakesOurTrustAndKeepsItsLeavesAndAnchors(t *testing.T) 
 	must(t, w.fleet.Release(t.Context(), cluster, "handed over", ann))
 	h := hosts[0]
 	w.await("the agent knows that it was let go", func() bool { s := h.status(); return len(s.Stores) == 1 && s.Stores[0].Next.Reason == "released" })
-	cassandratest.Write(t, h.cass.Store, ca.Leaf(), ca.Root) // their own renewal: nobody puts anything back
+	cassandratest.Write(t, h.cass.Store, ca.Leaf(), ca.Root) // the owner's renewal is not overwritten
 	leaf := h.leaf()
 	h.await("their new leaf", func(s fleet.Store) bool { return s.Leaf == certificate.Hex(certificate.Fingerprint(leaf.Raw)) })
 	if got := trusts(t, h); len(got) != 1 {
@@ -188,7 +188,7 @@ func (w *world) takeOver(h *host) {
 	})
 }
 
-// Puppet knows nothing of us: each run puts its own truststore back.
+// Puppet restores its own truststore on every run.
 func TestOurAnchorTakenOutTwiceWithinADayIsContested(t *testing.T) {
 	t.Parallel()
 	ca := cassandratest.NewCA(t, "old")

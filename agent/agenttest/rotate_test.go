@@ -18,7 +18,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// rotator stands above the fleet: it lets everything move, names what is to be trusted, and does in Apply what a test says.
+// rotator fakes the layer above the fleet. It allows every move, names the trusted authorities, and runs the test's
+// function in Apply.
 type rotator struct {
 	trust []string
 	next  func(a *state.Apply) error

@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// listener is told each line that an agent logs.
+// listener receives each record that an agent logs.
 type listener func(slog.Record)
 
 func (listener) Enabled(context.Context, slog.Level) bool        { return true }
@@ -25,7 +25,7 @@ func (l listener) Handle(_ context.Context, r slog.Record) error { l(r); return 
 func (l listener) WithAttrs([]slog.Attr) slog.Handler            { return l }
 func (l listener) WithGroup(string) slog.Handler                 { return l }
 
-// within waits for a channel in the middle of a move, where nobody else looks.
+// within waits for a channel from inside a move.
 func within(t *testing.T, what string, c <-chan struct{}) {
 	select {
 	case <-c:
@@ -34,8 +34,8 @@ func within(t *testing.T, what string, c <-chan struct{}) {
 	}
 }
 
-// interrupted is a ring whose first node is stopped by a word in the middle of its next move: the truststore is new, the
-// keystore is not. stop returns when the agent has heard it.
+// interrupted returns a ring whose first node is stopped during its next move, after the truststore's rename and before
+// the keystore's. stop must return only once the agent has received the stop.
 func interrupted(t *testing.T, prepare func(*world, *host), stop func(*world, *host)) (w *world, a *host, stopped *atomic.Pointer[time.Time], arm func()) {
 	t.Helper()
 	var armed atomic.Bool
@@ -57,7 +57,7 @@ func interrupted(t *testing.T, prepare func(*world, *host), stop func(*world, *h
 	return w, a, stopped, func() { armed.Store(true) }
 }
 
-// A word that comes while a move is under way stops it at its next effect, and what it has changed is taken back.
+// A stop during a move takes effect before the next change, and the move is rolled back.
 func TestASuspensionInTheMiddleOfAMoveTakesItBack(t *testing.T) {
 	t.Parallel()
 	heard := make(chan struct{}, 100)

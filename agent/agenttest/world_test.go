@@ -45,11 +45,11 @@ import (
 const (
 	cluster = "tenants/default/clusters/prod"
 	ann     = "ann"
-	// patience bounds a wait that fails; what is waited for comes by a notification.
+	// patience is the timeout of a failing wait. Successful waits end on a notification.
 	patience = 90 * time.Second
 )
 
-// world is one controller without a network to others: the real state, CA, door, fleet and agents' API on a TLS port.
+// world is a single controller: the real state, CA, issuance, fleet and agents' API on a TLS port.
 type world struct {
 	t       *testing.T
 	log     *statetest.Log
@@ -62,10 +62,9 @@ type world struct {
 	domain  string
 	address string
 	stop    func()
-	// ahead is how far everybody's clock, controller and agents alike, is ahead of the real one.
+	// ahead is how far the clocks of controller and agents are ahead of real time.
 	ahead atomic.Int64
-	// spy, if set, is told each call of an agent by its method's name, before it is worked on and when it is done. An error
-	// takes the place of the answer.
+	// spy, if set, is called with the method name before and after each agent call. An error replaces the answer.
 	spy atomic.Pointer[func(ctx context.Context, method string, done bool) error]
 }
 
@@ -88,8 +87,8 @@ func (w *world) overhear(ctx context.Context, req any, info *grpc.UnaryServerInf
 
 func (w *world) now() time.Time { return time.Now().Add(time.Duration(w.ahead.Load())) }
 
-// leap moves everybody's clock ahead and waits for the controller's, which follows: a command that is made before and stamped after would
-// be past its deadline.
+// leap advances all clocks and waits for the controller's to catch up. Otherwise a command created before the leap and
+// stamped after it would be past its deadline.
 func (w *world) leap(d time.Duration) {
 	w.ahead.Add(int64(d))
 	for w.now().Sub(w.log.Clock.Now()) > d/2 {
@@ -179,7 +178,7 @@ func (w *world) listen(address string) {
 	must(w.t, err)
 	chain, bundle, err := w.door.IssueIdentity(w.t.Context(), identity.ControllerID(w.domain, "c1"), csr, ann, fmt.Sprint("c1-", w.log.Store.Applied()))
 	must(w.t, err)
-	// Whoever holds only the pin must be able to check the whole: the system CA comes last.
+	// Send the system CA last, so that an agent with only the pin can verify the chain.
 	own := &tls.Certificate{Certificate: append(chain, bundle[0]), PrivateKey: key}
 	l, err := net.Listen("tcp", address)
 	must(w.t, err)
@@ -216,7 +215,7 @@ type host struct {
 	conf  config.Config
 	token string
 	end   func() error
-	// gave is what Run returned, when it has ended by itself.
+	// gave returns Run's error after Run has ended by itself.
 	gave func() error
 	acts chan string
 	hook func(install.Op) error
@@ -313,7 +312,7 @@ func (h *host) start() {
 	}
 }
 
-// did waits until the agent has done a thing.
+// did waits until the agent has finished the named action.
 func (h *host) did(word string) {
 	h.t.Helper()
 	late := time.After(patience)

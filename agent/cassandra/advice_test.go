@@ -66,7 +66,7 @@ func (o *operator) replaceFrom(at int, old, new string) {
 
 func edit(old, new string) func(*operator) { return func(o *operator) { o.replace(old, new) } }
 
-// advice is a mistake, the words of its remedy that matter, and what an operator does who follows them.
+// advice is a mistake, the key words of its remedy, and the edit that follows the remedy.
 type advice struct {
 	code, says      string
 	mistake, follow func(*operator)

@@ -154,7 +154,7 @@ func TestHoldAndReleaseWriteAndRemoveTheFile(t *testing.T) {
 	}
 }
 
-// runs is an agent that runs and has written this status down.
+// runs fakes a running agent with this status.
 func (h host) runs(s node.Status) (stop func()) {
 	h.t.Helper()
 	dir := filepath.Join(h.state, "cassandra")

@@ -26,9 +26,9 @@ func TestTheModeOfTheFileIsReadAgainWhenTheFileChanges(t *testing.T) {
 		{"cluster: prod\nmode: stage\n", stage},
 		{"", stage},                    // an editor empties a file before it writes it
 		{"mode: [observe", stage},      // half written
-		{"mode: 'observe'\n", observe}, // an operator's word
+		{"mode: 'observe'\n", observe}, // set by an operator
 		{"cluster: prod\n", observe},   // the default
-		{"mode: mange\n", none},        // a typing error lets nothing be done
+		{"mode: mange\n", none},        // a typo allows nothing
 		{"mode: manage\n", manage},
 	} {
 		if err := os.WriteFile(path, []byte(c.text), 0o600); err != nil {

@@ -107,7 +107,7 @@ func TestWhyThereIsNoStreamIsSaidOnceAndAHopelessAgentAsksSeldom(t *testing.T) {
 		lost()
 		step := connection.Pause(round, 0)
 		for waited := time.Duration(0); waited < time.Minute; waited += step {
-			if err := clock.BlockUntilContext(ctx, 1); err != nil { // it is asleep, so it asks nobody
+			if err := clock.BlockUntilContext(ctx, 1); err != nil { // the client is sleeping, so it makes no attempt
 				t.Fatal(err)
 			}
 			select {

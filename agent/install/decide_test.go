@@ -55,7 +55,8 @@ func TestProofsFollowEachPollAndThenAHour(t *testing.T) {
 		if !Next(t0, proved, proved, files).Equal(proved.Add(AtRest)) {
 			t.Fatal("at rest a proof an hour")
 		}
-		// The clock is set back by a year: a proof is due at once, then hourly, and nothing is turned back for an install of the future.
+		// After the clock is set back a year, a proof is due at once, then hourly. An install dated in the future is
+		// not rolled back.
 		back := t0.Add(-365 * 24 * time.Hour)
 		if !Next(t0, proved, back, files).Equal(back) || !Next(t0, back, back.Add(time.Minute), files).Equal(back.Add(AtRest)) {
 			t.Fatal("proofs wait for the time that the clock once said")

@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
-// asRoot fails a test that mounts a disk or gives files away when it may not: what it proves is proved nowhere else.
+// asRoot fails a test that needs root to mount a disk or change owners. No other test covers those cases.
 func asRoot(t *testing.T) {
 	t.Helper()
 	if testing.Short() {

@@ -66,8 +66,8 @@ func operations(t *testing.T, prepare func(*world), plan func(*world) install.Pl
 	return s.seen
 }
 
-// killEverywhere stops the program before each single operation, restarts Cassandra on what lies there, recovers with a
-// new installer, and demands that the pair is the old or the new one.
+// killEverywhere kills the install before each operation in turn, restarts Cassandra, and recovers with a new
+// installer. The pair must then be the old or the new one.
 func killEverywhere(t *testing.T, prepare func(*world), plan func(*world) install.Plan, restart bool, from install.Step) {
 	ops := operations(t, prepare, plan)
 	if len(ops) < 30 {
@@ -159,7 +159,7 @@ func TestTheStepsAreWhatTheCodeDoes(t *testing.T) {
 	}
 }
 
-// A failing operation, unlike a kill, lets the program put things right at once.
+// After a failed operation, unlike a kill, the installer can recover at once.
 func TestAFailureOfEachOperationLeavesOldOrNew(t *testing.T) {
 	ops := operations(t, func(*world) {}, growing)
 	for n := range ops {

@@ -177,7 +177,7 @@ func TestWhatTheNeighbourDoesNotProveIsTakenBack(t *testing.T) {
 
 func TestAHoldOrAFreezeThatAppearsInTheMiddleEndsOrTurnsBack(t *testing.T) {
 	for _, s := range install.Steps() {
-		for _, by := range []string{"HOLD", "freeze"} { // suspension and a lowered mode come by the way of a freeze
+		for _, by := range []string{"HOLD", "freeze"} { // suspension and a lowered mode use the same hook as a freeze
 			t.Run(by+" at "+string(s), func(t *testing.T) {
 				t.Parallel()
 				w := installed(t)
@@ -242,16 +242,16 @@ func TestAStoppedTransactionIsOverWithinThirtySeconds(t *testing.T) {
 				w.clock, w.opts = clock, append(w.opts, func(o *install.Options) {
 					o.Probe = func(ctx context.Context, q probe.Request) probe.Result {
 						if q.Kind == cql && mute.Load() {
-							q.Timeout = 50 * time.Millisecond // some twenty are made to a port that says nothing
+							q.Timeout = 50 * time.Millisecond // about twenty probes go to a silent port
 						}
 						return probe.Probe(ctx, q)
 					}
 				})
 				ctx, stop := context.WithCancel(context.Background())
 				defer stop()
-				go func() { // time passes only while the transaction waits too, not the watch over HOLD alone
+				go func() { // advance the clock only while both the transaction and the HOLD watcher wait
 					for ctx.Err() == nil {
-						both, enough := context.WithTimeout(ctx, 5*time.Second) // before the first rename nobody watches yet
+						both, enough := context.WithTimeout(ctx, 5*time.Second) // the watcher does not run before the first rename
 						_ = clock.BlockUntilContext(both, 2)
 						enough()
 						clock.Advance(time.Second)

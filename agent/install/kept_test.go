@@ -23,7 +23,7 @@ import (
 
 const foreign = agentv1.InstallState_INSTALL_STATE_FOREIGN
 
-// adopt makes the world one that lives by another CA and trusts ours beside it. It gives the leaf in service.
+// adopt gives the node a leaf of another CA, and a truststore with both CAs. It returns the leaf's fingerprint.
 func (w *world) adopt() [32]byte {
 	w.t.Helper()
 	theirs := cassandratest.NewCA(w.t, "theirs")
@@ -40,7 +40,7 @@ func (w *world) adopt() [32]byte {
 	return leafSum(l.Chain)
 }
 
-// takeOver adopts the world, then replaces the leaf. It gives the leaf of before, and the keystore as it was.
+// takeOver calls adopt and then replaces the leaf. It returns the previous leaf and keystore.
 func (w *world) takeOver() (before [32]byte, data []byte) {
 	w.t.Helper()
 	before = w.adopt()
@@ -86,7 +86,7 @@ func TestWhatOursTookThePlaceOfIsKeptAndPutBackByteForByte(t *testing.T) {
 			if !bytes.Equal(facts.KeptSha256, before[:]) || len(facts.KeptAnchorSha256) != 32 || !facts.KeptUntil.AsTime().Before(k.NotAfter) {
 				t.Errorf("facts: %+v", facts)
 			}
-			// Renewals of ours change nothing of it.
+			// Our renewals leave the saved keystore unchanged.
 			for g := range uint64(3) {
 				if o, err := w.installer().Run(context.Background(), w.plan(3+g)); err != nil || o.Result != proven {
 					t.Fatalf("renewal: %+v %v", o, err)
@@ -117,7 +117,7 @@ func TestWhatOursTookThePlaceOfIsKeptAndPutBackByteForByte(t *testing.T) {
 			if left, _ := filepath.Glob(filepath.Join(w.state, w.store.Name, "original*")); len(left) > 0 {
 				t.Errorf("left: %v", left)
 			}
-			// Taken over once more, it is kept once more.
+			// A second take-over saves it again.
 			if o, err := w.installer().Run(context.Background(), w.plan(10)); err != nil || o.Result != proven || w.kept().Leaf != before {
 				t.Errorf("again: %+v %v", o, err)
 			}
@@ -137,7 +137,7 @@ func TestAKillAtEachOperationOfAWayBackThatFailsLeavesOurs(t *testing.T) {
 	killEverywhere(t, func(w *world) { w.takeOver(); w.node.IgnoreReloads(true) }, func(w *world) install.Plan { return w.giving(w.kept().Leaf) }, false, install.StepBack)
 }
 
-// The key of before lies on the disk, synced, before anything of the store is touched.
+// The previous key is synced to disk before the store is changed.
 func TestTheOriginalIsOnTheDiskBeforeTheFirstRename(t *testing.T) {
 	w := newWorld(t, keystore.PEM)
 	w.adopt()
@@ -199,7 +199,7 @@ func TestNoWayBackIsBegunWithWhatIsNotTheOriginal(t *testing.T) {
 	}
 }
 
-// The CA of before must still be in the truststore of the node itself: where somebody took it out here, it may be out elsewhere.
+// The previous CA must still be in this node's truststore. If it was removed here, other nodes may lack it too.
 func TestALeafGoesBackOnlyWhereItsCAIsStillTrusted(t *testing.T) {
 	w := newWorld(t, keystore.PEM)
 	before, _ := w.takeOver()

@@ -19,13 +19,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
-// told counts what a Reloader that changes nothing is told.
+// told is a Reloader that only counts its calls.
 type told struct{ times int }
 
 func (r *told) Reload(context.Context) (reload.Output, error) { r.times++; return reload.Output{}, nil }
 
-// waiting is a node whose Cassandra looks at its files by itself alone. Each look of the agent at the ports takes its time on a clock
-// that obeys: look, if set, is called before that with the number of looks so far.
+// waiting is a node that only Cassandra's poll reloads. Each check of the ports advances a test clock. look, if set, is
+// called first with the number of checks so far.
 type waiting struct {
 	*world
 	told  told
@@ -156,7 +156,7 @@ func TestWhereCassandraDoesNotLookTheOldPairIsPutBack(t *testing.T) {
 	w.clean()
 }
 
-// What turned back after Cassandra had loaded it is proved to be gone again, by another look of Cassandra's.
+// If Cassandra had loaded the new pair, the rollback waits for another poll to prove that it is gone.
 func TestTheWayBackWaitsToo(t *testing.T) {
 	w := polling(t)
 	before := w.leafOnDisk()
@@ -191,7 +191,7 @@ func TestHOLDEndsTheWaitAndTheOldPairComesBack(t *testing.T) {
 	}
 }
 
-// Where only trust changes no port shows it: the time in which Cassandra must have looked is waited out.
+// No port shows a trust-only change, so the agent waits a full poll interval.
 func TestTrustIsTakenForLoadedWhenALookMustHaveBeen(t *testing.T) {
 	w := polling(t)
 	began := w.clock.Now()
@@ -211,7 +211,7 @@ func TestTrustIsTakenForLoadedWhenALookMustHaveBeen(t *testing.T) {
 	}
 }
 
-// An agent that ends does not hold its host up for twenty minutes; what it began is taken up at the next start.
+// A stopping agent does not delay shutdown by twenty minutes. It resumes the install at the next start.
 func TestAnAgentThatEndsLeavesTheWaitAndGoesOnLater(t *testing.T) {
 	for name, looked := range map[string]bool{"Cassandra looked meanwhile": true, "Cassandra has not looked yet": false} {
 		w := polling(t)
@@ -270,7 +270,7 @@ func TestAPollThatNeverComesAfterARestartIsTurnedBack(t *testing.T) {
 	}
 }
 
-// A store that somebody changed is restored; if Cassandra has loaded theirs, ours is proved after its next look.
+// A changed store is restored. If Cassandra had loaded the foreign files, ours are proved after its next poll.
 func TestARestoreIsProvedAfterCassandrasNextLook(t *testing.T) {
 	w := polling(t)
 	ours := w.leafOnDisk()

@@ -46,7 +46,7 @@ func TestAPairThatAPollBreaksIsFollowedByTheGenerationBefore(t *testing.T) {
 	}
 }
 
-// What changed trust or the CA is not given up without a word of the ring, which may have gone on by it.
+// The agent does not undo a change of anchors or CA by itself, because the ring may depend on it.
 func TestAPairThatChangedTrustOrTheCAIsNotTurnedBackUnasked(t *testing.T) {
 	for name, plan := range map[string]func(w *world, next *cassandratest.CA) install.Plan{
 		"an anchor came": func(w *world, next *cassandratest.CA) install.Plan {
@@ -109,7 +109,7 @@ func TestAStoreAtRestThatIsNotServedIsReloadedAndNeverTurnedBack(t *testing.T) {
 	}
 }
 
-// steppingClock does not wait: it moves.
+// steppingClock advances instead of waiting.
 type steppingClock struct{ *clockwork.FakeClock }
 
 func (c steppingClock) NewTimer(d time.Duration) clockwork.Timer {
@@ -298,7 +298,7 @@ func TestFilesOfAnotherCAWithOurAnchorAreProvedAfterEachPollAndNeverTurnedBack(t
 		t.Errorf("at rest: %s", d)
 	}
 
-	// Their own renewal keeps our anchor: it is proved as it is, and its polls are awaited.
+	// The owner's renewal keeps our anchor. It is proved unchanged, and the proof schedule restarts.
 	renewed := ca.Leaf()
 	cassandratest.Write(t, w.store, renewed, ca.Root, ours)
 	w.node.Restart(t)
@@ -307,7 +307,7 @@ func TestFilesOfAnotherCAWithOurAnchorAreProvedAfterEachPollAndNeverTurnedBack(t
 		t.Errorf("after their renewal: %s", d)
 	}
 
-	// A poll breaks it: nothing of theirs is turned back, and it is well again when it is served again.
+	// A poll breaks it. Foreign files are not rolled back, and the store recovers once they are served again.
 	w.node.ServeOther(cassandratest.NewCA(t, "x").Leaf().TLS())
 	w.node.Set(cql, cassandratest.Other)
 	stepping := func(o *install.Options) { o.Clock = steppingClock{clock} }

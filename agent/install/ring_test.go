@@ -373,7 +373,8 @@ func onReal(t *testing.T, which ring.Release) {
 	})
 }
 
-// TestCassandrasOwnPoll changes both files under a real Cassandra and lets nobody reload: its poll comes ten minutes after its start.
+// TestCassandrasOwnPoll changes both files of a real Cassandra without a reload. Its first poll is ten minutes after
+// its start.
 func TestCassandrasOwnPoll(t *testing.T) {
 	if os.Getenv("CSM_TEST_FULL") == "" {
 		t.Skip("waits for ten minutes; runs with make test-full")

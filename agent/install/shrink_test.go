@@ -46,7 +46,7 @@ func TestTrustShrinksByExactlyTheNamedAnchors(t *testing.T) {
 	for _, f := range []keystore.Format{keystore.PKCS12, keystore.JKS, keystore.PEM} {
 		w, next := rotated(t, f)
 		leaf := w.keystoreSum()
-		// Wanting less is no reason to take something out: only a name is.
+		// Omitting an anchor does not remove it. A shrink must name it.
 		if o, err := w.installer().Run(context.Background(), install.Plan{Site: w.site(), Generation: 4, Anchors: []*x509.Certificate{next.Root}}); err != nil || o.Result != proven {
 			t.Fatalf("less: %v %v", o.Result, err)
 		}
@@ -65,7 +65,7 @@ func TestTrustShrinksByExactlyTheNamedAnchors(t *testing.T) {
 func TestAnAnchorThatCSMDidNotPlaceStaysAlthoughItIsNamed(t *testing.T) {
 	w := newWorld(t, keystore.PEM)
 	theirs, next := cassandratest.NewCA(t, "theirs"), cassandratest.NewCA(t, "next")
-	cassandratest.Write(t, w.store, theirs.Leaf(), theirs.Root, w.ca.Root) // ours was there before us: it is theirs
+	cassandratest.Write(t, w.store, theirs.Leaf(), theirs.Root, w.ca.Root) // our anchor was there before CSM added it, so it is foreign
 	if o, err := w.installer().Run(context.Background(), w.plan(1)); err != nil || o.Result != proven {
 		t.Fatalf("%v %v", o.Result, err)
 	}

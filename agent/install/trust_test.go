@@ -110,7 +110,7 @@ func TestATruststoreThatCannotBeReadIsNotReplaced(t *testing.T) {
 	w.write(w.store.TruststorePath, data)
 	w.node.Stop() // under a running node there is no way back either
 	p := w.plan(1)
-	p.NoWayBack = true // which is said of an expired leaf, not of trust
+	p.NoWayBack = true // this applies to an expired leaf, not to trust
 	if o, err := w.installer().Run(context.Background(), p); o.Result != refused || !fault.HasReason(err, "trust-unknown") {
 		t.Errorf("%v %v", o.Result, err)
 	}
@@ -155,7 +155,7 @@ func TestAnAnchorThatSomebodyAddsToOurTruststoreStays(t *testing.T) {
 	if !bytes.Equal(w.read(w.store.TruststorePath), data) {
 		t.Error("the truststore was written again")
 	}
-	// The keystore is damaged: it comes back, and nothing that is trusted goes.
+	// A damaged keystore is restored, and no anchor is lost.
 	w.write(w.store.KeystorePath, []byte("damaged"))
 	if o, err := w.installer().Restore(context.Background(), w.site()); err != nil || o.Result != proven {
 		t.Fatalf("restore: %+v %v", o, err)

@@ -20,11 +20,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// lender stands for a controller with its Vault. What Vault does is tried in test/e2e/logins.
+// lender fakes a controller and its Vault. test/e2e/logins tests the real Vault.
 type lender struct {
 	agentv1.AgentServiceClient
 	clock *clockwork.FakeClock
-	// down is what every call gets; lasts and most are the life and the longest life of a lease.
+	// down, if set, fails every call. lasts and most are a lease's lifetime and maximum lifetime.
 	down        error
 	lasts, most time.Duration
 	made, calls int
@@ -67,7 +67,7 @@ func newKeeper() (*Keeper, *lender, *bytes.Buffer) {
 	return New(Options{Call: call, Last: call, Clock: l.clock, Jitter: func() float64 { return 0 }, Logger: slog.New(slog.NewTextHandler(&log, nil))}), l, &log
 }
 
-// turn waits until the Keeper has something to do, and lets it.
+// turn advances the clock to the Keeper's next task and runs it.
 func turn(k *Keeper, l *lender) bool {
 	l.clock.Advance(k.Next().Sub(l.clock.Now()))
 	return k.Tend(context.Background())

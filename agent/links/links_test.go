@@ -20,7 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// table is a kernel's table in memory; it can be rude.
+// table is an in-memory connection table that can fail on request.
 type table struct {
 	mu         sync.Mutex
 	list       []links.Link
@@ -73,7 +73,7 @@ func TestTheBookRemembersWhatAReloadDidNotReach(t *testing.T) {
 	}
 	began := clock.Now()
 	clock.Advance(time.Hour)
-	// One has gone, and another one took its addresses: only the cookie differs.
+	// One connection closed and a new one reused its addresses, so only the cookie differs.
 	again := in(2, 1)
 	again.Cookie = 9
 	k.set(again, out(2, 2), in(3, 3))

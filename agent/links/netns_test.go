@@ -18,7 +18,7 @@ import (
 
 const inNamespace = "CSM_LINKS_NAMESPACE"
 
-// The tests run in a network namespace of their own, where they may end connections and can hit nobody else's.
+// The tests run in their own network namespace, where they can close connections without affecting other programs.
 func TestMain(m *testing.M) {
 	if os.Getenv(inNamespace) != "" {
 		if err := loopbackUp(); err != nil {

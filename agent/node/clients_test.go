@@ -14,7 +14,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// sockets are the connections that the kernel would tell.
+// sockets is a fake of the kernel's connection table.
 type sockets struct {
 	there []links.Link
 	err   error

@@ -20,7 +20,7 @@ func TestTheSkewFollowsAClockThatIsSetWhileAStreamLives(t *testing.T) {
 			t.Errorf("set by %s after %s: skew %s, set %s, undone %s", c.set, c.passed, got, s.set(later), s.undone(later))
 		}
 	}
-	// A controller that says a wrong time does not change by what certificates are judged; what this host's clock was set by stays known.
+	// A controller's wrong time does not affect certificate checks, and steps of this host's clock are still tracked.
 	year := 365 * 24 * time.Hour
 	set := reading{at.Add(year + time.Minute), mono.Add(time.Minute)}
 	if w := s.measure(own, at.Add(year)); w.at(own) != year || w.undone(own) != 0 {

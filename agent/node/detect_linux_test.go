@@ -31,7 +31,7 @@ func TestAListeningPortIsSeenWithoutAConnection(t *testing.T) {
 	if got := Detect(t.Context(), i); got.Internode || !got.CQL {
 		t.Errorf("127.0.0.8 does not listen: %+v", got)
 	}
-	// A connection to it is none either.
+	// An established connection does not count as a listener.
 	c, err := net.Dial("tcp", l.Addr().String())
 	if err != nil {
 		t.Fatal(err)

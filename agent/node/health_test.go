@@ -10,7 +10,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// A wave of a rollout waits for the answer, so only what has just been done makes it wait.
+// A rollout wave waits for the answer, so only a check that has just run may delay it.
 func TestAQuestionOfTheControllersIsAnsweredAtOnce(t *testing.T) {
 	clock := clockwork.NewFakeClockAt(at)
 	n := &Node{o: Options{Clock: clock}}

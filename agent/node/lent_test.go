@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// lender gives the passwords of a list, one after the other, and the last one again and again.
+// lender returns the passwords in order, and then repeats the last one.
 type lender struct {
 	agentv1.AgentServiceClient
 	passwords []string

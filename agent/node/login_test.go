@@ -23,7 +23,7 @@ import (
 	shared "github.com/cassandra-security-manager/csm/shared/config"
 )
 
-// asked is a node's agent as far as it reads its Cassandra over CQL, which is a server of the test in plaintext.
+// asked is the CQL side of an agent, connected to a plaintext test server.
 type asked struct {
 	*Node
 	clock  *clockwork.FakeClock
@@ -167,7 +167,7 @@ func TestAPasswordIsSaidOnlyToTheNodeItself(t *testing.T) {
 		return out
 	}
 	served := func(c *tls.Certificate) []*x509.Certificate { return append([]*x509.Certificate{c.Leaf}, rest(c)...) }
-	own := named(other, "10.0.0.1") // nobody here trusts its CA
+	own := named(other, "10.0.0.1") // its CA is not trusted
 	anchors, now := []*x509.Certificate{ours.Root}, time.Now()
 	for name, c := range map[string]struct {
 		served *tls.Certificate

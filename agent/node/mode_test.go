@@ -11,7 +11,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// Whatever the controllers say and whatever the disk looks like: below manage nothing is done that could change something.
+// Below mode manage the agent changes nothing, whatever the target and the files are.
 func TestNothingRaisesTheLocalMode(t *testing.T) {
 	seen := map[Do]int{}
 	for _, mode := range []agentv1.Mode{agentv1.Mode_MODE_UNSPECIFIED, agentv1.Mode_MODE_OBSERVE, agentv1.Mode_MODE_STAGE, agentv1.Mode_MODE_MANAGE} {

@@ -161,7 +161,7 @@ type Node struct {
 	offers     offers
 	health     health
 
-	// Only the health goroutine uses login and lent. lent is nil unless the controllers lease the login.
+	// login and lent belong to the health goroutine. lent is nil unless the controllers lease the login.
 	login login
 	lent  *lease.Keeper
 }

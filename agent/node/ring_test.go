@@ -14,7 +14,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// lister stands for nodetool status; it tells of each call.
+// lister fakes nodetool status and signals each call.
 type lister struct {
 	err   error
 	asked chan struct{}
@@ -26,18 +26,18 @@ func (l *lister) Ring(context.Context) (string, error) {
 	return "", l.err
 }
 
-// A node that could not list its ring must not be silent for the ten minutes of a good list: rollouts and rotations wait for it.
+// A failed listing is retried before the usual ten minutes, because rollouts and rotations wait for it.
 func TestAListThatFailedIsTriedAgainSoon(t *testing.T) {
 	listsAgainSoon(t, &agentv1.RingView{Error: "nodetool did not end"})
 }
 
-// What was seen while others started must not stay for ten minutes either.
+// A view taken while other nodes were starting is also refreshed early.
 func TestAListWithAMemberThatIsDownIsTriedAgainSoon(t *testing.T) {
 	listsAgainSoon(t, &agentv1.RingView{Members: []*agentv1.RingMember{{Up: true, State: agentv1.RingState_RING_STATE_NORMAL}, {State: agentv1.RingState_RING_STATE_NORMAL}}})
 	listsAgainSoon(t, &agentv1.RingView{Members: []*agentv1.RingMember{{Up: true, State: agentv1.RingState_RING_STATE_JOINING}}})
 }
 
-// listsAgainSoon wants three lists within the times of lists that failed.
+// listsAgainSoon expects three listings within the retry intervals.
 func listsAgainSoon(t *testing.T, v *agentv1.RingView) {
 	t.Helper()
 	l := &lister{err: errors.New("nodetool did not end"), asked: make(chan struct{})}

@@ -123,7 +123,7 @@ func TestANodetoolThatFailsIsNotReplaced(t *testing.T) {
 	}
 }
 
-// A host may keep its Java where nobody looks; the process of a Cassandra of our own user shows it.
+// Java may be in an unusual place. A Cassandra process of our own user shows where.
 func TestTheJavaOfARunningCassandraIsFound(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {

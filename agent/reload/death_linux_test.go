@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// The helper is killed while its command runs: nothing goes on without it.
+// Killing the helper also kills its running command.
 func TestAKilledHelperTakesItsCommandAlong(t *testing.T) {
 	self, _ := os.Executable()
 	program := exec.Command(self, "helper", self)

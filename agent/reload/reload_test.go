@@ -150,7 +150,7 @@ func TestAClosedHelperSaysWhatToDo(t *testing.T) {
 	}
 }
 
-// rude answers a request wrongly once, then serves well.
+// The helper answers the first request with garbage, and later ones correctly.
 func TestAHelperThatAnswersRubbishIsLeftAndDialledAgain(t *testing.T) {
 	self, _ := os.Executable()
 	var mu sync.Mutex

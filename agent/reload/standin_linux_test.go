@@ -161,7 +161,7 @@ func TestCassandraIsAskedWithoutAJVM(t *testing.T) {
 	if err != nil || streams != "Mode: JOINING\nBootstrap 7a2d5f40-c7a1-11ef-9d6c-0b3f5b3a9f10\n" {
 		t.Errorf("%q %v", streams, err)
 	}
-	// A login that is refused, or missing, is left to the program, which says why: here there is none.
+	// A refused or missing login falls back to a program, and there is none here.
 	for _, login := range [][]string{nil, {"-u", "nobody", "-pwf", passwords}, {"-u", "csm", "-pwf", "/no/such/file"}, {"--ssl"}} {
 		if _, err := with(login...).Reload(t.Context()); !fault.HasReason(err, "no-java") {
 			t.Errorf("%v: %v", login, err)

@@ -228,7 +228,7 @@ func TestADamagedFolderIsRefusedWithWords(t *testing.T) {
 	}
 }
 
-// TestMain is also the child that is killed: it raises the generation for ever and says each one that is safe.
+// TestMain is also the child that the test kills. It raises the generation in a loop and prints each saved value.
 func TestMain(m *testing.M) {
 	dir := os.Getenv("CSM_TEST_KILL")
 	if dir == "" {
@@ -258,7 +258,7 @@ func TestNothingSavedIsLostByAKill(t *testing.T) {
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		// Killed at any point of some write after a few that were told.
+		// Kill the child during a write, after it has printed a few values.
 		buf := make([]byte, 16+round*7)
 		n, _ := out.Read(buf)
 		if err := cmd.Process.Kill(); err != nil {

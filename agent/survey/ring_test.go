@@ -123,7 +123,7 @@ func (r *realRing) application(n int, encrypted bool, user, password string) *go
 	return nil
 }
 
-// eventually asks again until the ring gives what is right: a ring that has just started is not at rest.
+// eventually retries until do succeeds, because a new ring needs time to settle.
 func (r *realRing) eventually(what string, do func() error) {
 	r.t.Helper()
 	var last error
@@ -138,7 +138,7 @@ func (r *realRing) eventually(what string, do func() error) {
 func TestARealRingAsARoleThatMayOnlyReadIt(t *testing.T) {
 	r := startRing(t, true, "dc1", "dc1", "dc2", "dc2")
 	admin := r.application(0, true, "cassandra", "cassandra")
-	// As everybody does whose ring spans data centres: roles are read at LOCAL_QUORUM.
+	// Roles are read at LOCAL_QUORUM, so replicate them as any ring with several data centres does.
 	const roles = `ALTER KEYSPACE system_auth WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 2, 'dc2': 2}`
 	for _, s := range append([]string{roles}, append(slices.Clone(grants), `CREATE ROLE stranger WITH PASSWORD = 'stranger' AND LOGIN = true`,
 		`CREATE KEYSPACE lonely WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 1}`)...) {
@@ -150,7 +150,7 @@ func TestARealRingAsARoleThatMayOnlyReadIt(t *testing.T) {
 			return err
 		})
 	}
-	r.application(0, false, "cassandra", "cassandra") // somebody who speaks plaintext, and stays
+	r.application(0, false, "cassandra", "cassandra") // a plaintext client that stays connected
 
 	var conn *cql.Conn
 	r.eventually("the agent logs in", func() (err error) {
@@ -244,7 +244,7 @@ func TestARealRingAsARoleThatMayOnlyReadIt(t *testing.T) {
 	})
 }
 
-// told looks until each of the other nodes, in their order, has answered as is wanted: a ring that has just changed is not at rest.
+// told surveys the ring until the other nodes, in order, give the wanted answers. A changed ring needs time to settle.
 func (r *realRing) told(conn *cql.Conn, table string, want ...string) (f *agentv1.HealthFacts) {
 	r.t.Helper()
 	r.eventually("ranges of "+table, func() (err error) {

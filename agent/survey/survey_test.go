@@ -212,7 +212,7 @@ func TestWhatARangeAnsweredIsToldAsItCame(t *testing.T) {
 	}
 }
 
-// What is read of member 2 of six, by member 1.
+// Member 1 of six probes member 2.
 func TestOnlyWhatAHealthyRingAnswersIsAsked(t *testing.T) {
 	const nts, ss = "org.apache.cassandra.locator.NetworkTopologyStrategy", "org.apache.cassandra.locator.SimpleStrategy"
 	one := map[byte]string{1: "east", 2: "east", 3: "east", 4: "east", 5: "east", 6: "west"}

@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/watch"
 )
 
-// told waits for a notification; the time is only a bound for a test that fails.
+// told waits for a notification. The timeout only ends a failing test.
 func told(t *testing.T, w *watch.Watch, what string) {
 	t.Helper()
 	select {
@@ -62,7 +62,7 @@ func TestOtherFilesOfTheFolderAreNotTold(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// Events come in order: the one that follows is told once, and nothing was told before it.
+	// Events arrive in order, so one signal for the next write shows that nothing was signalled before it.
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -1,9 +1,9 @@
-// Package cassandratest is a Cassandra node for unit tests as far as TLS goes: real sockets, real stores, and the
-// caching of Cassandra 5.0 (SSLFactory): a context is built at the first handshake of a side and kept; a good reload
-// empties the cache, so the files are read again at the next handshake; a bad one is only logged and exits 0.
+// Package cassandratest fakes the TLS behaviour of a Cassandra node for unit tests, with real sockets and stores. It
+// caches like Cassandra 5.0 (SSLFactory): each side builds a context at its first handshake and keeps it. A good reload
+// empties the cache, so the next handshake rereads the files. A bad reload is only logged and exits 0.
 //
-// It is rude on purpose: each port can fall silent, reset, stall, answer nonsense or serve another leaf, and a reload can
-// do nothing and say that all is well. The real ring proves what this one claims.
+// On request it misbehaves: a port can go silent, reset, stall, answer garbage or serve another leaf, and a reload can
+// report success without doing anything. Tests on a real ring check that it is faithful.
 package cassandratest
 
 import (
@@ -37,7 +37,7 @@ const (
 	Silent       // handshake, then nothing: a JVM stalled by its collector
 	Stalled      // accepts the connection and says nothing at all
 	Reset        // handshake, then a TCP reset
-	Garbage      // handshake, then an answer that is none
+	Garbage      // handshake, then an invalid answer
 	Plain        // no TLS: answers the ClientHello with a CQL error
 	Other        // serves the leaf given by ServeOther
 	Closing      // handshake, then an orderly close
@@ -118,7 +118,7 @@ func (n *Node) BreakReloads(err error) {
 	n.broken = err
 }
 
-// Reloads is how often a reload was asked for; LoggedErrors how many ERROR lines Cassandra would have written.
+// Reloads counts the requested reloads.
 func (n *Node) Reloads() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -286,8 +286,8 @@ func (n *Node) changes() map[string]time.Time {
 	return out
 }
 
-// Poll is what Cassandra does each ten minutes by itself: a side that finds a file with another time of change than it remembers builds
-// its context from both files, and remembers the time of that one file.
+// Poll runs Cassandra's ten-minute check of its files. A side that finds a new modification time rebuilds its context
+// from both files, and records the time of only that file.
 func (n *Node) Poll() {
 	n.mu.Lock()
 	defer n.mu.Unlock()

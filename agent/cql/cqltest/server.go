@@ -1,5 +1,6 @@
-// Package cqltest is a node's CQL port for unit tests: real sockets, frames of the native protocol, canned rows. It is
-// rude on request: it falls silent, answers in pieces, late, too much, or something else. The real ring proves what this one claims.
+// Package cqltest fakes a node's CQL port for unit tests, with real sockets, native protocol frames and canned rows. On
+// request it misbehaves: it stays silent, or answers in pieces, late, at excessive length or with garbage. Tests on a
+// real ring check that it is faithful.
 package cqltest
 
 import (
@@ -30,13 +31,14 @@ type Answer struct {
 	Message string
 	// Late is how long the answer takes.
 	Late time.Duration
-	// Raw is sent as it is instead of any frame, and the connection closed.
+	// Raw is sent verbatim instead of a frame, and then the connection is closed.
 	Raw []byte
 }
 
 // Server is one CQL port.
 type Server struct {
-	// Authenticator asks for a login; empty asks none. User and Password are the only good ones.
+	// Authenticator is the class that asks for a login; empty means no login. User and Password are the valid
+	// credentials.
 	Authenticator, User, Password string
 	// Login judges logins instead, if it is set.
 	Login func(user, password string) bool
@@ -44,7 +46,7 @@ type Server struct {
 	PageSize int
 	// Answer gives what a statement gets at a consistency level.
 	Answer func(statement string, consistency uint16) Answer
-	// TLS, if set, is spoken.
+	// TLS is the server's TLS configuration; nil means plaintext.
 	TLS *tls.Config
 
 	listener net.Listener
@@ -87,14 +89,14 @@ func (s *Server) Start(t testing.TB) {
 // Address is host:port.
 func (s *Server) Address() string { return s.listener.Addr().String() }
 
-// Logins counts passwords that were said.
+// Logins counts the passwords received.
 func (s *Server) Logins() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.logins
 }
 
-// Asked are the statements so far.
+// Asked returns the statements received so far.
 func (s *Server) Asked() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -145,7 +147,7 @@ func (s *Server) serve(c net.Conn) {
 			} else {
 				reply(c, stream, 0x00, failure(0x0100, "Provided username and/or password are incorrect"))
 			}
-		case 0x0B: // drivers want to hear of events; there are none
+		case 0x0B: // REGISTER: drivers subscribe to events, and there are none
 			reply(c, stream, 0x02, nil)
 		case 0x07:
 			if !s.query(c, stream, b) {
@@ -259,7 +261,7 @@ var (
 // Number is an int.
 func Number(n int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(n)) }
 
-// Texts is a set of text; Pairs, k and v in turn, a map.
+// Texts encodes a set of text.
 func Texts(s ...string) []byte { return list(len(s), s) }
 
 // Pairs is a map of text to text.
@@ -273,7 +275,7 @@ func list(n int, s []string) []byte {
 	return b
 }
 
-// Has says whether a statement that was asked holds a text.
+// Has reports whether any received statement contains part.
 func (s *Server) Has(part string) bool {
 	return strings.Contains(strings.Join(s.Asked(), "\n"), part)
 }
