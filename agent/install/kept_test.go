@@ -59,7 +59,7 @@ func (w *world) giving(leaf [32]byte) install.Plan {
 	return install.Plan{Site: w.site(), Claim: "back", Generation: 3, GiveBack: leaf, Given: true, Anchors: []*x509.Certificate{w.ca.Root}}
 }
 
-// kept finds what is kept.
+// kept returns the saved keystore.
 func (w *world) kept() install.Kept {
 	w.t.Helper()
 	k, ok := w.installer().Kept(w.site())

@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
-// onboarding adds the CA of the world to a truststore that is somebody else's.
+// onboarding plans to add our CA to a foreign truststore.
 func onboarding(w *world) install.Plan {
 	return install.Plan{Site: w.site(), Claim: "claim", Generation: 1, Anchors: []*x509.Certificate{w.ca.Root}}
 }

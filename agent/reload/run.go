@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// maxOutput bounds what is kept of each of stdout and stderr, in bytes.
+// maxOutput limits the captured stdout and stderr, in bytes each.
 const maxOutput = 16 << 10
 
 // maxRing limits the captured ring listing, in bytes: about two thousand members.
