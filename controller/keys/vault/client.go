@@ -66,6 +66,8 @@ type call struct {
 	what string // "read kv/data/app", for messages
 	// once is set when repeating the request does something a second time.
 	once bool
+	// atLeast raises the configured time limit for a call that is slow by nature.
+	atLeast time.Duration
 	do   func(ctx context.Context, v conn) (*api.Secret, error)
 }
 
@@ -96,12 +98,12 @@ const (
 
 // run makes a call as the logged-in controller. A nil secret means that Vault has nothing there.
 func (c *Client) run(caller context.Context, r call) (*api.Secret, error) {
-	return c.guarded(caller, r.once, func(ctx context.Context) (*api.Secret, error) { return c.asSelf(ctx, r) })
+	return c.guarded(caller, r, func(ctx context.Context) (*api.Secret, error) { return c.asSelf(ctx, r) })
 }
 
 // guarded gives an attempt its time limit, the breaker and retries.
-func (c *Client) guarded(caller context.Context, once bool, attempt func(context.Context) (*api.Secret, error)) (*api.Secret, error) {
-	ctx, cancel := context.WithTimeout(caller, c.cfg.Timeout)
+func (c *Client) guarded(caller context.Context, r call, attempt func(context.Context) (*api.Secret, error)) (*api.Secret, error) {
+	ctx, cancel := context.WithTimeout(caller, max(c.cfg.Timeout, r.atLeast))
 	defer cancel()
 	for try, pause := 0, retryPause; ; try, pause = try+1, min(2*pause, maxRetryPause) {
 		if err := c.breaker.allow(c.clock.Now()); err != nil {
@@ -115,8 +117,8 @@ func (c *Client) guarded(caller context.Context, once bool, attempt func(context
 		if f == nil {
 			return s, nil
 		}
-		if !worthRetrying(f, try) || once && !undone(err, f) {
-			if once && f.Code == fault.Unavailable && !undone(err, f) {
+		if !worthRetrying(f, try) || r.once && !undone(err, f) {
+			if r.once && f.Code == fault.Unavailable && !undone(err, f) {
 				f = fault.New(fault.Unknown, f.Reason, "Vault may have acted on a call that failed: %s", f.Message).Do("look in Vault before you repeat this")
 			}
 			return nil, f

@@ -54,6 +54,9 @@ func (c *Client) CreateKey(ctx context.Context, name string, alg algorithm.Key) 
 	if found == nil {
 		w := write(path, map[string]any{"type": kind, "exportable": false, "allow_plaintext_backup": false})
 		w.once = true
+		if alg == algorithm.RSA4096 { // the search for primes can take many seconds
+			w.atLeast = maxTimeout
+		}
 		if found, err = c.run(ctx, w); err != nil {
 			return Key{}, err
 		}

@@ -120,7 +120,7 @@ func (c *Client) tend(ctx context.Context) (*session, error) {
 	if now := c.clock.Now(); s.valid(now) && !s.overdue(now) {
 		return s, nil // without a request, the breaker must not count an answer
 	}
-	_, err := c.guarded(ctx, false, func(ctx context.Context) (*api.Secret, error) {
+	_, err := c.guarded(ctx, call{}, func(ctx context.Context) (*api.Secret, error) {
 		release, err := c.hold(ctx)
 		if err != nil {
 			return nil, explain(err, "log in")
