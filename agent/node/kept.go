@@ -24,7 +24,7 @@ func (n *Node) forgetKept(ctx context.Context, s *cassandra.Store) {
 		if fault.Is(err, fault.Refused) {
 			level = slog.LevelDebug // held or frozen
 		}
-		n.log.Log(ctx, level, "what was kept of the certificate of before could not be removed; it is tried again", "store", s.Name, "path", k.Path, "reason", fault.From(err).Reason, "error", err)
+		n.log.Log(ctx, level, "failed to remove the saved previous keystore; will retry", "store", s.Name, "path", k.Path, "reason", fault.From(err).Reason, "error", err)
 		return
 	}
 	n.log.Info("removed the stored copy of the previous certificate: the rotation has finished, or the certificate is in use again", "store", s.Name, "path", k.Path)

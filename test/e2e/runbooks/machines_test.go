@@ -87,6 +87,7 @@ func is(want float64) func(float64) bool { return func(v float64) bool { return 
 // clockWrong: the clock of one of three controllers is set 20 minutes ahead, and back, while it runs.
 func clockWrong(o operator) {
 	o.t.Helper()
+	o.onlyInFullRun()
 	wrong := o.p.Controllers[2]
 	hand := must[clock.Hand](o.t)(clock.NewHand(filepath.Join(o.t.TempDir(), "hand")))
 	name, value, _ := strings.Cut(hand.Entry(), "=")

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 	"syscall"
+	"testing"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/harness/clock"
@@ -102,8 +103,13 @@ func agentNotHeard(o operator) {
 	o.expect("csm doctor", 0)
 	a.Process.Kill()
 	o.until(o.p.Controllers[0], agents("disconnected"), is(1))
-	o.later("csm doctor", 10, "no controller hears the agent", "next: run `csm-agent doctor` on the node", "runbooks/agent-not-heard.md")
-	o.later("csm check agents", 1, "CSM WARNING")
+	o.t.Run("20 minutes later", func(t *testing.T) {
+		o := o
+		o.t = t
+		o.onlyInFullRun() // programs with another clock take minutes to compile
+		o.later("csm doctor", 10, "no controller hears the agent", "next: run `csm-agent doctor` on the node", "runbooks/agent-not-heard.md")
+		o.later("csm check agents", 1, "CSM WARNING")
+	})
 	o.node(a, "csm-agent doctor", 0, "the agent does not run", "start csm-agent")
 	o.node(a, "csm-agent status", 1, "prod-eu/nodes/n7", "the agent does not run")
 	o.run(a)
