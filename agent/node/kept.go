@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// forgetKept removes what was kept of another CA's leaf when the controllers say, of exactly that leaf, that nobody wants it back.
+// forgetKept removes the saved keystore of another CA once the controllers name exactly its leaf as no longer needed.
 func (n *Node) forgetKept(ctx context.Context, s *cassandra.Store) {
 	t := n.targetOf(s.Name)
 	if !t.GetKeptDone() {
@@ -24,7 +24,7 @@ func (n *Node) forgetKept(ctx context.Context, s *cassandra.Store) {
 		if fault.Is(err, fault.Refused) {
 			level = slog.LevelDebug // held or frozen
 		}
-		n.log.Log(ctx, level, "what was kept of the certificate of before could not be removed; it is tried again", "store", s.Name, "path", k.Path, "reason", fault.From(err).Reason, "error", err)
+		n.log.Log(ctx, level, "failed to remove the saved previous keystore; will retry", "store", s.Name, "path", k.Path, "reason", fault.From(err).Reason, "error", err)
 		return
 	}
 	n.log.Info("removed the stored copy of the previous certificate: the rotation has finished, or the certificate is in use again", "store", s.Name, "path", k.Path)

@@ -16,12 +16,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server"
-	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// issued makes a certificate of an application and gives the file with it and what csm says of it.
+// issued issues an application certificate, and returns its file and csm's description of it.
 func (u user) issued(csr string) (file string, c map[string]any) {
 	u.t.Helper()
 	dir := u.t.TempDir()
@@ -97,7 +96,7 @@ func TestRevokingAllOfAnIssuerNeedsItsPlan(t *testing.T) {
 	}
 	old := planned()
 	_, two := u.issued(u.w.CSR("other.example"))
-	u.exits(6, u.run(append(revoke, "--plan", old)...)) // another certificate is chosen now
+	u.exits(6, u.run(append(revoke, "--plan", old)...)) // the selection has changed
 	u.ok(u.run(append(revoke, "--plan", planned())...))
 	if u.reason(one) != "superseded" || u.reason(two) != "superseded" {
 		t.Errorf("%v, %v", u.reason(one), u.reason(two))
@@ -144,9 +143,7 @@ func TestTheLengthOfACommonNameIsCountedInCharacters(t *testing.T) {
 func TestRevokingACompromisedKeyWarnsWhileTheUpgradeIsNotFinalized(t *testing.T) {
 	// The routes ask this store which schema is in force.
 	unfinalized := statetest.Released(t, ledger.Module(authority.Issuers{})).Store
-	w := resttest.New(t, func(_ *rest.Deps, s *server.Services) { s.Store = unfinalized })
-	old := user{t, w, map[string]string{"HOME": t.TempDir()}}
-	old.ok(old.run("context", "set", "test", "--server", w.Server.URL, "--ca-pin", w.Pin, "--cert", w.AdaCert, "--key", w.AdaKey))
+	old := newUserWith(t, func(_ *rest.Deps, s *server.Services) { s.Store = unfinalized })
 	for _, c := range []struct {
 		u     user
 		why   string
