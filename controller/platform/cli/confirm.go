@@ -79,8 +79,19 @@ func (s *Session) askBack(c Change) error {
 		want = Short(c.Name)
 	}
 	fmt.Fprintf(s.Err, "type %q to go on: ", want)
-	line, err := bufio.NewReader(io.LimitReader(s.In, 4096)).ReadString('\n')
-	if err != nil && line == "" {
+	typed := make(chan string, 1)
+	go func() { // a read of the terminal cannot be cancelled
+		line, _ := bufio.NewReader(io.LimitReader(s.In, 4096)).ReadString('\n')
+		typed <- line
+	}()
+	var line string
+	select {
+	case line = <-typed:
+	case <-s.Cmd.Context().Done():
+		fmt.Fprintln(s.Err, "\ninterrupted; nothing was changed")
+		return ui.Exit(ui.ExitInterrupted)
+	}
+	if line == "" {
 		return fault.New(fault.Refused, "not-confirmed", "nothing was typed; nothing was changed")
 	}
 	if strings.TrimSpace(line) != want {
