@@ -189,6 +189,15 @@ func (e *estate) adopted(load *workload.Load) {
 	}
 	e.takeOver("0s")
 	e.follow(load, phases.Reissued)
+	if len(e.r.Nodes) == 1 { // no canary has made the clients reconnect, and the retire waits for that
+		e.must(load.Reconnect())
+		e.must(controllers.Eventually(e.t.Context(), patience, func() error {
+			if plan := e.csm("rotation", "retire", "--dry-run", "-o", "json"); strings.Contains(plan, `"seen-`) {
+				return fmt.Errorf("a client has not reconnected: %s", plan)
+			}
+			return nil
+		}))
+	}
 	e.planned("rotation", "retire", "--except", "links", "--reason", "nothing is withdrawn", "--wait", "--timeout", "4m")
 	for _, n := range e.r.Nodes {
 		e.until(n.Name, "proved", proved)
