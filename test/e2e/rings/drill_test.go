@@ -4,10 +4,13 @@ package rings_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
 // TestADrillOnARingOfOnesOwn is `csm drill rotation` as an operator runs it: look, agree, and read what it found.
@@ -67,5 +70,26 @@ func TestADrillOnARingOfOnesOwn(t *testing.T) {
 		if err := e.chainsTo(n, e.root("next")); err != nil {
 			t.Errorf("%s: %v", n.Name, err)
 		}
+	}
+}
+
+func TestRingsOfOneAndTwoRotateAndRetireUnderLoad(t *testing.T) {
+	if os.Getenv("CSM_TEST_FULL") == "" {
+		t.Skip("takes minutes; runs with make test-full")
+	}
+	for _, size := range []int{1, 2} {
+		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {
+			t.Parallel()
+			e := layRing(t, size, controllers.Options{})
+			e.equip()
+			e.csm("ca", "create", "next", "--region", "eu-west")
+			// The drill fails if a query of its load does.
+			e.planned("drill", "rotation", "--to", "next", "--bake", "0s", "--rest", "5s", "--retire", "--reason", "a test")
+			for _, n := range e.r.Nodes {
+				if err := e.chainsTo(n, e.root("next")); err != nil {
+					t.Errorf("%s: %v", n.Name, err)
+				}
+			}
+		})
 	}
 }

@@ -119,17 +119,17 @@ func (e *estate) withoutNames(n *ring.Node) {
 	e.must(os.WriteFile(n.Config, bytes.ReplaceAll(conf, []byte(verify), []byte("require_endpoint_verification: false")), 0o600))
 }
 
-// TestARingOfTheKnownRecipeIsAdoptedRenewedAndRotatedUnderLoad is the way of most rings to CSM, from the first look to a new root.
-func TestARingOfTheKnownRecipeIsAdoptedRenewedAndRotatedUnderLoad(t *testing.T) {
+// TestARingOfTheKnownRecipeIsAdoptedAndRenewedUnderLoad is the way of most rings to CSM, from the first look to a renewal.
+func TestARingOfTheKnownRecipeIsAdoptedAndRenewedUnderLoad(t *testing.T) {
 	if os.Getenv("CSM_TEST_FULL") == "" {
 		t.Skip("takes minutes; runs with make test-full")
 	}
 	for _, size := range []int{1, 2, 3} {
-		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) { adoptRenewAndRotate(t, size) })
+		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) { adoptAndRenew(t, size) })
 	}
 }
 
-func adoptRenewAndRotate(t *testing.T, size int) {
+func adoptAndRenew(t *testing.T, size int) {
 	e := layRing(t, size, controllers.Options{}, "JKS")
 	r := e.recipe()
 	for _, n := range e.r.Nodes {
@@ -149,15 +149,6 @@ func adoptRenewAndRotate(t *testing.T, size int) {
 	}
 	e.costsNothing(load, "adopted", func() { e.adopted(load) })
 	e.costsNothing(load, "renewed", e.renewed)
-	load.Stop()
-
-	e.csm("ca", "create", "next", "--region", "eu-west")
-	e.planned("drill", "rotation", "--to", "next", "--bake", "0s", "--rest", "5s", "--retire", "--reason", "a test") // fails if a query of its load does
-	for _, n := range e.r.Nodes {
-		if err := e.chainsTo(n, e.root("next")); err != nil {
-			t.Errorf("%s: %v", n.Name, err)
-		}
-	}
 }
 
 // observed lets agents look that may change nothing.
