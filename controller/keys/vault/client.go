@@ -68,7 +68,7 @@ type call struct {
 	once bool
 	// atLeast raises the configured time limit for a call that is slow by nature.
 	atLeast time.Duration
-	do   func(ctx context.Context, v conn) (*api.Secret, error)
+	do      func(ctx context.Context, v conn) (*api.Secret, error)
 }
 
 func read(path string) call {
