@@ -334,7 +334,7 @@ var mutants = []mutant{
 	{claimFile, `case r.Generation > s.generation:`, `case false:`},
 	{claimFile, `case !bytes.Equal(r.KeystoreSha256, s.keystore) ||`, `case false && !bytes.Equal(r.KeystoreSha256, s.keystore) || false &&`},
 	{claimFile, `case s.state == agentv1.InstallState_INSTALL_STATE_CONTESTED:`, `case false:`},
-	{claimFile, `if failed < maxFailures {`, `if true {`},
+	{claimFile, `if err != nil || failed < maxFailures {`, `if true {`},
 	{claimFile, `if counter >= n.agent.counter {`, `if false {`},
 	{claimFile, `if alone && !owned {`, `if false && alone && !owned {`},
 	{claimFile, `case n.agent.mode != agentv1.Mode_MODE_MANAGE:`, `case false:`},
