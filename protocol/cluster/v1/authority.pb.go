@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/authority.proto
 
-// Commands of controller/authority.
+// Commands of controller/pki/authority.
 
 package clusterv1
 

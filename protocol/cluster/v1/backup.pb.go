@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/backup.proto
 
-// Commands of controller/backup, and those by which a state begins anew after a restore or a recovery.
+// Commands of controller/ops/backup, and those by which a state begins anew after a restore or a recovery.
 
 package clusterv1
 

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/certify.proto
 
-// Commands of controller/authority about CAs below a CA.
+// Commands of controller/pki/authority about CAs below a CA.
 
 package clusterv1
 

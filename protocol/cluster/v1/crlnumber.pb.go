@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/crlnumber.proto
 
-// Commands of controller/authority about the numbers of revocation lists.
+// Commands of controller/pki/authority about the numbers of revocation lists.
 
 package clusterv1
 

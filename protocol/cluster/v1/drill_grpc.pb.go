@@ -4,7 +4,7 @@
 // - protoc             (unknown)
 // source: cluster/v1/drill.proto
 
-// Commands of controller/drill, and what controllers ask of each other while a drill runs.
+// Commands of controller/ops/drill, and what controllers ask of each other while a drill runs.
 
 package clusterv1
 

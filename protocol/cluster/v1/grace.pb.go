@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/grace.proto
 
-// Commands of controller/grace: who may renew although it expired long ago.
+// Commands of controller/access/grace: who may renew although it expired long ago.
 
 package clusterv1
 

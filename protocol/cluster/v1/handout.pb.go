@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/handout.proto
 
-// Commands of controller/issuance/handout: private keys that controllers made for people, until they are taken.
+// Commands of controller/pki/issuance/serverkeys: private keys that controllers made for people, until they are taken.
 
 package clusterv1
 

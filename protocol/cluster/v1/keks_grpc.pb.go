@@ -4,7 +4,7 @@
 // - protoc             (unknown)
 // source: cluster/v1/keks.proto
 
-// Key encryption keys: who opens them, and their replacement (controller/keyring, controller/keyring/keeper).
+// Key encryption keys: who opens them, and their replacement (controller/keys/keyring, controller/keys/keyring/localkek).
 
 package clusterv1
 

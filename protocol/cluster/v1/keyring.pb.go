@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/keyring.proto
 
-// Commands of controller/keyring: only sealed bytes and public keys, never a key in the clear.
+// Commands of controller/keys/keyring: only sealed bytes and public keys, never a key in the clear.
 
 package clusterv1
 

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/members.proto
 
-// Commands of controller/consensus: who belongs to the control plane.
+// Commands of controller/platform/consensus: who belongs to the control plane.
 
 package clusterv1
 

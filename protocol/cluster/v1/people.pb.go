@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/people.proto
 
-// Commands of controller/people: who may do what.
+// Commands of controller/access: who may do what.
 
 package clusterv1
 

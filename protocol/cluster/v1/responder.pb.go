@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/responder.proto
 
-// Commands of controller/authority about OCSP.
+// Commands of controller/pki/authority about OCSP.
 
 package clusterv1
 

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/rulebook.proto
 
-// Commands of controller/issuance/rulebook.
+// Commands of controller/pki/rules.
 
 package clusterv1
 

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/tickets.proto
 
-// Commands of controller/tickets: the keys of TLS session tickets, which all controllers share.
+// Commands of controller/keys/tlstickets: the keys of TLS session tickets, which all controllers share.
 
 package clusterv1
 

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/upgrade.proto
 
-// Commands of controller/state about upgrades.
+// Commands of controller/platform/state about upgrades.
 
 package clusterv1
 

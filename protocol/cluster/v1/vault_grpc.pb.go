@@ -4,7 +4,7 @@
 // - protoc             (unknown)
 // source: cluster/v1/vault.proto
 
-// What controllers ask each other about Vault, and the commands that concern it (controller/vault).
+// What controllers ask each other about Vault, and the commands that concern it (controller/keys/vault).
 
 package clusterv1
 
