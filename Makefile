@@ -77,7 +77,8 @@ FIXED = RAPID_SEED=$${RAPID_SEED:-1}
 TIMES = build/test-times.log
 QUICK = ./agent/... ./controller/... ./shared/... ./protocol/... ./test/harness/... ./test/cmd/... ./test/faults \
 	./test/model/placement ./test/interop/conformance $$($(GO) list ./test/checks/... | grep -v /alerts)
-E2E   = ./test/checks/alerts $$($(GO) list ./test/e2e/... | grep -v /firstday)
+# Left to test-full: fleet and install repeat what the demonstration proves, and packages first builds a C toolchain.
+E2E   = ./test/checks/alerts $$($(GO) list ./test/e2e/... | grep -v -e /e2e/firstday -e /e2e/fleet -e /e2e/install -e /e2e/packages)
 
 test: ## tests in process, the checks of contract, layout and docs, and the README's trial on a real Cassandra
 	@test/setup.sh test

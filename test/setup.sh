@@ -35,11 +35,11 @@ need() { command -v "$1" >/dev/null 2>&1 || missing+=("$2"); }
 case "${1:-full}" in
 full)
   need spin spin
+  need rpm rpm
   need haproxy haproxy
   [ -x /usr/sbin/mkfs.ext4 ] || need mkfs.ext4 e2fsprogs
   ;&
 e2e)
-  need rpm rpm
   need ip iproute2
   need npm npm
   need promtool prometheus
