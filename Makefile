@@ -110,10 +110,10 @@ test-full: setup test-packages ## every test: fault seeds, long random walks, mo
 	@$(MAKE) mutants
 	@test/fuzz.sh 30s all
 
-# Left out of `make race`: packages whose tests live by raft's timers or replay thousands of transactions, which the
-# detector slows tenfold. `make race-full` runs them too; give it a quiet machine.
+# Left out of `make race`: packages whose tests depend on raft's timers, and those that import SQLite, which takes
+# minutes to compile for the detector. `make race-full` runs them too; give it a quiet machine.
 RACE = ./shared/... ./protocol/bounds ./agent/node ./agent/state ./agent/connection ./agent/watch ./agent/probe ./agent/reload \
-	./controller/access ./controller/keys/keyring ./controller/inventory/ledger ./controller/platform/consensus/wal
+	./controller/platform/consensus/wal
 
 race: ## the race detector over the packages that are quick under it
 	@CGO_ENABLED=1 $(GO) list -race -test -export $(RACE) >/dev/null
