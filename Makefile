@@ -14,7 +14,7 @@ GO      := go
 BUILD   := $(GO) build -ldflags "$(LDFLAGS)"
 BIN     := build/bin
 PROGRAMS = ./controller/cmd/csm-controller ./controller/cmd/csm ./agent/cmd/csm-agent
-# The newest Go Cryptographic Module that has a FIPS 140-3 certificate, as the toolchain knows it (docs/fips.md).
+# The newest Go Cryptographic Module that has a FIPS 140-3 certificate, as the toolchain knows it (docs/guides/fips.md).
 ifeq ($(FIPS),1)
 export GOFIPS140 := certified
 endif
@@ -23,7 +23,7 @@ TOOL    := go tool -modfile=$(CURDIR)/test/tools/go.mod
 PACKAGES = $(shell CGO_ENABLED=0 go list ./... | grep -v /protocol/)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build programs pkcs11 cross packages packages-pkcs11 run test test-e2e test-packages test-full slowest model mutants race race-full fuzz lint vuln proto proto-fresh java openapi bench bench-full drill-rotation drill-hsm drill-region faults contract conformance clean
+.PHONY: help setup build programs pkcs11 cross packages packages-pkcs11 run test test-e2e test-packages test-full slowest model mutants race race-full fuzz lint vuln proto proto-fresh java openapi generate web web-check screenshots bench bench-full drill-rotation drill-hsm drill-region faults contract conformance clean
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -112,7 +112,7 @@ test-full: setup test-packages ## every test: fault seeds, long random walks, mo
 
 # Left out of `make race`: packages whose tests depend on raft's timers, and those that import SQLite, which takes
 # minutes to compile for the detector. `make race-full` runs them too; give it a quiet machine.
-RACE = ./shared/... ./protocol/bounds ./agent/node ./agent/state ./agent/connection ./agent/watch ./agent/probe ./agent/reload \
+RACE = ./shared/... ./protocol/bounds ./agent/node/... ./agent/state ./agent/connection ./agent/watch ./agent/probe ./agent/reload \
 	./controller/platform/consensus/wal
 
 race: ## the race detector over the packages that are quick under it
@@ -127,18 +127,29 @@ fuzz: ## a short fuzz of every parser of outside input (FUZZTIME=10s); `test/fuz
 
 lint: ## gofmt, vet, staticcheck, buf lint, freshness of generated code
 	@bad=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$bad" ]; then echo "not gofmt-ed:"; echo "$$bad"; exit 1; fi
+	@$(MAKE) analyse proto-fresh
+	cd protocol && ../build/tools/buf lint
+	cd deploy/grafana && go vet . && $(GO) run . && git diff --exit-code --stat -- .
+
+.PHONY: analyse proto-tools fill-caches
+analyse:
 	go vet ./...
 	CGO_ENABLED=1 go vet ./controller/keys/hsm/... ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
 	$(TOOL) staticcheck $(PACKAGES)
 	CGO_ENABLED=1 $(TOOL) staticcheck ./controller/keys/hsm/module ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
-	@$(MAKE) proto-fresh
-	cd protocol && ../build/tools/buf lint
+
+# The slow part of cross, lint, race and fuzz. It changes no source file, so CI runs it beside the tests.
+fill-caches: cross analyse proto-tools
+	CGO_ENABLED=1 $(GO) list -race -test -export $(RACE)
+	test/fuzz.sh compile
 
 vuln: ## known vulnerabilities of the dependencies (VULNDB=https://vuln.go.dev for today's reports)
 	@go run ./test/checks/vuln -db "$(VULNDB)"
 
-proto: ## generate code from protocol/**.proto
+proto-tools:
 	@mkdir -p build/tools && cd test/tools && go build -o ../../build/tools/ google.golang.org/protobuf/cmd/protoc-gen-go google.golang.org/grpc/cmd/protoc-gen-go-grpc github.com/bufbuild/buf/cmd/buf
+
+proto: proto-tools ## generate code from protocol/**.proto
 	cd protocol && PATH="$(CURDIR)/build/tools:$$PATH" buf generate
 
 proto-fresh: proto
@@ -148,7 +159,25 @@ java: setup ## compile the agent's client of JMX (a test says when it is stale)
 	$(GO) test ./agent/reload -run MadeOfItsSource -update
 
 openapi: ## write protocol/rest/openapi.yaml from the code (a test says when it is stale)
-	$(GO) test ./controller/server -run OpenAPI -update
+	$(TEST) ./controller/server -run OpenAPI -update
+
+generate: proto openapi web ## write all generated code and reference pages (tests say when they are outdated)
+	$(TEST) -count=1 ./test/checks/contract/reference -update
+	cd deploy/grafana && $(GO) run .
+
+NODE_MODULES = controller/web/node_modules/.package-lock.json
+$(NODE_MODULES): controller/web/package-lock.json
+	cd controller/web && npm ci --ignore-scripts --no-audit --no-fund
+
+web: $(NODE_MODULES) ## build the web interface into controller/web/dist, which is committed (Node 20.19 or newer)
+	cd controller/web && npm run build
+
+web-check: $(NODE_MODULES) ## types, linter and unit tests of the web interface, and whether its built files are current
+	cd controller/web && npm run check
+
+screenshots: ## write the pictures of the README into docs/images
+	@test/setup.sh e2e
+	CSM_SCREENSHOTS=$(CURDIR)/docs/images $(TEST) -count=1 -run Screenshots ./test/e2e/web
 
 bench: setup pkcs11 ## the figures, as a table and build/bench.json
 	@mkdir -p $(BIN)

@@ -37,12 +37,18 @@ full)
   need spin spin
   need rpm rpm
   need haproxy haproxy
+  need samba-tool "samba samba-ad-provision samba-dsdb-modules samba-vfs-modules"
   [ -x /usr/sbin/mkfs.ext4 ] || need mkfs.ext4 e2fsprogs
   ;&
 e2e)
   need ip iproute2
   need npm npm
+  need curl curl
+  [ -x /usr/sbin/nginx ] || need nginx nginx-light
+  need nmap nmap
+  need chromium chromium
   need promtool prometheus
+  compgen -G '/usr/lib/*/rsyslog/lmnsd_gtls.so' >/dev/null || missing+=(rsyslog rsyslog-gnutls)
   python3 -c 'import ensurepip, venv' >/dev/null 2>&1 || missing+=(python3-venv)
   ;&
 test)
@@ -50,9 +56,11 @@ test)
   need openssl openssl
   need systemd-analyze systemd
   need git git
+  need pdftotext poppler-utils
   need gcc gcc
   need pkcs11-tool opensc
   need p11-kit p11-kit
+  [ -x /usr/sbin/slapd ] || missing+=(slapd)
   [ -e /usr/include/stdlib.h ] || missing+=(libc6-dev)
   [ -e /usr/lib/softhsm/libsofthsm2.so ] || missing+=(softhsm2)
   ;;

@@ -63,7 +63,8 @@ func (s *severed) since(n int) []fleet.Move {
 
 func (s *severed) issued() int {
 	s.Helper()
-	all, _, err := ledger.NewReplicated(s.w.log.Store, s.w.log.Clock).List(s.Context(), ledger.Filter{Node: cluster + "/nodes/n1", Store: "node"}, ledger.Page{})
+	all, _, err := ledger.NewReplicated(s.w.log.Store, s.w.log.Clock).List(s.Context(),
+		ledger.Filter{Node: cluster + "/nodes/n1", Store: "node"}, ledger.Page{})
 	must(s.T, err)
 	return len(all)
 }
@@ -115,7 +116,8 @@ func (s *severed) served() (leaves []string) {
 	own, err := install.Certificate(s.a.cass.Store)
 	must(s.T, err)
 	for _, p := range s.a.cass.Store.Ports {
-		r := probe.Probe(s.Context(), probe.Request{Kind: p.Kind, Address: p.Address.String(), Port: p.Port, Local: p.Address, Certificate: own, Now: s.w.now})
+		r := probe.Probe(s.Context(),
+			probe.Request{Kind: p.Kind, Address: p.Address.String(), Port: p.Port, Local: p.Address, Certificate: own, Now: s.w.now})
 		if !r.Proven() {
 			s.Errorf("port %d does not serve: %s %s", p.Port, r.Verdict, r.Detail)
 		}
@@ -153,11 +155,16 @@ func TestACutFromAllControllersInEachPhaseOfAnInstall(t *testing.T) {
 		"before the claim":                {atCall("ClaimMove", false, cut), "install failed", false, false, []string{"proven"}},
 		"after the claim":                 {atCall("ClaimMove", true, cut), tried, false, false, []string{"proven"}},
 		"while the certificate is issued": {atCall("IssueCertificate", true, cut), tried, false, false, []string{"proven"}},
-		"while the certificate is issued, and the agent is restarted": {atCall("IssueCertificate", true, silence), "", true, false, []string{"refused", "proven"}},
-		"after the write":                                        {atStep(install.StepReload, "begin", cut), "install failed", false, false, []string{"rolled-back", "proven"}},
-		"during the proof":                                       {atStep(install.StepProve, "probe", cut), tried, false, false, []string{"proven"}},
-		"while the neighbour's proof is awaited":                 {atCall("RequestProofs", true, silence), "install failed", false, false, []string{"rolled-back", "proven"}},
-		"as the outcome is reported, and the agent is restarted": {atStep(install.StepCommit, "begin", cut), "install done", true, true, []string{"proven"}},
+		"while the certificate is issued, and the agent is restarted": {atCall("IssueCertificate", true, silence), "", true,
+			false, []string{"refused", "proven"}},
+		"after the write": {atStep(install.StepReload, "begin", cut),
+			"install failed", false, false, []string{"rolled-back", "proven"}},
+		"during the proof": {atStep(install.StepProve, "probe", cut), tried, false,
+			false, []string{"proven"}},
+		"while the neighbour's proof is awaited": {atCall("RequestProofs", true, silence), "install failed",
+			false, false, []string{"rolled-back", "proven"}},
+		"as the outcome is reported, and the agent is restarted": {atStep(install.StepCommit, "begin", cut), "install done",
+			true, true, []string{"proven"}},
 	} {
 		t.Run(what, func(t *testing.T) {
 			t.Parallel()
@@ -223,10 +230,12 @@ func (s *severed) healed(generation uint64, want []string) {
 	s.w.leap(50 * time.Second) // past the retry delay, but under a minute, which would make every agent reconnect
 	s.link.heal()
 	s.a.await("renewed when the network is back", func(st fleet.Store) bool {
-		return st.State == "proven" && st.Installed == st.Generation && st.Installed >= generation && st.Proven == st.Leaf && st.Leaf != s.old
+		return st.State == "proven" && st.Installed == st.Generation && st.Installed >= generation && st.Proven == st.Leaf &&
+			st.Leaf != s.old
 	})
 	s.w.await("all outcomes are told", func() bool {
-		return !slices.ContainsFunc(s.since(s.moves), func(m fleet.Move) bool { return m.State != "closed" }) && s.a.status().Unreported == 0
+		return !slices.ContainsFunc(s.since(s.moves), func(m fleet.Move) bool { return m.State != "closed" }) &&
+			s.a.status().Unreported == 0
 	})
 	var outcomes []string
 	for _, m := range s.since(s.moves) {

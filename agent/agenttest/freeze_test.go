@@ -5,15 +5,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 )
 
 // next is what the newest status says of the only store.
-func (h *host) next() node.Action {
+func (h *host) next() decide.Action {
 	s := h.status()
 	if len(s.Stores) != 1 {
-		return node.Action{}
+		return decide.Action{}
 	}
 	return s.Stores[0].Next
 }
@@ -31,7 +31,7 @@ func TestAFreezeOutlivesARestartWithoutControllers(t *testing.T) {
 	a.start()
 	w.await("offline and frozen, the broken file is left", func() bool {
 		n, s := a.next(), a.status()
-		return !s.Link.Connected && s.Link.Error != "" && n.Wants == node.Restore && n.Reason == "frozen"
+		return !s.Link.Connected && s.Link.Error != "" && n.Wants == decide.Restore && n.Reason == "frozen"
 	})
 	if fi, err := os.Stat(a.cass.Store.KeystorePath); err != nil || fi.Size() != 10 || a.cass.Reloads() != reloads {
 		t.Errorf("a frozen node was changed: %v %v, %d reloads", fi, err, a.cass.Reloads()-reloads)
@@ -81,8 +81,11 @@ func TestAStoppedNodeRenewsItsIdentityAndProvesItsNeighbour(t *testing.T) {
 			w.await("the controller's clock too", func() bool { return w.now().Sub(w.log.Clock.Now()) < time.Second })
 			_, err = w.fleet.RequestRenewal(t.Context(), n1, "", "wakes the agent", ann)
 			must(t, err)
-			w.await("its identity is renewed", func() bool { s := a.status(); return s.Link.Connected && s.IdentityNotAfter.After(identity) })
-			w.await("it says why it waits", func() bool { n := a.next(); return n.Wants == node.Install && n.Reason == reason })
+			w.await("its identity is renewed", func() bool {
+				s := a.status()
+				return s.Link.Connected && s.IdentityNotAfter.After(identity)
+			})
+			w.await("it says why it waits", func() bool { n := a.next(); return n.Wants == decide.Install && n.Reason == reason })
 			if !a.leaf().Equal(before) {
 				t.Error("a stopped node was changed")
 			}

@@ -77,8 +77,10 @@ const (
 func fourLinks(p links.Port) (out []links.Link) {
 	for i, peer := range []string{"10.0.0.2", "10.0.0.3"} {
 		a := netip.MustParseAddr(peer)
-		out = append(out, links.Link{Local: netip.AddrPortFrom(p.Address, p.Number), Remote: netip.AddrPortFrom(a, 40000), Cookie: uint64(2*i + 1)},
-			links.Link{Local: netip.AddrPortFrom(p.Address, 40001), Remote: netip.AddrPortFrom(a, p.Number), Cookie: uint64(2*i + 2), Outbound: true})
+		out = append(out, links.Link{Local: netip.AddrPortFrom(p.Address, p.Number), Remote: netip.AddrPortFrom(a, 40000),
+			Cookie: uint64(2*i + 1)},
+			links.Link{Local: netip.AddrPortFrom(p.Address, 40001), Remote: netip.AddrPortFrom(a, p.Number),
+				Cookie: uint64(2*i + 2), Outbound: true})
 	}
 	return out
 }
@@ -112,7 +114,7 @@ func TestOldLinksAreCycledWhenEveryGateIsOpen(t *testing.T) {
 	})
 
 	must(t, os.WriteFile(a.conf.HoldFile, []byte("maintenance\n"), 0o600))
-	wish, err := w.fleet.CycleLinks(t.Context(), cluster+"/nodes/n1", "test", ann)
+	request, err := w.fleet.CycleLinks(t.Context(), cluster+"/nodes/n1", "test", ann)
 	must(t, err)
 	seen("HOLD is asked", func(l fleetring.NodeLinks) bool { return l.Waits == "held" })
 	must(t, os.Remove(a.conf.HoldFile))
@@ -126,7 +128,7 @@ func TestOldLinksAreCycledWhenEveryGateIsOpen(t *testing.T) {
 	}
 	must(t, w.fleet.Unfreeze(t.Context(), cluster, "over", ann))
 	seen("none is left", func(l fleetring.NodeLinks) bool {
-		return l.Cycled == wish && l.Result == links.ResultDone && l.Old == 0
+		return l.Cycled == request && l.Result == links.ResultDone && l.Old == 0
 	})
 	two, three := netip.MustParseAddr("10.0.0.2"), netip.MustParseAddr("10.0.0.3")
 	if cut := k.ended(); !slices.Equal(cut, []netip.Addr{two, two, three, three}) {
@@ -137,6 +139,6 @@ func TestOldLinksAreCycledWhenEveryGateIsOpen(t *testing.T) {
 	}
 	w.await("csm-agent status tells it", func() bool {
 		s := a.status().Links
-		return s != nil && s.Cycled == wish && s.Result == links.ResultDone
+		return s != nil && s.Cycled == request && s.Result == links.ResultDone
 	})
 }

@@ -10,9 +10,10 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
-	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
@@ -29,11 +30,12 @@ func TestACopiedDiskStopsBothAndIsPutRight(t *testing.T) {
 	b := newHost(w, "n2", keystore.PKCS12)
 	must(t, os.CopyFS(b.conf.StateDir, os.DirFS(a.conf.StateDir)))
 	b.start()
-	w.await("the controllers notice", func() bool { return a.view().State == fleet.Suspended })
+	w.await("the controllers notice", func() bool { return a.view().State == record.Suspended })
 	w.await("both know", func() bool {
 		return a.status().Suspended != "" && b.status().Copied && b.status().Node == a.status().Node
 	})
-	if alarms, err := w.fleet.Alarms(t.Context(), 10); err != nil || len(alarms) != 1 || alarms[0].Kind != "copied-state" || alarms[0].Resource != a.view().Name {
+	if alarms, err := w.fleet.Alarms(t.Context(), 10); err != nil || len(alarms) != 1 || alarms[0].Kind != "copied-state" ||
+		alarms[0].Resource != a.view().Name {
 		t.Errorf("alarms: %+v %v", alarms, err)
 	}
 	generation, err := w.fleet.RequestRenewal(t.Context(), a.view().Name, "", "while suspended", ann)
@@ -58,8 +60,8 @@ func TestACopiedDiskStopsBothAndIsPutRight(t *testing.T) {
 	must(t, w.fleet.Resume(t.Context(), a.view().Name, "the copy is sealed", ann))
 	a.await("the original works again", func(s fleet.Store) bool { return s.Installed >= generation })
 	b.start()
-	w.await("the copy is a node of its own", func() bool { return b.view().Incarnation == 1 && b.view().State == fleet.Active })
-	if a.view().State != fleet.Active || a.view().Incarnation != 1 {
+	w.await("the copy is a node of its own", func() bool { return b.view().Incarnation == 1 && b.view().State == record.Active })
+	if a.view().State != record.Active || a.view().Incarnation != 1 {
 		t.Errorf("the original is %s, incarnation %d", a.view().State, a.view().Incarnation)
 	}
 }
@@ -92,7 +94,7 @@ func TestEnsureStopsCassandraOnlyForATornStoreOfOurs(t *testing.T) {
 	ts, err := keystore.EncodeTrustStore(keystore.PKCS12, []*x509.Certificate{stranger.Root}, h.cass.Store.TruststorePassword)
 	must(t, err)
 	must(t, os.WriteFile(h.cass.Store.TruststorePath, ts, 0o600))
-	ensure("a truststore of somebody else", 0, "trust-behind")
+	ensure("a truststore of another owner", 0, "trust-behind")
 	must(t, os.WriteFile(h.cass.Store.TruststorePath, keep, 0o600))
 	ks, err := os.ReadFile(h.cass.Store.KeystorePath)
 	must(t, err)
@@ -113,7 +115,8 @@ func TestEnsureStopsCassandraOnlyForATornStoreOfOurs(t *testing.T) {
 	})
 	cassandratest.Write(t, h.cass.Store, expired, stranger.Root)
 	ensure("expired", 0, "expired")
-	if out, errs, exit := run(t, bin, "ensure", "--before-start", "--config", "/nowhere/agent.yaml"); exit != 0 || !strings.Contains(out, "not checked") {
+	if out, errs, exit := run(t, bin, "ensure", "--before-start", "--config", "/nowhere/agent.yaml"); exit != 0 ||
+		!strings.Contains(out, "not checked") {
 		t.Errorf("without a configuration: %d %s%s", exit, out, errs)
 	}
 	if _, errs, exit := run(t, bin, "ensure", "--config", "/nowhere/agent.yaml"); exit != 2 {
@@ -130,7 +133,8 @@ func TestMetricsLieInTheStateFolder(t *testing.T) {
 	path := filepath.Join(h.conf.StateDir, "metrics", "cassandra.prom")
 	w.await("the file tells of the store and of the link", func() bool {
 		data, err := os.ReadFile(path)
-		return err == nil && strings.Contains(string(data), `csm_agent_store_not_after_timestamp_seconds{instance="cassandra",store="node"} 1`) &&
+		return err == nil && strings.Contains(string(data),
+			`csm_agent_store_not_after_timestamp_seconds{instance="cassandra",store="node"} 1`) &&
 			!strings.Contains(string(data), `csm_agent_last_sync_timestamp_seconds{instance="cassandra"} 0`)
 	})
 	if fi, err := os.Stat(path); err != nil || fi.Mode().Perm() != 0o644 {
@@ -161,10 +165,12 @@ func TestAnAgentThatWasAwayRenewsItsExpiredIdentityOrSaysWhatToType(t *testing.T
 	away(365 * 24 * time.Hour) // longer than the grace of 180
 	w.await("it says what to type", func() bool {
 		s := h.status()
-		level, notes := node.Health(s, true, w.now())
-		return !s.Link.Connected && s.Link.Error != "" && level == node.Red && slices.ContainsFunc(notes, func(n node.Note) bool {
-			return strings.Contains(n.Message, "identity expired") && strings.Contains(n.Remedy, "csm cluster join-command prod/n1 --rejoin")
-		})
+		level, notes := nodestatus.Health(s, true, w.now())
+		return !s.Link.Connected && s.Link.Error != "" && level == nodestatus.Red &&
+			slices.ContainsFunc(notes, func(n nodestatus.Note) bool {
+				return strings.Contains(n.Message, "identity expired") &&
+					strings.Contains(n.Remedy, "csm cluster join-command prod/n1 --rejoin")
+			})
 	})
 	// Follow the remedy.
 	secret, _, err := w.joining.CreateToken(t.Context(), cluster, joining.TokenSpec{Node: "n1", Rejoin: true}, ann)
@@ -173,7 +179,7 @@ func TestAnAgentThatWasAwayRenewsItsExpiredIdentityOrSaysWhatToType(t *testing.T
 	must(t, os.WriteFile(h.token, []byte(secret+"\n"), 0o600))
 	must(t, os.Remove(filepath.Join(h.conf.Folder(h.conf.Cassandra[0]), "identity.json")))
 	h.start()
-	w.await("joined anew", func() bool { s := h.status(); return s.Link.Connected && s.Incarnation == 2 })
+	w.await("joined again", func() bool { s := h.status(); return s.Link.Connected && s.Incarnation == 2 })
 }
 
 // A host that lost its state folder has no record of what it installed, but the controllers do.
@@ -188,9 +194,10 @@ func TestANodeWhoseStateFolderIsLostRejoinsAndIsRenewed(t *testing.T) {
 	must(t, os.WriteFile(a.token, []byte(secret+"\n"), 0o600))
 	a.start()
 	a.await("its files are CSM's again", func(s fleet.Store) bool {
-		return s.State == "proven" && s.Proven == s.Leaf && s.Installed == s.Generation && s.Leaf != certificate.Hex(certificate.Fingerprint(before.Raw))
+		return s.State == "proven" && s.Proven == s.Leaf && s.Installed == s.Generation &&
+			s.Leaf != certificate.Hex(certificate.Fingerprint(before.Raw))
 	})
-	if v := a.view(); v.Incarnation != 2 || v.State != fleet.Active {
+	if v := a.view(); v.Incarnation != 2 || v.State != record.Active {
 		t.Errorf("incarnation %d, %s", v.Incarnation, v.State)
 	}
 	for _, h := range []*host{a, b} {
@@ -198,7 +205,8 @@ func TestANodeWhoseStateFolderIsLostRejoinsAndIsRenewed(t *testing.T) {
 			t.Errorf("%s trusts %d anchors", h.name, n)
 		}
 	}
-	if moves, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/n1", fleet.Page{}); err != nil || moves[0].Kind != "renew" || moves[0].Outcome != "proven" {
+	if moves, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/n1", fleet.Page{}); err != nil ||
+		moves[0].Kind != "renew" || moves[0].Outcome != "proven" {
 		t.Errorf("%+v %v", moves, err)
 	}
 	must(t, os.Truncate(a.cass.Store.KeystorePath, 10)) // and the agent restores it again

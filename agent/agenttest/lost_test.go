@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
@@ -48,7 +49,7 @@ func TestAStateFolderLostInAnyPhaseOfARotationHoldsNobody(t *testing.T) {
 	oldAnchors, err := w.cas.Anchors(t.Context(), "tenants/default/authorities/internal")
 	must(t, err)
 	w.inApply(func(ap *state.Apply) error {
-		_, err := fleet.AddAnchors(ap, cluster, certificate.Raw(anchors))
+		_, err := trust.AddAnchors(ap, cluster, certificate.Raw(anchors))
 		return err
 	})
 	w.above.trust = []string{next.Name}
@@ -64,7 +65,7 @@ func TestAStateFolderLostInAnyPhaseOfARotationHoldsNobody(t *testing.T) {
 		{"shrink", func() {
 			w.inApply(func(ap *state.Apply) error {
 				s := certificate.Fingerprint(oldAnchors[0].Raw)
-				return fleet.WithdrawAnchors(ap, "tenants/default/trustDomains/prod", [][]byte{s[:]})
+				return trust.WithdrawAnchors(ap, "tenants/default/trustDomains/prod", [][]byte{s[:]})
 			})
 		}, agentv1.MoveKind_MOVE_KIND_SHRINK, "", next.Name},
 	} {

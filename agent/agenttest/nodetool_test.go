@@ -25,22 +25,25 @@ func TestNodetoolWritesNothingOutsideOfTheStateFolder(t *testing.T) {
 	}
 	dist, err := cassandraring.Prepare(t.Context(), "../../build/cassandra/"+cassandraring.Version, false, func(s string) { t.Log(s) })
 	must(t, err)
-	r, err := cassandraring.New(dist, cassandraring.Options{Dir: t.TempDir(), Cluster: "silent", Addresses: []netip.Addr{netip.MustParseAddr("127.0.0.1")}})
+	r, err := cassandraring.New(dist,
+		cassandraring.Options{Dir: t.TempDir(), Cluster: "silent", Addresses: []netip.Addr{netip.MustParseAddr("127.0.0.1")}})
 	must(t, err)
 	n := r.Nodes[0]
 	said := traceRing(t, strace, n.Config, fmt.Sprintf("reload: {command: [%s, reloadssl]}", n.Nodetool), func(state string) {
-		if data, err := os.ReadFile(filepath.Join(state, "cassandra", "nodetool", ".cassandra", "nodetool.history")); err != nil || !strings.Contains(string(data), "status") {
+		if data, err := os.ReadFile(filepath.Join(state, "cassandra", "nodetool", ".cassandra", "nodetool.history")); err != nil ||
+			!strings.Contains(string(data), "status") {
 			t.Errorf("nodetool's history holds %q, %v", data, err)
 		}
 	})
 	if !strings.Contains(said, "Failed to connect") {
 		t.Errorf("nodetool without a Cassandra says %s", said)
 	}
-	said = traceRing(t, strace, n.Config, fmt.Sprintf("jmx: {port: %d}, reload: {way: jmx, java: %s}", n.JMX, dist.Java), func(state string) {
-		if left, _ := filepath.Glob(filepath.Join(state, "cassandra", "nodetool", "*")); len(left) > 0 {
-			t.Errorf("our own client leaves %v", left)
-		}
-	})
+	said = traceRing(t, strace, n.Config, fmt.Sprintf("jmx: {port: %d}, reload: {way: jmx, java: %s}", n.JMX, dist.Java),
+		func(state string) {
+			if left, _ := filepath.Glob(filepath.Join(state, "cassandra", "nodetool", "*")); len(left) > 0 {
+				t.Errorf("our own client leaves %v", left)
+			}
+		})
 	if !strings.Contains(said, "cannot connect to JMX at 127.0.0.1:"+fmt.Sprint(n.JMX)) {
 		t.Errorf("our own client without a Cassandra says %s", said)
 	}
@@ -53,8 +56,9 @@ func traceRing(t *testing.T, strace, config, how string, look func(state string)
 	bin, dir := program(t), t.TempDir()
 	state, trace, conf := filepath.Join(dir, "state"), filepath.Join(dir, "trace"), filepath.Join(dir, "agent.yaml")
 	must(t, os.MkdirAll(filepath.Join(state, "cassandra"), 0o700)) // the agent makes it before it asks for anything
-	must(t, os.WriteFile(conf, fmt.Appendf(nil, "controllers: [127.0.0.1:1]\npin: sha256:%s\ncluster: prod\nstate_dir: %s\ncassandra: [{config: %s, %s}]\n",
-		strings.Repeat("0", 64), state, config, how), 0o600))
+	must(t, os.WriteFile(conf,
+		fmt.Appendf(nil, "controllers: [127.0.0.1:1]\npin: sha256:%s\ncluster: prod\nstate_dir: %s\ncassandra: [{config: %s, %s}]\n",
+			strings.Repeat("0", 64), state, config, how), 0o600))
 
 	h, err := reload.Start(strace, "-f", "-qq", "-y", "-s", "4096", "-e", "trace="+traced, "-o", trace, bin, "helper", "--config", conf)
 	must(t, err)

@@ -45,7 +45,8 @@ func violations(trace, dir string) (bad []string, changes int) {
 		name, args := m[2], m[3]
 		switch {
 		case strings.HasPrefix(name, "open") || name == "creat":
-			if name != "creat" && !strings.Contains(args, "O_WRONLY") && !strings.Contains(args, "O_RDWR") && !strings.Contains(args, "O_CREAT") && !strings.Contains(args, "O_TRUNC") {
+			if name != "creat" && !strings.Contains(args, "O_WRONLY") && !strings.Contains(args, "O_RDWR") &&
+				!strings.Contains(args, "O_CREAT") && !strings.Contains(args, "O_TRUNC") {
 				continue
 			}
 		case strings.HasSuffix(name, "kill") || name == "pidfd_send_signal":
@@ -141,7 +142,8 @@ func shadowed(h *host) *shadow {
 	}
 	h.conf.Mode = "observe"
 	s := &shadow{h: h, trace: filepath.Join(t.TempDir(), "trace")}
-	s.cmd = exec.Command(strace, "-f", "-qq", "-y", "-s", "4096", "-e", "trace="+traced, "-o", s.trace, program(t), "run", "--config", h.file())
+	s.cmd = exec.Command(strace, "-f", "-qq", "-y", "-s", "4096", "-e", "trace="+traced, "-o", s.trace, program(t), "run",
+		"--config", h.file())
 	s.cmd.Env = append(os.Environ(), "HOME="+h.conf.StateDir)
 	must(t, s.cmd.Start())
 	t.Cleanup(func() { _ = s.cmd.Process.Kill(); _, _ = s.cmd.Process.Wait() })
@@ -182,7 +184,8 @@ func TestAnAgentInObserveChangesNothingOutsideOfItsStateFolder(t *testing.T) {
 	must(t, err)
 	w.await("the agent was told and says that it does nothing", func() bool {
 		s := h.status()
-		return len(s.Stores) == 1 && s.Stores[0].Wanted == generation && s.Stores[0].Next.Wants == "install" && s.Stores[0].Next.Reason == "observe"
+		return len(s.Stores) == 1 && s.Stores[0].Wanted == generation && s.Stores[0].Next.Wants == "install" &&
+			s.Stores[0].Next.Reason == "observe"
 	})
 	foreign := cassandratest.NewCA(t, "corporate")
 	cassandratest.Write(t, h.cass.Store, foreign.Leaf(), foreign.Root)
@@ -208,7 +211,8 @@ func TestAnAgentInObserveWithALoginReadsOfCassandraAndChangesNothing(t *testing.
 	cassandra := &cqltest.Server{Authenticator: "org.apache.cassandra.auth.PasswordAuthenticator", User: "csm_agent", Password: "right",
 		Answer: func(q string, _ uint16) cqltest.Answer {
 			if strings.Contains(q, "FROM system.local") {
-				return cqltest.Answer{Columns: []cqltest.Column{{Name: "partitioner", Type: cqltest.Varchar}}, Rows: [][][]byte{{[]byte("x.RandomPartitioner")}}}
+				return cqltest.Answer{Columns: []cqltest.Column{{Name: "partitioner", Type: cqltest.Varchar}},
+					Rows: [][][]byte{{[]byte("x.RandomPartitioner")}}}
 			}
 			return cqltest.Answer{Columns: []cqltest.Column{{Name: "x", Type: cqltest.Int}}}
 		}}
@@ -226,7 +230,8 @@ func TestAnAgentInObserveWithALoginReadsOfCassandraAndChangesNothing(t *testing.
 		health, err := w.fleet.Health(t.Context(), cluster)
 		return err == nil && len(health.Members) == 1 && health.Members[0].Look >= look
 	})
-	if cassandra.Logins() == 0 || !slices.ContainsFunc(cassandra.Asked(), func(q string) bool { return strings.Contains(q, "system_views.clients") }) {
+	if cassandra.Logins() == 0 ||
+		!slices.ContainsFunc(cassandra.Asked(), func(q string) bool { return strings.Contains(q, "system_views.clients") }) {
 		t.Errorf("%d logins, asked %v", cassandra.Logins(), cassandra.Asked())
 	}
 	for _, q := range cassandra.Asked() {
@@ -246,7 +251,8 @@ func (h *host) login(s *cqltest.Server) {
 	_, number, err := net.SplitHostPort(s.Address())
 	must(h.t, err)
 	text := regexp.MustCompile(`(?m)^native_transport_port: .*$`).ReplaceAllString(string(yaml), "native_transport_port: "+number)
-	text = regexp.MustCompile(`(?m)^client_encryption_options: .*$`).ReplaceAllString(text, "client_encryption_options: {enabled: false}\nauthenticator: PasswordAuthenticator")
+	text = regexp.MustCompile(`(?m)^client_encryption_options: .*$`).ReplaceAllString(text,
+		"client_encryption_options: {enabled: false}\nauthenticator: PasswordAuthenticator")
 	must(h.t, os.WriteFile(in.Config, []byte(text), 0o600))
 	password := filepath.Join(filepath.Dir(in.Config), "cql.password")
 	must(h.t, os.WriteFile(password, []byte(s.Password+"\n"), 0o600))

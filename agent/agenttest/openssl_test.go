@@ -26,6 +26,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
@@ -73,7 +75,8 @@ keyUsage = critical,keyCertSign,cRLSign
 	for name, text := range map[string]string{"ca.cnf": conf, "index.txt": "", "serial": "1000\n"} {
 		must(t, os.WriteFile(filepath.Join(c.dir, name), []byte(text), 0o600))
 	}
-	c.openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "root.key", "-out", "root.pem", "-days", "3650", "-subj", "/CN=Corporate Root 2019", "-config", "ca.cnf", "-extensions", "v3_ca")
+	c.openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "root.key", "-out", "root.pem", "-days", "3650",
+		"-subj", "/CN=Corporate Root 2019", "-config", "ca.cnf", "-extensions", "v3_ca")
 	c.root = c.read("root.pem")
 	return c
 }
@@ -99,7 +102,8 @@ func (c corporate) read(name string) *x509.Certificate {
 // leaf is what such a CA gives today: RSA 2048, SHA-256.
 func (c corporate) leaf(name string, san string) cassandratest.Leaf {
 	c.t.Helper()
-	c.openssl("req", "-newkey", "rsa:2048", "-nodes", "-keyout", name+".key", "-out", name+".csr", "-subj", "/CN="+name, "-config", "ca.cnf", "-addext", "subjectAltName="+san)
+	c.openssl("req", "-newkey", "rsa:2048", "-nodes", "-keyout", name+".key", "-out", name+".csr", "-subj", "/CN="+name,
+		"-config", "ca.cnf", "-addext", "subjectAltName="+san)
 	c.openssl("ca", "-batch", "-config", "ca.cnf", "-in", name+".csr", "-out", name+".pem", "-notext")
 	b, err := os.ReadFile(filepath.Join(c.dir, name+".key"))
 	must(c.t, err)
@@ -121,7 +125,8 @@ func (w *world) real(n *cassandraring.Node) *real {
 	if err != nil || len(i.Stores) != 1 {
 		w.t.Fatalf("%v %v", err, findings)
 	}
-	r := &real{host: &host{t: w.t, w: w, name: n.Name, acts: make(chan string, 1000), end: func() error { return nil }}, node: n, store: i.Stores[0]}
+	r := &real{host: &host{t: w.t, w: w, name: n.Name, acts: make(chan string, 1000), end: func() error { return nil }},
+		node: n, store: i.Stores[0]}
 	r.conf = config.Defaults()
 	r.conf.Controllers, r.conf.Pin, r.conf.Cluster, r.conf.Mode = []string{w.address}, identity.Pin(w.roots[0]), "prod", "manage"
 	r.conf.Join = config.Join{Method: "possession", Node: n.Name}
@@ -129,7 +134,8 @@ func (w *world) real(n *cassandraring.Node) *real {
 	r.conf.Cassandra = []config.Instance{{Config: n.Config, StoreRoots: []string{n.Stores}}}
 	helper, err := reload.Over(func() (io.ReadWriteCloser, error) {
 		agent, child := net.Pipe()
-		go reload.Serve(context.Background(), child, map[string]reload.Command{n.Config: {Path: n.Nodetool, Args: []string{"reloadssl"}, Ring: []string{n.Nodetool, "status"}}})
+		go reload.Serve(context.Background(), child,
+			map[string]reload.Command{n.Config: {Path: n.Nodetool, Args: []string{"reloadssl"}, Ring: []string{n.Nodetool, "status"}}})
 		return agent, nil
 	})
 	must(w.t, err)
@@ -167,7 +173,9 @@ func TestARealRingOfOpensslIsJoinedTrustedAndLetGo(t *testing.T) {
 	loopback, err := process.Claim(20, 3, cassandraring.StoragePort, cassandraring.NativePort)
 	must(t, err)
 	defer loopback.Release()
-	r, err := cassandraring.New(dist, cassandraring.Options{Dir: t.TempDir(), Cluster: "corporate", Addresses: []netip.Addr{loopback.Host(1), loopback.Host(2), loopback.Host(3)}})
+	r, err := cassandraring.New(dist,
+		cassandraring.Options{Dir: t.TempDir(), Cluster: "corporate",
+			Addresses: []netip.Addr{loopback.Host(1), loopback.Host(2), loopback.Host(3)}})
 	must(t, err)
 	defer r.Kill()
 
@@ -177,13 +185,16 @@ func TestARealRingOfOpensslIsJoinedTrustedAndLetGo(t *testing.T) {
 		theirs = append(theirs, cassandratest.NewCA(t, fmt.Sprint("unknown ", i)).Root)
 	}
 	w := newWorld(t)
-	_, err = w.fleet.AddAnchor(ctx, trustDomain, fleet.AnchorSpec{Certificate: ca.root, Owner: "corporate PKI", Reason: "the ring of today", Expires: time.Now().Add(30 * 24 * time.Hour),
-		Rule: fleet.Rule{DNS: []string{"*.corp.example"}, Networks: []string{"127.0.0.0/8"}, FirstNodes: 2}}, ann)
+	_, err = w.fleet.AddAnchor(ctx, trustDomain,
+		trust.AnchorSpec{Certificate: ca.root, Owner: "corporate PKI", Reason: "the ring of today",
+			Expires: time.Now().Add(30 * 24 * time.Hour),
+			Rule:    nodenames.Rule{DNS: []string{"*.corp.example"}, Networks: []string{"127.0.0.0/8"}, FirstNodes: 2}}, ann)
 	must(t, err)
 	var hosts []*real
 	for _, n := range r.Nodes {
 		h := w.real(n)
-		cassandratest.Write(t, h.store, ca.leaf(n.Name, fmt.Sprintf("IP:%s,IP:127.0.0.1,DNS:%s.corp.example", n.Address, n.Name)), theirs...)
+		cassandratest.Write(t, h.store, ca.leaf(n.Name, fmt.Sprintf("IP:%s,IP:127.0.0.1,DNS:%s.corp.example", n.Address, n.Name)),
+			theirs...)
 		hosts = append(hosts, h)
 	}
 	must(t, r.Start(ctx))
@@ -218,10 +229,13 @@ func TestARealRingOfOpensslIsJoinedTrustedAndLetGo(t *testing.T) {
 			t.Errorf("%s has %d anchors, leaf %s", h.name, len(got), leafOf(t, h.store).SerialNumber)
 		}
 		app := w.application()
-		if p := probe.Probe(ctx, probe.Request{Kind: agentv1.PortKind_PORT_KIND_CQL, Address: h.node.Address.String(), Port: cassandraring.NativePort, Certificate: app}); p.Verdict != agentv1.Verdict_VERDICT_ACCEPTED {
+		if p := probe.Probe(ctx,
+			probe.Request{Kind: agentv1.PortKind_PORT_KIND_CQL, Address: h.node.Address.String(),
+				Port: cassandraring.NativePort, Certificate: app}); p.Verdict != agentv1.Verdict_VERDICT_ACCEPTED {
 			t.Errorf("%s does not take a certificate of our CA: %v %s", h.name, p.Verdict, p.Detail)
 		}
-		if m, _, err := w.fleet.ListMoves(ctx, cluster+"/nodes/"+h.name, fleet.Page{}); err != nil || len(m) != 1 || m[0].Outcome != "proven" {
+		if m, _, err := w.fleet.ListMoves(ctx, cluster+"/nodes/"+h.name, fleet.Page{}); err != nil || len(m) != 1 ||
+			m[0].Outcome != "proven" {
 			t.Errorf("%s: %+v %v", h.name, m, err)
 		} else {
 			t.Logf("%s (%s): trust added and proved in %.1f s, %d proofs", h.name, h.node.Format, m[0].Seconds, len(m[0].Proofs))
@@ -234,7 +248,10 @@ func TestARealRingOfOpensslIsJoinedTrustedAndLetGo(t *testing.T) {
 	}
 	must(t, w.fleet.Release(ctx, cluster, "handed over", ann))
 	for _, h := range hosts {
-		w.await(h.name+" knows that it was let go", func() bool { s := h.status(); return len(s.Stores) == 1 && s.Stores[0].Next.Reason == "released" })
+		w.await(h.name+" knows that it was let go", func() bool {
+			s := h.status()
+			return len(s.Stores) == 1 && s.Stores[0].Next.Reason == "released"
+		})
 	}
 }
 
@@ -249,7 +266,9 @@ func (w *world) application() *tls.Certificate {
 	must(w.t, err)
 	c, err := w.fleet.GetCluster(w.t.Context(), cluster)
 	must(w.t, err)
-	out, err := w.door.Issue(w.t.Context(), issuance.Request{RequestID: rand.Text(), Actor: ann, Tenant: "default", Authority: c.Authority, Region: "eu", Template: "application", CSR: csr, Names: names})
+	out, err := w.door.Issue(w.t.Context(),
+		issuance.Request{RequestID: rand.Text(), Actor: ann, Tenant: "default", Authority: c.Authority, Region: "eu",
+			Template: "application", CSR: csr, Names: names})
 	must(w.t, err)
 	return &tls.Certificate{Certificate: out.Chain, PrivateKey: crypto.PrivateKey(key)}
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -95,7 +97,8 @@ func TestARenewalIsServedAndProvedByTheNeighbour(t *testing.T) {
 	_, err := w.fleet.RequestRenewal(t.Context(), cluster+"/nodes/n1", "", "test", ann)
 	must(t, err)
 	a.await("renewed", func(s fleet.Store) bool {
-		return s.State == "proven" && s.Installed == s.Generation && s.Proven == s.Leaf && s.Leaf != certificate.Hex(certificate.Fingerprint(before.Raw))
+		return s.State == "proven" && s.Installed == s.Generation && s.Proven == s.Leaf &&
+			s.Leaf != certificate.Hex(certificate.Fingerprint(before.Raw))
 	})
 	if after := a.leaf(); certificate.SameKey(before.PublicKey, after.PublicKey) || bytes.Equal(before.Raw, after.Raw) {
 		t.Error("the key or the leaf is still the old one")
@@ -127,7 +130,7 @@ func TestACertificateWithWrongNamesIsNotWritten(t *testing.T) {
 	t.Parallel()
 	w, a, _ := ring(t)
 	before := a.leaf()
-	must(t, w.fleet.SetNames(t.Context(), cluster+"/nodes/n1", fleet.Names{DNS: []string{"elsewhere.example"}}, ann))
+	must(t, w.fleet.SetNames(t.Context(), cluster+"/nodes/n1", nodenames.Names{DNS: []string{"elsewhere.example"}}, ann))
 	_, err := w.fleet.RequestRenewal(t.Context(), cluster+"/nodes/n1", "", "test", ann)
 	must(t, err)
 	w.await("a refused move", func() bool {
@@ -159,7 +162,8 @@ func TestATruncatedStoreIsRestoredOnceThenContested(t *testing.T) {
 	// The running agent notices `csm-agent release` at once.
 	foreign := cassandratest.NewCA(t, "the other tool's")
 	cassandratest.Write(t, a.cass.Store, foreign.Leaf(), foreign.Root)
-	other, err := install.New(install.Options{StateDir: filepath.Join(a.conf.Folder(a.conf.Cassandra[0]), "install"), Hold: a.conf.HoldFile, Reloader: a.cass, Logger: slog.New(slog.DiscardHandler)})
+	other, err := install.New(install.Options{StateDir: filepath.Join(a.conf.Folder(a.conf.Cassandra[0]), "install"),
+		Hold: a.conf.HoldFile, Reloader: a.cass, Logger: slog.New(slog.DiscardHandler)})
 	must(t, err)
 	must(t, other.Release(t.Context(), install.Site{Instance: a.cass.Instance(), Store: a.cass.Store}))
 	a.await("foreign", func(s fleet.Store) bool { return s.State == "foreign" })
@@ -173,7 +177,7 @@ func TestAHeldNodeDoesNothingUntilReleased(t *testing.T) {
 	w.await("the hold is known", func() bool { return a.view().Agent.Hold == "maintenance" })
 	_, err := w.fleet.RequestRenewal(t.Context(), cluster+"/nodes/n1", "", "test", ann)
 	must(t, err)
-	w.await("the wish is seen and not done", func() bool {
+	w.await("the request is seen and not done", func() bool {
 		s := a.status()
 		return len(s.Stores) == 1 && s.Stores[0].Next.Wants == "install" && s.Stores[0].Next.Reason == "held"
 	})
@@ -197,7 +201,9 @@ func TestAnAgentOutlivesItsControllers(t *testing.T) {
 	w.listen(address)
 	_, err := w.fleet.RequestRenewal(t.Context(), cluster+"/nodes/n1", "", "test", ann)
 	must(t, err)
-	a.await("renewed after the controllers came back", func(s fleet.Store) bool { return s.State == "proven" && s.Installed == s.Generation })
+	a.await("renewed after the controllers came back", func(s fleet.Store) bool {
+		return s.State == "proven" && s.Installed == s.Generation
+	})
 	if got := a.view().Agent.Mode; got != "manage" {
 		t.Errorf("mode = %s", got)
 	}
@@ -213,7 +219,7 @@ func TestAUsedTokenLetsNobodyElseIn(t *testing.T) {
 		t.Errorf("a used token: %v", err)
 	}
 	w.await("an alarm", func() bool { al, err := w.fleet.Alarms(t.Context(), 10); must(t, err); return len(al) > 0 })
-	if a.view().State != fleet.Active {
+	if a.view().State != record.Active {
 		t.Error("the real agent lost its identity")
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
@@ -44,17 +45,19 @@ func TestANodeWithoutAWayToReloadIsGivenTheTimeOfCassandrasOwnLook(t *testing.T)
 	before := h.store().Leaf
 	claim := h.renewal()
 	v := h.view()
-	if left := claim.Expires.Sub(claim.Opened); left < fleet.ClaimTTL+2*install.PollBound {
+	if left := claim.Expires.Sub(claim.Opened); left < move.ClaimTTL+2*install.PollBound {
 		t.Errorf("the claim lives for %s", left)
 	}
-	if v.Instance.Reload.Way != "poll" || !strings.Contains(v.Why, "wait for Cassandra's own look at them, at most until "+v.Instance.Reload.Until.Format(time.RFC3339)) {
+	if v.Instance.Reload.Way != "poll" ||
+		!strings.Contains(v.Why, "wait for Cassandra's own look at them, at most until "+v.Instance.Reload.Until.Format(time.RFC3339)) {
 		t.Errorf("%+v, %s", v.Instance.Reload, v.Why)
 	}
-	if s := h.status(); s.Stores[0].Next.Reason != "poll-awaited" || !strings.Contains(s.Stores[0].Next.Message, "waits for Cassandra's own look at its files, at most until") {
+	if s := h.status(); s.Stores[0].Next.Reason != "poll-awaited" ||
+		!strings.Contains(s.Stores[0].Next.Message, "waits for Cassandra's own look at its files, at most until") {
 		t.Errorf("csm-agent status says %+v", s.Stores[0].Next)
 	}
 
-	w.leap(fleet.ClaimTTL + time.Minute) // a claim of any other node has lapsed
+	w.leap(move.ClaimTTL + time.Minute) // a claim of any other node has lapsed
 	if v := h.view(); v.Claim == nil || v.Claim.Claim != claim.Claim {
 		t.Fatalf("the claim is %+v", v.Claim)
 	}

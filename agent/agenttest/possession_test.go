@@ -15,6 +15,9 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
@@ -36,7 +39,8 @@ func TestANodeJoinsByPossessionOnceAPersonApproves(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ca := cassandratest.NewCA(t, "old")
-	_, err := w.fleet.AddAnchor(t.Context(), trustDomain, fleet.AnchorSpec{Certificate: ca.Root, Owner: "pki", Reason: "the ring of today", Expires: time.Now().Add(time.Hour)}, ann)
+	_, err := w.fleet.AddAnchor(t.Context(), trustDomain,
+		trust.AnchorSpec{Certificate: ca.Root, Owner: "pki", Reason: "the ring of today", Expires: time.Now().Add(time.Hour)}, ann)
 	must(t, err)
 	h := foreign(w, ca, "p1", keystore.PKCS12)
 	_, err = w.fleet.GetNode(t.Context(), cluster+"/nodes/p1")
@@ -67,8 +71,9 @@ func TestANodeJoinsByPossessionOnceAPersonApproves(t *testing.T) {
 func onboarded(t *testing.T, ca *cassandratest.CA, names ...string) (*world, []*host) {
 	t.Helper()
 	w := newWorld(t)
-	_, err := w.fleet.AddAnchor(t.Context(), trustDomain, fleet.AnchorSpec{Certificate: ca.Root, Owner: "pki", Reason: "the ring of today", Expires: time.Now().Add(time.Hour),
-		Rule: fleet.Rule{FirstNodes: 2}}, ann)
+	_, err := w.fleet.AddAnchor(t.Context(), trustDomain,
+		trust.AnchorSpec{Certificate: ca.Root, Owner: "pki", Reason: "the ring of today", Expires: time.Now().Add(time.Hour),
+			Rule: nodenames.Rule{FirstNodes: 2}}, ann)
 	must(t, err)
 	var hosts []*host
 	for i, n := range names {
@@ -95,7 +100,7 @@ func TestARingOfAnotherCATakesOurTrustAndKeepsItsLeavesAndAnchors(t *testing.T) 
 	w, hosts := onboarded(t, ca, "p1", "p2")
 	for _, h := range hosts {
 		if got := trusts(t, h); len(got) != 1 {
-			t.Fatalf("%s was changed before anybody said so: %d anchors", h.name, len(got))
+			t.Fatalf("%s was changed without a request: %d anchors", h.name, len(got))
 		}
 	}
 	before := map[string]*x509.Certificate{}
@@ -128,7 +133,10 @@ func TestARingOfAnotherCATakesOurTrustAndKeepsItsLeavesAndAnchors(t *testing.T) 
 
 	must(t, w.fleet.Release(t.Context(), cluster, "handed over", ann))
 	h := hosts[0]
-	w.await("the agent knows that it was let go", func() bool { s := h.status(); return len(s.Stores) == 1 && s.Stores[0].Next.Reason == "released" })
+	w.await("the agent knows that it was let go", func() bool {
+		s := h.status()
+		return len(s.Stores) == 1 && s.Stores[0].Next.Reason == "released"
+	})
 	cassandratest.Write(t, h.cass.Store, ca.Leaf(), ca.Root) // the owner's renewal is not overwritten
 	leaf := h.leaf()
 	h.await("their new leaf", func(s fleet.Store) bool { return s.Leaf == certificate.Hex(certificate.Fingerprint(leaf.Raw)) })
@@ -183,7 +191,9 @@ func TestTheLeafOfAnotherCAIsTakenOverWhenItIsAsked(t *testing.T) {
 func (w *world) takeOver(h *host) {
 	w.t.Helper()
 	w.inApply(func(a *state.Apply) error {
-		_, err := fleet.RaiseStore(a, fleet.MoveRequest{Node: cluster + "/nodes/" + h.name, Store: "node", Move: agentv1.MoveKind_MOVE_KIND_RENEW, TakeOver: true, Reason: "take-over"})
+		_, err := move.RaiseStore(a,
+			move.Request{Node: cluster + "/nodes/" + h.name, Store: "node", Move: agentv1.MoveKind_MOVE_KIND_RENEW,
+				TakeOver: true, Reason: "take-over"})
 		return err
 	})
 }

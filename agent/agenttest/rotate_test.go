@@ -13,6 +13,8 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -25,9 +27,9 @@ type rotator struct {
 	next  func(a *state.Apply) error
 }
 
-func (r *rotator) MayMove(*state.Apply, fleet.Moving) (bool, error) { return false, nil }
-func (r *rotator) Moved(*state.Apply, fleet.Moving) error           { return nil }
-func (r *rotator) MayRaise(*state.Apply, string, string) error      { return nil }
+func (r *rotator) MayMove(*state.Apply, move.Moving) (bool, error) { return false, nil }
+func (r *rotator) Moved(*state.Apply, move.Moving) error           { return nil }
+func (r *rotator) MayRaise(*state.Apply, string, string) error     { return nil }
 func (r *rotator) TrustToProve(*state.Apply, string, string) ([]string, error) {
 	return r.trust, nil
 }
@@ -48,18 +50,19 @@ func (w *world) inApply(do func(a *state.Apply) error) {
 	must(w.t, err)
 }
 
-func (w *world) raise(h *host, move agentv1.MoveKind, authority string) {
+func (w *world) raise(h *host, moveKind agentv1.MoveKind, authority string) {
 	w.t.Helper()
 	w.inApply(func(a *state.Apply) error {
-		_, err := fleet.RaiseStore(a, fleet.MoveRequest{Node: cluster + "/nodes/" + h.name, Store: "node", Move: move, Authority: authority, Reason: "test"})
+		_, err := move.RaiseStore(a,
+			move.Request{Node: cluster + "/nodes/" + h.name, Store: "node", Move: moveKind, Authority: authority, Reason: "test"})
 		return err
 	})
 }
 
-func (h *host) proven() (p fleet.Proven) {
+func (h *host) proven() (p move.Proven) {
 	h.t.Helper()
 	must(h.t, h.w.log.Store.View(h.t.Context(), func(ctx context.Context, q state.Querier) (err error) {
-		p, err = fleet.ProvenOf(ctx, q, cluster+"/nodes/"+h.name, "node")
+		p, err = move.ProvenOf(ctx, q, cluster+"/nodes/"+h.name, "node")
 		return err
 	}))
 	return p
@@ -94,7 +97,7 @@ func TestARootIsRotatedByTrustThenLeafThenWithdrawal(t *testing.T) {
 	oldAnchors, err := w.cas.Anchors(t.Context(), "tenants/default/authorities/internal")
 	must(t, err)
 	w.inApply(func(ap *state.Apply) error {
-		_, err := fleet.AddAnchors(ap, cluster, certificate.Raw(anchors))
+		_, err := trust.AddAnchors(ap, cluster, certificate.Raw(anchors))
 		return err
 	})
 	w.above.trust = []string{next.Name}
@@ -123,7 +126,7 @@ func TestARootIsRotatedByTrustThenLeafThenWithdrawal(t *testing.T) {
 	}
 	w.inApply(func(ap *state.Apply) error {
 		s := certificate.Fingerprint(oldAnchors[0].Raw)
-		return fleet.WithdrawAnchors(ap, "tenants/default/trustDomains/prod", [][]byte{s[:]})
+		return trust.WithdrawAnchors(ap, "tenants/default/trustDomains/prod", [][]byte{s[:]})
 	})
 	for _, h := range []*host{a, b} {
 		w.raise(h, agentv1.MoveKind_MOVE_KIND_SHRINK, "")

@@ -36,7 +36,8 @@ func within(t *testing.T, what string, c <-chan struct{}) {
 
 // interrupted returns a ring whose first node is stopped during its next move, after the truststore's rename and before
 // the keystore's. stop must return only once the agent has received the stop.
-func interrupted(t *testing.T, prepare func(*world, *host), stop func(*world, *host)) (w *world, a *host, stopped *atomic.Pointer[time.Time], arm func()) {
+func interrupted(t *testing.T, prepare func(*world, *host),
+	stop func(*world, *host)) (w *world, a *host, stopped *atomic.Pointer[time.Time], arm func()) {
 	t.Helper()
 	var armed atomic.Bool
 	var once sync.Once

@@ -25,10 +25,14 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/links"
 	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/decide"
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -117,7 +121,9 @@ func newWorld(t *testing.T) *world {
 	t.Helper()
 	ctx := t.Context()
 	above := &rotator{}
-	w := &world{t: t, above: above, log: statetest.New(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, fleet.Guard), fleet.Module(above), joining.Module(), above.module())}
+	w := &world{t: t, above: above,
+		log: statetest.New(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
+			fleet.Module(above), joining.Module(), above.module())}
 	// The controller's clock is a fake one; it is made to follow the real one, which the agent has.
 	w.log.Clock.Advance(time.Since(statetest.Start))
 	follow, stopClock := context.WithCancel(context.Background())
@@ -141,7 +147,8 @@ func newWorld(t *testing.T) *world {
 	public, _, err := keyring.NewRecovery()
 	must(t, err)
 	must(t, keys.Initialise(ctx, ann, public))
-	cas := authority.New(w.log.Store, w.log, keys, w.log.Clock, rand.Reader, authority.Options{BaseURLs: []string{"http://csm1.example:9643"}})
+	cas := authority.New(w.log.Store, w.log, keys, w.log.Clock, rand.Reader,
+		authority.Options{BaseURLs: []string{"http://csm1.example:9643"}})
 	_, err = cas.Genesis(ctx, "0123456789abcdef", ann)
 	must(t, err)
 	ca, err := cas.CreateRoot(ctx, "default", "internal", authority.CreateOptions{Actor: ann})
@@ -171,18 +178,22 @@ func newWorld(t *testing.T) *world {
 // listen opens the agents' port; w.stop closes it, as if the controller had died.
 func (w *world) listen(address string) {
 	w.t.Helper()
-	server := agentapi.New(agentapi.Deps{Fleet: w.fleet, Joining: w.joining, Store: w.log.Store, Log: w.log, Issuer: w.door, Controller: "c1", TrustDomain: w.domain, Clock: w.log.Clock})
+	server := agentapi.New(agentapi.Deps{Fleet: w.fleet, Joining: w.joining, Store: w.log.Store, Log: w.log, Issuer: w.door,
+		Controller: "c1", TrustDomain: w.domain, Clock: w.log.Clock})
 	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
 	must(w.t, err)
 	csr, err := certificate.NewRequest(key, certificate.Names{})
 	must(w.t, err)
-	chain, bundle, err := w.door.IssueIdentity(w.t.Context(), identity.ControllerID(w.domain, "c1"), csr, ann, fmt.Sprint("c1-", w.log.Store.Applied()))
+	chain, bundle, err := w.door.IssueIdentity(w.t.Context(), identity.ControllerID(w.domain, "c1"), csr, ann,
+		fmt.Sprint("c1-", w.log.Store.Applied()))
 	must(w.t, err)
 	// Send the system CA last, so that an agent with only the pin can verify the chain.
 	own := &tls.Certificate{Certificate: append(chain, bundle[0]), PrivateKey: key}
 	l, err := net.Listen("tcp", address)
 	must(w.t, err)
-	g := server.GRPCServer(server.TLSConfig(func() (*tls.Certificate, error) { return own, nil }, func() []*x509.Certificate { return w.roots }), grpc.ChainUnaryInterceptor(w.overhear))
+	g := server.GRPCServer(server.TLSConfig(func() (*tls.Certificate, error) { return own, nil }, func() []*x509.Certificate {
+		return w.roots
+	}), grpc.ChainUnaryInterceptor(w.overhear))
 	done := make(chan struct{})
 	go func() { defer close(done); _ = g.Serve(l) }()
 	var once sync.Once
@@ -247,10 +258,12 @@ func newHost(w *world, name string, f keystore.Format) *host {
 			store.KeystorePath, store.TruststorePath)
 	}
 	yaml := fmt.Sprintf("cluster_name: ring\nendpoint_snitch: SimpleSnitch\nlisten_address: 127.0.0.1\nrpc_address: 127.0.0.1\nstorage_port: %d\nnative_transport_port: %d\n"+
-		"server_encryption_options: {internode_encryption: all, require_endpoint_verification: true, %s}\nclient_encryption_options: {enabled: true, %s}\n", i.StoragePort, i.NativePort, section, section)
+		"server_encryption_options: {internode_encryption: all, require_endpoint_verification: true, %s}\nclient_encryption_options: {enabled: true, %s}\n",
+		i.StoragePort, i.NativePort, section, section)
 	path := filepath.Join(dir, "cassandra.yaml")
 	must(t, os.WriteFile(path, []byte(yaml), 0o600))
-	secret, _, err := w.joining.CreateToken(t.Context(), cluster, joining.TokenSpec{Node: name, Names: fleet.Names{DNS: []string{name + ".example"}, IPs: []string{"127.0.0.1"}}}, ann)
+	secret, _, err := w.joining.CreateToken(t.Context(), cluster,
+		joining.TokenSpec{Node: name, Names: nodenames.Names{DNS: []string{name + ".example"}, IPs: []string{"127.0.0.1"}}}, ann)
 	must(t, err)
 	h.token = filepath.Join(dir, "token")
 	must(t, os.WriteFile(h.token, []byte(secret+"\n"), 0o600))
@@ -277,11 +290,13 @@ func (h *host) start() {
 	if reloader == nil {
 		reloader, patience = h.cass, 2*time.Second
 	}
-	n, err := node.Open(node.Options{Config: h.conf, Instance: h.conf.Cassandra[0], Reloader: reloader, Clock: clock{clockwork.NewRealClock(), h.w}, Logger: log,
-		Machine:  func() [32]byte { return [32]byte{1, h.name[len(h.name)-1]} },
-		Install:  install.Options{ProveFor: patience, ProveEvery: 20 * time.Millisecond, NeighbourFor: cmp.Or(h.neighbourFor, 20*time.Second), Before: h.hook, PollEvery: 20 * time.Millisecond},
+	n, err := node.Open(node.Options{Config: h.conf, Instance: h.conf.Cassandra[0], Reloader: reloader,
+		Clock: clock{clockwork.NewRealClock(), h.w}, Logger: log,
+		Machine: func() [32]byte { return [32]byte{1, h.name[len(h.name)-1]} },
+		Install: install.Options{ProveFor: patience, ProveEvery: 20 * time.Millisecond,
+			NeighbourFor: cmp.Or(h.neighbourFor, 20*time.Second), Before: h.hook, PollEvery: 20 * time.Millisecond},
 		ClaimFor: h.claimFor, Mode: h.mode, Links: h.table, Cutter: h.cutter,
-		Notify: func(store string, a node.Action, err error) {
+		Notify: func(store string, a decide.Action, err error) {
 			word := string(a.Do) + " done"
 			if err != nil {
 				word = string(a.Do) + " failed"
@@ -357,8 +372,8 @@ func (h *host) await(what string, cond func(fleet.Store) bool) {
 	h.w.await(h.name+": "+what, func() bool { return cond(h.store()) })
 }
 
-func (h *host) status() node.Status {
-	s, _, err := node.ReadStatus(h.conf.Folder(h.conf.Cassandra[0]))
+func (h *host) status() nodestatus.Status {
+	s, _, err := nodestatus.ReadStatus(h.conf.Folder(h.conf.Cassandra[0]))
 	must(h.t, err)
 	return s
 }

@@ -114,15 +114,18 @@ var allAdvice = []advice{
 	undone("no-broadcast-rpc-address", "set broadcast_rpc_address", "broadcast_rpc_address: 192.0.2.1", "# no address"),
 	undone("internode-identity", "trusted_peer_identities", ownIdentity, peerIdentity),
 	undone("peer-identity-space", "without spaces", ownIdentity+`"`, ownIdentity+", "+peerIdentity+`"`),
-	{"old-protocol", "remove protocol", edit(p12, p12+"\n  protocol: TLSv1.1"), edit("protocol: TLSv1.1", "accepted_protocols: [TLSv1.2, TLSv1.3]")},
+	{"old-protocol", "remove protocol", edit(p12, p12+"\n  protocol: TLSv1.1"),
+		edit("protocol: TLSv1.1", "accepted_protocols: [TLSv1.2, TLSv1.3]")},
 	{"weak-cipher", "ECDHE and GCM", edit(p12, p12+"\n  cipher_suites: [TLS_RSA_WITH_AES_128_CBC_SHA]"),
 		edit("TLS_RSA_WITH_AES_128_CBC_SHA", "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384")},
-	{"implicit-optional", "optional: false", edit("enabled: true\n  optional: false", "enabled: false"), edit("enabled: false", "optional: false")},
+	{"implicit-optional", "optional: false", edit("enabled: true\n  optional: false", "enabled: false"),
+		edit("enabled: false", "optional: false")},
 	{"unknown-factory", "DefaultSslContextFactory", edit(p12, p12+"\n  ssl_context_factory: {class_name: com.example.Vault}"),
 		edit("com.example.Vault", "DefaultSslContextFactory")},
 	{"broadcast-by-snitch", "broadcast_address", edit("cluster_name", "endpoint_snitch: Ec2MultiRegionSnitch\ncluster_name"),
 		edit("cluster_name", "broadcast_address: 192.0.2.1\ncluster_name")},
-	{"outbound-keystore", "the values of keystore", edit(encrypted, encrypted+"\n  outbound_keystore: OTHER\n  outbound_keystore_password: other"),
+	{"outbound-keystore", "the values of keystore",
+		edit(encrypted, encrypted+"\n  outbound_keystore: OTHER\n  outbound_keystore_password: other"),
 		func(o *operator) {
 			o.replace("OTHER", o.tls+"/ks.p12")
 			o.replace("password: other", "password: changeit")
@@ -148,7 +151,9 @@ var allAdvice = []advice{
 		o.copy(o.tls+"/ks.p12", o.tls+"/client-ks.p12")
 		o.replaceClient("/ks.p12", "/client-ks.p12")
 	}},
-	{"outside-roots", "store_roots", func(o *operator) { o.o.Roots = []string{o.conf} }, func(o *operator) { o.o.Roots = append(o.o.Roots, o.tls) }},
+	{"outside-roots", "store_roots", func(o *operator) { o.o.Roots = []string{o.conf} }, func(o *operator) {
+		o.o.Roots = append(o.o.Roots, o.tls)
+	}},
 	{"outside-roots", "name the copy", func(o *operator) { o.o.Roots = []string{o.conf} }, func(o *operator) {
 		o.copy(o.tls+"/ks.p12", o.conf+"/ks.p12")
 		o.copy(o.tls+"/ts.p12", o.conf+"/ts.p12")

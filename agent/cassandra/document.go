@@ -39,7 +39,8 @@ func parseDocument(path string, data []byte) (*mapping, error) {
 			return nil, bad("%s is empty", path)
 		}
 		line, message, remedy := config.Unparsed(data, err)
-		return nil, fault.New(fault.Invalid, "bad-yaml", "%s:%d: %s; Cassandra itself would not start with it", path, max(line, 1), message).Do("%s", remedy)
+		return nil, fault.New(fault.Invalid, "bad-yaml", "%s:%d: %s; Cassandra itself would not start with it", path,
+			max(line, 1), message).Do("%s", remedy)
 	}
 	if err := dec.Decode(&more); !errors.Is(err, io.EOF) {
 		return nil, bad("%s holds more than one document", path)

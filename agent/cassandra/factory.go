@@ -28,7 +28,8 @@ func (x *sectionReader) factory() {
 		}
 		s.Factory = strings.TrimPrefix(inPackage(class, securityPackage), securityPackage)
 		if s.Factory != FactoryDefault && s.Factory != FactoryPEM {
-			s.block("unknown-factory", m.at("ssl_context_factory"), fmt.Sprintf("the TLS context factory %q is not known, so what it loads is not either", class),
+			s.block("unknown-factory", m.at("ssl_context_factory"),
+				fmt.Sprintf("the TLS context factory %q is not known, so what it loads is not either", class),
 				"write key and anchors to files that keystore and truststore name, set DefaultSslContextFactory or "+
 					"PEMBasedSslContextFactory, and restart Cassandra; until then this store is only observed")
 			return

@@ -51,7 +51,8 @@ type Finding struct {
 
 // Proto converts the finding to its protocol message.
 func (f Finding) Proto() *agentv1.Finding {
-	return &agentv1.Finding{Code: f.Code, Severity: string(f.Severity), Message: clip(f.Message, 1000), Remedy: clip(f.Remedy, 1000), Store: f.Store, Blocks: f.Blocks, Line: uint32(f.Line)}
+	return &agentv1.Finding{Code: f.Code, Severity: string(f.Severity), Message: clip(f.Message, 1000),
+		Remedy: clip(f.Remedy, 1000), Store: f.Store, Blocks: f.Blocks, Line: uint32(f.Line)}
 }
 
 // Instance is one Cassandra as its configuration describes it.
@@ -69,14 +70,14 @@ type Instance struct {
 	RPC, BroadcastRPC netip.Addr
 	// StoragePort and NativePort are TCP ports, 7000 and 9042 by default.
 	StoragePort, NativePort uint16
-	// NativeTransport says whether CQL is started with the node (start_native_transport).
+	// NativeTransport reports whether CQL is started with the node (start_native_transport).
 	NativeTransport bool
 	// Datacenter and Rack come from cassandra-rackdc.properties; empty if the snitch does not use it.
 	Datacenter, Rack, Snitch string
 	// Authenticator and InternodeAuthenticator are the classes that authenticate CQL clients and peers, without their
 	// package.
 	Authenticator, InternodeAuthenticator string
-	// OldProtocols says whether CQL before version 5 is spoken (native_transport_allow_older_protocols).
+	// OldProtocols reports whether CQL before version 5 is spoken (native_transport_allow_older_protocols).
 	OldProtocols bool
 	// JMX describes the management port, from cassandra.yaml (6.0) or the command line of the running process.
 	JMX JMX
@@ -133,7 +134,7 @@ type Section struct {
 // Active reports whether the section's port may use TLS: it is enabled, optional or unknown.
 func (s *Section) Active() bool { return s.Enabled || s.Optional || s.Unknown }
 
-// files says whether Cassandra loads a keystore from a file for this section.
+// files reports whether Cassandra loads a keystore from a file for this section.
 func (s *Section) files() bool { return s.Active() && !s.inline && s.keystore != "" }
 
 // loadsTrust reports whether Cassandra loads the truststore. It always does for internode links, and for CQL only if
@@ -151,9 +152,9 @@ type Store struct {
 	KeystorePassword, TruststorePassword []byte
 	// Ports that serve this store over TLS.
 	Ports []Port
-	// ClientAuth says whether each of the ports asks for a client certificate and so builds a trust context.
+	// ClientAuth reports whether each of the ports asks for a client certificate and so builds a trust context.
 	ClientAuth bool
-	// EndpointVerification says whether names are checked against addresses by Cassandra itself.
+	// EndpointVerification reports whether names are checked against addresses by Cassandra itself.
 	EndpointVerification bool
 	// TrustUnused is true if Cassandra loads no truststore with this keystore. The agent still writes its anchors to
 	// TruststorePath, in case the port later asks for client certificates.
@@ -234,7 +235,8 @@ func (i *Instance) Facts(running bool) *agentv1.InstanceFacts {
 		ClusterName: i.ClusterName, ConfigPath: i.ConfigPath, ListenAddress: text(i.Listen), BroadcastAddress: text(i.Broadcast),
 		RpcAddress: text(i.RPC), StoragePort: uint32(i.StoragePort), NativePort: uint32(i.NativePort),
 		Datacenter: i.Datacenter, Rack: i.Rack, Running: running, CassandraVersion: i.Process.Version,
-		Internode: i.Internode.proto(), Client: i.Client.proto(), Jmx: i.JMX.proto(), Authenticator: clip(i.Authenticator, 128), BroadcastRpcAddress: text(i.BroadcastRPC),
+		Internode: i.Internode.proto(), Client: i.Client.proto(), Jmx: i.JMX.proto(), Authenticator: clip(i.Authenticator, 128),
+		BroadcastRpcAddress: text(i.BroadcastRPC),
 	}
 	for _, a := range i.LinkSources {
 		f.LinkSources = append(f.LinkSources, a.String())
@@ -260,7 +262,8 @@ func (s *Section) proto() *agentv1.TLSSection {
 	if s.Unknown {
 		return nil
 	}
-	return &agentv1.TLSSection{Enabled: s.Enabled, Optional: s.Optional, Mode: s.Mode, ClientAuth: s.ClientAuth, EndpointVerification: s.EndpointVerification, Factory: clip(s.Factory, 256),
+	return &agentv1.TLSSection{Enabled: s.Enabled, Optional: s.Optional, Mode: s.Mode, ClientAuth: s.ClientAuth,
+		EndpointVerification: s.EndpointVerification, Factory: clip(s.Factory, 256),
 		RsaOnly: s.rsaOnly}
 }
 

@@ -22,8 +22,9 @@ type JMX struct {
 }
 
 func (j JMX) proto() *agentv1.JMXFacts {
-	return &agentv1.JMXFacts{Seen: j.seen, Remote: j.Remote, Port: uint32(j.Port), Tls: j.TLS, ClientAuth: j.ClientAuth, Authenticated: j.Login,
-		KeystoreOf: j.keystoreOf, TruststoreOf: j.truststoreOf, TruststoreChanged: j.truststoreChanged}
+	return &agentv1.JMXFacts{Seen: j.seen, Remote: j.Remote, Port: uint32(j.Port), Tls: j.TLS, ClientAuth: j.ClientAuth,
+		Authenticated: j.Login,
+		KeystoreOf:    j.keystoreOf, TruststoreOf: j.truststoreOf, TruststoreChanged: j.truststoreChanged}
 }
 
 // jvm is the property prefix of the JVM's own management agent. Cassandra's server reads some of these properties too.
@@ -112,5 +113,7 @@ func (r *reader) jmx(top *mapping) JMX {
 
 // notUnderstoodJMX adds a finding that blocks nothing, because JMX does not affect the stores.
 func (r *reader) notUnderstoodJMX(line int, key string) {
-	r.add(Finding{Code: "not-understood", Severity: Error, Line: line, Message: "the value of " + key + " is not understood, so JMX is not judged", Remedy: "write it as Cassandra's documentation does, or report the line"})
+	r.add(Finding{Code: "not-understood", Severity: Error, Line: line,
+		Message: "the value of " + key + " is not understood, so JMX is not judged",
+		Remedy:  "write it as Cassandra's documentation does, or report the line"})
 }

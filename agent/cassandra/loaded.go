@@ -55,7 +55,8 @@ func (r *reader) ownTruststore(s *Store) {
 	if s.TruststorePassword == nil {
 		s.TruststorePassword = s.KeystorePassword
 	}
-	if p := r.absolute(first.truststore); first.truststoreSet && p != "" && p != s.KeystorePath && first.truststore != r.inst.Internode.truststore {
+	if p := r.absolute(first.truststore); first.truststoreSet && p != "" && p != s.KeystorePath &&
+		first.truststore != r.inst.Internode.truststore {
 		known := len(r.inst.Findings)
 		real := r.file(s, "truststore", first.truststore, first.Line)
 		if !slices.ContainsFunc(r.inst.Findings[known:], func(f Finding) bool { return f.Blocks }) {
@@ -85,8 +86,9 @@ func (r *reader) fallback(server *Section) {
 		return
 	}
 	f := Finding{Code: "plaintext-fallback", Severity: Warning, Line: server.Line,
-		Message: fmt.Sprintf("optional is not set: Cassandra %s dials a node again in plaintext when the TLS handshake fails", r.inst.Process.Version),
-		Remedy:  "write optional: false into server_encryption_options and restart node by node"}
+		Message: fmt.Sprintf("optional is not set: Cassandra %s dials a node again in plaintext when the TLS handshake fails",
+			r.inst.Process.Version),
+		Remedy: "write optional: false into server_encryption_options and restart node by node"}
 	if !known {
 		f.Severity, f.Message = Info, "optional is not set: Cassandra 5.0 and later dial a node again in plaintext when the TLS handshake fails"
 	}

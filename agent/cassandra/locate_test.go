@@ -34,10 +34,11 @@ func TestLocateFindsTheCassandraThatIsMeant(t *testing.T) {
 		"two that run":                  {processes: [][]string{tarball, debian}, want: "several-cassandras"},
 		"two, in the folder of one":     {processes: [][]string{tarball, debian}, dir: "etc", want: "etc/cassandra.yaml", pid: 101},
 		"one runs, in another's folder": {processes: [][]string{debian}, dir: "tarball", want: "several-cassandras"},
-		"a named folder":                {processes: [][]string{tarball, debian}, named: "tarball", want: "tarball/conf/cassandra.yaml", pid: 100},
-		"a mistyped name":               {processes: [][]string{tarball}, named: "tarbal", want: "no-cassandra-yaml"},
-		"none":                          {noUsual: true, want: "no-cassandra-yaml"},
-		"one out of sight":              {processes: [][]string{{"", "-cp", "bin/../conf"}}, noUsual: true, want: "no-cassandra-yaml"},
+		"a named folder": {processes: [][]string{tarball, debian}, named: "tarball",
+			want: "tarball/conf/cassandra.yaml", pid: 100},
+		"a mistyped name":  {processes: [][]string{tarball}, named: "tarbal", want: "no-cassandra-yaml"},
+		"none":             {noUsual: true, want: "no-cassandra-yaml"},
+		"one out of sight": {processes: [][]string{{"", "-cp", "bin/../conf"}}, noUsual: true, want: "no-cassandra-yaml"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			top := t.TempDir()

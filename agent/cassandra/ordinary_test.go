@@ -50,8 +50,10 @@ func TestATruststoreThatNobodyLoadsIsNoMatter(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFolder(t)
-			text := section("server_encryption_options", append(f.store("ks.p12", "ts.p12"), "internode_encryption: all", "optional: false", "require_client_auth: true")...) +
-				section("client_encryption_options", append(f.store(c.client[0], c.client[1]), "enabled: true", "require_client_auth: false")...)
+			text := section("server_encryption_options",
+				append(f.store("ks.p12", "ts.p12"), "internode_encryption: all", "optional: false", "require_client_auth: true")...) +
+				section("client_encryption_options",
+					append(f.store(c.client[0], c.client[1]), "enabled: true", "require_client_auth: false")...)
 			i, fs := f.read("listen_address: 10.0.0.1\n" + text)
 			var got []string
 			for _, s := range i.Stores {
@@ -91,7 +93,8 @@ func TestAPasswordThatYAMLCannotReadIsNotRepeated(t *testing.T) {
 	path := filepath.Join(f.conf, "cassandra.yaml")
 	os.WriteFile(path, []byte(strings.Replace(f.yaml(), "keystore_password: changeit", "keystore_password: *hunter2", 1)), 0o600)
 	_, _, err := f.o.Read(path)
-	if err == nil || strings.Contains(err.Error(), "hunter2") || !strings.Contains(err.Error(), "cassandra.yaml:12: the value begins with *") {
+	if err == nil || strings.Contains(err.Error(), "hunter2") ||
+		!strings.Contains(err.Error(), "cassandra.yaml:12: the value begins with *") {
 		t.Errorf("%v", err)
 	}
 }
@@ -110,7 +113,8 @@ func TestADoubledKeyIsNamedAndBlocksNothing(t *testing.T) {
 			lines = append(lines, x.Line)
 		}
 	}
-	if x := has(fs, "duplicate-key"); len(lines) != 2 || x == nil || !strings.Contains(x.Message, "concurrent_reads stands in line 5 and again in line 6") {
+	if x := has(fs, "duplicate-key"); len(lines) != 2 || x == nil ||
+		!strings.Contains(x.Message, "concurrent_reads stands in line 5 and again in line 6") {
 		t.Errorf("%v %+v", lines, x)
 	}
 }
@@ -123,7 +127,8 @@ func TestASectionThatIsNotUnderstoodIsUnknownAndNotOff(t *testing.T) {
 		"optional is a list":    "client_encryption_options: {optional: [], keystore: /ks}\n",
 	} {
 		i, fs := newFolder(t).read("listen_address: 10.0.0.1\n" + c)
-		if !i.Client.Unknown || !i.Client.Active() || i.Facts(true).Client != nil || has(fs, "cql-plaintext") != nil || len(blocking(fs)) == 0 {
+		if !i.Client.Unknown || !i.Client.Active() || i.Facts(true).Client != nil || has(fs, "cql-plaintext") != nil ||
+			len(blocking(fs)) == 0 {
 			t.Errorf("%s: %+v, %+v", name, i.Client, fs)
 		}
 	}
@@ -133,7 +138,8 @@ func TestAKeyInCassandraYAMLIsTheOnlyCause(t *testing.T) {
 	f := newFolder(t)
 	i, fs := f.read("listen_address: 10.0.0.1\n" + section("server_encryption_options", "internode_encryption: all", "optional: false",
 		"ssl_context_factory: {class_name: PEMBasedSslContextFactory, parameters: {private_key: abc, trusted_certificates: def}}"))
-	if got := blocking(fs); !slices.Equal(got, []string{"pem-inline"}) || len(i.Stores) != 0 || has(fs, "pem-inline").Store != cassandra.StoreInternode {
+	if got := blocking(fs); !slices.Equal(got, []string{"pem-inline"}) || len(i.Stores) != 0 ||
+		has(fs, "pem-inline").Store != cassandra.StoreInternode {
 		t.Errorf("%v, stores %+v", fs, i.Stores)
 	}
 }
@@ -153,7 +159,8 @@ func TestLinksThatFallBackToPlaintextAreTold(t *testing.T) {
 		f := newFolder(t)
 		f.internode = strings.Replace(f.internode, "optional: false", c.options, 1)
 		if c.version != "" {
-			f.runs("7", "/", "-Dcassandra.config=file://"+filepath.Join(f.conf, "cassandra.yaml"), "-cp", "/lib/apache-cassandra-"+c.version+".jar")
+			f.runs("7", "/", "-Dcassandra.config=file://"+filepath.Join(f.conf, "cassandra.yaml"), "-cp",
+				"/lib/apache-cassandra-"+c.version+".jar")
 		}
 		i, fs := f.read(f.yaml())
 		var got cassandra.Severity

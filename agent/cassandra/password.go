@@ -15,7 +15,8 @@ func (x *sectionReader) paths() {
 	s.truststorePw = x.password("truststore_password")
 	if s.Factory == FactoryPEM {
 		if s.keystorePass != nil {
-			s.block("pem-encrypted-key", m.at("keystore_password"), "keystore_password makes Cassandra expect an encrypted PEM key, which is not written",
+			s.block("pem-encrypted-key", m.at("keystore_password"),
+				"keystore_password makes Cassandra expect an encrypted PEM key, which is not written",
 				"copy the keystore with its key decrypted (`openssl pkey`) and mode 0600, name the copy, remove keystore_password, and restart Cassandra")
 		}
 		s.truststorePw = nil // Cassandra ignores it
@@ -47,7 +48,7 @@ func (x *sectionReader) password(key string) []byte {
 		if v == "cassandra" {
 			x.s.note(Warning, "default-password", x.m.at(key), "the password of the store is Cassandra's old default, known to everyone",
 				"while Cassandra is stopped, change it in cassandra.yaml and in the files (`keytool -storepasswd`; for a JKS keystore "+
-					"also `-keypasswd`). docs/stores.md has the steps")
+					"also `-keypasswd`). docs/reference/stores.md has the steps")
 		}
 		return []byte(v)
 	}

@@ -83,7 +83,7 @@ func (r *reader) peerIdentities(top *mapping) {
 	for _, s := range r.inst.Stores {
 		if s.Name != StoreClient {
 			r.block(s, "internode-identity", line, problem, "on every node, use "+spiffeValidator+" and list in "+trustedPeers+
-				" the identities in use and that of each node in CSM; then restart node by node (docs/authenticators.md)")
+				" the identities in use and that of each node in CSM; then restart node by node (docs/guides/authenticators.md)")
 		}
 	}
 }
@@ -104,9 +104,10 @@ func (r *reader) applicationsAsPeers() {
 		return
 	}
 	f := Finding{Code: "internode-accepts-applications", Severity: Warning, Line: server.Line,
-		Message: fmt.Sprintf("port %d accepts the certificate of an application as that of a node, if a trusted CA issued it", r.inst.StoragePort),
+		Message: fmt.Sprintf("port %d accepts the certificate of an application as that of a node, if a trusted CA issued it",
+			r.inst.StoragePort),
 		Remedy: "on Cassandra 5.0 or later, list the nodes in " + mutualTLSInternode + "; or give applications a CA of their own " +
-			"that only the truststore of the CQL port holds (docs/authenticators.md)"}
+			"that only the truststore of the CQL port holds (docs/guides/authenticators.md)"}
 	if server.EndpointVerification {
 		f.Message += " and it names the application's address"
 		if !client.Active() || client.ClientAuth == "false" {

@@ -14,7 +14,8 @@ const (
 )
 
 func internodeAuthenticator(parameters string) string {
-	return "internode_authenticator:\n  class_name: org.apache.cassandra.auth.MutualTlsInternodeAuthenticator\n  parameters: " + parameters + "\n"
+	return "internode_authenticator:\n  class_name: org.apache.cassandra.auth.MutualTlsInternodeAuthenticator\n  parameters: " +
+		parameters + "\n"
 }
 
 func listing(identities string) string {

@@ -148,7 +148,8 @@ const authPackage = "org.apache.cassandra.auth."
 // doubled reports a duplicate key. Cassandra accepts duplicates, so the finding blocks nothing.
 func (r *reader) doubled(d doubled) {
 	r.add(Finding{Code: "duplicate-key", Severity: Warning, Line: d.line,
-		Message: fmt.Sprintf("the key %s stands in line %d and again in line %d: Cassandra takes the last", d.key, d.first, d.line), Remedy: "remove the line that is not meant"})
+		Message: fmt.Sprintf("the key %s stands in line %d and again in line %d: Cassandra takes the last", d.key, d.first, d.line),
+		Remedy:  "remove the line that is not meant"})
 }
 
 func (r *reader) add(f Finding) { r.inst.Findings = append(r.inst.Findings, f) }

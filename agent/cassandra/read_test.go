@@ -91,7 +91,8 @@ func TestASecuredNodeIsOneManageableStoreOnBothPorts(t *testing.T) {
 	f := newFolder(t)
 	i, fs := f.read(f.yaml())
 	s := i.Store(cassandra.StoreNode)
-	if s == nil || len(i.Stores) != 1 || !s.Manageable || s.Format != keystore.PKCS12 || len(s.Ports) != 2 || !s.ClientAuth || !s.EndpointVerification {
+	if s == nil || len(i.Stores) != 1 || !s.Manageable || s.Format != keystore.PKCS12 || len(s.Ports) != 2 ||
+		!s.ClientAuth || !s.EndpointVerification {
 		t.Fatalf("%+v\n%+v", s, fs)
 	}
 	if s.KeystorePath != f.tls+"/ks.p12" || string(s.TruststorePassword) != "changeit" {
@@ -113,7 +114,8 @@ func TestASecuredNodeIsOneManageableStoreOnBothPorts(t *testing.T) {
 
 func TestOnLoopbackTheOutgoingAddressIsRequiredToo(t *testing.T) {
 	f := newFolder(t)
-	i, _ := f.read(strings.NewReplacer("10.0.0.1", "127.0.0.2", "0.0.0.0", "127.0.0.2", "broadcast_rpc_address: 192.0.2.1\n", "").Replace(f.yaml()))
+	i, _ := f.read(strings.NewReplacer("10.0.0.1", "127.0.0.2", "0.0.0.0", "127.0.0.2", "broadcast_rpc_address: 192.0.2.1\n",
+		"").Replace(f.yaml()))
 	if ips := i.RequiredNames().IPs; len(ips) != 2 || ips[1].String() != "127.0.0.1" {
 		t.Errorf("%v", ips)
 	}
@@ -122,7 +124,8 @@ func TestOnLoopbackTheOutgoingAddressIsRequiredToo(t *testing.T) {
 func TestTwoPairsAreTwoStores(t *testing.T) {
 	f := newFolder(t)
 	i, _ := f.read(strings.Replace(f.yaml(), "enabled: true\n  optional: false\n  require_client_auth: true\n  "+f.keystoreYML,
-		"enabled: true\n  require_client_auth: true\n  "+strings.NewReplacer("ks.p12", "cks.jks", "ts.p12", "cts.jks", "PKCS12", "JKS").Replace(f.keystoreYML), 1))
+		"enabled: true\n  require_client_auth: true\n  "+
+			strings.NewReplacer("ks.p12", "cks.jks", "ts.p12", "cts.jks", "PKCS12", "JKS").Replace(f.keystoreYML), 1))
 	a, b := i.Store(cassandra.StoreInternode), i.Store(cassandra.StoreClient)
 	if a == nil || b == nil || b.Format != keystore.JKS || len(a.Ports) != 1 || !a.Manageable || !b.Manageable {
 		t.Fatalf("%+v %+v %+v", a, b, i.Findings)
@@ -167,7 +170,8 @@ func TestWhatCannotBeManagedIsAFindingWithLineAndRemedy(t *testing.T) {
 			return text[:at] + "other.p12" + text[at+6:]
 		},
 		"pem-encrypted-key": func(f *folder) string {
-			return strings.ReplaceAll(f.yaml(), "store_type: PKCS12", "ssl_context_factory: {class_name: org.apache.cassandra.security.PEMBasedSslContextFactory}")
+			return strings.ReplaceAll(f.yaml(), "store_type: PKCS12",
+				"ssl_context_factory: {class_name: org.apache.cassandra.security.PEMBasedSslContextFactory}")
 		},
 		"kubernetes-volume": func(f *folder) string {
 			os.MkdirAll(f.tls+"/..2026_11_22/", 0o755)
@@ -218,12 +222,17 @@ func TestWeakSettingsAreFindings(t *testing.T) {
 		"internode-partly": func(f *folder) string {
 			return strings.Replace(f.yaml(), "internode_encryption: all", "internode_encryption: dc", 1)
 		},
-		"cql-plaintext":                func(f *folder) string { return strings.Replace(f.yaml(), "enabled: true", "enabled: false", 1) },
-		"optional":                     func(f *folder) string { return strings.ReplaceAll(f.yaml(), "optional: false", "optional: true") },
-		"no-client-auth":               func(f *folder) string { return strings.ReplaceAll(f.yaml(), "require_client_auth: true", "") },
-		"no-endpoint-verification":     func(f *folder) string { return strings.ReplaceAll(f.yaml(), "require_endpoint_verification: true", "") },
+		"cql-plaintext":  func(f *folder) string { return strings.Replace(f.yaml(), "enabled: true", "enabled: false", 1) },
+		"optional":       func(f *folder) string { return strings.ReplaceAll(f.yaml(), "optional: false", "optional: true") },
+		"no-client-auth": func(f *folder) string { return strings.ReplaceAll(f.yaml(), "require_client_auth: true", "") },
+		"no-endpoint-verification": func(f *folder) string {
+			return strings.ReplaceAll(f.yaml(), "require_endpoint_verification: true", "")
+		},
 		"client-endpoint-verification": func(f *folder) string { f.client += "require_endpoint_verification: true\n  "; return f.yaml() },
-		"old-protocol":                 func(f *folder) string { f.client += "accepted_protocols: [TLSv1.1, TLSv1.2]\n  "; return f.yaml() },
+		"old-protocol": func(f *folder) string {
+			f.client += "accepted_protocols: [TLSv1.1, TLSv1.2]\n  "
+			return f.yaml()
+		},
 		"weak-cipher": func(f *folder) string {
 			f.client += "cipher_suites: [TLS_RSA_WITH_AES_128_CBC_SHA]\n  "
 			return f.yaml()
@@ -238,7 +247,8 @@ func TestWeakSettingsAreFindings(t *testing.T) {
 		},
 		"implicit-optional": func(f *folder) string {
 			os.WriteFile(f.tls+"/ks.p12", nil, 0o600)
-			return strings.Replace(strings.Replace(f.yaml(), "internode_encryption: all", "internode_encryption: none", 1), "optional: false", "", 1)
+			return strings.Replace(strings.Replace(f.yaml(), "internode_encryption: all", "internode_encryption: none", 1),
+				"optional: false", "", 1)
 		},
 		"no-rackdc": func(f *folder) string { f.more = "endpoint_snitch: GossipingPropertyFileSnitch\n"; return f.yaml() },
 	} {
@@ -254,7 +264,8 @@ func TestWeakSettingsAreFindings(t *testing.T) {
 
 func TestAnExistingKeystoreMakesAPlainNodeAcceptTLS(t *testing.T) {
 	f := newFolder(t)
-	text := strings.Replace(strings.Replace(f.yaml(), "internode_encryption: all", "internode_encryption: none", 1), "optional: false", "", 1)
+	text := strings.Replace(strings.Replace(f.yaml(), "internode_encryption: all", "internode_encryption: none", 1),
+		"optional: false", "", 1)
 	if i, _ := f.read(text); i.Internode.Optional || i.Store(cassandra.StoreClient) == nil {
 		t.Fatalf("without the file: %+v", i.Internode)
 	}
@@ -296,7 +307,8 @@ func TestThePasswordFileGivesItsFirstLineWhereNoPasswordIsWritten(t *testing.T) 
 	f := newFolder(t)
 	os.WriteFile(f.tls+"/pw", []byte("from file\nsecond\n"), 0o600)
 	file := "keystore_password_file: " + f.tls + "/pw"
-	if i, fs := f.read(strings.ReplaceAll(f.yaml(), "keystore_password: changeit", file)); string(i.Stores[0].KeystorePassword) != "from file" {
+	if i, fs := f.read(strings.ReplaceAll(f.yaml(), "keystore_password: changeit",
+		file)); string(i.Stores[0].KeystorePassword) != "from file" {
 		t.Errorf("%q %+v", i.Stores[0].KeystorePassword, fs)
 	}
 	f.keystoreYML += "  " + file + "\n"
@@ -311,7 +323,8 @@ func TestARunningProcessGivesTheWorkingDirectoryAndTheVersion(t *testing.T) {
 	text := strings.ReplaceAll(f.yaml(), f.tls+"/", "tls/")
 	proc := func(pid, config string) {
 		os.MkdirAll(filepath.Join(f.proc, pid), 0o755)
-		cmd := []string{"java", "-Dcassandra.config=file://" + config, "-cp", "/opt/lib/apache-cassandra-5.0.8.jar", "org.apache.cassandra.service.CassandraDaemon"}
+		cmd := []string{"java", "-Dcassandra.config=file://" + config, "-cp", "/opt/lib/apache-cassandra-5.0.8.jar",
+			"org.apache.cassandra.service.CassandraDaemon"}
 		os.WriteFile(filepath.Join(f.proc, pid, "cmdline"), []byte(strings.Join(cmd, "\x00")+"\x00"), 0o644)
 		os.Symlink(work, filepath.Join(f.proc, pid, "cwd"))
 	}
@@ -329,7 +342,8 @@ func TestARunningProcessGivesTheWorkingDirectoryAndTheVersion(t *testing.T) {
 
 func TestAFileThatIsNoConfigurationIsAFault(t *testing.T) {
 	dir := t.TempDir()
-	for name, text := range map[string]string{"empty": "", "list": "- a\n", "broken": "a: [1", "two": "a: 1\n---\nb: 2\n", "scalar": "hello"} {
+	for name, text := range map[string]string{"empty": "", "list": "- a\n", "broken": "a: [1", "two": "a: 1\n---\nb: 2\n",
+		"scalar": "hello"} {
 		path := filepath.Join(dir, name)
 		os.WriteFile(path, []byte(text), 0o644)
 		if _, _, err := cassandra.Read(path); !fault.HasReason(err, "bad-yaml") {

@@ -92,7 +92,8 @@ func (r *reader) otherProcesses(report func(s *Store, who, program string)) {
 	for _, dir := range dirs {
 		args := commandLine(dir)
 		// nodetool and the agent's own JMX client start again for each call.
-		if slices.Contains(args, daemon) || slices.Contains(args, "org.apache.cassandra.tools.NodeTool") || slices.Contains(args, "Client") {
+		if slices.Contains(args, daemon) || slices.Contains(args, "org.apache.cassandra.tools.NodeTool") ||
+			slices.Contains(args, "Client") {
 			continue
 		}
 		for _, arg := range args {

@@ -88,7 +88,8 @@ func TestOtherReadersOfTheStoresAreNamed(t *testing.T) {
 				t.Errorf("blocked by %q, want %q", got, c.code)
 			}
 			got := has(findings, "store-read-at-start")
-			if (got != nil) != (c.says != "") || got != nil && (!strings.Contains(got.Message, c.says) || strings.Contains(got.Message, "secret")) {
+			if (got != nil) != (c.says != "") ||
+				got != nil && (!strings.Contains(got.Message, c.says) || strings.Contains(got.Message, "secret")) {
 				t.Errorf("got %+v, want one that names %q", got, c.says)
 			}
 		})

@@ -28,7 +28,8 @@ func ParseRing(out string) (*agentv1.RingView, error) {
 		}
 	}
 	if len(v.Members) == 0 {
-		return nil, fault.New(fault.Unavailable, "ring-unknown", "nodetool status lists no member: %.200q", out).Do("run nodetool status as the agent's user and check its output")
+		return nil, fault.New(fault.Unavailable, "ring-unknown", "nodetool status lists no member: %.200q", out).
+			Do("run nodetool status as the agent's user and check its output")
 	}
 	slices.SortFunc(v.Members, func(a, b *agentv1.RingMember) int { return bytes.Compare(a.HostId, b.HostId) })
 	if len(v.Members) > MaxMembers {

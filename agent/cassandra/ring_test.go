@@ -37,11 +37,13 @@ func TestTheRingIsReadFromNodetoolStatus(t *testing.T) {
 	if err != nil || len(v.Members) != 4 {
 		t.Fatalf("%v, %v", v, err)
 	}
-	for i, want := range []string{"0b1e6a7e-0000-4000-8000-000000000001 127.0.1.1 false NORMAL", "77777777-0000-4000-8000-000000000007 2001:db8::7 true JOINING",
+	for i, want := range []string{"0b1e6a7e-0000-4000-8000-000000000001 127.0.1.1 false NORMAL",
+		"77777777-0000-4000-8000-000000000007 2001:db8::7 true JOINING",
 		"99999999-0000-4000-8000-000000000009 10.0.0.9 false LEAVING", "e6a1c0de-0000-4000-8000-000000000002 127.0.1.2 true NORMAL"} {
 		m := v.Members[i]
 		a, _ := netip.AddrFromSlice(m.Address)
-		if got := fmt.Sprint(cassandra.FormatHostID(m.HostId), " ", a, " ", m.Up, " ", strings.TrimPrefix(m.State.String(), "RING_STATE_")); got != want {
+		if got := fmt.Sprint(cassandra.FormatHostID(m.HostId), " ", a, " ", m.Up, " ",
+			strings.TrimPrefix(m.State.String(), "RING_STATE_")); got != want {
 			t.Errorf("member %d: %s, want %s", i, got, want)
 		}
 	}
@@ -49,13 +51,15 @@ func TestTheRingIsReadFromNodetoolStatus(t *testing.T) {
 	if id := in.HostID(v); id != "e6a1c0de-0000-4000-8000-000000000002" {
 		t.Errorf("own host id %q", id)
 	}
-	if v, err := cassandra.ParseRing(oneToken); err != nil || len(v.Members) != 1 || v.Members[0].State != agentv1.RingState_RING_STATE_MOVING {
+	if v, err := cassandra.ParseRing(oneToken); err != nil || len(v.Members) != 1 ||
+		v.Members[0].State != agentv1.RingState_RING_STATE_MOVING {
 		t.Errorf("a ring without vnodes: %v, %v", v, err)
 	}
 }
 
 func TestARingWithoutMembersIsNoRing(t *testing.T) {
-	for _, out := range []string{"", "nodetool: Failed to connect to '127.0.0.1:7199' - ConnectException", "UN  not-an-address 1 e6a1c0de-0000-4000-8000-000000000002", "UN 10.0.0.1 no host id"} {
+	for _, out := range []string{"", "nodetool: Failed to connect to '127.0.0.1:7199' - ConnectException",
+		"UN  not-an-address 1 e6a1c0de-0000-4000-8000-000000000002", "UN 10.0.0.1 no host id"} {
 		if v, err := cassandra.ParseRing(out); err == nil {
 			t.Errorf("%q gives %v", out, v)
 		}

@@ -35,7 +35,8 @@ func (r *reader) section(top *mapping, server bool) {
 	s.server, s.Line = server, top.at(key)
 	if top.empty(key) {
 		s.Present = true
-		r.unknownSection(s, "empty-option", key+" has no options below it, which Cassandra refuses", "write the options indented below it, or comment it out")
+		r.unknownSection(s, "empty-option", key+" has no options below it, which Cassandra refuses",
+			"write the options indented below it, or comment it out")
 		return
 	}
 	if !top.has(key) {
@@ -47,7 +48,8 @@ func (r *reader) section(top *mapping, server bool) {
 	s.Present = true
 	m := asMapping(top.get(key))
 	if m == nil {
-		r.unknownSection(s, "not-understood", key+" is not a mapping of options, which Cassandra refuses", "write the options indented below it")
+		r.unknownSection(s, "not-understood", key+" is not a mapping of options, which Cassandra refuses",
+			"write the options indented below it")
 		return
 	}
 	sr := sectionReader{r: r, s: s, m: m, server: server}
@@ -76,7 +78,8 @@ func (s *Section) note(sev Severity, code string, line int, message, remedy stri
 }
 
 func (x *sectionReader) unclear(key string) {
-	x.s.block("not-understood", x.m.at(key), "the value of "+key+" is not understood", "write it as Cassandra's documentation does, or report the line")
+	x.s.block("not-understood", x.m.at(key), "the value of "+key+" is not understood",
+		"write it as Cassandra's documentation does, or report the line")
 }
 
 func (x *sectionReader) boolean(key string, absent bool) bool {
@@ -176,7 +179,8 @@ func (x *sectionReader) enabled() {
 	s.Mode = x.string("internode_encryption", "none")
 	if !slices.Contains([]string{"none", "dc", "rack", "all"}, s.Mode) {
 		if !x.m.empty("internode_encryption") {
-			s.block("not-understood", x.m.at("internode_encryption"), "internode_encryption has none of the values that Cassandra takes", "write none, dc, rack or all, in small letters")
+			s.block("not-understood", x.m.at("internode_encryption"),
+				"internode_encryption has none of the values that Cassandra takes", "write none, dc, rack or all, in small letters")
 		}
 		s.Mode, s.Unknown = "none", true
 	}
@@ -184,14 +188,16 @@ func (x *sectionReader) enabled() {
 	s.Enabled = s.Mode != "none"
 	for _, k := range []string{"enable_legacy_ssl_storage_port", "legacy_ssl_storage_port_enabled"} {
 		if x.boolean(k, false) {
-			s.note(Warning, "legacy-port", x.m.at(k), "the legacy TLS port for releases before 4.0 is open as well; before 4.1.4 it keeps an old certificate after a reload",
+			s.note(Warning, "legacy-port", x.m.at(k),
+				"the legacy TLS port for releases before 4.0 is open as well; before 4.1.4 it keeps an old certificate after a reload",
 				"close it once no 3.x node is left")
 		}
 	}
 	for _, k := range []string{"outbound_keystore", "outbound_keystore_password", "outbound_keystore_password_file"} {
 		// The same value as for incoming links names the same file, as rings with MutualTlsInternodeAuthenticator often do.
 		if x.m.has(k) && x.m.text(k, "") != x.m.text(strings.TrimPrefix(k, "outbound_"), "") {
-			s.block("outbound-keystore", x.m.at(k), "a keystore of its own is used for outgoing links; what a node presents there cannot be probed",
+			s.block("outbound-keystore", x.m.at(k),
+				"a keystore of its own is used for outgoing links; what a node presents there cannot be probed",
 				"if the certificate in keystore has serverAuth and clientAuth and peers accept it, give outbound_keystore and its password "+
 					"the values of keystore and restart Cassandra; otherwise keep managing this pair by hand")
 			break
@@ -234,7 +240,8 @@ func (r *reader) implicitOptional(s *Section) bool {
 	if _, err := os.Stat(p); err != nil {
 		return false
 	}
-	s.note(Warning, "implicit-optional", s.Line, "TLS is off, but the keystore "+p+" exists, so Cassandra accepts TLS beside plaintext and will not start if that store is broken",
+	s.note(Warning, "implicit-optional", s.Line,
+		"TLS is off, but the keystore "+p+" exists, so Cassandra accepts TLS beside plaintext and will not start if that store is broken",
 		"write optional: true if you are turning TLS on, otherwise optional: false")
 	return true
 }

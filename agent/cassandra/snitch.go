@@ -11,7 +11,8 @@ import (
 // publicBySnitch names the class that sets the broadcast address to the host's public one, whatever cassandra.yaml says; empty when
 // none does. It is Ec2MultiRegionSnitch, and addresses_config in 6.0.
 func publicBySnitch(top *mapping) string {
-	for key, class := range map[string]string{"endpoint_snitch": "Ec2MultiRegionSnitch", "addresses_config": "Ec2MultiRegionAddressConfig"} {
+	for key, class := range map[string]string{"endpoint_snitch": "Ec2MultiRegionSnitch",
+		"addresses_config": "Ec2MultiRegionAddressConfig"} {
 		if lastPart(top.text(key, "")) == class {
 			return class
 		}
@@ -25,13 +26,14 @@ func (r *reader) broadcastUnset(top *mapping) netip.Addr {
 	if class == "" {
 		return r.inst.Listen
 	}
-	r.add(Finding{Code: "broadcast-by-snitch", Severity: Warning, Line: max(top.at("endpoint_snitch"), top.at("addresses_config")), Blocks: verifiesNames(top),
+	r.add(Finding{Code: "broadcast-by-snitch", Severity: Warning,
+		Line: max(top.at("endpoint_snitch"), top.at("addresses_config")), Blocks: verifiesNames(top),
 		Message: class + " tells peers the host's public address, which cassandra.yaml does not name: a certificate would lack it",
 		Remedy:  "write broadcast_address with that address into cassandra.yaml; it needs no restart, as Cassandra uses it already"})
 	return netip.Addr{}
 }
 
-// verifiesNames says whether peers refuse a certificate that lacks the address they dial.
+// verifiesNames reports whether peers refuse a certificate that lacks the address they dial.
 func verifiesNames(top *mapping) bool {
 	on, _ := asMapping(top.get("server_encryption_options")).boolean("require_endpoint_verification", false)
 	return on

@@ -36,7 +36,8 @@ func (r *reader) stores() {
 
 // shared reports whether both sections load the same pair of files. It ignores a truststore that CQL does not load.
 func shared(server, client *Section) bool {
-	return server.keystore == client.keystore && server.format == client.format && server.format != "" && bytes.Equal(server.keystorePass, client.keystorePass) &&
+	return server.keystore == client.keystore && server.format == client.format && server.format != "" &&
+		bytes.Equal(server.keystorePass, client.keystorePass) &&
 		(!client.loadsTrust() || server.truststore == client.truststore && bytes.Equal(server.truststorePw, client.truststorePw))
 }
 
@@ -104,7 +105,8 @@ func (r *reader) file(s *Store, what, configured string, line int) string {
 	}
 	// Replacing such a file changes nothing, but creating it makes each section without `optional` accept TLS.
 	if _, err := os.Stat(p); err != nil && filepath.Base(p) == ".keystore" {
-		r.block(s, "default-location", line, "there is no keystore at Cassandra's default place, and creating one changes what the node accepts",
+		r.block(s, "default-location", line,
+			"there is no keystore at Cassandra's default place, and creating one changes what the node accepts",
 			"name a file in "+r.o.Roots[0]+" as keystore in cassandra.yaml; the agent creates it")
 	}
 	real, err := r.resolve(s, what, p, line)
@@ -129,7 +131,8 @@ func (r *reader) file(s *Store, what, configured string, line int) string {
 		if what == "keystore" && runtime.GOOS != "windows" && st.Mode().Perm()&0o007 != 0 {
 			r.add(Finding{Code: "keystore-readable", Severity: Error, Store: s.Name, Line: line,
 				Message: fmt.Sprintf("every user of this host may read the private key in %s (mode %04o)", real, st.Mode().Perm()),
-				Remedy:  "give the file to the user that runs Cassandra, then close it: chown cassandra " + real + " && chmod 0600 " + real})
+				Remedy: "give the file to the user that runs Cassandra, then close it: chown cassandra " + real +
+					" && chmod 0600 " + real})
 		}
 		r.overlooked(s, what, real, line)
 	}
@@ -175,7 +178,7 @@ func kubernetes(path string) bool {
 	return false
 }
 
-// mounted says whether path itself is a mount point (proc(5), mountinfo: field 5, octal escapes).
+// mounted reports whether path itself is a mount point (proc(5), mountinfo: field 5, octal escapes).
 func mounted(mountinfo, path string) bool {
 	data, err := os.ReadFile(mountinfo)
 	if err != nil {

@@ -44,7 +44,8 @@ func (r *reader) suites(top *mapping) {
 				"add TLSv1.2 to accepted_protocols and restart Cassandra on one node at a time")
 		case bad >= 0:
 			r.block(s, "suites-unusable", all[bad].line,
-				"cipher_suites of "+all[bad].section+" has no suite that the agent can verify with its protocols and a key of kind "+string(key),
+				"cipher_suites of "+all[bad].section+" has no suite that the agent can verify with its protocols and a key of kind "+
+					string(key),
 				"add "+all[bad].suiteToAdd(s.needsRSA)+" to cipher_suites and restart Cassandra on one node at a time")
 		case s.needsRSA:
 			r.add(Finding{Code: "rsa-only-suites", Severity: Warning, Store: s.Name, Line: all[rsa].line,

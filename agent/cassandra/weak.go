@@ -18,7 +18,8 @@ func (r *reader) weak(top *mapping) {
 				"2. set internode_encryption: all; 3. set optional: false")
 	}
 	if server.Mode == "dc" || server.Mode == "rack" {
-		say(Error, "internode-partly", server.Line, "internode_encryption: "+server.Mode+" leaves links inside unencrypted and lets every peer skip TLS",
+		say(Error, "internode-partly", server.Line,
+			"internode_encryption: "+server.Mode+" leaves links inside unencrypted and lets every peer skip TLS",
 			"restart node by node after each step: 1. set internode_encryption: all and optional: true; 2. set optional: false")
 	}
 	if i.NativeTransport && !client.Enabled && !client.Unknown {
@@ -49,14 +50,17 @@ func (r *reader) weak(top *mapping) {
 	}
 	r.fallback(server)
 	if server.Enabled && !server.EndpointVerification {
-		say(Warning, "no-endpoint-verification", server.Line, "a node takes any certificate of the CA for any peer: one stolen key can be every node",
+		say(Warning, "no-endpoint-verification", server.Line,
+			"a node takes any certificate of the CA for any peer: one stolen key can be every node",
 			"set require_endpoint_verification: true once each certificate carries its node's addresses")
 	}
 	if client.Enabled && client.EndpointVerification {
-		say(Warning, "client-endpoint-verification", client.Line, "each CQL client's certificate must carry its own source address", "turn require_endpoint_verification off in client_encryption_options, unless that is meant")
+		say(Warning, "client-endpoint-verification", client.Line, "each CQL client's certificate must carry its own source address",
+			"turn require_endpoint_verification off in client_encryption_options, unless that is meant")
 	}
 	if p, ok := top.scalar("native_transport_port_ssl"); ok {
-		say(Warning, "native-port-ssl", top.at("native_transport_port_ssl"), fmt.Sprintf("native_transport_port_ssl (%s) is deprecated, works only for one node, and is not watched", p),
+		say(Warning, "native-port-ssl", top.at("native_transport_port_ssl"),
+			fmt.Sprintf("native_transport_port_ssl (%s) is deprecated, works only for one node, and is not watched", p),
 			"set optional: true in client_encryption_options, move TLS clients to native_transport_port, and remove this option")
 	}
 }
@@ -70,8 +74,9 @@ func (r *reader) ciphers(top *mapping, name string) {
 	for _, c := range list {
 		for _, bad := range []string{"_NULL_", "_RC4_", "_3DES_", "_DES_", "_anon_", "_EXPORT_", "TLS_RSA_", "_MD5"} {
 			if strings.Contains(c, bad) {
-				r.add(Finding{Code: "weak-cipher", Severity: Error, Line: m.at("cipher_suites"), Message: name + " accepts the cipher suite " + c,
-					Remedy: "once all peers and clients accept suites with ECDHE and GCM or CHACHA20, keep only those and restart node by node"})
+				r.add(Finding{Code: "weak-cipher", Severity: Error, Line: m.at("cipher_suites"),
+					Message: name + " accepts the cipher suite " + c,
+					Remedy:  "once all peers and clients accept suites with ECDHE and GCM or CHACHA20, keep only those and restart node by node"})
 				break
 			}
 		}

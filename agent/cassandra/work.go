@@ -12,11 +12,13 @@ import (
 const maxWorks = 20
 
 // modes maps the modes of `nodetool netstats` other than NORMAL (StorageService.Mode) to kinds of work.
-var modes = map[string]string{"STARTING": "bootstrap", "JOINING": "bootstrap", "JOINING_FAILED": "bootstrap", "LEAVING": "decommission", "DECOMMISSIONED": "decommission",
+var modes = map[string]string{"STARTING": "bootstrap", "JOINING": "bootstrap", "JOINING_FAILED": "bootstrap",
+	"LEAVING": "decommission", "DECOMMISSIONED": "decommission",
 	"DECOMMISSION_FAILED": "decommission", "MOVING": "move", "MOVE_FAILED": "move", "DRAINING": "drain", "DRAINED": "drain"}
 
 // operations maps the stream plans of `nodetool netstats` (StreamOperation.getDescription) to kinds of work.
-var operations = map[string]string{"Repair": "repair", "Bootstrap": "bootstrap", "Unbootstrap": "decommission", "Relocation": "move", "Rebuild": "stream",
+var operations = map[string]string{"Repair": "repair", "Bootstrap": "bootstrap", "Unbootstrap": "decommission",
+	"Relocation": "move", "Rebuild": "stream",
 	"Bulk Load": "stream", "Restore replica count": "stream", "Other": "stream", "Unknown": "stream"}
 
 // ParseNetstats reads what `nodetool netstats` printed: the node's mode, and a line "OPERATION UUID" for each plan of streams,
@@ -49,7 +51,8 @@ func ParseNetstats(out string) ([]*agentv1.Work, error) {
 		works = append(works, &agentv1.Work{Kind: kind, Detail: clip("streams of "+line, 512)})
 	}
 	if !known {
-		return nil, fault.New(fault.Unavailable, "streams-unknown", "nodetool netstats tells no mode: %.200q", out).Do("run nodetool netstats as the agent's user and check its output")
+		return nil, fault.New(fault.Unavailable, "streams-unknown", "nodetool netstats tells no mode: %.200q", out).
+			Do("run nodetool netstats as the agent's user and check its output")
 	}
 	return works[:min(len(works), maxWorks)], nil
 }

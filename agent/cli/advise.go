@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -14,7 +14,7 @@ import (
 )
 
 // advise reports the problems of one store. None of them blocks Cassandra's start.
-func advise(i *cassandra.Instance, s *cassandra.Store, f *agentv1.StoreFacts, last node.Status, now time.Time) (out []ensured) {
+func advise(i *cassandra.Instance, s *cassandra.Store, f *agentv1.StoreFacts, last nodestatus.Status, now time.Time) (out []ensured) {
 	add := func(fatal bool, code, message, remedy string) {
 		out = append(out, ensured{Fatal: fatal, Code: code, Message: message, Remedy: remedy})
 	}
@@ -46,7 +46,8 @@ func advise(i *cassandra.Instance, s *cassandra.Store, f *agentv1.StoreFacts, la
 	}
 	switch {
 	case f.State == agentv1.InstallState_INSTALL_STATE_MOVING:
-		add(false, "interrupted-install", "an install was interrupted; the pair on disk is valid by itself", "start csm-agent, which finishes it")
+		add(false, "interrupted-install", "an install was interrupted; the pair on disk is valid by itself",
+			"start csm-agent, which finishes it")
 	case strings.HasPrefix(f.Detail, "store-changed"):
 		add(false, "store-changed", "the files are not as CSM left them", "start csm-agent, which restores them; or `csm-agent release`")
 	}
@@ -59,7 +60,9 @@ func advise(i *cassandra.Instance, s *cassandra.Store, f *agentv1.StoreFacts, la
 	}
 	for _, want := range last.Wanted {
 		if !have[want] {
-			add(true, "trust-behind", fmt.Sprintf("the truststore lacks the anchor %s, which the ring already uses: peers with new certificates would be refused", want[:min(16, len(want))]),
+			add(true, "trust-behind",
+				fmt.Sprintf("the truststore lacks the anchor %s, which the ring already uses: peers with new certificates would be refused",
+					want[:min(16, len(want))]),
 				"start csm-agent within reach of a controller and wait until `csm-agent status` is green")
 		}
 	}

@@ -13,7 +13,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
 	"github.com/cassandra-security-manager/csm/agent/cli"
-	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/decide"
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -33,7 +34,8 @@ func newHost(t *testing.T) host {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := host{t, filepath.Join(dir, "agent.yaml"), filepath.Join(dir, "state"), filepath.Join(dir, "HOLD"), filepath.Join(dir, "cassandra.yaml"), nil}
+	h := host{t, filepath.Join(dir, "agent.yaml"), filepath.Join(dir, "state"), filepath.Join(dir, "HOLD"),
+		filepath.Join(dir, "cassandra.yaml"), nil}
 	ca, store := cassandratest.NewCA(t, "ring"), cassandratest.NewStore(t, keystore.PKCS12)
 	cassandratest.Write(t, store, ca.Leaf(), ca.Root)
 	h.cassandra = cassandratest.Start(t, store)
@@ -115,7 +117,8 @@ func TestInspectSaysWhatIsUnderstoodAndTouchesNothing(t *testing.T) {
 	if x.ClusterName != "ring" || x.StoragePort != h.cassandra.Instance().StoragePort || len(x.Stores) != 1 {
 		t.Fatalf("%+v", x)
 	}
-	if s := x.Stores[0]; s.Format != "PKCS12" || s.Keystore != h.cassandra.Store.KeystorePath || !s.Manageable || len(s.Leaf.Serial) < 20 || s.Anchors != 1 {
+	if s := x.Stores[0]; s.Format != "PKCS12" || s.Keystore != h.cassandra.Store.KeystorePath || !s.Manageable ||
+		len(s.Leaf.Serial) < 20 || s.Anchors != 1 {
 		t.Errorf("%+v", s)
 	}
 	if text := h.run("inspect").out; !strings.Contains(text, "store node, PKCS12") || strings.Contains(text, "changeit") {
@@ -155,7 +158,7 @@ func TestHoldAndReleaseWriteAndRemoveTheFile(t *testing.T) {
 }
 
 // runs fakes a running agent with this status.
-func (h host) runs(s node.Status) (stop func()) {
+func (h host) runs(s nodestatus.Status) (stop func()) {
 	h.t.Helper()
 	dir := filepath.Join(h.state, "cassandra")
 	f, err := state.Open(dir, [32]byte{1})
@@ -166,29 +169,30 @@ func (h host) runs(s node.Status) (stop func()) {
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	h.write(filepath.Join(dir, node.StatusFile), string(b))
+	h.write(filepath.Join(dir, nodestatus.StatusFile), string(b))
 	return f.Close
 }
 
 func TestStatusExitsByTheWorstOfWhatItTells(t *testing.T) {
 	h := newHost(t)
 	now := time.Now()
-	good := func() node.Status {
-		return node.Status{Node: "tenants/default/clusters/prod/nodes/n1", Mode: "manage", Running: true, Updated: now,
-			Link:   node.Link{Connected: true, Controller: "csm1:9641"},
-			Stores: []node.StoreStatus{{Name: "node", State: "proven", NotBefore: now.AddDate(0, 0, -10), NotAfter: now.AddDate(0, 0, 80), Next: node.Action{Do: node.Rest, Wants: node.Rest, Reason: "proven"}}}}
+	good := func() nodestatus.Status {
+		return nodestatus.Status{Node: "tenants/default/clusters/prod/nodes/n1", Mode: "manage", Running: true, Updated: now,
+			Link: nodestatus.Link{Connected: true, Controller: "csm1:9641"},
+			Stores: []nodestatus.StoreStatus{{Name: "node", State: "proven", NotBefore: now.AddDate(0, 0, -10),
+				NotAfter: now.AddDate(0, 0, 80), Next: decide.Action{Do: decide.Rest, Wants: decide.Rest, Reason: "proven"}}}}
 	}
 	for what, c := range map[string]struct {
-		change func(*node.Status)
+		change func(*nodestatus.Status)
 		code   int
 		says   string
 	}{
-		"as it should be": {func(*node.Status) {}, 0, "proven"},
-		"no controller":   {func(s *node.Status) { s.Link = node.Link{Error: "refused"} }, 10, "no controller can be reached"},
-		"it expires in ten days": {func(s *node.Status) {
+		"as it should be": {func(*nodestatus.Status) {}, 0, "proven"},
+		"no controller":   {func(s *nodestatus.Status) { s.Link = nodestatus.Link{Error: "refused"} }, 10, "no controller can be reached"},
+		"it expires in ten days": {func(s *nodestatus.Status) {
 			s.Stores[0].NotBefore, s.Stores[0].NotAfter = now.AddDate(0, 0, -80), now.AddDate(0, 0, 10)
 		}, 1, "good only until"},
-		"suspended": {func(s *node.Status) { s.Suspended = "copied" }, 1, "suspended"},
+		"suspended": {func(s *nodestatus.Status) { s.Suspended = "copied" }, 1, "suspended"},
 	} {
 		s := good()
 		c.change(&s)
@@ -206,10 +210,10 @@ func TestStatusExitsByTheWorstOfWhatItTells(t *testing.T) {
 
 func TestPlanExitsWithTenWhileSomethingIsToDo(t *testing.T) {
 	h := newHost(t)
-	s := node.Status{Stores: []node.StoreStatus{{Name: "node", Next: node.Action{Do: node.Rest, Wants: node.Rest}}}}
+	s := nodestatus.Status{Stores: []nodestatus.StoreStatus{{Name: "node", Next: decide.Action{Do: decide.Rest, Wants: decide.Rest}}}}
 	h.runs(s)()
 	h.exits(0, h.run("plan"))
-	s.Stores[0].Next = node.Action{Do: node.Wait, Wants: node.Install, Message: "the mode is observe"}
+	s.Stores[0].Next = decide.Action{Do: decide.Wait, Wants: decide.Install, Message: "the mode is observe"}
 	h.runs(s)()
 	if r := h.exits(10, h.run("plan")); !strings.Contains(r.out, "the mode is observe") {
 		t.Errorf("%s", r.out)

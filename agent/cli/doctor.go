@@ -19,6 +19,9 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/connection"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/decide"
+	"github.com/cassandra-security-manager/csm/agent/node/hostcheck"
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
@@ -148,7 +151,8 @@ func (d *doctor) controllers(ctx context.Context, conf config.Config) {
 		if err != nil {
 			f := fault.From(err)
 			if f.Code == fault.Internal {
-				f = fault.New(fault.Unavailable, "unreachable", "%v", err).Do("check that the controller runs and that its port is open from here")
+				f = fault.New(fault.Unavailable, "unreachable", "%v", err).
+					Do("check that the controller runs and that its port is open from here")
 			}
 			d.err(name, f)
 			continue
@@ -157,7 +161,8 @@ func (d *doctor) controllers(ctx context.Context, conf config.Config) {
 		ends := chain[0]
 		_ = conn.Close()
 		if d.now.Before(ends.NotBefore) {
-			d.add("clock", "bad", "set this host's clock (chrony, systemd-timesyncd)", "it is before %s, when the certificate of %s begins", ends.NotBefore.UTC().Format(time.RFC3339), a)
+			d.add("clock", "bad", "set this host's clock (chrony, systemd-timesyncd)",
+				"it is before %s, when the certificate of %s begins", ends.NotBefore.UTC().Format(time.RFC3339), a)
 		}
 		d.add(name, "good", "", "answers in %s, and is of the pinned system", time.Since(began).Round(time.Millisecond))
 		d.pin(conf.Pin, chain)
@@ -168,7 +173,8 @@ func (d *doctor) controllers(ctx context.Context, conf config.Config) {
 func (d *doctor) pin(pin string, chain []*x509.Certificate) {
 	for _, root := range chain[1:] {
 		if chain[0].CheckSignatureFrom(root) == nil && bytes.Equal(root.RawSubject, root.RawIssuer) && identity.Pin(root) != pin {
-			d.add("pin", "warning", "pin: "+identity.Pin(root)+" in agent.yaml", "the pin in agent.yaml belongs to a root of the system CA that is being replaced: new joins with this pin will fail later")
+			d.add("pin", "warning", "pin: "+identity.Pin(root)+" in agent.yaml",
+				"the pin in agent.yaml belongs to a root of the system CA that is being replaced: new joins with this pin will fail later")
 			return
 		}
 	}
@@ -177,7 +183,7 @@ func (d *doctor) pin(pin string, chain []*x509.Certificate) {
 func (d *doctor) instance(ctx context.Context, conf config.Config, in config.Instance) {
 	name := in.StateName()
 	d.folder(conf, in)
-	inst, findings, err := node.Reading(conf, in).Read(in.Config)
+	inst, findings, err := nodestatus.Reading(conf, in).Read(in.Config)
 	if err != nil {
 		d.err(name+" cassandra.yaml", err)
 		return
@@ -207,11 +213,11 @@ func (d *doctor) instance(ctx context.Context, conf config.Config, in config.Ins
 	default:
 		d.add(name+" ports", "good", "", "%s:%d and %s:%d listen", inst.Listen, inst.StoragePort, inst.RPC, inst.NativePort)
 	}
-	for _, f := range node.SpaceFindings(inst) {
+	for _, f := range hostcheck.SpaceFindings(inst) {
 		d.add(name+" disk", "bad", f.Remedy, "%s", f.Message)
 	}
 	for _, s := range inst.Stores {
-		if f := node.RestartFinding(s); f != nil {
+		if f := hostcheck.RestartFinding(s); f != nil {
 			d.add(name+" restart", "bad", f.Remedy, "%s", f.Message)
 		}
 		d.store(name, s)
@@ -222,7 +228,7 @@ func (d *doctor) instance(ctx context.Context, conf config.Config, in config.Ins
 
 func (d *doctor) folder(conf config.Config, in config.Instance) {
 	name, dir := in.StateName()+" state", conf.Folder(in)
-	s, running, err := node.ReadStatus(dir)
+	s, running, err := nodestatus.ReadStatus(dir)
 	switch {
 	case err != nil:
 		d.add(name, "warning", "csm-agent run", "the agent has not run here yet (%s)", dir)
@@ -237,15 +243,17 @@ func (d *doctor) folder(conf config.Config, in config.Instance) {
 }
 
 // known checks the agent's last saved status.
-func (d *doctor) known(instance string, s node.Status) {
+func (d *doctor) known(instance string, s nodestatus.Status) {
 	if s.Copied {
-		d.add(instance+" identity", "bad", "on the copy remove the state folder; then csm node resume", "this state folder was copied from another machine, or to one")
+		d.add(instance+" identity", "bad", "on the copy remove the state folder; then csm node resume",
+			"this state folder was copied from another machine, or to one")
 	}
 	if s.Suspended != "" {
 		d.add(instance+" identity", "bad", "csm node get "+orElse(s.Node, "NODE"), "the agent is suspended: %s", s.Suspended)
 	}
 	if !s.IdentityNotAfter.IsZero() && s.IdentityNotAfter.Before(d.now) {
-		d.add(instance+" identity", "bad", "start the agent: it renews by itself within 180 days; later: csm system grace", "the agent's identity ended %s", cli.Ago(d.now, s.IdentityNotAfter))
+		d.add(instance+" identity", "bad", "start the agent: it renews by itself within 180 days; later: csm system grace",
+			"the agent's identity ended %s", cli.Ago(d.now, s.IdentityNotAfter))
 	}
 	if s.Frozen != "" {
 		d.add(instance+" freeze", "warning", "ask who froze it: csm status", "%s", s.Frozen)
@@ -253,15 +261,18 @@ func (d *doctor) known(instance string, s node.Status) {
 	for _, st := range s.Stores {
 		switch st.State {
 		case "failed":
-			d.add(instance+" store "+st.Name, "bad", "csm-agent probe; then csm node renew", "could neither go forward nor back: %s", st.Detail)
+			d.add(instance+" store "+st.Name, "bad", "csm-agent probe; then csm node renew",
+				"could neither go forward nor back: %s", st.Detail)
 		case "contested":
-			d.add(instance+" store "+st.Name, "bad", "stop the other tool, then csm-agent release", "another tool writes its files: %s", st.Detail)
+			d.add(instance+" store "+st.Name, "bad", "stop the other tool, then csm-agent release",
+				"another tool writes its files: %s", st.Detail)
 		}
 		if st.Next.Reason == "restart-needed" {
 			d.add(instance+" store "+st.Name, "bad", "restart Cassandra", "Cassandra still uses the previous password of the store")
 		}
 		if st.Revoked {
-			d.add(instance+" revocation", "bad", "csm node renew "+orElse(s.Node, "NODE"), "the certificate of store %s was revoked", st.Name)
+			d.add(instance+" revocation", "bad", "csm node renew "+orElse(s.Node, "NODE"),
+				"the certificate of store %s was revoked", st.Name)
 		}
 	}
 }
@@ -278,11 +289,14 @@ func (d *doctor) leaf(instance string, s *cassandra.Store, running bool) {
 	left := end.Sub(d.now)
 	switch {
 	case running && left < 24*time.Hour:
-		d.add(doNotRestart, "bad", "csm node renew, with Cassandra running; csm-agent renew --no-way-back if it has expired", "do NOT restart Cassandra: the certificate of store %s expires %s, and only connections that are already open keep working", s.Name, cli.Ago(d.now, end))
+		d.add(doNotRestart, "bad", "csm node renew, with Cassandra running; csm-agent renew --no-way-back if it has expired",
+			"do NOT restart Cassandra: the certificate of store %s expires %s, and only connections that are already open keep working",
+			s.Name, cli.Ago(d.now, end))
 	case left <= 0:
 		d.add(name, "bad", "start the agent before Cassandra: it writes a new one", "it ended %s", cli.Ago(d.now, end))
-	case left < node.RepairFloor:
-		d.add(name, "bad", "make sure that the agent reaches a controller; `csm why NODE` says why the certificate was not renewed", "it ends %s", cli.Ago(d.now, end))
+	case left < decide.RepairFloor:
+		d.add(name, "bad", "make sure that the agent reaches a controller; `csm why NODE` says why the certificate was not renewed",
+			"it ends %s", cli.Ago(d.now, end))
 	default:
 		d.add(name, "good", "", "it ends %s", cli.Ago(d.now, end))
 	}
@@ -310,11 +324,13 @@ func (d *doctor) reload(instance string, in config.Instance) {
 	path, own, err := c.Program()
 	switch {
 	case in.Reload.Polls():
-		d.add(instance+" reload", "warning", "install nodetool or Java, then remove reload.way from agent.yaml", "no reload command: each change waits up to %s until Cassandra checks its files itself", install.PollBound)
+		d.add(instance+" reload", "warning", "install nodetool or Java, then remove reload.way from agent.yaml",
+			"no reload command: each change waits up to %s until Cassandra checks its files itself", install.PollBound)
 	case err != nil && own:
 		d.err(instance+" reload", err)
 	case err != nil:
-		d.add(instance+" reload", "bad", "set reload.command in agent.yaml to a program with its full path", "%s is not found: %v", c.Path, err)
+		d.add(instance+" reload", "bad", "set reload.command in agent.yaml to a program with its full path",
+			"%s is not found: %v", c.Path, err)
 	case own:
 		d.add(instance+" reload", "good", "", "there is no nodetool: our own client of JMX, run by %s", path)
 	default:

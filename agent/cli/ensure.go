@@ -10,7 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/install"
-	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -30,7 +30,8 @@ type ensured struct {
 
 func ensureCommand() *cobra.Command {
 	var before bool
-	c := &cobra.Command{Use: "ensure [INSTANCE]", Short: "Check the stores before Cassandra starts (works offline)", Args: cobra.MaximumNArgs(1),
+	c := &cobra.Command{Use: "ensure [INSTANCE]", Short: "Check the stores before Cassandra starts (works offline)",
+		Args: cobra.MaximumNArgs(1),
 		Long: "ensure checks that the stores that cassandra.yaml names exist, open with their passwords, hold a key with its certificate, have not expired, and\n" +
 			"trust what the controllers last asked for. It changes nothing and needs neither a controller nor a running agent. In Cassandra's unit:\n" +
 			"  ExecStartPre=/usr/bin/csm-agent ensure --before-start\n" +
@@ -59,7 +60,8 @@ func ensureCommand() *cobra.Command {
 }
 
 func printEnsured(g *cli.Global, all []ensured) error {
-	t := &cli.Table{Columns: []cli.Column{{Name: "INSTANCE"}, {Name: "STORE"}, {Name: "RESULT", Style: resultStyle}, {Name: "WHAT"}, {Name: "DO"}}}
+	t := &cli.Table{Columns: []cli.Column{{Name: "INSTANCE"}, {Name: "STORE"}, {Name: "RESULT", Style: resultStyle},
+		{Name: "WHAT"}, {Name: "DO"}}}
 	items := []any{}
 	for _, e := range all {
 		result := "warning"
@@ -97,12 +99,13 @@ func ensure(cmd *cobra.Command, args []string) ([]ensured, error) {
 
 func ensureInstance(conf config.Config, in config.Instance, now time.Time) ([]ensured, error) {
 	// A node that has never run has no status, and is checked without one.
-	last, _, _ := node.ReadStatus(conf.Folder(in))
-	inst, _, err := node.Reading(conf, in).Read(in.Config)
+	last, _, _ := nodestatus.ReadStatus(conf.Folder(in))
+	inst, _, err := nodestatus.Reading(conf, in).Read(in.Config)
 	if err != nil {
 		return nil, err
 	}
-	installer, err := install.New(install.Options{StateDir: conf.Folder(in) + "/install", Hold: conf.HoldFile, Reloader: noReload{}, Logger: slog.New(slog.DiscardHandler)})
+	installer, err := install.New(install.Options{StateDir: conf.Folder(in) + "/install", Hold: conf.HoldFile,
+		Reloader: noReload{}, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return nil, err
 	}

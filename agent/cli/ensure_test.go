@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
-	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 )
 
 func TestNothingButATornStoreKeepsCassandraFromStarting(t *testing.T) {
@@ -59,7 +59,8 @@ func TestRelativePathsBeginWhereCassandraRuns(t *testing.T) {
 	}
 	h.write(h.yaml, strings.ReplaceAll(string(text), dir, ""))
 	configure := func(more string) {
-		h.write(h.config, fmt.Sprintf("state_dir: %s\nhold_file: %s\ncassandra: [{config: %s, store_roots: [%s]%s}]\n", h.state, h.hold, h.yaml, dir, more))
+		h.write(h.config, fmt.Sprintf("state_dir: %s\nhold_file: %s\ncassandra: [{config: %s, store_roots: [%s]%s}]\n",
+			h.state, h.hold, h.yaml, dir, more))
 	}
 	knows := func(how string) {
 		t.Helper()
@@ -72,6 +73,6 @@ func TestRelativePathsBeginWhereCassandraRuns(t *testing.T) {
 	knows("by agent.yaml")
 	configure("")
 	h.exits(10, h.run("ensure"))
-	h.runs(node.Status{WorkDir: dir})()
+	h.runs(nodestatus.Status{WorkDir: dir})()
 	knows("as the agent last saw it")
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/install"
-	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -33,7 +33,8 @@ func holdCommand() *cobra.Command {
 				err = os.WriteFile(conf.HoldFile, []byte(reason+"\n"), 0o644)
 			}
 			if err != nil {
-				return fault.Wrap(err, fault.Internal, "hold", "failed to write %s; changes are not stopped", conf.HoldFile).Do("run this as root")
+				return fault.Wrap(err, fault.Internal, "hold", "failed to write %s; changes are not stopped", conf.HoldFile).
+					Do("run this as root")
 			}
 			cli.Of(cmd).Say("changes are stopped: %s", conf.HoldFile)
 			return nil
@@ -41,7 +42,8 @@ func holdCommand() *cobra.Command {
 }
 
 func releaseCommand() *cobra.Command {
-	return &cobra.Command{Use: "release [INSTANCE]", Short: "Allow changes again, and accept keystores that another tool changed", Args: cobra.MaximumNArgs(1),
+	return &cobra.Command{Use: "release [INSTANCE]", Short: "Allow changes again, and accept keystores that another tool changed",
+		Args: cobra.MaximumNArgs(1),
 		Long: "release removes the HOLD file. If another tool has changed a keystore, the agent accepts it as it is now: stop that tool first.\n" +
 			"From then on the agent only observes keystores that CSM did not write.",
 		Example: "  csm-agent release",
@@ -83,11 +85,12 @@ func releaseStores(cmd *cobra.Command, g *cli.Global, conf config.Config, in con
 	if _, err := os.Stat(dir); err != nil {
 		return nil // the agent has never written anything here
 	}
-	inst, _, err := node.Reading(conf, in).Read(in.Config)
+	inst, _, err := nodestatus.Reading(conf, in).Read(in.Config)
 	if err != nil {
 		return err
 	}
-	installer, err := install.New(install.Options{StateDir: dir, Hold: conf.HoldFile, Reloader: noReload{}, Logger: slog.New(slog.DiscardHandler)})
+	installer, err := install.New(install.Options{StateDir: dir, Hold: conf.HoldFile, Reloader: noReload{},
+		Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/decide"
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -57,7 +59,8 @@ type inspectedStore struct {
 }
 
 func inspectCommand() *cobra.Command {
-	return &cobra.Command{Use: "inspect [INSTANCE | CASSANDRA.YAML]", Short: "Show how the agent reads cassandra.yaml and its keystores, and what is wrong", Args: cobra.MaximumNArgs(1),
+	return &cobra.Command{Use: "inspect [INSTANCE | CASSANDRA.YAML]",
+		Short: "Show how the agent reads cassandra.yaml and its keystores, and what is wrong", Args: cobra.MaximumNArgs(1),
 		Long: "inspect reads cassandra.yaml and the keystores that it names. It changes nothing and needs neither a controller nor a running Cassandra.\n" +
 			"Exit code 10 when something is wrong.",
 		Example: "  csm-agent inspect\n  csm-agent inspect /etc/cassandra/cassandra.yaml -o json",
@@ -75,7 +78,7 @@ func inspectCommand() *cobra.Command {
 			var items []any
 			var text strings.Builder
 			for _, in := range list {
-				inst, _, err := node.Reading(conf, in).Read(in.Config)
+				inst, _, err := nodestatus.Reading(conf, in).Read(in.Config)
 				if err != nil {
 					return err
 				}
@@ -91,7 +94,8 @@ func inspectCommand() *cobra.Command {
 			if len(items) == 1 {
 				object = items[0]
 			}
-			if err := g.Print(cli.View{Object: object, Items: items, Name: func(i any) string { return i.(inspection).Config }, Text: text.String()}); err != nil {
+			if err := g.Print(cli.View{Object: object, Items: items, Name: func(i any) string { return i.(inspection).Config },
+				Text: text.String()}); err != nil {
 				return err
 			}
 			if bad == 1 {
@@ -136,7 +140,8 @@ func inspect(cmd *cobra.Command, i *cassandra.Instance, g *cli.Global) inspectio
 }
 
 func inspectStore(i *cassandra.Instance, s *cassandra.Store, g *cli.Global) inspectedStore {
-	out := inspectedStore{Name: s.Name, Format: string(s.Format), Keystore: s.KeystorePath, Truststore: s.TruststorePath, TrustUnused: s.TrustUnused, Manageable: s.Manageable}
+	out := inspectedStore{Name: s.Name, Format: string(s.Format), Keystore: s.KeystorePath, Truststore: s.TruststorePath,
+		TrustUnused: s.TrustUnused, Manageable: s.Manageable}
 	for _, p := range s.Ports {
 		out.Ports = append(out.Ports, fmt.Sprintf("%s:%d", p.Address, p.Port))
 	}
@@ -153,7 +158,7 @@ func inspectStore(i *cassandra.Instance, s *cassandra.Store, g *cli.Global) insp
 		out.Leaf = &d
 	}
 	out.Anchors = len(ts)
-	out.Problems = s.Check(ks, ts, keystore.Expect{Now: g.Now(), Names: i.RequiredNamesFor(s.Name), MinRemaining: node.RepairFloor})
+	out.Problems = s.Check(ks, ts, keystore.Expect{Now: g.Now(), Names: i.RequiredNamesFor(s.Name), MinRemaining: decide.RepairFloor})
 	return out
 }
 
@@ -221,8 +226,10 @@ func (x inspection) write(b *strings.Builder) {
 		case s.Leaf == nil:
 			line("  content", "none yet")
 		default:
-			line("  leaf", "%s until %s, %s, by %s", s.Leaf.SHA256[:16], s.Leaf.NotAfter.Format("2006-01-02"), s.Leaf.KeyAlgorithm, s.Leaf.Issuer)
-			line("  anchors", "%s", map[bool]string{true: "not needed: the port asks for no client certificate", false: strconv.Itoa(s.Anchors)}[s.TrustUnused])
+			line("  leaf", "%s until %s, %s, by %s", s.Leaf.SHA256[:16], s.Leaf.NotAfter.Format("2006-01-02"),
+				s.Leaf.KeyAlgorithm, s.Leaf.Issuer)
+			line("  anchors", "%s",
+				map[bool]string{true: "not needed: the port asks for no client certificate", false: strconv.Itoa(s.Anchors)}[s.TrustUnused])
 		}
 		for _, p := range s.Problems {
 			fmt.Fprintf(b, "  %s: %s\n    do: %s\n", p.Code, p.Message, p.Remedy)

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/hostcheck"
 	"github.com/cassandra-security-manager/csm/agent/setup"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -52,13 +52,13 @@ func showHost(g *cli.Global, h *setup.Host) {
 			problem(f.Message, f.Remedy)
 		}
 	}
-	for _, f := range node.WritableFindings(i) {
+	for _, f := range hostcheck.WritableFindings(i) {
 		problem(f.Message, f.Remedy)
 	}
 	if len(i.Stores) == 0 {
 		dir := setup.StoreFolders(i)[0]
 		problem("cassandra.yaml names no keystore in use, and CSM does not edit that file",
-			fmt.Sprintf("stop Cassandra, create %s, and turn on TLS with %s and %s (docs/configuration.md shows the lines)",
+			fmt.Sprintf("stop Cassandra, create %s, and turn on TLS with %s and %s (docs/reference/configuration.md shows the lines)",
 				dir, filepath.Join(dir, "keystore.p12"), filepath.Join(dir, "truststore.p12")))
 	}
 	if i.JMX.Login && in.JMX.User == "" {

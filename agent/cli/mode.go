@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/agent/config"
-	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/setup"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -77,7 +77,7 @@ func setMode(cmd *cobra.Command, mode string) error {
 // runningModes lists the mode that each running instance reports.
 func runningModes(conf config.Config) (out []string) {
 	for _, in := range conf.Cassandra {
-		if s, running, err := node.ReadStatus(conf.Folder(in)); err == nil && running {
+		if s, running, err := nodestatus.ReadStatus(conf.Folder(in)); err == nil && running {
 			out = append(out, s.Mode)
 		}
 	}

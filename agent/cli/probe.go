@@ -9,7 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/install"
-	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -32,7 +32,8 @@ type probed struct {
 }
 
 func probeCommand() *cobra.Command {
-	c := &cobra.Command{Use: "probe [HOST:PORT]", Short: "Test the TLS ports of a node with this node's certificate", Args: cobra.MaximumNArgs(1),
+	c := &cobra.Command{Use: "probe [HOST:PORT]", Short: "Test the TLS ports of a node with this node's certificate",
+		Args: cobra.MaximumNArgs(1),
 		Long: "probe connects with the certificate in the node's keystore and waits for an answer of Cassandra: an Accept frame on the internode port, SUPPORTED on the CQL port.\n" +
 			"Without an answer the result is \"unknown\", never a success. Exit code 10 when a port did not accept the connection.",
 		Example: "  csm-agent probe\n  csm-agent probe --kind cql 10.0.0.7:9042",
@@ -50,7 +51,7 @@ func probeCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			inst, _, err := node.Reading(conf, list[0]).Read(list[0].Config)
+			inst, _, err := nodestatus.Reading(conf, list[0]).Read(list[0].Config)
 			if err != nil {
 				return err
 			}
@@ -69,7 +70,8 @@ func probeAll(cmd *cobra.Command, inst *cassandra.Instance, args []string, kind 
 	if len(inst.Stores) == 0 {
 		return fault.New(fault.NotFound, "no-store", "%s has no TLS store", inst.ConfigPath).Do("see `csm-agent inspect`")
 	}
-	t := &cli.Table{Columns: []cli.Column{{Name: "PORT"}, {Name: "KIND"}, {Name: "VERDICT"}, {Name: "SERVED"}, {Name: "GOOD UNTIL"}, {Name: "MS", Right: true}, {Name: "DETAIL"}}}
+	t := &cli.Table{Columns: []cli.Column{{Name: "PORT"}, {Name: "KIND"}, {Name: "VERDICT"}, {Name: "SERVED"},
+		{Name: "GOOD UNTIL"}, {Name: "MS", Right: true}, {Name: "DETAIL"}}}
 	var items []any
 	bad := 0
 	one := func(s *cassandra.Store, q probe.Request, name string) error {
@@ -86,7 +88,8 @@ func probeAll(cmd *cobra.Command, inst *cassandra.Instance, args []string, kind 
 			q.Local = inst.Listen
 		}
 		r := probe.Probe(ctx, q)
-		x := probed{Port: net.JoinHostPort(q.Address, strconv.Itoa(int(q.Port))), Kind: name, Verdict: verdicts[r.Verdict], Untrusted: r.Untrusted, Detail: r.Detail, Millis: r.Took.Milliseconds()}
+		x := probed{Port: net.JoinHostPort(q.Address, strconv.Itoa(int(q.Port))), Kind: name, Verdict: verdicts[r.Verdict],
+			Untrusted: r.Untrusted, Detail: r.Detail, Millis: r.Took.Milliseconds()}
 		if len(r.Chain) > 0 {
 			x.Served, x.Until = certificate.Hex(r.Served), r.Chain[0].NotAfter.UTC().Format("2006-01-02")
 		}
@@ -127,7 +130,8 @@ func probeAll(cmd *cobra.Command, inst *cassandra.Instance, args []string, kind 
 		return err
 	}
 	if bad > 0 {
-		return fault.New(fault.Differs, "not-proved", "%d ports did not accept the node's certificate", bad).Do("compare both truststores; Cassandra's log tells more")
+		return fault.New(fault.Differs, "not-proved", "%d ports did not accept the node's certificate", bad).
+			Do("compare both truststores; Cassandra's log tells more")
 	}
 	return nil
 }

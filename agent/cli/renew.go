@@ -10,7 +10,8 @@ import (
 
 func renewCommand() *cobra.Command {
 	var noWayBack bool
-	c := &cobra.Command{Use: "renew [INSTANCE]", Short: "Allow a renewal that cannot be rolled back, because the old certificate has expired", Args: cobra.MaximumNArgs(1),
+	c := &cobra.Command{Use: "renew [INSTANCE]",
+		Short: "Allow a renewal that cannot be rolled back, because the old certificate has expired", Args: cobra.MaximumNArgs(1),
 		Long: "The agent keeps the old keystore to restore it if the new certificate cannot be verified. If the old certificate has expired, a rollback is impossible, and the agent refuses\n" +
 			"to renew under a running Cassandra. With --no-way-back you allow it for the next hour, only where the current certificate has expired. Then request the renewal:\n" +
 			"`csm node renew NODE --wait`. Do NOT restart Cassandra instead: its peers would refuse the node.",
@@ -21,7 +22,8 @@ func renewCommand() *cobra.Command {
 				return err
 			}
 			if !noWayBack {
-				return fault.New(fault.Invalid, "usage", "request a renewal with `csm node renew`").Do("this command only takes --no-way-back")
+				return fault.New(fault.Invalid, "usage", "request a renewal with `csm node renew`").
+					Do("this command only takes --no-way-back")
 			}
 			list, err := instances(conf, args)
 			if err != nil {

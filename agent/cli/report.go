@@ -16,12 +16,15 @@ import (
 )
 
 // report rates this node alone, with the same facts and wording that the controllers use for a whole ring.
-func report(ctx context.Context, conf config.Config, in config.Instance, inst *cassandra.Instance, now time.Time) (readiness.NodeReport, error) {
-	installer, err := install.New(install.Options{StateDir: filepath.Join(conf.Folder(in), "install"), Hold: conf.HoldFile, Reloader: noReload{}, Logger: slog.New(slog.DiscardHandler)})
+func report(ctx context.Context, conf config.Config, in config.Instance, inst *cassandra.Instance,
+	now time.Time) (readiness.NodeReport, error) {
+	installer, err := install.New(install.Options{StateDir: filepath.Join(conf.Folder(in), "install"), Hold: conf.HoldFile,
+		Reloader: noReload{}, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return readiness.NodeReport{}, err
 	}
-	n := readiness.Node{Name: in.StateName(), Scanned: true, Agent: &agentv1.AgentFacts{Mode: conf.AgentMode()}, Instance: inst.Facts(!node.Detect(ctx, inst).Down())}
+	n := readiness.Node{Name: in.StateName(), Scanned: true, Agent: &agentv1.AgentFacts{Mode: conf.AgentMode()},
+		Instance: inst.Facts(!node.Detect(ctx, inst).Down())}
 	for _, s := range inst.Stores {
 		n.Stores = append(n.Stores, installer.Facts(install.Site{Instance: inst, Store: s}))
 	}
@@ -32,7 +35,8 @@ func report(ctx context.Context, conf config.Config, in config.Instance, inst *c
 	}
 	for _, f := range found.Found {
 		if p, err := readiness.Parse(f.DER); err == nil {
-			n.Found = append(n.Found, readiness.Found{Parsed: p, Path: f.Path, Entry: f.Entry, HasPrivateKey: f.HasPrivateKey, Mode: uint32(f.Mode)})
+			n.Found = append(n.Found,
+				readiness.Found{Parsed: p, Path: f.Path, Entry: f.Entry, HasPrivateKey: f.HasPrivateKey, Mode: uint32(f.Mode)})
 		}
 	}
 	return readiness.Judge([]readiness.Node{n}, now).Nodes[0], nil

@@ -29,7 +29,8 @@ func Root() *cobra.Command {
 			"  csm-agent hold 'switch swap'      # change nothing until `csm-agent release`")
 	r.PersistentFlags().String("config", config.DefaultPath,
 		"configuration file (CSM_AGENT_CONFIG); after a join without root, ~/.local/state/csm/agent.yaml")
-	r.AddCommand(runCommand(), joinCommand(), inspectCommand(), planCommand(), doctorCommand(), probeCommand(), statusCommand(), ensureCommand(), sealCommand(),
+	r.AddCommand(runCommand(), joinCommand(), inspectCommand(), planCommand(), doctorCommand(), probeCommand(),
+		statusCommand(), ensureCommand(), sealCommand(),
 		holdCommand(), releaseCommand(), helperCommand(), serviceCommand(), cli.ConfigCommand(config.Defaults, options))
 	r.AddCommand(renewCommand(), modeCommand())
 	return r
@@ -75,7 +76,8 @@ func logger(c config.Config, w io.Writer) (*slog.Logger, error) {
 func instances(c config.Config, args []string) ([]config.Instance, error) {
 	if len(args) == 0 {
 		if len(c.Cassandra) == 0 {
-			return nil, fault.New(fault.Invalid, "no-instance", "no Cassandra is configured").Do("name a cassandra.yaml: csm-agent inspect /etc/cassandra/cassandra.yaml")
+			return nil, fault.New(fault.Invalid, "no-instance", "no Cassandra is configured").
+				Do("name a cassandra.yaml: csm-agent inspect /etc/cassandra/cassandra.yaml")
 		}
 		return c.Cassandra, nil
 	}
@@ -85,7 +87,8 @@ func instances(c config.Config, args []string) ([]config.Instance, error) {
 		}
 	}
 	if _, err := os.Stat(args[0]); err != nil {
-		return nil, fault.New(fault.NotFound, "no-instance", "%q is neither an instance in agent.yaml nor a file", args[0]).Do("name a cassandra.yaml")
+		return nil, fault.New(fault.NotFound, "no-instance", "%q is neither an instance in agent.yaml nor a file", args[0]).
+			Do("name a cassandra.yaml")
 	}
 	return []config.Instance{{Config: args[0]}}, nil
 }

@@ -107,7 +107,8 @@ func run(ctx context.Context, conf config.Config, path string, mode func() agent
 			}
 			r = shared.Reloader(in.Config)
 		}
-		n, err := node.Open(node.Options{Config: conf, Instance: in, Reloader: r, Cutter: cutter, Clock: clockwork.NewRealClock(), Logger: log, Mode: mode, Watched: path})
+		n, err := node.Open(node.Options{Config: conf, Instance: in, Reloader: r, Cutter: cutter,
+			Clock: clockwork.NewRealClock(), Logger: log, Mode: mode, Watched: path})
 		if err != nil {
 			return err
 		}
@@ -141,7 +142,8 @@ func (noReload) Reload(context.Context) (reload.Output, error) {
 }
 
 func helperCommand() *cobra.Command {
-	return &cobra.Command{Use: "helper [links]", Short: "Run reload commands for the agent (started by the agent)", Args: cobra.MaximumNArgs(1), ValidArgs: []string{"links"}, Hidden: true,
+	return &cobra.Command{Use: "helper [links]", Short: "Run reload commands for the agent (started by the agent)",
+		Args: cobra.MaximumNArgs(1), ValidArgs: []string{"links"}, Hidden: true,
 		Long: "helper reads requests from standard input and runs only the reload commands in its own agent.yaml. The agent starts it once, so that the agent itself never starts a\n" +
 			"program. `helper links` starts no program: it closes connections of the internode ports in its own agent.yaml, and needs CAP_NET_ADMIN.",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -156,7 +158,8 @@ func helperCommand() *cobra.Command {
 			case args[0] == "links":
 				return links.Serve(rw, linkSites(conf), links.Kernel())
 			}
-			return fault.New(fault.Invalid, "no-such-helper", "there is no helper %.40q", args[0]).Do("csm-agent helper, or csm-agent helper links")
+			return fault.New(fault.Invalid, "no-such-helper", "there is no helper %.40q", args[0]).
+				Do("csm-agent helper, or csm-agent helper links")
 		}}
 }
 
@@ -174,7 +177,8 @@ func linkSites(conf config.Config) map[string]links.Site {
 			},
 			Stopped: func() error {
 				if why, held := install.Held(conf.HoldFile); held {
-					return fault.New(fault.Refused, "held", "the HOLD file stops all changes: %s", why).Do("`csm-agent release` when it may act again")
+					return fault.New(fault.Refused, "held", "the HOLD file stops all changes: %s", why).
+						Do("`csm-agent release` when it may act again")
 				}
 				if conf.Mode != "manage" {
 					return fault.New(fault.Refused, "mode", "mode in agent.yaml is %s", conf.Mode).Do("write mode: manage")

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/agent/config"
-	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/state"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -42,12 +42,14 @@ func sealCommand() *cobra.Command {
 			items = append(items, p)
 		}
 		if !dry && !yes {
-			return fault.New(fault.Refused, "not-confirmed", "%d files and folders would be removed; nothing was", len(gone)).Do("look at them with --dry-run, then add --yes")
+			return fault.New(fault.Refused, "not-confirmed", "%d files and folders would be removed; nothing was", len(gone)).
+				Do("look at them with --dry-run, then add --yes")
 		}
 		if !dry {
 			for _, p := range gone {
 				if err := os.RemoveAll(p); err != nil {
-					return fault.Wrap(err, fault.Internal, "seal", "%s could not be removed; the image is not safe", p).Do("run this as the agent's user or as root")
+					return fault.Wrap(err, fault.Internal, "seal", "%s could not be removed; the image is not safe", p).
+						Do("run this as the agent's user or as root")
 				}
 			}
 		}
@@ -65,9 +67,10 @@ func toSeal(conf config.Config, stores bool) (gone, kept []string, err error) {
 	for _, in := range conf.Cassandra {
 		dir := conf.Folder(in)
 		if state.InUse(dir) {
-			return nil, nil, fault.New(fault.Refused, "agent-runs", "the agent of %s runs", in.Config).Do("systemctl stop csm-agent, then seal the image and switch the host off")
+			return nil, nil, fault.New(fault.Refused, "agent-runs", "the agent of %s runs", in.Config).
+				Do("systemctl stop csm-agent, then seal the image and switch the host off")
 		}
-		s, _, err := node.ReadStatus(dir)
+		s, _, err := nodestatus.ReadStatus(dir)
 		if err == nil {
 			for _, st := range s.Stores {
 				switch {
@@ -81,7 +84,7 @@ func toSeal(conf config.Config, stores bool) (gone, kept []string, err error) {
 		}
 		gone = append(gone, existing(dir)...)
 	}
-	gone = append(gone, existing(filepath.Join(conf.StateDir, node.MetricsFolder))...)
+	gone = append(gone, existing(filepath.Join(conf.StateDir, nodestatus.MetricsFolder))...)
 	sort.Strings(gone)
 	return gone, kept, nil
 }

@@ -22,9 +22,10 @@ func serviceCommand() *cobra.Command {
 	install := serviceVerb("install", "Register the service; it is not started yet", &user, installService)
 	install.Flags().StringVar(&user, "user", user, "user of the service: the user that runs Cassandra")
 	var dry bool
-	uninstall := serviceVerb("uninstall", "Stop the service and forget it; state and stores stay", &user, func(g *cli.Global, o service.Options, m service.Manager) error {
-		return uninstallService(g, o, m, dry)
-	})
+	uninstall := serviceVerb("uninstall", "Stop the service and forget it; state and stores stay", &user,
+		func(g *cli.Global, o service.Options, m service.Manager) error {
+			return uninstallService(g, o, m, dry)
+		})
 	uninstall.Flags().BoolVar(&dry, "dry-run", false, "show what would be done; change nothing")
 	c := &cobra.Command{Use: "service", Short: "Install the agent as a service on hosts without the package"}
 	c.AddCommand(install, uninstall,
@@ -34,7 +35,8 @@ func serviceCommand() *cobra.Command {
 			}
 			return m.Start()
 		}),
-		serviceVerb("stop", "Stop it; what it is doing ends or is rolled back first", &user, func(_ *cli.Global, _ service.Options, m service.Manager) error { return m.Stop() }),
+		serviceVerb("stop", "Stop it; what it is doing ends or is rolled back first", &user,
+			func(_ *cli.Global, _ service.Options, m service.Manager) error { return m.Stop() }),
 		serviceVerb("status", "Say whether it runs: exit code 0 if so, 10 when stopped, 4 when not installed", &user, serviceStatus),
 		serviceRunCommand())
 	return c

@@ -27,7 +27,8 @@ func startAgent(cmd *cobra.Command, h *setup.Host, unit setup.Unit, managed bool
 		g.Say("the agent is already running")
 		return nil
 	case unit.Loaded && !h.Account.Is(unit.User):
-		g.Say("csm-agent.service is not used, because it does not run as %s (docs/packages.md shows how to change that)", h.Account.Name)
+		g.Say("csm-agent.service is not used, because it does not run as %s (docs/start/packages.md shows how to change that)",
+			h.Account.Name)
 	case managed:
 		verb := "start"
 		if running {

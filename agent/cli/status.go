@@ -10,7 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/agent/config"
-	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/decide"
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -20,8 +21,8 @@ type certs = []*x509.Certificate
 type health struct {
 	Level  string `json:"level"`
 	Agent  bool   `json:"agentRuns"`
-	Notes  []node.Note
-	Status node.Status `json:"status"`
+	Notes  []nodestatus.Note
+	Status nodestatus.Status `json:"status"`
 }
 
 func statusCommand() *cobra.Command {
@@ -35,14 +36,15 @@ func statusCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			worst := node.Green
-			t := &cli.Table{Columns: []cli.Column{{Name: "NODE"}, {Name: "MODE"}, {Name: "CONTROLLER"}, {Name: "STORE"}, {Name: "STATE", Style: stateStyle}, {Name: "LEAF"},
+			worst := nodestatus.Green
+			t := &cli.Table{Columns: []cli.Column{{Name: "NODE"}, {Name: "MODE"}, {Name: "CONTROLLER"}, {Name: "STORE"},
+				{Name: "STATE", Style: stateStyle}, {Name: "LEAF"},
 				{Name: "GOOD UNTIL"}, {Name: "NEXT"}, {Name: "GENERATION", Right: true, Wide: true}, {Name: "KEYSTORE", Wide: true}}}
 			var items []any
 			var notes strings.Builder
 			for _, s := range all {
 				running := s.Agent
-				level, list := node.Health(s.Status, running, g.Now())
+				level, list := nodestatus.Health(s.Status, running, g.Now())
 				worst = max(worst, level)
 				s.Level, s.Notes = level.String(), list
 				items = append(items, s)
@@ -61,13 +63,15 @@ func statusCommand() *cobra.Command {
 			if len(items) == 1 {
 				object = items[0]
 			}
-			if err := g.Print(cli.View{Object: object, Items: items, Table: t, Name: func(i any) string { return i.(health).Status.Node }, Note: strings.TrimSpace(notes.String())}); err != nil {
+			if err := g.Print(cli.View{Object: object, Items: items, Table: t, Name: func(i any) string {
+				return i.(health).Status.Node
+			}, Note: strings.TrimSpace(notes.String())}); err != nil {
 				return err
 			}
 			switch worst {
-			case node.Red:
+			case nodestatus.Red:
 				return fault.New(fault.Internal, "red", "a person is needed").Do("see above, and `csm-agent doctor`")
-			case node.Yellow:
+			case nodestatus.Yellow:
 				return fault.New(fault.Differs, "yellow", "not everything is as it should be").Do("see above")
 			}
 			return nil
@@ -84,7 +88,7 @@ func stateStyle(cell string) cli.Style {
 	return cli.Warn
 }
 
-func rows(t *cli.Table, s node.Status) {
+func rows(t *cli.Table, s nodestatus.Status) {
 	who, link := s.Node, s.Link.Controller
 	if who == "" {
 		who = "(not joined) " + s.Config
@@ -107,11 +111,11 @@ func rows(t *cli.Table, s node.Status) {
 	}
 }
 
-func next(a node.Action) string {
-	if a.Do == node.Wait {
+func next(a decide.Action) string {
+	if a.Do == decide.Wait {
 		return fmt.Sprintf("%s, waits: %s", a.Wants, a.Reason)
 	}
-	if a.Do == node.Rest {
+	if a.Do == decide.Rest {
 		return a.Reason
 	}
 	return string(a.Do)
@@ -138,18 +142,20 @@ func readAll(cmd *cobra.Command, args []string) ([]health, error) {
 }
 
 func readOne(conf config.Config, in config.Instance) (health, error) {
-	s, running, err := node.ReadStatus(conf.Folder(in))
+	s, running, err := nodestatus.ReadStatus(conf.Folder(in))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return health{}, fault.New(fault.NotFound, "no-status", "the agent has never run for %s", in.Config).Do("start it: csm-agent run")
 	case err != nil:
-		return health{}, fault.Wrap(err, fault.Internal, "no-status", "the status in %s cannot be read", conf.Folder(in)).Do("run this as the agent's user")
+		return health{}, fault.Wrap(err, fault.Internal, "no-status", "the status in %s cannot be read", conf.Folder(in)).
+			Do("run this as the agent's user")
 	}
 	return health{Agent: running, Status: s}, nil
 }
 
 func planCommand() *cobra.Command {
-	return &cobra.Command{Use: "plan [INSTANCE]", Short: "Show what the agent will do next with each keystore, and what it waits for", Args: cobra.MaximumNArgs(1),
+	return &cobra.Command{Use: "plan [INSTANCE]",
+		Short: "Show what the agent will do next with each keystore, and what it waits for", Args: cobra.MaximumNArgs(1),
 		Long:    "plan shows the last decision of the agent. Exit code 10 when a change is pending.",
 		Example: "  csm-agent plan\n  csm-agent plan -o json",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -158,19 +164,23 @@ func planCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := &cli.Table{Columns: []cli.Column{{Name: "STORE"}, {Name: "WANTED", Right: true}, {Name: "INSTALLED", Right: true}, {Name: "WOULD DO"}, {Name: "NOW"}, {Name: "WHY"}}}
+			t := &cli.Table{Columns: []cli.Column{{Name: "STORE"}, {Name: "WANTED", Right: true},
+				{Name: "INSTALLED", Right: true}, {Name: "WOULD DO"}, {Name: "NOW"}, {Name: "WHY"}}}
 			var items []any
 			todo := 0
 			for _, s := range all {
 				for _, x := range s.Status.Stores {
-					if x.Next.Wants != node.Rest {
+					if x.Next.Wants != decide.Rest {
 						todo++
 					}
 					t.Add(x.Name, itoa(x.Wanted), itoa(x.Generation), string(x.Next.Wants), string(x.Next.Do), x.Next.Message)
-					items = append(items, map[string]any{"node": s.Status.Node, "store": x.Name, "wanted": x.Wanted, "installed": x.Generation, "keystore": x.Keystore, "truststore": x.Truststore, "next": x.Next})
+					items = append(items, map[string]any{"node": s.Status.Node, "store": x.Name, "wanted": x.Wanted,
+						"installed": x.Generation, "keystore": x.Keystore, "truststore": x.Truststore, "next": x.Next})
 				}
 			}
-			if err := g.Print(cli.View{Object: items, Items: items, Table: t, Name: func(i any) string { return i.(map[string]any)["store"].(string) }}); err != nil {
+			if err := g.Print(cli.View{Object: items, Items: items, Table: t, Name: func(i any) string {
+				return i.(map[string]any)["store"].(string)
+			}}); err != nil {
 				return err
 			}
 			if todo > 0 {

@@ -28,12 +28,12 @@ const (
 	DefaultMode     = "observe"
 )
 
-// Config is agent.yaml. The comments of the fields are the reference for operators (docs/configuration.md).
+// Config is agent.yaml. The comments of the fields are the reference for operators (docs/reference/configuration.md).
 type Config struct {
 	// Addresses of controllers, `host:9641`. One is enough; with all of them the agent still connects when one is down.
 	Controllers []string `yaml:"controllers"`
 	// Region of this host. The agent prefers its controllers. Default: the region with the name of the node's data centre, else the nearest
-	// ([regions.md](regions.md)).
+	// ([regions.md](../guides/regions.md)).
 	Region string `yaml:"region"`
 	// Fingerprint of the system CA, `sha256:…`. The agent needs it only to join.
 	Pin string `yaml:"pin"`
@@ -94,9 +94,10 @@ type Instance struct {
 
 // CQL is how the agent reads from the instance over its CQL port. Without a login, a node that asks for none is read all the same.
 type CQL struct {
-	// `vault`: the controllers get a short-lived login from Vault for the agent ([vault.md](vault.md)). Default: `username` and `password`, if there are any.
+	// `vault`: the controllers get a short-lived login from Vault for the agent ([vault.md](../guides/vault.md)).
+	// Default: `username` and `password`, if there are any.
 	Login string `yaml:"login"`
-	// Role to log in with, where Cassandra asks for a login. It needs only SELECT; [agent.md](agent.md) lists the tables.
+	// Role to log in with, where Cassandra asks for a login. It needs only SELECT; [agent.md](../guides/agent.md) lists the tables.
 	Username string `yaml:"username"`
 	// Where the role's password is: `file:/path`, `env:NAME` or `credential:NAME` (systemd). Never the password itself.
 	Password config.Reference `yaml:"password"`
@@ -117,7 +118,8 @@ type JMX struct {
 	Port int `yaml:"port"`
 	// User to log in with, where JMX asks for a login. Needs `password_file`.
 	User string `yaml:"user"`
-	// File with lines of `user password`, readable by the agent's user alone. nodetool reads it itself, so no password stands on a command line.
+	// File with lines of `user password`, readable by the agent's user alone. nodetool reads it itself, so no password
+	// stands on a command line.
 	PasswordFile string `yaml:"password_file"`
 	// `true`: use TLS, set up by `~/.cassandra/nodetool-ssl.properties` of the user who runs nodetool.
 	TLS bool `yaml:"tls"`
@@ -125,8 +127,8 @@ type JMX struct {
 
 // Reload is how the instance is made to read its stores again; the default is nodetool reloadssl.
 type Reload struct {
-	// `auto`: ask Cassandra over JMX without a program; where that does not work (TLS), run nodetool, or CSM's own JMX client where there is no
-	// nodetool. `nodetool`: run `nodetool reloadssl`. `jmx`: as `auto`, without nodetool.
+	// `auto`: ask Cassandra over JMX without a program; where that does not work (TLS), run nodetool, or CSM's own JMX
+	// client where there is no nodetool. `nodetool`: run `nodetool reloadssl`. `jmx`: as `auto`, without nodetool.
 	// `poll`: wait until Cassandra looks at its files by itself, ten minutes and more. Default: `auto`.
 	Way string `yaml:"way"`
 	// Path of the `java` that runs CSM's own JMX client. Default: found on the host.
@@ -195,7 +197,8 @@ func (c *Config) Check(p *config.Problems) {
 		p.Add("links_socket", "the path of the helper's socket is not absolute", "write /run/csm-agent/links.sock, or leave it out")
 	}
 	if c.Scan.Every < time.Hour {
-		p.Add("scan.every", "scanning more often than each hour costs more than it tells", "write 24h; changes in store folders are seen at once")
+		p.Add("scan.every", "scanning more often than each hour costs more than it tells",
+			"write 24h; changes in store folders are seen at once")
 	}
 	checkJoin(p, "join", c.Join)
 	names, paths := map[string]bool{}, map[string]bool{}
@@ -255,7 +258,8 @@ func (in Instance) check(p *config.Problems, key string) {
 		p.Add(key+".jmx", "a login of JMX needs user and password_file", "write both, or neither")
 	}
 	if in.JMX.PasswordFile != "" && !filepath.IsAbs(in.JMX.PasswordFile) {
-		p.Add(key+".jmx.password_file", "the path of the password file is not absolute", "write /etc/csm/jmx.password, with a line `user password`, mode 0400")
+		p.Add(key+".jmx.password_file", "the path of the password file is not absolute",
+			"write /etc/csm/jmx.password, with a line `user password`, mode 0400")
 	}
 	if strings.HasPrefix(in.JMX.User, "-") || strings.HasPrefix(in.JMX.Host, "-") {
 		p.Add(key+".jmx", "a host or user cannot begin with a dash", "write the host and the user of JMX")
@@ -296,7 +300,8 @@ const LoginVault = "vault"
 
 func (c CQL) check(p *config.Problems, key string) {
 	if c.Login != "" && c.Login != LoginVault {
-		p.Add(key+".login", fmt.Sprintf("%.40q is not a source of logins", c.Login), "write vault, or leave it out and write username and password")
+		p.Add(key+".login", fmt.Sprintf("%.40q is not a source of logins", c.Login),
+			"write vault, or leave it out and write username and password")
 	}
 	if c.Login != "" && c.Username != "" {
 		p.Add(key+".login", "stands beside username and password", "remove one of the two")
@@ -314,7 +319,8 @@ func (c CQL) check(p *config.Problems, key string) {
 		p.Add(key+".table", fmt.Sprintf("%.100q is not keyspace.table", c.Table), "write keyspace.table, or leave it out")
 	}
 	if c.Every != 0 && c.Every < 10*time.Minute {
-		p.Add(key+".every", "looking more often than each ten minutes costs more than it tells", "write 1h, or leave it out: controllers ask when they need to know")
+		p.Add(key+".every", "looking more often than each ten minutes costs more than it tells",
+			"write 1h, or leave it out: controllers ask when they need to know")
 	}
 }
 

@@ -357,7 +357,8 @@ type Apart struct {
 func (a Apart) Call(ctx context.Context, call func(context.Context, agentv1.AgentServiceClient) error) error {
 	err := error(fault.New(fault.Unavailable, "no-controller", "no controller is configured").Do("name them in agent.yaml"))
 	for _, address := range a.Controllers {
-		if err = a.one(ctx, address, call); err == nil || ctx.Err() != nil || !fault.Is(err, fault.Unavailable) && !fault.Is(err, fault.Unknown) {
+		if err = a.one(ctx, address, call); err == nil || ctx.Err() != nil ||
+			!fault.Is(err, fault.Unavailable) && !fault.Is(err, fault.Unknown) {
 			return err
 		}
 	}
@@ -397,7 +398,8 @@ func (c *Client) Call(ctx context.Context, call func(context.Context, agentv1.Ag
 		select {
 		case <-ready:
 		case <-ctx.Done():
-			return fault.New(fault.Unavailable, "no-controller", "no controller can be reached").Do("check that a controller runs and that its port 9641 is open from here")
+			return fault.New(fault.Unavailable, "no-controller", "no controller can be reached").
+				Do("check that a controller runs and that its port 9641 is open from here")
 		}
 	}
 }

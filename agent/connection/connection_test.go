@@ -42,7 +42,8 @@ func TestEveryControllerIsAskedAgainWithinFiveSecondsHoweverLongNoneAnswered(t *
 	defer stop()
 	clock, d := clockwork.NewFakeClock(), deserted{make(chan error)}
 	controllers := []string{"127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"} // nothing listens there
-	c := connection.New(connection.Options{Controllers: controllers, TLS: &tls.Config{}, Handler: d, Clock: clock, Jitter: func() float64 { return 0.999 }, Logger: slog.New(slog.DiscardHandler)})
+	c := connection.New(connection.Options{Controllers: controllers, TLS: &tls.Config{}, Handler: d, Clock: clock,
+		Jitter: func() float64 { return 0.999 }, Logger: slog.New(slog.DiscardHandler)})
 	ended := make(chan error, 1)
 	go func() { ended <- c.Run(ctx) }()
 	for round := range 50 {
@@ -50,7 +51,7 @@ func TestEveryControllerIsAskedAgainWithinFiveSecondsHoweverLongNoneAnswered(t *
 			select {
 			case <-d.lost:
 			case <-ctx.Done():
-				t.Fatalf("round %d: nobody is asked", round)
+				t.Fatalf("round %d: no prober is asked", round)
 			}
 		}
 		if err := clock.BlockUntilContext(ctx, 1); err != nil {
@@ -89,7 +90,8 @@ func TestWhyThereIsNoStreamIsSaidOnceAndAHopelessAgentAsksSeldom(t *testing.T) {
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()
 	clock, d, log := clockwork.NewFakeClock(), deserted{make(chan error)}, lines{warned: make(chan string, 1000)}
-	c := connection.New(connection.Options{Controllers: []string{"127.0.0.1:1", "127.0.0.1:2"}, TLS: &tls.Config{}, Handler: d, Clock: clock, Jitter: func() float64 { return 0 },
+	c := connection.New(connection.Options{Controllers: []string{"127.0.0.1:1", "127.0.0.1:2"}, TLS: &tls.Config{},
+		Handler: d, Clock: clock, Jitter: func() float64 { return 0 },
 		Logger: slog.New(log), Hopeless: func() bool { return true }})
 	ended := make(chan error, 1)
 	go func() { ended <- c.Run(ctx) }()
@@ -99,7 +101,7 @@ func TestWhyThereIsNoStreamIsSaidOnceAndAHopelessAgentAsksSeldom(t *testing.T) {
 			select {
 			case <-d.lost:
 			case <-ctx.Done():
-				t.Fatal("nobody is asked")
+				t.Fatal("no prober is asked")
 			}
 		}
 	}
@@ -140,7 +142,8 @@ func TestWhyThereIsNoStreamIsSaidOnceAndAHopelessAgentAsksSeldom(t *testing.T) {
 func TestTwoErrorsThatDifferInNumbersAreOneKind(t *testing.T) {
 	a := errors.New("read tcp 127.0.0.1:40312->10.0.0.1:9641: the clock is 11m0s off: it says 2026-11-22T08:00:00Z")
 	b := errors.New("read tcp 127.0.0.1:40999->10.0.0.1:9641: the clock is 12m30s off: it says 2026-11-22T08:01:30Z")
-	if connection.Kind(a) != connection.Kind(b) || connection.Kind(a) == connection.Kind(errors.New("connection refused")) || connection.Kind(nil) != "" {
+	if connection.Kind(a) != connection.Kind(b) || connection.Kind(a) == connection.Kind(errors.New("connection refused")) ||
+		connection.Kind(nil) != "" {
 		t.Errorf("%q, %q", connection.Kind(a), connection.Kind(b))
 	}
 }

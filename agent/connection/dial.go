@@ -34,7 +34,8 @@ func PinnedTLS(pin string, now func() time.Time) (*tls.Config, error) {
 		if err != nil {
 			return err
 		}
-		v := identity.Verifier{Roots: func() []*x509.Certificate { return []*x509.Certificate{root} }, Kinds: []identity.Kind{identity.Controller}, Now: now}
+		v := identity.Verifier{Roots: func() []*x509.Certificate { return []*x509.Certificate{root} },
+			Kinds: []identity.Kind{identity.Controller}, Now: now}
 		return v.VerifyConnection(cs)
 	}
 	return c, nil
@@ -78,8 +79,10 @@ func IdentityTLS(current func() *state.Identity, now func() time.Time) *tls.Conf
 		}
 		err := v.VerifyConnection(cs)
 		if err != nil && missed(current(), cs.PeerCertificates) {
-			return fault.Wrap(err, fault.Unauthenticated, "system-ca-changed", "the controller shows another root of the system CA than this agent knows, and nothing that leads to it from there: "+
-				"either the root was replaced while this agent was away, and `csm cluster join-command %s --rejoin` on an administrator's machine brings it back, or somebody poses as a controller", nodeOf(current()))
+			return fault.Wrap(err, fault.Unauthenticated, "system-ca-changed",
+				"the controller shows another root of the system CA than this agent knows, and nothing that leads to it from there: "+
+					"either the root was replaced while this agent was away, and `csm cluster join-command %s --rejoin` on an administrator's machine brings it back, or another host poses as a controller",
+				nodeOf(current()))
 		}
 		return err
 	}
@@ -93,7 +96,8 @@ func missed(id *state.Identity, chain []*x509.Certificate) bool {
 		return false
 	}
 	for _, root := range chain[1:] {
-		if chain[0].CheckSignatureFrom(root) == nil && len(root.URIs) == 1 && root.URIs[0].Host == id.TrustDomain && !slices.ContainsFunc(id.Bundle, root.Equal) {
+		if chain[0].CheckSignatureFrom(root) == nil && len(root.URIs) == 1 && root.URIs[0].Host == id.TrustDomain &&
+			!slices.ContainsFunc(id.Bundle, root.Equal) {
 			return true
 		}
 	}

@@ -86,7 +86,8 @@ type candidate struct {
 // candidates lists controller addresses in the order to try: the agent's region, other regions, then those that failed
 // recently. It includes every address in agent.yaml. names maps those addresses to the controllers that answered there.
 // start, in [0, 1), rotates the list to spread a region's agents over its controllers.
-func (k Known) candidates(configured []string, names map[string]string, own string, failed func(address string) bool, start float64) []candidate {
+func (k Known) candidates(configured []string, names map[string]string, own string, failed func(address string) bool,
+	start float64) []candidate {
 	var out []candidate
 	covered := map[string]bool{}
 	for _, a := range configured {

@@ -8,7 +8,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/region"
 )
 
-var three = Known{Places: []Place{{"csm1", "eu", "10.1.0.1:9641", true}, {"csm2", "eu", "10.1.0.2:9641", true}, {"csm3", "us", "10.2.0.1:9641", true}, {"csm4", "ap", "10.3.0.1:9641", true}}}
+var three = Known{Places: []Place{{"csm1", "eu", "10.1.0.1:9641", true}, {"csm2", "eu", "10.1.0.2:9641", true},
+	{"csm3", "us", "10.2.0.1:9641", true}, {"csm4", "ap", "10.3.0.1:9641", true}}}
 
 func TestTheAgentsRegionIsTheConfiguredOneThenItsDataCentresThenTheNearest(t *testing.T) {
 	measured := three
@@ -63,12 +64,15 @@ func TestControllersOfTheOwnRegionComeFirstAndThoseThatDidNotAnswerLast(t *testi
 		failed string
 		want   []string
 	}{
-		"nothing is known":             {Known{}, "", nil, "", yaml},
-		"one answered under its alias": {three, "eu", map[string]string{"csm1.eu:9641": "csm1"}, "", []string{"csm1.eu:9641", "10.1.0.2:9641", "10.2.0.1:9641", "10.3.0.1:9641"}},
+		"nothing is known": {Known{}, "", nil, "", yaml},
+		"one answered under its alias": {three, "eu", map[string]string{"csm1.eu:9641": "csm1"}, "",
+			[]string{"csm1.eu:9641", "10.1.0.2:9641", "10.2.0.1:9641", "10.3.0.1:9641"}},
 		"one did not answer": {three, "eu", map[string]string{"csm1.eu:9641": "csm1"}, "csm1.eu:9641",
 			[]string{"10.1.0.2:9641", "10.2.0.1:9641", "10.3.0.1:9641", "csm1.eu:9641"}},
-		"the region is lost": {down, "eu", map[string]string{"csm1.eu:9641": "csm1"}, "", []string{"10.2.0.1:9641", "10.3.0.1:9641", "csm1.eu:9641", "10.1.0.2:9641"}},
-		"behind a balancer":  {three, "us", map[string]string{"csm1.eu:9641": ""}, "", []string{"10.2.0.1:9641", "csm1.eu:9641", "10.1.0.1:9641", "10.1.0.2:9641", "10.3.0.1:9641"}},
+		"the region is lost": {down, "eu", map[string]string{"csm1.eu:9641": "csm1"}, "",
+			[]string{"10.2.0.1:9641", "10.3.0.1:9641", "csm1.eu:9641", "10.1.0.2:9641"}},
+		"behind a balancer": {three, "us", map[string]string{"csm1.eu:9641": ""}, "",
+			[]string{"10.2.0.1:9641", "csm1.eu:9641", "10.1.0.1:9641", "10.1.0.2:9641", "10.3.0.1:9641"}},
 	} {
 		var got []string
 		for _, x := range c.known.candidates(yaml, c.names, c.own, func(a string) bool { return a == c.failed }, 0) {

@@ -88,7 +88,9 @@ func (c *Client) order() (out []string) {
 	c.learnt.mu.Lock()
 	defer c.learnt.mu.Unlock()
 	l := &c.learnt
-	for _, x := range l.known.candidates(c.o.Controllers, l.names, own.Region, func(a string) bool { return !l.failed[a].IsZero() && now.Sub(l.failed[a]) < avoidFor }, c.o.Jitter()) {
+	for _, x := range l.known.candidates(c.o.Controllers, l.names, own.Region, func(a string) bool {
+		return !l.failed[a].IsZero() && now.Sub(l.failed[a]) < avoidFor
+	}, c.o.Jitter()) {
 		out = append(out, x.address)
 	}
 	return out
@@ -190,7 +192,8 @@ func (c *Client) measure(ctx context.Context) {
 	c.learnt.mu.Lock()
 	known := c.learnt.known
 	regions := known.regions()
-	needed := !c.learnt.measuring && len(regions) > 1 && (own.Source == "" || own.Source == region.Nearest) && !slices.Equal(regions, known.Measured)
+	needed := !c.learnt.measuring && len(regions) > 1 && (own.Source == "" || own.Source == region.Nearest) &&
+		!slices.Equal(regions, known.Measured)
 	c.learnt.measuring = c.learnt.measuring || needed
 	c.learnt.mu.Unlock()
 	if !needed {

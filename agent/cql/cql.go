@@ -62,7 +62,8 @@ func Open(ctx context.Context, o Options) (*Conn, error) {
 		t := tls.Client(raw, o.TLS)
 		if err := t.HandshakeContext(ctx); err != nil {
 			raw.Close()
-			return nil, fault.Wrap(err, fault.Unavailable, "cql-tls", "no TLS with %s", o.Address).Do("`csm-agent probe` shows what the port serves")
+			return nil, fault.Wrap(err, fault.Unavailable, "cql-tls", "no TLS with %s", o.Address).
+				Do("`csm-agent probe` shows what the port serves")
 		}
 		c.c = t
 		if shown := t.ConnectionState().PeerCertificates; len(shown) > 0 {
@@ -122,7 +123,8 @@ func (c *Conn) login(o Options) error {
 			Do("add cql: {username: ..., password: file:/etc/csm/cql.password} to the instance in agent.yaml")
 	}
 	if o.TLS == nil && !sameHost(c.c) {
-		return fault.New(fault.Refused, "cql-plaintext-remote", "the CQL port %s is not on this host and speaks plaintext: the password stays here", o.Address).
+		return fault.New(fault.Refused, "cql-plaintext-remote",
+			"the CQL port %s is not on this host and speaks plaintext: the password stays here", o.Address).
 			Do("turn on client_encryption_options")
 	}
 	b = body{}
@@ -147,7 +149,8 @@ func unspoken(err error) error {
 // byCertificate reports whether the authenticator logs clients in by certificate and ignores the SASL response
 // (MutualTls, 5.0).
 func byCertificate(class string) bool {
-	for _, known := range []string{"org.apache.cassandra.auth.MutualTlsAuthenticator", "org.apache.cassandra.auth.MutualTlsWithPasswordFallbackAuthenticator"} {
+	for _, known := range []string{"org.apache.cassandra.auth.MutualTlsAuthenticator",
+		"org.apache.cassandra.auth.MutualTlsWithPasswordFallbackAuthenticator"} {
 		if class == known {
 			return true
 		}

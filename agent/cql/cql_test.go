@@ -47,7 +47,7 @@ func TestTheLoginIsSaidOnceAndOnlyToWhoAsks(t *testing.T) {
 	}
 	s = &cqltest.Server{}
 	if _, err := open(t, s, "csm", "right"); err != nil || s.Logins() != 0 {
-		t.Errorf("a node that asks nobody: %v, %d logins", err, s.Logins())
+		t.Errorf("a node that asks no controller: %v, %d logins", err, s.Logins())
 	}
 }
 
@@ -61,7 +61,9 @@ func numbers(n int) (rows [][][]byte) {
 }
 
 func TestPagesAreReadUpToTheLimit(t *testing.T) {
-	s := &cqltest.Server{PageSize: 3, Answer: func(string, uint16) cqltest.Answer { return cqltest.Answer{Columns: oneColumn, Rows: numbers(10)} }}
+	s := &cqltest.Server{PageSize: 3, Answer: func(string, uint16) cqltest.Answer {
+		return cqltest.Answer{Columns: oneColumn, Rows: numbers(10)}
+	}}
 	c, err := open(t, s, "", "")
 	if err != nil {
 		t.Fatal(err)
@@ -81,9 +83,13 @@ func TestValuesOfEachType(t *testing.T) {
 	udt := append([]byte{0, 0x30, 0, 1, 'k', 0, 1, 'u', 0, 1, 0, 1, 'f'}, cqltest.TextMap...)
 	tuple := []byte{0, 0x31, 0, 2, 0, 9, 0, 0x20, 0, 9}
 	s := &cqltest.Server{Answer: func(string, uint16) cqltest.Answer {
-		return cqltest.Answer{Columns: []cqltest.Column{{Name: "udt", Type: udt}, {Name: "tuple", Type: tuple}, {Name: "custom", Type: []byte{0, 0, 0, 1, 'x'}}, {Name: "t", Type: cqltest.Varchar}, {Name: "b", Type: cqltest.Boolean}, {Name: "i", Type: cqltest.Int},
-			{Name: "a", Type: cqltest.Inet}, {Name: "u", Type: cqltest.UUID}, {Name: "s", Type: cqltest.TextSet}, {Name: "m", Type: cqltest.TextMap}, {Name: "null", Type: cqltest.Varchar}},
-			Rows: [][][]byte{{{1}, {2}, {3}, []byte("text"), {1}, cqltest.Number(-7), {10, 0, 0, 1}, uuid, cqltest.Texts("a", "b"), cqltest.Pairs("k", "v"), nil}}}
+		return cqltest.Answer{Columns: []cqltest.Column{{Name: "udt", Type: udt}, {Name: "tuple", Type: tuple},
+			{Name: "custom", Type: []byte{0, 0, 0, 1, 'x'}}, {Name: "t", Type: cqltest.Varchar},
+			{Name: "b", Type: cqltest.Boolean}, {Name: "i", Type: cqltest.Int},
+			{Name: "a", Type: cqltest.Inet}, {Name: "u", Type: cqltest.UUID}, {Name: "s", Type: cqltest.TextSet},
+			{Name: "m", Type: cqltest.TextMap}, {Name: "null", Type: cqltest.Varchar}},
+			Rows: [][][]byte{{{1}, {2}, {3}, []byte("text"), {1}, cqltest.Number(-7), {10, 0, 0, 1}, uuid,
+				cqltest.Texts("a", "b"), cqltest.Pairs("k", "v"), nil}}}
 	}}
 	c, err := open(t, s, "", "")
 	if err != nil {
@@ -94,8 +100,10 @@ func TestValuesOfEachType(t *testing.T) {
 		t.Fatal(rows, err)
 	}
 	r := rows[0]
-	if r.Text("t") != "text" || !r.Bool("b") || r.Int("i") != -7 || r.Address("a").String() != "10.0.0.1" || string(r.UUID("u")) != string(uuid) ||
-		fmt.Sprint(r.Texts("s")) != "[a b]" || r.Map("m")["k"] != "v" || r.Text("null") != "" || r.Address("null").IsValid() || r.UUID("t") != nil {
+	if r.Text("t") != "text" || !r.Bool("b") || r.Int("i") != -7 || r.Address("a").String() != "10.0.0.1" ||
+		string(r.UUID("u")) != string(uuid) ||
+		fmt.Sprint(r.Texts("s")) != "[a b]" || r.Map("m")["k"] != "v" || r.Text("null") != "" || r.Address("null").IsValid() ||
+		r.UUID("t") != nil {
 		t.Errorf("%v", r)
 	}
 }
@@ -116,7 +124,8 @@ func TestAnErrorOfCassandraLeavesTheConnectionGood(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := c.Query(t.Context(), "unavailable", cql.Quorum, 1); !cql.Answered(err) || err.Error() != "unavailable: Cannot achieve consistency level QUORUM" {
+	if _, _, err := c.Query(t.Context(), "unavailable", cql.Quorum, 1); !cql.Answered(err) ||
+		err.Error() != "unavailable: Cannot achieve consistency level QUORUM" {
 		t.Errorf("%v", err)
 	}
 	if _, _, err := c.Query(t.Context(), "denied", cql.Quorum, 1); !cql.NotGranted(err) {
@@ -136,12 +145,13 @@ func TestAnErrorOfCassandraLeavesTheConnectionGood(t *testing.T) {
 func TestNonsenseIsRefusedAndNeverWaitedForWithoutEnd(t *testing.T) {
 	huge := []byte{0x84, 0, 0, 2, 0x08, 0x7f, 0xff, 0xff, 0xff}
 	for name, raw := range map[string][]byte{
-		"a huge answer":          huge,
-		"a request":              {0x04, 0, 0, 2, 0x08, 0, 0, 0, 0},
-		"compressed":             {0x84, 1, 0, 2, 0x08, 0, 0, 0, 0},
-		"cut":                    {0x84, 0, 0, 2, 0x08, 0, 0, 0, 9, 0},
-		"no rows":                {0x84, 0, 0, 2, 0x08, 0, 0, 0, 4, 0, 0, 0, 1},
-		"rows without end":       {0x84, 0, 0, 2, 0x08, 0, 0, 0, 20, 0, 0, 0, 2, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0x7f, 0xff, 0xff, 0xff},
+		"a huge answer": huge,
+		"a request":     {0x04, 0, 0, 2, 0x08, 0, 0, 0, 0},
+		"compressed":    {0x84, 1, 0, 2, 0x08, 0, 0, 0, 0},
+		"cut":           {0x84, 0, 0, 2, 0x08, 0, 0, 0, 9, 0},
+		"no rows":       {0x84, 0, 0, 2, 0x08, 0, 0, 0, 4, 0, 0, 0, 1},
+		"rows without end": {0x84, 0, 0, 2, 0x08, 0, 0, 0, 20, 0, 0, 0, 2, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0x7f,
+			0xff, 0xff, 0xff},
 		"columns without end":    {0x84, 0, 0, 2, 0x08, 0, 0, 0, 12, 0, 0, 0, 2, 0, 0, 0, 1, 0x7f, 0xff, 0xff, 0xff},
 		"an error that ends":     {0x84, 0, 0, 2, 0x00, 0, 0, 0, 2, 0, 0},
 		"closed without a word":  {},

@@ -51,13 +51,13 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("%s: %.400s", name, e.Message)
 }
 
-// NotGranted says whether a role lacks a permission.
+// NotGranted reports whether a role lacks a permission.
 func NotGranted(err error) bool {
 	var e *Error
 	return errors.As(err, &e) && e.Code == codeUnauthorized
 }
 
-// NotThere says whether a statement names what this release does not have.
+// NotThere reports whether a statement names what this release does not have.
 func NotThere(err error) bool {
 	var e *Error
 	return errors.As(err, &e) && e.Code == codeInvalid

@@ -43,7 +43,8 @@ func Dial(remedy, socket string) *Client {
 
 // Spawn starts program as a child for each request.
 func Spawn(remedy, program string, args ...string) *Client {
-	return &Client{open: func() (io.ReadWriteCloser, error) { return startChild(program, args) }, remedy: remedy, turn: make(chan struct{}, 1), once: true}
+	return &Client{open: func() (io.ReadWriteCloser, error) { return startChild(program, args) }, remedy: remedy,
+		turn: make(chan struct{}, 1), once: true}
 }
 
 // Over reaches the helper through dial, and connects at once.
@@ -57,7 +58,7 @@ func Over(remedy string, dial func() (io.ReadWriteCloser, error)) (*Client, erro
 	return c, nil
 }
 
-// Check says whether the helper can be reached now.
+// Check reports whether the helper can be reached now.
 func (c *Client) Check() error {
 	conn, _, err := c.connect()
 	if err == nil && c.once {

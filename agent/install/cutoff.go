@@ -16,7 +16,8 @@ func cutOff(f keystore.Format, data []byte) bool {
 		return true
 	case f == keystore.PEM:
 		last := text[bytes.LastIndexByte(text, '\n')+1:]
-		return bytes.Count(data, []byte("-----BEGIN ")) > bytes.Count(data, []byte("-----END ")) || bytes.HasPrefix(last, []byte("-----")) && !bytes.HasSuffix(last, []byte("-----"))
+		return bytes.Count(data, []byte("-----BEGIN ")) > bytes.Count(data, []byte("-----END ")) ||
+			bytes.HasPrefix(last, []byte("-----")) && !bytes.HasSuffix(last, []byte("-----"))
 	case data[0] == 0x30: // PKCS#12 is one DER sequence
 		return derLength(data) > uint64(len(data))
 	case bytes.HasPrefix(data, jksMagic):

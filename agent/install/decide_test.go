@@ -9,7 +9,8 @@ import (
 
 func TestTheDiskDecidesNotTheJournal(t *testing.T) {
 	j := func(back string) *journal {
-		return &journal{Claim: "c", Generation: 2, Back: back, Old: snapshot{Keystore: "ko", Truststore: "to"}, New: snapshot{Keystore: "kn", Truststore: "tn"}}
+		return &journal{Claim: "c", Generation: 2, Back: back, Old: snapshot{Keystore: "ko", Truststore: "to"},
+			New: snapshot{Keystore: "kn", Truststore: "tn"}}
 	}
 	committed := &record{Claim: "c", Generation: 2, History: []snapshot{{Keystore: "kn", Truststore: "tn"}}}
 	for _, c := range []struct {
@@ -25,7 +26,7 @@ func TestTheDiskDecidesNotTheJournal(t *testing.T) {
 		{"both renamed, rollback begun", j("proof-refused"), nil, "kn", "tn", back},
 		{"recorded", j(""), committed, "kn", "tn", settled},
 		{"recorded, but the disk is old", j(""), committed, "ko", "to", back},
-		{"somebody else's keystore", j(""), nil, "xx", "tn", alien},
+		{"another owner's keystore", j(""), nil, "xx", "tn", alien},
 		{"file gone", j(""), nil, "", "tn", alien},
 	} {
 		if got := decide(c.j, c.rec, c.ks, c.ts); got != c.want {

@@ -15,7 +15,8 @@ import (
 )
 
 func (i *Installer) folder(site Site) folder {
-	return folder{dir: filepath.Join(i.o.StateDir, site.Store.Name), d: disk{gate: func(do, path string) error { return i.o.Before(Op{Do: do, Path: path}) }}}
+	return folder{dir: filepath.Join(i.o.StateDir, site.Store.Name),
+		d: disk{gate: func(do, path string) error { return i.o.Before(Op{Do: do, Path: path}) }}}
 }
 
 // Record returns the path of the store's record. `csm-agent release` may change that file while the agent runs.

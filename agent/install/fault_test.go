@@ -124,8 +124,10 @@ func TestAKillAtEachOperationOfARollbackLeavesOldOrNew(t *testing.T) {
 	killEverywhere(t, func(w *world) { w.node.IgnoreReloads(true) }, growing, false, install.StepBack)
 }
 
-// nobody is a neighbour callback of a cluster of one node.
-func nobody(context.Context, [32]byte, []cassandra.Port) ([]*agentv1.Proof, error) { return nil, nil }
+// noNeighbour is the neighbour callback of a cluster with one node.
+func noNeighbour(context.Context, [32]byte, []cassandra.Port) ([]*agentv1.Proof, error) {
+	return nil, nil
+}
 
 // nextRoot is some anchor that the world does not have yet.
 func nextRoot(w *world) *x509.Certificate { return cassandratest.NewCA(w.t, "next").Root }
@@ -140,7 +142,11 @@ func growing(w *world) install.Plan {
 // Each step has a name of its own, and a run goes through them in the order that Steps and RollbackSteps say.
 func TestTheStepsAreWhatTheCodeDoes(t *testing.T) {
 	var got []install.Step
-	for _, op := range operations(t, func(*world) {}, func(w *world) install.Plan { p := growing(w); p.Neighbour = nobody; return p }) {
+	for _, op := range operations(t, func(*world) {}, func(w *world) install.Plan {
+		p := growing(w)
+		p.Neighbour = noNeighbour
+		return p
+	}) {
 		if op.Do == "begin" {
 			got = append(got, op.Step)
 		}
@@ -222,7 +228,7 @@ func TestAKillBeforeCassandrasFirstStartLeavesNothingOrAWholePair(t *testing.T) 
 }
 
 func TestAKillAtEachOperationOfARestoreIsNotASecondForeignChange(t *testing.T) {
-	other := cassandratest.NewCA(t, "somebody else's")
+	other := cassandratest.NewCA(t, "another owner's")
 	for what, damage := range map[string]func(w *world){
 		"both cut off":                    func(w *world) { os.Truncate(w.store.TruststorePath, 40) },
 		"another CA in the place of ours": func(w *world) { w.write(w.store.TruststorePath, certificate.EncodePEM(other.Root)) },

@@ -24,7 +24,8 @@ func (t *transaction) identityAccepted(ctx context.Context) error {
 		return nil
 	}
 	if len(t.plan.Members) == 0 {
-		return fault.New(fault.Unavailable, "ring-unknown", "the agent cannot list the ring, so it cannot check that every node trusts %s", id).
+		return fault.New(fault.Unavailable, "ring-unknown",
+			"the agent cannot list the ring, so it cannot check that every node trusts %s", id).
 			Do("check that `nodetool status` works for the agent: `csm-agent doctor`")
 	}
 	own := inst.InternodePort()
@@ -35,7 +36,8 @@ func (t *transaction) identityAccepted(ctx context.Context) error {
 			return err
 		}
 		if r.Verdict != agentv1.Verdict_VERDICT_ACCEPTED {
-			return fault.New(fault.Refused, "identity-not-trusted", "%s does not accept a certificate with the identity %s: %s", address, id, r.Detail).
+			return fault.New(fault.Refused, "identity-not-trusted", "%s does not accept a certificate with the identity %s: %s",
+				address, id, r.Detail).
 				Do("add the identity to trusted_peer_identities on every node, restart them one by one, and wait until all are up; nothing was changed")
 		}
 	}

@@ -141,6 +141,14 @@ type Outcome struct {
 	Took           time.Duration
 	// Reload is the output of the last reload, or nil.
 	Reload *reload.Output
+	// Steps are the steps that were begun, in order.
+	Steps []StepStart `json:"-"`
+}
+
+// StepStart is the time at which a step began.
+type StepStart struct {
+	Step  Step
+	Began time.Time
 }
 
 // Installer runs the transactions of one instance. It is safe for concurrent use: one transaction at a time.

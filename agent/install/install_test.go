@@ -32,7 +32,8 @@ func TestARenewalIsWrittenReloadedAndProvedInEachFormat(t *testing.T) {
 			os.Chmod(w.store.KeystorePath, 0o640)
 			p := w.plan(2)
 			o, err := w.installer().Run(context.Background(), p)
-			if err != nil || o.Result != proven || o.State != agentv1.InstallState_INSTALL_STATE_PROVEN || o.Before != before || o.After != leafSum(p.Chain) {
+			if err != nil || o.Result != proven || o.State != agentv1.InstallState_INSTALL_STATE_PROVEN ||
+				o.Before != before || o.After != leafSum(p.Chain) {
 				t.Fatalf("%+v %v", o, err)
 			}
 			if len(o.Proofs) != 2 || w.leafOnDisk() != leafSum(p.Chain) || w.sum(w.store.TruststorePath) != trust {
@@ -46,7 +47,8 @@ func TestARenewalIsWrittenReloadedAndProvedInEachFormat(t *testing.T) {
 			if n := w.node.LoggedErrors(); n != 0 {
 				t.Errorf("Cassandra would have logged %d ERRORs", n)
 			}
-			if f := w.installer().Facts(w.site()); f.Generation != 2 || f.State != agentv1.InstallState_INSTALL_STATE_PROVEN || len(f.Anchors) != 1 {
+			if f := w.installer().Facts(w.site()); f.Generation != 2 || f.State != agentv1.InstallState_INSTALL_STATE_PROVEN ||
+				len(f.Anchors) != 1 {
 				t.Errorf("facts: %v", f)
 			}
 		})
@@ -100,7 +102,8 @@ func TestWhatIsNotFitIsRefusedBeforeAnythingIsWritten(t *testing.T) {
 			p := w.plan(2)
 			c.change(w, &p)
 			o, err := w.installer().Run(context.Background(), p)
-			if o.Result != refused || err == nil || c.reason != "" && !fault.HasReason(err, c.reason) || fault.From(err).Remedy == "" && c.reason != "" {
+			if o.Result != refused || err == nil || c.reason != "" && !fault.HasReason(err, c.reason) ||
+				fault.From(err).Remedy == "" && c.reason != "" {
 				t.Fatalf("%v %v", o.Result, err)
 			}
 			if w.keystoreSum() != ks || w.sum(w.store.TruststorePath) != ts || w.node.Reloads() != 0 {
@@ -155,10 +158,11 @@ func TestWhatTheNeighbourDoesNotProveIsTakenBack(t *testing.T) {
 			return []*agentv1.Proof{{Verdict: agentv1.Verdict_VERDICT_REFUSED, ServedSha256: leaf[:], Port: ports[0].Proto()}}, nil
 		},
 		"other leaf": func(_ context.Context, _ [32]byte, ports []cassandra.Port) ([]*agentv1.Proof, error) {
-			return []*agentv1.Proof{{Verdict: agentv1.Verdict_VERDICT_ACCEPTED, ServedSha256: make([]byte, 32), Port: ports[0].Proto()}}, nil
+			return []*agentv1.Proof{{Verdict: agentv1.Verdict_VERDICT_ACCEPTED, ServedSha256: make([]byte, 32),
+				Port: ports[0].Proto()}}, nil
 		},
 		"no answer": func(context.Context, [32]byte, []cassandra.Port) ([]*agentv1.Proof, error) {
-			return nil, errors.New("nobody answered")
+			return nil, errors.New("no controller answered")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -319,7 +323,8 @@ func TestAReloadThatCannotRunFailsATrustMove(t *testing.T) {
 	before := w.sum(w.store.TruststorePath)
 	w.node.BreakReloads(errors.New("no nodetool"))
 	p := install.Plan{Site: w.site(), Generation: 2, Anchors: []*x509.Certificate{w.ca.Root, cassandratest.NewCA(t, "next").Root}}
-	if o, err := w.installer().Run(context.Background(), p); o.Result != rolledBack || err == nil || w.sum(w.store.TruststorePath) != before {
+	if o, err := w.installer().Run(context.Background(), p); o.Result != rolledBack || err == nil ||
+		w.sum(w.store.TruststorePath) != before {
 		t.Fatalf("%v %v", o.Result, err)
 	}
 }
@@ -357,7 +362,8 @@ func TestATruncatedStoreIsRestoredAndASecondChangeIsContested(t *testing.T) {
 	}
 	clock.Advance(23 * time.Hour)
 	os.Truncate(w.store.KeystorePath, 100)
-	if o, err := w.installer().Restore(context.Background(), w.site()); o.Result != refused || !fault.HasReason(err, "store-contested") || w.keystoreSum() == good {
+	if o, err := w.installer().Restore(context.Background(), w.site()); o.Result != refused ||
+		!fault.HasReason(err, "store-contested") || w.keystoreSum() == good {
 		t.Fatalf("second change within a day: %+v %v", o, err)
 	}
 	if _, err := w.installer().Run(context.Background(), w.plan(2)); !fault.HasReason(err, "store-contested") {
@@ -411,7 +417,8 @@ func TestReloadsAreLimitedAndRefusedBeforeAnythingIsWritten(t *testing.T) {
 		}
 	}
 	before := w.keystoreSum()
-	if o, err := w.installer().Run(context.Background(), w.plan(99)); o.Result != refused || !fault.HasReason(err, "reload-budget") || fault.From(err).RetryAfter <= 0 || w.keystoreSum() != before {
+	if o, err := w.installer().Run(context.Background(), w.plan(99)); o.Result != refused ||
+		!fault.HasReason(err, "reload-budget") || fault.From(err).RetryAfter <= 0 || w.keystoreSum() != before {
 		t.Errorf("%v %v", o.Result, err)
 	}
 	w.clean()

@@ -46,21 +46,25 @@ func (f folder) original() (*original, error) {
 func (f folder) originalData(o *original) ([]byte, error) {
 	path := f.path(filepath.Join(filepath.Base(o.Dir), "keystore"))
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
-		return nil, fault.New(fault.Refused, "kept-missing", "%s is missing", path).Do("this node keeps the certificate of CSM: name it with --except when you roll the rotation back")
+		return nil, fault.New(fault.Refused, "kept-missing", "%s is missing", path).
+			Do("this node keeps the certificate of CSM: name it with --except when you roll the rotation back")
 	}
 	x, err := read(path)
 	switch {
 	case err != nil:
-		return nil, fault.Wrap(err, fault.Refused, "kept-unreadable", "%s", path).Do("give the agent's user read access to its state folder")
+		return nil, fault.Wrap(err, fault.Refused, "kept-unreadable", "%s", path).
+			Do("give the agent's user read access to its state folder")
 	case x.sum != o.Keystore:
-		return nil, fault.New(fault.Refused, "kept-changed", "%s was changed after it was stored", path).Do("restore the file from a backup of the state folder, or let this node keep the certificate of CSM")
+		return nil, fault.New(fault.Refused, "kept-changed", "%s was changed after it was stored", path).
+			Do("restore the file from a backup of the state folder, or let this node keep the certificate of CSM")
 	}
 	return x.data, nil
 }
 
 // takesOver reports whether this install replaces another CA's leaf with ours.
 func (t *transaction) takesOver() bool {
-	return t.plan.Key != nil && !t.plan.Given && t.old.key != nil && t.old.key.Leaf() != nil && (t.rec == nil || t.rec.Theirs || len(t.rec.History) == 0)
+	return t.plan.Key != nil && !t.plan.Given && t.old.key != nil && t.old.key.Leaf() != nil &&
+		(t.rec == nil || t.rec.Theirs || len(t.rec.History) == 0)
 }
 
 // keepOriginal durably saves another CA's keystore in the state folder before the first rename, because CSM cannot
@@ -70,14 +74,17 @@ func (t *transaction) keepOriginal() error {
 		return nil
 	}
 	l := t.old.key.Leaf()
-	o := &original{Format: format, Dir: "original-" + t.old.keystore.sum[:24], Keystore: t.old.keystore.sum, Leaf: anchorID(l), NotBefore: l.NotBefore, NotAfter: l.NotAfter, Since: t.i.o.Clock.Now()}
+	o := &original{Format: format, Dir: "original-" + t.old.keystore.sum[:24], Keystore: t.old.keystore.sum,
+		Leaf: anchorID(l), NotBefore: l.NotBefore, NotAfter: l.NotAfter, Since: t.i.o.Clock.Now()}
 	if have, err := t.f.original(); err == nil && have != nil && have.Keystore == o.Keystore {
 		if _, err := t.f.originalData(have); err == nil {
 			return nil
 		}
 	}
 	if len(t.old.keystore.data) > keystore.MaxSize {
-		return fault.New(fault.Refused, "kept-too-large", "the current keystore is larger than %d bytes, so the agent cannot keep a copy for a rollback", keystore.MaxSize).Do("take out of it what Cassandra does not need")
+		return fault.New(fault.Refused, "kept-too-large",
+			"the current keystore is larger than %d bytes, so the agent cannot keep a copy for a rollback", keystore.MaxSize).
+			Do("take out of it what Cassandra does not need")
 	}
 	err := t.f.d.replace(t.f.path(filepath.Join(o.Dir, "keystore")), t.old.keystore.data)
 	if err == nil {
@@ -106,13 +113,14 @@ func (f folder) dropOriginals(but string) error {
 	return nil
 }
 
-// givesBack says whether the plan puts a kept leaf of another CA back.
+// givesBack reports whether the plan puts a kept leaf of another CA back.
 func (p Plan) givesBack() bool { return p.GiveBack != [32]byte{} }
 
 // returning loads the saved keystore for this move. It must hold the requested leaf, with enough lifetime left.
 func (t *transaction) returning() (file, *keystore.KeyStore, error) {
 	refuse := func(reason, format string, args ...any) (file, *keystore.KeyStore, error) {
-		return file{}, nil, fault.New(fault.Refused, reason, format, args...).Do("this node keeps the certificate of CSM: name it with --except when you roll the rotation back")
+		return file{}, nil, fault.New(fault.Refused, reason, format, args...).
+			Do("this node keeps the certificate of CSM: name it with --except when you roll the rotation back")
 	}
 	o, err := t.f.original()
 	switch {
@@ -123,7 +131,8 @@ func (t *transaction) returning() (file, *keystore.KeyStore, error) {
 	case o.Leaf != hex.EncodeToString(t.plan.GiveBack[:]):
 		return refuse("kept-other", "certificate %.12s is kept, and %.12s is to come back", o.Leaf, hex.EncodeToString(t.plan.GiveBack[:]))
 	case !t.i.o.Now().Before(o.until()):
-		return refuse("kept-ends", "the kept certificate ends on %s: it could be put back until %s", o.NotAfter.UTC().Format(time.RFC3339), o.until().UTC().Format(time.RFC3339))
+		return refuse("kept-ends", "the kept certificate ends on %s: it could be put back until %s",
+			o.NotAfter.UTC().Format(time.RFC3339), o.until().UTC().Format(time.RFC3339))
 	}
 	data, err := t.f.originalData(o)
 	if err != nil {
@@ -131,7 +140,9 @@ func (t *transaction) returning() (file, *keystore.KeyStore, error) {
 	}
 	key, err := keystore.DecodeKeyStore(t.site.Store.Format, data, t.site.Store.KeystorePassword)
 	if err != nil {
-		return refuse("kept-unreadable", "the kept keystore cannot be read as the store is configured now (%s): were its format or password changed?", fault.From(err).Message)
+		return refuse("kept-unreadable",
+			"the kept keystore cannot be read as the store is configured now (%s): were its format or password changed?",
+			fault.From(err).Message)
 	}
 	if key.Leaf() == nil || anchorID(key.Leaf()) != o.Leaf {
 		return refuse("kept-changed", "the kept keystore holds another certificate than %.12s", o.Leaf)

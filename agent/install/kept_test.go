@@ -23,7 +23,7 @@ import (
 
 const foreign = agentv1.InstallState_INSTALL_STATE_FOREIGN
 
-// adopt gives the node a leaf of another CA, and a truststore with both CAs. It returns the leaf's fingerprint.
+// adopt returns the node a leaf of another CA, and a truststore with both CAs. It returns the leaf's fingerprint.
 func (w *world) adopt() [32]byte {
 	w.t.Helper()
 	theirs := cassandratest.NewCA(w.t, "theirs")
@@ -83,7 +83,8 @@ func TestWhatOursTookThePlaceOfIsKeptAndPutBackByteForByte(t *testing.T) {
 				t.Errorf("mode %v %v", st.Mode(), err)
 			}
 			facts := w.installer().Facts(w.site())
-			if !bytes.Equal(facts.KeptSha256, before[:]) || len(facts.KeptAnchorSha256) != 32 || !facts.KeptUntil.AsTime().Before(k.NotAfter) {
+			if !bytes.Equal(facts.KeptSha256, before[:]) || len(facts.KeptAnchorSha256) != 32 ||
+				!facts.KeptUntil.AsTime().Before(k.NotAfter) {
 				t.Errorf("facts: %+v", facts)
 			}
 			// Our renewals leave the saved keystore unchanged.
@@ -100,7 +101,7 @@ func TestWhatOursTookThePlaceOfIsKeptAndPutBackByteForByte(t *testing.T) {
 			}
 			now, err := os.ReadFile(w.store.KeystorePath)
 			if err != nil || !bytes.Equal(now, data) {
-				t.Errorf("the keystore is not the one of before: %v", err)
+				t.Errorf("the keystore is not the one from before: %v", err)
 			}
 			w.serves(before)
 			facts = w.installer().Facts(w.site())
@@ -130,11 +131,14 @@ func TestAKillAtEachOperationOfATakeOverLeavesTheKeyOfBefore(t *testing.T) {
 }
 
 func TestAKillAtEachOperationOfTheWayBackLeavesOldOrNew(t *testing.T) {
-	killEverywhere(t, func(w *world) { w.takeOver() }, func(w *world) install.Plan { return w.giving(w.kept().Leaf) }, false, install.StepKeep)
+	killEverywhere(t, func(w *world) { w.takeOver() }, func(w *world) install.Plan { return w.giving(w.kept().Leaf) },
+		false, install.StepKeep)
 }
 
 func TestAKillAtEachOperationOfAWayBackThatFailsLeavesOurs(t *testing.T) {
-	killEverywhere(t, func(w *world) { w.takeOver(); w.node.IgnoreReloads(true) }, func(w *world) install.Plan { return w.giving(w.kept().Leaf) }, false, install.StepBack)
+	killEverywhere(t, func(w *world) { w.takeOver(); w.node.IgnoreReloads(true) }, func(w *world) install.Plan {
+		return w.giving(w.kept().Leaf)
+	}, false, install.StepBack)
 }
 
 // The previous key is synced to disk before the store is changed.
@@ -154,7 +158,8 @@ func TestTheOriginalIsOnTheDiskBeforeTheFirstRename(t *testing.T) {
 	first := slices.IndexFunc(ops, func(o install.Op) bool {
 		return o.Do == "rename" && filepath.Dir(o.Path) == filepath.Dir(w.store.KeystorePath)
 	})
-	for _, i := range []int{at("sync", filepath.Join(k.Path, "keystore.tmp")), at("rename", filepath.Join(k.Path, "keystore")), at("sync-folder", k.Path),
+	for _, i := range []int{at("sync", filepath.Join(k.Path, "keystore.tmp")), at("rename", filepath.Join(k.Path, "keystore")),
+		at("sync-folder", k.Path),
 		at("rename", filepath.Join(filepath.Dir(k.Path), "original.json"))} {
 		if i < 0 || first < 0 || i > first {
 			t.Fatalf("operation %d, first rename in the store %d: %v", i, first, ops)
@@ -227,7 +232,7 @@ func TestWhatANeighbourDoesNotProveIsTakenBackToOurs(t *testing.T) {
 	ours := w.leafOnDisk()
 	p := w.giving(before)
 	p.Neighbour = func(context.Context, [32]byte, []cassandra.Port) ([]*agentv1.Proof, error) {
-		return nil, errors.New("nobody answers")
+		return nil, errors.New("no peer answers")
 	}
 	o, err := w.installer().Run(context.Background(), p)
 	if o.Result != rolledBack || err == nil || o.State != agentv1.InstallState_INSTALL_STATE_ROLLED_BACK {
@@ -235,7 +240,7 @@ func TestWhatANeighbourDoesNotProveIsTakenBackToOurs(t *testing.T) {
 	}
 	w.serves(ours)
 	if k := w.kept(); k.Leaf != before {
-		t.Error("what is kept went with it")
+		t.Error("the kept value went with it")
 	}
 }
 
@@ -245,7 +250,8 @@ func TestWithoutAPlaceToKeepItNothingIsTakenOver(t *testing.T) {
 	before := w.adopt()
 	o, err := w.installer(func(o *install.Options) {
 		o.Before = func(op install.Op) error {
-			if op.Do == "write" && filepath.Base(filepath.Dir(filepath.Dir(op.Path))) == w.store.Name && strings.HasPrefix(filepath.Base(filepath.Dir(op.Path)), "original-") {
+			if op.Do == "write" && filepath.Base(filepath.Dir(filepath.Dir(op.Path))) == w.store.Name &&
+				strings.HasPrefix(filepath.Base(filepath.Dir(op.Path)), "original-") {
 				return errors.New("no space left on device")
 			}
 			return nil

@@ -59,8 +59,9 @@ func (t *transaction) otherPassword(disk pair) error {
 	if err == nil {
 		return nil
 	}
-	return fault.New(fault.Conflict, "store-password", "the password in cassandra.yaml does not open %s: %s", path, fault.From(err).Message).
-		Do("finish or undo the password change before Cassandra starts again (docs/stores.md)")
+	return fault.New(fault.Conflict, "store-password", "the password in cassandra.yaml does not open %s: %s", path,
+		fault.From(err).Message).
+		Do("finish or undo the password change before Cassandra starts again (docs/reference/stores.md)")
 }
 
 // unrestorable explains why the agent must not put its copy over the files on disk. It is nil when the agent may.

@@ -81,7 +81,8 @@ func TestAPasswordChangeIsAcceptedInAnyOrder(t *testing.T) {
 				}
 			}
 			w.wantPasswordFault("")
-			if f := w.installer().Facts(w.site()); f.State != agentv1.InstallState_INSTALL_STATE_PROVEN || f.Generation != 1 || f.Detail != "" {
+			if f := w.installer().Facts(w.site()); f.State != agentv1.InstallState_INSTALL_STATE_PROVEN ||
+				f.Generation != 1 || f.Detail != "" {
 				t.Fatalf("the store is no longer CSM's: %v", f)
 			}
 			if copies, _ := filepath.Glob(filepath.Join(w.state, "*", "generations", "*")); len(copies) != 1 {
@@ -186,7 +187,8 @@ func TestAnInterruptedInstallDoesNotUndoAPasswordChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.changeTruststore()
-	if _, err := w.installer().Recover(context.Background(), w.site()); !fault.HasReason(err, "store-changed") || w.keystoreSum() != changed {
+	if _, err := w.installer().Recover(context.Background(), w.site()); !fault.HasReason(err, "store-changed") ||
+		w.keystoreSum() != changed {
 		t.Fatal(err)
 	}
 	w.leafOnDisk()

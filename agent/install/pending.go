@@ -30,7 +30,8 @@ func (i *Installer) PendingKey(site Site, generation uint64, k algorithm.Key) (c
 			return key, nil
 		}
 	} else if !errors.Is(err, fs.ErrNotExist) {
-		return nil, fault.Wrap(err, fault.Internal, "state-unreadable", "%s", path).Do("give the agent's user read access to its state folder")
+		return nil, fault.Wrap(err, fault.Internal, "state-unreadable", "%s", path).
+			Do("give the agent's user read access to its state folder")
 	}
 	key, err := algorithm.Generate(k, rand.Reader)
 	if err != nil {

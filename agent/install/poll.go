@@ -53,7 +53,8 @@ func (t *transaction) watchPorts(ctx context.Context, p pair, until time.Time) e
 		case !now.Before(until) && t.trustOnly():
 			return nil
 		case !now.Before(until):
-			return fault.New(fault.Unavailable, "poll-missed", "Cassandra did not serve the new files within %s", PollBound).Do("look into Cassandra's log for SSLFactory")
+			return fault.New(fault.Unavailable, "poll-missed", "Cassandra did not serve the new files within %s", PollBound).
+				Do("look into Cassandra's log for SSLFactory")
 		}
 		t.i.o.Waiting(t.site.Store.Name, until)
 		timer := t.i.o.Clock.NewTimer(min(t.i.o.PollEvery, until.Sub(now)))
@@ -80,7 +81,8 @@ func (t *transaction) shows(ctx context.Context, p pair) bool {
 		if t.gateProbe(port) != nil {
 			return false
 		}
-		r := t.i.o.Probe(ctx, probe.Request{Kind: port.Kind, Address: port.Address.String(), Port: port.Port, Local: localFor(t.site.Instance, port),
+		r := t.i.o.Probe(ctx, probe.Request{Kind: port.Kind, Address: port.Address.String(), Port: port.Port,
+			Local:       localFor(t.site.Instance, port),
 			Certificate: with.certificate(), Roots: p.anchors, ExpectLeaf: p.leaf(), Now: t.i.o.Now})
 		if r.Served != p.leaf() {
 			return false
@@ -89,7 +91,7 @@ func (t *transaction) shows(ctx context.Context, p pair) bool {
 	return true
 }
 
-// pending says whether a proof failed because Cassandra's poll may not have come yet.
+// pending reports whether a proof failed because Cassandra's poll may not have come yet.
 func (t *transaction) pending(err error, written time.Time) bool {
 	return t.i.o.Poll && t.i.o.Clock.Now().Before(written.Add(PollBound)) &&
 		(fault.HasReason(err, "poll-pending") || fault.HasReason(err, "proof-wrong-leaf") || fault.HasReason(err, "proof-refused"))
@@ -97,7 +99,8 @@ func (t *transaction) pending(err error, written time.Time) bool {
 
 // left leaves the transaction open for Recover.
 func (t *transaction) left() (Outcome, error) {
-	err := fault.Wrap(errLeft, fault.Unavailable, "interrupted", "the agent was stopped in the middle of the install").Do("it is settled when the agent starts")
+	err := fault.Wrap(errLeft, fault.Unavailable, "interrupted", "the agent was stopped in the middle of the install").
+		Do("it is settled when the agent starts")
 	o := t.outcome(agentv1.MoveOutcome_MOVE_OUTCOME_UNSPECIFIED, err)
 	o.State = agentv1.InstallState_INSTALL_STATE_MOVING
 	return o, err

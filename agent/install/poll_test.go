@@ -241,7 +241,8 @@ func TestAnAgentThatEndsLeavesTheWaitAndGoesOnLater(t *testing.T) {
 		if looked {
 			continue
 		}
-		if o, err := w.installer().Reprove(t.Context(), w.site()); !fault.HasReason(err, "proof-wrong-leaf") || o.Result != unproven || w.leafOnDisk() != leafSum(p.Chain) {
+		if o, err := w.installer().Reprove(t.Context(), w.site()); !fault.HasReason(err, "proof-wrong-leaf") ||
+			o.Result != unproven || w.leafOnDisk() != leafSum(p.Chain) {
 			t.Fatalf("%s: before the poll: %+v %v", name, o, err)
 		}
 		w.node.Poll()

@@ -33,7 +33,8 @@ func (t *transaction) open() (pair, error) {
 		p.truststore, err = read(s.TruststorePath)
 	}
 	if err != nil {
-		return p, fault.Wrap(err, fault.Unavailable, "store-unreadable", "the store cannot be read").Do("give the agent's user read access to %s", filepath.Dir(s.KeystorePath))
+		return p, fault.Wrap(err, fault.Unavailable, "store-unreadable", "the store cannot be read").
+			Do("give the agent's user read access to %s", filepath.Dir(s.KeystorePath))
 	}
 	var first error
 	if p.keystore.exists {
@@ -55,7 +56,8 @@ func (t *transaction) compare(context.Context) error {
 		return err
 	}
 	if j != nil {
-		return fault.New(fault.Conflict, "unfinished-move", "an install of %s was interrupted and is not settled", j.Begun.UTC().Format(time.RFC3339)).Do("run Recover first")
+		return fault.New(fault.Conflict, "unfinished-move", "an install of %s was interrupted and is not settled",
+			j.Begun.UTC().Format(time.RFC3339)).Do("run Recover first")
 	}
 	if t.rec, err = t.f.record(); err != nil {
 		return err
@@ -103,7 +105,8 @@ func (t *transaction) taken() error {
 }
 
 func contested(path string) error {
-	return fault.New(fault.Conflict, "store-contested", "another tool puts its own files back in %s; nothing is written there any more", filepath.Dir(path)).
+	return fault.New(fault.Conflict, "store-contested",
+		"another tool puts its own files back in %s; nothing is written there any more", filepath.Dir(path)).
 		Do("stop that tool, then run `csm-agent release`")
 }
 
@@ -117,7 +120,8 @@ func (t *transaction) preflightNew(context.Context) error {
 		return refuse("unmanageable", "store %s may only be observed", s.Name).Do("`csm-agent inspect` says why")
 	}
 	if t.rec != nil && p.Generation < t.rec.Generation { // a scheduled renewal keeps the installed generation
-		return fault.New(fault.Stale, "old-generation", "generation %d is older than the installed %d", p.Generation, t.rec.Generation).Do("ask for the current target")
+		return fault.New(fault.Stale, "old-generation", "generation %d is older than the installed %d", p.Generation, t.rec.Generation).
+			Do("ask for the current target")
 	}
 	if (p.Key == nil) != (len(p.Chain) == 0) || len(p.Anchors) == 0 || p.Key != nil && p.givesBack() {
 		return refuse("bad-plan", "a plan carries key and chain together, and anchors always")
@@ -165,7 +169,8 @@ func (t *transaction) preflightNew(context.Context) error {
 	if err != nil {
 		return err
 	}
-	e := keystore.Expect{Now: t.i.o.Now(), Names: need, MinRemaining: orElse(p.MinRemaining, 24*time.Hour), Floor: p.Key != nil, ClassicalLeaf: p.Classical}
+	e := keystore.Expect{Now: t.i.o.Now(), Names: need, MinRemaining: orElse(p.MinRemaining, 24*time.Hour),
+		Floor: p.Key != nil, ClassicalLeaf: p.Classical}
 	if p.Key == nil {
 		e.MinRemaining, e.Names, e.EKUs = 0, certificate.Names{}, []x509.ExtKeyUsage{} // these requirements apply only to a newly issued leaf
 	}
@@ -252,7 +257,8 @@ func (t *transaction) ours() []string {
 }
 
 func union(a, b certificate.Names) (certificate.Names, error) {
-	return certificate.Names{DNS: slices.Concat(a.DNS, b.DNS), IPs: slices.Concat(a.IPs, b.IPs), URIs: slices.Concat(a.URIs, b.URIs)}.Normalise()
+	return certificate.Names{DNS: slices.Concat(a.DNS, b.DNS), IPs: slices.Concat(a.IPs, b.IPs),
+		URIs: slices.Concat(a.URIs, b.URIs)}.Normalise()
 }
 
 // oldBroken says why the pair in place could not be put back; nil when it could, or when there is none.
@@ -271,7 +277,8 @@ func (t *transaction) preflightOld(ctx context.Context) error {
 	p := t.i.o.Detect(ctx, t.site.Instance)
 	t.running = !p.Down()
 	if t.running && !p.Normal() {
-		return fault.New(fault.Refused, "node-not-normal", "the node listens on one of its ports only: it is joining, leaving, draining or starting").
+		return fault.New(fault.Refused, "node-not-normal",
+			"the node listens on one of its ports only: it is joining, leaving, draining or starting").
 			Do("wait until `nodetool info` says it is normal")
 	}
 	err := t.oldBroken()
@@ -301,11 +308,14 @@ func (t *transaction) baseline(ctx context.Context) error {
 			return err
 		}
 		if err := r.Takes(t.new.certificate()); err != nil && !t.trustOnly() {
-			return fault.Wrap(err, fault.Refused, "key-unsupported", "%s:%d takes no certificate with a key of kind %s from a client, so no node would take this one",
-				port.Address, port.Port, algorithm.Name(t.new.key.Leaf().PublicKey)).Do("use P-384 or RSA-4096 for certificates of this node; nothing was changed")
+			return fault.Wrap(err, fault.Refused, "key-unsupported",
+				"%s:%d takes no certificate with a key of kind %s from a client, so no node would take this one",
+				port.Address, port.Port, algorithm.Name(t.new.key.Leaf().PublicKey)).
+				Do("use P-384 or RSA-4096 for certificates of this node; nothing was changed")
 		}
 		if r.Verdict != agentv1.Verdict_VERDICT_ACCEPTED && !t.plan.NoWayBack {
-			return fault.New(fault.Refused, "baseline-failed", "%s:%d does not accept the certificate in place before the install: %s", port.Address, port.Port, r.Detail).
+			return fault.New(fault.Refused, "baseline-failed",
+				"%s:%d does not accept the certificate in place before the install: %s", port.Address, port.Port, r.Detail).
 				Do("`csm-agent probe` shows each port; nothing was changed")
 		}
 	}

@@ -70,13 +70,15 @@ func (t *transaction) prove(ctx context.Context, p pair) error {
 		if r.Proven() || first != nil {
 			continue
 		}
-		reason := map[agentv1.Verdict]string{agentv1.Verdict_VERDICT_REFUSED: "proof-refused", agentv1.Verdict_VERDICT_WRONG_LEAF: "proof-wrong-leaf",
-			agentv1.Verdict_VERDICT_UNKNOWN: "proof-unknown", agentv1.Verdict_VERDICT_DOWN: "proof-down"}[r.Verdict]
+		reason := map[agentv1.Verdict]string{agentv1.Verdict_VERDICT_REFUSED: "proof-refused",
+			agentv1.Verdict_VERDICT_WRONG_LEAF: "proof-wrong-leaf",
+			agentv1.Verdict_VERDICT_UNKNOWN:    "proof-unknown", agentv1.Verdict_VERDICT_DOWN: "proof-down"}[r.Verdict]
 		detail := r.Detail
 		if reason == "" {
 			reason, detail = "proof-untrusted", r.Untrusted
 		}
-		first = fault.New(fault.Unavailable, reason, "%s:%d is not proved: %s", port.Address, port.Port, detail).Do("look into Cassandra's log for SSLFactory")
+		first = fault.New(fault.Unavailable, reason, "%s:%d is not proved: %s", port.Address, port.Port, detail).
+			Do("look into Cassandra's log for SSLFactory")
 	}
 	return t.blameReload(first)
 }
@@ -143,7 +145,8 @@ func (t *transaction) askNeighbour(ctx context.Context) error {
 	leaf := t.new.leaf()
 	for _, p := range proofs {
 		if p.Verdict != agentv1.Verdict_VERDICT_ACCEPTED || string(p.ServedSha256) != string(leaf[:]) {
-			return fault.New(fault.Unavailable, "neighbour-not-proved", "%s reports %s for port %d: %s", p.Prober, p.Verdict, p.GetPort().GetPort(), p.Detail).
+			return fault.New(fault.Unavailable, "neighbour-not-proved", "%s reports %s for port %d: %s", p.Prober,
+				p.Verdict, p.GetPort().GetPort(), p.Detail).
 				Do("compare the truststores of both nodes")
 		}
 	}
@@ -155,5 +158,6 @@ func unproved(err error) error {
 	if fault.HasReason(err, "proof-not-asked") {
 		return err
 	}
-	return fault.Wrap(err, fault.Unavailable, "neighbour-unknown", "no neighbour has proved this node").Do("`csm node moves` shows the verifying nodes")
+	return fault.Wrap(err, fault.Unavailable, "neighbour-unknown", "no neighbour has proved this node").
+		Do("`csm node moves` shows the verifying nodes")
 }

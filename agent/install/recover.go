@@ -78,8 +78,9 @@ func (i *Installer) Recover(ctx context.Context, site Site) (*Outcome, error) {
 			return nil, t.unrestorable(disk, t.new)
 		}
 		t.exempt = true
-		o, err := t.adopt(disk, fault.New(fault.Conflict, "store-changed", "store %s got a new password during an install", site.Store.Name).
-			Do("restart Cassandra if it still runs with the previous password"))
+		o, err := t.adopt(disk,
+			fault.New(fault.Conflict, "store-changed", "store %s got a new password during an install", site.Store.Name).
+				Do("restart Cassandra if it still runs with the previous password"))
 		return &o, err
 	}
 	if err := t.otherPassword(disk); err != nil && c == alien {
@@ -93,7 +94,8 @@ func (i *Installer) Recover(ctx context.Context, site Site) (*Outcome, error) {
 
 func (t *transaction) resume(ctx context.Context, c course, disk pair, normal bool) (Outcome, error) {
 	t.exempt = true
-	interrupted := fault.New(fault.Unavailable, "interrupted", "the agent was stopped in the middle of the install").Do("it is tried again with the next claim")
+	interrupted := fault.New(fault.Unavailable, "interrupted", "the agent was stopped in the middle of the install").
+		Do("it is tried again with the next claim")
 	switch c {
 	case forth:
 		t.changed = 1
@@ -111,11 +113,14 @@ func (t *transaction) resume(ctx context.Context, c course, disk pair, normal bo
 		if t.rec != nil {
 			t.rec.countForeign(t.i.o.Clock.Now())
 		}
-		if disk.key != nil && len(disk.anchors) > 0 && !keystore.Fatal(t.site.Store.Check(disk.key, disk.anchors, keystore.Expect{Now: t.i.o.Now()})) {
-			return t.adopt(disk, fault.New(fault.Conflict, "store-changed", "another program wrote the files of store %s during an install", t.site.Store.Name).
+		if disk.key != nil && len(disk.anchors) > 0 &&
+			!keystore.Fatal(t.site.Store.Check(disk.key, disk.anchors, keystore.Expect{Now: t.i.o.Now()})) {
+			return t.adopt(disk, fault.New(fault.Conflict, "store-changed",
+				"another program wrote the files of store %s during an install", t.site.Store.Name).
 				Do("find the program that writes them"))
 		}
-		return t.back(ctx, fault.New(fault.Conflict, "store-changed", "another program damaged the files of store %s during an install", t.site.Store.Name).
+		return t.back(ctx, fault.New(fault.Conflict, "store-changed",
+			"another program damaged the files of store %s during an install", t.site.Store.Name).
 			Do("find the program that writes them"), true)
 	}
 	if disk.snapshot(0).same(t.j.Old) && t.j.Back == "" && t.servedIsOld(ctx) {

@@ -17,7 +17,8 @@ func reloadFailed(out reload.Output) *fault.Error {
 			lines = append(lines, line)
 		}
 	}
-	return fault.New(fault.Unavailable, "reload-failed", "the reload command failed with exit code %d: %.500s", out.ExitCode, strings.Join(lines, " ")).
+	return fault.New(fault.Unavailable, "reload-failed", "the reload command failed with exit code %d: %.500s", out.ExitCode,
+		strings.Join(lines, " ")).
 		Do("run it on the node as the agent's user, and check `reload` and `jmx` in agent.yaml")
 }
 

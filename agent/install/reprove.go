@@ -62,7 +62,8 @@ func (r *record) trusts() bool { return r.Theirs && r.Generation > 0 && len(r.Ou
 // first proof is due at once.
 func (i *Installer) NextProof(site Site) (time.Time, error) {
 	r, err := i.folder(site).record()
-	if err != nil || r == nil || len(r.History) == 0 || r.Contested || r.State == agentv1.InstallState_INSTALL_STATE_FOREIGN && !r.trusts() {
+	if err != nil || r == nil || len(r.History) == 0 || r.Contested ||
+		r.State == agentv1.InstallState_INSTALL_STATE_FOREIGN && !r.trusts() {
 		return time.Time{}, err
 	}
 	i.mu.Lock()

@@ -150,7 +150,8 @@ func TestTheNextProofIsDueAfterEachPollAndNeverInATightLoop(t *testing.T) {
 	if due, _ := i.NextProof(w.site()); !due.After(clock.Now()) {
 		t.Error("a stopped node would be asked without pause")
 	}
-	if due, err := w.installer().NextProof(install.Site{Instance: w.node.Instance(), Store: cassandratest.NewStore(t, keystore.PEM)}); err != nil || due.IsZero() {
+	if due, err := w.installer().NextProof(install.Site{Instance: w.node.Instance(),
+		Store: cassandratest.NewStore(t, keystore.PEM)}); err != nil || due.IsZero() {
 		// The same store name has a record: only its files differ.
 		t.Errorf("%v %v", due, err)
 	}
@@ -207,7 +208,8 @@ func TestAKilledInstallWaitsWhileHeldAndBlocksTheNext(t *testing.T) {
 	if o, err := w.installer().Run(context.Background(), w.plan(3)); o.Result != refused || !fault.HasReason(err, "unfinished-move") {
 		t.Fatalf("%v %v", o.Result, err)
 	}
-	if o, err := w.installer().Recover(context.Background(), w.site()); err != nil || o.Result != proven || o.Claim != "claim" || o.Generation != 2 {
+	if o, err := w.installer().Recover(context.Background(), w.site()); err != nil || o.Result != proven ||
+		o.Claim != "claim" || o.Generation != 2 {
 		t.Fatalf("%+v %v", o, err)
 	}
 	if last, err := w.installer().Last(w.site()); err != nil || last.Result != proven || last.Claim != "claim" {
@@ -220,8 +222,10 @@ func TestTwoAgentsDoNotWorkInOneFolder(t *testing.T) {
 	inner := func(o *install.Options) {
 		o.Before = func(op install.Op) error {
 			if op.Step == install.StepBaseline && op.Do == "begin" {
-				second := &world{t: t, ca: w.ca, store: w.store, node: w.node, state: filepath.Join(t.TempDir(), "other"), hold: w.hold, clock: w.clock}
-				if o, err := second.installer().Run(context.Background(), second.plan(7)); o.Result != refused || !fault.HasReason(err, "store-locked") {
+				second := &world{t: t, ca: w.ca, store: w.store, node: w.node, state: filepath.Join(t.TempDir(), "other"),
+					hold: w.hold, clock: w.clock}
+				if o, err := second.installer().Run(context.Background(), second.plan(7)); o.Result != refused ||
+					!fault.HasReason(err, "store-locked") {
 					t.Errorf("%v %v", o.Result, err)
 				}
 			}
@@ -283,7 +287,8 @@ func TestFilesOfAnotherCAWithOurAnchorAreProvedAfterEachPollAndNeverTurnedBack(t
 	}
 	foreign := func(what string) {
 		t.Helper()
-		if o, err := w.installer().Reprove(context.Background(), w.site()); err != nil || o == nil || o.State != agentv1.InstallState_INSTALL_STATE_FOREIGN {
+		if o, err := w.installer().Reprove(context.Background(), w.site()); err != nil || o == nil ||
+			o.State != agentv1.InstallState_INSTALL_STATE_FOREIGN {
 			t.Fatalf("%s: %+v %v", what, o, err)
 		}
 		if f := w.installer().Facts(w.site()); f.State != agentv1.InstallState_INSTALL_STATE_FOREIGN || f.Generation != 5 {
@@ -311,7 +316,8 @@ func TestFilesOfAnotherCAWithOurAnchorAreProvedAfterEachPollAndNeverTurnedBack(t
 	w.node.ServeOther(cassandratest.NewCA(t, "x").Leaf().TLS())
 	w.node.Set(cql, cassandratest.Other)
 	stepping := func(o *install.Options) { o.Clock = steppingClock{clock} }
-	if o, err := w.installer(stepping).Reprove(context.Background(), w.site()); o == nil || o.Result != failed || err == nil || w.leafOnDisk() != leafSum(renewed.Chain) {
+	if o, err := w.installer(stepping).Reprove(context.Background(), w.site()); o == nil || o.Result != failed ||
+		err == nil || w.leafOnDisk() != leafSum(renewed.Chain) {
 		t.Fatalf("%+v %v", o, err)
 	}
 	w.node.Set(cql, cassandratest.Honest)

@@ -156,7 +156,7 @@ func (t *transaction) rewrite(ctx context.Context, disk pair) (Outcome, error) {
 		r.Proved = now
 	}
 	o := t.outcome(result, nil)
-	o.State, o.Reason, o.Detail = state, "store-restored", "the files were changed by somebody else and are restored"
+	o.State, o.Reason, o.Detail = state, "store-restored", "restored files that another program had changed"
 	r.Last, r.Detail, r.Restoring = &o, o.Detail, nil
 	if err := t.f.saveRecord(r); err != nil {
 		return o, unwritable(err, t.f.dir)
@@ -185,7 +185,8 @@ func (i *Installer) Release(ctx context.Context, site Site) error {
 		return err
 	}
 	if j, err := t.f.journal(); err != nil || j != nil {
-		return fault.New(fault.Conflict, "unfinished-move", "an install was interrupted and is not settled").Do("start the agent, which settles it")
+		return fault.New(fault.Conflict, "unfinished-move", "an install was interrupted and is not settled").
+			Do("start the agent, which settles it")
 	}
 	disk, err := t.open()
 	if err != nil {

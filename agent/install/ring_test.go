@@ -98,7 +98,8 @@ func startReal(t *testing.T, which ring.Release) *realNode {
 	if err != nil || inst.Store(cassandra.StoreNode) == nil || !inst.Store(cassandra.StoreNode).Manageable {
 		t.Fatalf("%+v %v", findings, err)
 	}
-	real := &realNode{t: t, node: n, java: dist.Runtime(), ca: cassandratest.NewCA(t, "csm"), site: install.Site{Instance: inst, Store: inst.Store(cassandra.StoreNode)},
+	real := &realNode{t: t, node: n, java: dist.Runtime(), ca: cassandratest.NewCA(t, "csm"),
+		site: install.Site{Instance: inst, Store: inst.Store(cassandra.StoreNode)},
 		options: install.Options{StateDir: filepath.Join(t.TempDir(), "state"), Hold: filepath.Join(t.TempDir(), "HOLD"),
 			Reloader: helper(t, reload.Command{Path: n.Nodetool, Args: []string{"reloadssl"}})}}
 	o, err := real.installer().Run(ctx, real.plan(1))
@@ -182,7 +183,8 @@ func onReal(t *testing.T, which ring.Release) {
 		put := func(b []byte, at time.Duration) {
 			t.Helper()
 			later := time.Now().Add(at)
-			if err := errors.Join(os.WriteFile(r.site.Store.KeystorePath, b, 0o640), os.Chtimes(r.site.Store.KeystorePath, later, later)); err != nil {
+			if err := errors.Join(os.WriteFile(r.site.Store.KeystorePath, b, 0o640),
+				os.Chtimes(r.site.Store.KeystorePath, later, later)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -316,7 +318,8 @@ func onReal(t *testing.T, which ring.Release) {
 			t.Fatal(err)
 		}
 		for _, port := range r.site.Store.Ports {
-			q := probe.Request{Kind: port.Kind, Address: port.Address.String(), Port: port.Port, Certificate: cert, Timeout: 500 * time.Millisecond}
+			q := probe.Request{Kind: port.Kind, Address: port.Address.String(), Port: port.Port, Certificate: cert,
+				Timeout: 500 * time.Millisecond}
 			if v := probe.Probe(ctx, q).Verdict; v != agentv1.Verdict_VERDICT_UNKNOWN {
 				t.Errorf("%v: %v", port, v)
 			}
@@ -327,40 +330,43 @@ func onReal(t *testing.T, which ring.Release) {
 		}
 	})
 
-	t.Run("a certificate of a second CA is accepted once the truststore has it, and one of the first no longer once it is withdrawn", func(t *testing.T) {
-		next := cassandratest.NewCA(t, "next")
-		of := func(ca *cassandratest.CA) cassandratest.Leaf {
-			return ca.Leaf(func(c *x509.Certificate) { c.IPAddresses = append(c.IPAddresses, net.IP(r.node.Address.AsSlice())) })
-		}
-		both := []*x509.Certificate{r.ca.Root, next.Root}
-		takes := func(ca *cassandratest.CA, want agentv1.Verdict) {
-			t.Helper()
-			offered := of(ca).TLS()
-			for _, port := range r.site.Store.Ports {
-				res := probe.Probe(ctx, probe.Request{Kind: port.Kind, Address: port.Address.String(), Port: port.Port, Local: r.node.Address, Certificate: offered, Roots: both})
-				if res.Verdict != want || !res.Asked || res.Anchor == nil || res.Untrusted != "" {
-					t.Errorf("%v takes %s: %+v, want %s", port, ca.Root.Subject.CommonName, res, want)
+	t.Run("a certificate of a second CA is accepted once the truststore has it, and one of the first no longer once it is withdrawn",
+		func(t *testing.T) {
+			next := cassandratest.NewCA(t, "next")
+			of := func(ca *cassandratest.CA) cassandratest.Leaf {
+				return ca.Leaf(func(c *x509.Certificate) { c.IPAddresses = append(c.IPAddresses, net.IP(r.node.Address.AsSlice())) })
+			}
+			both := []*x509.Certificate{r.ca.Root, next.Root}
+			takes := func(ca *cassandratest.CA, want agentv1.Verdict) {
+				t.Helper()
+				offered := of(ca).TLS()
+				for _, port := range r.site.Store.Ports {
+					res := probe.Probe(ctx,
+						probe.Request{Kind: port.Kind, Address: port.Address.String(), Port: port.Port, Local: r.node.Address,
+							Certificate: offered, Roots: both})
+					if res.Verdict != want || !res.Asked || res.Anchor == nil || res.Untrusted != "" {
+						t.Errorf("%v takes %s: %+v, want %s", port, ca.Root.Subject.CommonName, res, want)
+					}
 				}
 			}
-		}
-		move := func(p install.Plan) {
-			t.Helper()
-			p.Site = r.site
-			if o, err := r.installer().Run(ctx, p); err != nil || o.Result != proven {
-				t.Fatalf("%+v %v", o, err)
+			move := func(p install.Plan) {
+				t.Helper()
+				p.Site = r.site
+				if o, err := r.installer().Run(ctx, p); err != nil || o.Result != proven {
+					t.Fatalf("%+v %v", o, err)
+				}
 			}
-		}
-		takes(r.ca, agentv1.Verdict_VERDICT_ACCEPTED)
-		takes(next, agentv1.Verdict_VERDICT_REFUSED)
-		move(install.Plan{Generation: 20, Anchors: both})
-		takes(next, agentv1.Verdict_VERDICT_ACCEPTED)
-		takes(r.ca, agentv1.Verdict_VERDICT_ACCEPTED)
-		l := of(next)
-		move(install.Plan{Generation: 21, Key: l.Key, Chain: l.Chain, Anchors: both})
-		move(install.Plan{Generation: 22, Anchors: []*x509.Certificate{next.Root}, Shrink: true, Withdraw: sums(r.ca.Root)})
-		takes(next, agentv1.Verdict_VERDICT_ACCEPTED)
-		takes(r.ca, agentv1.Verdict_VERDICT_REFUSED)
-	})
+			takes(r.ca, agentv1.Verdict_VERDICT_ACCEPTED)
+			takes(next, agentv1.Verdict_VERDICT_REFUSED)
+			move(install.Plan{Generation: 20, Anchors: both})
+			takes(next, agentv1.Verdict_VERDICT_ACCEPTED)
+			takes(r.ca, agentv1.Verdict_VERDICT_ACCEPTED)
+			l := of(next)
+			move(install.Plan{Generation: 21, Key: l.Key, Chain: l.Chain, Anchors: both})
+			move(install.Plan{Generation: 22, Anchors: []*x509.Certificate{next.Root}, Shrink: true, Withdraw: sums(r.ca.Root)})
+			takes(next, agentv1.Verdict_VERDICT_ACCEPTED)
+			takes(r.ca, agentv1.Verdict_VERDICT_REFUSED)
+		})
 
 	t.Run("a certificate of another CA is refused", func(t *testing.T) {
 		stranger := cassandratest.NewCA(t, "other").Leaf().TLS()

@@ -38,7 +38,8 @@ func (t *transaction) back(ctx context.Context, cause error, force bool) (Outcom
 		err = t.putBackBoth(force)
 	}
 	if err != nil {
-		return t.failed(fault.Wrap(cause, fault.Internal, "rollback-failed", "the old pair could not be put back (%s) after", fault.From(err).Message).
+		return t.failed(fault.Wrap(cause, fault.Internal, "rollback-failed", "the old pair could not be put back (%s) after",
+			fault.From(err).Message).
 			Do("free some space in %s and check the node; the agent tries again", filepath.Dir(t.site.Store.KeystorePath)), false)
 	}
 	if t.running && t.old.keystore.exists {
@@ -62,7 +63,8 @@ func (t *transaction) back(ctx context.Context, cause error, force bool) (Outcom
 			return t.left()
 		}
 		if err != nil {
-			return t.settleBack(fault.Wrap(cause, fault.Internal, "rollback-not-proved", "the old pair is back on disk, but not proved (%s), after", fault.From(err).Message).
+			return t.settleBack(fault.Wrap(cause, fault.Internal, "rollback-not-proved",
+				"the old pair is back on disk, but not proved (%s), after", fault.From(err).Message).
 				Do("check the node now"), agentv1.MoveOutcome_MOVE_OUTCOME_FAILED, agentv1.InstallState_INSTALL_STATE_FAILED)
 		}
 	}
@@ -143,7 +145,8 @@ func (t *transaction) settleBack(cause error, result agentv1.MoveOutcome, state 
 		err = t.f.saveRecord(r)
 	}
 	if err != nil {
-		return t.failed(fault.Wrap(cause, fault.Unavailable, "state-unwritable", "the old pair is back, but the state folder cannot record it (%v), after", err).
+		return t.failed(fault.Wrap(cause, fault.Unavailable, "state-unwritable",
+			"the old pair is back, but the state folder cannot record it (%v), after", err).
 			Do("free space in %s", t.f.dir), false)
 	}
 	t.rec = r
@@ -163,7 +166,8 @@ func (t *transaction) failed(err error, settled bool) (Outcome, error) {
 	}
 	if settled {
 		r := t.recordFor(o.State, t.i.o.Clock.Now())
-		r.Generation, r.Claim, r.Ours, r.Withdrawn, r.Detail, r.Theirs = t.j.Generation, t.j.Claim, t.j.Ours, t.j.Withdrawn, clip(err.Error()), t.theirs() || t.j.GiveBack
+		r.Generation, r.Claim, r.Ours, r.Withdrawn, r.Detail, r.Theirs = t.j.Generation, t.j.Claim, t.j.Ours, t.j.Withdrawn, clip(err.Error()), t.theirs() ||
+			t.j.GiveBack
 		r.succeed(t.j.New, false)
 		r.Last = &o
 		if t.f.saveRecord(r) == nil {

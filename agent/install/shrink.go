@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
-// withdrawn says whether the plan takes an anchor, by its id, out of the truststore.
+// withdrawn reports whether the plan takes an anchor, by its id, out of the truststore.
 func (t *transaction) withdrawn(id string) bool {
 	return t.plan.Shrink && slices.ContainsFunc(t.plan.Withdraw, func(w [32]byte) bool { return hex.EncodeToString(w[:]) == id })
 }
@@ -31,7 +31,8 @@ func (t *transaction) shrinkFits(grows int, anchors []*x509.Certificate) error {
 	}
 	switch {
 	case p.Key != nil || p.givesBack() || grows > 0:
-		return fault.New(fault.Refused, "mixed-move", "trust would shrink while it grows or the leaf changes").Do("first install, then retire the old CA by a move of its own")
+		return fault.New(fault.Refused, "mixed-move", "trust would shrink while it grows or the leaf changes").
+			Do("first install, then retire the old CA by a move of its own")
 	case slices.ContainsFunc(p.Anchors, func(c *x509.Certificate) bool { return t.withdrawn(anchorID(c)) }):
 		return fault.New(fault.Refused, "bad-plan", "an anchor is both wanted and withdrawn").Do("ask for the current target")
 	}
@@ -63,19 +64,22 @@ func (t *transaction) servedNeeds(port cassandra.Port, r probe.Result) error {
 }
 
 func needed(what string) error {
-	return fault.New(fault.Refused, "anchor-needed", "%s chains to an anchor that is to go", what).Do("bring this node a certificate of the new CA first: `csm node renew`")
+	return fault.New(fault.Refused, "anchor-needed", "%s chains to an anchor that is to go", what).
+		Do("bring this node a certificate of the new CA first: `csm node renew`")
 }
 
 // distributed refuses a leaf whose CA is not yet in the truststore on disk. If this node lacks the CA, other nodes may
 // lack it too. A first install and a take-over are exempt, because they bring leaf and CA together.
 func (t *transaction) distributed() error {
-	if t.plan.Key == nil && !t.plan.givesBack() || t.old.key == nil || t.rec == nil || t.rec.Theirs || len(t.rec.History) == 0 || t.oldBroken() != nil {
+	if t.plan.Key == nil && !t.plan.givesBack() || t.old.key == nil || t.rec == nil || t.rec.Theirs ||
+		len(t.rec.History) == 0 || t.oldBroken() != nil {
 		return nil
 	}
 	problems := t.site.Store.Check(t.new.key, t.old.anchors, keystore.Expect{Now: t.i.o.Clock.Now(), EKUs: []x509.ExtKeyUsage{}})
 	for _, p := range problems {
 		if p.Code == "untrusted" {
-			return fault.New(fault.Refused, "trust-not-distributed", "the current truststore does not contain the CA of the new certificate: %s", p.Message).
+			return fault.New(fault.Refused, "trust-not-distributed",
+				"the current truststore does not contain the CA of the new certificate: %s", p.Message).
 				Do("distribute the new CA to truststores first; a rotation does this before it issues certificates")
 		}
 	}

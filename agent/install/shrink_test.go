@@ -25,11 +25,13 @@ func rotated(t *testing.T, f keystore.Format) (w *world, next *cassandratest.CA)
 	t.Helper()
 	w, next = running(t, f), cassandratest.NewCA(t, "next")
 	both := []*x509.Certificate{w.ca.Root, next.Root}
-	if o, err := w.installer().Run(context.Background(), install.Plan{Site: w.site(), Generation: 2, Anchors: both}); err != nil || o.Result != proven {
+	if o, err := w.installer().Run(context.Background(), install.Plan{Site: w.site(), Generation: 2, Anchors: both}); err != nil ||
+		o.Result != proven {
 		t.Fatalf("grow: %v %v", o.Result, err)
 	}
 	l := next.Leaf()
-	if o, err := w.installer().Run(context.Background(), install.Plan{Site: w.site(), Generation: 3, Key: l.Key, Chain: l.Chain, Anchors: both}); err != nil || o.Result != proven {
+	if o, err := w.installer().Run(context.Background(),
+		install.Plan{Site: w.site(), Generation: 3, Key: l.Key, Chain: l.Chain, Anchors: both}); err != nil || o.Result != proven {
 		t.Fatalf("swap: %v %v", o.Result, err)
 	}
 	return w, next
@@ -47,11 +49,13 @@ func TestTrustShrinksByExactlyTheNamedAnchors(t *testing.T) {
 		w, next := rotated(t, f)
 		leaf := w.keystoreSum()
 		// Omitting an anchor does not remove it. A shrink must name it.
-		if o, err := w.installer().Run(context.Background(), install.Plan{Site: w.site(), Generation: 4, Anchors: []*x509.Certificate{next.Root}}); err != nil || o.Result != proven {
+		if o, err := w.installer().Run(context.Background(),
+			install.Plan{Site: w.site(), Generation: 4, Anchors: []*x509.Certificate{next.Root}}); err != nil || o.Result != proven {
 			t.Fatalf("less: %v %v", o.Result, err)
 		}
 		w.trusts(2)
-		o, err := w.installer().Run(context.Background(), install.Plan{Site: w.site(), Generation: 5, Anchors: []*x509.Certificate{next.Root}, Shrink: true, Withdraw: sums(w.ca.Root)})
+		o, err := w.installer().Run(context.Background(),
+			install.Plan{Site: w.site(), Generation: 5, Anchors: []*x509.Certificate{next.Root}, Shrink: true, Withdraw: sums(w.ca.Root)})
 		if err != nil || o.Result != proven || w.keystoreSum() != leaf {
 			t.Fatalf("shrink: %v %v", o.Result, err)
 		}
@@ -70,15 +74,19 @@ func TestAnAnchorThatCSMDidNotPlaceStaysAlthoughItIsNamed(t *testing.T) {
 		t.Fatalf("%v %v", o.Result, err)
 	}
 	both := []*x509.Certificate{w.ca.Root, next.Root}
-	if o, err := w.installer().Run(context.Background(), install.Plan{Site: w.site(), Generation: 2, Anchors: both}); err != nil || o.Result != proven {
+	if o, err := w.installer().Run(context.Background(), install.Plan{Site: w.site(), Generation: 2, Anchors: both}); err != nil ||
+		o.Result != proven {
 		t.Fatalf("%v %v", o.Result, err)
 	}
 	w.trusts(3)
 	l := next.Leaf()
-	if o, err := w.installer().Run(context.Background(), install.Plan{Site: w.site(), Generation: 3, Key: l.Key, Chain: l.Chain, Anchors: both}); err != nil || o.Result != proven {
+	if o, err := w.installer().Run(context.Background(),
+		install.Plan{Site: w.site(), Generation: 3, Key: l.Key, Chain: l.Chain, Anchors: both}); err != nil || o.Result != proven {
 		t.Fatalf("%v %v", o.Result, err)
 	}
-	o, err := w.installer().Run(context.Background(), install.Plan{Site: w.site(), Generation: 4, Anchors: []*x509.Certificate{next.Root}, Shrink: true, Withdraw: sums(w.ca.Root, theirs.Root)})
+	o, err := w.installer().Run(context.Background(),
+		install.Plan{Site: w.site(), Generation: 4, Anchors: []*x509.Certificate{next.Root}, Shrink: true,
+			Withdraw: sums(w.ca.Root, theirs.Root)})
 	if err != nil || o.Result != proven {
 		t.Fatalf("%v %v", o.Result, err)
 	}
@@ -102,7 +110,8 @@ func TestWhatIsServedCountsWhereItIsOlderThanTheFile(t *testing.T) {
 	w := running(t, keystore.PEM)
 	next := cassandratest.NewCA(t, "next")
 	both := []*x509.Certificate{w.ca.Root, next.Root}
-	if o, err := w.installer().Run(context.Background(), install.Plan{Site: w.site(), Generation: 2, Anchors: both}); err != nil || o.Result != proven {
+	if o, err := w.installer().Run(context.Background(), install.Plan{Site: w.site(), Generation: 2, Anchors: both}); err != nil ||
+		o.Result != proven {
 		t.Fatalf("%v %v", o.Result, err)
 	}
 	// An operator writes a leaf of the next CA and adopts it; Cassandra has not read it.
@@ -110,7 +119,8 @@ func TestWhatIsServedCountsWhereItIsOlderThanTheFile(t *testing.T) {
 	if err := w.installer().Release(context.Background(), w.site()); err != nil {
 		t.Fatal(err)
 	}
-	o, err := w.installer().Run(context.Background(), install.Plan{Site: w.site(), Generation: 3, Anchors: []*x509.Certificate{next.Root}, Shrink: true, Withdraw: sums(w.ca.Root)})
+	o, err := w.installer().Run(context.Background(),
+		install.Plan{Site: w.site(), Generation: 3, Anchors: []*x509.Certificate{next.Root}, Shrink: true, Withdraw: sums(w.ca.Root)})
 	if o.Result != refused || !fault.HasReason(err, "anchor-needed") {
 		t.Fatalf("%v %v", o.Result, err)
 	}
@@ -123,12 +133,15 @@ func TestAShrinkingThatANeighbourDoesNotProveIsTakenBack(t *testing.T) {
 	site.Neighbour = func(_ context.Context, leaf [32]byte, ports []cassandra.Port) ([]*agentv1.Proof, error) {
 		return []*agentv1.Proof{{Port: ports[0].Proto(), Verdict: agentv1.Verdict_VERDICT_REFUSED, ServedSha256: leaf[:]}}, nil
 	}
-	o, err := w.installer().Run(context.Background(), install.Plan{Site: site, Generation: 4, Anchors: []*x509.Certificate{next.Root}, Shrink: true, Withdraw: sums(w.ca.Root)})
+	o, err := w.installer().Run(context.Background(),
+		install.Plan{Site: site, Generation: 4, Anchors: []*x509.Certificate{next.Root}, Shrink: true, Withdraw: sums(w.ca.Root)})
 	if o.Result != rolledBack || err == nil {
 		t.Fatalf("%v %v", o.Result, err)
 	}
 	w.trusts(2)
-	if o, err := w.installer().Run(context.Background(), install.Plan{Site: w.site(), Generation: 4, Anchors: []*x509.Certificate{next.Root}, Shrink: true, Withdraw: sums(w.ca.Root)}); err != nil || o.Result != proven {
+	if o, err := w.installer().Run(context.Background(),
+		install.Plan{Site: w.site(), Generation: 4, Anchors: []*x509.Certificate{next.Root}, Shrink: true,
+			Withdraw: sums(w.ca.Root)}); err != nil || o.Result != proven {
 		t.Fatalf("again, with a good neighbour: %v %v", o.Result, err)
 	}
 	w.trusts(1)
@@ -139,14 +152,17 @@ func TestTheSameAnchorsUnderANewGenerationAreProvedAndTaken(t *testing.T) {
 	before := w.sum(w.store.TruststorePath)
 	for _, shrink := range []bool{false, true} {
 		generation := w.installer().Facts(w.site()).Generation + 1
-		o, err := w.installer().Run(context.Background(), install.Plan{Site: w.site(), Generation: generation, Anchors: []*x509.Certificate{w.ca.Root}, Shrink: shrink})
+		o, err := w.installer().Run(context.Background(),
+			install.Plan{Site: w.site(), Generation: generation, Anchors: []*x509.Certificate{w.ca.Root}, Shrink: shrink})
 		if err != nil || o.Result != proven || len(o.Proofs) == 0 || w.sum(w.store.TruststorePath) != before {
 			t.Fatalf("%v %v", o.Result, err)
 		}
 		if f := w.installer().Facts(w.site()); f.Generation != generation {
 			t.Errorf("generation %d, want %d", f.Generation, generation)
 		}
-		if o, err := w.installer().Run(context.Background(), install.Plan{Site: w.site(), Generation: generation, Anchors: []*x509.Certificate{w.ca.Root}, Shrink: shrink}); !fault.HasReason(err, "nothing-to-do") {
+		if o, err := w.installer().Run(context.Background(),
+			install.Plan{Site: w.site(), Generation: generation, Anchors: []*x509.Certificate{w.ca.Root},
+				Shrink: shrink}); !fault.HasReason(err, "nothing-to-do") {
 			t.Errorf("again: %v %v", o.Result, err)
 		}
 	}

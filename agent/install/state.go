@@ -192,7 +192,8 @@ func (f folder) kept(s snapshot, name, sum string) ([]byte, error) {
 		err = errors.New("its content has changed")
 	}
 	if err != nil {
-		return nil, fault.Wrap(err, fault.Internal, "copy-lost", "the stored copy %s cannot be used", path).Do("renew the store: csm node renew")
+		return nil, fault.Wrap(err, fault.Internal, "copy-lost", "the stored copy %s cannot be used", path).
+			Do("renew the store: csm node renew")
 	}
 	return data, nil
 }

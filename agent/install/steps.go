@@ -81,7 +81,8 @@ func Held(path string) (reason string, held bool) {
 
 func (i *Installer) held() error {
 	if reason, held := Held(i.o.Hold); held {
-		return fault.New(fault.Refused, "held", "%s stops all changes on this node: %s", i.o.Hold, reason).Do("remove the file, or run `csm-agent release`")
+		return fault.New(fault.Refused, "held", "%s stops all changes on this node: %s", i.o.Hold, reason).
+			Do("remove the file, or run `csm-agent release`")
 	}
 	return nil
 }

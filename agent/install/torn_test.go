@@ -44,13 +44,17 @@ func TestOnlyAStoreOfOursThatCannotBePutBackIsTorn(t *testing.T) {
 			"empty, without":            {func(w *world) { cut(t, w.store.KeystorePath, 0); w.loseCopies() }, true},
 			"gone, without":             {func(w *world) { os.Remove(w.store.KeystorePath); w.loseCopies() }, true},
 			"the truststore is cut off": {func(w *world) { cut(t, w.store.TruststorePath, 100); w.loseCopies() }, true},
-			"a truststore nobody loads": {func(w *world) { cut(t, w.store.TruststorePath, 100); w.loseCopies(); w.store.TrustUnused = true }, false},
+			"a truststore that does not load": {func(w *world) {
+				cut(t, w.store.TruststorePath, 100)
+				w.loseCopies()
+				w.store.TrustUnused = true
+			}, false},
 			"a whole pair of another CA": {func(w *world) {
 				ca := cassandratest.NewCA(t, "other")
 				cassandratest.Write(t, w.store, ca.Leaf(), ca.Root)
 				w.loseCopies()
 			}, false},
-			"a format nobody here knows": {func(w *world) {
+			"an unknown format": {func(w *world) {
 				os.WriteFile(w.store.KeystorePath, bytes.Repeat([]byte("?"), 900), 0o600)
 				w.loseCopies()
 			}, false},

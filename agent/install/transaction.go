@@ -62,6 +62,7 @@ type transaction struct {
 	stay context.Context
 
 	step   Step
+	steps  []StepStart
 	exempt bool // ignore HOLD and freezes: set for a rollback, and from the reload on
 	rec    *record
 	j      *journal
@@ -92,17 +93,19 @@ func (i *Installer) begin(site Site) (*transaction, func(), error) {
 	if err != nil {
 		<-i.turn
 		if taken {
-			return nil, nil, fault.New(fault.Conflict, "store-locked", "another program is at work in %s", filepath.Dir(site.Store.KeystorePath)).
+			return nil, nil, fault.New(fault.Conflict, "store-locked", "another program is at work in %s",
+				filepath.Dir(site.Store.KeystorePath)).
 				Do("look for a second agent with the same store folder")
 		}
-		return nil, nil, fault.Wrap(err, fault.Unavailable, "store-folder", "the store folder cannot be opened").Do("check that it exists and belongs to the agent's user")
+		return nil, nil, fault.Wrap(err, fault.Unavailable, "store-folder", "the store folder cannot be opened").
+			Do("check that it exists and belongs to the agent's user")
 	}
 	return t, func() { unlock(); <-i.turn }, nil
 }
 
 // at enters a step. A free step runs even under HOLD or a freeze.
 func (t *transaction) at(s Step, free bool) error {
-	t.step = s
+	t.step, t.steps = s, append(t.steps, StepStart{s, t.i.o.Clock.Now()})
 	if !free && !t.exempt {
 		if err := t.i.stopped(); err != nil {
 			return err
@@ -183,7 +186,8 @@ func (t *transaction) wait(ctx context.Context, d time.Duration) bool {
 
 func refused(p Plan, err error) Outcome {
 	f := fault.From(err)
-	o := Outcome{Result: agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED, Claim: p.Claim, Generation: p.Generation, Reason: f.Reason, Detail: f.Error()}
+	o := Outcome{Result: agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED, Claim: p.Claim, Generation: p.Generation,
+		Reason: f.Reason, Detail: f.Error()}
 	if p.Store != nil {
 		o.Store = p.Store.Name
 	}
@@ -275,7 +279,8 @@ func (t *transaction) swap(path string, old, new file) error {
 		return fault.Wrap(err, fault.Unavailable, "store-unreadable", "%s", path)
 	}
 	if now.sum != old.sum {
-		return fault.New(fault.Conflict, "store-changed", "another program changed %s during the install", path).Do("find the program that writes this file")
+		return fault.New(fault.Conflict, "store-changed", "another program changed %s during the install", path).
+			Do("find the program that writes this file")
 	}
 	if err := t.f.d.place(stagedName(path, "new"), path, fresh(t.i.o.Clock.Now(), now.mtime)); err != nil {
 		// The rename may have happened and only its fsync failed.
@@ -315,7 +320,8 @@ func (t *transaction) keep(context.Context) error {
 		return unwritable(err, t.f.path("generations"))
 	}
 	t.j = &journal{Claim: t.plan.Claim, Generation: t.plan.Generation, Old: old, New: next, Ours: t.ours(), Withdrawn: t.withdrawnNow(),
-		NoWayBack: t.plan.NoWayBack && t.oldBroken() != nil, TrustOnly: t.trustOnly(), Given: t.plan.Given, GiveBack: t.plan.givesBack(), Begun: t.begun}
+		NoWayBack: t.plan.NoWayBack && t.oldBroken() != nil, TrustOnly: t.trustOnly(), Given: t.plan.Given,
+		GiveBack: t.plan.givesBack(), Begun: t.begun}
 	if t.served != ([32]byte{}) {
 		t.j.Served = hex.EncodeToString(t.served[:])
 	}
@@ -343,7 +349,8 @@ func (t *transaction) stage(context.Context) error {
 		}
 		back, err := read(stagedName(f.path, "new"))
 		if err != nil || !bytes.Equal(back.data, f.new.data) {
-			return fault.New(fault.Internal, "bad-disk", "what was written to %s does not read back", filepath.Dir(f.path)).Do("check the disk")
+			return fault.New(fault.Internal, "bad-disk", "what was written to %s does not read back", filepath.Dir(f.path)).
+				Do("check the disk")
 		}
 	}
 	if err := t.f.d.syncFolder(filepath.Dir(s.TruststorePath)); err != nil {
@@ -394,7 +401,8 @@ func (t *transaction) commit(context.Context) (Outcome, error) {
 	}
 	now := t.i.o.Clock.Now()
 	r := t.recordFor(state, now)
-	r.Generation, r.Claim, r.Ours, r.Withdrawn, r.Theirs, r.Restoring = t.j.Generation, t.j.Claim, t.j.Ours, t.j.Withdrawn, t.theirs() || t.j.GiveBack, nil
+	r.Generation, r.Claim, r.Ours, r.Withdrawn, r.Theirs, r.Restoring = t.j.Generation, t.j.Claim, t.j.Ours, t.j.Withdrawn, t.theirs() ||
+		t.j.GiveBack, nil
 	if r.Theirs {
 		r.State = agentv1.InstallState_INSTALL_STATE_FOREIGN
 		state = r.State
@@ -415,7 +423,8 @@ func (t *transaction) commit(context.Context) (Outcome, error) {
 	}
 	if err != nil {
 		// Served and proved, but not recorded: the journal stays, and Recover decides by what is served.
-		f := fault.Wrap(err, fault.Unavailable, "state-unwritable", "the new pair is in place, but the state folder cannot record it").Do("free space in %s", t.f.dir)
+		f := fault.Wrap(err, fault.Unavailable, "state-unwritable", "the new pair is in place, but the state folder cannot record it").
+			Do("free space in %s", t.f.dir)
 		o.Result, o.State, o.Reason, o.Detail = agentv1.MoveOutcome_MOVE_OUTCOME_FAILED, agentv1.InstallState_INSTALL_STATE_MOVING, f.Reason, f.Error()
 		return o, f
 	}
@@ -425,7 +434,8 @@ func (t *transaction) commit(context.Context) (Outcome, error) {
 		t.f.prune(r)
 		t.f.dropPending(r, proved)
 	}
-	t.i.o.Logger.Info("store installed", "store", o.Store, "state", state.String(), "generation", r.Generation, "after", hex.EncodeToString(o.After[:6]))
+	t.i.o.Logger.Info("store installed", "store", o.Store, "state", state.String(), "generation", r.Generation, "after",
+		hex.EncodeToString(o.After[:6]))
 	return o, nil
 }
 
@@ -441,7 +451,7 @@ func (t *transaction) recordFor(state agentv1.InstallState, now time.Time) *reco
 
 func (t *transaction) outcome(result agentv1.MoveOutcome, err error) Outcome {
 	o := Outcome{Result: result, Claim: t.plan.Claim, Store: t.site.Store.Name, Generation: t.plan.Generation,
-		Before: t.served, Proofs: t.proofs, Took: t.i.o.Clock.Now().Sub(t.begun), Reload: t.reload, Detail: t.note}
+		Before: t.served, Proofs: t.proofs, Took: t.i.o.Clock.Now().Sub(t.begun), Reload: t.reload, Detail: t.note, Steps: t.steps}
 	if o.Before == ([32]byte{}) {
 		o.Before = t.old.leaf()
 	}

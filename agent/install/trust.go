@@ -48,7 +48,8 @@ func (t *transaction) keepsTrust() error {
 	}
 	for _, c := range missing(t.old.anchors, after) {
 		if !t.goes(c) {
-			return fault.New(fault.Refused, "trust-lost", "the new truststore would no longer trust %s (%.16s), which the one in place does", certificate.Subject(c), anchorID(c)).
+			return fault.New(fault.Refused, "trust-lost",
+				"the new truststore would no longer trust %s (%.16s), which the one in place does", certificate.Subject(c), anchorID(c)).
 				Do("report this; nothing was changed")
 		}
 	}
@@ -63,14 +64,16 @@ func (t *transaction) trustKnown() error {
 		return nil
 	}
 	if _, err := keystore.DecodeTrustStore(s.Format, old.data, s.TruststorePassword); err != nil {
-		return fault.Wrap(err, fault.Refused, "trust-unknown", "the truststore %s cannot be read, so what it trusts would be lost", s.TruststorePath).
+		return fault.Wrap(err, fault.Refused, "trust-unknown",
+			"the truststore %s cannot be read, so what it trusts would be lost", s.TruststorePath).
 			Do("correct it or its password, or move it away if nothing in it is needed")
 	}
 	if s.Format != keystore.PEM {
 		return nil
 	}
 	if n, why := keystore.Overlooked(old.data); n > 0 {
-		return fault.New(fault.Refused, "trust-overlooked", "Cassandra does not see %d of the certificates in %s, and they would be lost: %s", n, s.TruststorePath, why).
+		return fault.New(fault.Refused, "trust-overlooked",
+			"Cassandra does not see %d of the certificates in %s, and they would be lost: %s", n, s.TruststorePath, why).
 			Do("write each BEGIN and END into a line of its own, without blanks; or remove what is not to be trusted")
 	}
 	return nil
@@ -96,14 +99,17 @@ func (t *transaction) withdrawnNow() []string {
 // added returns the anchors that others added to our truststore. It omits those that CSM withdrew, so that a tool that
 // restores an old file does not bring back a retired CA.
 func (t *transaction) added(disk, ours pair) []*x509.Certificate {
-	return slices.DeleteFunc(missing(disk.anchors, ours.anchors), func(c *x509.Certificate) bool { return slices.Contains(t.rec.Withdrawn, anchorID(c)) })
+	return slices.DeleteFunc(missing(disk.anchors, ours.anchors), func(c *x509.Certificate) bool {
+		return slices.Contains(t.rec.Withdrawn, anchorID(c))
+	})
 }
 
 // grown reports whether the only change to our files is anchors that others added. If so, it records the files as the
 // current pair, and the anchors stay.
 func (t *transaction) grown(disk, ours pair) (bool, error) {
 	more := t.added(disk, ours)
-	if disk.keystore.sum != ours.keystore.sum || len(more) == 0 || len(more) != len(missing(disk.anchors, ours.anchors)) || len(missing(ours.anchors, disk.anchors)) > 0 {
+	if disk.keystore.sum != ours.keystore.sum || len(more) == 0 || len(more) != len(missing(disk.anchors, ours.anchors)) ||
+		len(missing(ours.anchors, disk.anchors)) > 0 {
 		return false, nil
 	}
 	s := disk.snapshot(t.rec.Generation)
@@ -118,7 +124,8 @@ func (t *transaction) grown(disk, ours pair) (bool, error) {
 	}
 	t.rec = r
 	for _, c := range more {
-		t.i.o.Logger.Info("another program added a trust anchor to the truststore; it stays", "store", t.site.Store.Name, "anchor", certificate.Subject(c), "sha256", anchorID(c))
+		t.i.o.Logger.Info("another program added a trust anchor to the truststore; it stays", "store", t.site.Store.Name,
+			"anchor", certificate.Subject(c), "sha256", anchorID(c))
 	}
 	return true, nil
 }

@@ -59,7 +59,7 @@ func worldIn(t *testing.T, f keystore.Format, stores, state string) *world {
 	return w
 }
 
-// running gives the world a ring member whose pair CSM has installed before: the state from which renewals start.
+// running returns the world a ring member whose pair CSM has installed before: the state from which renewals start.
 func running(t *testing.T, f keystore.Format) *world {
 	t.Helper()
 	w := newWorld(t, f)
@@ -89,8 +89,9 @@ func (w *world) firstInstall() {
 
 func (w *world) installer(more ...func(*install.Options)) *install.Installer {
 	w.t.Helper()
-	o := install.Options{StateDir: w.state, Hold: w.hold, Reloader: w.node, Clock: w.clock, ProveFor: time.Nanosecond, ProveEvery: time.Nanosecond,
-		Logger: slog.New(slog.NewTextHandler(io.Discard, nil))}
+	o := install.Options{StateDir: w.state, Hold: w.hold, Reloader: w.node, Clock: w.clock, ProveFor: time.Nanosecond,
+		ProveEvery: time.Nanosecond,
+		Logger:     slog.New(slog.NewTextHandler(io.Discard, nil))}
 	for _, m := range append(w.opts, more...) {
 		m(&o)
 	}
@@ -108,7 +109,8 @@ func (w *world) site() install.Site {
 // plan is a renewal under the world's CA.
 func (w *world) plan(generation uint64) install.Plan {
 	l := w.ca.Leaf()
-	return install.Plan{Site: w.site(), Claim: "claim", Generation: generation, Key: l.Key, Chain: l.Chain, Anchors: []*x509.Certificate{w.ca.Root}, Names: certificate.Names{}}
+	return install.Plan{Site: w.site(), Claim: "claim", Generation: generation, Key: l.Key, Chain: l.Chain,
+		Anchors: []*x509.Certificate{w.ca.Root}, Names: certificate.Names{}}
 }
 
 func (w *world) keystoreSum() [32]byte { return w.sum(w.store.KeystorePath) }

@@ -19,7 +19,8 @@ func answer(kind byte, value ...byte) []byte {
 
 func TestMethodsGoByTheHashesOfTheirStubs(t *testing.T) {
 	// As the JDK's own stubs of RMIServer and RMIConnection have them.
-	for want, got := range map[int64]int64{-1089742558549201240: newClient, -4742752445160157748: closeClient, -1089783104982388203: getAttribute, 1434350937885235744: invoke} {
+	for want, got := range map[int64]int64{-1089742558549201240: newClient, -4742752445160157748: closeClient,
+		-1089783104982388203: getAttribute, 1434350937885235744: invoke} {
 		if got != want {
 			t.Errorf("%d, want %d", got, want)
 		}
@@ -37,7 +38,8 @@ func TestReferencesLeadBackToWhatWasWritten(t *testing.T) {
 }
 
 func TestWhoDoesNotSpeakRMIIsLeft(t *testing.T) {
-	for name, says := range map[string]string{"http": "HTTP/1.1 400 Bad Request\r\n\r\n", "nothing": "", "half an answer": "\x51\xac\xed\x00\x05\x77\x0f\x01"} {
+	for name, says := range map[string]string{"http": "HTTP/1.1 400 Bad Request\r\n\r\n", "nothing": "",
+		"half an answer": "\x51\xac\xed\x00\x05\x77\x0f\x01"} {
 		l, err := port.Listen()
 		if err != nil {
 			t.Fatal(err)

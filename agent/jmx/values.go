@@ -79,15 +79,18 @@ func exception(v any) string {
 
 // collections are the lists and sets whose form is known. Their elements follow a block with their size, or are in a field.
 var collections = map[string]string{
-	"java.util.ArrayList": "", "java.util.LinkedList": "", "java.util.HashSet": "", "java.util.LinkedHashSet": "", "java.util.TreeSet": "", "java.util.CollSer": "",
+	"java.util.ArrayList": "", "java.util.LinkedList": "", "java.util.HashSet": "", "java.util.LinkedHashSet": "",
+	"java.util.TreeSet": "", "java.util.CollSer": "",
 	"java.util.Arrays$ArrayList": "a", "java.util.Collections$EmptyList": "-", "java.util.Collections$EmptySet": "-",
-	"com.google.common.collect.ImmutableList$SerializedForm": "elements", "com.google.common.collect.ImmutableSet$SerializedForm": "elements",
+	"com.google.common.collect.ImmutableList$SerializedForm": "elements",
+	"com.google.common.collect.ImmutableSet$SerializedForm":  "elements",
 }
 
 // wrappers maps the unmodifiable wrapper classes to the field that holds the collection.
 var wrappers = map[string]string{
-	"java.util.Collections$UnmodifiableList": "c", "java.util.Collections$UnmodifiableRandomAccessList": "c", "java.util.Collections$UnmodifiableCollection": "c",
-	"java.util.Collections$UnmodifiableSet": "c", "java.util.Collections$UnmodifiableMap": "m",
+	"java.util.Collections$UnmodifiableList": "c", "java.util.Collections$UnmodifiableRandomAccessList": "c",
+	"java.util.Collections$UnmodifiableCollection": "c",
+	"java.util.Collections$UnmodifiableSet":        "c", "java.util.Collections$UnmodifiableMap": "m",
 }
 
 // bare unwraps v. It returns nil if v is not an object.
@@ -107,7 +110,7 @@ func (o *Object) written() []any {
 	return slices.DeleteFunc(slices.Clone(o.Data), func(x any) bool { _, block := x.([]byte); return block })
 }
 
-// Items gives the elements of a list or a set; ok is false for anything else.
+// Items returns the elements of a list or a set; ok is false for anything else.
 func Items(v any) (out []any, ok bool) {
 	o := bare(v)
 	if o == nil {
@@ -121,7 +124,7 @@ func Items(v any) (out []any, ok bool) {
 	return out, ok
 }
 
-// Texts gives the strings of a list or a set; ok is false for anything else.
+// Texts returns the strings of a list or a set; ok is false for anything else.
 func Texts(v any) (out []string, ok bool) {
 	all, ok := Items(v)
 	for _, x := range all {
@@ -134,7 +137,7 @@ func Texts(v any) (out []string, ok bool) {
 	return out, ok
 }
 
-// Pairs gives the entries of a map of strings; ok is false for anything else.
+// Pairs returns the entries of a map of strings; ok is false for anything else.
 func Pairs(v any) (out map[string]string, ok bool) {
 	o := bare(v)
 	if o == nil || !slices.Contains([]string{"java.util.HashMap", "java.util.LinkedHashMap", "java.util.TreeMap"}, o.Class) {

@@ -41,8 +41,8 @@ type Options struct {
 	EvidenceFile string
 	// Cassandra gives the certificate and key that Cassandra uses today, for possession.
 	Cassandra func() (*tls.Certificate, error)
-	// Wish holds the names that the agent requests when it joins by possession.
-	Wish     Wish
+	// Request holds the names that the agent requests when it joins by possession.
+	Request  Request
 	Agent    *agentv1.AgentFacts
 	Instance *agentv1.InstanceFacts
 	Now      func() time.Time
@@ -74,7 +74,7 @@ func Join(ctx context.Context, f *state.Folder, o Options) (*state.Identity, err
 	}
 	req := &agentv1.JoinRequest{Method: o.Method, Evidence: evidence, Csr: csr, Cluster: o.Cluster, Agent: o.Agent, Instance: o.Instance}
 	if inUse != nil {
-		req.Node, req.Names = o.Wish.Node, &agentv1.Names{Dns: o.Wish.Names.DNS, Ips: o.Wish.Names.IPStrings()}
+		req.Node, req.Names = o.Request.Node, &agentv1.Names{Dns: o.Request.Names.DNS, Ips: o.Request.Names.IPStrings()}
 	}
 	err = fault.New(fault.Invalid, "no-controllers", "no controller is configured").Do("name them in agent.yaml")
 	for _, a := range o.Controllers {
@@ -99,7 +99,7 @@ func final(err error) bool {
 	return false
 }
 
-// evidenceOf gives the token, or the certificate whose key is to be proved.
+// evidenceOf returns the token, or the certificate whose key is to be proved.
 func evidenceOf(o Options) (token []byte, inUse *tls.Certificate, err error) {
 	switch o.Method {
 	case "token":
@@ -109,7 +109,8 @@ func evidenceOf(o Options) (token []byte, inUse *tls.Certificate, err error) {
 		inUse, err = o.Cassandra()
 		return nil, inUse, err
 	}
-	return nil, nil, fault.New(fault.Invalid, "unknown-method", "joining by %q is not known", o.Method).Do("set join.method: token, or possession, in agent.yaml")
+	return nil, nil, fault.New(fault.Invalid, "unknown-method", "joining by %q is not known", o.Method).
+		Do("set join.method: token, or possession, in agent.yaml")
 }
 
 func readEvidence(o Options) ([]byte, error) {
@@ -122,7 +123,8 @@ func readEvidence(o Options) ([]byte, error) {
 		return nil, missing(err)
 	}
 	if fi.Size() > maxEvidence {
-		return nil, fault.New(fault.Invalid, "no-token", "%s is larger than a token can be", o.EvidenceFile).Do("name a file that contains only the token")
+		return nil, fault.New(fault.Invalid, "no-token", "%s is larger than a token can be", o.EvidenceFile).
+			Do("name a file that contains only the token")
 	}
 	b, err := os.ReadFile(o.EvidenceFile)
 	if err != nil {
@@ -136,7 +138,8 @@ func readEvidence(o Options) ([]byte, error) {
 	return t, nil
 }
 
-func ask(ctx context.Context, address string, conf *tls.Config, through connection.Dialer, req *agentv1.JoinRequest, inUse *tls.Certificate) (*agentv1.JoinResponse, error) {
+func ask(ctx context.Context, address string, conf *tls.Config, through connection.Dialer, req *agentv1.JoinRequest,
+	inUse *tls.Certificate) (*agentv1.JoinResponse, error) {
 	// gRPC reports a failed handshake only as text, so keep the original error.
 	var refused error
 	c := conf.Clone()
@@ -191,7 +194,8 @@ func keep(f *state.Folder, key crypto.Signer, r *agentv1.JoinResponse, o Options
 // accept checks an answer against the key and the identity that it must be for, and fills in chain, bundle and renewal time.
 func accept(id *state.Identity, chain, bundle [][]byte, now time.Time, jitter float64) error {
 	bad := func(err error, what string) error {
-		return fault.Wrap(err, fault.Internal, "bad-identity", "the identity that the controller sent cannot be used: %s", what).Do("compare the versions of agent and controller")
+		return fault.Wrap(err, fault.Internal, "bad-identity", "the identity that the controller sent cannot be used: %s", what).
+			Do("compare the versions of agent and controller")
 	}
 	var err error
 	if id.Chain, err = certificate.ParseChain(chain); err != nil {
@@ -207,13 +211,15 @@ func accept(id *state.Identity, chain, bundle [][]byte, now time.Time, jitter fl
 	if !certificate.SameKey(leaf.PublicKey, id.Key.Public()) {
 		return fault.New(fault.Internal, "bad-identity", "the certificate that the controller sent is for another key")
 	}
-	v := identity.Verifier{Roots: func() []*x509.Certificate { return id.Bundle }, TrustDomain: id.TrustDomain, Kinds: []identity.Kind{identity.Agent}, Now: func() time.Time { return now }}
+	v := identity.Verifier{Roots: func() []*x509.Certificate { return id.Bundle }, TrustDomain: id.TrustDomain,
+		Kinds: []identity.Kind{identity.Agent}, Now: func() time.Time { return now }}
 	who, err := v.Verify(id.Chain)
 	if err != nil {
 		return bad(err, "its certificate")
 	}
 	if uid, inc, err := who.AgentParts(); err != nil || uid != id.UID || inc != id.Incarnation {
-		return fault.New(fault.Internal, "bad-identity", "the certificate that the controller sent is for %s, not for %s/%d", who, id.UID, id.Incarnation)
+		return fault.New(fault.Internal, "bad-identity", "the certificate that the controller sent is for %s, not for %s/%d",
+			who, id.UID, id.Incarnation)
 	}
 	id.RenewAt = RenewAt(leaf.NotBefore, leaf.NotAfter, jitter)
 	return nil

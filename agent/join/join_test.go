@@ -54,7 +54,9 @@ func startOf(t *testing.T, ca *identitytest.Authority) *controller {
 		t.Fatal(err)
 	}
 	v := identity.Verifier{Roots: c.roots, TrustDomain: domain, Kinds: []identity.Kind{identity.Agent}, Now: time.Now}
-	s := grpc.NewServer(grpc.Creds(credentials.NewTLS(identity.ServerConfig(func() (*tls.Certificate, error) { return own, nil }, tls.RequestClientCert, v))))
+	s := grpc.NewServer(grpc.Creds(credentials.NewTLS(identity.ServerConfig(func() (*tls.Certificate, error) {
+		return own, nil
+	}, tls.RequestClientCert, v))))
 	agentv1.RegisterAgentServiceServer(s, c)
 	go s.Serve(l)
 	t.Cleanup(s.Stop)
@@ -160,7 +162,9 @@ func TestAnAnswerThatIsNotForThisAgentIsNotKept(t *testing.T) {
 		"for a controller": {func(c *controller, r *agentv1.JoinResponse, k crypto.PublicKey) {
 			r.Chain[0] = c.ca.Sign(identity.ControllerID(domain, "csm9"), k).Raw
 		}, "bad-identity"},
-		"of another trust domain": {func(_ *controller, r *agentv1.JoinResponse, _ crypto.PublicKey) { r.TrustDomain = "ffff.csm" }, "bad-identity"},
+		"of another trust domain": {func(_ *controller, r *agentv1.JoinResponse, _ crypto.PublicKey) {
+			r.TrustDomain = "ffff.csm"
+		}, "bad-identity"},
 		"of another CA": {func(_ *controller, r *agentv1.JoinResponse, k crypto.PublicKey) {
 			r.Chain[0] = other.Sign(identity.AgentID(domain, uid, 1), k).Raw
 		}, "bad-identity"},
@@ -169,7 +173,8 @@ func TestAnAnswerThatIsNotForThisAgentIsNotKept(t *testing.T) {
 		}, "pin-mismatch"},
 		"without a bundle": {func(_ *controller, r *agentv1.JoinResponse, _ crypto.PublicKey) { r.Bundle = nil }, "bad-identity"},
 		"without a chain":  {func(_ *controller, r *agentv1.JoinResponse, _ crypto.PublicKey) { r.Chain = nil }, "bad-identity"},
-		"that is noise":    {func(_ *controller, r *agentv1.JoinResponse, _ crypto.PublicKey) { r.Chain[0] = []byte("noise") }, "bad-identity"},
+		"that is noise": {func(_ *controller, r *agentv1.JoinResponse, _ crypto.PublicKey) { r.Chain[0] = []byte("noise") },
+			"bad-identity"},
 	} {
 		c, f := start(t), folder(t)
 		c.change = func(r *agentv1.JoinResponse, k crypto.PublicKey) { s.change(c, r, k) }
@@ -240,12 +245,12 @@ func TestATokenThatCannotBeOneIsNotSent(t *testing.T) {
 		change func(*join.Options)
 		reason string
 	}{
-		"no file":        {func(o *join.Options) { o.EvidenceFile += ".absent" }, "no-token"},
-		"empty":          {func(o *join.Options) { write(t, o.EvidenceFile, " \n") }, "no-token"},
-		"too large":      {func(o *join.Options) { write(t, o.EvidenceFile, strings.Repeat("x", 17<<10)) }, "no-token"},
-		"another method": {func(o *join.Options) { o.Method = "guess" }, "unknown-method"},
-		"a broken pin":   {func(o *join.Options) { o.Pin = "sha256:zz" }, "bad-pin"},
-		"nobody to ask":  {func(o *join.Options) { o.Controllers = nil }, "no-controllers"},
+		"no file":              {func(o *join.Options) { o.EvidenceFile += ".absent" }, "no-token"},
+		"empty":                {func(o *join.Options) { write(t, o.EvidenceFile, " \n") }, "no-token"},
+		"too large":            {func(o *join.Options) { write(t, o.EvidenceFile, strings.Repeat("x", 17<<10)) }, "no-token"},
+		"another method":       {func(o *join.Options) { o.Method = "guess" }, "unknown-method"},
+		"a broken pin":         {func(o *join.Options) { o.Pin = "sha256:zz" }, "bad-pin"},
+		"no controller to ask": {func(o *join.Options) { o.Controllers = nil }, "no-controllers"},
 	} {
 		o := c.options(t)
 		s.change(&o)

@@ -18,8 +18,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/possession"
 )
 
-// Wish holds the names that an agent requests if its evidence does not determine them.
-type Wish struct {
+// Request holds the names that an agent requests if its evidence does not determine them.
+type Request struct {
 	Node  string
 	Names certificate.Names
 }
@@ -63,7 +63,8 @@ func ready(ctx context.Context, conn *grpc.ClientConn) error {
 	conn.Connect()
 	for s := conn.GetState(); s != connectivity.Ready; s = conn.GetState() {
 		if s == connectivity.TransientFailure || s == connectivity.Shutdown || !conn.WaitForStateChange(ctx, s) {
-			return fault.New(fault.Unavailable, "no-answer", "no connection to the controller").Do("check that it runs and that its port 9641 is open from here")
+			return fault.New(fault.Unavailable, "no-answer", "no connection to the controller").
+				Do("check that it runs and that its port 9641 is open from here")
 		}
 	}
 	return nil

@@ -98,7 +98,7 @@ func (k *Keeper) Replace(ctx context.Context) (username string, password []byte,
 	return k.loan.username, bytes.Clone(k.loan.password), nil
 }
 
-// End gives the login back. Call it when the agent stops.
+// End returns the login back. Call it when the agent stops.
 func (k *Keeper) End() {
 	if k == nil {
 		return
@@ -183,9 +183,11 @@ func (k *Keeper) fail(err error) error {
 	k.next = now.Add(max(pause(k.tries, k.o.Jitter()), cause.RetryAfter))
 	k.tries++
 	if cause.Reason == "rpc-refused" { // the controller does not know this call
-		cause = fault.New(fault.Unavailable, "old-controller", "the controller is of a release that lends no logins").Do("update the controllers, or set cql.username and cql.password in agent.yaml")
+		cause = fault.New(fault.Unavailable, "old-controller", "the controller is of a release that lends no logins").
+			Do("update the controllers, or set cql.username and cql.password in agent.yaml")
 	}
-	k.failed = fault.New(fault.Unavailable, Missing, "the controllers give no login for Cassandra: %s", cause.Message).Do("%s", cause.Remedy)
+	k.failed = fault.New(fault.Unavailable, Missing, "the controllers give no login for Cassandra: %s", cause.Message).
+		Do("%s", cause.Remedy)
 	if said := connection.Kind(cause); said != k.said {
 		k.said = said
 		if k.loan.usable(now) {

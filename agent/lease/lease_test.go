@@ -42,7 +42,8 @@ func (l *lender) LeaseLogin(_ context.Context, r *agentv1.LeaseLoginRequest, _ .
 	l.made++
 	lease := fmt.Sprint("lease", l.made)
 	l.alive[lease] = l.clock.Now()
-	return &agentv1.LeaseLoginResponse{Lease: lease, Username: fmt.Sprint("user", l.made), Password: fmt.Append(nil, "secret", l.made), Lasts: durationpb.New(l.lasts)}, nil
+	return &agentv1.LeaseLoginResponse{Lease: lease, Username: fmt.Sprint("user", l.made),
+		Password: fmt.Append(nil, "secret", l.made), Lasts: durationpb.New(l.lasts)}, nil
 }
 
 func (l *lender) ReturnLogin(_ context.Context, r *agentv1.ReturnLoginRequest, _ ...grpc.CallOption) (*agentv1.ReturnLoginResponse, error) {
@@ -64,7 +65,8 @@ func newKeeper() (*Keeper, *lender, *bytes.Buffer) {
 		return fault.FromGRPC(call(ctx, l))
 	}
 	var log bytes.Buffer
-	return New(Options{Call: call, Last: call, Clock: l.clock, Jitter: func() float64 { return 0 }, Logger: slog.New(slog.NewTextHandler(&log, nil))}), l, &log
+	return New(Options{Call: call, Last: call, Clock: l.clock, Jitter: func() float64 { return 0 },
+		Logger: slog.New(slog.NewTextHandler(&log, nil))}), l, &log
 }
 
 // turn advances the clock to the Keeper's next task and runs it.
@@ -85,7 +87,7 @@ func wants(t *testing.T, k *Keeper, user string) {
 func TestALoginLivesOnUntilVaultsMaximumThenAnotherTakesItsPlace(t *testing.T) {
 	k, l, log := newKeeper()
 	if !k.Next().IsZero() || k.Tend(t.Context()) {
-		t.Error("a login is asked for that nobody needs")
+		t.Error("a login is asked for that is not needed")
 	}
 	wants(t, k, "user1")
 	for range 38 { // 23 hours, 36 minutes at a time
@@ -125,7 +127,8 @@ func TestWithoutVaultTheLoginIsUsedUntilItEndsAndComesBackByItself(t *testing.T)
 	l.clock.Advance(end.Sub(l.clock.Now()))
 	calls := l.calls
 	for range 20 { // as often as controllers may ask for a look
-		if _, _, err := k.Login(t.Context()); !fault.HasReason(err, Missing) || !strings.Contains(err.Error(), "Vault is sealed") || fault.From(err).Remedy != "unseal it" {
+		if _, _, err := k.Login(t.Context()); !fault.HasReason(err, Missing) ||
+			!strings.Contains(err.Error(), "Vault is sealed") || fault.From(err).Remedy != "unseal it" {
 			t.Fatalf("after the end: %v", err)
 		}
 	}

@@ -29,10 +29,10 @@ type Old struct {
 
 // Cut is a peer whose connections were closed and that has yet to reconnect.
 type Cut struct {
-	Wish  uint64     `json:"wish"`
-	Peer  netip.Addr `json:"peer"`
-	Links []Link     `json:"links"`
-	At    time.Time  `json:"at"`
+	Request uint64     `json:"wish"`
+	Peer    netip.Addr `json:"peer"`
+	Links   []Link     `json:"links"`
+	At      time.Time  `json:"at"`
 }
 
 // Memory is what a Book keeps.
@@ -143,8 +143,8 @@ func (b *Book) Begin(c Cut) error { return b.change(func(m *Memory) { m.Cut = &c
 func (b *Book) Back() error { return b.change(func(m *Memory) { m.Cut = nil }) }
 
 // Finish records the result of a cycle request.
-func (b *Book) Finish(wish uint64, result, detail string) error {
-	return b.change(func(m *Memory) { m.Cut, m.Done, m.Result, m.Detail = nil, wish, result, detail })
+func (b *Book) Finish(request uint64, result, detail string) error {
+	return b.change(func(m *Memory) { m.Cut, m.Done, m.Result, m.Detail = nil, request, result, detail })
 }
 
 func (b *Book) change(do func(*Memory)) error {
@@ -160,7 +160,8 @@ func (b *Book) save() error {
 		err = atomicfile.Replace(b.path, data, 0o600)
 	}
 	if err != nil {
-		return fault.Wrap(err, fault.Unavailable, "state-unwritable", "the record of connections cannot be kept").Do("free space in %s", filepath.Dir(b.path))
+		return fault.Wrap(err, fault.Unavailable, "state-unwritable", "the record of connections cannot be kept").
+			Do("free space in %s", filepath.Dir(b.path))
 	}
 	return nil
 }

@@ -28,9 +28,9 @@ const (
 // View is everything that the next step of a cycle depends on.
 type View struct {
 	Now time.Time
-	// Wish is the number of the latest cycle request, or 0. Until is when it expires.
-	Wish  uint64
-	Until time.Time
+	// Request is the number of the latest cycle request, or 0. Until is when it expires.
+	Request uint64
+	Until   time.Time
 	// Closed is why the node forbids changes now: mode, HOLD, freeze, suspension, or a state other than normal.
 	Closed Reason
 	// Busy is why Cassandra must not be disturbed, as of the time Asked.
@@ -48,21 +48,21 @@ type Reason struct {
 	Message string `json:"message,omitempty"`
 }
 
-// Do is the kind of an Action.
-type Do string
+// Step is the kind of an Action.
+type Step string
 
 // The kinds of action.
 const (
-	Rest   Do = "rest"
-	Wait   Do = "wait"
-	End    Do = "cut"    // close the connections of one peer, unless Cassandra is streaming
-	Return Do = "back"   // the peer has reconnected
-	Finish Do = "finish" // the request is finished
+	Rest            Step = "rest"
+	Wait            Step = "wait"
+	CloseLinks      Step = "cut"    // close the connections of one peer, unless Cassandra is streaming
+	PeerReconnected Step = "back"   // the peer has reconnected
+	Finish          Step = "finish" // the request is finished
 )
 
 // Action is a decision and its explanation.
 type Action struct {
-	Do Do
+	Step Step
 	Reason
 	// Peer and Links name the connections that End closes.
 	Peer  netip.Addr
@@ -73,13 +73,13 @@ type Action struct {
 // Decide says what comes next. It is pure.
 func Decide(v View) Action {
 	m := v.Memory
-	if v.Wish == 0 || v.Wish <= m.Done {
-		return Action{Do: Rest}
+	if v.Request == 0 || v.Request <= m.Done {
+		return Action{Step: Rest}
 	}
 	finish := func(result, format string, args ...any) Action {
-		return Action{Do: Finish, Reason: Reason{result, fmt.Sprintf(format, args...)}}
+		return Action{Step: Finish, Reason: Reason{result, fmt.Sprintf(format, args...)}}
 	}
-	wait := func(r Reason, again time.Time) Action { return Action{Do: Wait, Reason: r, Again: again} }
+	wait := func(r Reason, again time.Time) Action { return Action{Step: Wait, Reason: r, Again: again} }
 	if v.Unread != nil {
 		return finish("links-unread", "%s", v.Unread)
 	}
@@ -98,7 +98,7 @@ func Decide(v View) Action {
 		if r := first(v.Closed, v.Busy); r.Code != "" {
 			why = r.Message
 		}
-		return finish(ResultLapsed, "the wish lapsed with %d connections to %d peers left: %s", len(m.Old), len(Peers(m.Old)), why)
+		return finish(ResultLapsed, "the request expired with %d connections to %d peers left: %s", len(m.Old), len(Peers(m.Old)), why)
 	}
 	if v.Closed.Code != "" {
 		return wait(v.Closed, v.Until)
@@ -107,7 +107,8 @@ func Decide(v View) Action {
 		return wait(v.Busy, v.Asked.Add(busyFor))
 	}
 	peer := Peers(m.Old)[0]
-	a := Action{Do: End, Peer: peer, Reason: Reason{"cycle", fmt.Sprintf("the connections with %s from before the last reload are ended", peer)}}
+	a := Action{Step: CloseLinks, Peer: peer,
+		Reason: Reason{"cycle", fmt.Sprintf("the connections with %s from before the last reload are ended", peer)}}
 	for _, o := range m.Old {
 		if o.Peer() == peer && len(a.Links) < MaxCut {
 			a.Links = append(a.Links, o.Link)
@@ -135,13 +136,18 @@ func comeBack(v View, c Cut) Action {
 	}
 	switch {
 	case len(missing) == 0 && len(left) == 0:
-		return Action{Do: Return, Peer: c.Peer, Reason: Reason{"back", fmt.Sprintf("%s has come back", c.Peer)}}
+		return Action{Step: PeerReconnected, Peer: c.Peer, Reason: Reason{"back", fmt.Sprintf("%s has come back", c.Peer)}}
 	case v.Now.Before(c.At.Add(BackFor)):
-		return Action{Do: Wait, Reason: Reason{"coming-back", fmt.Sprintf("%s has to come back before the next peer's turn", c.Peer)}, Again: v.Now.Add(lookBack)}
+		return Action{Step: Wait,
+			Reason: Reason{"coming-back", fmt.Sprintf("%s has to come back before the next peer's turn", c.Peer)},
+			Again:  v.Now.Add(lookBack)}
 	case len(left) > 0:
-		return Action{Do: Finish, Reason: Reason{ResultNotCut, fmt.Sprintf("%d connections with %s are still there after they were ended: %s", len(left), c.Peer, left[0])}}
+		return Action{Step: Finish,
+			Reason: Reason{ResultNotCut,
+				fmt.Sprintf("%d connections with %s are still there after they were ended: %s", len(left), c.Peer, left[0])}}
 	}
-	return Action{Do: Finish, Reason: Reason{ResultNotBack, fmt.Sprintf("%s did not come back within %s: no connection %s", c.Peer, BackFor, missing[0])}}
+	return Action{Step: Finish,
+		Reason: Reason{ResultNotBack, fmt.Sprintf("%s did not come back within %s: no connection %s", c.Peer, BackFor, missing[0])}}
 }
 
 func (v View) old(l Link) bool {

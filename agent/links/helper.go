@@ -87,7 +87,8 @@ func end(q request, p Port, table Table) (ended, error) {
 }
 
 func refused(format string, args ...any) error {
-	return fault.New(fault.Refused, "helper-refused", format, args...).Do("agent and helper must be of one version and read the same agent.yaml")
+	return fault.New(fault.Refused, "helper-refused", format, args...).
+		Do("agent and helper must be of one version and read the same agent.yaml")
 }
 
 // Cutter is the agent's client for the helper.
@@ -111,9 +112,9 @@ func Over(dial func() (io.ReadWriteCloser, error)) (*Cutter, error) {
 // Close ends the helper.
 func (c *Cutter) Close() error { return c.client.Close() }
 
-// End closes connections between one instance and one peer, and returns how many were still open. After an error, some
+// CloseLinks closes connections between one instance and one peer, and returns how many were still open. After an error, some
 // may already be closed.
-func (c *Cutter) End(ctx context.Context, instance string, peer netip.Addr, links []Link) (int, error) {
+func (c *Cutter) CloseLinks(ctx context.Context, instance string, peer netip.Addr, links []Link) (int, error) {
 	var e ended
 	err := c.client.Call(ctx, request{Instance: instance, Peer: peer, Links: links}, &e)
 	return e.Cut, err

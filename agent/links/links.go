@@ -94,7 +94,7 @@ func pick(all []socket, p Port, owned map[uint32]bool) ([]Link, error) {
 	return out, nil
 }
 
-// is says whether a is an address that the port listens on.
+// is reports whether a is an address that the port listens on.
 func (p Port) is(a netip.Addr) bool {
 	return !p.Address.IsValid() || p.Address.IsUnspecified() || p.Address.Unmap() == a
 }

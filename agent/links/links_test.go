@@ -58,11 +58,13 @@ var port = links.Port{Address: netip.MustParseAddr("10.0.0.1"), Number: 7000}
 
 // in and out are connections with the peer 10.0.0.N; the cookie tells them apart.
 func in(peer byte, cookie uint64) links.Link {
-	return links.Link{Local: netip.MustParseAddrPort("10.0.0.1:7000"), Remote: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, peer}), uint16(40000+cookie)), Cookie: cookie}
+	return links.Link{Local: netip.MustParseAddrPort("10.0.0.1:7000"),
+		Remote: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, peer}), uint16(40000+cookie)), Cookie: cookie}
 }
 
 func out(peer byte, cookie uint64) links.Link {
-	return links.Link{Local: netip.AddrPortFrom(port.Address, uint16(40000+cookie)), Remote: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, peer}), 7000), Cookie: cookie, Outbound: true}
+	return links.Link{Local: netip.AddrPortFrom(port.Address, uint16(40000+cookie)),
+		Remote: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, peer}), 7000), Cookie: cookie, Outbound: true}
 }
 
 func TestTheBookRemembersWhatAReloadDidNotReach(t *testing.T) {
@@ -118,7 +120,9 @@ func TestABookThatCannotBeReadSaysSo(t *testing.T) {
 // serve is a helper of one Cassandra, in memory.
 func serve(t *testing.T, k *table, stopped error) *links.Cutter {
 	t.Helper()
-	sites := map[string]links.Site{"/c.yaml": {Port: func() (links.Port, error) { return port, nil }, Stopped: func() error { return stopped }}}
+	sites := map[string]links.Site{"/c.yaml": {Port: func() (links.Port, error) { return port, nil }, Stopped: func() error {
+		return stopped
+	}}}
 	c, err := links.Over(func() (io.ReadWriteCloser, error) {
 		mine, theirs := net.Pipe()
 		go links.Serve(theirs, sites, k)
@@ -143,16 +147,19 @@ func TestTheHelperRefusesWhatIsNotAnInternodeConnectionOfOnePeer(t *testing.T) {
 		links    []links.Link
 		stopped  error
 	}{
-		"another Cassandra":          {"/other.yaml", []links.Link{in(2, 1)}, nil},
-		"none":                       {"/c.yaml", nil, nil},
-		"too many":                   {"/c.yaml", many, nil},
-		"a client of CQL":            {"/c.yaml", []links.Link{in(2, 1), client}, nil},
-		"two peers":                  {"/c.yaml", []links.Link{in(2, 1), in(3, 3)}, nil},
-		"a host that is held":        {"/c.yaml", []links.Link{in(2, 1)}, fault.New(fault.Refused, "helper-refused", "held").Do("release")},
-		"a port of another instance": {"/c.yaml", []links.Link{{Local: netip.MustParseAddrPort("10.0.0.9:7000"), Remote: netip.MustParseAddrPort("10.0.0.2:40001"), Cookie: 1}}, nil},
+		"another Cassandra":   {"/other.yaml", []links.Link{in(2, 1)}, nil},
+		"none":                {"/c.yaml", nil, nil},
+		"too many":            {"/c.yaml", many, nil},
+		"a client of CQL":     {"/c.yaml", []links.Link{in(2, 1), client}, nil},
+		"two peers":           {"/c.yaml", []links.Link{in(2, 1), in(3, 3)}, nil},
+		"a host that is held": {"/c.yaml", []links.Link{in(2, 1)}, fault.New(fault.Refused, "helper-refused", "held").Do("release")},
+		"a port of another instance": {"/c.yaml",
+			[]links.Link{{Local: netip.MustParseAddrPort("10.0.0.9:7000"), Remote: netip.MustParseAddrPort("10.0.0.2:40001"),
+				Cookie: 1}}, nil},
 	} {
 		k := &table{list: []links.Link{in(2, 1), in(3, 3), client}}
-		if _, err := serve(t, k, q.stopped).End(context.Background(), q.instance, two, q.links); !fault.HasReason(err, "helper-refused") || fault.From(err).Remedy == "" {
+		if _, err := serve(t, k, q.stopped).CloseLinks(context.Background(), q.instance, two, q.links); !fault.HasReason(err,
+			"helper-refused") || fault.From(err).Remedy == "" {
 			t.Errorf("%s: %v", what, err)
 		}
 		if len(k.cut) > 0 {
@@ -163,12 +170,14 @@ func TestTheHelperRefusesWhatIsNotAnInternodeConnectionOfOnePeer(t *testing.T) {
 
 func TestTheHelperEndsWhatIsStillThere(t *testing.T) {
 	k := &table{list: []links.Link{in(2, 1), out(2, 2), in(2, 5), in(3, 3)}}
-	n, err := serve(t, k, nil).End(context.Background(), "/c.yaml", netip.MustParseAddr("10.0.0.2"), []links.Link{in(2, 1), out(2, 2), in(2, 4)})
+	n, err := serve(t, k, nil).CloseLinks(context.Background(), "/c.yaml", netip.MustParseAddr("10.0.0.2"),
+		[]links.Link{in(2, 1), out(2, 2), in(2, 4)})
 	if err != nil || n != 2 || len(k.list) != 2 {
 		t.Errorf("%d, %v, left %v", n, err, k.list)
 	}
 	k.uncuttable = links.ErrUncuttable("a test")
-	if _, err := serve(t, k, nil).End(context.Background(), "/c.yaml", netip.MustParseAddr("10.0.0.2"), []links.Link{in(2, 5)}); !fault.HasReason(err, "kernel-cannot-cut") {
+	if _, err := serve(t, k, nil).CloseLinks(context.Background(), "/c.yaml", netip.MustParseAddr("10.0.0.2"),
+		[]links.Link{in(2, 5)}); !fault.HasReason(err, "kernel-cannot-cut") {
 		t.Error(err)
 	}
 }
@@ -198,41 +207,60 @@ func TestWhatComesNext(t *testing.T) {
 		return o
 	}
 	two := netip.MustParseAddr("10.0.0.2")
-	cut := &links.Cut{Wish: 5, Peer: two, Links: []links.Link{in(2, 1), out(2, 2)}, At: now.Add(-time.Second)}
-	late := &links.Cut{Wish: 5, Peer: two, Links: cut.Links, At: now.Add(-links.BackFor)}
-	base := links.View{Now: now, Wish: 5, Until: now.Add(time.Hour), Memory: links.Memory{Old: old(in(2, 1), out(2, 2), in(3, 3))}}
+	cut := &links.Cut{Request: 5, Peer: two, Links: []links.Link{in(2, 1), out(2, 2)}, At: now.Add(-time.Second)}
+	late := &links.Cut{Request: 5, Peer: two, Links: cut.Links, At: now.Add(-links.BackFor)}
+	base := links.View{Now: now, Request: 5, Until: now.Add(time.Hour), Memory: links.Memory{Old: old(in(2, 1), out(2, 2), in(3, 3))}}
 	for what, c := range map[string]struct {
 		change func(*links.View)
-		do     links.Do
+		do     links.Step
 		code   string
 	}{
-		"no wish":                         {func(v *links.View) { v.Wish = 0 }, links.Rest, ""},
-		"a wish that was fulfilled":       {func(v *links.View) { v.Memory.Done = 5 }, links.Rest, ""},
-		"nothing old":                     {func(v *links.View) { v.Memory.Old = nil }, links.Finish, "done"},
-		"the first peer":                  {func(*links.View) {}, links.End, "cycle"},
-		"a closed gate":                   {func(v *links.View) { v.Closed = links.Reason{Code: "frozen", Message: "f"} }, links.Wait, "frozen"},
-		"a closed gate at the end":        {func(v *links.View) { v.Closed = links.Reason{Code: "frozen", Message: "f"}; v.Until = now }, links.Finish, "lapsed"},
-		"a wish that lapsed":              {func(v *links.View) { v.Until = now }, links.Finish, "lapsed"},
-		"it streams":                      {func(v *links.View) { v.Busy, v.Asked = links.Reason{Code: "streaming"}, now }, links.Wait, "streaming"},
-		"it streamed a while ago":         {func(v *links.View) { v.Busy, v.Asked = links.Reason{Code: "streaming"}, now.Add(-time.Minute) }, links.End, "cycle"},
-		"a kernel that cannot":            {func(v *links.View) { v.Uncuttable = links.ErrUncuttable("test") }, links.Finish, "kernel-cannot-cut"},
-		"a table that cannot be read":     {func(v *links.View) { v.Unread = errors.New("no") }, links.Finish, "links-unread"},
-		"a peer that is to come back":     {func(v *links.View) { v.Memory.Cut = cut }, links.Wait, "coming-back"},
-		"a peer back one way":             {func(v *links.View) { v.Memory.Cut, v.Present = cut, []links.Link{in(2, 8)} }, links.Wait, "coming-back"},
-		"back both ways":                  {func(v *links.View) { v.Memory.Cut, v.Present = cut, []links.Link{in(2, 8), out(2, 9)} }, links.Return, "back"},
-		"another peer's is no way back":   {func(v *links.View) { v.Memory.Cut, v.Present = cut, []links.Link{in(3, 8), out(3, 9)} }, links.Wait, "coming-back"},
-		"back, but one end lives on":      {func(v *links.View) { v.Memory.Cut, v.Present = cut, []links.Link{in(2, 1), in(2, 8), out(2, 9)} }, links.Wait, "coming-back"},
-		"not back in time":                {func(v *links.View) { v.Memory.Cut, v.Present = late, []links.Link{in(2, 8)} }, links.Finish, "not-back"},
-		"not ended in time":               {func(v *links.View) { v.Memory.Cut, v.Present = late, []links.Link{in(2, 1), in(2, 8), out(2, 9)} }, links.Finish, "not-cut"},
-		"a gate closed while coming back": {func(v *links.View) { v.Memory.Cut = cut; v.Closed = links.Reason{Code: "held"} }, links.Wait, "coming-back"},
+		"no request":                   {func(v *links.View) { v.Request = 0 }, links.Rest, ""},
+		"a request that was fulfilled": {func(v *links.View) { v.Memory.Done = 5 }, links.Rest, ""},
+		"nothing old":                  {func(v *links.View) { v.Memory.Old = nil }, links.Finish, "done"},
+		"the first peer":               {func(*links.View) {}, links.CloseLinks, "cycle"},
+		"a closed gate": {func(v *links.View) { v.Closed = links.Reason{Code: "frozen", Message: "f"} },
+			links.Wait, "frozen"},
+		"a closed gate at the end": {func(v *links.View) {
+			v.Closed = links.Reason{Code: "frozen", Message: "f"}
+			v.Until = now
+		}, links.Finish, "lapsed"},
+		"a request that lapsed": {func(v *links.View) { v.Until = now }, links.Finish, "lapsed"},
+		"it streams": {func(v *links.View) { v.Busy, v.Asked = links.Reason{Code: "streaming"}, now },
+			links.Wait, "streaming"},
+		"it streamed a while ago": {func(v *links.View) {
+			v.Busy, v.Asked = links.Reason{Code: "streaming"}, now.Add(-time.Minute)
+		}, links.CloseLinks, "cycle"},
+		"a kernel that cannot": {func(v *links.View) { v.Uncuttable = links.ErrUncuttable("test") }, links.Finish,
+			"kernel-cannot-cut"},
+		"a table that cannot be read": {func(v *links.View) { v.Unread = errors.New("no") }, links.Finish, "links-unread"},
+		"a peer that is to come back": {func(v *links.View) { v.Memory.Cut = cut }, links.Wait, "coming-back"},
+		"a peer back one way": {func(v *links.View) { v.Memory.Cut, v.Present = cut, []links.Link{in(2, 8)} },
+			links.Wait, "coming-back"},
+		"back both ways": {func(v *links.View) {
+			v.Memory.Cut, v.Present = cut, []links.Link{in(2, 8), out(2, 9)}
+		}, links.PeerReconnected, "back"},
+		"another peer's is no way back": {func(v *links.View) {
+			v.Memory.Cut, v.Present = cut, []links.Link{in(3, 8), out(3, 9)}
+		}, links.Wait, "coming-back"},
+		"back, but one end lives on": {func(v *links.View) {
+			v.Memory.Cut, v.Present = cut, []links.Link{in(2, 1), in(2, 8), out(2, 9)}
+		}, links.Wait, "coming-back"},
+		"not back in time": {func(v *links.View) { v.Memory.Cut, v.Present = late, []links.Link{in(2, 8)} },
+			links.Finish, "not-back"},
+		"not ended in time": {func(v *links.View) {
+			v.Memory.Cut, v.Present = late, []links.Link{in(2, 1), in(2, 8), out(2, 9)}
+		}, links.Finish, "not-cut"},
+		"a gate closed while coming back": {func(v *links.View) { v.Memory.Cut = cut; v.Closed = links.Reason{Code: "held"} },
+			links.Wait, "coming-back"},
 	} {
 		v := base
 		c.change(&v)
 		a := links.Decide(v)
-		if a.Do != c.do || a.Code != c.code {
-			t.Errorf("%s: %s %s (%s)", what, a.Do, a.Code, a.Message)
+		if a.Step != c.do || a.Code != c.code {
+			t.Errorf("%s: %s %s (%s)", what, a.Step, a.Code, a.Message)
 		}
-		if a.Do == links.End && (a.Peer != two || len(a.Links) != 2) {
+		if a.Step == links.CloseLinks && (a.Peer != two || len(a.Links) != 2) {
 			t.Errorf("%s: %v %v", what, a.Peer, a.Links)
 		}
 		if strings.Contains(a.Message, "%!") {

@@ -79,7 +79,7 @@ func connect(t *testing.T, from string, l net.Listener) pair {
 	return pair{c, s}
 }
 
-// lives says whether a byte still goes through.
+// lives reports whether a byte still goes through.
 func (p pair) lives() bool {
 	if _, err := p.client.Write([]byte{1}); err != nil {
 		return false
@@ -113,7 +113,8 @@ func TestTheKernelTellsTheLinksOfOnePortInBothDirections(t *testing.T) {
 	connect(t, "127.0.0.2", other)
 	connect(t, "127.0.0.1", ours) // our own probe
 	want := map[string]bool{in.client.LocalAddr().String(): false, theirs.Addr().String(): true}
-	for _, p := range []links.Port{{Number: 7000, Address: netip.MustParseAddr("127.0.0.1"), PID: os.Getpid()}, {Number: 7000, Address: netip.MustParseAddr("127.0.0.1")}} {
+	for _, p := range []links.Port{{Number: 7000, Address: netip.MustParseAddr("127.0.0.1"), PID: os.Getpid()},
+		{Number: 7000, Address: netip.MustParseAddr("127.0.0.1")}} {
 		got := find(t, p)
 		if len(got) != 2 {
 			t.Fatalf("%v: %v", p, got)

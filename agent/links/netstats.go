@@ -20,7 +20,8 @@ func Streaming(netstats string) (Reason, error) {
 	}
 	switch {
 	case mode == "":
-		return Reason{}, fault.New(fault.Unavailable, "streams-unknown", "nodetool netstats tells no mode: %.200q", netstats).Do("run nodetool netstats as the agent's user and check its output")
+		return Reason{}, fault.New(fault.Unavailable, "streams-unknown", "nodetool netstats tells no mode: %.200q", netstats).
+			Do("run nodetool netstats as the agent's user and check its output")
 	case mode != "NORMAL":
 		return Reason{"node-not-normal", "Cassandra's mode is " + mode}, nil
 	case !idle:

@@ -67,7 +67,8 @@ func (k kernel) Links(p Port) ([]Link, error) {
 		program := onPort(p.Number)
 		data = binary.NativeEndian.AppendUint16(data, uint16(4+len(program)))
 		data = append(binary.NativeEndian.AppendUint16(data, bytecode), program...)
-		answers, err := c.Execute(netlink.Message{Header: netlink.Header{Type: sockDiagByFamily, Flags: netlink.Request | netlink.Dump}, Data: data})
+		answers, err := c.Execute(netlink.Message{Header: netlink.Header{Type: sockDiagByFamily, Flags: netlink.Request | netlink.Dump},
+			Data: data})
 		if errors.Is(err, unix.ENOENT) && family == unix.AF_INET6 {
 			continue // a kernel without IPv6
 		}
@@ -121,7 +122,8 @@ func (k kernel) Cuttable() error {
 	case errors.Is(err, unix.EOPNOTSUPP), errors.Is(err, unix.EINVAL):
 		return ErrUncuttable("CONFIG_INET_DIAG_DESTROY is not set")
 	}
-	return fault.Wrap(err, fault.Unavailable, "links-unread", "cannot determine whether the kernel can close connections").Do("look into the agent's unit: it needs AF_NETLINK")
+	return fault.Wrap(err, fault.Unavailable, "links-unread", "cannot determine whether the kernel can close connections").
+		Do("look into the agent's unit: it needs AF_NETLINK")
 }
 
 // Cut implements Table.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/install"
+	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -32,20 +33,21 @@ const (
 )
 
 // do runs one action. A nil error means that the action finished, whatever state it left the node in.
-func (n *Node) do(ctx context.Context, s *cassandra.Store, a Action) error {
+func (n *Node) do(ctx context.Context, s *cassandra.Store, a decide.Action) error {
+	n.trace = ""
 	n.log.Info("begin", "store", s.Name, "do", a.Do, "reason", a.Reason, "why", a.Message)
 	switch a.Do {
-	case Settle:
+	case decide.Settle:
 		return n.settle(ctx, s)
-	case Restore:
+	case decide.Restore:
 		o, err := n.installer.Restore(ctx, n.site(s))
 		n.tellOutcome(s.Name, o)
 		return err
-	case Install:
+	case decide.Install:
 		return n.install(ctx, s, a)
-	case Prove:
+	case decide.Prove:
 		return n.prove(ctx, s, a)
-	case Reprove:
+	case decide.Reprove:
 		o, err := n.installer.Reprove(ctx, n.site(s))
 		n.tellOutcome(s.Name, o)
 		return err
@@ -54,7 +56,7 @@ func (n *Node) do(ctx context.Context, s *cassandra.Store, a Action) error {
 }
 
 // after records the result of an action and, if it failed, when to retry it.
-func (n *Node) after(store string, a Action, err error) {
+func (n *Node) after(store string, a decide.Action, err error) {
 	if n.o.Notify != nil {
 		n.o.Notify(store, a, err)
 	}
@@ -62,24 +64,24 @@ func (n *Node) after(store string, a Action, err error) {
 		delete(n.attempts, store)
 		delete(n.failures, store)
 		delete(n.rest, store)
-		n.log.Info("done", "store", store, "do", a.Do)
+		n.log.Info("done", "store", store, "do", a.Do, n.trace.attr())
 		return
 	}
 	f := fault.From(err)
 	level := slog.LevelError
-	if claimed(a) && (f.Reason == "wave-busy" || unheard[f.Reason]) {
+	if decide.Claimed(a) && (f.Reason == "wave-busy" || unheard[f.Reason]) {
 		level = slog.LevelInfo // not a failure: the claim is granted later
 	}
-	n.log.Log(context.Background(), level, "not done", "store", store, "do", a.Do, "reason", f.Reason, "error", f.Error())
+	n.log.Log(context.Background(), level, "not done", "store", store, "do", a.Do, "reason", f.Reason, "error", f.Error(), n.trace.attr())
 	now := n.o.Clock.Now()
-	if a.Do == Reprove {
-		n.rest[store] = now.Add(Pause(n.failures[store]))
+	if a.Do == decide.Reprove {
+		n.rest[store] = now.Add(decide.Pause(n.failures[store]))
 		n.failures[store]++
 		return
 	}
-	att := &Attempt{Do: a.Do, Reason: f.Reason, Message: f.Error(), Generation: n.targetGeneration(store)}
+	att := &decide.Attempt{Do: a.Do, Reason: f.Reason, Message: f.Error(), Generation: n.targetGeneration(store)}
 	switch {
-	case unheard[f.Reason] && claimed(a):
+	case unheard[f.Reason] && decide.Claimed(a):
 		// The controllers have not processed our latest report yet (they accept one a second), or we have not received
 		// their latest target.
 		att.Again = now.Add(min(time.Second<<min(n.failures[store], 6), time.Minute))
@@ -96,7 +98,7 @@ func (n *Node) after(store string, a Action, err error) {
 		att.Again = now.Add(min(5*time.Second<<min(n.failures[store], 6), 5*time.Minute))
 		n.failures[store]++
 	default:
-		att.Again = now.Add(Pause(n.failures[store]))
+		att.Again = now.Add(decide.Pause(n.failures[store]))
 		n.failures[store]++
 	}
 	n.attempts[store] = att
@@ -107,7 +109,8 @@ const unheardFor = 4
 
 // unheard holds the reasons for refusing a claim that mean that agent and controllers have different facts.
 var unheard = map[string]bool{"store-changed": true, "no-store": true, "generation-superseded": true, "generation-unknown": true,
-	"plan-unknown": true, "plan-missing": true, "other-move": true, "held": true, "mode": true, "store-contested": true, "store-foreign": true, "not-first": true}
+	"plan-unknown": true, "plan-missing": true, "other-move": true, "held": true, "mode": true, "store-contested": true,
+	"store-foreign": true, "not-first": true}
 
 // reopened clears the backoff of claims refused with "wave-busy" once claims may be open again.
 func (n *Node) reopened() {
@@ -210,7 +213,8 @@ func requestID() string {
 
 func (n *Node) claim(ctx context.Context, s *cassandra.Store, kind agentv1.MoveKind, t *agentv1.StoreTarget) (string, error) {
 	f, id := n.factsOf(s.Name), n.folder.Identity()
-	req := &agentv1.ClaimMoveRequest{Node: id.Node, Incarnation: id.Incarnation, Store: s.Name, Generation: t.Generation, Kind: kind, PlanHash: t.PlanHash,
+	req := &agentv1.ClaimMoveRequest{Node: id.Node, Incarnation: id.Incarnation, Store: s.Name, Generation: t.Generation,
+		Kind: kind, PlanHash: t.PlanHash,
 		KeystoreSha256: f.KeystoreSha256, TruststoreSha256: f.TruststoreSha256}
 	return n.unanswered.claim(req, func() (string, error) {
 		var r *agentv1.ClaimMoveResponse
@@ -218,6 +222,7 @@ func (n *Node) claim(ctx context.Context, s *cassandra.Store, kind agentv1.MoveK
 			r, err = c.ClaimMove(ctx, req)
 			return err
 		})
+		n.trace = moveTrace(r.GetTraceparent())
 		return r.GetClaim(), err
 	})
 }
@@ -229,7 +234,8 @@ type unansweredClaims map[string]*agentv1.ClaimMoveRequest
 // claim calls ask, reusing the request ID of an identical unanswered request. It records r if r gets no answer.
 func (u unansweredClaims) claim(r *agentv1.ClaimMoveRequest, ask func() (string, error)) (string, error) {
 	r.RequestId = requestID()
-	if before := u[r.Store]; before != nil && before.Generation == r.Generation && before.Incarnation == r.Incarnation && before.Kind == r.Kind {
+	if before := u[r.Store]; before != nil && before.Generation == r.Generation && before.Incarnation == r.Incarnation &&
+		before.Kind == r.Kind {
 		r.RequestId = before.RequestId
 	}
 	claim, err := ask()
@@ -242,7 +248,7 @@ func (u unansweredClaims) claim(r *agentv1.ClaimMoveRequest, ask func() (string,
 }
 
 // install moves one store: claim, key, certificate, transaction, report.
-func (n *Node) install(ctx context.Context, s *cassandra.Store, a Action) error {
+func (n *Node) install(ctx context.Context, s *cassandra.Store, a decide.Action) error {
 	t := n.targetOf(s.Name)
 	if t == nil {
 		return fault.New(fault.Stale, "no-target", "the target went away")
@@ -251,6 +257,7 @@ func (n *Node) install(ctx context.Context, s *cassandra.Store, a Action) error 
 	if err != nil {
 		return err
 	}
+	ctx = n.trace.context(ctx)
 	began := n.o.Clock.Now()
 	p, err := n.plan(ctx, s, t, claim, a.Move)
 	if err != nil {
@@ -267,9 +274,11 @@ func (n *Node) install(ctx context.Context, s *cassandra.Store, a Action) error 
 }
 
 // plan builds the install plan for a move, with a new key and certificate if the move needs them.
-func (n *Node) plan(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTarget, claim string, kind agentv1.MoveKind) (install.Plan, error) {
+func (n *Node) plan(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTarget, claim string,
+	kind agentv1.MoveKind) (install.Plan, error) {
 	f := n.factsOf(s.Name)
-	p := install.Plan{Site: n.site(s), Claim: claim, Generation: t.Generation, Given: len(f.LeafSha256) > 0 && bytes.Equal(f.LeafSha256, t.LeafSha256)}
+	p := install.Plan{Site: n.site(s), Claim: claim, Generation: t.Generation,
+		Given: len(f.LeafSha256) > 0 && bytes.Equal(f.LeafSha256, t.LeafSha256)}
 	if f.GetNotAfter() != nil {
 		p.NoWayBack = noWayBack(n.o.Config.Folder(n.o.Instance), f.NotAfter.AsTime(), n.now())
 	}
@@ -327,7 +336,7 @@ func (n *Node) issue(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTa
 }
 
 // prove verifies an installed but unproven store under a claim: first locally, then through neighbours.
-func (n *Node) prove(ctx context.Context, s *cassandra.Store, a Action) error {
+func (n *Node) prove(ctx context.Context, s *cassandra.Store, a decide.Action) error {
 	t, f := n.targetOf(s.Name), n.factsOf(s.Name)
 	if t == nil {
 		return fault.New(fault.Stale, "no-target", "the target went away")
@@ -336,10 +345,12 @@ func (n *Node) prove(ctx context.Context, s *cassandra.Store, a Action) error {
 	if err != nil {
 		return err
 	}
+	ctx = n.trace.context(ctx)
 	began := n.o.Clock.Now()
 	o, err := n.installer.Reprove(ctx, n.site(s))
 	if err == nil && o == nil {
-		err = fault.New(fault.Unavailable, "cassandra-down", "Cassandra stopped before its new certificate could be verified").Do("it is tried again when it is up")
+		err = fault.New(fault.Unavailable, "cassandra-down", "Cassandra stopped before its new certificate could be verified").
+			Do("it is tried again when it is up")
 	}
 	out := install.Outcome{Result: agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN, Claim: claim, Store: s.Name, Generation: f.Generation}
 	copy(out.After[:], f.LeafSha256)
@@ -371,7 +382,8 @@ func (n *Node) prove(ctx context.Context, s *cassandra.Store, a Action) error {
 func accepted(proofs []*agentv1.Proof, leaf [32]byte) error {
 	for _, p := range proofs {
 		if p.Verdict != agentv1.Verdict_VERDICT_ACCEPTED || !bytes.Equal(p.ServedSha256, leaf[:]) {
-			return fault.New(fault.Unavailable, "neighbour-not-proved", "%s reports %s for port %d: %s", p.Prober, p.Verdict, p.GetPort().GetPort(), p.Detail).
+			return fault.New(fault.Unavailable, "neighbour-not-proved", "%s reports %s for port %d: %s", p.Prober,
+				p.Verdict, p.GetPort().GetPort(), p.Detail).
 				Do("compare the truststores of both nodes")
 		}
 	}
@@ -395,7 +407,8 @@ func (n *Node) settle(ctx context.Context, s *cassandra.Store) error {
 func (n *Node) settleAll(ctx context.Context) error {
 	var first error
 	for _, s := range n.storesNow() {
-		if n.factsOf(s.Name).State != agentv1.InstallState_INSTALL_STATE_MOVING || n.mode() != agentv1.Mode_MODE_MANAGE || n.folder.Copied() {
+		if n.factsOf(s.Name).State != agentv1.InstallState_INSTALL_STATE_MOVING || n.mode() != agentv1.Mode_MODE_MANAGE ||
+			n.folder.Copied() {
 			continue
 		}
 		if err := n.settle(ctx, s); err != nil && first == nil {
@@ -409,14 +422,16 @@ func (n *Node) tellOutcome(store string, o *install.Outcome) {
 	if o == nil {
 		return
 	}
-	n.metrics.outcome(o)
-	n.log.Info("outcome", "store", store, "result", o.Result.String(), "state", o.State.String(), "reason", o.Reason, "detail", o.Detail, "took", o.Took)
+	n.counters.Count(o)
+	n.log.Info("outcome", "store", store, "result", o.Result.String(), "state", o.State.String(), "reason", o.Reason,
+		"detail", o.Detail, "took", o.Took)
 }
 
 // reportRefused ends a claim under which nothing was written.
 func (n *Node) reportRefused(ctx context.Context, s *cassandra.Store, claim string, cause error, took time.Duration) error {
 	f := fault.From(cause)
-	o := &install.Outcome{Result: agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED, Claim: claim, Store: s.Name, Reason: f.Reason, Detail: f.Error(), Took: took}
+	o := &install.Outcome{Result: agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED, Claim: claim, Store: s.Name, Reason: f.Reason,
+		Detail: f.Error(), Took: took}
 	if err := n.report(ctx, s, claim, o); err != nil {
 		n.log.Warn("storing the result of a change until a controller accepts it", "claim", claim, "error", err)
 	}
@@ -433,6 +448,7 @@ func clip(s string, max int) string {
 func (n *Node) message(s *cassandra.Store, claim string, o *install.Outcome) *agentv1.ReportMoveRequest {
 	n.outcomes++
 	r := &agentv1.ReportMoveRequest{Claim: claim, Outcome: o.Result, Store: n.facts(s), Proofs: o.Proofs, Took: durationpb.New(o.Took)}
+	r.Steps = n.trace.steps(o)
 	if len(r.Proofs) > 32 {
 		r.Proofs = r.Proofs[len(r.Proofs)-32:]
 	}
@@ -489,7 +505,8 @@ func (n *Node) send(ctx context.Context, r *agentv1.ReportMoveRequest, total tim
 				return aerr
 			}
 		}
-	case fault.Is(err, fault.Unavailable), fault.Is(err, fault.Unknown), fault.Is(err, fault.Internal), fault.Is(err, fault.Unauthenticated), fault.HasReason(err, "too-many-calls"):
+	case fault.Is(err, fault.Unavailable), fault.Is(err, fault.Unknown), fault.Is(err, fault.Internal),
+		fault.Is(err, fault.Unauthenticated), fault.HasReason(err, "too-many-calls"):
 		return err
 	default:
 		n.log.Warn("a report was refused; dropping it", "claim", r.Claim, "error", err)
@@ -500,7 +517,7 @@ func (n *Node) send(ctx context.Context, r *agentv1.ReportMoveRequest, total tim
 	return lacking
 }
 
-// lacksProof says whether the controllers want more proof than was reported.
+// lacksProof reports whether the controllers want more proof than was reported.
 func lacksProof(err error) bool {
 	return fault.HasReason(err, "not-proved") || fault.HasReason(err, "nothing-to-prove")
 }

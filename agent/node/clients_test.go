@@ -32,7 +32,8 @@ func (s *sockets) connect(port uint16, cookie uint64) netip.AddrPort {
 
 func TestOnlyAConnectionThatIsCertainlyNewIsFresh(t *testing.T) {
 	clock, kernel := clockwork.NewFakeClockAt(at), &sockets{}
-	inst := &cassandra.Instance{NativeTransport: true, RPC: netip.MustParseAddr("10.0.0.1"), Listen: netip.MustParseAddr("10.0.0.1"), NativePort: 9042}
+	inst := &cassandra.Instance{NativeTransport: true, RPC: netip.MustParseAddr("10.0.0.1"),
+		Listen: netip.MustParseAddr("10.0.0.1"), NativePort: 9042}
 	inst.Client.Enabled = true
 	n := &Node{inst: inst, o: Options{Clock: clock}, health: health{soon: make(chan struct{}, 1)}}
 	n.links.clients = links.Open(filepath.Join(t.TempDir(), ClientsFile), kernel, clock)
@@ -42,7 +43,7 @@ func TestOnlyAConnectionThatIsCertainlyNewIsFresh(t *testing.T) {
 		is := n.freshClients(inst, []byte(leaf), c)
 		if is == nil {
 			if c.FreshUnseen == "" || len(c.LeafSha256) > 0 {
-				t.Errorf("nothing is known, and nobody says why: %v", c)
+				t.Errorf("nothing is known, and no message says why: %v", c)
 			}
 			return false, false
 		}

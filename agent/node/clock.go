@@ -51,11 +51,11 @@ func (s skew) undone(now reading) time.Duration { return s.undo - s.set(now) }
 func (n *Node) now() time.Time {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.told()
+	return n.nowLocked()
 }
 
-// told is now for callers that hold n.mu.
-func (n *Node) told() time.Time {
+// nowLocked is now for callers that hold n.mu.
+func (n *Node) nowLocked() time.Time {
 	r := read(n.o.Clock)
 	if by := n.skew.undone(r); by.Abs() > maxLeap {
 		return r.wall.Add(by)

@@ -5,6 +5,8 @@ import (
 	"time"
 )
 
+var at = time.Date(2026, 11, 22, 0, 0, 0, 0, time.UTC)
+
 func TestTheSkewFollowsAClockThatIsSetWhileAStreamLives(t *testing.T) {
 	mono := time.Now()
 	own := reading{at, mono}

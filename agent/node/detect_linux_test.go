@@ -22,7 +22,8 @@ func listen(t *testing.T, network, address string) (net.Listener, uint16) {
 func TestAListeningPortIsSeenWithoutAConnection(t *testing.T) {
 	l, storage := listen(t, "tcp", "127.0.0.7:0")
 	_, native := listen(t, "tcp4", "0.0.0.0:0")
-	i := &cassandra.Instance{Listen: netip.MustParseAddr("127.0.0.7"), RPC: netip.MustParseAddr("127.0.0.7"), StoragePort: storage, NativePort: native, NativeTransport: true}
+	i := &cassandra.Instance{Listen: netip.MustParseAddr("127.0.0.7"), RPC: netip.MustParseAddr("127.0.0.7"),
+		StoragePort: storage, NativePort: native, NativeTransport: true}
 	if got := Detect(t.Context(), i); !got.Normal() {
 		t.Errorf("both listen: %+v", got)
 	}

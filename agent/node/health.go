@@ -182,7 +182,8 @@ func (n *Node) lookHealth(ctx context.Context) {
 }
 
 // survey reads health and clients over CQL, and falls back to nodetool for running operations.
-func (n *Node) survey(ctx context.Context, inst *cassandra.Instance, up bool) (*agentv1.HealthFacts, *agentv1.ClientFacts, *agentv1.Finding) {
+func (n *Node) survey(ctx context.Context, inst *cassandra.Instance,
+	up bool) (*agentv1.HealthFacts, *agentv1.ClientFacts, *agentv1.Finding) {
 	h, c := &agentv1.HealthFacts{}, &agentv1.ClientFacts{}
 	if !up || !inst.NativeTransport {
 		h.Reason, h.Unprobed = "down", "Cassandra takes no clients"

@@ -7,6 +7,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -15,7 +16,7 @@ func TestAQuestionOfTheControllersIsAnsweredAtOnce(t *testing.T) {
 	clock := clockwork.NewFakeClockAt(at)
 	n := &Node{o: Options{Clock: clock}}
 	if got := n.untilLook(); got != ringSoon {
-		t.Errorf("Cassandra came or went, and nobody asks: %s", got)
+		t.Errorf("Cassandra came or went, and no probe follows: %s", got)
 	}
 	n.health.asked = 7
 	if got := n.untilLook(); got != 0 {
@@ -37,35 +38,39 @@ func TestAQuestionOfTheControllersIsAnsweredAtOnce(t *testing.T) {
 }
 
 func TestHealthTurnsRedInTime(t *testing.T) {
-	good := func() Status {
-		return Status{Node: "n1", Link: Link{Connected: true}, Stores: []StoreStatus{{Name: "node", State: "proven", NotBefore: at.AddDate(0, 0, -10), NotAfter: at.AddDate(0, 0, 80)}}}
+	good := func() nodestatus.Status {
+		return nodestatus.Status{Node: "n1", Link: nodestatus.Link{Connected: true},
+			Stores: []nodestatus.StoreStatus{{Name: "node", State: "proven", NotBefore: at.AddDate(0, 0, -10),
+				NotAfter: at.AddDate(0, 0, 80)}}}
 	}
 	for _, c := range []struct {
 		what   string
-		change func(*Status)
+		change func(*nodestatus.Status)
 		down   bool
 		after  time.Duration
-		level  Level
+		level  nodestatus.Level
 		word   string
 	}{
-		{"as it should be", func(*Status) {}, false, 0, Green, ""},
-		{"offline is yellow", func(s *Status) { s.Link = Link{Error: "refused"} }, false, 0, Yellow, "no controller"},
-		{"22 days before the end all is well", func(*Status) {}, false, 58 * 24 * time.Hour, Green, ""},
-		{"21 days before the end it is red", func(*Status) {}, false, 59*24*time.Hour + time.Minute, Red, "good only until"},
-		{"expired", func(*Status) {}, false, 81 * 24 * time.Hour, Red, "expired"},
-		{"an agent that does not run", func(*Status) {}, true, 0, Red, "does not run"},
-		{"contested", func(s *Status) { s.Stores[0].State = "contested" }, false, 0, Red, "contested"},
-		{"failed", func(s *Status) { s.Stores[0].State = "failed" }, false, 0, Red, "failed"},
-		{"revoked", func(s *Status) { s.Stores[0].Revoked = true }, false, 0, Red, "was revoked"},
-		{"unproven", func(s *Status) { s.Stores[0].State = "installed-unproven" }, false, 0, Yellow, "not proved"},
-		{"held", func(s *Status) { s.Hold = "tea" }, false, 0, Yellow, "tea"},
-		{"copied", func(s *Status) { s.Copied = true }, false, 0, Red, "copied"},
-		{"suspended", func(s *Status) { s.Suspended = "why" }, false, 0, Red, "why"},
-		{"not joined", func(s *Status) { s.Node = "" }, false, 0, Yellow, "not joined"},
+		{"as it should be", func(*nodestatus.Status) {}, false, 0, nodestatus.Green, ""},
+		{"offline is yellow", func(s *nodestatus.Status) { s.Link = nodestatus.Link{Error: "refused"} }, false, 0,
+			nodestatus.Yellow, "no controller"},
+		{"22 days before the end all is well", func(*nodestatus.Status) {}, false, 58 * 24 * time.Hour, nodestatus.Green, ""},
+		{"21 days before the end it is red", func(*nodestatus.Status) {}, false, 59*24*time.Hour + time.Minute,
+			nodestatus.Red, "good only until"},
+		{"expired", func(*nodestatus.Status) {}, false, 81 * 24 * time.Hour, nodestatus.Red, "expired"},
+		{"an agent that does not run", func(*nodestatus.Status) {}, true, 0, nodestatus.Red, "does not run"},
+		{"contested", func(s *nodestatus.Status) { s.Stores[0].State = "contested" }, false, 0, nodestatus.Red, "contested"},
+		{"failed", func(s *nodestatus.Status) { s.Stores[0].State = "failed" }, false, 0, nodestatus.Red, "failed"},
+		{"revoked", func(s *nodestatus.Status) { s.Stores[0].Revoked = true }, false, 0, nodestatus.Red, "was revoked"},
+		{"unproven", func(s *nodestatus.Status) { s.Stores[0].State = "installed-unproven" }, false, 0, nodestatus.Yellow, "not proved"},
+		{"held", func(s *nodestatus.Status) { s.Hold = "tea" }, false, 0, nodestatus.Yellow, "tea"},
+		{"copied", func(s *nodestatus.Status) { s.Copied = true }, false, 0, nodestatus.Red, "copied"},
+		{"suspended", func(s *nodestatus.Status) { s.Suspended = "why" }, false, 0, nodestatus.Red, "why"},
+		{"not joined", func(s *nodestatus.Status) { s.Node = "" }, false, 0, nodestatus.Yellow, "not joined"},
 	} {
 		s := good()
 		c.change(&s)
-		level, notes := Health(s, !c.down, at.Add(c.after))
+		level, notes := nodestatus.Health(s, !c.down, at.Add(c.after))
 		all := ""
 		for _, n := range notes {
 			all += n.Message + "\n"

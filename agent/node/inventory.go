@@ -129,12 +129,15 @@ func worth(found []scan.Found) []scan.Found {
 
 // cutFinding says what a scan left out; nil when nothing. Pure.
 func cutFinding(r scan.Result, told int) *agentv1.Finding {
-	f := &agentv1.Finding{Code: "scan-incomplete", Severity: "warning", Remedy: "name only the folders that matter in scan.roots of agent.yaml"}
+	f := &agentv1.Finding{Code: "scan-incomplete", Severity: "warning",
+		Remedy: "name only the folders that matter in scan.roots of agent.yaml"}
 	switch all := len(r.Found) + r.Left; {
 	case told < all:
-		f.Message = fmt.Sprintf("the list of found certificates is incomplete: there are %d or more, and the %d most urgent are told", all, told)
+		f.Message = fmt.Sprintf("the list of found certificates is incomplete: there are %d or more, and the %d most urgent are told",
+			all, told)
 	case r.Truncated:
-		f.Message = fmt.Sprintf("the search for certificates is incomplete: it ends after %d files, and %d folders deep", scan.MaxFiles, scan.MaxDepth)
+		f.Message = fmt.Sprintf("the search for certificates is incomplete: it ends after %d files, and %d folders deep",
+			scan.MaxFiles, scan.MaxDepth)
 	default:
 		return nil
 	}

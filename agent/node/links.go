@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 	"path/filepath"
 	"time"
@@ -11,6 +10,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/links"
+	"github.com/cassandra-security-manager/csm/agent/node/decide"
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -81,17 +82,17 @@ func (n *Node) cycle(ctx context.Context) time.Time {
 		v := n.linkView()
 		a := links.Decide(v)
 		if a.Reason != n.links.action.Reason && a.Code != "" {
-			n.log.Info("links", "do", a.Do, "reason", a.Code, "why", a.Message)
+			n.log.Info("links", "do", a.Step, "reason", a.Code, "why", a.Message)
 		}
 		n.links.action = a
 		var err error
-		switch a.Do {
-		case links.End:
+		switch a.Step {
+		case links.CloseLinks:
 			err = n.endLinks(ctx, v, a)
-		case links.Return:
+		case links.PeerReconnected:
 			err = n.links.book.Back()
 		case links.Finish:
-			err = n.links.book.Finish(v.Wish, a.Code, a.Message)
+			err = n.links.book.Finish(v.Request, a.Code, a.Message)
 		default:
 			return a.Again
 		}
@@ -108,7 +109,7 @@ func (n *Node) linkView() links.View {
 	v := links.View{Now: n.o.Clock.Now(), Uncuttable: n.links.uncuttable, Busy: n.links.busy, Asked: n.links.asked}
 	n.mu.Lock()
 	if n.target != nil {
-		v.Wish = n.target.Cycle
+		v.Request = n.target.Cycle
 		if n.target.CycleUntil != nil {
 			v.Until = n.target.CycleUntil.AsTime()
 		}
@@ -126,15 +127,15 @@ func (n *Node) linkView() links.View {
 
 // linksClosed returns why connections may not be closed now. It checks the gates for changes that need no claim.
 func (n *Node) linksClosed() links.Reason {
-	v := View{Now: n.o.Clock.Now(), Mode: n.mode(), Copied: n.folder.Copied(), Store: StoreView{Manageable: true}}
+	v := decide.View{Now: n.o.Clock.Now(), Mode: n.mode(), Copied: n.folder.Copied(), Store: decide.StoreView{Manageable: true}}
 	if why, held := install.Held(n.o.Config.HoldFile); held {
 		v.Hold = why
 	}
 	n.mu.Lock()
-	v.Suspended, v.Frozen, v.Released, v.Connected = n.suspended, inForce(n.frozenBy, v.Now), n.released, n.online.Connected
+	v.Suspended, v.Frozen, v.Released, v.Connected = n.suspended, decide.InForce(n.frozenBy, v.Now), n.released, n.online.Connected
 	n.mu.Unlock()
-	for _, g := range gates {
-		if reason, message, _, closed := g(v, Action{Do: "cycle"}); closed {
+	for _, g := range decide.Gates {
+		if reason, message, _, closed := g(v, decide.Action{Do: "cycle"}); closed {
 			return links.Reason{Code: reason, Message: message}
 		}
 	}
@@ -164,15 +165,15 @@ func (n *Node) endLinks(ctx context.Context, v links.View, a links.Action) error
 		return nil // a gate closed after the decision; the caller decides again
 	}
 	if n.o.Cutter == nil {
-		return n.links.book.Finish(v.Wish, "no-helper", "this agent was started without a helper that may end connections")
+		return n.links.book.Finish(v.Request, "no-helper", "this agent was started without a helper that may end connections")
 	}
-	if err := n.links.book.Begin(links.Cut{Wish: v.Wish, Peer: a.Peer, Links: a.Links, At: n.o.Clock.Now().UTC()}); err != nil {
+	if err := n.links.book.Begin(links.Cut{Request: v.Request, Peer: a.Peer, Links: a.Links, At: n.o.Clock.Now().UTC()}); err != nil {
 		return err
 	}
-	cut, err := n.o.Cutter.End(ctx, n.o.Instance.Config, a.Peer, a.Links)
+	cut, err := n.o.Cutter.CloseLinks(ctx, n.o.Instance.Config, a.Peer, a.Links)
 	if err != nil {
 		f := fault.From(err)
-		return n.links.book.Finish(v.Wish, f.Reason, clip(f.Error()+": "+f.Remedy, 500))
+		return n.links.book.Finish(v.Request, f.Reason, clip(f.Error()+": "+f.Remedy, 500))
 	}
 	n.log.Info("links cut", "peer", a.Peer, "cut", cut, "named", len(a.Links))
 	return nil
@@ -202,7 +203,8 @@ func (n *Node) linkFacts() *agentv1.LinkFacts {
 		return nil
 	}
 	m := n.links.book.Memory()
-	f := &agentv1.LinkFacts{Unseen: clip(m.Unseen, 500), Old: uint32(len(m.Old)), Cycled: m.Done, Result: m.Result, Detail: clip(m.Detail, 500)}
+	f := &agentv1.LinkFacts{Unseen: clip(m.Unseen, 500), Old: uint32(len(m.Old)), Cycled: m.Done, Result: m.Result,
+		Detail: clip(m.Detail, 500)}
 	for _, p := range links.Peers(m.Old) {
 		if len(f.Peers) < 1000 {
 			f.Peers = append(f.Peers, p.AsSlice())
@@ -219,32 +221,19 @@ func (n *Node) linkFacts() *agentv1.LinkFacts {
 	if n.links.uncuttable != nil {
 		f.Uncuttable = clip(fault.From(n.links.uncuttable).Error(), 500)
 	}
-	if a := n.links.action; a.Do == links.Wait {
+	if a := n.links.action; a.Step == links.Wait {
 		f.Waits, f.WaitsFor = a.Code, clip(a.Message, 500)
 	}
 	return f
 }
 
-// LinkStatus describes old connections for `csm-agent status`.
-type LinkStatus struct {
-	Old      int       `json:"old"`
-	Peers    []string  `json:"peers,omitempty"`
-	Since    time.Time `json:"since,omitzero"`
-	Recorded time.Time `json:"recorded,omitzero"`
-	Unseen   string    `json:"unseen,omitempty"`
-	Wish     uint64    `json:"wish,omitempty"`
-	Cycled   uint64    `json:"cycled,omitempty"`
-	Result   string    `json:"result,omitempty"`
-	Detail   string    `json:"detail,omitempty"`
-	WaitsFor string    `json:"waitsFor,omitempty"`
-}
-
-func (n *Node) linkStatus() *LinkStatus {
+func (n *Node) linkStatus() *nodestatus.LinkStatus {
 	f := n.linkFacts()
 	if f == nil {
 		return nil
 	}
-	s := &LinkStatus{Old: int(f.Old), Unseen: f.Unseen, Cycled: f.Cycled, Result: f.Result, Detail: f.Detail, WaitsFor: f.WaitsFor}
+	s := &nodestatus.LinkStatus{Old: int(f.Old), Unseen: f.Unseen, Cycled: f.Cycled, Result: f.Result, Detail: f.Detail,
+		WaitsFor: f.WaitsFor}
 	for _, p := range links.Peers(n.links.book.Memory().Old) {
 		s.Peers = append(s.Peers, p.String())
 	}
@@ -255,21 +244,7 @@ func (n *Node) linkStatus() *LinkStatus {
 		s.Recorded = f.Recorded.AsTime()
 	}
 	n.mu.Lock()
-	s.Wish = n.target.GetCycle()
+	s.Request = n.target.GetCycle()
 	n.mu.Unlock()
 	return s
-}
-
-func linkHealth(s *LinkStatus, add func(Level, string, string, ...any)) {
-	if s == nil {
-		return
-	}
-	switch {
-	case s.Wish > s.Cycled:
-		add(Green, "", "closing internode connections from before the last reload, %d are left: %s", s.Old, orElse(s.WaitsFor, "it goes on"))
-	case s.Result != "" && s.Result != links.ResultDone:
-		add(Yellow, fmt.Sprintf("put it right, then `csm node cycle-links` again: %s", s.Result), "internode connections were not cycled to the end: %s", s.Detail)
-	case s.Old > 0:
-		add(Green, "", "%d internode connections with %d peers use certificates from before %s; only a rotation needs to close them", s.Old, len(s.Peers), s.Since.UTC().Format(time.RFC3339))
-	}
 }

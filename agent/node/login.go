@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/config"
+	"github.com/cassandra-security-manager/csm/agent/connection"
 	"github.com/cassandra-security-manager/csm/agent/cql"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/lease"
@@ -40,7 +42,8 @@ func (n *Node) openCQL(ctx context.Context, inst *cassandra.Instance) (*cql.Conn
 	case conf.Off:
 		return nil, fault.New(fault.Refused, "cql-off", "cql.off is set in agent.yaml")
 	case conf.Username == "" && n.lent == nil && asks:
-		return nil, fault.New(fault.Refused, "cql-no-login", "Cassandra requires a login (%.100s) and agent.yaml has none", inst.Authenticator).
+		return nil, fault.New(fault.Refused, "cql-no-login", "Cassandra requires a login (%.100s) and agent.yaml has none",
+			inst.Authenticator).
 			Do("add cql: {username: ..., password: file:/etc/csm/cql.password} to the instance in agent.yaml")
 	}
 	port := inst.CQLPort()
@@ -82,11 +85,12 @@ func openByCertificate(ctx context.Context, inst *cassandra.Instance, o cql.Opti
 		id = cassandra.PeerIdentity(own.Leaf)
 	}
 	if id == "" {
-		return nil, fault.New(fault.Refused, "cql-login-refused", "Cassandra logs clients in by a SPIFFE identity, and the node's certificate has none").
-			Do("let CSM manage the store of the CQL port: its certificates carry one (docs/authenticators.md)")
+		return nil, fault.New(fault.Refused, "cql-login-refused",
+			"Cassandra logs clients in by a SPIFFE identity, and the node's certificate has none").
+			Do("let CSM manage the store of the CQL port: its certificates carry one (docs/guides/authenticators.md)")
 	}
 	return nil, fault.New(fault.Refused, "cql-login-refused", "Cassandra refuses the node's identity %.300s as the agent's login", id).
-		Do("as a superuser, create the role csm_agent (docs/authenticators.md) and run: ADD IDENTITY '%.300s' TO ROLE 'csm_agent'", id)
+		Do("as a superuser, create the role csm_agent (docs/guides/authenticators.md) and run: ADD IDENTITY '%.300s' TO ROLE 'csm_agent'", id)
 }
 
 // logIn tries a login, unless Cassandra refused it within the hour.
@@ -138,7 +142,8 @@ func (n *Node) cqlTLS(inst *cassandra.Instance) (*tls.Config, error) {
 	present := s.ClientAuth == "true" || logsInByCertificate(inst)
 	if present {
 		if why := wouldRefuse(own, anchors, now); why != "" {
-			return nil, fault.New(fault.Refused, "cql-no-certificate", "the CQL port requires a client certificate and would refuse the node's own: %s", why)
+			return nil, fault.New(fault.Refused, "cql-no-certificate",
+				"the CQL port requires a client certificate and would refuse the node's own: %s", why)
 		}
 	}
 	address := inst.CQLPort().Address.String()
@@ -195,7 +200,8 @@ func itself(served []*x509.Certificate, own *tls.Certificate, anchors []*x509.Ce
 }
 
 func verify(chain, anchors []*x509.Certificate, name string, now time.Time, usage x509.ExtKeyUsage) error {
-	o := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(), DNSName: name, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage}}
+	o := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(), DNSName: name, CurrentTime: now,
+		KeyUsages: []x509.ExtKeyUsage{usage}}
 	for _, a := range anchors {
 		o.Roots.AddCert(a)
 	}
@@ -215,7 +221,45 @@ func loginFinding(err error) *agentv1.Finding {
 	e := fault.From(err)
 	switch e.Reason {
 	case "cql-login-refused", "cql-not-granted", "cql-no-table", "cql-plaintext-remote", "no-secret", lease.Missing:
-		return &agentv1.Finding{Code: e.Reason, Severity: "warning", Message: clip(e.Error(), 1000), Remedy: clip(cmp.Or(e.Remedy, "see `cql` in docs/agent.md"), 1000)}
+		return &agentv1.Finding{Code: e.Reason, Severity: "warning", Message: clip(e.Error(), 1000),
+			Remedy: clip(cmp.Or(e.Remedy, "see `cql` in docs/guides/agent.md"), 1000)}
 	}
 	return nil
+}
+
+// borrow sets up leasing of the CQL login from the controllers, if agent.yaml asks for it.
+func (n *Node) borrow() {
+	if n.o.Instance.CQL.Login != config.LoginVault {
+		return
+	}
+	apart := connection.Apart{Controllers: n.o.Config.Controllers, TLS: connection.IdentityTLS(n.folder.Identity, n.now),
+		Dialer: n.o.Dialer}
+	n.lent = lease.New(lease.Options{Call: n.client.Call, Last: apart.Call, Clock: n.o.Clock, Jitter: n.o.Jitter, Logger: n.log})
+}
+
+// openLent logs in with the leased login. If Cassandra refuses it, Vault may have revoked it, so openLent tries once
+// with a new one.
+func (n *Node) openLent(ctx context.Context, o cql.Options) (*cql.Conn, error) {
+	var err error
+	if o.Username, o.Password, err = n.lent.Login(ctx); err != nil {
+		return nil, err
+	}
+	known := n.login.refuses(loginSum(o), n.o.Clock.Now())
+	c, err := n.logIn(ctx, o)
+	clear(o.Password)
+	if known || !fault.HasReason(err, "cql-login-refused") {
+		return c, err
+	}
+	if o.Username, o.Password, err = n.lent.Replace(ctx); err != nil {
+		return nil, err
+	}
+	defer clear(o.Password)
+	c, err = n.logIn(ctx, o)
+	if fault.HasReason(err, "cql-login-refused") {
+		n.login.lastTold = fault.New(fault.Refused, "cql-login-refused",
+			"Cassandra refuses the new login of role %.100q that Vault made", o.Username).
+			Do("check that the connection of the database engine in Vault leads to this cluster, and that system_auth has replicas in this data centre; the agent tries again within the hour")
+		return nil, n.login.lastTold
+	}
+	return c, err
 }

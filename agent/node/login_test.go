@@ -47,14 +47,16 @@ func newAsked(t *testing.T, s *cqltest.Server, authenticator string) *asked {
 	if s.Answer == nil {
 		s.Answer = func(q string, _ uint16) cqltest.Answer {
 			if strings.Contains(q, "FROM system.local") {
-				return cqltest.Answer{Columns: []cqltest.Column{{Name: "partitioner", Type: cqltest.Varchar}}, Rows: [][][]byte{{[]byte("x.RandomPartitioner")}}}
+				return cqltest.Answer{Columns: []cqltest.Column{{Name: "partitioner", Type: cqltest.Varchar}},
+					Rows: [][][]byte{{[]byte("x.RandomPartitioner")}}}
 			}
 			return cqltest.Answer{Columns: []cqltest.Column{{Name: "x", Type: cqltest.Int}}}
 		}
 	}
 	s.Start(t)
 	at := netip.MustParseAddrPort(s.Address())
-	a := &asked{clock: clockwork.NewFakeClock(), server: s, pass: filepath.Join(t.TempDir(), "cql.password"), tool: &netstats{out: "Mode: NORMAL\nNot sending any streams.\n"},
+	a := &asked{clock: clockwork.NewFakeClock(), server: s, pass: filepath.Join(t.TempDir(), "cql.password"),
+		tool: &netstats{out: "Mode: NORMAL\nNot sending any streams.\n"},
 		inst: &cassandra.Instance{RPC: at.Addr(), NativePort: at.Port(), NativeTransport: true, Authenticator: authenticator}}
 	a.Node = &Node{log: slog.New(slog.NewTextHandler(io.Discard, nil)), o: Options{Clock: a.clock, Reloader: a.tool}}
 	return a
@@ -77,7 +79,8 @@ func TestARefusedPasswordIsToldAndNotTriedAgainWithinTheHour(t *testing.T) {
 	a.password(t, "wrong")
 	for range 5 { // controllers may ask as often as they like
 		h, c, finding := a.survey(t.Context(), a.inst, true)
-		if h.Reason != "cql-login-refused" || c.Reason != "cql-login-refused" || finding == nil || finding.Code != "cql-login-refused" || finding.Remedy == "" {
+		if h.Reason != "cql-login-refused" || c.Reason != "cql-login-refused" || finding == nil ||
+			finding.Code != "cql-login-refused" || finding.Remedy == "" {
 			t.Fatalf("%v %v %v", h, c, finding)
 		}
 		if strings.Contains(h.Unprobed+c.Unseen+finding.Message, "wrong") {
@@ -144,12 +147,14 @@ func TestAMissingGrantIsAFindingAndTheRestIsRead(t *testing.T) {
 		if strings.Contains(q, "system_views") {
 			return cqltest.Answer{Code: 0x2100, Message: "User csm_agent has no SELECT permission on <table system_views.clients>"}
 		}
-		return cqltest.Answer{Columns: []cqltest.Column{{Name: "partitioner", Type: cqltest.Varchar}}, Rows: [][][]byte{{[]byte("x.RandomPartitioner")}}}
+		return cqltest.Answer{Columns: []cqltest.Column{{Name: "partitioner", Type: cqltest.Varchar}},
+			Rows: [][][]byte{{[]byte("x.RandomPartitioner")}}}
 	}
 	a := newAsked(t, s, "PasswordAuthenticator")
 	a.password(t, "right")
 	h, c, finding := a.survey(t.Context(), a.inst, true)
-	if c.Reason != "cql-not-granted" || !strings.Contains(c.Unseen, "system_views.clients") || finding == nil || finding.Code != "cql-not-granted" || h.Reason != "partitioner" || h.Source != "nodetool" {
+	if c.Reason != "cql-not-granted" || !strings.Contains(c.Unseen, "system_views.clients") || finding == nil ||
+		finding.Code != "cql-not-granted" || h.Reason != "partitioner" || h.Source != "nodetool" {
 		t.Errorf("%v %v %v", h, c, finding)
 	}
 }
@@ -173,10 +178,10 @@ func TestAPasswordIsSaidOnlyToTheNodeItself(t *testing.T) {
 		served *tls.Certificate
 		good   bool
 	}{
-		"its own certificate, whatever it chains to":     {own, true},
-		"a newer one of its address, of a trusted CA":    {named(ours, "10.0.0.1"), true},
-		"one of another address, of a trusted CA":        {named(ours, "10.0.0.2"), false},
-		"one of its address, of a CA that nobody trusts": {named(other, "10.0.0.1"), false},
+		"its own certificate, whatever it chains to":      {own, true},
+		"a newer one of its address, of a trusted CA":     {named(ours, "10.0.0.1"), true},
+		"one of another address, of a trusted CA":         {named(ours, "10.0.0.2"), false},
+		"one of its address, of a CA that is not trusted": {named(other, "10.0.0.1"), false},
 	} {
 		if err := itself(served(c.served), own, anchors, "10.0.0.1", now); (err == nil) != c.good {
 			t.Errorf("%s: %v", name, err)
@@ -188,8 +193,9 @@ func TestAPasswordIsSaidOnlyToTheNodeItself(t *testing.T) {
 	if why := wouldRefuse(named(ours, "10.0.0.1"), anchors, now); why != "" {
 		t.Errorf("a good certificate would be refused: %s", why)
 	}
-	for what, why := range map[string]string{"a CA that the truststore lacks": wouldRefuse(own, anchors, now), "an expired one": wouldRefuse(named(ours, "10.0.0.1"), anchors, now.AddDate(50, 0, 0)),
-		"none": wouldRefuse(&tls.Certificate{}, anchors, now)} {
+	for what, why := range map[string]string{"a CA that the truststore lacks": wouldRefuse(own, anchors, now),
+		"an expired one": wouldRefuse(named(ours, "10.0.0.1"), anchors, now.AddDate(50, 0, 0)),
+		"none":           wouldRefuse(&tls.Certificate{}, anchors, now)} {
 		if why == "" {
 			t.Errorf("%s would be shown to Cassandra", what)
 		}

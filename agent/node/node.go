@@ -35,6 +35,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/join"
 	"github.com/cassandra-security-manager/csm/agent/lease"
 	"github.com/cassandra-security-manager/csm/agent/links"
+	"github.com/cassandra-security-manager/csm/agent/node/decide"
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/agent/state"
@@ -92,7 +94,7 @@ type Options struct {
 	// thousands.
 	Unwatched bool
 	// Notify, if set, is called after each action.
-	Notify func(store string, a Action, err error)
+	Notify func(store string, a decide.Action, err error)
 }
 
 // Node is the agent of one Cassandra instance. Run starts it.
@@ -117,11 +119,12 @@ type Node struct {
 	passwords  []*agentv1.Finding   // stores whose password change is not finished
 	births     map[string]time.Time // hex leaf -> notBefore
 	outcomes   uint32               // moves reported since the start
-	attempts   map[string]*Attempt
+	attempts   map[string]*decide.Attempt
 	unanswered unansweredClaims
+	trace      moveTrace // of the current action
 	failures   map[string]int
 	rest       map[string]time.Time // store -> earliest time of the next periodic proof
-	actions    map[string]Action
+	actions    map[string]decide.Action
 	stamps     map[string]string // path -> its stamp at the last full look
 	looked     time.Time
 	pace       time.Duration
@@ -135,12 +138,12 @@ type Node struct {
 	renewTries int
 	renewSaid  string
 	published  []byte
-	metrics    metrics
+	counters   nodestatus.Counters
 	links      linkWork
 	waits      pollWait
 
 	mu         stdsync.Mutex
-	online     Link
+	online     nodestatus.Link
 	target     *agentv1.Target
 	frozenBy   *agentv1.Frozen // from the latest target, or from the previous run until a target arrives
 	released   string
@@ -166,18 +169,6 @@ type Node struct {
 	lent  *lease.Keeper
 }
 
-// Link is the state of the stream to the controllers.
-type Link struct {
-	Connected  bool   `json:"connected"`
-	Controller string `json:"controller,omitempty"`
-	// Region is the controller's region, if known.
-	Region string    `json:"region,omitempty"`
-	Since  time.Time `json:"since,omitzero"`
-	// LastContact is when the last message from a controller arrived.
-	LastContact time.Time `json:"lastContact,omitzero"`
-	Error       string    `json:"error,omitempty"`
-}
-
 // Open opens the node's state folder and builds the node. Close must be called.
 func Open(o Options) (*Node, error) {
 	if o.Machine == nil {
@@ -198,11 +189,14 @@ func Open(o Options) (*Node, error) {
 		return nil, err
 	}
 	if o.Read == nil {
-		o.Read = reader(o.Config, o.Instance, f.Identity)
+		o.Read = nodestatus.ReadingFor(o.Config, o.Instance, f.Identity)
 	}
-	n := &Node{o: o, folder: f, log: o.Logger.With("instance", o.Instance.StateName()), wake: make(chan struct{}, 1), tasks: make(chan *agentv1.ProofTask, 32),
-		births: map[string]time.Time{}, attempts: map[string]*Attempt{}, unanswered: unansweredClaims{}, failures: map[string]int{}, rest: map[string]time.Time{}, actions: map[string]Action{},
-		stamps: map[string]string{}, waiting: map[string]chan *agentv1.Proof{}, early: map[string]*agentv1.Proof{}, doing: map[string]bool{}, pace: firstTick, ring: ring{soon: make(chan struct{}, 1)}, health: health{soon: make(chan struct{}, 1)}}
+	n := &Node{o: o, folder: f, log: o.Logger.With("instance", o.Instance.StateName()), wake: make(chan struct{}, 1),
+		tasks:  make(chan *agentv1.ProofTask, 32),
+		births: map[string]time.Time{}, attempts: map[string]*decide.Attempt{}, unanswered: unansweredClaims{},
+		failures: map[string]int{}, rest: map[string]time.Time{}, actions: map[string]decide.Action{},
+		stamps: map[string]string{}, waiting: map[string]chan *agentv1.Proof{}, early: map[string]*agentv1.Proof{},
+		doing: map[string]bool{}, pace: firstTick, ring: ring{soon: make(chan struct{}, 1)}, health: health{soon: make(chan struct{}, 1)}}
 	io := o.Install
 	io.StateDir, io.Hold, io.Reloader, io.Clock, io.Logger = f.InstallDir(), o.Config.HoldFile, n.reloader(), o.Clock, n.log
 	io.Poll, io.Waiting = o.Instance.Reload.Polls(), n.awaitsPoll
@@ -212,7 +206,7 @@ func Open(o Options) (*Node, error) {
 		f.Close()
 		return nil, err
 	}
-	if last, _, err := ReadStatus(f.Dir()); err == nil {
+	if last, _, err := nodestatus.ReadStatus(f.Dir()); err == nil {
 		n.wanted, n.known = last.Wanted, last.Controllers
 	}
 	n.frozenBy, n.released = f.Stop()
@@ -290,7 +284,8 @@ func (n *Node) Join(ctx context.Context) (*state.Identity, error) {
 	}
 	j := n.o.Config.JoinFor(n.o.Instance)
 	return join.Join(ctx, n.folder, join.Options{Controllers: n.o.Config.Controllers, Pin: n.o.Config.Pin, Cluster: n.o.Config.Cluster,
-		Method: j.Method, EvidenceFile: j.File, Cassandra: n.cassandraKey, Wish: n.wish(j), Agent: n.agentFacts(), Instance: n.instanceFacts(), Now: n.o.Clock.Now, Dialer: n.o.Dialer, Jitter: n.o.Jitter})
+		Method: j.Method, EvidenceFile: j.File, Cassandra: n.cassandraKey, Request: n.certificateRequest(j),
+		Agent: n.agentFacts(), Instance: n.instanceFacts(), Now: n.o.Clock.Now, Dialer: n.o.Dialer, Jitter: n.o.Jitter})
 }
 
 // join requests an identity until it gets one or is refused. Meanwhile it observes the node and publishes its status.
@@ -305,7 +300,8 @@ func (n *Node) join(ctx context.Context) error {
 		n.online.Error = err.Error()
 		n.mu.Unlock()
 		n.publish()
-		if !fault.Is(err, fault.Unavailable) && !fault.Is(err, fault.Unknown) && !fault.HasReason(err, "pin-mismatch") && !fault.HasReason(err, "frozen") {
+		if !fault.Is(err, fault.Unavailable) && !fault.Is(err, fault.Unknown) && !fault.HasReason(err, "pin-mismatch") &&
+			!fault.HasReason(err, "frozen") {
 			return err
 		}
 		n.log.Warn("not joined yet", "error", err)
@@ -325,20 +321,20 @@ func (n *Node) step(ctx context.Context) time.Time {
 	n.flush(ctx)
 	n.adoptRoots()
 	n.renewIdentity(ctx)
-	n.tell()
+	n.sendFacts()
 	acted := false
 	var next time.Time
 	for _, s := range n.storesNow() {
 		n.forgetKept(ctx, s)
-		a := Decide(n.view(s))
+		a := decide.Next(n.view(s))
 		n.note(s.Name, a)
-		if a.Do != Rest && a.Do != Wait && ctx.Err() == nil {
+		if a.Do != decide.Rest && a.Do != decide.Wait && ctx.Err() == nil {
 			n.publish()
 			err := n.do(ctx, s, a)
 			n.after(s.Name, a, err)
 			acted = true
 			n.look(ctx, true)
-			n.tell()
+			n.sendFacts()
 			n.publish()
 			continue
 		}
@@ -352,7 +348,7 @@ func (n *Node) step(ctx context.Context) time.Time {
 	if again := n.cycle(ctx); !again.IsZero() && (next.IsZero() || again.Before(next)) {
 		next = again
 	}
-	n.tell()
+	n.sendFacts()
 	n.scan(ctx)
 	n.publish()
 	if acted {
@@ -435,7 +431,7 @@ func (n *Node) look(ctx context.Context, full bool) {
 	n.prepareHello()
 }
 
-// changed says whether a watched file looks different from the last full look.
+// changed reports whether a watched file looks different from the last full look.
 func (n *Node) changed() bool {
 	for p, s := range n.stamps {
 		if stamp(p) != s {
@@ -517,7 +513,8 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 	f.Links, f.Reload = n.linkFacts(), n.reloadFacts()
 	if n.folder.Copied() {
 		f.Findings = append(f.Findings, &agentv1.Finding{Code: "copied-state", Severity: "error",
-			Message: "the agent's state folder was copied from another machine", Remedy: "remove it on the copy and join again with a new token"})
+			Message: "the agent's state folder was copied from another machine",
+			Remedy:  "remove it on the copy and join again with a new token"})
 	}
 	return f
 }
@@ -533,8 +530,8 @@ func (n *Node) prepareHello() {
 	n.mu.Unlock()
 }
 
-// tell sends a report if the facts have changed since the last one.
-func (n *Node) tell() {
+// sendFacts sends a report if the facts have changed since the last one.
+func (n *Node) sendFacts() {
 	n.mu.Lock()
 	h, connected := n.snapshot, n.online.Connected
 	n.mu.Unlock()
@@ -548,16 +545,19 @@ func (n *Node) tell() {
 }
 
 // view gathers what Decide needs.
-func (n *Node) view(s *cassandra.Store) View {
+func (n *Node) view(s *cassandra.Store) decide.View {
 	f := n.factsOf(s.Name)
-	v := View{Now: n.o.Clock.Now(), Mode: n.mode(), Copied: n.folder.Copied(), Running: !n.presence.Down(), Settled: n.presence.Normal() || n.presence.Down(),
-		Last: n.attempts[s.Name], Unreported: !n.flushBroken && len(n.folder.Reports()) > 0}
+	v := decide.View{Now: n.o.Clock.Now(), Mode: n.mode(), Copied: n.folder.Copied(), Running: !n.presence.Down(),
+		Settled: n.presence.Normal() || n.presence.Down(),
+		Last:    n.attempts[s.Name], Unreported: !n.flushBroken && len(n.folder.Reports()) > 0}
 	if why, held := install.Held(n.o.Config.HoldFile); held {
 		v.Hold = why
 	}
-	v.Store = StoreView{Name: s.Name, Manageable: s.Manageable, Blocked: blockedBy(n.inst, s), State: f.State, Generation: f.Generation, Leaf: f.LeafSha256,
+	v.Store = decide.StoreView{Name: s.Name, Manageable: s.Manageable, Blocked: blockedBy(n.inst, s), State: f.State,
+		Generation: f.Generation, Leaf: f.LeafSha256,
 		NotAfter: f.GetNotAfter().AsTime(), NotBefore: n.births[string(f.LeafSha256)], Anchors: f.Anchors,
-		Changed: storeChanged(f), Unsettled: f.State == agentv1.InstallState_INSTALL_STATE_MOVING, Acknowledged: n.folder.Acknowledged(s.Name)}
+		Changed: storeChanged(f), Unsettled: f.State == agentv1.InstallState_INSTALL_STATE_MOVING,
+		Acknowledged: n.folder.Acknowledged(s.Name)}
 	v.Store.Password = n.passwordFinding(s.Name)
 	if at, err := n.installer.NextProof(n.site(s)); err == nil {
 		v.NextProof = at
@@ -568,7 +568,7 @@ func (n *Node) view(s *cassandra.Store) View {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	v.Connected, v.Suspended, v.Skew = n.online.Connected, n.suspended, n.skew.at(read(n.o.Clock))
-	v.Frozen, v.Released = inForce(n.frozenBy, n.told()), n.released
+	v.Frozen, v.Released = decide.InForce(n.frozenBy, n.nowLocked()), n.released
 	if n.target != nil {
 		for _, a := range n.target.Anchors {
 			v.Anchors = append(v.Anchors, fingerprint(a))

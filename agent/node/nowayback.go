@@ -16,8 +16,10 @@ const wordFor = time.Hour
 
 // AllowNoWayBack allows installs without a rollback for one hour, on the node that owns the state folder.
 func AllowNoWayBack(folder string) error {
-	if err := os.WriteFile(filepath.Join(folder, wordFile), []byte("an operator's word: csm-agent renew --no-way-back\n"), 0o600); err != nil {
-		return fault.Wrap(err, fault.Internal, "no-way-back", "the word could not be written to %s", folder).Do("run this as the user of the agent, where it has run before")
+	if err := os.WriteFile(filepath.Join(folder, wordFile), []byte("an operator's word: csm-agent renew --no-way-back\n"),
+		0o600); err != nil {
+		return fault.Wrap(err, fault.Internal, "no-way-back", "the word could not be written to %s", folder).
+			Do("run this as the user of the agent, where it has run before")
 	}
 	return nil
 }

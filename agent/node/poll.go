@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/agent/install"
+	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -36,11 +37,12 @@ func (n *Node) reloader() noting {
 func (n *Node) awaitsPoll(store string, until time.Time) {
 	n.waits = pollWait{store, until}
 	if store != "" {
-		n.note(store, Action{Do: Wait, Wants: Install, Reason: "poll-awaited",
-			Message: "the files are written; waits for Cassandra's own look at its files, at most until " + until.UTC().Format(time.RFC3339), Again: until})
+		n.note(store, decide.Action{Do: decide.Wait, Wants: decide.Install, Reason: "poll-awaited",
+			Message: "the files are written; waits for Cassandra's own look at its files, at most until " +
+				until.UTC().Format(time.RFC3339), Again: until})
 	}
 	n.prepareHello()
-	n.tell()
+	n.sendFacts()
 	n.publish()
 }
 

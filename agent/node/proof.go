@@ -71,8 +71,10 @@ func (n *Node) askOnce(ctx context.Context, claim, store string, leaf [32]byte, 
 		select {
 		case p := <-n.expect(task):
 			out = append(out, p)
-			if v := p.GetVerdict(); v == agentv1.Verdict_VERDICT_UNKNOWN || v == agentv1.Verdict_VERDICT_DOWN || v == agentv1.Verdict_VERDICT_UNSPECIFIED {
-				return nil, fault.New(fault.Unavailable, "proof-unknown", "%s could not check port %d: %s", r.Prober, p.GetPort().GetPort(), p.GetDetail())
+			if v := p.GetVerdict(); v == agentv1.Verdict_VERDICT_UNKNOWN || v == agentv1.Verdict_VERDICT_DOWN ||
+				v == agentv1.Verdict_VERDICT_UNSPECIFIED {
+				return nil, fault.New(fault.Unavailable, "proof-unknown", "%s could not check port %d: %s", r.Prober,
+					p.GetPort().GetPort(), p.GetDetail())
 			}
 		case <-late.Chan():
 			return nil, fault.New(fault.Unavailable, "proof-unknown", "%s has not answered within %s", r.Prober, proofFor)
@@ -105,7 +107,8 @@ func (n *Node) probeNeighbours(ctx context.Context) {
 				return err
 			})
 			n.doneTask(t.Task)
-			n.log.Info("neighbour probed", "node", t.TargetNode, "port", t.GetPort().GetPort(), "verdict", p.Verdict.String(), "detail", p.Detail, "error", err)
+			n.log.Info("neighbour probed", "node", t.TargetNode, "port", t.GetPort().GetPort(), "verdict",
+				p.Verdict.String(), "detail", p.Detail, "error", err)
 		}
 	}
 }
@@ -128,7 +131,8 @@ func (n *Node) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv
 		return p
 	}
 	p.Authority = t.Authority
-	q := probe.Request{Kind: t.GetPort().GetKind(), Address: t.GetPort().GetAddress(), Port: uint16(t.GetPort().GetPort()), Local: local(inst), Certificate: cert, Now: n.now}
+	q := probe.Request{Kind: t.GetPort().GetKind(), Address: t.GetPort().GetAddress(), Port: uint16(t.GetPort().GetPort()),
+		Local: local(inst), Certificate: cert, Now: n.now}
 	copy(q.ExpectLeaf[:], t.LeafSha256)
 	q.Roots, _ = certificate.ParseAll(roots)
 	if foreign { // the ring may use another CA, so trust what this node's Cassandra trusts

@@ -2,11 +2,13 @@ package node
 
 import (
 	"context"
+	"net/netip"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/connection"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -113,4 +115,42 @@ func (n *Node) listRing(ctx context.Context) {
 	if !same {
 		n.poke()
 	}
+}
+
+// memberAddresses returns the addresses from the last listing of the ring.
+func (n *Node) memberAddresses() (out []netip.Addr) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, m := range n.ring.view.GetMembers() {
+		if a, ok := netip.AddrFromSlice(m.Address); ok {
+			out = append(out, a.Unmap())
+		}
+	}
+	return out
+}
+
+// datacenter returns the node's data centre, or "" while it is unknown.
+func (n *Node) datacenter() string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.ownCert == nil {
+		return ""
+	}
+	return n.ownCert.Datacenter
+}
+
+// own returns the agent's region. It is empty until the agent has learnt the controllers' regions.
+func (n *Node) own() connection.Own {
+	if n.client == nil {
+		return connection.Own{}
+	}
+	return n.client.Own()
+}
+
+// knownControllers returns the controllers learnt in this run or the previous one.
+func (n *Node) knownControllers() connection.Known {
+	if n.client == nil {
+		return n.known
+	}
+	return n.client.Known()
 }

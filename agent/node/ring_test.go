@@ -33,7 +33,8 @@ func TestAListThatFailedIsTriedAgainSoon(t *testing.T) {
 
 // A view taken while other nodes were starting is also refreshed early.
 func TestAListWithAMemberThatIsDownIsTriedAgainSoon(t *testing.T) {
-	listsAgainSoon(t, &agentv1.RingView{Members: []*agentv1.RingMember{{Up: true, State: agentv1.RingState_RING_STATE_NORMAL}, {State: agentv1.RingState_RING_STATE_NORMAL}}})
+	listsAgainSoon(t, &agentv1.RingView{Members: []*agentv1.RingMember{{Up: true, State: agentv1.RingState_RING_STATE_NORMAL},
+		{State: agentv1.RingState_RING_STATE_NORMAL}}})
 	listsAgainSoon(t, &agentv1.RingView{Members: []*agentv1.RingMember{{Up: true, State: agentv1.RingState_RING_STATE_JOINING}}})
 }
 

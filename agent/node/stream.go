@@ -10,6 +10,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/agent/install"
+	"github.com/cassandra-security-manager/csm/agent/node/decide"
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -35,7 +37,8 @@ func (n *Node) Hello() *agentv1.Hello {
 	// Use the current time: the snapshot may be as old as the running step.
 	a := proto.CloneOf(n.snapshot.Agent)
 	a.Clock = timestamppb.New(n.o.Clock.Now())
-	return &agentv1.Hello{Agent: a, Instance: n.snapshot.Instance, Stores: n.snapshot.Stores, HighestGeneration: n.folder.Highest(), Trusts: n.trusts()}
+	return &agentv1.Hello{Agent: a, Instance: n.snapshot.Instance, Stores: n.snapshot.Stores,
+		HighestGeneration: n.folder.Highest(), Trusts: n.trusts()}
 }
 
 // Target accepts a target, unless it is older than the newest one ever accepted.
@@ -135,7 +138,7 @@ func (n *Node) Control(c *agentv1.Control) {
 	far := false
 	if c.ServerTime != nil {
 		n.skew = n.skew.measure(read(n.o.Clock), c.ServerTime.AsTime())
-		far = n.skew.by.Abs() > MaxSkew
+		far = n.skew.by.Abs() > decide.MaxSkew
 	}
 	if len(c.Bundle) > 0 {
 		n.succession.roots = c.Bundle
@@ -148,7 +151,8 @@ func (n *Node) Control(c *agentv1.Control) {
 	if far && n.client != nil {
 		// This controller accepted our clock when the stream opened, so one of the two clocks has been set since. Let
 		// another controller decide.
-		n.log.Warn("the clock of the controller differs too much from this host's; trying another controller", "says", c.ServerTime.AsTime())
+		n.log.Warn("the clock of the controller differs too much from this host's; trying another controller", "says",
+			c.ServerTime.AsTime())
 		n.client.Reconnect()
 	}
 	if c.Suspended {
@@ -162,7 +166,7 @@ func (n *Node) Connected(controller string) {
 	now := n.o.Clock.Now()
 	n.mu.Lock()
 	// A suspension stays in force until the controller's first message, which is a Control.
-	n.online = Link{Connected: true, Controller: controller, Since: now, LastContact: now}
+	n.online = nodestatus.Link{Connected: true, Controller: controller, Since: now, LastContact: now}
 	n.reopen = true // this controller does not know what another one refused
 	n.mu.Unlock()
 	n.poke()

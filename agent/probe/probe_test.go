@@ -41,8 +41,9 @@ func (b bench) request(k agentv1.PortKind) probe.Request {
 	if k == cql {
 		p = b.node.Instance().CQLPort()
 	}
-	return probe.Request{Kind: k, Address: p.Address.String(), Port: p.Port, Local: netip.MustParseAddr("127.0.0.1"), Certificate: b.leaf.TLS(),
-		Roots: []*x509.Certificate{b.ca.Root}, ExpectLeaf: sha256.Sum256(b.leaf.Chain[0].Raw), Timeout: 400 * time.Millisecond}
+	return probe.Request{Kind: k, Address: p.Address.String(), Port: p.Port, Local: netip.MustParseAddr("127.0.0.1"),
+		Certificate: b.leaf.TLS(),
+		Roots:       []*x509.Certificate{b.ca.Root}, ExpectLeaf: sha256.Sum256(b.leaf.Chain[0].Raw), Timeout: 400 * time.Millisecond}
 }
 
 func TestAnApplicationAnswerIsAcceptance(t *testing.T) {

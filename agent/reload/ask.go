@@ -47,7 +47,8 @@ func (q question) command(c Command) (Command, error) {
 	case n > 0 && c.Args[n-1] == "reloadssl":
 		out.Args = append(slices.Clone(c.Args[:n-1]), q.word)
 	default:
-		return out, fault.New(fault.Unavailable, q.missing, "the reload command is not nodetool reloadssl, so it does not tell how to run nodetool %s", q.word).
+		return out, fault.New(fault.Unavailable, q.missing,
+			"the reload command is not nodetool reloadssl, so it does not tell how to run nodetool %s", q.word).
 			Do("add %s: [nodetool, %s] to reload in agent.yaml", q.key, q.word)
 	}
 	return out, nil

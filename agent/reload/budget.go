@@ -64,7 +64,8 @@ func (b *Budget) Take() error {
 		err = atomicfile.Replace(b.path, data, 0o600)
 	}
 	if err != nil {
-		return fault.Wrap(err, fault.Unavailable, "state-unwritable", "the reload counter cannot be written").Do("free space in %s", filepath.Dir(b.path))
+		return fault.Wrap(err, fault.Unavailable, "state-unwritable", "the reload counter cannot be written").
+			Do("free space in %s", filepath.Dir(b.path))
 	}
 	return nil
 }

@@ -61,7 +61,8 @@ func (c Command) ready() (Command, func(), error) {
 	}
 	dir, err := c.place()
 	if err != nil {
-		return c, nil, fault.Wrap(err, fault.Unavailable, "reload-not-run", "there is no place for the program that speaks JMX").Do("free space in %s", os.TempDir())
+		return c, nil, fault.Wrap(err, fault.Unavailable, "reload-not-run", "there is no place for the program that speaks JMX").
+			Do("free space in %s", os.TempDir())
 	}
 	c.Path, c.Args, c.Home = path, slices.Concat(light, []string{"-cp", dir, "Client"}, c.Args), ""
 	return c, func() { os.RemoveAll(dir) }, nil
@@ -91,7 +92,8 @@ func (c Command) java() (string, error) {
 	if c.Java != "" {
 		path, err := exec.LookPath(c.Java)
 		if err != nil {
-			return "", fault.Wrap(err, fault.Unavailable, "no-java", "%s cannot be run", c.Java).Do("set reload.java in agent.yaml to a Java 8 or newer")
+			return "", fault.Wrap(err, fault.Unavailable, "no-java", "%s cannot be run", c.Java).
+				Do("set reload.java in agent.yaml to a Java 8 or newer")
 		}
 		return path, nil
 	}
@@ -102,7 +104,8 @@ func (c Command) java() (string, error) {
 		}
 	}
 	places = append(append(places, "java"), running()...)
-	for _, pattern := range []string{"/usr/lib/jvm/*/bin/java", "/opt/java/openjdk/bin/java", "/opt/java/*/bin/java", "/usr/java/*/bin/java"} {
+	for _, pattern := range []string{"/usr/lib/jvm/*/bin/java", "/opt/java/openjdk/bin/java", "/opt/java/*/bin/java",
+		"/usr/java/*/bin/java"} {
 		found, _ := filepath.Glob(pattern)
 		places = append(places, found...)
 	}
@@ -111,6 +114,7 @@ func (c Command) java() (string, error) {
 			return path, nil
 		}
 	}
-	return "", fault.New(fault.Unavailable, "no-nodetool", "neither nodetool nor Java was found, so the agent cannot reload Cassandra's keystores").
+	return "", fault.New(fault.Unavailable, "no-nodetool",
+		"neither nodetool nor Java was found, so the agent cannot reload Cassandra's keystores").
 		Do("set reload.command or reload.java in agent.yaml to the full path of nodetool or Java; or let the agent wait until Cassandra checks its files itself: reload: {way: poll}")
 }

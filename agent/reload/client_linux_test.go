@@ -64,7 +64,8 @@ func over(t *testing.T, c reload.Command) reload.Reloader {
 
 func TestTheClientIsMadeOfItsSource(t *testing.T) {
 	javac, out := filepath.Join(filepath.Dir(java(t)), "javac"), t.TempDir()
-	if said, err := exec.Command(javac, "--release", "8", "-g:none", "-Xlint:-options", "-d", out, "client/Client.java").CombinedOutput(); err != nil {
+	if said, err := exec.Command(javac, "--release", "8", "-g:none", "-Xlint:-options", "-d", out,
+		"client/Client.java").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, said)
 	}
 	made, err := os.ReadFile(filepath.Join(out, "Client.class"))
@@ -91,7 +92,8 @@ func TestWithoutNodetoolOurOwnClientIsRunAndCarriesTheExitCode(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, err := alone(t, free, nil).Reload(t.Context())
-	if err != nil || out.ExitCode != 1 || !strings.Contains(out.Stderr, "cannot connect to JMX at 127.0.0.1:"+strconv.Itoa(free)) || !strings.Contains(out.Stderr, "Connection refused") {
+	if err != nil || out.ExitCode != 1 || !strings.Contains(out.Stderr, "cannot connect to JMX at 127.0.0.1:"+strconv.Itoa(free)) ||
+		!strings.Contains(out.Stderr, "Connection refused") {
 		t.Errorf("%+v %v", out, err)
 	}
 	ring, err := alone(t, free, nil).(reload.Lister).Ring(t.Context())
@@ -130,7 +132,8 @@ func TestTheJavaOfARunningCassandraIsFound(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	for name, args := range map[string][]string{"java": {"sleep", "org.apache.cassandra.service.CassandraDaemon"}, "other/java": {"sleep", "org.example.Daemon"}, "perl": {"sleep", "org.apache.cassandra.service.CassandraDaemon"}} {
+	for name, args := range map[string][]string{"java": {"sleep", "org.apache.cassandra.service.CassandraDaemon"},
+		"other/java": {"sleep", "org.example.Daemon"}, "perl": {"sleep", "org.apache.cassandra.service.CassandraDaemon"}} {
 		path := filepath.Join(dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			t.Fatal(err)
@@ -149,14 +152,16 @@ func TestTheJavaOfARunningCassandraIsFound(t *testing.T) {
 		t.Cleanup(func() { cmd.Process.Kill(); cmd.Wait() })
 	}
 	found := reload.Running()
-	if !slices.Contains(found, filepath.Join(dir, "java")) || slices.Contains(found, filepath.Join(dir, "other/java")) || slices.Contains(found, filepath.Join(dir, "perl")) {
+	if !slices.Contains(found, filepath.Join(dir, "java")) || slices.Contains(found, filepath.Join(dir, "other/java")) ||
+		slices.Contains(found, filepath.Join(dir, "perl")) {
 		t.Errorf("found %v in %s", found, dir)
 	}
 }
 
 func TestWhereThereIsNoJavaItIsSaid(t *testing.T) {
 	for _, way := range []reload.Way{reload.Auto, reload.JMX} {
-		_, err := over(t, reload.Command{Path: "nodetool-that-is-nowhere", Args: []string{"reloadssl"}, Way: way, Java: "/no/such/java"}).Reload(t.Context())
+		_, err := over(t, reload.Command{Path: "nodetool-that-is-nowhere", Args: []string{"reloadssl"}, Way: way,
+			Java: "/no/such/java"}).Reload(t.Context())
 		if !fault.HasReason(err, "no-java") || fault.From(err).Remedy == "" {
 			t.Errorf("%s: %v", way, err)
 		}

@@ -58,7 +58,8 @@ func (c Command) direct(ctx context.Context) (out Output, ok bool, err error) {
 	case err == nil:
 		return out, true, nil
 	case ctx.Err() != nil: // nodetool would not get an answer either
-		return Output{ExitCode: -1, Took: out.Took}, true, late(c.limit()).Do("see whether Cassandra is stalled: it does not answer JMX at %s:%d", t.host, t.port)
+		return Output{ExitCode: -1, Took: out.Took}, true, late(c.limit()).
+			Do("see whether Cassandra is stalled: it does not answer JMX at %s:%d", t.host, t.port)
 	case conn != nil && fault.HasReason(err, "jmx-refused"):
 		out.ExitCode, out.Stderr = 2, t.word+" failed: "+fault.From(err).Message
 		return out, true, nil

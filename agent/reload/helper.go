@@ -24,17 +24,20 @@ func Serve(ctx context.Context, rw io.ReadWriter, commands map[string]Command) e
 	return helper.Serve(rw, func(q request) (Output, error) {
 		c, known := commands[q.Instance]
 		if !known {
-			return Output{}, fault.New(fault.Refused, "helper-refused", "the helper has no command for %.300q", q.Instance).Do("restart the agent after changing agent.yaml")
+			return Output{}, fault.New(fault.Refused, "helper-refused", "the helper has no command for %.300q", q.Instance).
+				Do("restart the agent after changing agent.yaml")
 		}
 		if q.Do == "reload" {
 			if c.Way == Poll {
-				return Output{ExitCode: -1}, fault.New(fault.Refused, "reload-polled", "reload.way in agent.yaml is poll: nothing is run").Do("restart the agent after changing agent.yaml")
+				return Output{ExitCode: -1}, fault.New(fault.Refused, "reload-polled", "reload.way in agent.yaml is poll: nothing is run").
+					Do("restart the agent after changing agent.yaml")
 			}
 			return c.run(ctx, maxOutput)
 		}
 		ask, known := questions[q.Do]
 		if !known {
-			return Output{}, fault.New(fault.Refused, "helper-refused", "the helper does not do %.40q", q.Do).Do("agent and helper must be of one version")
+			return Output{}, fault.New(fault.Refused, "helper-refused", "the helper does not do %.40q", q.Do).
+				Do("agent and helper must be of one version")
 		}
 		asking, err := ask.command(c)
 		if err != nil {
@@ -69,7 +72,7 @@ func wrap(c *helper.Client, err error) (*Helper, error) {
 	return &Helper{c}, nil
 }
 
-// Check says whether the helper can be reached now.
+// Check reports whether the helper can be reached now.
 func (h *Helper) Check() error { return h.client.Check() }
 
 // Close ends the helper.
@@ -100,7 +103,8 @@ func (r instanceReloader) ask(ctx context.Context, what string) (string, error) 
 	var out Output
 	err := r.h.client.Call(ctx, request{Do: what, Instance: r.instance}, &out)
 	if q := questions[what]; err == nil && out.ExitCode != 0 {
-		err = fault.New(fault.Unavailable, q.unknown, "nodetool %s ended with %d: %.300s", q.word, out.ExitCode, out.Stderr).Do("run nodetool %s as the agent's user and check its output", q.word)
+		err = fault.New(fault.Unavailable, q.unknown, "nodetool %s ended with %d: %.300s", q.word, out.ExitCode, out.Stderr).
+			Do("run nodetool %s as the agent's user and check its output", q.word)
 	}
 	return out.Stdout, err
 }

@@ -79,7 +79,8 @@ func TestTheHelperRunsItsFixedCommandAndCarriesTheExitCode(t *testing.T) {
 	h := start(t)
 	for range 2 {
 		out, err := h.Reloader("good").Reload(context.Background())
-		if err != nil || out.ExitCode != 3 || out.Stderr != "a warning" || !strings.HasSuffix(out.Stdout, "last words") || len(out.Stdout) > 16<<10 {
+		if err != nil || out.ExitCode != 3 || out.Stderr != "a warning" || !strings.HasSuffix(out.Stdout, "last words") ||
+			len(out.Stdout) > 16<<10 {
 			t.Fatalf("%d %q %v", out.ExitCode, out.Stderr, err)
 		}
 	}
@@ -217,7 +218,8 @@ func TestTheBudgetIsSixAnHourAndSurvivesARestart(t *testing.T) {
 		clock.Advance(time.Minute)
 	}
 	b := reload.NewBudget(path, clock)
-	if err := b.Take(); !fault.HasReason(err, "reload-budget") || !fault.Is(err, fault.Exhausted) || fault.From(err).RetryAfter != time.Hour-6*time.Minute {
+	if err := b.Take(); !fault.HasReason(err, "reload-budget") || !fault.Is(err, fault.Exhausted) ||
+		fault.From(err).RetryAfter != time.Hour-6*time.Minute {
 		t.Errorf("%v, again after %s", err, fault.From(err).RetryAfter)
 	}
 	left, next := b.Left()

@@ -19,7 +19,8 @@ func running() (out []string) {
 		if s, ok := st.Sys().(*syscall.Stat_t); !ok || int(s.Uid) != os.Getuid() {
 			continue
 		}
-		if data, err := os.ReadFile(path); err != nil || !bytes.Contains(data, []byte("\x00org.apache.cassandra.service.CassandraDaemon\x00")) {
+		if data, err := os.ReadFile(path); err != nil ||
+			!bytes.Contains(data, []byte("\x00org.apache.cassandra.service.CassandraDaemon\x00")) {
 			continue
 		}
 		if program, err := os.Readlink(filepath.Join(filepath.Dir(path), "exe")); err == nil && filepath.Base(program) == "java" {

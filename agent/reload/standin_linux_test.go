@@ -49,10 +49,13 @@ func standIn(t *testing.T, tls bool) (number int, home, passwords string) {
 		}
 	}
 	const j = "-Dcom.sun.management.jmxremote."
-	cmd := exec.CommandContext(t.Context(), java(t), "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xmx128m", "-Djava.rmi.server.hostname=127.0.0.1", j+"host=127.0.0.1",
-		fmt.Sprint(j, "port=", number), fmt.Sprint(j, "rmi.port=", number), fmt.Sprint(j, "ssl=", tls), fmt.Sprint(j, "registry.ssl=", tls), j+"authenticate=true",
+	cmd := exec.CommandContext(t.Context(), java(t), "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xmx128m",
+		"-Djava.rmi.server.hostname=127.0.0.1", j+"host=127.0.0.1",
+		fmt.Sprint(j, "port=", number), fmt.Sprint(j, "rmi.port=", number), fmt.Sprint(j, "ssl=", tls),
+		fmt.Sprint(j, "registry.ssl=", tls), j+"authenticate=true",
 		j+"password.file="+filepath.Join(home, "server.password"), j+"access.file="+filepath.Join(home, "server.access"),
-		"-Djavax.net.ssl.keyStore="+store.KeystorePath, "-Djavax.net.ssl.keyStorePassword="+string(store.KeystorePassword), "testdata/StandIn.java")
+		"-Djavax.net.ssl.keyStore="+store.KeystorePath, "-Djavax.net.ssl.keyStorePassword="+string(store.KeystorePassword),
+		"testdata/StandIn.java")
 	cmd.Stderr = os.Stderr
 	in, err := cmd.StdinPipe()
 	if err != nil {
@@ -84,7 +87,8 @@ func TestOurOwnClientBehindTLSAndALogin(t *testing.T) {
 	good := with(home, login...)
 
 	out, err := good.Reload(t.Context())
-	if err != nil || out.ExitCode != 2 || !strings.Contains(out.Stderr, "reloadssl failed: java.io.IOException: keystore password was incorrect") {
+	if err != nil || out.ExitCode != 2 ||
+		!strings.Contains(out.Stderr, "reloadssl failed: java.io.IOException: keystore password was incorrect") {
 		t.Errorf("what Cassandra says of a bad store: %+v %v", out, err)
 	}
 	listed, err := good.(reload.Lister).Ring(t.Context())
@@ -104,7 +108,8 @@ func TestOurOwnClientBehindTLSAndALogin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if works, err := cassandra.ParseNetstats(streams); err != nil || len(works) != 2 || works[0].Kind != "bootstrap" || works[1].Kind != "bootstrap" {
+	if works, err := cassandra.ParseNetstats(streams); err != nil || len(works) != 2 || works[0].Kind != "bootstrap" ||
+		works[1].Kind != "bootstrap" {
 		t.Errorf("%v %v of %s", works, err, streams)
 	}
 	if busy, err := links.Streaming(streams); err != nil || busy.Code != "node-not-normal" {
@@ -115,7 +120,8 @@ func TestOurOwnClientBehindTLSAndALogin(t *testing.T) {
 		r    reload.Reloader
 		says string
 	}{
-		"a wrong password":          {with(home, "--ssl", "-u", "csm", "-pwf", filepath.Join(home, "wrong")), "Invalid username or password"},
+		"a wrong password": {with(home, "--ssl", "-u", "csm", "-pwf", filepath.Join(home, "wrong")),
+			"Invalid username or password"},
 		"a user without a password": {with(home, "--ssl", "-u", "nobody", "-pwf", passwords), "no line `nobody PASSWORD` in " + passwords},
 		"no file of passwords":      {with(home, "--ssl", "-u", "csm", "-pwf", "/no/such/file"), "NoSuchFileException"},
 		"no login":                  {with(home, "--ssl"), "Credentials required"},

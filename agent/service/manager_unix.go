@@ -31,7 +31,8 @@ func newManager(o Options) (Manager, error) {
 	s, err := kardianos.New(nil, &kardianos.Config{Name: Name, DisplayName: display, Description: description, UserName: o.User,
 		Executable: o.Program, Arguments: o.argumentsFor(kardianos.Platform()), Option: kardianos.KeyValue{"SystemdScript": unit}})
 	if err != nil {
-		return nil, fault.Wrap(err, fault.Refused, "no-service-manager", "no service manager is known on this host").Do("have your own supervisor start `csm-agent run`")
+		return nil, fault.Wrap(err, fault.Refused, "no-service-manager", "no service manager is known on this host").
+			Do("have your own supervisor start `csm-agent run`")
 	}
 	return manager{s, o}, nil
 }
@@ -47,12 +48,14 @@ func (o Options) argumentsFor(platform string) []string {
 func (m manager) Install() error {
 	for _, p := range packaged {
 		if _, err := os.Stat(p); err == nil {
-			return fault.New(fault.Conflict, "packaged", "the package of csm-agent is installed, with a unit of its own").Do("systemctl enable --now csm-agent")
+			return fault.New(fault.Conflict, "packaged", "the package of csm-agent is installed, with a unit of its own").
+				Do("systemctl enable --now csm-agent")
 		}
 	}
 	if m.o.User != "" {
 		if _, err := user.Lookup(m.o.User); err != nil {
-			return fault.New(fault.Invalid, "no-user", "there is no user %q", m.o.User).Do("name the user that Cassandra runs as: --user NAME")
+			return fault.New(fault.Invalid, "no-user", "there is no user %q", m.o.User).
+				Do("name the user that Cassandra runs as: --user NAME")
 		}
 	}
 	shellSplits := func(word string) bool { return strings.ContainsAny(word, " \t'`;&|<>()*?[#") }
@@ -61,7 +64,8 @@ func (m manager) Install() error {
 			Do("use paths and a user name of letters, digits, dots and dashes")
 	}
 	if s, err := m.State(); err == nil && s != NotThere {
-		return fault.New(fault.Conflict, "installed", "the service is installed already, and %s", s).Do("run `csm-agent service uninstall` first")
+		return fault.New(fault.Conflict, "installed", "the service is installed already, and %s", s).
+			Do("run `csm-agent service uninstall` first")
 	}
 	if err := m.Service.Install(); err != nil {
 		return failed(err, "installed")

@@ -77,7 +77,8 @@ func TestBecomeUser(t *testing.T) {
 	if os.Getenv(child) != "" {
 		err := BecomeUser(name)
 		groups, _ := os.Getgroups()
-		fmt.Printf("failed=%v uid=%d/%d gid=%d root-group=%v\n", err != nil, os.Getuid(), os.Geteuid(), os.Getegid(), slices.Contains(groups, 0))
+		fmt.Printf("failed=%v uid=%d/%d gid=%d root-group=%v\n", err != nil, os.Getuid(), os.Geteuid(), os.Getegid(),
+			slices.Contains(groups, 0))
 		return
 	}
 	u, err := user.Lookup(name)

@@ -48,7 +48,8 @@ func (m manager) Install() error {
 		return failed(err, "reached")
 	}
 	defer c.Disconnect()
-	s, err := c.CreateService(Name, m.o.Program, mgr.Config{StartType: mgr.StartAutomatic, DisplayName: display, Description: description}, m.o.arguments()...)
+	s, err := c.CreateService(Name, m.o.Program,
+		mgr.Config{StartType: mgr.StartAutomatic, DisplayName: display, Description: description}, m.o.arguments()...)
 	if errors.Is(err, windows.ERROR_SERVICE_EXISTS) {
 		return fault.New(fault.Conflict, "installed", "the service is installed already").Do("run `csm-agent service uninstall` first")
 	}
@@ -145,7 +146,8 @@ func (m manager) State() (State, error) {
 func Run(ctx context.Context, do func(ctx context.Context, log io.Writer) error) error {
 	h := &handler{ctx: ctx, do: do}
 	if err := svc.Run(Name, h); err != nil {
-		return fault.Wrap(err, fault.Refused, "no-service", "this was not started by the service control manager").Do("csm-agent service start, or csm-agent run in a console")
+		return fault.Wrap(err, fault.Refused, "no-service", "this was not started by the service control manager").
+			Do("csm-agent service start, or csm-agent run in a console")
 	}
 	return h.err
 }

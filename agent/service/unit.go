@@ -19,7 +19,8 @@ func (o Options) unit() (string, error) {
 	words := append([]string{o.Program}, o.arguments()...)
 	for _, w := range append(append([]string{o.User}, words...), folders...) {
 		if strings.ContainsAny(w, "\"\\\n%{}$") {
-			return "", fault.New(fault.Invalid, "bad-path", "%q cannot be used in a systemd unit", w).Do("use paths of letters, digits, dots, dashes and spaces")
+			return "", fault.New(fault.Invalid, "bad-path", "%q cannot be used in a systemd unit", w).
+				Do("use paths of letters, digits, dots, dashes and spaces")
 		}
 	}
 	user := ""

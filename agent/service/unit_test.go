@@ -23,7 +23,8 @@ func TestTheUnitMayWriteIntoStateAndStoreFoldersOnly(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"User=cassandra\n", "ProtectSystem=strict\n", "ReadWritePaths=-/var/lib/csm-agent -/etc/cassandra/tls \"-/srv/my tls\"\n",
+	for _, want := range []string{"User=cassandra\n", "ProtectSystem=strict\n",
+		"ReadWritePaths=-/var/lib/csm-agent -/etc/cassandra/tls \"-/srv/my tls\"\n",
 		"ExecStart=/opt/csm/csm-agent service run --config /etc/csm/agent.yaml\n",
 		"ConditionPathExistsGlob=|/var/lib/csm-agent/*/identity.json\n", "ConditionPathExistsGlob=|/var/lib/csm-agent/*/next.key\n"} {
 		if !strings.Contains(unit, want) {

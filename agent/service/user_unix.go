@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// switchesUser says whether a service manager starts the service as its user. The init scripts of kardianos/service ignore the user.
+// switchesUser reports whether a service manager starts the service as its user. The init scripts of kardianos/service ignore the user.
 func switchesUser(platform string) bool {
 	return platform == systemd || platform == upstart || platform == launchd
 }

@@ -68,7 +68,7 @@ func child(mapping *yaml.Node, key string) *yaml.Node {
 	return nil
 }
 
-// set gives a key of a mapping this value.
+// set returns a key of a mapping this value.
 func (d *document) set(mapping *yaml.Node, key string, value any) {
 	n := &yaml.Node{}
 	_ = n.Encode(value) // strings, and lists and maps of them, always encode

@@ -172,13 +172,14 @@ func (i identityFile) open() (*Identity, error) {
 	if !certificate.SameKey(key.Public(), chain[0].PublicKey) {
 		return nil, errors.New("the key does not belong to the certificate")
 	}
-	return &Identity{Node: i.Node, UID: i.UID, Incarnation: i.Incarnation, TrustDomain: i.TrustDomain, Key: key, Chain: chain, Bundle: bundle, RenewAt: i.RenewAt}, nil
+	return &Identity{Node: i.Node, UID: i.UID, Incarnation: i.Incarnation, TrustDomain: i.TrustDomain, Key: key,
+		Chain: chain, Bundle: bundle, RenewAt: i.RenewAt}, nil
 }
 
 // Close unlocks the folder.
 func (f *Folder) Close() { f.unlock() }
 
-// InUse says whether an agent has the folder open.
+// InUse reports whether an agent has the folder open.
 func InUse(dir string) bool {
 	path := filepath.Join(dir, "lock")
 	if _, err := os.Stat(path); err != nil {
@@ -223,7 +224,8 @@ func (f *Folder) Raise(generation uint64) error {
 	case generation == f.m.Highest:
 		return nil
 	case generation < f.m.Highest:
-		return fault.New(fault.Stale, "generation-went-back", "a controller offered generation %d, this node has seen %d", generation, f.m.Highest).
+		return fault.New(fault.Stale, "generation-went-back", "a controller offered generation %d, this node has seen %d",
+			generation, f.m.Highest).
 			Do("the controller lags behind or was restored from a backup: see `csm status`")
 	}
 	next := f.m
@@ -318,8 +320,9 @@ func (f *Folder) saveIdentity(i *Identity) error {
 		return err
 	}
 	defer clear(key)
-	file := identityFile{Format: format, Node: i.Node, UID: i.UID, Incarnation: i.Incarnation, TrustDomain: i.TrustDomain, RenewAt: i.RenewAt,
-		Key: string(key), Chain: string(certificate.EncodePEM(i.Chain...)), Bundle: string(certificate.EncodePEM(i.Bundle...))}
+	file := identityFile{Format: format, Node: i.Node, UID: i.UID, Incarnation: i.Incarnation, TrustDomain: i.TrustDomain,
+		RenewAt: i.RenewAt,
+		Key:     string(key), Chain: string(certificate.EncodePEM(i.Chain...)), Bundle: string(certificate.EncodePEM(i.Bundle...))}
 	if err := f.save("identity.json", file); err != nil {
 		return err
 	}

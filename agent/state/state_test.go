@@ -40,7 +40,8 @@ func identityFor(t *testing.T, f *state.Folder) *state.Identity {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tmpl := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "agent"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
+	tmpl := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "agent"},
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
 	der, err := x509.CreateCertificate(rand.Reader, tmpl, tmpl, key.Public(), key)
 	if err != nil {
 		t.Fatal(err)
@@ -63,7 +64,8 @@ func TestWhatWasSavedIsThereAfterARestart(t *testing.T) {
 	f.Close()
 	f = open(t, dir, 1)
 	got := f.Identity()
-	if got == nil || got.Node != id.Node || got.Incarnation != 3 || !got.RenewAt.Equal(id.RenewAt) || !certificate.SameKey(got.Key.Public(), id.Key.Public()) || !got.Chain[0].Equal(id.Chain[0]) {
+	if got == nil || got.Node != id.Node || got.Incarnation != 3 || !got.RenewAt.Equal(id.RenewAt) ||
+		!certificate.SameKey(got.Key.Public(), id.Key.Public()) || !got.Chain[0].Equal(id.Chain[0]) {
 		t.Errorf("identity = %+v", got)
 	}
 	if f.Counter() != 2 || f.Highest() != 41 || !bytes.Equal(f.Acknowledged("node"), []byte{1, 2}) || f.Copied() {

@@ -86,7 +86,8 @@ func (ms members) tokensOf(ctx context.Context, m *member) ([]int64, error) {
 	}
 	from, statement := "system.local", `SELECT tokens FROM system.local`
 	if m != ms.self() {
-		from, statement = "system.peers_v2", fmt.Sprintf(`SELECT tokens FROM system.peers_v2 WHERE peer = '%s' AND peer_port = %d`, m.peer, m.port)
+		from, statement = "system.peers_v2", fmt.Sprintf(`SELECT tokens FROM system.peers_v2 WHERE peer = '%s' AND peer_port = %d`,
+			m.peer, m.port)
 	}
 	rows, _, err := ms.reader.Query(ctx, statement, cql.One, 1)
 	if err != nil {

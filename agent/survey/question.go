@@ -76,7 +76,7 @@ func (ms members) everywhere(ctx context.Context) (s spread, err error) {
 	return spread{all: all, wanted: all, here: here, wantedHere: all}, err
 }
 
-// here says whether an owner is in the reader's data centre.
+// here reports whether an owner is in the reader's data centre.
 func (ms members) here(owner int) bool { return ms.all[owner].dc == ms.self().dc }
 
 // of returns the token and the levels for probing a member. It returns no levels if the member holds no replica or no

@@ -115,7 +115,9 @@ func describe(ctx context.Context, r Reader, name string, keyspaces []cql.Row) (
 			t.replication = replicationOf(k.Map("replication"))
 		}
 	}
-	rows, _, err := r.Query(ctx, fmt.Sprintf(`SELECT column_name, kind, position FROM system_schema.columns WHERE keyspace_name = '%s' AND table_name = '%s'`, t.keyspace, t.name), cql.One, 1000)
+	rows, _, err := r.Query(ctx,
+		fmt.Sprintf(`SELECT column_name, kind, position FROM system_schema.columns WHERE keyspace_name = '%s' AND table_name = '%s'`,
+			t.keyspace, t.name), cql.One, 1000)
 	if err != nil {
 		return t, unread(err, "system_schema.columns")
 	}
@@ -126,7 +128,8 @@ func describe(ctx context.Context, r Reader, name string, keyspaces []cql.Row) (
 		}
 	}
 	if len(t.key) == 0 {
-		return t, fault.New(fault.Invalid, "cql-no-table", "there is no table %s to read ranges of", t).Do("correct cql.table in agent.yaml")
+		return t, fault.New(fault.Invalid, "cql-no-table", "there is no table %s to read ranges of", t).
+			Do("correct cql.table in agent.yaml")
 	}
 	return t, nil
 }
@@ -205,5 +208,6 @@ func notGranted(ps []*agentv1.RangeProbe) bool {
 // read is a SELECT of at most one row of one token.
 func (t table) read(token int64) string {
 	key := strings.Join(t.key, ", ")
-	return fmt.Sprintf(`SELECT %s FROM "%s"."%s" WHERE token(%s) > %d AND token(%s) <= %d LIMIT 1`, t.key[0], t.keyspace, t.name, key, token-1, key, token)
+	return fmt.Sprintf(`SELECT %s FROM "%s"."%s" WHERE token(%s) > %d AND token(%s) <= %d LIMIT 1`, t.key[0], t.keyspace,
+		t.name, key, token-1, key, token)
 }

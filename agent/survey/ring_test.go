@@ -28,7 +28,7 @@ import (
 
 const patience = 3 * time.Minute
 
-// grants are the statements of docs/agent.md.
+// grants are the statements of docs/guides/agent.md.
 var grants = []string{
 	`CREATE ROLE csm_agent WITH PASSWORD = 'agent-password' AND LOGIN = true`,
 	`GRANT SELECT ON system_views.clients TO csm_agent`,
@@ -88,7 +88,8 @@ func (r *realRing) tls() *tls.Config {
 
 // open connects to a node as the agent does.
 func (r *realRing) open(n int, encrypted bool, user, password string) (*cql.Conn, error) {
-	o := cql.Options{Address: netip.AddrPortFrom(r.ring.Nodes[n].Address, ring.NativePort).String(), Username: user, Password: []byte(password)}
+	o := cql.Options{Address: netip.AddrPortFrom(r.ring.Nodes[n].Address, ring.NativePort).String(), Username: user,
+		Password: []byte(password)}
 	if encrypted {
 		o.TLS = r.tls()
 		o.TLS.ServerName = r.ring.Nodes[n].Address.String()
@@ -140,8 +141,9 @@ func TestARealRingAsARoleThatMayOnlyReadIt(t *testing.T) {
 	admin := r.application(0, true, "cassandra", "cassandra")
 	// Roles are read at LOCAL_QUORUM, so replicate them as any ring with several data centres does.
 	const roles = `ALTER KEYSPACE system_auth WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 2, 'dc2': 2}`
-	for _, s := range append([]string{roles}, append(slices.Clone(grants), `CREATE ROLE stranger WITH PASSWORD = 'stranger' AND LOGIN = true`,
-		`CREATE KEYSPACE lonely WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 1}`)...) {
+	for _, s := range append([]string{roles},
+		append(slices.Clone(grants), `CREATE ROLE stranger WITH PASSWORD = 'stranger' AND LOGIN = true`,
+			`CREATE KEYSPACE lonely WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 1}`)...) {
 		r.eventually(s, func() error {
 			err := admin.Query(s).ExecContext(r.ctx)
 			if err != nil && strings.Contains(err.Error(), "already exists") {
@@ -164,10 +166,12 @@ func TestARealRingAsARoleThatMayOnlyReadIt(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if f.Plaintext == 0 || f.Encrypted == 0 || len(f.Seen) != 2 || f.Seen[0].Tls != "" || !strings.HasPrefix(f.Seen[1].Tls, "TLSv1.") || f.Seen[0].User != "cassandra" || f.Seen[0].Protocol != 5 {
+		if f.Plaintext == 0 || f.Encrypted == 0 || len(f.Seen) != 2 || f.Seen[0].Tls != "" ||
+			!strings.HasPrefix(f.Seen[1].Tls, "TLSv1.") || f.Seen[0].User != "cassandra" || f.Seen[0].Protocol != 5 {
 			t.Errorf("%v", f)
 		}
-		if len(f.PlaintextClients) != 1 || f.PlaintextClients[0].Address != "127.0.0.1" && !strings.HasPrefix(f.PlaintextClients[0].Address, "127.") {
+		if len(f.PlaintextClients) != 1 ||
+			f.PlaintextClients[0].Address != "127.0.0.1" && !strings.HasPrefix(f.PlaintextClients[0].Address, "127.") {
 			t.Errorf("plaintext: %v", f.PlaintextClients)
 		}
 	})
@@ -177,7 +181,8 @@ func TestARealRingAsARoleThatMayOnlyReadIt(t *testing.T) {
 		const refused = `SELECT view_name FROM system_distributed.view_build_status WHERE token(keyspace_name, view_name) > %d AND token(keyspace_name, view_name) <= %d LIMIT 1`
 		f := r.told(conn, "", "QUORUM ok, ALL ok", "QUORUM ok, ALL ok", "QUORUM ok, ALL ok")
 		token := f.Probes[0].Token
-		if _, _, err := conn.Query(r.ctx, fmt.Sprintf(refused, token-1, token), cql.LocalQuorum, 1); err == nil || !strings.Contains(err.Error(), "unavailable") {
+		if _, _, err := conn.Query(r.ctx, fmt.Sprintf(refused, token-1, token), cql.LocalQuorum, 1); err == nil ||
+			!strings.Contains(err.Error(), "unavailable") {
 			t.Errorf("LOCAL_QUORUM of a range with one replica here: %v", err)
 		}
 		if !slices.Contains(f.SingleReplica, "lonely") || slices.Contains(f.SingleReplica, "system_distributed") {
@@ -229,8 +234,10 @@ func TestARealRingAsARoleThatMayOnlyReadIt(t *testing.T) {
 			"toomany":  {"'dc1': 3, 'dc2': 1", "LOCAL_QUORUM ok, QUORUM ok", "QUORUM ok"},
 			"hopeless": {"'dc1': 7", "", ""},
 		} {
-			for _, s := range []string{`CREATE KEYSPACE IF NOT EXISTS ` + keyspace + ` WITH replication = {'class': 'NetworkTopologyStrategy', ` + c.replicas + `}`,
-				`CREATE TABLE IF NOT EXISTS ` + keyspace + `.t (a text, b int, c int, PRIMARY KEY ((a, b), c))`, `GRANT SELECT ON ` + keyspace + `.t TO csm_agent`} {
+			for _, s := range []string{`CREATE KEYSPACE IF NOT EXISTS ` + keyspace +
+				` WITH replication = {'class': 'NetworkTopologyStrategy', ` + c.replicas + `}`,
+				`CREATE TABLE IF NOT EXISTS ` + keyspace + `.t (a text, b int, c int, PRIMARY KEY ((a, b), c))`,
+				`GRANT SELECT ON ` + keyspace + `.t TO csm_agent`} {
 				r.eventually(s, func() error { return admin.Query(s).ExecContext(r.ctx) })
 			}
 			r.told(conn, keyspace+".t", c.near, c.far, c.far)

@@ -50,7 +50,8 @@ func Clients(ctx context.Context, r Reader, fresh func(netip.AddrPort) bool) (*a
 
 func unread(err error, what string) error {
 	if cql.NotGranted(err) {
-		return fault.Wrap(err, fault.Refused, "cql-not-granted", "the role has no permission to read %s", what).Do("GRANT SELECT ON %s TO the role in agent.yaml (docs/agent.md)", what)
+		return fault.Wrap(err, fault.Refused, "cql-not-granted", "the role has no permission to read %s", what).
+			Do("GRANT SELECT ON %s TO the role in agent.yaml (docs/guides/agent.md)", what)
 	}
 	return fault.Wrap(err, fault.Unavailable, "cql-failed", "%s cannot be read", what)
 }
@@ -70,7 +71,8 @@ func clientFacts(rows []cql.Row, fresh func(netip.AddrPort) bool) *agentv1.Clien
 		if !a.IsValid() {
 			continue
 		}
-		w := who{address: string(a.AsSlice()), user: clip(r.Text("username"), 128), driver: clip(r.Text("driver_name"), 128), version: clip(r.Text("driver_version"), 64), protocol: r.Int("protocol_version")}
+		w := who{address: string(a.AsSlice()), user: clip(r.Text("username"), 128), driver: clip(r.Text("driver_name"), 128),
+			version: clip(r.Text("driver_version"), 64), protocol: r.Int("protocol_version")}
 		if r.Bool("ssl_enabled") {
 			w.tls = cmp.Or(clip(r.Text("ssl_protocol"), 16), "TLS")
 			f.Encrypted++
@@ -78,16 +80,20 @@ func clientFacts(rows []cql.Row, fresh func(netip.AddrPort) bool) *agentv1.Clien
 			f.Plaintext++
 		}
 		count[w]++
-		if port := r.Int("port"); fresh != nil && w.tls != "" && port > 0 && port < 1<<16 && fresh(netip.AddrPortFrom(a.Unmap(), uint16(port))) {
+		if port := r.Int("port"); fresh != nil && w.tls != "" && port > 0 && port < 1<<16 &&
+			fresh(netip.AddrPortFrom(a.Unmap(), uint16(port))) {
 			made[w]++
 		}
 	}
 	for w, n := range count {
-		f.Seen = append(f.Seen, &agentv1.SeenClient{Address: []byte(w.address), User: w.user, Driver: w.driver, DriverVersion: w.version, Tls: w.tls, Protocol: uint32(w.protocol), Connections: n, Fresh: made[w]})
+		f.Seen = append(f.Seen,
+			&agentv1.SeenClient{Address: []byte(w.address), User: w.user, Driver: w.driver, DriverVersion: w.version,
+				Tls: w.tls, Protocol: uint32(w.protocol), Connections: n, Fresh: made[w]})
 	}
 	// Sort plaintext clients first, so that truncation keeps them.
 	slices.SortFunc(f.Seen, func(a, b *agentv1.SeenClient) int {
-		return cmp.Or(cmp.Compare(min(len(a.Tls), 1), min(len(b.Tls), 1)), slices.Compare(a.Address, b.Address), cmp.Compare(a.User, b.User), cmp.Compare(a.Driver, b.Driver),
+		return cmp.Or(cmp.Compare(min(len(a.Tls), 1), min(len(b.Tls), 1)), slices.Compare(a.Address, b.Address),
+			cmp.Compare(a.User, b.User), cmp.Compare(a.Driver, b.Driver),
 			cmp.Compare(a.DriverVersion, b.DriverVersion), cmp.Compare(a.Tls, b.Tls), cmp.Compare(a.Protocol, b.Protocol))
 	})
 	f.PlaintextClients = plaintext(f.Seen)
@@ -99,7 +105,8 @@ func clientFacts(rows []cql.Row, fresh func(netip.AddrPort) bool) *agentv1.Clien
 
 func plaintext(seen []*agentv1.SeenClient) (out []*agentv1.PlaintextClient) {
 	for _, s := range seen {
-		p := &agentv1.PlaintextClient{Address: addressText(s.Address), User: s.User, Driver: clip(strings.TrimSpace(s.Driver+" "+s.DriverVersion), 128)}
+		p := &agentv1.PlaintextClient{Address: addressText(s.Address), User: s.User,
+			Driver: clip(strings.TrimSpace(s.Driver+" "+s.DriverVersion), 128)}
 		if s.Tls != "" || len(out) == maxPlaintext {
 			break
 		}

@@ -47,7 +47,8 @@ func (c *canned) Query(_ context.Context, statement string, level cql.Consistenc
 func uuid(n byte) []byte { return append(make([]byte, 15), n) }
 
 func client(address byte, user, driver, tls string) cql.Row {
-	r := cql.Row{"address": {10, 0, 0, address}, "username": []byte(user), "driver_name": []byte(driver), "driver_version": []byte("1.0"), "protocol_version": cqltest.Number(5)}
+	r := cql.Row{"address": {10, 0, 0, address}, "username": []byte(user), "driver_name": []byte(driver),
+		"driver_version": []byte("1.0"), "protocol_version": cqltest.Number(5)}
 	if tls != "" {
 		r["ssl_enabled"], r["ssl_protocol"] = []byte{1}, []byte(tls)
 	} else {
@@ -57,10 +58,12 @@ func client(address byte, user, driver, tls string) cql.Row {
 }
 
 func TestConnectionsAreCountedByWhoAndHow(t *testing.T) {
-	c := &canned{t: t, rows: map[string][]cql.Row{"system_views.clients": {client(1, "app", "java", "TLSv1.3"), client(1, "app", "java", "TLSv1.3"), client(2, "old", "php", ""),
+	c := &canned{t: t, rows: map[string][]cql.Row{"system_views.clients": {client(1, "app", "java", "TLSv1.3"),
+		client(1, "app", "java", "TLSv1.3"), client(2, "old", "php", ""),
 		client(2, "old", "php", ""), client(9, "csm", cql.DriverName, "TLSv1.3"), {"username": []byte("no address")}}}}
 	f, err := survey.Clients(t.Context(), c, nil)
-	if err != nil || f.Encrypted != 2 || f.Plaintext != 2 || len(f.Seen) != 2 || f.Seen[0].User != "old" || f.Seen[0].Connections != 2 || f.Seen[1].Tls != "TLSv1.3" || f.Truncated {
+	if err != nil || f.Encrypted != 2 || f.Plaintext != 2 || len(f.Seen) != 2 || f.Seen[0].User != "old" ||
+		f.Seen[0].Connections != 2 || f.Seen[1].Tls != "TLSv1.3" || f.Truncated {
 		t.Errorf("%v %v", f, err)
 	}
 	if len(f.PlaintextClients) != 1 || f.PlaintextClients[0].Address != "10.0.0.2" || f.PlaintextClients[0].Driver != "php 1.0" {
@@ -76,7 +79,8 @@ func TestConnectionsSinceTheLeafAreToldApart(t *testing.T) {
 		rows = append(rows, r)
 	}
 	rows = append(rows, client(1, "app", "java", "TLSv1.3")) // without a port
-	f, err := survey.Clients(t.Context(), &canned{t: t, rows: map[string][]cql.Row{"system_views.clients": rows}}, func(a netip.AddrPort) bool { return a.String() != "10.0.0.1:40000" })
+	f, err := survey.Clients(t.Context(), &canned{t: t, rows: map[string][]cql.Row{"system_views.clients": rows}},
+		func(a netip.AddrPort) bool { return a.String() != "10.0.0.1:40000" })
 	if err != nil || len(f.Seen) != 2 || f.Seen[0].Fresh != 0 || f.Seen[1].Connections != 3 || f.Seen[1].Fresh != 1 {
 		t.Errorf("%v %v", f, err)
 	}
@@ -107,15 +111,20 @@ func TestTooManyClientsAreToldAsTooMany(t *testing.T) {
 // ringOf is a ring as node self of two data centres sees it.
 func ringOf(t *testing.T, self byte, dcs map[byte]string, replication ...string) *canned {
 	c := &canned{t: t, fails: map[string]error{}, rows: map[string][]cql.Row{
-		"FROM system.local":            {{"host_id": uuid(self), "data_center": []byte(dcs[self]), "partitioner": []byte("org.apache.cassandra.dht.Murmur3Partitioner"), "tokens": tokens(self)}},
-		"FROM system_schema.keyspaces": {{"keyspace_name": []byte("system_distributed"), "replication": cqltest.Pairs(replication...)}, {"keyspace_name": []byte("system"), "replication": cqltest.Pairs("class", "org.apache.cassandra.locator.LocalStrategy")}},
-		"FROM system_schema.columns": {{"column_name": []byte("view_name"), "kind": []byte("partition_key"), "position": cqltest.Number(1)}, {"column_name": []byte("status"), "kind": []byte("regular")},
+		"FROM system.local": {{"host_id": uuid(self), "data_center": []byte(dcs[self]),
+			"partitioner": []byte("org.apache.cassandra.dht.Murmur3Partitioner"), "tokens": tokens(self)}},
+		"FROM system_schema.keyspaces": {{"keyspace_name": []byte("system_distributed"), "replication": cqltest.Pairs(replication...)},
+			{"keyspace_name": []byte("system"), "replication": cqltest.Pairs("class", "org.apache.cassandra.locator.LocalStrategy")}},
+		"FROM system_schema.columns": {{"column_name": []byte("view_name"), "kind": []byte("partition_key"),
+			"position": cqltest.Number(1)}, {"column_name": []byte("status"), "kind": []byte("regular")},
 			{"column_name": []byte("keyspace_name"), "kind": []byte("partition_key"), "position": cqltest.Number(0)}},
 	}}
 	for n, dc := range dcs {
 		if n != self {
-			c.rows["FROM system.peers_v2"] = append(c.rows["FROM system.peers_v2"], cql.Row{"peer": {10, 0, 0, n}, "peer_port": cqltest.Number(7000), "host_id": uuid(n), "data_center": []byte(dc)})
-			c.rows[fmt.Sprintf("tokens FROM system.peers_v2 WHERE peer = '10.0.0.%d' AND peer_port = 7000", n)] = []cql.Row{{"tokens": tokens(n)}}
+			c.rows["FROM system.peers_v2"] = append(c.rows["FROM system.peers_v2"],
+				cql.Row{"peer": {10, 0, 0, n}, "peer_port": cqltest.Number(7000), "host_id": uuid(n), "data_center": []byte(dc)})
+			c.rows[fmt.Sprintf("tokens FROM system.peers_v2 WHERE peer = '10.0.0.%d' AND peer_port = 7000",
+				n)] = []cql.Row{{"tokens": tokens(n)}}
 		}
 	}
 	return c
@@ -191,7 +200,8 @@ func TestWhatARangeAnsweredIsToldAsItCame(t *testing.T) {
 	c := ringOf(t, 1, six(), topology...)
 	c.fails[`QUORUM SELECT "keyspace_name"`] = unavailable // LOCAL_QUORUM too
 	f, err := survey.Ring(t.Context(), c, "")
-	if err != nil || f.Probes[0].Answers[0].Ok || !strings.Contains(f.Probes[0].Answers[1].Error, "Cannot achieve") || !f.Probes[0].Answers[2].Ok {
+	if err != nil || f.Probes[0].Answers[0].Ok || !strings.Contains(f.Probes[0].Answers[1].Error, "Cannot achieve") ||
+		!f.Probes[0].Answers[2].Ok {
 		t.Errorf("%v %v", f, err)
 	}
 	c.fails = map[string]error{`ALL SELECT`: cql.ErrLate}
@@ -207,7 +217,8 @@ func TestWhatARangeAnsweredIsToldAsItCame(t *testing.T) {
 		t.Errorf("a connection that broke: %v", err)
 	}
 	c.fails = map[string]error{`LIMIT 1`: &cql.Error{Code: 0x2100}}
-	if f, err = survey.Ring(t.Context(), c, ""); err != nil || f.Reason != "cql-not-granted" || len(f.Probes) != 0 || !strings.Contains(f.Unprobed, "GRANT SELECT ON "+survey.DefaultTable) {
+	if f, err = survey.Ring(t.Context(), c, ""); err != nil || f.Reason != "cql-not-granted" || len(f.Probes) != 0 ||
+		!strings.Contains(f.Unprobed, "GRANT SELECT ON "+survey.DefaultTable) {
 		t.Errorf("not granted is no failure of the ring: %v %v", f, err)
 	}
 }
@@ -225,14 +236,20 @@ func TestOnlyWhatAHealthyRingAnswersIsAsked(t *testing.T) {
 		"shipped, two data centres: some ranges have one replica here": {six(), simple, "QUORUM ALL", 2000},
 		"shipped, all but one member here":                             {one, simple, "LOCAL_QUORUM QUORUM ALL", 6000}, // its replicas are 6, 1 and 2: the range that fails first without 2
 		"three replicas in each":                                       {six(), topology, "LOCAL_QUORUM QUORUM ALL", 2000},
-		"transient replicas":                                           {six(), []string{"class", nts, "east", "3/1", "west", "3/1"}, "LOCAL_QUORUM QUORUM ALL", 2000},
-		"one replica":                                                  {six(), []string{"class", ss, "replication_factor", "1"}, "QUORUM ALL", 2000},
-		"more replicas wanted than there are members":                  {six(), []string{"class", nts, "east", "5", "west", "3"}, "LOCAL_QUORUM QUORUM", 2000},
-		"a data centre that is gone":                                   {six(), []string{"class", nts, "east", "3", "gone", "3"}, "LOCAL_QUORUM", 2000},
-		"no quorum can ever be reached":                                {six(), []string{"class", nts, "east", "7"}, "", 0},
-		"everywhere":                                                   {six(), []string{"class", "x.EverywhereStrategy"}, "QUORUM ALL", 2000},
-		"each node its own":                                            {six(), []string{"class", "x.LocalStrategy"}, "", 0},
-		"a strategy of one's own":                                      {six(), []string{"class", "com.example.Odd", "replication_factor", "3"}, "", 0},
+		"transient replicas": {six(),
+			[]string{"class", nts, "east", "3/1", "west", "3/1"}, "LOCAL_QUORUM QUORUM ALL", 2000},
+		"one replica": {six(),
+			[]string{"class", ss, "replication_factor", "1"}, "QUORUM ALL", 2000},
+		"more replicas wanted than there are members": {six(),
+			[]string{"class", nts, "east", "5", "west", "3"}, "LOCAL_QUORUM QUORUM", 2000},
+		"a data centre that is gone": {six(),
+			[]string{"class", nts, "east", "3", "gone", "3"}, "LOCAL_QUORUM", 2000},
+		"no quorum can ever be reached": {six(), []string{"class", nts, "east", "7"}, "", 0},
+		"everywhere": {six(), []string{"class", "x.EverywhereStrategy"},
+			"QUORUM ALL", 2000},
+		"each node its own": {six(), []string{"class", "x.LocalStrategy"}, "", 0},
+		"a strategy of one's own": {six(),
+			[]string{"class", "com.example.Odd", "replication_factor", "3"}, "", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f, err := survey.Ring(t.Context(), ringOf(t, 1, c.dcs, c.replication...), "")
@@ -273,7 +290,8 @@ func TestAMemberWithoutTokensHoldsNothing(t *testing.T) {
 }
 
 func TestMembersWithoutAReplicaAreNotReadOf(t *testing.T) {
-	f, err := survey.Ring(t.Context(), ringOf(t, 1, six(), "class", "org.apache.cassandra.locator.NetworkTopologyStrategy", "east", "3", "west", "0"), "")
+	f, err := survey.Ring(t.Context(),
+		ringOf(t, 1, six(), "class", "org.apache.cassandra.locator.NetworkTopologyStrategy", "east", "3", "west", "0"), "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -312,7 +330,8 @@ func TestKeyspacesOfOneReplicaAreNamed(t *testing.T) {
 func TestItIsToldWhetherARackMayHoldTwoReplicas(t *testing.T) {
 	c := ringOf(t, 1, six(), simple...)
 	add := func(name string, how ...string) {
-		c.rows["FROM system_schema.keyspaces"] = append(c.rows["FROM system_schema.keyspaces"], cql.Row{"keyspace_name": []byte(name), "replication": cqltest.Pairs(how...)})
+		c.rows["FROM system_schema.keyspaces"] = append(c.rows["FROM system_schema.keyspaces"],
+			cql.Row{"keyspace_name": []byte(name), "replication": cqltest.Pairs(how...)})
 	}
 	add("system_traces", "class", "x.SimpleStrategy", "replication_factor", "2") // as shipped, and read by no application
 	add("system_auth", "class", "x.SimpleStrategy", "replication_factor", "1")
@@ -321,7 +340,8 @@ func TestItIsToldWhetherARackMayHoldTwoReplicas(t *testing.T) {
 	add("c", "class", "x.SimpleStrategy", "replication_factor", "3")
 	add("d", "class", "com.example.Own", "replication_factor", "1")
 	f, err := survey.Ring(t.Context(), c, "")
-	if err != nil || f.Placement.GetReplicas() != 5 || !slices.Contains(f.Placement.Scattered, "c") || !slices.Contains(f.Placement.Scattered, "d") ||
+	if err != nil || f.Placement.GetReplicas() != 5 || !slices.Contains(f.Placement.Scattered, "c") ||
+		!slices.Contains(f.Placement.Scattered, "d") ||
 		slices.ContainsFunc(f.Placement.Scattered, func(s string) bool { return strings.HasPrefix(s, "system_") || s == "a" || s == "b" }) {
 		t.Errorf("%v %v", f.GetPlacement(), err)
 	}
@@ -329,10 +349,13 @@ func TestItIsToldWhetherARackMayHoldTwoReplicas(t *testing.T) {
 
 func TestWhatIsUnderWay(t *testing.T) {
 	c := &canned{t: t, fails: map[string]error{}, rows: map[string][]cql.Row{
-		"streaming": {{"operation": []byte("Bootstrap"), "status": []byte("start"), "peers": cqltest.Texts("/10.0.0.2:7000")}, {"status": []byte("success")}, {"status": []byte("failure")}},
-		"repairs":   {{"keyspace_name": []byte("ks"), "status": []byte("repair_start"), "completed": {0}}, {"completed": {1}}}}}
+		"streaming": {{"operation": []byte("Bootstrap"), "status": []byte("start"), "peers": cqltest.Texts("/10.0.0.2:7000")},
+			{"status": []byte("success")}, {"status": []byte("failure")}},
+		"repairs": {{"keyspace_name": []byte("ks"), "status": []byte("repair_start"), "completed": {0}}, {"completed": {1}}}}}
 	works, err := survey.Works(t.Context(), c)
-	if err != nil || len(works) != 2 || works[0].Kind != "stream" || !strings.Contains(works[0].Detail, "Bootstrap with [/10.0.0.2:7000]: start") || works[1].Kind != "repair" || !strings.Contains(works[1].Detail, "of ks") {
+	if err != nil || len(works) != 2 || works[0].Kind != "stream" ||
+		!strings.Contains(works[0].Detail, "Bootstrap with [/10.0.0.2:7000]: start") || works[1].Kind != "repair" ||
+		!strings.Contains(works[1].Detail, "of ks") {
 		t.Errorf("%v %v", works, err)
 	}
 	c.fails["repairs"] = &cql.Error{Code: 0x2200, Message: "unconfigured table"}

@@ -50,7 +50,8 @@ func streamWork(r cql.Row) *agentv1.Work {
 	case "success", "failure":
 		return nil
 	default:
-		return &agentv1.Work{Kind: "stream", Detail: clip(fmt.Sprintf("%s with %v: %s", r.Text("operation"), r.Texts("peers"), status), 512)}
+		return &agentv1.Work{Kind: "stream",
+			Detail: clip(fmt.Sprintf("%s with %v: %s", r.Text("operation"), r.Texts("peers"), status), 512)}
 	}
 }
 

@@ -46,7 +46,8 @@ func New(log *slog.Logger) *Watch {
 
 // None returns a watch that never signals.
 func None() *Watch {
-	return &Watch{c: make(chan struct{}, 1), done: make(chan struct{}), log: slog.New(slog.DiscardHandler), files: map[string]bool{}, folders: map[string]bool{}}
+	return &Watch{c: make(chan struct{}, 1), done: make(chan struct{}), log: slog.New(slog.DiscardHandler),
+		files: map[string]bool{}, folders: map[string]bool{}}
 }
 
 // C returns the channel that signals changes. One signal may stand for several changes.

@@ -7,6 +7,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -15,49 +17,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Caller is an authenticated agent, as this controller's state knows it.
-type Caller struct {
-	UID         string
-	Incarnation uint64
-	Node        string
-	Cluster     string
-	State       string
-	Reason      string
-	// Ended is the agent's last stream if the state records it as ended, and empty otherwise.
-	Ended string
-}
-
-// Allowed returns an error if the agent is suspended, revoked or replaced.
-func (c Caller) Allowed() error {
-	switch c.State {
-	case Active:
-		return nil
-	case Suspended:
-		return fault.New(fault.Refused, "agent-suspended", "the agent of %s is suspended: %s", resource.Short(c.Node), c.Reason).
-			Do("files stay as they are; look into it, then `csm node resume %s`; a host that was replaced joins anew: `csm cluster join-command %s --rejoin`", resource.Short(c.Node), resource.Short(c.Node))
-	}
-	return fault.New(fault.Refused, "agent-revoked", "the identity of the agent of %s is revoked: %s", resource.Short(c.Node), c.Reason).
-		Do("let the host join again: `csm cluster join-command %s --rejoin`", resource.Short(c.Node))
-}
-
 // Caller looks up the agent with the given identity. An unknown identity is Unauthenticated: it may belong to an older
 // or a newer state.
-func (f *Fleet) Caller(ctx context.Context, uid string, incarnation uint64) (Caller, error) {
-	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (Caller, error) { return caller(ctx, q, uid, incarnation) })
-}
-
-func caller(ctx context.Context, q state.Querier, uid string, incarnation uint64) (Caller, error) {
-	c := Caller{UID: uid, Incarnation: incarnation}
-	ok, err := state.Found(q.QueryRowContext(ctx, `SELECT node, state, reason, iif(connected, '', stream) FROM agents WHERE uid = ? AND incarnation = ?`, uid, incarnation).
-		Scan(&c.Node, &c.State, &c.Reason, &c.Ended))
-	if err != nil {
-		return c, err
-	}
-	if !ok {
-		return c, fault.New(fault.Unauthenticated, "agent-unknown", "no agent %s/%d has joined here", uid, incarnation).Do("join again with a new token")
-	}
-	c.Cluster = resource.Parent(c.Node)
-	return c, nil
+func (f *Fleet) Caller(ctx context.Context, uid string, incarnation uint64) (record.Caller, error) {
+	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (record.Caller, error) {
+		return record.CallerOf(ctx, q, uid, incarnation)
+	})
 }
 
 // Report holds the facts that an agent sends about itself, its Cassandra and its stores.
@@ -71,7 +36,7 @@ type Report struct {
 
 // Encode converts the report to a command. Equal reports encode to equal bytes, so callers can skip unchanged reports.
 func (r Report) Encode() (*clusterv1.AgentReported, error) {
-	agent, instance, err := EncodeFacts(r.Agent, r.Instance)
+	agent, instance, err := record.EncodeFacts(r.Agent, r.Instance)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +80,7 @@ func (f *Fleet) tell(ctx context.Context, report *clusterv1.AgentReported, comma
 	if err != nil {
 		return err
 	}
-	actor := agentActor(report.Uid, report.Incarnation)
+	actor := record.AgentActor(report.Uid, report.Incarnation)
 	r, err := state.ReplyAs[*clusterv1.AgentReportedReply](f.propose(ctx, "", actor, "", command(short)))
 	if err == nil && r.RingWanted {
 		r, err = state.ReplyAs[*clusterv1.AgentReportedReply](f.propose(ctx, "", actor, "", command(report)))
@@ -125,14 +90,15 @@ func (f *Fleet) tell(ctx context.Context, report *clusterv1.AgentReported, comma
 
 func suspended(r *clusterv1.AgentReportedReply, err error) error {
 	if err == nil && r.Suspended {
-		return Caller{Node: r.Node, State: Suspended, Reason: r.Reason}.Allowed()
+		return record.Caller{Node: r.Node, State: record.Suspended, Reason: r.Reason}.Allowed()
 	}
 	return err
 }
 
 // Disconnected records that a stream ended.
 func (f *Fleet) Disconnected(ctx context.Context, uid string, incarnation uint64, stream string) error {
-	_, err := f.propose(ctx, "", agentActor(uid, incarnation), "", &clusterv1.AgentDisconnected{Uid: uid, Incarnation: incarnation, Stream: stream})
+	_, err := f.propose(ctx, "", record.AgentActor(uid, incarnation), "",
+		&clusterv1.AgentDisconnected{Uid: uid, Incarnation: incarnation, Stream: stream})
 	return err
 }
 
@@ -152,34 +118,30 @@ func (f *Fleet) LinksOf(ctx context.Context, controller string) ([]Link, error) 
 	})
 }
 
-func agentActor(uid string, incarnation uint64) string {
-	return fmt.Sprintf("agent/%s/%d", uid, incarnation)
-}
-
 // Suspend stops an agent until Resume; its streams are closed at once.
 func (f *Fleet) Suspend(ctx context.Context, node, reason, actor string) error {
-	return f.setState(ctx, node, Suspended, reason, actor)
+	return f.setState(ctx, node, record.Suspended, reason, actor)
 }
 
 // Resume lets a suspended agent act again.
 func (f *Fleet) Resume(ctx context.Context, node, reason, actor string) error {
-	return f.setState(ctx, node, Active, reason, actor)
+	return f.setState(ctx, node, record.Active, reason, actor)
 }
 
 // ResumeMachine resumes a suspended agent on one of the machines that used its identity, and refuses the other from
 // then on. keep is a prefix of the machine's hash, in hex.
 func (f *Fleet) ResumeMachine(ctx context.Context, node, keep, reason, actor string) error {
-	_, err := f.propose(ctx, node, actor, reason, &clusterv1.SetAgentState{Node: node, State: Active, Reason: reason, Keep: keep})
+	_, err := f.propose(ctx, node, actor, reason, &clusterv1.SetAgentState{Node: node, State: record.Active, Reason: reason, Keep: keep})
 	return err
 }
 
 // Revoke permanently revokes an agent's identity, so the host has to join again. The node's certificates stay valid.
 func (f *Fleet) Revoke(ctx context.Context, node, reason, actor string) error {
-	return f.setState(ctx, node, Revoked, reason, actor)
+	return f.setState(ctx, node, record.Revoked, reason, actor)
 }
 
 func (f *Fleet) setState(ctx context.Context, node, to, reason, actor string) error {
-	if reason == "" && to != Active {
+	if reason == "" && to != record.Active {
 		return fault.NoReason()
 	}
 	_, err := f.propose(ctx, node, actor, reason, &clusterv1.SetAgentState{Node: node, State: to, Reason: reason})
@@ -187,67 +149,69 @@ func (f *Fleet) setState(ctx context.Context, node, to, reason, actor string) er
 }
 
 func applySetAgentState(a *state.Apply, c *clusterv1.SetAgentState) (*clusterv1.Empty, error) {
-	if c.State != Active && c.State != Suspended && c.State != Revoked {
+	if c.State != record.Active && c.State != record.Suspended && c.State != record.Revoked {
 		return nil, fault.New(fault.Invalid, "bad-state", "an agent cannot be %.32q", c.State)
 	}
-	n, err := readNode(a, c.Node)
+	n, err := record.ReadNode(a, c.Node)
 	if err != nil {
 		return nil, err
 	}
-	if n.incarnation == 0 {
-		return nil, fault.New(fault.NotFound, "no-agent", "no agent has joined for %s", resource.Short(c.Node)).Do("revoke its join token instead")
+	if n.Incarnation == 0 {
+		return nil, fault.New(fault.NotFound, "no-agent", "no agent has joined for %s", resource.Short(c.Node)).
+			Do("revoke its join token instead")
 	}
-	if n.agent.state == Revoked && c.State != Revoked {
-		return nil, fault.New(fault.Refused, "agent-revoked", "the agent of %s is revoked: that is final", resource.Short(c.Node)).Do("let the host join again: `csm cluster join-command %s --rejoin`", resource.Short(c.Node))
+	if n.Agent.State == record.Revoked && c.State != record.Revoked {
+		return nil, fault.New(fault.Refused, "agent-revoked", "the agent of %s is revoked: that is final", resource.Short(c.Node)).
+			Do("let the host join again: `csm cluster join-command %s --rejoin`", resource.Short(c.Node))
 	}
-	if n.agent.state == c.State && c.Keep == "" {
+	if n.Agent.State == c.State && c.Keep == "" {
 		return &clusterv1.Empty{}, nil
 	}
-	if err := setAgent(a, n, c.State, c.Reason); err != nil || c.State != Active {
+	if err := setAgent(a, n, c.State, c.Reason); err != nil || c.State != record.Active {
 		return &clusterv1.Empty{}, err
 	}
 	if c.Keep != "" {
 		return &clusterv1.Empty{}, pin(a, n, c.Keep)
 	}
-	_, err = a.Exec(`DELETE FROM agent_copies WHERE uid = ? AND incarnation = ?`, n.uid, n.incarnation)
+	_, err = a.Exec(`DELETE FROM agent_copies WHERE uid = ? AND incarnation = ?`, n.UID, n.Incarnation)
 	return &clusterv1.Empty{}, err
 }
 
-func setAgent(a *state.Apply, n nodeRow, to, reason string) error {
-	if to == Active {
+func setAgent(a *state.Apply, n record.Node, to, reason string) error {
+	if to == record.Active {
 		reason = ""
 	}
 	// Resuming resets the machine hash and the start counter. A copy that still exists is detected again.
 	if _, err := a.Exec(`UPDATE agents SET state = ?, reason = ?, connected = 0, machine = CASE WHEN ? THEN NULL ELSE machine END, counter = CASE WHEN ? THEN 0 ELSE counter END
-		WHERE uid = ? AND incarnation = ?`, to, reason, to == Active, to == Active, n.uid, n.incarnation); err != nil {
+		WHERE uid = ? AND incarnation = ?`, to, reason, to == record.Active, to == record.Active, n.UID, n.Incarnation); err != nil {
 		return err
 	}
-	if _, err := a.Exec(`UPDATE nodes SET updated_ms = ?, revision = ? WHERE name = ?`, a.Now.UnixMilli(), a.Index, n.name); err != nil {
+	if _, err := a.Exec(`UPDATE nodes SET updated_ms = ?, revision = ? WHERE name = ?`, a.Now.UnixMilli(), a.Index, n.Name); err != nil {
 		return err
 	}
-	if to == Revoked {
+	if to == record.Revoked {
 		// A revoked agent cannot report. End its claim so that other nodes stop waiting for it.
 		if _, err := a.Exec(`UPDATE moves SET state = ?, closed_ms = ?, detail = 'the agent was revoked' WHERE node = ? AND state = ?`,
-			moveLapsed, a.Now.UnixMilli(), n.name, moveOpen); err != nil {
+			record.MoveLapsed, a.Now.UnixMilli(), n.Name, record.MoveOpen); err != nil {
 			return err
 		}
 	}
-	a.Touch(state.Updated, n.name)
-	a.Touch(state.Signalled, agentSignal(n.uid))
-	signalWave(a, n.cluster)
-	if to == Revoked {
-		return dropRemoval(a, n.name)
+	a.Touch(state.Updated, n.Name)
+	a.Touch(state.Signalled, record.AgentSignal(n.UID))
+	record.SignalWave(a, n.Cluster)
+	if to == record.Revoked {
+		return dropRemoval(a, n.Name)
 	}
 	return nil
 }
 
 // EndIdentity revokes the identity of a node's agent, unless it is already revoked.
 func EndIdentity(a *state.Apply, node, reason string) error {
-	n, err := readNode(a, node)
-	if err != nil || n.agent.state == Revoked {
+	n, err := record.ReadNode(a, node)
+	if err != nil || n.Agent.State == record.Revoked {
 		return err
 	}
-	return setAgent(a, n, Revoked, reason)
+	return setAgent(a, n, record.Revoked, reason)
 }
 
 func applyAgentConnected(a *state.Apply, c *clusterv1.AgentConnected) (*clusterv1.AgentReportedReply, error) {
@@ -256,27 +220,29 @@ func applyAgentConnected(a *state.Apply, c *clusterv1.AgentConnected) (*clusterv
 		return r, err
 	}
 	if _, err = a.Exec(`UPDATE agents SET connected = 1, controller = ?, stream = ?, transition_ms = ? WHERE uid = ? AND incarnation = ?`,
-		c.Controller, c.Stream, a.Now.UnixMilli(), n.uid, n.incarnation); err != nil || !n.ringMoved {
+		c.Controller, c.Stream, a.Now.UnixMilli(), n.UID, n.Incarnation); err != nil || !n.RingMoved {
 		return r, err
 	}
-	return r, proposeRemovals(a, n.cluster, n.name)
+	return r, proposeRemovals(a, n.Cluster, n.Name)
 }
 
 func applyAgentReported(a *state.Apply, c *clusterv1.AgentReported) (*clusterv1.AgentReportedReply, error) {
 	r, n, err := report(a, c, false)
-	if err != nil || !n.ringMoved {
+	if err != nil || !n.RingMoved {
 		return r, err
 	}
-	return r, proposeRemovals(a, n.cluster, n.name)
+	return r, proposeRemovals(a, n.Cluster, n.Name)
 }
 
 func applyAgentDisconnected(a *state.Apply, c *clusterv1.AgentDisconnected) (*clusterv1.Empty, error) {
 	var node string
-	ok, err := state.Found(a.QueryRow(`SELECT node FROM agents WHERE uid = ? AND incarnation = ? AND stream = ? AND connected = 1`, c.Uid, c.Incarnation, c.Stream).Scan(&node))
+	ok, err := state.Found(a.QueryRow(`SELECT node FROM agents WHERE uid = ? AND incarnation = ? AND stream = ? AND connected = 1`,
+		c.Uid, c.Incarnation, c.Stream).Scan(&node))
 	if err != nil || !ok {
 		return &clusterv1.Empty{}, err
 	}
-	if _, err := a.Exec(`UPDATE agents SET connected = 0, transition_ms = ? WHERE uid = ? AND incarnation = ?`, a.Now.UnixMilli(), c.Uid, c.Incarnation); err != nil {
+	if _, err := a.Exec(`UPDATE agents SET connected = 0, transition_ms = ? WHERE uid = ? AND incarnation = ?`,
+		a.Now.UnixMilli(), c.Uid, c.Incarnation); err != nil {
 		return nil, err
 	}
 	a.Touch(state.Updated, node)
@@ -285,13 +251,13 @@ func applyAgentDisconnected(a *state.Apply, c *clusterv1.AgentDisconnected) (*cl
 
 // report records an agent's facts, or suspends the agent if they show that two hosts share its identity. The first
 // report of a stream (begins) is never discarded as stale.
-func report(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clusterv1.AgentReportedReply, nodeRow, error) {
-	n, err := nodeOfAgent(a, c.GetUid(), c.GetIncarnation())
+func report(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clusterv1.AgentReportedReply, record.Node, error) {
+	n, err := record.NodeOfAgent(a, c.GetUid(), c.GetIncarnation())
 	if err != nil {
 		return nil, n, err
 	}
-	if n.agent.state == Suspended {
-		return &clusterv1.AgentReportedReply{Node: n.name, Suspended: true, Reason: n.agent.reason}, n, nil
+	if n.Agent.State == record.Suspended {
+		return &clusterv1.AgentReportedReply{Node: n.Name, Suspended: true, Reason: n.Agent.Reason}, n, nil
 	}
 	var agent agentv1.AgentFacts
 	var instance agentv1.InstanceFacts
@@ -304,48 +270,49 @@ func report(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clusterv1
 	if err := theCopy(a, n, &agent); err != nil {
 		return nil, n, err
 	}
-	if why := copied(n.agent, &agent); why != "" {
+	if why := copied(n.Agent, &agent); why != "" {
 		if err := noteCopies(a, n, &agent, &instance); err != nil {
 			return nil, n, err
 		}
-		if err := setAgent(a, n, Suspended, why); err != nil {
+		if err := setAgent(a, n, record.Suspended, why); err != nil {
 			return nil, n, err
 		}
-		return &clusterv1.AgentReportedReply{Node: n.name, Suspended: true, Reason: why}, n, RaiseAlarm(a, "copied-state", n.name, why)
+		return &clusterv1.AgentReportedReply{Node: n.Name, Suspended: true, Reason: why}, n, record.RaiseAlarm(a,
+			"copied-state", n.Name, why)
 	}
 	if _, err := a.Exec(`UPDATE agents SET mode = ?, hold = ?, machine = ?, counter = ?, facts = ? WHERE uid = ? AND incarnation = ?`,
-		int(agent.Mode), agent.Hold, agent.Machine, agent.GenerationCounter, c.Agent, n.uid, n.incarnation); err != nil {
+		int(agent.Mode), agent.Hold, agent.Machine, agent.GenerationCounter, c.Agent, n.UID, n.Incarnation); err != nil {
 		return nil, n, err
 	}
 	if _, err := a.Exec(`UPDATE nodes SET instance = ?, running = ?, updated_ms = ?, revision = ? WHERE name = ?`,
-		c.Instance, state.Flag(instance.Running), a.Now.UnixMilli(), a.Index, n.name); err != nil {
+		c.Instance, state.Flag(instance.Running), a.Now.UnixMilli(), a.Index, n.Name); err != nil {
 		return nil, n, err
 	}
-	if err := reportStores(a, n, c.Stores, begins); err != nil {
+	if err := move.ReportStores(a, n, c.Stores, begins); err != nil {
 		return nil, n, err
 	}
 	var wanted bool
-	wanted, n.ringMoved, err = ring.ReportView(a, n.reporter(), c, instance.HostId)
+	wanted, n.RingMoved, err = ring.ReportView(a, n.RingReporter(), c, instance.HostId)
 	if err != nil {
 		return nil, n, err
 	}
-	if err := ring.ReportHealth(a, n.reporter(), c); err != nil {
+	if err := ring.ReportHealth(a, n.RingReporter(), c); err != nil {
 		return nil, n, err
 	}
-	if err := ring.ReportClients(a, n.reporter(), c); err != nil {
+	if err := ring.ReportClients(a, n.RingReporter(), c); err != nil {
 		return nil, n, err
 	}
-	a.Touch(state.Updated, n.name)
-	return &clusterv1.AgentReportedReply{Node: n.name, RingWanted: wanted}, n, nil
+	a.Touch(state.Updated, n.Name)
+	return &clusterv1.AgentReportedReply{Node: n.Name, RingWanted: wanted}, n, nil
 }
 
 // copied returns the evidence that two hosts or processes share one state folder, or "" if there is none.
-func copied(known agentRow, says *agentv1.AgentFacts) string {
+func copied(known record.Agent, says *agentv1.AgentFacts) string {
 	switch {
-	case len(known.machine) > 0 && len(says.Machine) > 0 && !bytes.Equal(known.machine, says.Machine):
+	case len(known.Machine) > 0 && len(says.Machine) > 0 && !bytes.Equal(known.Machine, says.Machine):
 		return "copied-state: the same identity came from another machine"
-	case says.GenerationCounter < known.counter:
-		return fmt.Sprintf("copied-state: the agent's start counter went back from %d to %d", known.counter, says.GenerationCounter)
+	case says.GenerationCounter < known.Counter:
+		return fmt.Sprintf("copied-state: the agent's start counter went back from %d to %d", known.Counter, says.GenerationCounter)
 	}
 	return ""
 }
@@ -361,5 +328,6 @@ type AgentIdentity struct {
 func Agents(ctx context.Context, q state.Querier) ([]AgentIdentity, error) {
 	return state.Collect(ctx, q, func(r state.Scanner) (x AgentIdentity, err error) {
 		return x, r.Scan(&x.Node, &x.UID, &x.Incarnation, &x.Connected)
-	}, `SELECT n.name, n.uid, n.incarnation, g.connected FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE g.state <> ? ORDER BY n.name`, Revoked)
+	}, `SELECT n.name, n.uid, n.incarnation, g.connected FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE g.state <> ? ORDER BY n.name`,
+		record.Revoked)
 }

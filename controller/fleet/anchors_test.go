@@ -11,7 +11,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -22,12 +22,12 @@ const shrink = agentv1.MoveKind_MOVE_KIND_SHRINK
 func bundler() state.Module {
 	return state.Module{Name: "bundler", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, c *wrapperspb.StringValue) (*clusterv1.Empty, error) {
-			_, err := fleet.AddAnchors(a, cluster, [][]byte{[]byte(c.Value)})
+			_, err := trust.AddAnchors(a, cluster, [][]byte{[]byte(c.Value)})
 			return &clusterv1.Empty{}, err
 		})
 		state.Handle(r, func(a *state.Apply, c *wrapperspb.BytesValue) (*clusterv1.Empty, error) {
 			sum := sha256.Sum256(c.Value)
-			return &clusterv1.Empty{}, fleet.WithdrawAnchors(a, resource.TrustDomain("default", "prod"), [][]byte{sum[:]})
+			return &clusterv1.Empty{}, trust.WithdrawAnchors(a, resource.TrustDomain("default", "prod"), [][]byte{sum[:]})
 		})
 	}}
 }
@@ -55,18 +55,20 @@ func TestTheBundleGrowsAndShrinksWithoutMovingAnyStore(t *testing.T) {
 	wantReason(t, w.withdraw("anchor one"), "last-anchor")
 	m.must(w.add("anchor two"))
 	grown := m.target()
-	if len(grown.Anchors) != 2 || grown.Generation <= before.Generation || grown.BundleVersion <= before.BundleVersion || grown.Stores[0].Generation != before.Stores[0].Generation {
+	if len(grown.Anchors) != 2 || grown.Generation <= before.Generation || grown.BundleVersion <= before.BundleVersion ||
+		grown.Stores[0].Generation != before.Stores[0].Generation {
 		t.Errorf("grown = %v", grown)
 	}
 	m.must(w.add("anchor two"))
 	if again := m.target(); again.Generation != grown.Generation {
-		t.Errorf("adding what is there told the nodes anew: %d, then %d", grown.Generation, again.Generation)
+		t.Errorf("adding what is there told the nodes again: %d, then %d", grown.Generation, again.Generation)
 	}
 	m.must(w.withdraw("anchor one"))
 	m.must(w.withdraw("anchor one"))
 	sum := sha256.Sum256([]byte("anchor one"))
 	shrunk := m.target()
-	if len(shrunk.Anchors) != 1 || len(shrunk.Withdrawn) != 1 || !bytes.Equal(shrunk.Withdrawn[0], sum[:]) || shrunk.Generation <= grown.Generation {
+	if len(shrunk.Anchors) != 1 || len(shrunk.Withdrawn) != 1 || !bytes.Equal(shrunk.Withdrawn[0], sum[:]) ||
+		shrunk.Generation <= grown.Generation {
 		t.Errorf("shrunk = %v", shrunk)
 	}
 	wantReason(t, w.withdraw("anchor of nobody"), "no-anchor")
@@ -83,7 +85,7 @@ func TestTheBundleHasAMostSize(t *testing.T) {
 		err = w.add(string(rune('a' + i)))
 	}
 	wantReason(t, err, "bundle-full")
-	if n := w.count(`SELECT count(*) FROM trust_anchors`); n != fleet.MaxBundle {
+	if n := w.count(`SELECT count(*) FROM trust_anchors`); n != trust.MaxBundle {
 		t.Errorf("%d anchors", n)
 	}
 }

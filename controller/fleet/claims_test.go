@@ -12,6 +12,8 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -36,16 +38,16 @@ func TestEachGateRefusesAClaimByItsName(t *testing.T) {
 		reason string
 		try    func(*world, map[string]*member) error
 	}{
-		"another node's name":     {"not-your-node", ask(func(q *agentv1.ClaimMoveRequest) { q.Node = cluster + "/nodes/n2" })},
-		"no request id":           {"no-request-id", ask(func(q *agentv1.ClaimMoveRequest) { q.RequestId = "" })},
-		"an unknown incarnation":  {"agent-unknown", ask(func(q *agentv1.ClaimMoveRequest) { q.Incarnation = 9 })},
-		"an unknown store":        {"no-store", ask(func(q *agentv1.ClaimMoveRequest) { q.Store = "client" })},
-		"an old generation":       {"generation-superseded", ask(func(q *agentv1.ClaimMoveRequest) { q.Generation-- })},
-		"a generation to come":    {"generation-unknown", ask(func(q *agentv1.ClaimMoveRequest) { q.Generation++ })},
-		"other files":             {"store-changed", ask(func(q *agentv1.ClaimMoveRequest) { q.KeystoreSha256 = leafOf("x") })},
-		"a plan that nobody made": {"plan-unknown", ask(func(q *agentv1.ClaimMoveRequest) { q.PlanHash = leafOf("x") })},
-		"a first install in use":  {"not-first", ask(func(q *agentv1.ClaimMoveRequest) { q.Kind = first })},
-		"no kind":                 {"bad-kind", ask(func(q *agentv1.ClaimMoveRequest) { q.Kind = 0 })},
+		"another node's name":        {"not-your-node", ask(func(q *agentv1.ClaimMoveRequest) { q.Node = cluster + "/nodes/n2" })},
+		"no request id":              {"no-request-id", ask(func(q *agentv1.ClaimMoveRequest) { q.RequestId = "" })},
+		"an unknown incarnation":     {"agent-unknown", ask(func(q *agentv1.ClaimMoveRequest) { q.Incarnation = 9 })},
+		"an unknown store":           {"no-store", ask(func(q *agentv1.ClaimMoveRequest) { q.Store = "client" })},
+		"an old generation":          {"generation-superseded", ask(func(q *agentv1.ClaimMoveRequest) { q.Generation-- })},
+		"a generation to come":       {"generation-unknown", ask(func(q *agentv1.ClaimMoveRequest) { q.Generation++ })},
+		"other files":                {"store-changed", ask(func(q *agentv1.ClaimMoveRequest) { q.KeystoreSha256 = leafOf("x") })},
+		"a plan that was never made": {"plan-unknown", ask(func(q *agentv1.ClaimMoveRequest) { q.PlanHash = leafOf("x") })},
+		"a first install in use":     {"not-first", ask(func(q *agentv1.ClaimMoveRequest) { q.Kind = first })},
+		"no kind":                    {"bad-kind", ask(func(q *agentv1.ClaimMoveRequest) { q.Kind = 0 })},
 		"mode observe": {"mode", func(w *world, r map[string]*member) error {
 			r["n1"].agent.Mode = agentv1.Mode_MODE_OBSERVE
 			r["n1"].must(r["n1"].connect())
@@ -56,7 +58,7 @@ func TestEachGateRefusesAClaimByItsName(t *testing.T) {
 			r["n1"].must(r["n1"].connect())
 			return ask(func(*agentv1.ClaimMoveRequest) {})(w, r)
 		}},
-		"files of somebody else": {"store-foreign", func(w *world, r map[string]*member) error {
+		"files of another owner": {"store-foreign", func(w *world, r map[string]*member) error {
 			r["n1"].store.State, r["n1"].store.LeafSha256 = agentv1.InstallState_INSTALL_STATE_FOREIGN, leafOf("somebody's")
 			r["n1"].must(r["n1"].connect())
 			return ask(func(*agentv1.ClaimMoveRequest) {})(w, r)
@@ -106,7 +108,7 @@ func TestFilesThatWereGivenAreOursWhoeverReportsThem(t *testing.T) {
 }
 
 func TestAFreezeOfEachScopeStopsAClaimUntilItIsLiftedOrEnds(t *testing.T) {
-	for _, scope := range []string{fleet.System, "tenants/default", cluster, cluster + "/nodes/n1"} {
+	for _, scope := range []string{record.System, "tenants/default", cluster, cluster + "/nodes/n1"} {
 		w := newWorld(t)
 		m := w.ring("n1", "n2")["n1"]
 		m.must(w.Freeze(ctx, scope, "black friday", time.Time{}, ann))
@@ -132,7 +134,8 @@ func TestAFreezeOfEachScopeStopsAClaimUntilItIsLiftedOrEnds(t *testing.T) {
 
 func TestAFreezeOfWhatIsNotThereIsRefused(t *testing.T) {
 	w := newWorld(t)
-	for scope, reason := range map[string]string{cluster + "x": "no-cluster", cluster + "/nodes/x": "no-node", "tenants/": "bad-scope", "x": "bad-scope", "": "bad-scope"} {
+	for scope, reason := range map[string]string{cluster + "x": "no-cluster", cluster + "/nodes/x": "no-node",
+		"tenants/": "bad-scope", "x": "bad-scope", "": "bad-scope"} {
 		wantReason(t, w.Freeze(ctx, scope, "why", time.Time{}, ann), reason)
 	}
 	wantReason(t, w.Freeze(ctx, cluster, "", time.Time{}, ann), "no-reason")
@@ -188,7 +191,8 @@ func TestARingThatWasOffForMonthsIsRenewedSideBySide(t *testing.T) {
 func TestACertificateThatMustGoIsReplacedOnceWhereItIsInPlace(t *testing.T) {
 	w := newWorld(t)
 	r := w.ring("n1", "n2")
-	gone := []fleet.Leaf{{Node: r["n1"].name, Store: "node", SHA256: r["n1"].store.LeafSha256}, {Node: r["n2"].name, Store: "node", SHA256: leafOf("an older one")},
+	gone := []fleet.Leaf{{Node: r["n1"].name, Store: "node", SHA256: r["n1"].store.LeafSha256},
+		{Node: r["n2"].name, Store: "node", SHA256: leafOf("an older one")},
 		{Node: r["n1"].name + "0", Store: "node"}}
 	for i, want := range []int{1, 0} {
 		asked, err := w.ReplaceLeaves(ctx, gone, "compromised", "system")
@@ -204,19 +208,22 @@ func TestACertificateThatMustGoIsReplacedOnceWhereItIsInPlace(t *testing.T) {
 func TestWhyTellsWhatAnAgentHoldsAgainstItsMove(t *testing.T) {
 	w := newWorld(t)
 	m := w.ring("n1", "n2")["n1"]
-	wish := func() {
+	request := func() {
 		_, err := w.RequestRenewal(ctx, m.name, "", "because", ann)
 		m.must(err)
 	}
-	wish()
+	request()
 	c, err := m.claim(renew)
 	m.must(err)
-	m.must(w.Complete(ctx, m.uid, m.incarnation, &agentv1.ReportMoveRequest{Claim: c, Outcome: agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED, Store: m.store, AfterSha256: m.store.LeafSha256,
-		Detail: "trust-not-distributed: the truststore does not hold the CA"}))
-	if why := m.view().Why; !strings.Contains(why, "refused the move of store node") || !strings.Contains(why, "trust-not-distributed: the truststore") {
+	m.must(w.Complete(ctx, m.uid, m.incarnation,
+		&agentv1.ReportMoveRequest{Claim: c, Outcome: agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED, Store: m.store,
+			AfterSha256: m.store.LeafSha256,
+			Detail:      "trust-not-distributed: the truststore does not hold the CA"}))
+	if why := m.view().Why; !strings.Contains(why, "refused the move of store node") ||
+		!strings.Contains(why, "trust-not-distributed: the truststore") {
 		t.Errorf("why: %q", why)
 	}
-	wish()
+	request()
 	if why := m.view().Why; !strings.Contains(why, "about to claim") {
 		t.Errorf("what was refused is no longer asked for, and why: %q", why)
 	}
@@ -254,15 +261,15 @@ func TestALapsedClaimThatWasGivenACertificateStillHoldsTheWave(t *testing.T) {
 	r := w.ring("n1", "n2")
 	_, err := r["n1"].claim(renew)
 	r["n1"].must(err)
-	w.log.Clock.Advance(fleet.ClaimTTL)
+	w.log.Clock.Advance(move.ClaimTTL)
 	if _, err := r["n2"].claim(renew); err != nil {
 		t.Fatalf("a lapsed claim without a certificate blocks: %v", err)
 	}
-	w.log.Clock.Advance(fleet.ClaimTTL)
+	w.log.Clock.Advance(move.ClaimTTL)
 	c, err := r["n1"].claim(renew)
 	r["n1"].must(err)
 	r["n1"].write(c, "second")
-	w.log.Clock.Advance(fleet.ClaimTTL)
+	w.log.Clock.Advance(move.ClaimTTL)
 	_, err = r["n2"].claim(renew)
 	wantReason(t, err, "wave-busy")
 	r["n1"].must(w.Revoke(ctx, r["n1"].name, "burnt down", ann))
@@ -307,23 +314,33 @@ func TestTheGuardLetsOnlyTheClaimantsOwnNamesIn(t *testing.T) {
 		reason string
 		change func(*world, *member, *clusterv1.RecordCertificate)
 	}{
-		"no claim":           {"no-claim", func(_ *world, _ *member, r *clusterv1.RecordCertificate) { r.Claim = "" }},
-		"another node":       {"not-your-claim", func(_ *world, _ *member, r *clusterv1.RecordCertificate) { r.Node = cluster + "/nodes/n2" }},
+		"no claim": {"no-claim", func(_ *world, _ *member, r *clusterv1.RecordCertificate) { r.Claim = "" }},
+		"another node": {"not-your-claim", func(_ *world, _ *member, r *clusterv1.RecordCertificate) {
+			r.Node = cluster + "/nodes/n2"
+		}},
 		"another store":      {"not-your-claim", func(_ *world, _ *member, r *clusterv1.RecordCertificate) { r.Store = "client" }},
 		"an old incarnation": {"old-incarnation", func(_ *world, _ *member, r *clusterv1.RecordCertificate) { r.Incarnation = 7 }},
 		"another's name": {"name-not-allowed", func(_ *world, _ *member, r *clusterv1.RecordCertificate) {
 			r.Names = append(r.Names, &clusterv1.CertificateName{Kind: "dns", Value: "n2.example"})
 		}},
-		"another's address": {"name-not-allowed", func(_ *world, _ *member, r *clusterv1.RecordCertificate) { r.Names[1].Value = "10.0.0.2" }},
+		"another's address": {"name-not-allowed", func(_ *world, _ *member, r *clusterv1.RecordCertificate) {
+			r.Names[1].Value = "10.0.0.2"
+		}},
 		"another's SPIFFE ID": {"name-not-allowed", func(_ *world, _ *member, r *clusterv1.RecordCertificate) {
 			r.Names[3].Value = "spiffe://x.csm/node/default/prod/n2"
 		}},
-		"a claim that ended": {"claim-closed", func(w *world, _ *member, _ *clusterv1.RecordCertificate) { w.log.Clock.Advance(fleet.ClaimTTL) }},
+		"a claim that ended": {"claim-closed", func(w *world, _ *member, _ *clusterv1.RecordCertificate) {
+			w.log.Clock.Advance(move.ClaimTTL)
+		}},
 		"a freeze since": {"frozen", func(w *world, m *member, _ *clusterv1.RecordCertificate) {
 			m.must(w.Freeze(ctx, cluster, "stop", time.Time{}, ann))
 		}},
-		"a suspension since": {"agent-suspended", func(w *world, m *member, _ *clusterv1.RecordCertificate) { m.must(w.Suspend(ctx, m.name, "odd", ann)) }},
-		"a revocation since": {"agent-revoked", func(w *world, m *member, _ *clusterv1.RecordCertificate) { m.must(w.Revoke(ctx, m.name, "odd", ann)) }},
+		"a suspension since": {"agent-suspended", func(w *world, m *member, _ *clusterv1.RecordCertificate) {
+			m.must(w.Suspend(ctx, m.name, "odd", ann))
+		}},
+		"a revocation since": {"agent-revoked", func(w *world, m *member, _ *clusterv1.RecordCertificate) {
+			m.must(w.Revoke(ctx, m.name, "odd", ann))
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -368,7 +385,8 @@ func TestAStreamHeldByAControllerThatDiedIsNotConnected(t *testing.T) {
 		t.Errorf("while c1 answers: %v, %d in the cluster", n.Agent.Connected, connected)
 	}
 	up = false
-	if n, connected := look(); n.Agent.Connected || connected != 0 || !strings.Contains(n.Why, "c1, which held the agent's stream, does not answer") {
+	if n, connected := look(); n.Agent.Connected || connected != 0 ||
+		!strings.Contains(n.Why, "c1, which held the agent's stream, does not answer") {
 		t.Errorf("when c1 is gone: %v, %d in the cluster: %s", n.Agent.Connected, connected, n.Why)
 	}
 }

@@ -14,7 +14,8 @@ import (
 )
 
 func client(last int, user, tls string) *agentv1.SeenClient {
-	return &agentv1.SeenClient{Address: []byte{10, 9, byte(last >> 8), byte(last)}, User: user, Driver: "java-driver", DriverVersion: "4.17", Tls: tls, Protocol: 5, Connections: 2}
+	return &agentv1.SeenClient{Address: []byte{10, 9, byte(last >> 8), byte(last)}, User: user, Driver: "java-driver",
+		DriverVersion: "4.17", Tls: tls, Protocol: 5, Connections: 2}
 }
 
 // noticed makes a node report its current clients.
@@ -38,22 +39,25 @@ func (w *world) seen() ring.SeenClients {
 func TestAClientIsToldOnceWithTheNodesThatSawIt(t *testing.T) {
 	w := newWorld(t)
 	nodes := w.ring("n1", "n2", "n3")
-	nodes["n1"].noticed(&agentv1.ClientFacts{Seen: []*agentv1.SeenClient{client(1, "app", "TLSv1.3"), client(2, "old", "")}, Encrypted: 2, Plaintext: 2})
+	nodes["n1"].noticed(&agentv1.ClientFacts{Seen: []*agentv1.SeenClient{client(1, "app", "TLSv1.3"), client(2, "old", "")},
+		Encrypted: 2, Plaintext: 2})
 	nodes["n2"].noticed(&agentv1.ClientFacts{Seen: []*agentv1.SeenClient{client(1, "app", "TLSv1.3")}, Truncated: true})
 	s := w.seen()
 	if len(s.Clients) != 2 || s.Clients[0].TLS != "" || s.Clients[0].Address != "10.9.0.2" || s.Clients[0].User != "old" {
 		t.Fatalf("plaintext does not come first: %+v", s.Clients)
 	}
-	if c := s.Clients[1]; len(c.Nodes) != 2 || c.Connections != 4 || !c.Last.After(c.First) || c.Driver != "java-driver" || c.Protocol != 5 {
+	if c := s.Clients[1]; len(c.Nodes) != 2 || c.Connections != 4 || !c.Last.After(c.First) || c.Driver != "java-driver" ||
+		c.Protocol != 5 {
 		t.Errorf("%+v", c)
 	}
-	if len(s.Looks) != 3 || !s.Looks[1].Truncated || s.Looks[2].Reason != "not-told" || !s.Looks[2].Time.IsZero() || s.Looks[0].Reason != "" {
+	if len(s.Looks) != 3 || !s.Looks[1].Truncated || s.Looks[2].Reason != "not-told" || !s.Looks[2].Time.IsZero() ||
+		s.Looks[0].Reason != "" {
 		t.Errorf("looks %+v", s.Looks)
 	}
 	first := s.Clients[0].Last
 	nodes["n1"].must(nodes["n1"].connect()) // identical facts are not a new observation
 	if again := w.seen().Clients[0].Last; !again.Equal(first) {
-		t.Errorf("an old sight was counted again: %s, %s", first, again)
+		t.Errorf("an old view was counted again: %s, %s", first, again)
 	}
 	nodes["n1"].noticed(&agentv1.ClientFacts{Unseen: "the role may not read it", Reason: "cql-not-granted"})
 	if s = w.seen(); len(s.Clients) != 2 || s.Looks[0].Reason != "cql-not-granted" || s.Looks[0].Unseen == "" {
@@ -71,7 +75,7 @@ func TestAConnectionSinceTheLeafIsRememberedByItsLeaf(t *testing.T) {
 	w := newWorld(t)
 	n := w.joined("n1")
 	leaf := bytes.Repeat([]byte{7}, 32)
-	sight := func() ring.ClientSight {
+	clientRow := func() ring.ClientSight {
 		t.Helper()
 		for _, c := range w.seen().Clients {
 			if c.User == "app" {
@@ -83,18 +87,18 @@ func TestAConnectionSinceTheLeafIsRememberedByItsLeaf(t *testing.T) {
 	}
 	app := client(1, "app", "TLSv1.3")
 	n.noticed(&agentv1.ClientFacts{Seen: []*agentv1.SeenClient{app}, LeafSha256: leaf})
-	if s := sight(); len(s.FreshLeaf) > 0 || s.Node != n.name {
+	if s := clientRow(); len(s.FreshLeaf) > 0 || s.Node != n.name {
 		t.Errorf("a connection from before is new: %+v", s)
 	}
 	app.Fresh = 1
 	n.noticed(&agentv1.ClientFacts{Seen: []*agentv1.SeenClient{app}, FreshUnseen: "no netlink"})
-	if s := w.seen(); len(sight().FreshLeaf) > 0 || s.Looks[0].FreshUnseen != "no netlink" {
+	if s := w.seen(); len(clientRow().FreshLeaf) > 0 || s.Looks[0].FreshUnseen != "no netlink" {
 		t.Errorf("of no leaf: %+v", s)
 	}
 	n.noticed(&agentv1.ClientFacts{Seen: []*agentv1.SeenClient{app}, LeafSha256: leaf})
 	app.Fresh = 0
 	n.noticed(&agentv1.ClientFacts{Seen: []*agentv1.SeenClient{app, client(2, "other", "")}, LeafSha256: bytes.Repeat([]byte{8}, 32)})
-	if s := sight(); !bytes.Equal(s.FreshLeaf, leaf) {
+	if s := clientRow(); !bytes.Equal(s.FreshLeaf, leaf) {
 		t.Errorf("what was seen once is forgotten: %+v", s)
 	}
 }

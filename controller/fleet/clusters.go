@@ -1,10 +1,10 @@
 package fleet
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -67,46 +67,51 @@ func applyCreateCluster(a *state.Apply, c *clusterv1.CreateCluster) (*clusterv1.
 		return nil, err
 	}
 	if n > 0 {
-		return nil, fault.New(fault.Conflict, "cluster-exists", "the cluster %s exists already", c.Name).Do("see it with `csm cluster get %s`", resource.Last(c.Name))
+		return nil, fault.New(fault.Conflict, "cluster-exists", "the cluster %s exists already", c.Name).
+			Do("see it with `csm cluster get %s`", resource.Last(c.Name))
 	}
 	if len(c.Anchors) == 0 {
-		return nil, fault.New(fault.Refused, "no-anchors", "the authority %s has no trust anchor yet", c.Authority).Do("wait until its root is made: `csm ca get %s`", resource.Last(c.Authority))
+		return nil, fault.New(fault.Refused, "no-anchors", "the authority %s has no trust anchor yet", c.Authority).
+			Do("wait until its root is made: `csm ca get %s`", resource.Last(c.Authority))
 	}
-	trust := resource.Tenant(resource.Segment(c.Name, "tenants")) + "/trustDomains/" + resource.Last(c.Name)
+	trustDomain := resource.Tenant(resource.Segment(c.Name, "tenants")) + "/trustDomains/" + resource.Last(c.Name)
 	now := a.Now.UnixMilli()
 	if _, err := a.Exec(`INSERT INTO clusters (name, uid, cassandra_name, authority, region, trust_domain, bundle_version, changed, created_ms, updated_ms, revision)
-		VALUES (?,?,?,?,?,?,?,?,?,?,?)`, c.Name, c.Uid, c.CassandraName, c.Authority, c.Region, trust, a.Index, a.Index, now, now, a.Index); err != nil {
+		VALUES (?,?,?,?,?,?,?,?,?,?,?)`, c.Name, c.Uid, c.CassandraName, c.Authority, c.Region, trustDomain, a.Index,
+		a.Index, now, now, a.Index); err != nil {
 		return nil, err
 	}
-	if _, err := addAnchors(a, trust, c.Anchors); err != nil {
+	if _, err := trust.InsertAnchors(a, trustDomain, c.Anchors); err != nil {
 		return nil, err
 	}
 	a.Touch(state.Created, c.Name)
-	a.Touch(state.Created, trust)
+	a.Touch(state.Created, trustDomain)
 	return &clusterv1.Empty{}, nil
 }
 
-func (g gates) applyGrowTrust(a *state.Apply, c *clusterv1.GrowTrust) (*clusterv1.Empty, error) {
-	var trust string
-	if ok, err := state.Found(a.QueryRow(`SELECT trust_domain FROM clusters WHERE name = ?`, c.Cluster).Scan(&trust)); err != nil {
+func (g gated) applyGrowTrust(a *state.Apply, c *clusterv1.GrowTrust) (*clusterv1.Empty, error) {
+	var trustDomain string
+	if ok, err := state.Found(a.QueryRow(`SELECT trust_domain FROM clusters WHERE name = ?`, c.Cluster).Scan(&trustDomain)); err != nil {
 		return nil, err
 	} else if !ok {
-		return nil, NoCluster(c.Cluster)
+		return nil, record.NoCluster(c.Cluster)
 	}
-	held, err := state.Collect(a.Context(), a.Querier(), state.Bytes, `SELECT der FROM trust_anchors WHERE trust_domain = ? ORDER BY sha256`, trust)
+	held, err := state.Collect(a.Context(), a.Querier(), state.Bytes,
+		`SELECT der FROM trust_anchors WHERE trust_domain = ? ORDER BY sha256`, trustDomain)
 	if err != nil {
 		return nil, err
 	}
 	for _, h := range held {
-		if !contains(c.Anchors, h) {
-			return nil, fault.New(fault.Refused, "trust-would-shrink", "an anchor that %s trusts is no longer one of its authority's", trust).
+		if !record.Contains(c.Anchors, h) {
+			return nil, fault.New(fault.Refused, "trust-would-shrink",
+				"an anchor that %s trusts is no longer one of its authority's", trustDomain).
 				Do("anchors are taken away only as the last step of a rotation, when every node is proved without them")
 		}
 	}
-	if err := g.mayRaise(a, c.Cluster, ""); err != nil {
+	if err := g.MayRaise(a, c.Cluster, ""); err != nil {
 		return nil, err
 	}
-	added, err := AddAnchors(a, c.Cluster, c.Anchors)
+	added, err := trust.AddAnchors(a, c.Cluster, c.Anchors)
 	if err != nil || added == 0 {
 		return &clusterv1.Empty{}, err
 	}
@@ -115,36 +120,13 @@ func (g gates) applyGrowTrust(a *state.Apply, c *clusterv1.GrowTrust) (*clusterv
 	return &clusterv1.Empty{}, err
 }
 
-func addAnchors(a *state.Apply, trust string, anchors [][]byte) (added int64, err error) {
-	for _, der := range anchors {
-		sum := sha256.Sum256(der)
-		res, err := a.Exec(`INSERT INTO trust_anchors (trust_domain, sha256, der, added) VALUES (?,?,?,?) ON CONFLICT DO NOTHING`, trust, sum[:], der, a.Index)
-		if err != nil {
-			return 0, err
-		}
-		n, err := res.RowsAffected()
-		if err != nil {
-			return 0, err
-		}
-		added += n
+// CheckSameTenant refuses an authority that does not belong to the tenant of the cluster. Issuance would refuse each
+// certificate that a node of the cluster requests from it.
+func CheckSameTenant(cluster, authority string) error {
+	tenant := resource.Segment(cluster, "tenants")
+	if resource.Segment(authority, "tenants") == tenant {
+		return nil
 	}
-	return added, nil
-}
-
-func contains(all [][]byte, one []byte) bool {
-	for _, x := range all {
-		if bytes.Equal(x, one) {
-			return true
-		}
-	}
-	return false
-}
-
-// NoCluster returns the error for a cluster that does not exist.
-func NoCluster(name string) error {
-	return fault.New(fault.NotFound, "no-cluster", "there is no cluster %.200q", name).Do("see `csm cluster list`")
-}
-
-func noNode(name string) error {
-	return fault.New(fault.NotFound, "no-node", "there is no node %.300q", name).Do("see `csm node list`")
+	return fault.New(fault.Refused, "wrong-tenant", "%.200s is not a CA of tenant %.63s, so it cannot sign for the nodes of %.63s",
+		authority, tenant, resource.Last(cluster)).Do("choose a CA from `csm ca list -T %.63s`", tenant)
 }

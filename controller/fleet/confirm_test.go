@@ -5,15 +5,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 // third returns a token join for n3 at 10.0.0.3.
 func (w *world) third(i *agentv1.InstanceFacts) joining.JoinSpec {
 	w.t.Helper()
-	s := w.spec(w.token("n3", joining.TokenSpec{Names: fleet.Names{DNS: []string{"n3.example"}, IPs: []string{"10.0.0.3"}}}), "key of n3")
+	s := w.spec(w.token("n3", joining.TokenSpec{Names: nodenames.Names{DNS: []string{"n3.example"}, IPs: []string{"10.0.0.3"}}}),
+		"key of n3")
 	i.ClusterName = "ring"
 	s.Instance = i
 	return s
@@ -55,18 +56,25 @@ func TestWhoComesWithATokenIsConfirmedByThePeersThatCanBeAsked(t *testing.T) {
 		how    string
 		doubts string
 	}{
-		"two peers see it":           {func(w *world) { w.peers(1, 2, 3) }, running(3), "by the gossip of n1, n2", ""},
-		"it does not know itself":    {func(w *world) { w.peers(1, 2, 3) }, &agentv1.InstanceFacts{Running: true}, "by the gossip of n1, n2", ""},
-		"no peer sees it":            {func(w *world) { w.peers(1, 2) }, running(3), "", "10.0.0.3 is known to the gossip of 0 enrolled peers, 2 are needed"},
-		"they see another host":      {func(w *world) { w.peers(1, 2, 3) }, running(9), "", "belongs to another member of the ring (host id 00000000-0000-0000-0000-000000000003)"},
-		"it is new":                  {func(w *world) { w.peers(1, 2) }, &agentv1.InstanceFacts{}, "by the token alone: its Cassandra has not run yet", ""},
-		"it is stopped where one is": {func(w *world) { w.peers(1, 2, 3) }, &agentv1.InstanceFacts{}, "", "10.0.0.3 belongs to a member of the ring (host id 00000000-0000-0000-0000-000000000003, up), and no Cassandra runs here"},
+		"two peers see it": {func(w *world) { w.peers(1, 2, 3) }, running(3), "by the gossip of n1, n2", ""},
+		"it does not know itself": {func(w *world) { w.peers(1, 2, 3) }, &agentv1.InstanceFacts{Running: true},
+			"by the gossip of n1, n2", ""},
+		"no peer sees it": {func(w *world) { w.peers(1, 2) }, running(3), "",
+			"10.0.0.3 is known to the gossip of 0 enrolled peers, 2 are needed"},
+		"they see another host": {func(w *world) { w.peers(1, 2, 3) }, running(9), "",
+			"belongs to another member of the ring (host id 00000000-0000-0000-0000-000000000003)"},
+		"it is new": {func(w *world) { w.peers(1, 2) }, &agentv1.InstanceFacts{},
+			"by the token alone: its Cassandra has not run yet", ""},
+		"it is stopped where one is": {func(w *world) { w.peers(1, 2, 3) }, &agentv1.InstanceFacts{}, "",
+			"10.0.0.3 belongs to a member of the ring (host id 00000000-0000-0000-0000-000000000003, up), and no Cassandra runs here"},
 		"one peer sees it": {func(w *world) {
 			nodes := w.peers(1, 2)
 			nodes["n1"].sees(1, 1, 2, 3)
 		}, running(3), "", "known to the gossip of 1 enrolled peers"},
-		"one peer can be asked": {func(w *world) { w.ring("n1", "n2")["n1"].sees(1, 1, 2) }, running(3), "by the token alone: 1 peers can be asked, 2 are needed", ""},
-		"the ring has not run":  {func(w *world) { w.joined("n1"); w.joined("n2") }, &agentv1.InstanceFacts{}, "by the token alone: 0 peers", ""},
+		"one peer can be asked": {func(w *world) { w.ring("n1", "n2")["n1"].sees(1, 1, 2) }, running(3),
+			"by the token alone: 1 peers can be asked, 2 are needed", ""},
+		"the ring has not run": {func(w *world) { w.joined("n1"); w.joined("n2") }, &agentv1.InstanceFacts{},
+			"by the token alone: 0 peers", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -142,7 +150,7 @@ func TestADeniedTokenJoinStaysDenied(t *testing.T) {
 	wantReason(t, err, "join-denied")
 	s.Key = keyOf("the key of the right host")
 	if _, err := w.Join(ctx, s); err == nil || strings.Contains(err.Error(), "another key waits") {
-		t.Errorf("the token is held by who was denied: %v", err)
+		t.Errorf("the token is held by the denied host: %v", err)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -17,24 +18,24 @@ import (
 // This file handles two machines that share one identity, because of a cloned image or a stolen state folder.
 
 // noteCopies records the machines that used one identity, so that an operator can choose which to keep.
-func noteCopies(a *state.Apply, n nodeRow, says *agentv1.AgentFacts, instance *agentv1.InstanceFacts) error {
+func noteCopies(a *state.Apply, n record.Node, says *agentv1.AgentFacts, instance *agentv1.InstanceFacts) error {
 	var encoded []byte
-	if err := a.QueryRow(`SELECT instance FROM nodes WHERE name = ?`, n.name).Scan(&encoded); err != nil {
+	if err := a.QueryRow(`SELECT instance FROM nodes WHERE name = ?`, n.Name).Scan(&encoded); err != nil {
 		return err
 	}
 	var known agentv1.InstanceFacts
 	if err := proto.Unmarshal(encoded, &known); err != nil {
-		return fault.Wrap(err, fault.Internal, "bad-row", "facts of %s cannot be read", n.name)
+		return fault.Wrap(err, fault.Internal, "bad-row", "facts of %s cannot be read", n.Name)
 	}
 	for _, m := range []struct {
 		machine []byte
 		address string
-	}{{n.agent.machine, known.ListenAddress}, {says.Machine, instance.ListenAddress}} {
+	}{{n.Agent.Machine, known.ListenAddress}, {says.Machine, instance.ListenAddress}} {
 		if len(m.machine) == 0 {
 			continue
 		}
 		if _, err := a.Exec(`INSERT INTO agent_copies (uid, incarnation, machine, address, seen_ms) VALUES (?,?,?,?,?) ON CONFLICT DO NOTHING`,
-			n.uid, n.incarnation, m.machine, m.address, a.Now.UnixMilli()); err != nil {
+			n.UID, n.Incarnation, m.machine, m.address, a.Now.UnixMilli()); err != nil {
 			return err
 		}
 	}
@@ -53,20 +54,23 @@ func copies(ctx context.Context, q state.Querier, node string) (*Condition, erro
 		if address == "" {
 			address = "an address it does not tell"
 		}
-		return fmt.Sprintf("%s (Cassandra at %s)", hexOf(machine)[:min(12, 2*len(machine))], address), err
+		return fmt.Sprintf("%s (Cassandra at %s)", record.HexText(machine)[:min(12, 2*len(machine))], address), err
 	}, `SELECT c.machine, c.address, c.seen_ms FROM agent_copies c JOIN nodes n ON n.uid = c.uid AND n.incarnation = c.incarnation
 		JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE n.name = ? AND g.state = 'suspended' ORDER BY c.machine`, node)
 	if err != nil || len(list) < 2 {
 		return nil, err
 	}
-	return &Condition{Type: "copied-state", Severity: "error", Resource: node, Since: state.Time(since), Message: "the identity of this node came from machines " + strings.Join(list, " and "),
+	return &Condition{Type: "copied-state", Severity: "error", Resource: node, Since: state.Time(since),
+		Message: "the identity of this node came from machines " + strings.Join(list, " and "),
 		Remedy: fmt.Sprintf("keep one: `csm node resume %s --keep MACHINE --reason ... --yes`; the other is refused from then on: remove its state folder and let it join as a node of its own. "+
-			"If the copy may be a theft: `csm node rejoin %s` makes a new identity, and both old ones end", resource.Short(node), resource.Short(node))}, nil
+			"If the copy may be a theft: `csm node rejoin %s` makes a new identity, and both old ones end",
+			resource.Short(node), resource.Short(node))}, nil
 }
 
 // pin binds a shared identity to one machine. keep is a prefix of that machine's hash, in hex.
-func pin(a *state.Apply, n nodeRow, keep string) error {
-	machines, err := state.Collect(a.Context(), a.Querier(), state.Bytes, `SELECT machine FROM agent_copies WHERE uid = ? AND incarnation = ? ORDER BY machine`, n.uid, n.incarnation)
+func pin(a *state.Apply, n record.Node, keep string) error {
+	machines, err := state.Collect(a.Context(), a.Querier(), state.Bytes,
+		`SELECT machine FROM agent_copies WHERE uid = ? AND incarnation = ? ORDER BY machine`, n.UID, n.Incarnation)
 	if err != nil {
 		return err
 	}
@@ -77,22 +81,25 @@ func pin(a *state.Apply, n nodeRow, keep string) error {
 		}
 	}
 	if len(found) != 1 {
-		return fault.New(fault.Invalid, "which-machine", "%d of the %d machines that came with the identity of %s begin with %.64q", len(found), len(machines), resource.Short(n.name), keep).
-			Do("see them with `csm node get %s`", resource.Short(n.name))
+		return fault.New(fault.Invalid, "which-machine",
+			"%d of the %d machines that came with the identity of %s begin with %.64q", len(found), len(machines),
+			resource.Short(n.Name), keep).
+			Do("see them with `csm node get %s`", resource.Short(n.Name))
 	}
-	_, err = a.Exec(`UPDATE agents SET machine = ?, pinned = 1 WHERE uid = ? AND incarnation = ?`, found[0], n.uid, n.incarnation)
+	_, err = a.Exec(`UPDATE agents SET machine = ?, pinned = 1 WHERE uid = ? AND incarnation = ?`, found[0], n.UID, n.Incarnation)
 	return err
 }
 
 // theCopy refuses a report if the identity is pinned to another machine. The pinned machine is not affected.
-func theCopy(a *state.Apply, n nodeRow, says *agentv1.AgentFacts) error {
+func theCopy(a *state.Apply, n record.Node, says *agentv1.AgentFacts) error {
 	var pinned bool
-	if err := a.QueryRow(`SELECT pinned FROM agents WHERE uid = ? AND incarnation = ?`, n.uid, n.incarnation).Scan(&pinned); err != nil {
+	if err := a.QueryRow(`SELECT pinned FROM agents WHERE uid = ? AND incarnation = ?`, n.UID, n.Incarnation).Scan(&pinned); err != nil {
 		return err
 	}
-	if !pinned || string(says.Machine) == string(n.agent.machine) {
+	if !pinned || string(says.Machine) == string(n.Agent.Machine) {
 		return nil
 	}
-	return fault.New(fault.Refused, "copied-state", "this host's state folder is a copy of that of %s, which stays", resource.Short(n.name)).
+	return fault.New(fault.Refused, "copied-state", "this host's state folder is a copy of that of %s, which stays",
+		resource.Short(n.Name)).
 		Do("remove the state folder here and let this host join as a node of its own: `csm cluster join-command`")
 }

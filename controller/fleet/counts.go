@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -16,8 +18,8 @@ type Counts struct {
 	Expiring map[Subject]int
 	// Alarms by kind.
 	Alarms map[string]int
-	// Freezes in force.
-	Freezes []Freeze
+	// List in force.
+	List []freeze.Freeze
 }
 
 // Subject is the key of a count. Cluster is empty for the whole system.
@@ -41,7 +43,8 @@ func (f *Fleet) Count(ctx context.Context) (Counts, error) {
 		if t.Expiring, err = expiring(ctx, q, now); err != nil {
 			return t, err
 		}
-		alarms, err := counts(ctx, q, `SELECT '', kind, count(*) FROM fleet_alarms GROUP BY 2`)
+		alarms, err := counts(ctx, q, `SELECT '', kind, sum(count) FROM
+			(SELECT kind, 1 AS count FROM fleet_alarms UNION ALL SELECT kind, count FROM pruned_alarms) GROUP BY 2`)
 		if err != nil {
 			return t, err
 		}
@@ -49,8 +52,8 @@ func (f *Fleet) Count(ctx context.Context) (Counts, error) {
 		for k, n := range alarms {
 			t.Alarms[k.What] = n
 		}
-		t.Freezes, err = state.Collect(ctx, q, func(r state.Scanner) (Freeze, error) { return scanFreeze(r) },
-			freezeColumns+` WHERE active = 1 AND (until_ms = 0 OR until_ms > ?) ORDER BY scope`, now.UnixMilli())
+		t.List, err = state.Collect(ctx, q, func(r state.Scanner) (freeze.Freeze, error) { return freeze.Scan(r) },
+			freeze.Columns+` WHERE active = 1 AND (until_ms = 0 OR until_ms > ?) ORDER BY scope`, now.UnixMilli())
 		return t, err
 	})
 }
@@ -82,7 +85,8 @@ func expiring(ctx context.Context, q state.Querier, now time.Time) (map[Subject]
 			}
 		}
 		return struct{}{}, err
-	}, `SELECT n.cluster, s.not_after_ms FROM stores s JOIN nodes n ON n.name = s.node WHERE s.not_after_ms > 0 AND s.not_after_ms <= ?`, now.Add(last.d).UnixMilli())
+	}, `SELECT n.cluster, s.not_after_ms FROM stores s JOIN nodes n ON n.name = s.node WHERE s.not_after_ms > 0 AND s.not_after_ms <= ?`,
+		now.Add(last.d).UnixMilli())
 	return out, err
 }
 
@@ -103,7 +107,8 @@ func (f *Fleet) Failures(ctx context.Context, after Mark) (out map[Failure]int, 
 		if out, err = possible(ctx, q); err != nil {
 			return err
 		}
-		if err := q.QueryRowContext(ctx, `SELECT (SELECT coalesce(max(recorded), 0) FROM proof_tasks), (SELECT coalesce(max(closed_ms), 0) FROM moves)`).
+		if err := q.QueryRowContext(ctx,
+			`SELECT (SELECT coalesce(max(recorded), 0) FROM proof_tasks), (SELECT coalesce(max(closed_ms), 0) FROM moves)`).
 			Scan(&next.recorded, &next.closedMs); err != nil {
 			return err
 		}
@@ -115,8 +120,9 @@ func (f *Fleet) Failures(ctx context.Context, after Mark) (out map[Failure]int, 
 			var kind agentv1.PortKind
 			var verdict agentv1.Verdict
 			err := r.Scan(&cluster, &kind, &verdict)
-			return Failure{cluster, portName(kind), verdictName(verdict)}, err
-		}, `SELECT n.cluster, p.kind, p.verdict FROM proof_tasks p JOIN nodes n ON n.name = p.node WHERE p.recorded > ? AND p.verdict <> ?`, after.recorded, agentv1.Verdict_VERDICT_ACCEPTED)
+			return Failure{cluster, record.PortName(kind), record.VerdictName(verdict)}, err
+		}, `SELECT n.cluster, p.kind, p.verdict FROM proof_tasks p JOIN nodes n ON n.name = p.node WHERE p.recorded > ? AND p.verdict <> ?`,
+			after.recorded, agentv1.Verdict_VERDICT_ACCEPTED)
 		if err != nil {
 			return err
 		}
@@ -132,13 +138,15 @@ func (f *Fleet) Failures(ctx context.Context, after Mark) (out map[Failure]int, 
 
 // possible returns a zero count for each failure that a cluster with nodes can have.
 func possible(ctx context.Context, q state.Querier) (map[Failure]int, error) {
-	clusters, err := state.Collect(ctx, q, func(r state.Scanner) (c string, err error) { return c, r.Scan(&c) }, `SELECT DISTINCT cluster FROM nodes`)
+	clusters, err := state.Collect(ctx, q, func(r state.Scanner) (c string, err error) { return c, r.Scan(&c) },
+		`SELECT DISTINCT cluster FROM nodes`)
 	out := map[Failure]int{}
 	for _, c := range clusters {
 		out[Failure{Cluster: c}] = 0
 		for _, port := range []agentv1.PortKind{agentv1.PortKind_PORT_KIND_INTERNODE, agentv1.PortKind_PORT_KIND_CQL} {
-			for _, v := range []agentv1.Verdict{agentv1.Verdict_VERDICT_REFUSED, agentv1.Verdict_VERDICT_UNKNOWN, agentv1.Verdict_VERDICT_WRONG_LEAF, agentv1.Verdict_VERDICT_DOWN} {
-				out[Failure{c, portName(port), verdictName(v)}] = 0
+			for _, v := range []agentv1.Verdict{agentv1.Verdict_VERDICT_REFUSED, agentv1.Verdict_VERDICT_UNKNOWN,
+				agentv1.Verdict_VERDICT_WRONG_LEAF, agentv1.Verdict_VERDICT_DOWN} {
+				out[Failure{c, record.PortName(port), record.VerdictName(v)}] = 0
 			}
 		}
 	}

@@ -11,13 +11,15 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 func TestAFleetIsCountedByClusterAndState(t *testing.T) {
 	w := newWorld(t)
 	r := w.ring("n1", "n2", "n3")
-	if _, _, err := w.CreateToken(ctx, cluster, joining.TokenSpec{Node: "n4", Names: fleet.Names{DNS: []string{"n4.example"}}}, ann); err != nil {
+	if _, _, err := w.CreateToken(ctx, cluster, joining.TokenSpec{Node: "n4", Names: nodenames.Names{DNS: []string{"n4.example"}}},
+		ann); err != nil {
 		t.Fatal(err)
 	}
 	r["n1"].must(w.Suspend(ctx, r["n1"].name, "odd", ann))
@@ -31,14 +33,16 @@ func TestAFleetIsCountedByClusterAndState(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := (map[fleet.Subject]int{{Cluster: cluster, What: "suspended"}: 1, {Cluster: cluster, What: "connected"}: 2, {Cluster: cluster, What: "pending"}: 1}); !reflect.DeepEqual(got.Agents, want) {
+	if want := (map[fleet.Subject]int{{Cluster: cluster, What: "suspended"}: 1, {Cluster: cluster, What: "connected"}: 2,
+		{Cluster: cluster, What: "pending"}: 1}); !reflect.DeepEqual(got.Agents, want) {
 		t.Errorf("agents %v", got.Agents)
 	}
-	if want := (map[fleet.Subject]int{{Cluster: cluster, What: "expired"}: 1, {Cluster: cluster, What: "21d"}: 1}); !reflect.DeepEqual(got.Expiring, want) {
+	if want := (map[fleet.Subject]int{{Cluster: cluster, What: "expired"}: 1,
+		{Cluster: cluster, What: "21d"}: 1}); !reflect.DeepEqual(got.Expiring, want) {
 		t.Errorf("expiring %v", got.Expiring)
 	}
-	if len(got.Freezes) != 1 || got.Freezes[0].Scope != cluster {
-		t.Errorf("freezes %v", got.Freezes)
+	if len(got.List) != 1 || got.List[0].Scope != cluster {
+		t.Errorf("freezes %v", got.List)
 	}
 }
 
@@ -55,7 +59,8 @@ func TestFailuresAreCountedOnceAndOnlyNewOnes(t *testing.T) {
 		}
 	}
 	tasks, _ := m.ask(c)
-	m.must(w.RecordProof(ctx, r["n2"].uid, r["n2"].incarnation, tasks[0], &agentv1.Proof{Port: m.store.Ports[0], Verdict: agentv1.Verdict_VERDICT_REFUSED}))
+	m.must(w.RecordProof(ctx, r["n2"].uid, r["n2"].incarnation, tasks[0],
+		&agentv1.Proof{Port: m.store.Ports[0], Verdict: agentv1.Verdict_VERDICT_REFUSED}))
 	w.log.Clock.Advance(time.Second)
 	m.must(m.report(c, rolledBack))
 	got, mark, err := w.Failures(ctx, mark)

@@ -4,11 +4,11 @@ import (
 	"context"
 	"time"
 
-	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -16,7 +16,8 @@ import (
 // CycleLinks asks a node to close its old connections and returns the request's generation. The request is done when
 // the node reports that it has cycled its links up to that generation.
 func (f *Fleet) CycleLinks(ctx context.Context, node, reason, actor string) (uint64, error) {
-	r, err := state.ReplyAs[*clusterv1.CycleLinksReply](f.propose(ctx, node, actor, reason, &clusterv1.CycleLinks{Node: node, Reason: reason}))
+	r, err := state.ReplyAs[*clusterv1.CycleLinksReply](f.propose(ctx, node, actor, reason,
+		&clusterv1.CycleLinks{Node: node, Reason: reason}))
 	if err != nil {
 		return 0, err
 	}
@@ -26,9 +27,9 @@ func (f *Fleet) CycleLinks(ctx context.Context, node, reason, actor string) (uin
 // MayCycleLinks returns the error with which CycleLinks would be refused now, or nil.
 func (f *Fleet) MayCycleLinks(ctx context.Context, node string) error {
 	_, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (struct{}, error) {
-		n, ok, err := scanNode(q.QueryRowContext(ctx, nodeColumns+` WHERE n.name = ?`, node))
+		n, ok, err := record.ScanNode(q.QueryRowContext(ctx, record.NodeColumns+` WHERE n.name = ?`, node))
 		if err == nil && !ok {
-			err = noNode(node)
+			err = record.NoNode(node)
 		}
 		if err != nil {
 			return struct{}{}, err
@@ -50,61 +51,67 @@ func applyCycleLinks(a *state.Apply, c *clusterv1.CycleLinks) (*clusterv1.CycleL
 // WishCycle asks a node to cycle its links, or returns the request that is still open. It runs in Apply. It refuses a
 // node that cannot cycle. It also refuses while another node of the cluster is cycling, because two nodes that are
 // briefly disconnected need all their other connections.
-func WishCycle(a *state.Apply, node, reason string) (ring.LinkWish, error) {
-	n, err := readNode(a, node)
+func WishCycle(a *state.Apply, node, reason string) (ring.LinkRequest, error) {
+	n, err := record.ReadNode(a, node)
 	if err != nil {
-		return ring.LinkWish{}, err
+		return ring.LinkRequest{}, err
 	}
 	l, err := mayCycle(a.Context(), a.Querier(), n, a.Now)
 	if err != nil {
-		return ring.LinkWish{}, err
+		return ring.LinkRequest{}, err
 	}
 	if l.Open(a.Now) {
-		return *l.Wish, nil
+		return *l.Request, nil
 	}
-	w := ring.LinkWish{Generation: a.Index, Actor: a.Envelope.GetActor(), Reason: reason, Time: a.Now, Until: a.Now.Add(ring.CycleFor)}
+	w := ring.LinkRequest{Generation: a.Index, Actor: a.Envelope.GetActor(), Reason: reason, Time: a.Now, Until: a.Now.Add(ring.CycleFor)}
 	if _, err := a.Exec(`INSERT INTO link_wishes (node, cluster, incarnation, generation, actor, reason, wished_ms, until_ms) VALUES (?,?,?,?,?,?,?,?)
 		ON CONFLICT (node) DO UPDATE SET incarnation = excluded.incarnation, generation = excluded.generation, actor = excluded.actor, reason = excluded.reason,
 		wished_ms = excluded.wished_ms, until_ms = excluded.until_ms`,
-		n.name, n.cluster, n.incarnation, w.Generation, w.Actor, reason, w.Time.UnixMilli(), w.Until.UnixMilli()); err != nil {
+		n.Name, n.Cluster, n.Incarnation, w.Generation, w.Actor, reason, w.Time.UnixMilli(), w.Until.UnixMilli()); err != nil {
 		return w, err
 	}
-	if _, err := a.Exec(`UPDATE nodes SET changed = ?, updated_ms = ?, revision = ? WHERE name = ?`, a.Index, a.Now.UnixMilli(), a.Index, n.name); err != nil {
+	if _, err := a.Exec(`UPDATE nodes SET changed = ?, updated_ms = ?, revision = ? WHERE name = ?`, a.Index,
+		a.Now.UnixMilli(), a.Index, n.Name); err != nil {
 		return w, err
 	}
-	a.Touch(state.Updated, n.name)
-	signalTarget(a, n.name)
+	a.Touch(state.Updated, n.Name)
+	record.SignalTarget(a, n.Name)
 	return w, nil
 }
 
 // mayCycle returns the node's links, or an error if cycling them cannot succeed.
-func mayCycle(ctx context.Context, q state.Querier, n nodeRow, now time.Time) (l ring.NodeLinks, err error) {
-	if n.incarnation == 0 {
-		return l, fault.New(fault.Refused, "no-agent", "no agent has joined for %s", resource.Short(n.name)).Do("let it join: `csm cluster join-command %s`", resource.Short(n.name))
+func mayCycle(ctx context.Context, q state.Querier, n record.Node, now time.Time) (l ring.NodeLinks, err error) {
+	if n.Incarnation == 0 {
+		return l, fault.New(fault.Refused, "no-agent", "no agent has joined for %s", resource.Short(n.Name)).
+			Do("let it join: `csm cluster join-command %s`", resource.Short(n.Name))
 	}
-	if err := (Caller{Node: n.name, State: n.agent.state, Reason: n.agent.reason}).Allowed(); err != nil {
+	if err := (record.Caller{Node: n.Name, State: n.Agent.State, Reason: n.Agent.Reason}).Allowed(); err != nil {
 		return l, err
 	}
-	if n.agent.mode != agentv1.Mode_MODE_MANAGE {
-		return l, fault.New(fault.Refused, "mode", "mode in agent.yaml of %s is %s: its agent ends nothing", resource.Short(n.name), modeName(n.agent.mode)).Do("write mode: manage there, and restart the agent")
+	if n.Agent.Mode != agentv1.Mode_MODE_MANAGE {
+		return l, fault.New(fault.Refused, "mode", "mode in agent.yaml of %s is %s: its agent ends nothing",
+			resource.Short(n.Name), record.ModeName(n.Agent.Mode)).Do("write mode: manage there, and restart the agent")
 	}
-	all, err := ring.Links(ctx, q, n.cluster)
+	all, err := ring.Links(ctx, q, n.Cluster)
 	if err != nil {
 		return l, err
 	}
 	for _, other := range all {
-		if other.Node == n.name {
+		if other.Node == n.Name {
 			l = other
 		} else if other.Open(now) {
-			return l, fault.New(fault.Conflict, "cycle-busy", "%s cycles its links since %s", resource.Short(other.Node), other.Wish.Time.Format(time.RFC3339)).
-				Do("one node of a cluster at a time: wait until `csm node get %s` says that it is done, at the latest until %s", resource.Short(other.Node), other.Wish.Until.Format(time.RFC3339))
+			return l, fault.New(fault.Conflict, "cycle-busy", "%s cycles its links since %s", resource.Short(other.Node),
+				other.Request.Time.Format(time.RFC3339)).
+				Do("one node of a cluster at a time: wait until `csm node get %s` says that it is done, at the latest until %s",
+					resource.Short(other.Node), other.Request.Until.Format(time.RFC3339))
 		}
 	}
 	switch {
 	case l.Unseen != "":
-		return l, fault.New(fault.Refused, "links-unknown", "the connections of %s are not known: %s", resource.Short(n.name), l.Unseen).Do("they are noted at the next reload: `csm node renew %s`", resource.Short(n.name))
+		return l, fault.New(fault.Refused, "links-unknown", "the connections of %s are not known: %s", resource.Short(n.Name), l.Unseen).
+			Do("they are noted at the next reload: `csm node renew %s`", resource.Short(n.Name))
 	case l.Uncuttable != "" && l.Old > 0:
-		return l, fault.New(fault.Refused, "kernel-cannot-cut", "%s cannot end its connections: %s", resource.Short(n.name), l.Uncuttable).
+		return l, fault.New(fault.Refused, "kernel-cannot-cut", "%s cannot end its connections: %s", resource.Short(n.Name), l.Uncuttable).
 			Do("%d connections are on old certificates until Cassandra is restarted there: a person decides when, one node after the other", l.Old)
 	}
 	return l, nil

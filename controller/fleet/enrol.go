@@ -1,6 +1,9 @@
 package fleet
 
 import (
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -22,12 +25,12 @@ type Enrolment struct {
 
 // Enrol starts the node's next incarnation and revokes the identity of the previous one.
 func Enrol(a *state.Apply, e Enrolment) (*clusterv1.JoinNodeReply, error) {
-	if l, err := lifeOf(a.Context(), a.Querier(), resource.Parent(e.Node)); err != nil {
+	if l, err := trust.LifecycleOf(a.Context(), a.Querier(), resource.Parent(e.Node)); err != nil {
 		return nil, err
-	} else if l.released > 0 {
-		return nil, l.refusal(resource.Parent(e.Node))
+	} else if l.Released > 0 {
+		return nil, l.Refusal(resource.Parent(e.Node))
 	}
-	if err := mayJoin(a, e.Node); err != nil {
+	if err := freeze.MayJoin(a, e.Node); err != nil {
 		return nil, err
 	}
 	if err := replace(a, e); err != nil {
@@ -39,11 +42,12 @@ func Enrol(a *state.Apply, e Enrolment) (*clusterv1.JoinNodeReply, error) {
 		return nil, err
 	}
 	if _, err := a.Exec(`INSERT INTO agents (uid, incarnation, node, state, reason, mode, hold, machine, counter, facts, key_sha256, connected, controller, stream, transition_ms, joined_ms, asked)
-		VALUES (?,?,?,?,'',?,?,?,?,?,?,0,'','',0,?,0)`, e.UID, e.Incarnation+1, e.Node, Active, int(e.Facts.Mode), e.Facts.Hold, e.Facts.Machine, e.Facts.GenerationCounter, e.Agent, e.Key, now); err != nil {
+		VALUES (?,?,?,?,'',?,?,?,?,?,?,0,'','',0,?,0)`, e.UID, e.Incarnation+1, e.Node, record.Active, int(e.Facts.Mode),
+		e.Facts.Hold, e.Facts.Machine, e.Facts.GenerationCounter, e.Agent, e.Key, now); err != nil {
 		return nil, err
 	}
 	a.Touch(state.Updated, e.Node)
-	signalTarget(a, e.Node)
+	record.SignalTarget(a, e.Node)
 	return &clusterv1.JoinNodeReply{Node: e.Node, Uid: e.UID, Incarnation: e.Incarnation + 1}, nil
 }
 
@@ -57,17 +61,19 @@ func SameRing(a *state.Apply, cluster string, i *agentv1.InstanceFacts) error {
 	case i.ClusterName == "" || i.ClusterName == want:
 		return nil
 	case want == "":
-		_, err := a.Exec(`UPDATE clusters SET cassandra_name = ?, updated_ms = ?, revision = ? WHERE name = ?`, i.ClusterName, a.Now.UnixMilli(), a.Index, cluster)
+		_, err := a.Exec(`UPDATE clusters SET cassandra_name = ?, updated_ms = ?, revision = ? WHERE name = ?`,
+			i.ClusterName, a.Now.UnixMilli(), a.Index, cluster)
 		a.Touch(state.Updated, cluster)
 		return err
 	}
-	return fault.New(fault.Refused, "wrong-ring", "this Cassandra belongs to the ring %.100q, %s is the ring %.100q", i.ClusterName, resource.Short(cluster), want).
+	return fault.New(fault.Refused, "wrong-ring", "this Cassandra belongs to the ring %.100q, %s is the ring %.100q",
+		i.ClusterName, resource.Short(cluster), want).
 		Do("check cluster_name in cassandra.yaml and the cluster that the agent is to join")
 }
 
-// remembering is the alteration that keeps a node's proofs if its agent rejoins while Cassandra keeps running. Without
+// schemaKeepProofsOnRejoin is the alteration that keeps a node's proofs if its agent rejoins while Cassandra keeps running. Without
 // the proofs, the node and a rotation that has issued leaves would block each other. It changes no table.
-const remembering = 559
+const schemaKeepProofsOnRejoin = 559
 
 // replace ends the node's previous incarnation: it revokes the identity, lapses the claims and deletes the store
 // records. If the same Cassandra keeps running, the store records stay, and those that contradict the new agent's
@@ -78,24 +84,26 @@ func replace(a *state.Apply, e Enrolment) error {
 	}
 	now := a.Now.UnixMilli()
 	if _, err := a.Exec(`UPDATE agents SET state = ?, reason = 'replaced by a new incarnation', connected = 0, transition_ms = ? WHERE uid = ? AND incarnation = ?`,
-		Revoked, now, e.UID, e.Incarnation); err != nil {
+		record.Revoked, now, e.UID, e.Incarnation); err != nil {
 		return err
 	}
-	if _, err := a.Exec(`UPDATE moves SET state = ?, closed_ms = ?, detail = 'the node was replaced' WHERE node = ? AND state = ?`, moveLapsed, now, e.Node, moveOpen); err != nil {
+	if _, err := a.Exec(`UPDATE moves SET state = ?, closed_ms = ?, detail = 'the node was replaced' WHERE node = ? AND state = ?`,
+		record.MoveLapsed, now, e.Node, record.MoveOpen); err != nil {
 		return err
 	}
 	if err := forgetFiles(a, e); err != nil {
 		return err
 	}
-	a.Touch(state.Signalled, agentSignal(e.UID))
-	signalWave(a, resource.Parent(e.Node))
+	a.Touch(state.Signalled, record.AgentSignal(e.UID))
+	record.SignalWave(a, resource.Parent(e.Node))
 	return dropRemoval(a, e.Node)
 }
 
 func forgetFiles(a *state.Apply, e Enrolment) error {
-	if e.Running && !e.Replaces && a.InForce(remembering) {
+	if e.Running && !e.Replaces && a.InForce(schemaKeepProofsOnRejoin) {
 		// The new agent has no record of the files, so it has to write them again, outside any plan.
-		_, err := a.Exec(`UPDATE stores SET generation = ?, reason = 'joined again', wish_move = 0, plan_hash = NULL WHERE node = ?`, a.Index, e.Node)
+		_, err := a.Exec(`UPDATE stores SET generation = ?, reason = 'joined again', wish_move = 0, plan_hash = NULL WHERE node = ?`,
+			a.Index, e.Node)
 		return err
 	}
 	if _, err := a.Exec(`DELETE FROM stores WHERE node = ?`, e.Node); err != nil {

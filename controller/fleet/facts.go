@@ -6,6 +6,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -17,7 +19,7 @@ type NodeFacts struct {
 	Connected                bool
 	Transition               time.Time
 	// Names are the names of the node's next certificate. Authority is the cluster's authority.
-	Names     Names
+	Names     nodenames.Names
 	Authority string
 	// Agent and Instance are nil before the first join.
 	Agent    *agentv1.AgentFacts
@@ -32,11 +34,12 @@ func (f *Fleet) Facts(ctx context.Context, cluster string) ([]NodeFacts, error) 
 		cs, err := f.clusters(ctx, q, `c.name = ?`, 1, cluster)
 		if err != nil || len(cs) == 0 {
 			if err == nil {
-				err = NoCluster(cluster)
+				err = record.NoCluster(cluster)
 			}
 			return nil, err
 		}
-		list, err := state.Collect(ctx, q, scanFacts, `SELECT n.name, n.names, n.instance, coalesce(g.state, 'pending'), coalesce(g.reason, ''), g.facts,
+		list, err := state.Collect(ctx, q, scanFacts,
+			`SELECT n.name, n.names, n.instance, coalesce(g.state, 'pending'), coalesce(g.reason, ''), g.facts,
 			coalesce(g.connected, 0), coalesce(g.transition_ms, 0)
 			FROM nodes n LEFT JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE n.cluster = ? ORDER BY n.name`, cluster)
 		if err != nil {
@@ -70,7 +73,7 @@ func scanFacts(r state.Scanner) (n NodeFacts, err error) {
 	if err := r.Scan(&n.Name, &names, &instance, &n.State, &n.StateReason, &agent, &n.Connected, &transition); err != nil {
 		return n, err
 	}
-	if n.Names, err = NamesFromColumn(names); err != nil {
+	if n.Names, err = nodenames.FromColumn(names); err != nil {
 		return n, err
 	}
 	n.Transition = state.Time(transition)

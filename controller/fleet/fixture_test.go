@@ -10,6 +10,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -32,7 +35,7 @@ var (
 func recorder() state.Module {
 	return state.Module{Name: "recorder", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, c *clusterv1.RecordCertificate) (*clusterv1.RecordedCertificate, error) {
-			return &clusterv1.RecordedCertificate{Der: c.Der}, fleet.Guard(a, c)
+			return &clusterv1.RecordedCertificate{Der: c.Der}, move.Guard(a, c)
 		})
 	}}
 }
@@ -62,7 +65,8 @@ func worldOf(t testing.TB, modules ...state.Module) *world {
 	w := &world{t: t, log: statetest.New(t, append(modules, joining.Module())...), anchors: [][]byte{[]byte("anchor one")}}
 	w.Joining = joining.New(w.log.Store, w.log, w.log.Clock)
 	w.Fleet = fleet.New(w.log.Store, w.log, w.log.Clock, func(context.Context, string) ([][]byte, error) { return w.anchors, nil })
-	if _, err := w.CreateCluster(ctx, fleet.ClusterSpec{Name: cluster, Authority: "tenants/default/authorities/internal"}, ann); err != nil {
+	if _, err := w.CreateCluster(ctx, fleet.ClusterSpec{Name: cluster, Authority: "tenants/default/authorities/internal"},
+		ann); err != nil {
 		t.Fatal(err)
 	}
 	return w
@@ -83,7 +87,7 @@ func (w *world) token(node string, spec joining.TokenSpec) string {
 	w.t.Helper()
 	spec.Node = node
 	if spec.Names.Empty() && !spec.Rejoin {
-		spec.Names = fleet.Names{DNS: []string{node + ".example"}, IPs: []string{"10.0.0.1"}}
+		spec.Names = nodenames.Names{DNS: []string{node + ".example"}, IPs: []string{"10.0.0.1"}}
 	}
 	secret, _, err := w.CreateToken(ctx, cluster, spec, ann)
 	if err != nil {
@@ -96,7 +100,8 @@ func keyOf(s string) [32]byte { return sha256.Sum256([]byte(s)) }
 
 func (w *world) spec(token, key string) joining.JoinSpec {
 	return joining.JoinSpec{Token: token, Key: keyOf(key), Cluster: "prod", Peer: "10.0.0.1",
-		Agent: &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1}, Instance: &agentv1.InstanceFacts{ClusterName: "ring"}}
+		Agent:    &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1},
+		Instance: &agentv1.InstanceFacts{ClusterName: "ring"}}
 }
 
 // joined is a node whose agent has joined and is connected in mode manage; nothing is installed.
@@ -110,7 +115,8 @@ func (w *world) joined(node string) *member {
 		agent:    &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1, Machine: []byte(node)},
 		instance: &agentv1.InstanceFacts{ClusterName: "ring"},
 		store: &agentv1.StoreFacts{Store: "node", State: agentv1.InstallState_INSTALL_STATE_ABSENT, Ports: []*agentv1.Port{
-			{Kind: agentv1.PortKind_PORT_KIND_INTERNODE, Address: "10.0.0.1", Port: 7000}, {Kind: agentv1.PortKind_PORT_KIND_CQL, Address: "10.0.0.1", Port: 9042}}}}
+			{Kind: agentv1.PortKind_PORT_KIND_INTERNODE, Address: "10.0.0.1", Port: 7000},
+			{Kind: agentv1.PortKind_PORT_KIND_CQL, Address: "10.0.0.1", Port: 9042}}}}
 	m.must(m.connect())
 	return m
 }
@@ -123,7 +129,8 @@ func (m *member) must(err error) {
 }
 
 func (m *member) connect() error {
-	r, err := fleet.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance, Stores: []*agentv1.StoreFacts{m.store}}.Encode()
+	r, err := fleet.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance,
+		Stores: []*agentv1.StoreFacts{m.store}}.Encode()
 	m.must(err)
 	m.stream++
 	return m.w.Connected(ctx, r, "c1", fmt.Sprint(m.stream))
@@ -131,7 +138,8 @@ func (m *member) connect() error {
 
 // say sends a report on the open stream.
 func (m *member) say() error {
-	r, err := fleet.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance, Stores: []*agentv1.StoreFacts{m.store}}.Encode()
+	r, err := fleet.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance,
+		Stores: []*agentv1.StoreFacts{m.store}}.Encode()
 	m.must(err)
 	return m.w.Reported(ctx, r)
 }
@@ -164,7 +172,9 @@ func (m *member) claim(kind agentv1.MoveKind) (string, error) {
 }
 
 func (m *member) record(claim, der string) *clusterv1.RecordCertificate {
-	return &clusterv1.RecordCertificate{Node: m.name, Incarnation: m.incarnation, Store: "node", Claim: claim, Der: []byte(der), Issuer: resource.Issuer("tenants/default/authorities/internal", "eu"), RenewAtMs: statetest.Start.Add(time.Hour).UnixMilli(),
+	return &clusterv1.RecordCertificate{Node: m.name, Incarnation: m.incarnation, Store: "node", Claim: claim,
+		Der: []byte(der), Issuer: resource.Issuer("tenants/default/authorities/internal", "eu"),
+		RenewAtMs: statetest.Start.Add(time.Hour).UnixMilli(),
 		Names: []*clusterv1.CertificateName{{Kind: "dns", Value: resource.Last(m.name) + ".example"}, {Kind: "ip", Value: "10.0.0.1"},
 			{Kind: "cn", Value: resource.Last(m.name)}, {Kind: "uri", Value: "spiffe://x.csm/node/default/prod/" + resource.Last(m.name)}}}
 }
@@ -185,13 +195,14 @@ func (m *member) write(claim, der string) {
 }
 
 func (m *member) report(claim string, outcome agentv1.MoveOutcome, proofs ...*agentv1.Proof) error {
-	return m.w.Complete(ctx, m.uid, m.incarnation, &agentv1.ReportMoveRequest{Claim: claim, Outcome: outcome, Store: m.store, AfterSha256: m.store.LeafSha256, Proofs: proofs})
+	return m.w.Complete(ctx, m.uid, m.incarnation,
+		&agentv1.ReportMoveRequest{Claim: claim, Outcome: outcome, Store: m.store, AfterSha256: m.store.LeafSha256, Proofs: proofs})
 }
 
 // ask requests proofs and returns the tasks.
 func (m *member) ask(claim string) ([]string, string) {
 	m.w.t.Helper()
-	tasks, prober, err := m.w.RequestProofs(ctx, fleet.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
+	tasks, prober, err := m.w.RequestProofs(ctx, record.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
 		&agentv1.RequestProofsRequest{Claim: claim, Store: "node", Ports: m.store.Ports, LeafSha256: m.store.LeafSha256}, everywhere)
 	m.must(err)
 	return tasks, prober

@@ -19,7 +19,6 @@ import (
 	"io"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/jonboulle/clockwork"
 	"google.golang.org/protobuf/proto"
@@ -34,15 +33,6 @@ type Reader = state.Viewer
 
 // Anchors returns the trust anchors (DER) of the authority with the given full name.
 type Anchors func(ctx context.Context, authority string) ([][]byte, error)
-
-// Default time limits.
-const (
-	// ClaimTTL is how long a move may take before its claim lapses. A node that waits for Cassandra to poll its files
-	// gets longer; see claimTTL.
-	ClaimTTL = 15 * time.Minute
-	// ProofTTL is how long a prober has to answer.
-	ProofTTL = 20 * time.Second
-)
 
 // Fleet proposes commands and reads the state. It holds only caches and observations that are not replicated.
 type Fleet struct {
@@ -60,9 +50,9 @@ type Fleet struct {
 	// targets is a semaphore that limits concurrent reads of targets.
 	targets chan struct{}
 
-	mu      sync.Mutex
-	bundles map[string]bundle
-	summary summary
+	mu                    sync.Mutex
+	bundles               map[string]bundle
+	summary, alertSummary summary
 }
 
 type bundle struct {
@@ -72,7 +62,8 @@ type bundle struct {
 
 // New returns a Fleet. It calls anchors when a cluster is created and in GrowTrust.
 func New(read Reader, log state.Log, clock clockwork.Clock, anchors Anchors) *Fleet {
-	return &Fleet{read: read, log: log, clock: clock, rand: rand.Reader, anchors: anchors, targets: make(chan struct{}, targetsAtOnce), bundles: map[string]bundle{}}
+	return &Fleet{read: read, log: log, clock: clock, rand: rand.Reader, anchors: anchors,
+		targets: make(chan struct{}, targetsAtOnce), bundles: map[string]bundle{}}
 }
 
 // Holders sets the function that reports whether a controller is reachable. A stream on an unreachable controller

@@ -3,14 +3,15 @@ package fleet
 import (
 	"context"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// forgetting is the alteration since which nodes and clusters can be forgotten. It changes no table.
-const forgetting = 558
+// schemaForget is the alteration since which nodes and clusters can be forgotten. It changes no table.
+const schemaForget = 558
 
 // Forget deletes a removed node, or a cluster without nodes, from every list. Its certificates, moves and audit entries
 // stay, and its agents' identities stay revoked.
@@ -25,32 +26,34 @@ func (f *Fleet) Forget(ctx context.Context, name, reason, actor string) error {
 // ofNode and ofCluster list the tables that hold only the current state of a node or cluster. Their rows are selected
 // by the column "node" or "cluster".
 var (
-	ofNode = []string{"stores", "port_proofs", "ring_health", "ring_seen", "link_wishes", "removals", "clients_seen", "clients_looked", "node_tokens", "join_requests"}
+	ofNode = []string{"stores", "port_proofs", "ring_health", "ring_seen", "link_wishes", "removals", "clients_seen",
+		"clients_looked", "node_tokens", "join_requests"}
 	// A cluster's rows are deleted only after all its nodes are forgotten.
 	ofCluster = []string{"cluster_lives", "ring_looks", "ring_views", "external_anchors", "node_tokens", "join_requests"}
 )
 
-func (g gates) applyForget(a *state.Apply, c *clusterv1.Forget) (*clusterv1.Empty, error) {
-	if kindOf(c.Name) == "node" {
+func (g gated) applyForget(a *state.Apply, c *clusterv1.Forget) (*clusterv1.Empty, error) {
+	if record.ScopeKind(c.Name) == "node" {
 		return &clusterv1.Empty{}, g.forgetNode(a, c.Name)
 	}
 	return &clusterv1.Empty{}, g.forgetCluster(a, c.Name)
 }
 
-func (g gates) forgetNode(a *state.Apply, name string) error {
-	n, err := readNode(a, name)
+func (g gated) forgetNode(a *state.Apply, name string) error {
+	n, err := record.ReadNode(a, name)
 	if err != nil {
 		return err
 	}
-	if n.incarnation > 0 && n.agent.state != Revoked {
-		return fault.New(fault.Refused, "node-not-removed", "%s is still enrolled", resource.Short(name)).Do("remove it first: `csm node remove %s`", resource.Short(name))
+	if n.Incarnation > 0 && n.Agent.State != record.Revoked {
+		return fault.New(fault.Refused, "node-not-removed", "%s is still enrolled", resource.Short(name)).
+			Do("remove it first: `csm node remove %s`", resource.Short(name))
 	}
 	stores, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT store FROM stores WHERE node = ? ORDER BY store`, name)
 	if err != nil {
 		return err
 	}
 	for _, s := range stores {
-		if err := g.mayRaise(a, name, s); err != nil {
+		if err := g.MayRaise(a, name, s); err != nil {
 			return err
 		}
 	}
@@ -60,26 +63,27 @@ func (g gates) forgetNode(a *state.Apply, name string) error {
 	return drop(a, "nodes", name)
 }
 
-func (g gates) forgetCluster(a *state.Apply, name string) error {
+func (g gated) forgetCluster(a *state.Apply, name string) error {
 	var nodes int
-	var trust string
-	ok, err := state.Found(a.QueryRow(`SELECT trust_domain, (SELECT count(*) FROM nodes WHERE cluster = c.name) FROM clusters c WHERE name = ?`, name).Scan(&trust, &nodes))
+	var trustDomain string
+	ok, err := state.Found(a.QueryRow(`SELECT trust_domain, (SELECT count(*) FROM nodes WHERE cluster = c.name) FROM clusters c WHERE name = ?`, name).
+		Scan(&trustDomain, &nodes))
 	switch {
 	case err != nil:
 		return err
 	case !ok:
-		return NoCluster(name)
+		return record.NoCluster(name)
 	case nodes > 0:
 		return fault.New(fault.Refused, "cluster-has-nodes", "%s still has %d nodes", resource.Short(name), nodes).
 			Do("remove and forget each of them first: `csm node list -c %s`", resource.Short(name))
 	}
-	if err := g.mayRaise(a, name, ""); err != nil {
+	if err := g.MayRaise(a, name, ""); err != nil {
 		return err
 	}
 	if err := forget(a, ofCluster, "cluster", name); err != nil {
 		return err
 	}
-	if err := forget(a, []string{"trust_anchors", "withdrawn_anchors"}, "trust_domain", trust); err != nil {
+	if err := forget(a, []string{"trust_anchors", "withdrawn_anchors"}, "trust_domain", trustDomain); err != nil {
 		return err
 	}
 	return drop(a, "clusters", name)

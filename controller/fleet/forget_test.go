@@ -30,7 +30,8 @@ func TestANodeIsForgottenAfterItWasRemovedAndAClusterAfterItsNodes(t *testing.T)
 	if all, _, err := w.ListClusters(ctx, "default", fleet.Page{}); err != nil || len(all) != 0 {
 		t.Errorf("%d clusters, %v", len(all), err)
 	}
-	if _, err := w.CreateCluster(ctx, fleet.ClusterSpec{Name: cluster, Authority: "tenants/default/authorities/internal"}, ann); err != nil {
+	if _, err := w.CreateCluster(ctx, fleet.ClusterSpec{Name: cluster, Authority: "tenants/default/authorities/internal"},
+		ann); err != nil {
 		t.Errorf("its name is not free: %v", err)
 	}
 	if n := w.joined("n3"); n.incarnation != 1 {

@@ -9,7 +9,9 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -17,7 +19,7 @@ import (
 const tenant = "tenants/default"
 
 func TestAFreezeOfEachScopeStopsClaimsIssuingAndJoins(t *testing.T) {
-	for _, scope := range []string{fleet.System, tenant, cluster, cluster + "/nodes/n1"} {
+	for _, scope := range []string{record.System, tenant, cluster, cluster + "/nodes/n1"} {
 		t.Run(scope, func(t *testing.T) {
 			w := newWorld(t)
 			n := w.joined("n1")
@@ -52,7 +54,8 @@ func TestAFreezeOfEachScopeStopsClaimsIssuingAndJoins(t *testing.T) {
 
 func TestAMistypedScopeIsNotFrozen(t *testing.T) {
 	w := newWorld(t)
-	for scope, reason := range map[string]string{"tenants/other": "no-tenant", "tenants/default/clusters/prd": "no-cluster", cluster + "/nodes/n9": "no-node", "": "bad-scope", "tenants/": "bad-scope"} {
+	for scope, reason := range map[string]string{"tenants/other": "no-tenant", "tenants/default/clusters/prd": "no-cluster",
+		cluster + "/nodes/n9": "no-node", "": "bad-scope", "tenants/": "bad-scope"} {
 		wantReason(t, w.Freeze(ctx, scope, "incident", time.Time{}, ann), reason)
 	}
 }
@@ -61,8 +64,8 @@ func TestWhatExpiresUnderAFreezeIsSaidAtOnceAndLater(t *testing.T) {
 	w := newWorld(t)
 	n1, n2 := w.installed("n1"), w.installed("n2")
 	now := w.log.Clock.Now()
-	for m, life := range map[*member]time.Duration{n1: 3 * time.Hour, n2: 30 * 24 * time.Hour} {
-		m.store.NotAfter, m.store.Generation = timestamppb.New(now.Add(life)), 1
+	for m, lifecycle := range map[*member]time.Duration{n1: 3 * time.Hour, n2: 30 * 24 * time.Hour} {
+		m.store.NotAfter, m.store.Generation = timestamppb.New(now.Add(lifecycle)), 1
 		m.must(m.connect())
 	}
 	n1.must(w.Freeze(ctx, tenant, "incident", time.Time{}, ann))
@@ -79,7 +82,8 @@ func TestWhatExpiresUnderAFreezeIsSaidAtOnceAndLater(t *testing.T) {
 	if a := alarms(); len(a) != 1 || !strings.Contains(a[0].Message, "prod/n1") || a[0].Resource != tenant {
 		t.Fatalf("alarms at the begin: %+v", a)
 	}
-	if v := n1.view(); len(v.Conditions) != 1 || v.Conditions[0].Type != "expires-frozen" || v.Conditions[0].Severity != "error" || !strings.Contains(v.Conditions[0].Remedy, "csm tenant unfreeze default") {
+	if v := n1.view(); len(v.Conditions) != 1 || v.Conditions[0].Type != "expires-frozen" ||
+		v.Conditions[0].Severity != "error" || !strings.Contains(v.Conditions[0].Remedy, "csm tenant unfreeze default") {
 		t.Errorf("n1: %+v", v.Conditions)
 	}
 	if v := n2.view(); len(v.Conditions) != 0 {
@@ -127,12 +131,12 @@ func TestFreezesReadOnceSayTheSame(t *testing.T) {
 		t.Helper()
 		n1.must(w.log.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
 			now := w.log.Clock.Now()
-			all, err := fleet.FreezesAt(ctx, q, now)
+			all, err := freeze.ListAt(ctx, q, now)
 			if err != nil {
 				return err
 			}
 			for _, name := range names {
-				want, err := fleet.FrozenAt(ctx, q, name, now)
+				want, err := freeze.At(ctx, q, name, now)
 				if err != nil {
 					return err
 				}
@@ -144,11 +148,11 @@ func TestFreezesReadOnceSayTheSame(t *testing.T) {
 		}))
 	}
 	same("without any")
-	for _, scope := range []string{n1.name, cluster, tenant, fleet.System} {
+	for _, scope := range []string{n1.name, cluster, tenant, record.System} {
 		n1.must(w.Freeze(ctx, scope, "incident", time.Time{}, ann))
 		same("with " + scope)
 	}
-	for _, scope := range []string{fleet.System, cluster, tenant} {
+	for _, scope := range []string{record.System, cluster, tenant} {
 		n1.must(w.Unfreeze(ctx, scope, "over", ann))
 		same("without " + scope)
 	}

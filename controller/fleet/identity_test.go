@@ -6,6 +6,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -33,7 +35,7 @@ func TestAReplacedNodeKeepsItsNameAndLosesItsIdentityAtOnce(t *testing.T) {
 	old := nodes["n3"]
 	claim, err := old.claim(renew)
 	old.must(err)
-	names := fleet.Names{DNS: []string{"n3.example"}, IPs: []string{"10.0.0.9"}}
+	names := nodenames.Names{DNS: []string{"n3.example"}, IPs: []string{"10.0.0.9"}}
 	_, _, err = w.Replace(ctx, old.name, names, 0, "", ann)
 	wantReason(t, err, "no-reason")
 	secret, tok, err := w.Replace(ctx, old.name, names, 0, "disk died", ann)
@@ -41,7 +43,8 @@ func TestAReplacedNodeKeepsItsNameAndLosesItsIdentityAtOnce(t *testing.T) {
 	if !tok.Rejoin || tok.Node != old.name {
 		t.Errorf("%+v", tok)
 	}
-	if v := old.view(); v.State != fleet.Revoked || v.Names.IPs[0] != "10.0.0.9" || v.Claim != nil || !strings.Contains(v.Why, "disk died") {
+	if v := old.view(); v.State != record.Revoked || v.Names.IPs[0] != "10.0.0.9" || v.Claim != nil ||
+		!strings.Contains(v.Why, "disk died") {
 		t.Errorf("the node is %s, names %v, claim %v, why %q", v.State, v.Names, v.Claim, v.Why)
 	}
 	wantReason(t, w.propose(old.record(claim, "late")), "claim-closed")
@@ -87,12 +90,13 @@ func TestANodeThatTwoPeersNoLongerSeeIsProposedForRemovalAndNotRemoved(t *testin
 	nodes["n2"].sees(2, 1, 2)
 	c, err := w.GetCluster(ctx, cluster)
 	n3.must(err)
-	for _, got := range []string{condition(n3.view().Conditions, "removal-proposed"), condition(c.Conditions, "removal-proposed"), n3.view().Why} {
+	for _, got := range []string{condition(n3.view().Conditions, "removal-proposed"),
+		condition(c.Conditions, "removal-proposed"), n3.view().Why} {
 		if !strings.Contains(got, "prod/n3") || !strings.Contains(got, "n1 and n2") {
 			t.Errorf("it does not say who is gone by whose word: %q", got)
 		}
 	}
-	if v := n3.view(); v.State != fleet.Active {
+	if v := n3.view(); v.State != record.Active {
 		t.Errorf("the proposal was carried out: %s", v.State)
 	}
 	if a, err := w.Alarms(ctx, 1); err != nil || len(a) != 1 || a[0].Kind != "removal-proposed" {
@@ -161,7 +165,7 @@ func TestAClonedIdentityIsPutRightByOneCommandThatNamesWhoStays(t *testing.T) {
 	n.must(w.ResumeMachine(ctx, n.name, "6e31", "n1 was cloned", ann))
 	n.must(n.connect())
 	wantReason(t, clone.connect(), "copied-state")
-	if v := n.view(); v.State != fleet.Active || condition(v.Conditions, "copied-state") != "" {
+	if v := n.view(); v.State != record.Active || condition(v.Conditions, "copied-state") != "" {
 		t.Errorf("after the copy came again: %s %+v", v.State, v.Conditions)
 	}
 }

@@ -7,8 +7,9 @@ import (
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 )
 
 func TestTheSecretOfATokenIsNowhereInTheState(t *testing.T) {
@@ -45,6 +46,9 @@ func TestAUsedTokenWithAnotherKeyIsRefusedAndRaisesAnAlarm(t *testing.T) {
 	}
 	_, err := w.Join(ctx, w.spec(token, "another key"))
 	wantReason(t, err, "token-used")
+	if all := w.log.Events(t); all[len(all)-2].Code != "token-used" || all[len(all)-1].Details["kind"] != "token-reused" {
+		t.Errorf("the audit log ends with %+v", all[len(all)-2:])
+	}
 	alarms, err := w.Alarms(ctx, 10)
 	if err != nil || len(alarms) != 1 || alarms[0].Kind != "token-reused" || alarms[0].Resource != cluster+"/nodes/n1" {
 		t.Errorf("alarms = %+v, %v", alarms, err)
@@ -102,7 +106,8 @@ func TestEachMisuseOfATokenIsRefused(t *testing.T) {
 		},
 		"names-differ": func(w *world) error {
 			w.token("n1", joining.TokenSpec{})
-			_, _, err := w.CreateToken(ctx, cluster, joining.TokenSpec{Node: "n1", Names: fleet.Names{DNS: []string{"other.example"}}}, ann)
+			_, _, err := w.CreateToken(ctx, cluster,
+				joining.TokenSpec{Node: "n1", Names: nodenames.Names{DNS: []string{"other.example"}}}, ann)
 			return err
 		},
 		"no-names": func(w *world) error {
@@ -118,7 +123,8 @@ func TestEachMisuseOfATokenIsRefused(t *testing.T) {
 			return err
 		},
 		"no-cluster": func(w *world) error {
-			_, _, err := w.CreateToken(ctx, cluster+"x", joining.TokenSpec{Node: "n1", Names: fleet.Names{IPs: []string{"10.0.0.1"}}}, ann)
+			_, _, err := w.CreateToken(ctx, cluster+"x",
+				joining.TokenSpec{Node: "n1", Names: nodenames.Names{IPs: []string{"10.0.0.1"}}}, ann)
 			return err
 		},
 	} {
@@ -136,7 +142,7 @@ func TestAReplacedHostIsANewIncarnationAndTheOldIdentityEnds(t *testing.T) {
 	_, err = m.claim(first)
 	wantReason(t, err, "agent-revoked")
 	wantReason(t, m.connect(), "agent-revoked")
-	if n := m.view(); n.State != fleet.Active || n.Incarnation != 2 || len(n.Stores) != 0 {
+	if n := m.view(); n.State != record.Active || n.Incarnation != 2 || len(n.Stores) != 0 {
 		t.Errorf("node = %+v", n)
 	}
 }
@@ -170,7 +176,7 @@ func TestACopiedStateFolderSuspendsBothUsers(t *testing.T) {
 			wantReason(t, m.connect(), "agent-suspended")
 			_, err := m.claim(first)
 			wantReason(t, err, "agent-suspended")
-			if n := m.view(); n.State != fleet.Suspended || !strings.Contains(n.StateReason, "copied-state") {
+			if n := m.view(); n.State != record.Suspended || !strings.Contains(n.StateReason, "copied-state") {
 				t.Errorf("node = %s %q", n.State, n.StateReason)
 			}
 			if alarms, err := w.Alarms(ctx, 1); err != nil || len(alarms) != 1 || alarms[0].Kind != "copied-state" {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -27,7 +28,7 @@ var judgements = []judgement{judgeIdentity, judgeAgent, judgeMode, judgeStore, j
 
 // judge lists the problems of a node. A node that was removed on purpose has none.
 func judge(n Node, now time.Time) (out []Condition) {
-	if n.State == Revoked {
+	if n.State == record.Revoked {
 		return nil
 	}
 	for _, j := range judgements {
@@ -47,15 +48,16 @@ func (n Node) condition(kind, severity, remedy, format string, args ...any) Cond
 }
 
 func judgeIdentity(n Node, _ time.Time) []Condition {
-	if n.State != Suspended {
+	if n.State != record.Suspended {
 		return nil
 	}
-	return []Condition{n.condition("agent-suspended", "error", "`csm node get "+resource.Short(n.Name)+"` shows why; then `csm node resume "+resource.Short(n.Name)+"`",
+	return []Condition{n.condition("agent-suspended", "error",
+		"`csm node get "+resource.Short(n.Name)+"` shows why; then `csm node resume "+resource.Short(n.Name)+"`",
 		"the agent is suspended: %s", n.StateReason)}
 }
 
 func judgeAgent(n Node, now time.Time) []Condition {
-	if n.State != Active || n.Agent.Connected || n.Claim != nil {
+	if n.State != record.Active || n.Agent.Connected || n.Claim != nil {
 		return nil
 	}
 	since := n.Agent.Transition
@@ -65,7 +67,8 @@ func judgeAgent(n Node, now time.Time) []Condition {
 	if now.Sub(since) < awayFor {
 		return nil
 	}
-	c := n.condition("agent-away", "warning", "run `csm-agent doctor` on the node: it names a stopped service, a wrong address, port or pin in agent.yaml, and a clock that is off",
+	c := n.condition("agent-away", "warning",
+		"run `csm-agent doctor` on the node: it names a stopped service, a wrong address, port or pin in agent.yaml, and a clock that is off",
 		"no controller hears the agent since %s; its certificates are not renewed", since.UTC().Format(time.RFC3339))
 	c.Since = since
 	return []Condition{c}
@@ -74,15 +77,19 @@ func judgeAgent(n Node, now time.Time) []Condition {
 // judgeMode reports a node that is held, or that has a CSM certificate which its agent no longer renews.
 func judgeMode(n Node, _ time.Time) []Condition {
 	if n.Agent.Hold != "" {
-		return []Condition{n.condition("held", "warning", "run `csm-agent release` on the node when the agent may act again", "a HOLD file stops the agent: %s", n.Agent.Hold)}
+		return []Condition{n.condition("held", "warning", "run `csm-agent release` on the node when the agent may act again",
+			"a HOLD file stops the agent: %s", n.Agent.Hold)}
 	}
-	if n.State != Active || n.Agent.Mode == "" || n.Agent.Mode == "manage" {
+	if n.State != record.Active || n.Agent.Mode == "" || n.Agent.Mode == "manage" {
 		return nil
 	}
 	for _, s := range n.Stores {
 		if s.Installed > 0 && s.Wanted != "" {
-			return []Condition{n.condition("not-managed", "warning", "set `mode: manage` in the node's agent.yaml and restart csm-agent, or remove the node with `csm node remove "+resource.Short(n.Name)+"`",
-				"CSM installed the certificate of store %s, but the agent is in mode %s and does not renew it", resource.Last(s.Name), n.Agent.Mode)}
+			return []Condition{n.condition("not-managed", "warning",
+				"set `mode: manage` in the node's agent.yaml and restart csm-agent, or remove the node with `csm node remove "+
+					resource.Short(n.Name)+"`",
+				"CSM installed the certificate of store %s, but the agent is in mode %s and does not renew it",
+				resource.Last(s.Name), n.Agent.Mode)}
 		}
 	}
 	return nil
@@ -93,15 +100,19 @@ func judgeStore(n Node, _ time.Time) (out []Condition) {
 		store := resource.Last(s.Name)
 		switch detail, rolledBack := n.rolledBack(s); {
 		case s.State == "failed":
-			out = append(out, n.condition("store-failed", "error", "run `csm-agent doctor` on the node, then `csm node renew "+resource.Short(n.Name)+"`", "the agent could neither install nor restore store %s: %s", store, s.Detail))
+			out = append(out, n.condition("store-failed", "error", "run `csm-agent doctor` on the node, then `csm node renew "+
+				resource.Short(n.Name)+"`", "the agent could neither install nor restore store %s: %s", store, s.Detail))
 		case s.State == "contested":
-			out = append(out, n.condition("store-contested", "error", "stop the other tool, then run `csm-agent release` on the node", "another tool writes store %s: %s", store, s.Detail))
+			out = append(out, n.condition("store-contested", "error",
+				"stop the other tool, then run `csm-agent release` on the node", "another tool writes store %s: %s", store, s.Detail))
 		case rolledBack:
-			out = append(out, n.condition("store-rolled-back", "warning", "`csm why "+resource.Short(n.Name)+"` shows the cause and what follows",
+			out = append(out, n.condition("store-rolled-back", "warning",
+				"`csm why "+resource.Short(n.Name)+"` shows the cause and what follows",
 				"the last install of store %s was rolled back: %s", store, detail))
 		}
 		if s.Revoked {
-			out = append(out, n.condition("leaf-revoked", "error", "`csm node renew "+resource.Short(n.Name)+"` replaces it", "store %s still holds a certificate that was revoked", store))
+			out = append(out, n.condition("leaf-revoked", "error", "`csm node renew "+resource.Short(n.Name)+"` replaces it",
+				"store %s still holds a certificate that was revoked", store))
 		}
 	}
 	return out
@@ -124,7 +135,9 @@ func judgeLeaf(n Node, now time.Time) (out []Condition) {
 		if left <= 0 {
 			message = "the certificate of store %s expired at %s: do NOT restart Cassandra on this node"
 		}
-		out = append(out, n.condition("leaf-expires", severity, "`csm why "+resource.Short(n.Name)+"` says why; `csm node renew "+resource.Short(n.Name)+"` tries now", message, resource.Last(s.Name), s.NotAfter.UTC().Format(time.RFC3339)))
+		out = append(out, n.condition("leaf-expires", severity,
+			"`csm why "+resource.Short(n.Name)+"` says why; `csm node renew "+resource.Short(n.Name)+"` tries now", message,
+			resource.Last(s.Name), s.NotAfter.UTC().Format(time.RFC3339)))
 	}
 	return out
 }

@@ -5,15 +5,18 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 )
 
 var judged = time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
 
 // wellNode returns a node without problems.
 func wellNode() Node {
-	return Node{Name: "tenants/default/clusters/prod/nodes/n1", Cluster: "tenants/default/clusters/prod", State: Active,
-		Agent:  AgentView{Mode: "manage", Connected: true, Transition: judged.Add(-time.Hour)},
-		Stores: []Store{{Name: "tenants/default/clusters/prod/nodes/n1/stores/node", State: "proven", Installed: 7, Wanted: "ab", NotAfter: judged.Add(60 * 24 * time.Hour)}}}
+	return Node{Name: "tenants/default/clusters/prod/nodes/n1", Cluster: "tenants/default/clusters/prod", State: record.Active,
+		Agent: AgentView{Mode: "manage", Connected: true, Transition: judged.Add(-time.Hour)},
+		Stores: []Store{{Name: "tenants/default/clusters/prod/nodes/n1/stores/node", State: "proven", Installed: 7,
+			Wanted: "ab", NotAfter: judged.Add(60 * 24 * time.Hour)}}}
 }
 
 func TestEachProblemOfANodeHasOneConditionWithANextStep(t *testing.T) {
@@ -31,9 +34,9 @@ func TestEachProblemOfANodeHasOneConditionWithANextStep(t *testing.T) {
 		"agent away":                  {away(time.Minute), "warning agent-away"},
 		"agent never came":            {func(n *Node) { n.Agent = AgentView{Joined: judged.Add(-time.Hour)} }, "warning agent-away"},
 		"agent moves a store":         {func(n *Node) { away(time.Minute)(n); n.Claim = &Move{} }, ""},
-		"suspended":                   {func(n *Node) { n.State = Suspended }, "error agent-suspended"},
-		"removed":                     {func(n *Node) { n.State = Revoked; away(time.Hour)(n); store("failed")(n) }, ""},
-		"never joined":                {func(n *Node) { *n = Node{Name: n.Name, State: Pending} }, ""},
+		"suspended":                   {func(n *Node) { n.State = record.Suspended }, "error agent-suspended"},
+		"removed":                     {func(n *Node) { n.State = record.Revoked; away(time.Hour)(n); store("failed")(n) }, ""},
+		"never joined":                {func(n *Node) { *n = Node{Name: n.Name, State: record.Pending} }, ""},
 		"held":                        {func(n *Node) { n.Agent.Hold = "switch swap" }, "warning held"},
 		"managed before":              {func(n *Node) { n.Agent.Mode = "observe" }, "warning not-managed"},
 		"observed from the first day": {func(n *Node) { n.Agent.Mode, n.Stores[0].Installed = "observe", 0 }, ""},
@@ -67,8 +70,10 @@ func TestEachProblemOfANodeHasOneConditionWithANextStep(t *testing.T) {
 func TestTroublesCountNodesAndNotConditions(t *testing.T) {
 	twice := Condition{Type: "leaf-expires", Severity: "warning"}
 	bad := Condition{Type: "store-failed", Severity: "error"}
-	got := sumUp([]Node{{Cluster: "a", Conditions: []Condition{twice, twice}}, {Cluster: "a", Conditions: []Condition{twice}}, {Cluster: "b", Conditions: []Condition{bad, {Severity: "info"}}}})
-	want := []Trouble{{Cluster: "b", Type: "store-failed", Severity: "error", Nodes: 1, First: bad}, {Cluster: "a", Type: "leaf-expires", Severity: "warning", Nodes: 2, First: twice}}
+	got := sumUp([]Node{{Cluster: "a", Conditions: []Condition{twice, twice}}, {Cluster: "a", Conditions: []Condition{twice}},
+		{Cluster: "b", Conditions: []Condition{bad, {Severity: "info"}}}})
+	want := []Trouble{{Cluster: "b", Type: "store-failed", Severity: "error", Nodes: 1, First: bad},
+		{Cluster: "a", Type: "leaf-expires", Severity: "warning", Nodes: 2, First: twice}}
 	if !slices.Equal(got, want) {
 		t.Errorf("%+v", got)
 	}

@@ -32,24 +32,26 @@ func TestAWishToCycleIsToldUntilItIsFulfilledOrLapses(t *testing.T) {
 		t.Fatal(err)
 	}
 	target, _, err := w.Target(ctx, m.name)
-	if err != nil || target.Cycle != g || target.Generation < g || !target.CycleUntil.AsTime().Equal(w.log.Clock.Now().Add(ring.CycleFor).Truncate(time.Millisecond)) {
+	if err != nil || target.Cycle != g || target.Generation < g ||
+		!target.CycleUntil.AsTime().Equal(w.log.Clock.Now().Add(ring.CycleFor).Truncate(time.Millisecond)) {
 		t.Fatalf("%v %v", target, err)
 	}
 	if again, err := m.cycle(); err != nil || again != g {
 		t.Errorf("asked twice: %d %v", again, err)
 	}
 	l := m.view().Links
-	if l == nil || l.Old != 12 || len(l.Peers) != 1 || l.Peers[0] != "10.0.0.2" || l.Wish == nil || l.Wish.Actor != ann || l.Wish.Generation != g {
+	if l == nil || l.Old != 12 || len(l.Peers) != 1 || l.Peers[0] != "10.0.0.2" || l.Request == nil ||
+		l.Request.Actor != ann || l.Request.Generation != g {
 		t.Fatalf("%+v", l)
 	}
 	m.tellsLinks(&agentv1.LinkFacts{Cycled: g, Result: "done"})
 	next, err := m.cycle()
 	if err != nil || next <= g {
-		t.Errorf("a fulfilled wish is given again: %d %v", next, err)
+		t.Errorf("a fulfilled request is given again: %d %v", next, err)
 	}
 	w.log.Clock.Advance(ring.CycleFor)
 	if target, _, err := w.Target(ctx, m.name); err != nil || target.Cycle != 0 {
-		t.Errorf("a wish that lapsed is told: %v %v", target, err)
+		t.Errorf("a request that lapsed is told: %v %v", target, err)
 	}
 }
 
@@ -82,7 +84,7 @@ func TestAWishThatCouldComeToNoGoodEndIsRefused(t *testing.T) {
 		if reason == "cycle-busy" {
 			w.log.Clock.Advance(ring.CycleFor)
 			if _, err := m.cycle(); err != nil {
-				t.Error("a wish that lapsed holds up the others: ", err)
+				t.Error("a request that lapsed holds up the others: ", err)
 			}
 		}
 	}

@@ -1,33 +1,37 @@
 package fleet
 
 import (
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // Module returns the tables and commands of this package (migrations 500 to 559). asked are the gates of higher
 // packages that take part in moves.
-func Module(asked ...Gates) state.Module {
-	g := gates(asked)
+func Module(asked ...move.Gates) state.Module {
+	g := gated{move.AllGates(asked)}
 	return state.Module{
 		Name: "fleet",
 		Migrations: []state.Migration{
 			{Number: 500, SQL: schema},
-			{Number: 510, SQL: joinSchema},
+			{Number: 510, SQL: trust.JoinSchema},
 			{Number: 511, SQL: tokenAges, Opens: "indexes for fleets with thousands of join tokens"},
 			{Number: 530, SQL: ring.ViewsSchema},
 			{Number: 531, SQL: freezeSchema},
 			{Number: 532, SQL: removalsSchema},
-			{Number: 540, SQL: withdrawnSchema},
-			{Number: 541, SQL: provenSchema},
+			{Number: 540, SQL: trust.WithdrawnSchema},
+			{Number: 541, SQL: move.ProvenSchema},
 			{Number: 550, SQL: ring.LinksSchema},
 			{Number: 555, SQL: ring.HealthSchema},
+			{Number: schemaPrunedAlarms, SQL: prunedAlarmsSchema, Opens: "a bound on the list of alarms"},
 			{Number: ring.Leavers, SQL: ring.LeaversSchema, Opens: "rollouts that do not wait for nodes outside the ring"},
 		},
 		Alterations: []state.Alteration{
-			{Number: longAbsence, Opens: "a ring that was off for months renews its nodes side by side"},
-			{Number: forgetting, Opens: "removal of nodes and clusters"},
-			{Number: remembering, Opens: "agents that join again while their Cassandra runs do not hold up rotations"},
+			{Number: move.SchemaParallelAfterAbsence, Opens: "a ring that was off for months renews its nodes side by side"},
+			{Number: schemaForget, Opens: "removal of nodes and clusters"},
+			{Number: schemaKeepProofsOnRejoin, Opens: "agents that join again while their Cassandra runs do not hold up rotations"},
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyCreateCluster)
@@ -38,17 +42,17 @@ func Module(asked ...Gates) state.Module {
 			state.Handle(r, applySetAgentState)
 			state.Handle(r, g.applyRequestRenewal)
 			state.Handle(r, applySetNodeNames)
-			state.Handle(r, g.applyClaimMove)
-			state.Handle(r, g.applyCompleteMove)
-			state.Handle(r, g.applyAskProofs)
-			state.Handle(r, applyRecordProof)
-			state.Handle(r, applySetFreeze)
-			state.Handle(r, applyRaiseTargets)
-			state.Handle(r, applyAlarmFreeze)
+			state.Handle(r, g.ApplyClaimMove)
+			state.Handle(r, g.ApplyCompleteMove)
+			state.Handle(r, g.ApplyAskProofs)
+			state.Handle(r, move.ApplyRecordProof)
+			state.Handle(r, freeze.ApplySetFreeze)
+			state.Handle(r, move.ApplyRaiseTargets)
+			state.Handle(r, freeze.ApplyAlarmFreeze)
 			state.Handle(r, applyCycleLinks)
 			state.Handle(r, applyAskHealth)
-			state.HandleSince(r, forgetting, g.applyForget)
-			trustCommands(r)
+			state.HandleSince(r, schemaForget, g.applyForget)
+			trust.RegisterCommands(r)
 		},
 	}
 }
@@ -253,3 +257,6 @@ CREATE TABLE freeze_alarms (
 	stores INTEGER NOT NULL
 ) STRICT, WITHOUT ROWID;
 `
+
+// gated holds the handlers that ask the gates before they change a node.
+type gated struct{ move.AllGates }

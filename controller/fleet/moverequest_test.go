@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -18,19 +18,19 @@ import (
 
 // above stands in for a rollout. Its command calls RaiseStore, and its gates return the configured answers.
 type above struct {
-	wish    fleet.MoveRequest
+	request move.Request
 	refuse  error
 	raising error
 	owned   bool
-	asked   []fleet.Moving
-	told    []fleet.Moving
+	asked   []move.Moving
+	told    []move.Moving
 }
 
-func (g *above) MayMove(_ *state.Apply, m fleet.Moving) (bool, error) {
+func (g *above) MayMove(_ *state.Apply, m move.Moving) (bool, error) {
 	g.asked = append(g.asked, m)
 	return g.owned, g.refuse
 }
-func (g *above) Moved(_ *state.Apply, m fleet.Moving) error {
+func (g *above) Moved(_ *state.Apply, m move.Moving) error {
 	g.told = append(g.told, m)
 	return nil
 }
@@ -39,7 +39,7 @@ func (g *above) MayRaise(*state.Apply, string, string) error { return g.raising 
 func (g *above) module() state.Module {
 	return state.Module{Name: "above", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, _ *wrapperspb.BoolValue) (*clusterv1.Empty, error) {
-			_, err := fleet.RaiseStore(a, g.wish)
+			_, err := move.RaiseStore(a, g.request)
 			return &clusterv1.Empty{}, err
 		})
 	}}
@@ -47,9 +47,9 @@ func (g *above) module() state.Module {
 
 const trustMove = agentv1.MoveKind_MOVE_KIND_TRUST
 
-func (w *world) raise(g *above, wish fleet.MoveRequest) {
+func (w *world) raise(g *above, request move.Request) {
 	w.t.Helper()
-	g.wish = wish
+	g.request = request
 	if _, err := w.log.Propose(ctx, state.Proposal{Command: wrapperspb.Bool(true), Actor: ann}); err != nil {
 		w.t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func TestAWishIsClaimedAsItIsOrNotAtAll(t *testing.T) {
 	ring := w.ring("n1", "n2")
 	m := ring["n1"]
 	plan := []byte("a plan")
-	w.raise(g, fleet.MoveRequest{Node: m.name, Store: "node", Move: trustMove, PlanHash: plan, Reason: "a rollout"})
+	w.raise(g, move.Request{Node: m.name, Store: "node", Move: trustMove, PlanHash: plan, Reason: "a rollout"})
 
 	target, _, err := w.Target(ctx, m.name)
 	m.must(err)
@@ -90,7 +90,8 @@ func TestAWishIsClaimedAsItIsOrNotAtAll(t *testing.T) {
 	m.must(err)
 	m.prove(ring, claim)
 	m.must(m.report(claim, agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN))
-	if n := len(g.told); n == 0 || string(g.told[n-1].PlanHash) != string(plan) || g.told[n-1].Outcome != agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN || g.told[n-1].Node != m.name {
+	if n := len(g.told); n == 0 || string(g.told[n-1].PlanHash) != string(plan) ||
+		g.told[n-1].Outcome != agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN || g.told[n-1].Node != m.name {
 		t.Fatalf("who stands above was told %v", g.told)
 	}
 
@@ -125,7 +126,7 @@ func TestOnlyTheAuthorityOfTheWishMaySign(t *testing.T) {
 	const next = "tenants/default/authorities/next"
 	m.store.NotAfter = timestamppb.New(w.log.Clock.Now().Add(20 * 24 * time.Hour))
 	m.must(m.connect())
-	w.raise(g, fleet.MoveRequest{Node: m.name, Store: "node", Authority: next, Reason: "a rotation"})
+	w.raise(g, move.Request{Node: m.name, Store: "node", Authority: next, Reason: "a rotation"})
 	claim, err := m.claim(renew)
 	m.must(err)
 	o, err := w.OpenClaim(ctx, claim)
@@ -146,7 +147,7 @@ func TestOnlyTheAuthorityOfTheWishMaySign(t *testing.T) {
 		t.Fatal(err)
 	}
 	if o, err := w.OpenClaim(ctx, claim); err != nil || o.Authority != next {
-		t.Fatalf("after a person's wish %s signs (%v)", o.Authority, err)
+		t.Fatalf("after a person's request %s signs (%v)", o.Authority, err)
 	}
 }
 

@@ -4,7 +4,11 @@ import (
 	"context"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/region"
@@ -15,14 +19,14 @@ type nodeReading struct {
 	f        *Fleet
 	q        state.Querier
 	now      time.Time
-	freezes  Freezes
-	lives    map[string]life
-	blockers blockers
+	freezes  freeze.List
+	lives    map[string]trust.Lifecycle
+	blockers move.Blockers
 }
 
 func newNodeReading(ctx context.Context, q state.Querier, now time.Time) (r *nodeReading, err error) {
-	r = &nodeReading{q: q, now: now, lives: map[string]life{}, blockers: blockers{}}
-	r.freezes, err = FreezesAt(ctx, q, r.now)
+	r = &nodeReading{q: q, now: now, lives: map[string]trust.Lifecycle{}, blockers: move.Blockers{}}
+	r.freezes, err = freeze.ListAt(ctx, q, r.now)
 	return r, err
 }
 
@@ -33,11 +37,11 @@ func (r *nodeReading) load(ctx context.Context, n *Node) (err error) {
 	}
 	n.Frozen = r.freezes.On(n.Name)
 	var known bool
-	if n.life, known = r.lives[n.Cluster]; !known {
-		if n.life, err = lifeOf(ctx, r.q, n.Cluster); err != nil {
+	if n.lifecycle, known = r.lives[n.Cluster]; !known {
+		if n.lifecycle, err = trust.LifecycleOf(ctx, r.q, n.Cluster); err != nil {
 			return err
 		}
-		r.lives[n.Cluster] = n.life
+		r.lives[n.Cluster] = n.lifecycle
 	}
 	newest, err := readMoves(ctx, r.q, r.now, `m.claim = (SELECT claim FROM moves WHERE node = ? ORDER BY opened DESC LIMIT 1)
 		AND (m.state = 'open' OR m.outcome IN (?,?,?))`, n.Name, int(agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED),
@@ -46,12 +50,12 @@ func (r *nodeReading) load(ctx context.Context, n *Node) (err error) {
 		return err
 	}
 	m := &newest[0]
-	if m.State == moveOpen && m.Expires.After(r.now) {
+	if m.State == record.MoveOpen && m.Expires.After(r.now) {
 		n.Claim = m
 		return nil
 	}
 	n.last = m
-	n.failures, err = countFailures(ctx, r.q, n.Name, m.Store, m.Generation, r.now)
+	n.failures, err = move.CountFailures(ctx, r.q, n.Name, m.Store, m.Generation, r.now)
 	return err
 }
 
@@ -69,7 +73,7 @@ func (r *nodeReading) assess(ctx context.Context, n *Node) (err error) {
 	if n.Conditions, err = conditions(ctx, r.q, n.Name, n.Frozen, r.now); err != nil {
 		return err
 	}
-	if n.life.released == 0 { // a released cluster has no problems to report
+	if n.lifecycle.Released == 0 { // a released cluster has no problems to report
 		n.Conditions = append(n.Conditions, judge(*n, r.now)...)
 	}
 	worstFirst(n.Conditions)
@@ -82,17 +86,18 @@ func (r *nodeReading) complete(ctx context.Context, n *Node) (err error) {
 		return err
 	}
 	if n.Agent.Connected && n.Agent.chooses && r.f.regions != nil {
-		n.Agent.WhyController = region.Why(n.Agent.Controller, r.f.regions(n.Agent.Controller), n.Agent.Region, region.Source(n.Agent.RegionSource))
+		n.Agent.WhyController = region.Why(n.Agent.Controller, r.f.regions(n.Agent.Controller), n.Agent.Region,
+			region.Source(n.Agent.RegionSource))
 	}
 	if n.Links != nil {
-		if n.Links.Wish, err = ring.WishOf(ctx, r.q, n.Name, n.Incarnation); err != nil {
+		if n.Links.Request, err = ring.RequestOf(ctx, r.q, n.Name, n.Incarnation); err != nil {
 			return err
 		}
 	}
 	if n.Generation, err = targetGeneration(ctx, r.q, n.Name); err != nil {
 		return err
 	}
-	b, err := r.blockers.of(ctx, r.q, n.Name, n.Cluster, r.now.UnixMilli())
+	b, err := r.blockers.Of(ctx, r.q, n.Name, n.Cluster, r.now.UnixMilli())
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -48,14 +51,14 @@ func obstacles(n Node) (out []Obstacle) {
 func membershipObstacle(n Node) *Obstacle {
 	name := resource.Short(n.Name)
 	switch {
-	case n.life.released > 0:
+	case n.lifecycle.Released > 0:
 		return obstacle("released", "to manage the ring again, create a cluster with another name and join its nodes to it",
-			"the cluster was released by %s: %s", n.life.releaser, n.life.reason)
-	case n.State == Pending:
+			"the cluster was released by %s: %s", n.lifecycle.Releaser, n.lifecycle.Reason)
+	case n.State == record.Pending:
 		return obstacle("not-joined", "run the output of `csm cluster join-command "+name+"` on the node", "no agent has joined yet")
-	case n.State == Suspended:
+	case n.State == record.Suspended:
 		return obstacle("agent-suspended", "run `csm node resume "+name+"`", "the agent is suspended: %s", n.StateReason)
-	case n.State == Revoked:
+	case n.State == record.Revoked:
 		return obstacle("agent-revoked", "to use the node again, run `csm node rejoin "+name+"`", "the agent is revoked: %s", n.StateReason)
 	}
 	return nil
@@ -65,7 +68,7 @@ func membershipObstacle(n Node) *Obstacle {
 func stopObstacle(n Node) *Obstacle {
 	switch z := n.Frozen; {
 	case z != nil && z.Until.IsZero():
-		return obstacle("frozen", "run `"+unfreezeCommand(z.Scope)+"`", "frozen (%s) by %s: %s", z.Scope, z.Actor, z.Reason)
+		return obstacle("frozen", "run `"+freeze.UnfreezeCommand(z.Scope)+"`", "frozen (%s) by %s: %s", z.Scope, z.Actor, z.Reason)
 	case n.Agent.Hold != "":
 		return obstacle("held", "run `csm-agent release` on the node", "held by a HOLD file on the node: %s", n.Agent.Hold)
 	case n.Agent.Mode != "" && n.Agent.Mode != "manage":
@@ -108,16 +111,18 @@ func foreignStore(n Node, s Store) *Obstacle {
 	case !s.foreign:
 		return nil
 	case s.Leaf == "":
-		return obstacle("store-unread", "correct the keystore or its password in cassandra.yaml; check it with `csm-agent inspect` on the node",
+		return obstacle("store-unread",
+			"correct the keystore or its password in cassandra.yaml; check it with `csm-agent inspect` on the node",
 			"%s, and the agent cannot read a certificate from store %s", foreign, resource.Last(s.Name))
 	case s.Wanted != "":
 		return obstacle("store-replaced", "follow docs/runbooks/store-contested.md: move both files away and restart csm-agent",
 			"%s: they have replaced its certificate in store %s, and are not renewed", foreign, resource.Last(s.Name))
-	case n.life.onboarded == 0:
+	case n.lifecycle.Onboarded == 0:
 		return obstacle(NotOnboarded, "run `csm cluster adopt "+cluster+"`, or its first step, `csm cluster onboard "+cluster+"`",
 			"%s, and the agent leaves them alone until the cluster is onboarded", foreign)
 	case s.Installed > 0 && !s.rotating:
-		return obstacle(NotTakenOver, "take it over with `csm cluster adopt "+cluster+"` or `csm rotation plan -c "+cluster+" --to AUTHORITY`",
+		return obstacle(NotTakenOver,
+			"take it over with `csm cluster adopt "+cluster+"` or `csm rotation plan -c "+cluster+" --to AUTHORITY`",
 			"%s and is not renewed", trustsBoth)
 	}
 	return nil
@@ -136,7 +141,7 @@ func failingStore(n Node, s Store) *Obstacle {
 	}
 	again := "correct the cause, then run `csm node renew " + resource.Short(n.Name) + "`"
 	switch reason, _, _ := strings.Cut(m.Detail, ": "); {
-	case n.failures >= maxFailures:
+	case n.failures >= move.MaxFailures:
 		return obstacle("gave-up", again, "store %s failed %d times in a day, so it is not retried: %s", m.Store, n.failures, m.Detail)
 	case m.Outcome == "refused" && slices.Contains(lastingRefusals, reason) && missingNames(n, s) == nil:
 		return obstacle("move-refused", again, "its agent refused the move of store %s: %s", m.Store, m.Detail)
@@ -164,7 +169,7 @@ func missingNames(n Node, s Store) *Obstacle {
 
 // judgeObstacles reports the obstacles of a node that is meant to be managed. Other judgements report the rest.
 func judgeObstacles(n Node, _ time.Time) (out []Condition) {
-	if n.State != Active || n.Agent.Mode != "manage" {
+	if n.State != record.Active || n.Agent.Mode != "manage" {
 		return nil
 	}
 	for _, o := range storeObstacles(n) {

@@ -76,7 +76,8 @@ func TestWhatStopsARenewalIsNamedWithItsCommand(t *testing.T) {
 		change                   func(*world, *member)
 	}{
 		{"store-blocked", "add its folder", "outside-roots", func(_ *world, m *member) {
-			m.instance.Findings = []*agentv1.Finding{{Code: "outside-roots", Severity: "error", Message: "m", Remedy: "add its folder", Blocks: true}}
+			m.instance.Findings = []*agentv1.Finding{{Code: "outside-roots", Severity: "error", Message: "m",
+				Remedy: "add its folder", Blocks: true}}
 		}},
 		{"names-required", "`csm cluster keep-names prod`", "names-required", func(_ *world, m *member) {
 			m.store.Required = &agentv1.Names{Ips: []string{"192.0.2.1"}}
@@ -89,7 +90,9 @@ func TestWhatStopsARenewalIsNamedWithItsCommand(t *testing.T) {
 		}},
 		{"mode", "`csm-agent mode manage`", "not-managed", func(_ *world, m *member) { m.agent.Mode = agentv1.Mode_MODE_STAGE }},
 		{"held", "`csm-agent release`", "held", func(_ *world, m *member) { m.agent.Hold = "new disk" }},
-		{"frozen", "`csm cluster unfreeze prod`", "", func(w *world, m *member) { m.must(w.Freeze(ctx, cluster, "audit", time.Time{}, ann)) }},
+		{"frozen", "`csm cluster unfreeze prod`", "", func(w *world, m *member) {
+			m.must(w.Freeze(ctx, cluster, "audit", time.Time{}, ann))
+		}},
 		{"", "", "", func(w *world, m *member) {
 			m.must(w.Freeze(ctx, cluster, "audit", w.log.Clock.Now().Add(time.Hour), ann))
 		}},

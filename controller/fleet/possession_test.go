@@ -13,12 +13,13 @@ import (
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 )
 
-const trust = "tenants/default/trustDomains/prod"
+const trustDomain = "tenants/default/trustDomains/prod"
 
 func foreignCA(t testing.TB) *x509.Certificate {
 	t.Helper()
@@ -26,8 +27,9 @@ func foreignCA(t testing.TB) *x509.Certificate {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tpl := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "old root"}, IsCA: true, BasicConstraintsValid: true,
-		NotBefore: statetest.Start.Add(-time.Hour), NotAfter: statetest.Start.Add(1000 * 24 * time.Hour)}
+	tpl := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "old root"}, IsCA: true,
+		BasicConstraintsValid: true,
+		NotBefore:             statetest.Start.Add(-time.Hour), NotAfter: statetest.Start.Add(1000 * 24 * time.Hour)}
 	der, err := x509.CreateCertificate(rand.Reader, tpl, tpl, k.Public(), k)
 	if err != nil {
 		t.Fatal(err)
@@ -39,12 +41,13 @@ func foreignCA(t testing.TB) *x509.Certificate {
 	return c
 }
 
-var wide = fleet.Rule{DNS: []string{"*.example"}, Networks: []string{"10.0.0.0/24"}, FirstNodes: 2}
+var wide = nodenames.Rule{DNS: []string{"*.example"}, Networks: []string{"10.0.0.0/24"}, FirstNodes: 2}
 
-func (w *world) anchor(rule fleet.Rule) fleet.Anchor {
+func (w *world) anchor(rule nodenames.Rule) trust.Anchor {
 	w.t.Helper()
-	a, err := w.AddAnchor(ctx, trust, fleet.AnchorSpec{Certificate: foreignCA(w.t), Owner: "platform team", Reason: "the ring of today",
-		Expires: statetest.Start.Add(90 * 24 * time.Hour), Rule: rule}, ann)
+	a, err := w.AddAnchor(ctx, trustDomain,
+		trust.AnchorSpec{Certificate: foreignCA(w.t), Owner: "platform team", Reason: "the ring of today",
+			Expires: statetest.Start.Add(90 * 24 * time.Hour), Rule: rule}, ann)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -52,17 +55,20 @@ func (w *world) anchor(rule fleet.Rule) fleet.Anchor {
 }
 
 // holder is a node n1..n9 with the address 10.0.0.1..9 that proves possession.
-func (w *world) holder(a fleet.Anchor, node string) joining.PossessionSpec {
+func (w *world) holder(a trust.Anchor, node string) joining.PossessionSpec {
 	ip := "10.0.0." + node[1:]
-	return joining.PossessionSpec{Anchor: a, Key: keyOf("new key of " + node), CassandraKey: keyOf("old key of " + node), Challenge: keyOf("connection of " + node),
-		NotAfter: statetest.Start.Add(30 * 24 * time.Hour), Attested: fleet.Names{DNS: []string{node + ".example"}}, Node: node,
-		Names: fleet.Names{DNS: []string{node + ".example"}, IPs: []string{ip}}, Peer: ip,
-		Agent: &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1}, Instance: &agentv1.InstanceFacts{ClusterName: "ring"}}
+	return joining.PossessionSpec{Anchor: a, Key: keyOf("new key of " + node), CassandraKey: keyOf("old key of " + node),
+		Challenge: keyOf("connection of " + node),
+		NotAfter:  statetest.Start.Add(30 * 24 * time.Hour), Attested: nodenames.Names{DNS: []string{node + ".example"}}, Node: node,
+		Names: nodenames.Names{DNS: []string{node + ".example"}, IPs: []string{ip}}, Peer: ip,
+		Agent:    &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1},
+		Instance: &agentv1.InstanceFacts{ClusterName: "ring"}}
 }
 
 // member makes a connected member of a node that has joined.
 func (w *world) member(j joining.Joined) *member {
-	return &member{w: w, name: j.Node, uid: j.UID, incarnation: j.Incarnation, agent: &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1},
+	return &member{w: w, name: j.Node, uid: j.UID, incarnation: j.Incarnation,
+		agent:    &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1},
 		instance: &agentv1.InstanceFacts{ClusterName: "ring"}, store: &agentv1.StoreFacts{Store: "node"}}
 }
 
@@ -138,11 +144,16 @@ func TestEachDoubtAboutAJoinIsPutToAPerson(t *testing.T) {
 		"the rule does not cover n1.elsewhere": func(_ *world, s *joining.PossessionSpec) {
 			s.Names.DNS, s.Attested.DNS = []string{"n1.elsewhere"}, []string{"n1.elsewhere"}
 		},
-		"the rule does not cover 10.9.0.1":         func(_ *world, s *joining.PossessionSpec) { s.Names.IPs, s.Peer = []string{"10.9.0.1"}, "10.9.0.1" },
-		"the certificate in use does not carry":    func(_ *world, s *joining.PossessionSpec) { s.Attested = fleet.Names{} },
-		"the request came from 10.0.0.9":           func(_ *world, s *joining.PossessionSpec) { s.Peer = "10.0.0.9" },
-		"names no address":                         func(_ *world, s *joining.PossessionSpec) { s.Names.IPs = nil },
-		"the same private key was used by prod/n2": func(w *world, s *joining.PossessionSpec) { w.held("n2", s); s.CassandraKey = keyOf("old key of n2") },
+		"the rule does not cover 10.9.0.1": func(_ *world, s *joining.PossessionSpec) {
+			s.Names.IPs, s.Peer = []string{"10.9.0.1"}, "10.9.0.1"
+		},
+		"the certificate in use does not carry": func(_ *world, s *joining.PossessionSpec) { s.Attested = nodenames.Names{} },
+		"the request came from 10.0.0.9":        func(_ *world, s *joining.PossessionSpec) { s.Peer = "10.0.0.9" },
+		"names no address":                      func(_ *world, s *joining.PossessionSpec) { s.Names.IPs = nil },
+		"the same private key was used by prod/n2": func(w *world, s *joining.PossessionSpec) {
+			w.held("n2", s)
+			s.CassandraKey = keyOf("old key of n2")
+		},
 		"10.0.0.2 is a name of prod/n2": func(w *world, s *joining.PossessionSpec) {
 			w.held("n2", s)
 			s.Names.IPs, s.Peer = []string{"10.0.0.2"}, "10.0.0.2"
@@ -151,15 +162,20 @@ func TestEachDoubtAboutAJoinIsPutToAPerson(t *testing.T) {
 			w.held("n1", s)
 			s.Key, s.Challenge = keyOf("host two"), keyOf("c2")
 		},
-		"10.0.0.1 is known to the gossip of 0 enrolled peers": func(w *world, s *joining.PossessionSpec) { w.held("n2", s); w.held("n3", s) },
+		"10.0.0.1 is known to the gossip of 0 enrolled peers": func(w *world, s *joining.PossessionSpec) {
+			w.held("n2", s)
+			w.held("n3", s)
+		},
 		"not one of the names that were set for this node": func(w *world, s *joining.PossessionSpec) {
 			w.token("n1", joining.TokenSpec{})
 			s.Names.DNS = []string{"x.example"}
 		},
 		"known to the gossip of 0 enrolled peers, 2 are needed": func(w *world, s *joining.PossessionSpec) {
-			s.Anchor = w.anchor(fleet.Rule{DNS: wide.DNS, Networks: wide.Networks})
+			s.Anchor = w.anchor(nodenames.Rule{DNS: wide.DNS, Networks: wide.Networks})
 		},
-		"the rule does not cover n1.example; the rule does not c": func(w *world, s *joining.PossessionSpec) { s.Anchor = w.anchor(fleet.Rule{}) },
+		"the rule does not cover n1.example; the rule does not c": func(w *world, s *joining.PossessionSpec) {
+			s.Anchor = w.anchor(nodenames.Rule{})
+		},
 	} {
 		t.Run(doubt, func(t *testing.T) {
 			w := newWorld(t)
@@ -210,7 +226,7 @@ func TestEachMisuseOfAProofOfPossessionIsRefused(t *testing.T) {
 			s.Key = keyOf("new key of n2")
 		},
 		"bad-name": func(_ *world, s *joining.PossessionSpec) { s.Node = "N 1" },
-		"no-names": func(_ *world, s *joining.PossessionSpec) { s.Names = fleet.Names{} },
+		"no-names": func(_ *world, s *joining.PossessionSpec) { s.Names = nodenames.Names{} },
 	} {
 		t.Run(reason, func(t *testing.T) {
 			w := newWorld(t)
@@ -228,7 +244,7 @@ func TestEachMisuseOfAProofOfPossessionIsRefused(t *testing.T) {
 
 func TestOfTwoDecisionsTheSecondIsToldTheFirst(t *testing.T) {
 	w := newWorld(t)
-	s := w.holder(w.anchor(fleet.Rule{}), "n1")
+	s := w.holder(w.anchor(nodenames.Rule{}), "n1")
 	_, err := w.JoinByPossession(ctx, s)
 	wantReason(t, err, "approval-pending")
 	all, err := w.ListJoinRequests(ctx, "-")
@@ -258,7 +274,7 @@ func TestAnApprovalCoversWhatWasAskedAndEnds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			s := w.holder(w.anchor(fleet.Rule{}), "n1")
+			s := w.holder(w.anchor(nodenames.Rule{}), "n1")
 			_, err := w.JoinByPossession(ctx, s)
 			wantReason(t, err, "approval-pending")
 			all, err := w.ListJoinRequests(ctx, "default")
@@ -277,7 +293,7 @@ func TestAnApprovalCoversWhatWasAskedAndEnds(t *testing.T) {
 
 func TestWhoWaitsCostsNoCommand(t *testing.T) {
 	w := newWorld(t)
-	s := w.holder(w.anchor(fleet.Rule{}), "n1")
+	s := w.holder(w.anchor(nodenames.Rule{}), "n1")
 	_, err := w.JoinByPossession(ctx, s)
 	wantReason(t, err, "approval-pending")
 	before := w.log.Store.Applied()
@@ -290,22 +306,24 @@ func TestWhoWaitsCostsNoCommand(t *testing.T) {
 
 func TestAnAnchorNeedsAnOwnerAReasonAndAnEnd(t *testing.T) {
 	w := newWorld(t)
-	good := fleet.AnchorSpec{Certificate: foreignCA(t), Owner: "o", Reason: "r", Expires: statetest.Start.Add(time.Hour)}
-	for reason, change := range map[string]func(*fleet.AnchorSpec){
-		"no-owner": func(s *fleet.AnchorSpec) { s.Owner = "" }, "no-reason": func(s *fleet.AnchorSpec) { s.Reason = "" },
-		"bad-expiry": func(s *fleet.AnchorSpec) { s.Expires = statetest.Start }, "no-anchor": func(s *fleet.AnchorSpec) { s.Certificate = nil },
-		"bad-rule": func(s *fleet.AnchorSpec) { s.Rule.Networks = []string{"10.0.0.1/99"} },
+	good := trust.AnchorSpec{Certificate: foreignCA(t), Owner: "o", Reason: "r", Expires: statetest.Start.Add(time.Hour)}
+	for reason, change := range map[string]func(*trust.AnchorSpec){
+		"no-owner": func(s *trust.AnchorSpec) { s.Owner = "" }, "no-reason": func(s *trust.AnchorSpec) { s.Reason = "" },
+		"bad-expiry": func(s *trust.AnchorSpec) { s.Expires = statetest.Start }, "no-anchor": func(s *trust.AnchorSpec) {
+			s.Certificate = nil
+		},
+		"bad-rule": func(s *trust.AnchorSpec) { s.Rule.Networks = []string{"10.0.0.1/99"} },
 	} {
 		s := good
 		change(&s)
-		_, err := w.AddAnchor(ctx, trust, s, ann)
+		_, err := w.AddAnchor(ctx, trustDomain, s, ann)
 		wantReason(t, err, reason)
 	}
-	a, err := w.AddAnchor(ctx, trust, good, ann)
+	a, err := w.AddAnchor(ctx, trustDomain, good, ann)
 	if err != nil || a.Kind != "external" || a.State != "active" || a.Owner != "o" {
 		t.Fatalf("%+v, %v", a, err)
 	}
-	if d, err := w.GetTrustDomain(ctx, trust); err != nil || len(d.Anchors) != 2 || d.Anchors[0].Kind != "authority" {
+	if d, err := w.GetTrustDomain(ctx, trustDomain); err != nil || len(d.Anchors) != 2 || d.Anchors[0].Kind != "authority" {
 		t.Errorf("%+v, %v", d, err)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 )
 
 // moved is a ring whose n1 has written a new leaf under an open claim.
@@ -39,7 +41,8 @@ func TestProvenNeedsANeighboursEyesOnEveryPort(t *testing.T) {
 		t.Errorf("store = %+v", s)
 	}
 	moves, _, err := w.ListMoves(ctx, m.name, fleet.Page{Size: 1})
-	if err != nil || len(moves) != 1 || moves[0].Outcome != "proven" || len(moves[0].Proofs) != 4 || moves[0].Before == moves[0].After || moves[0].Before == "" {
+	if err != nil || len(moves) != 1 || moves[0].Outcome != "proven" || len(moves[0].Proofs) != 4 ||
+		moves[0].Before == moves[0].After || moves[0].Before == "" {
 		t.Errorf("moves = %+v, %v", moves, err)
 	}
 }
@@ -55,7 +58,8 @@ func TestOneNodeAloneProvesItself(t *testing.T) {
 		t.Fatalf("asked %s", prober)
 	}
 	wantReason(t, m.report(c, proven, accepted(m.store.Ports[0], m.store.LeafSha256)), "not-proved")
-	wantReason(t, m.report(c, proven, accepted(m.store.Ports[0], m.store.LeafSha256), accepted(m.store.Ports[1], leafOf("other"))), "not-proved")
+	wantReason(t, m.report(c, proven, accepted(m.store.Ports[0], m.store.LeafSha256), accepted(m.store.Ports[1], leafOf("other"))),
+		"not-proved")
 	m.must(m.report(c, proven, accepted(m.store.Ports[0], m.store.LeafSha256), accepted(m.store.Ports[1], m.store.LeafSha256)))
 }
 
@@ -70,7 +74,7 @@ func TestAProverThatDoesNotAnswerGetsItsTurnLast(t *testing.T) {
 	w, r, c := moved(t, "n1", "n2", "n3")
 	m := r["n1"]
 	_, one := m.ask(c)
-	w.log.Clock.Advance(fleet.ProofTTL)
+	w.log.Clock.Advance(move.ProofTTL)
 	_, two := m.ask(c)
 	if one == two || one == m.name || two == m.name {
 		t.Errorf("asked %s, then %s", one, two)
@@ -85,13 +89,13 @@ func TestAProverThatDoesNotAnswerGetsItsTurnLast(t *testing.T) {
 }
 
 func TestWhoMayNotProveIsNotAsked(t *testing.T) {
-	for name, change := range map[string]func(w *world, n2 *member) fleet.Present{
-		"away": func(*world, *member) fleet.Present { return func(string, string) bool { return false } },
-		"suspended": func(w *world, n2 *member) fleet.Present {
+	for name, change := range map[string]func(w *world, n2 *member) move.Present{
+		"away": func(*world, *member) move.Present { return func(string, string) bool { return false } },
+		"suspended": func(w *world, n2 *member) move.Present {
 			n2.must(w.Suspend(ctx, n2.name, "odd", ann))
 			return everywhere
 		},
-		"only observing": func(_ *world, n2 *member) fleet.Present {
+		"only observing": func(_ *world, n2 *member) move.Present {
 			n2.agent.Mode = agentv1.Mode_MODE_OBSERVE
 			n2.must(n2.connect())
 			return everywhere
@@ -101,13 +105,14 @@ func TestWhoMayNotProveIsNotAsked(t *testing.T) {
 			w, r, c := moved(t, "n1", "n2")
 			present := change(w, r["n2"])
 			m := r["n1"]
-			tasks, prober, err := w.RequestProofs(ctx, fleet.Caller{UID: m.uid, Incarnation: 1, Node: m.name, Cluster: cluster},
+			tasks, prober, err := w.RequestProofs(ctx, record.Caller{UID: m.uid, Incarnation: 1, Node: m.name, Cluster: cluster},
 				&agentv1.RequestProofsRequest{Claim: c, Store: "node", Ports: m.store.Ports, LeafSha256: m.store.LeafSha256}, present)
 			if err != nil || prober != "" || len(tasks) != 0 {
 				t.Errorf("asked %q for %v, %v", prober, tasks, err)
 			}
 			if name == "away" {
-				wantReason(t, m.report(c, proven, accepted(m.store.Ports[0], m.store.LeafSha256), accepted(m.store.Ports[1], m.store.LeafSha256)), "not-proved")
+				wantReason(t, m.report(c, proven, accepted(m.store.Ports[0], m.store.LeafSha256),
+					accepted(m.store.Ports[1], m.store.LeafSha256)), "not-proved")
 			}
 		})
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -23,15 +24,15 @@ const next = "tenants/default/authorities/next"
 // n1.
 type trusting struct{ list []string }
 
-func (g *trusting) MayMove(*state.Apply, fleet.Moving) (bool, error)            { return false, nil }
-func (g *trusting) Moved(*state.Apply, fleet.Moving) error                      { return nil }
+func (g *trusting) MayMove(*state.Apply, move.Moving) (bool, error)             { return false, nil }
+func (g *trusting) Moved(*state.Apply, move.Moving) error                       { return nil }
 func (g *trusting) MayRaise(*state.Apply, string, string) error                 { return nil }
 func (g *trusting) TrustToProve(*state.Apply, string, string) ([]string, error) { return g.list, nil }
 
 func (g *trusting) module() state.Module {
 	return state.Module{Name: "trusting", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, _ *wrapperspb.UInt32Value) (*clusterv1.Empty, error) {
-			_, err := fleet.AskAgain(a, resource.Node("default", "prod", "n1"), "node", g.list)
+			_, err := move.AskAgain(a, resource.Node("default", "prod", "n1"), "node", g.list)
 			return &clusterv1.Empty{}, err
 		})
 	}}
@@ -63,11 +64,11 @@ func (m *member) grows() {
 	m.store.Anchors = [][]byte{anchorTwo()}
 }
 
-func (m *member) proven() fleet.Proven {
+func (m *member) proven() move.Proven {
 	m.w.t.Helper()
-	var p fleet.Proven
+	var p move.Proven
 	m.must(m.w.log.Store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		p, err = fleet.ProvenOf(ctx, q, m.name, "node")
+		p, err = move.ProvenOf(ctx, q, m.name, "node")
 		return err
 	}))
 	return p
@@ -311,7 +312,7 @@ func TestTheServedChainMustLeadToTheIssuerThatSigned(t *testing.T) {
 		return p
 	})
 	wantReason(t, m.report(c, proven), "not-proved")
-	w.log.Clock.Advance(fleet.ProofTTL)
+	w.log.Clock.Advance(move.ProofTTL)
 	wantReason(t, m.report(c, proven), "not-proved")
 }
 
@@ -341,8 +342,8 @@ func TestAProbeIsIssuedForAnOpenTaskOfItsProberAlone(t *testing.T) {
 	}
 	probe := func(change func(*clusterv1.RecordCertificate)) error {
 		rec := by.record("", "probe")
-		rec.Store, rec.Task, rec.Template, rec.Issuer = "", named, fleet.TemplateProbe, resource.Issuer(next, "eu")
-		rec.NotAfterMs = w.log.Clock.Now().Add(fleet.MaxProbeLife).UnixMilli()
+		rec.Store, rec.Task, rec.Template, rec.Issuer = "", named, move.TemplateProbe, resource.Issuer(next, "eu")
+		rec.NotAfterMs = w.log.Clock.Now().Add(move.MaxProbeLife).UnixMilli()
 		change(rec)
 		return w.propose(rec)
 	}
@@ -370,7 +371,7 @@ func TestAProbeIsIssuedForAnOpenTaskOfItsProberAlone(t *testing.T) {
 	by.must(w.Suspend(ctx, by.name, "odd", ann))
 	wantReason(t, probe(func(*clusterv1.RecordCertificate) {}), "agent-suspended")
 	by.must(w.Resume(ctx, by.name, "", ann))
-	w.log.Clock.Advance(fleet.ProofTTL + time.Millisecond)
+	w.log.Clock.Advance(move.ProofTTL + time.Millisecond)
 	wantReason(t, probe(func(*clusterv1.RecordCertificate) {}), "task-closed")
 	_, err = w.OpenProbe(ctx, named)
 	wantReason(t, err, "no-task")

@@ -8,6 +8,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -33,7 +37,7 @@ func (f *Fleet) GetCluster(ctx context.Context, name string) (Cluster, error) {
 			return Cluster{}, err
 		}
 		if len(cs) == 0 {
-			return Cluster{}, NoCluster(name)
+			return Cluster{}, record.NoCluster(name)
 		}
 		return cs[0], nil
 	})
@@ -42,7 +46,8 @@ func (f *Fleet) GetCluster(ctx context.Context, name string) (Cluster, error) {
 // ListClusters reads the clusters of a tenant ("-" for all), by name. next is empty at the end.
 func (f *Fleet) ListClusters(ctx context.Context, tenant string, p Page) (list []Cluster, next string, err error) {
 	list, err = state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]Cluster, error) {
-		return f.clusters(ctx, q, `c.name > ? AND (? = '-' OR substr(c.name, 1, length(?)) = ?)`, p.size()+1, p.Token, tenant, resource.Tenant(tenant)+"/", resource.Tenant(tenant)+"/")
+		return f.clusters(ctx, q, `c.name > ? AND (? = '-' OR substr(c.name, 1, length(?)) = ?)`, p.size()+1, p.Token,
+			tenant, resource.Tenant(tenant)+"/", resource.Tenant(tenant)+"/")
 	})
 	if len(list) > p.size() {
 		list = list[:p.size()]
@@ -54,7 +59,8 @@ func (f *Fleet) ListClusters(ctx context.Context, tenant string, p Page) (list [
 func (f *Fleet) clusters(ctx context.Context, q state.Querier, where string, limit int, args ...any) ([]Cluster, error) {
 	list, err := state.Collect(ctx, q, func(r state.Scanner) (c Cluster, err error) {
 		var created, updated int64
-		err = r.Scan(&c.Name, &c.UID, &c.CassandraName, &c.Authority, &c.Region, &c.TrustDomain, &c.BundleVersion, &created, &updated, &c.Revision, &c.Nodes)
+		err = r.Scan(&c.Name, &c.UID, &c.CassandraName, &c.Authority, &c.Region, &c.TrustDomain, &c.BundleVersion, &created,
+			&updated, &c.Revision, &c.Nodes)
 		c.CreateTime, c.UpdateTime = state.Time(created), state.Time(updated)
 		return c, err
 	}, `SELECT c.name, c.uid, c.cassandra_name, c.authority, c.region, c.trust_domain, c.bundle_version, c.created_ms, c.updated_ms, c.revision,
@@ -69,7 +75,7 @@ func (f *Fleet) clusters(ctx context.Context, q state.Querier, where string, lim
 		if c.Connected, err = f.connected(ctx, q, c.Name); err != nil {
 			break
 		}
-		if c.Frozen, err = frozen(ctx, q, c.Name, now); err != nil {
+		if c.Frozen, err = freeze.Lookup(ctx, q, c.Name, now); err != nil {
 			break
 		}
 		if err = c.live(ctx, q); err != nil {
@@ -78,10 +84,13 @@ func (f *Fleet) clusters(ctx context.Context, q state.Querier, where string, lim
 		if c.Conditions, err = conditions(ctx, q, c.Name, c.Frozen, f.clock.Now()); err != nil {
 			break
 		}
-		if c.Moving, err = state.Collect(ctx, q, state.Text, `SELECT DISTINCT node FROM moves WHERE cluster = ? AND state = 'open' AND expires_ms > ? ORDER BY node`, c.Name, now); err != nil {
+		if c.Moving, err = state.Collect(ctx, q, state.Text,
+			`SELECT DISTINCT node FROM moves WHERE cluster = ? AND state = 'open' AND expires_ms > ? ORDER BY node`, c.Name,
+			now); err != nil {
 			break
 		}
-		c.Anchors, err = state.Collect(ctx, q, state.Text, `SELECT lower(hex(sha256)) FROM trust_anchors WHERE trust_domain = ? ORDER BY sha256`, c.TrustDomain)
+		c.Anchors, err = state.Collect(ctx, q, state.Text,
+			`SELECT lower(hex(sha256)) FROM trust_anchors WHERE trust_domain = ? ORDER BY sha256`, c.TrustDomain)
 	}
 	return list, err
 }
@@ -114,7 +123,7 @@ func (f *Fleet) GetNode(ctx context.Context, name string) (Node, error) {
 			return Node{}, err
 		}
 		if len(ns) == 0 {
-			return Node{}, noNode(name)
+			return Node{}, record.NoNode(name)
 		}
 		return ns[0], nil
 	})
@@ -141,7 +150,8 @@ func (f *Fleet) ListNodes(ctx context.Context, cluster string, p Page) (list []N
 	return list, next, err
 }
 
-func (f *Fleet) nodes(ctx context.Context, q state.Querier, fill func(*nodeReading, context.Context, *Node) error, where string, limit int, args ...any) ([]Node, error) {
+func (f *Fleet) nodes(ctx context.Context, q state.Querier, fill func(*nodeReading, context.Context, *Node) error,
+	where string, limit int, args ...any) ([]Node, error) {
 	list, err := state.Collect(ctx, q, scanNodeView, nodeViewColumns+` WHERE `+where+` ORDER BY n.name LIMIT `+strconv.Itoa(limit), args...)
 	if err != nil {
 		return nil, err
@@ -173,7 +183,7 @@ func scanNodeView(r state.Scanner) (n Node, err error) {
 		return n, err
 	}
 	n.CreateTime, n.UpdateTime, n.Agent.Transition, n.Agent.Joined = state.Time(created), state.Time(updated), state.Time(transition), state.Time(joined)
-	if n.Names, err = NamesFromColumn(names); err != nil {
+	if n.Names, err = nodenames.FromColumn(names); err != nil {
 		return n, err
 	}
 	var a agentv1.AgentFacts
@@ -184,11 +194,13 @@ func scanNodeView(r state.Scanner) (n Node, err error) {
 	if err := proto.Unmarshal(instance, &c); err != nil {
 		return n, fault.Wrap(err, fault.Internal, "bad-row", "facts of %s cannot be read", n.Name)
 	}
-	n.Agent.Version, n.Agent.Protocol, n.Agent.OS, n.Agent.Arch, n.Agent.Mode, n.Agent.Hold = a.Version, a.Protocol, a.Os, a.Arch, modeName(a.Mode), a.Hold
+	n.Agent.Version, n.Agent.Protocol, n.Agent.OS, n.Agent.Arch, n.Agent.Mode, n.Agent.Hold = a.Version, a.Protocol, a.Os, a.Arch, record.ModeName(a.Mode), a.Hold
 	n.Agent.Region, n.Agent.RegionSource, n.Agent.chooses = a.GetChoice().GetRegion(), a.GetChoice().GetSource(), a.Choice != nil
-	n.Instance = Instance{ClusterName: c.ClusterName, HostID: c.HostId, ConfigPath: c.ConfigPath, ListenAddress: c.ListenAddress, BroadcastAddress: c.BroadcastAddress,
-		RPCAddress: c.RpcAddress, StoragePort: c.StoragePort, NativePort: c.NativePort, Datacenter: c.Datacenter, Rack: c.Rack, Version: c.CassandraVersion, Running: c.Running}
-	n.Links, n.Instance.Reload = ring.LinksFrom(n.Name, c.Links), reloadOf(&c)
+	n.Instance = Instance{ClusterName: c.ClusterName, HostID: c.HostId, ConfigPath: c.ConfigPath,
+		ListenAddress: c.ListenAddress, BroadcastAddress: c.BroadcastAddress,
+		RPCAddress: c.RpcAddress, StoragePort: c.StoragePort, NativePort: c.NativePort, Datacenter: c.Datacenter,
+		Rack: c.Rack, Version: c.CassandraVersion, Running: c.Running}
+	n.Links, n.Instance.Reload = ring.LinksFrom(n.Name, c.Links), move.ReloadOf(&c)
 	for _, x := range c.Findings {
 		n.Instance.Findings = append(n.Instance.Findings,
 			Finding{Code: x.Code, Severity: x.Severity, Message: x.Message, Remedy: x.Remedy, Store: x.Store, Blocks: x.Blocks})
@@ -221,25 +233,26 @@ func storeViews(ctx context.Context, q state.Querier, node string) ([]Store, err
 		var st agentv1.InstallState
 		var ks, ts, wanted, leaf, proven, facts []byte
 		var notAfter, renewAt int64
-		if err := r.Scan(&s.Name, &s.Generation, &s.Installed, &s.Reason, &st, &ks, &ts, &wanted, &leaf, &proven, &notAfter, &renewAt, &s.Unproved, &facts,
+		if err := r.Scan(&s.Name, &s.Generation, &s.Installed, &s.Reason, &st, &ks, &ts, &wanted, &leaf, &proven, &notAfter,
+			&renewAt, &s.Unproved, &facts,
 			&s.rotating, &s.planned, &s.foreign); err != nil {
 			return s, err
 		}
-		s.State, s.KeystoreHash, s.TruststoreHash, s.Wanted, s.Leaf, s.Proven = stateName(st), hexOf(ks), hexOf(ts), hexOf(wanted), hexOf(leaf), hexOf(proven)
+		s.State, s.KeystoreHash, s.TruststoreHash, s.Wanted, s.Leaf, s.Proven = record.StateName(st), record.HexText(ks), record.HexText(ts), record.HexText(wanted), record.HexText(leaf), record.HexText(proven)
 		s.NotAfter, s.RenewAt = state.Time(notAfter), state.Time(renewAt)
 		var x agentv1.StoreFacts
 		if err := proto.Unmarshal(facts, &x); err != nil {
 			return s, fault.Wrap(err, fault.Internal, "bad-row", "facts of %s cannot be read", s.Name)
 		}
-		s.Format, s.KeystorePath, s.TruststorePath, s.Detail = formatName(x.Format), x.KeystorePath, x.TruststorePath, x.Detail
+		s.Format, s.KeystorePath, s.TruststorePath, s.Detail = record.FormatName(x.Format), x.KeystorePath, x.TruststorePath, x.Detail
 		s.required = x.GetRequired().GetIps()
 		for _, p := range x.Ports {
-			s.Ports = append(s.Ports, Port{Kind: portName(p.Kind), Address: p.Address, Port: p.Port})
+			s.Ports = append(s.Ports, Port{Kind: record.PortName(p.Kind), Address: p.Address, Port: p.Port})
 		}
 		return s, nil
 	}, `SELECT name, generation, installed, reason, state, keystore_sha256, truststore_sha256, wanted_sha256, leaf_sha256, proven_sha256, not_after_ms, renew_at_ms, unproved, facts,
 		wish_authority <> '', plan_hash IS NOT NULL,
-		CASE WHEN state = ? AND (leaf_sha256 IS NULL OR leaf_sha256 IS NOT wanted_sha256) THEN NOT `+givenLeaf+` ELSE 0 END
+		CASE WHEN state = ? AND (leaf_sha256 IS NULL OR leaf_sha256 IS NOT wanted_sha256) THEN NOT `+record.GivenLeaf+` ELSE 0 END
 		FROM stores WHERE node = ? ORDER BY store`, int(agentv1.InstallState_INSTALL_STATE_FOREIGN), node)
 }
 
@@ -251,7 +264,9 @@ func (f *Fleet) ListMoves(ctx context.Context, parent string, p Page) (list []Mo
 		column = "m.node"
 	}
 	list, err = state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]Move, error) {
-		return readMoves(ctx, q, f.clock.Now(), column+` = ? AND (? = '' OR m.opened < (SELECT opened FROM moves WHERE claim = ?)) ORDER BY m.opened DESC LIMIT ?`, parent, p.Token, p.Token, p.size()+1)
+		return readMoves(ctx, q, f.clock.Now(),
+			column+` = ? AND (? = '' OR m.opened < (SELECT opened FROM moves WHERE claim = ?)) ORDER BY m.opened DESC LIMIT ?`,
+			parent, p.Token, p.Token, p.size()+1)
 	})
 	if len(list) > p.size() {
 		list = list[:p.size()]
@@ -280,16 +295,17 @@ func readMoves(ctx context.Context, q state.Querier, now time.Time, rest string,
 		var outcome agentv1.MoveOutcome
 		var opened, expires, closed, took int64
 		var issued, before, after []byte
-		if err := r.Scan(&m.Claim, &m.Node, &m.Incarnation, &m.Store, &kind, &m.Generation, &m.State, &outcome, &issued, &before, &after, &m.Detail, &took, &opened, &expires, &closed); err != nil {
+		if err := r.Scan(&m.Claim, &m.Node, &m.Incarnation, &m.Store, &kind, &m.Generation, &m.State, &outcome, &issued,
+			&before, &after, &m.Detail, &took, &opened, &expires, &closed); err != nil {
 			return m, err
 		}
-		m.Kind, m.Outcome, m.Before, m.After, m.Seconds = kindName(kind), outcomeName(outcome), hexOf(before), hexOf(after), float64(took)/1000
+		m.Kind, m.Outcome, m.Before, m.After, m.Seconds = record.KindName(kind), record.OutcomeName(outcome), record.HexText(before), record.HexText(after), float64(took)/1000
 		m.Opened, m.Expires, m.Closed = state.Time(opened), state.Time(expires), state.Time(closed)
-		if m.State == moveOpen && expires <= now.UnixMilli() {
-			m.State = moveLapsed
+		if m.State == record.MoveOpen && expires <= now.UnixMilli() {
+			m.State = record.MoveLapsed
 		}
 		if len(issued) > 0 {
-			m.Certificate = resource.Certificate(resource.Segment(m.Node, "tenants"), hexOf(issued))
+			m.Certificate = resource.Certificate(resource.Segment(m.Node, "tenants"), record.HexText(issued))
 		}
 		return m, nil
 	}, `SELECT m.claim, m.node, m.incarnation, m.store, m.kind, m.generation, m.state, m.outcome, m.issued_sha256, m.before_sha256, m.after_sha256, m.detail, m.took_ms, m.opened_ms, m.expires_ms, m.closed_ms
@@ -309,9 +325,10 @@ func proofViews(ctx context.Context, q state.Querier, claim string) ([]Proof, er
 		var verdict agentv1.Verdict
 		var leaf, served, anchor []byte
 		var asked, deadline, ms int64
-		err = r.Scan(&p.Task, &p.Prober, &kind, &p.Port.Address, &p.Port.Port, &verdict, &leaf, &served, &p.Millis, &p.Detail, &asked, &deadline, &ms, &p.Authority, &p.Asked, &anchor)
-		p.Port.Kind, p.Verdict, p.Expected, p.Served = portName(kind), verdictName(verdict), hexOf(leaf), hexOf(served)
-		p.Begun, p.Deadline, p.Time, p.Anchor = state.Time(asked), state.Time(deadline), state.Time(ms), hexOf(anchor)
+		err = r.Scan(&p.Task, &p.Prober, &kind, &p.Port.Address, &p.Port.Port, &verdict, &leaf, &served, &p.Millis,
+			&p.Detail, &asked, &deadline, &ms, &p.Authority, &p.Asked, &anchor)
+		p.Port.Kind, p.Verdict, p.Expected, p.Served = record.PortName(kind), record.VerdictName(verdict), record.HexText(leaf), record.HexText(served)
+		p.Begun, p.Deadline, p.Time, p.Anchor = state.Time(asked), state.Time(deadline), state.Time(ms), record.HexText(anchor)
 		return p, err
 	}, `SELECT task, prober, kind, address, port, verdict, leaf_sha256, served_sha256, took_ms, detail, asked_ms, deadline_ms, time_ms, authority, asks, anchor_sha256 FROM proof_tasks WHERE claim = ? ORDER BY asked, task`, claim)
 }
@@ -326,4 +343,15 @@ func (f *Fleet) Alarms(ctx context.Context, limit int) ([]Alarm, error) {
 			return a, err
 		}, `SELECT idx, kind, resource, message, time_ms FROM fleet_alarms ORDER BY idx DESC LIMIT ?`, limit)
 	})
+}
+
+// size is the number of rows to ask for.
+func (p Page) size() int {
+	switch {
+	case p.Size <= 0:
+		return 100
+	case p.Size > 1000:
+		return 1000
+	}
+	return p.Size
 }

@@ -8,15 +8,16 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 // If Cassandra only polls its files, a claim lasts long enough for an install and a rollback. MaxReloadDelay caps the
 // delay that a node can report.
 func TestAClaimLivesForAsLongAsANodesFilesMayTakeToBeInForce(t *testing.T) {
-	for within, want := range map[time.Duration]time.Duration{0: fleet.ClaimTTL, 21 * time.Minute: fleet.ClaimTTL + 42*time.Minute, 24 * time.Hour: fleet.ClaimTTL + 2*fleet.MaxReloadDelay,
-		-time.Hour: fleet.ClaimTTL} {
+	for within, want := range map[time.Duration]time.Duration{0: move.ClaimTTL,
+		21 * time.Minute: move.ClaimTTL + 42*time.Minute, 24 * time.Hour: move.ClaimTTL + 2*move.MaxReloadDelay,
+		-time.Hour: move.ClaimTTL} {
 		w := newWorld(t)
 		r := w.ring("n1", "n2")
 		until := w.log.Clock.Now().Add(10 * time.Minute)
@@ -32,7 +33,8 @@ func TestAClaimLivesForAsLongAsANodesFilesMayTakeToBeInForce(t *testing.T) {
 		if got := v.Claim.Expires.Sub(v.Claim.Opened); got != want {
 			t.Errorf("a node that needs %s: its claim lives for %s, not %s", within, got, want)
 		}
-		if words := "wait for Cassandra's own look at them, at most until " + until.UTC().Format(time.RFC3339); !strings.Contains(v.Why, words) {
+		if words := "wait for Cassandra's own look at them, at most until " +
+			until.UTC().Format(time.RFC3339); !strings.Contains(v.Why, words) {
 			t.Errorf("why: %s", v.Why)
 		}
 		w.log.Clock.Advance(want - time.Second)

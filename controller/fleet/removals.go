@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -43,12 +44,14 @@ func (r removal) message() string {
 	for _, w := range r.witnesses {
 		who = append(who, resource.Last(w))
 	}
-	return fmt.Sprintf("%s (host id %s) is gone from the ring, as %s see it: was it decommissioned?", resource.Short(r.node), r.hostID, strings.Join(who, " and "))
+	return fmt.Sprintf("%s (host id %s) is gone from the ring, as %s see it: was it decommissioned?", resource.Short(r.node),
+		r.hostID, strings.Join(who, " and "))
 }
 
 func (r removal) condition() Condition {
 	return Condition{Type: "removal-proposed", Severity: "warning", Resource: r.node, Message: r.message(), Since: r.since,
-		Remedy: fmt.Sprintf("if it is meant to be: `csm node remove %s --reason decommissioned --dry-run`, then with --plan; nothing is removed by itself", resource.Short(r.node))}
+		Remedy: fmt.Sprintf("if it is meant to be: `csm node remove %s --reason decommissioned --dry-run`, then with --plan; nothing is removed by itself",
+			resource.Short(r.node))}
 }
 
 func removals(ctx context.Context, q state.Querier, name string) ([]removal, error) {
@@ -108,7 +111,8 @@ func proposeRemovals(a *state.Apply, cluster, by string) error {
 		}
 		r := removal{node: node, hostID: hosts[node], witnesses: who}
 		said = append(said, r.message())
-		if _, err := a.Exec(`INSERT INTO removals (node, cluster, host_id, witnesses, since_ms) VALUES (?,?,?,?,?)`, node, cluster, r.hostID, strings.Join(who, ","), a.Now.UnixMilli()); err != nil {
+		if _, err := a.Exec(`INSERT INTO removals (node, cluster, host_id, witnesses, since_ms) VALUES (?,?,?,?,?)`, node,
+			cluster, r.hostID, strings.Join(who, ","), a.Now.UnixMilli()); err != nil {
 			return err
 		}
 		a.Touch(state.Updated, node)
@@ -117,7 +121,7 @@ func proposeRemovals(a *state.Apply, cluster, by string) error {
 	if len(said) == 0 {
 		return nil
 	}
-	return RaiseAlarm(a, "removal-proposed", cluster, strings.Join(said, "; "))
+	return record.RaiseAlarm(a, "removal-proposed", cluster, strings.Join(said, "; "))
 }
 
 // dropRemoval deletes a proposed removal after the node was seen again, removed or replaced.

@@ -26,7 +26,8 @@ func (m *member) look(self int, members ...int) {
 	v := &agentv1.RingView{Source: "nodetool"}
 	for _, n := range members {
 		id, _ := hostID(n)
-		v.Members = append(v.Members, &agentv1.RingMember{HostId: id, Address: []byte{10, 0, 0, byte(n)}, Up: true, State: agentv1.RingState_RING_STATE_NORMAL})
+		v.Members = append(v.Members,
+			&agentv1.RingMember{HostId: id, Address: []byte{10, 0, 0, byte(n)}, Up: true, State: agentv1.RingState_RING_STATE_NORMAL})
 	}
 	_, m.instance.HostId = hostID(self)
 	m.instance.Ring, m.instance.Running = v, true

@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -25,7 +26,7 @@ func (f *Fleet) Health(ctx context.Context, cluster string) (ring.RingHealth, er
 func clusterIs(ctx context.Context, q state.Querier, cluster string) error {
 	held, err := hasCluster(ctx, q, cluster)
 	if err == nil && !held {
-		err = NoCluster(cluster)
+		err = record.NoCluster(cluster)
 	}
 	return err
 }
@@ -43,11 +44,11 @@ func (f *Fleet) Clients(ctx context.Context, cluster string) (ring.SeenClients, 
 // AskHealth asks every agent of a cluster to check its ring now. Answers to this request, or to a later one, carry at
 // least the returned number.
 func AskHealth(a *state.Apply, cluster string) (look uint64, err error) {
-	if err := scopeExists(a, cluster); err != nil {
+	if err := record.ScopeExists(a, cluster); err != nil {
 		return 0, err
 	}
 	look, err = ring.Ask(a, cluster)
-	signalTarget(a, cluster)
+	record.SignalTarget(a, cluster)
 	return look, err
 }
 
@@ -74,9 +75,4 @@ func (f *Fleet) withoutKnownRing(ctx context.Context, c *clusterv1.AgentReported
 	c = proto.CloneOf(c)
 	c.Ring = nil
 	return c, nil
-}
-
-// reporter identifies the node to package ring.
-func (n nodeRow) reporter() ring.Reporter {
-	return ring.Reporter{Node: n.name, Cluster: n.cluster, Incarnation: n.incarnation}
 }

@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -114,8 +114,12 @@ func TestWhatHoldsANode(t *testing.T) {
 		want string
 		text string
 	}{
-		"another member is down in one pair of eyes": {do: func(w *world, nodes map[string]*member, look uint64) { down(nodes["n2"], 3) }, want: "replica-down", text: "prod/n3 is down in the eyes of prod/n2"},
-		"a member that no view of n2 holds":          {do: func(w *world, nodes map[string]*member, look uint64) { nodes["n2"].sees(2, 1, 2) }, want: "member-unseen"},
+		"another member is down in one pair of eyes": {do: func(w *world, nodes map[string]*member, look uint64) {
+			down(nodes["n2"], 3)
+		}, want: "replica-down", text: "prod/n3 is down in the eyes of prod/n2"},
+		"a member that no view of n2 holds": {do: func(w *world, nodes map[string]*member, look uint64) {
+			nodes["n2"].sees(2, 1, 2)
+		}, want: "member-unseen"},
 		"an unenrolled member joins": {do: func(w *world, nodes map[string]*member, look uint64) {
 			for i, n := range []string{"n1", "n2", "n3"} {
 				nodes[n].look(i+1, 1, 2, 3, 4)
@@ -132,7 +136,8 @@ func TestWhatHoldsANode(t *testing.T) {
 		"another node repairs": {do: func(w *world, nodes map[string]*member, look uint64) {
 			nodes["n2"].tells(look, map[int]string{1: "", 3: ""}, "repair")
 		}, want: "busy", text: "prod/n2 is at work: repair of ks"},
-		"one answer is older than the question": {do: func(w *world, nodes map[string]*member, look uint64) {}, need: func(look uint64) ring.Need { return ring.Need{Look: look + 1} }, want: "health-unknown"},
+		"one answer is older than the question": {do: func(w *world, nodes map[string]*member, look uint64) {},
+			need: func(look uint64) ring.Need { return ring.Need{Look: look + 1} }, want: "health-unknown"},
 		"answers of long ago": {do: func(w *world, nodes map[string]*member, look uint64) {}, need: func(uint64) ring.Need {
 			return ring.Need{After: time.Now().AddDate(50, 0, 0)}
 		}, want: "health-unknown"},
@@ -140,7 +145,7 @@ func TestWhatHoldsANode(t *testing.T) {
 			m := nodes["n2"]
 			m.must(w.Disconnected(ctx, m.uid, m.incarnation, fmt.Sprint(m.stream)))
 		}, want: "health-unknown"},
-		"nobody could read, and it is asked for": {do: func(w *world, nodes map[string]*member, look uint64) {
+		"no agent could read, and it is asked for": {do: func(w *world, nodes map[string]*member, look uint64) {
 			nodes["n2"].tells(look, nil)
 			nodes["n3"].tells(look, nil)
 		}, need: func(look uint64) ring.Need { return ring.Need{Look: look, Probe: true} }, want: "health-unprobed"},
@@ -171,8 +176,10 @@ func TestWhatTheStrategyCannotAnswerHoldsNobody(t *testing.T) {
 	w, nodes, look := threeHealthy(t)
 	told := func(all bool) {
 		id, _ := hostID(1)
-		nodes["n2"].instance.Health = &agentv1.HealthFacts{Time: timestamppb.New(w.log.Clock.Now()), Look: look, Source: "cql", Probes: []*agentv1.RangeProbe{{HostId: id, Answers: []*agentv1.ProbeAnswer{
-			{Consistency: "LOCAL_QUORUM", Error: "unavailable: Cannot achieve consistency level LOCAL_QUORUM"}, {Consistency: "QUORUM", Ok: true}, {Consistency: "ALL", Ok: all}}}}}
+		nodes["n2"].instance.Health = &agentv1.HealthFacts{Time: timestamppb.New(w.log.Clock.Now()), Look: look,
+			Source: "cql", Probes: []*agentv1.RangeProbe{{HostId: id, Answers: []*agentv1.ProbeAnswer{
+				{Consistency: "LOCAL_QUORUM", Error: "unavailable: Cannot achieve consistency level LOCAL_QUORUM"},
+				{Consistency: "QUORUM", Ok: true}, {Consistency: "ALL", Ok: all}}}}}
 		nodes["n2"].must(nodes["n2"].connect())
 	}
 	told(true)
@@ -202,7 +209,7 @@ func TestWhoIsDownAndBorneNeedNotTell(t *testing.T) {
 		t.Errorf("the only other one that is up has told, and: %v", why)
 	}
 	if why := h.Weigh(need).Holds(cluster + "/nodes/n3"); !slices.Contains(codesOf(why), "health-unknown") {
-		t.Errorf("who is down has told nothing itself, and: %v", why)
+		t.Errorf("a member that is down has told nothing itself, and: %v", why)
 	}
 }
 
@@ -220,7 +227,8 @@ func TestWhatNobodyCouldReadHoldsNothingUnlessAskedFor(t *testing.T) {
 // enrolledOnly joins a node whose Cassandra has never started.
 func (w *world) enrolledOnly(node string) {
 	w.t.Helper()
-	s := w.spec(w.token(node, joining.TokenSpec{Names: fleet.Names{DNS: []string{node + ".example"}, IPs: []string{"10.0.0.99"}}}), "key of "+node)
+	s := w.spec(w.token(node, joining.TokenSpec{Names: nodenames.Names{DNS: []string{node + ".example"}, IPs: []string{"10.0.0.99"}}}),
+		"key of "+node)
 	s.Peer = "10.0.0.99"
 	if _, err := w.Join(ctx, s); err != nil {
 		w.t.Fatal(err)
@@ -371,6 +379,6 @@ func TestAnAnswerToTheNewestQuestionWakesWhoWaits(t *testing.T) {
 	}
 	nodes["n1"].tells(look, nil)
 	if !woken() {
-		t.Error("nobody is told of the answer")
+		t.Error("no message says of the answer")
 	}
 }

@@ -37,22 +37,29 @@ type summary struct {
 
 // Troubles summarises the problems of all nodes, worst first. The result may be a few seconds old.
 func (f *Fleet) Troubles(ctx context.Context) ([]Trouble, error) {
-	troubles, _, err := f.sums(ctx)
+	troubles, _, err := f.sums(ctx, &f.summary)
+	return troubles, err
+}
+
+// TroublesForAlerts is like Troubles with a cache of its own. Alerts ask all the time, so with a shared cache an
+// operator would never get a fresh result.
+func (f *Fleet) TroublesForAlerts(ctx context.Context) ([]Trouble, error) {
+	troubles, _, err := f.sums(ctx, &f.alertSummary)
 	return troubles, err
 }
 
 // AgentVersions counts the agents by their version. It may be some seconds old.
 func (f *Fleet) AgentVersions(ctx context.Context) (map[string]int, error) {
-	_, versions, err := f.sums(ctx)
+	_, versions, err := f.sums(ctx, &f.summary)
 	return versions, err
 }
 
-func (f *Fleet) sums(ctx context.Context) ([]Trouble, map[string]int, error) {
-	f.summary.mu.Lock()
-	defer f.summary.mu.Unlock()
+func (f *Fleet) sums(ctx context.Context, cache *summary) ([]Trouble, map[string]int, error) {
+	cache.mu.Lock()
+	defer cache.mu.Unlock()
 	began := time.Now()
-	if began.Before(f.summary.until) {
-		return f.summary.troubles, f.summary.versions, nil
+	if began.Before(cache.until) {
+		return cache.troubles, cache.versions, nil
 	}
 	ctx = context.WithoutCancel(ctx) // finish even if the caller gives up, so its retry finds the summary; each page has a timeout
 	var all []Node
@@ -77,10 +84,10 @@ func (f *Fleet) sums(ctx context.Context) ([]Trouble, map[string]int, error) {
 		}
 		after = page[len(page)-1].Name
 	}
-	f.summary.troubles, f.summary.versions = sumUp(all), versions
+	cache.troubles, cache.versions = sumUp(all), versions
 	took := time.Since(began)
-	f.summary.until = began.Add(max(summaryFor, summaryShare*took))
-	return f.summary.troubles, versions, nil
+	cache.until = began.Add(max(summaryFor, summaryShare*took))
+	return cache.troubles, versions, nil
 }
 
 // sumUp counts the conditions of nodes, which must be sorted by name. A node counts once per type. It is pure.

@@ -2,11 +2,18 @@ package fleet
 
 import (
 	"context"
+	"maps"
+	"slices"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -31,15 +38,16 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 	t, err = state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (*agentv1.Target, error) {
 		t := &agentv1.Target{Node: node}
 		var names, cluster string
-		ok, err := state.Found(q.QueryRowContext(ctx, `SELECT n.incarnation, n.names, c.name, c.trust_domain, c.bundle_version FROM nodes n JOIN clusters c ON c.name = n.cluster WHERE n.name = ?`, node).
+		ok, err := state.Found(q.QueryRowContext(ctx,
+			`SELECT n.incarnation, n.names, c.name, c.trust_domain, c.bundle_version FROM nodes n JOIN clusters c ON c.name = n.cluster WHERE n.name = ?`, node).
 			Scan(&t.Incarnation, &names, &cluster, &t.TrustDomain, &t.BundleVersion))
 		if err != nil {
 			return nil, err
 		}
 		if !ok {
-			return nil, noNode(node)
+			return nil, record.NoNode(node)
 		}
-		n, err := NamesFromColumn(names)
+		n, err := nodenames.FromColumn(names)
 		if err != nil {
 			return nil, err
 		}
@@ -49,15 +57,16 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 		if t.Anchors, err = f.bundle(ctx, q, t.TrustDomain, t.BundleVersion); err != nil {
 			return nil, err
 		}
-		if t.Withdrawn, err = Withdrawn(ctx, q, t.TrustDomain); err != nil {
+		if t.Withdrawn, err = trust.Withdrawn(ctx, q, t.TrustDomain); err != nil {
 			return nil, err
 		}
-		z, err := frozen(ctx, q, node, f.clock.Now().UnixMilli())
+		z, err := freeze.Lookup(ctx, q, node, f.clock.Now().UnixMilli())
 		if err != nil {
 			return nil, err
 		}
 		if z != nil {
-			t.Frozen, recheck = &agentv1.Frozen{Active: true, Scope: z.Scope, Actor: z.Actor, Reason: z.Reason, Since: timestamppb.New(z.Since)}, z.Until
+			t.Frozen, recheck = &agentv1.Frozen{Active: true, Scope: z.Scope, Actor: z.Actor, Reason: z.Reason,
+				Since: timestamppb.New(z.Since)}, z.Until
 			if !z.Until.IsZero() {
 				t.Frozen.Until = timestamppb.New(z.Until)
 			}
@@ -83,25 +92,27 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 
 // lived adds to a target whether the cluster was released, and which stores may change only their trust.
 func lived(ctx context.Context, q state.Querier, cluster string, t *agentv1.Target) error {
-	l, err := lifeOf(ctx, q, cluster)
+	l, err := trust.LifecycleOf(ctx, q, cluster)
 	if err != nil {
 		return err
 	}
-	if l.released > 0 {
-		t.Released = "let go by " + l.releaser + ": " + l.reason
+	if l.Released > 0 {
+		t.Released = "let go by " + l.Releaser + ": " + l.Reason
 	}
-	if l.onboarded == 0 {
+	if l.Onboarded == 0 {
 		return nil
 	}
-	theirs, err := state.Collect(ctx, q, state.Text, `SELECT store FROM stores WHERE node = ? AND leaf_sha256 IS NOT NULL AND wanted_sha256 IS NULL
-		AND (state IN (?,?) OR installed > 0) AND NOT `+givenLeaf+` ORDER BY store`, t.Node, int(agentv1.InstallState_INSTALL_STATE_FOREIGN), int(agentv1.InstallState_INSTALL_STATE_FAILED))
+	foreign, err := state.Collect(ctx, q, state.Text,
+		`SELECT store FROM stores WHERE node = ? AND leaf_sha256 IS NOT NULL AND wanted_sha256 IS NULL
+		AND (state IN (?,?) OR installed > 0) AND NOT `+record.GivenLeaf+` ORDER BY store`, t.Node,
+		int(agentv1.InstallState_INSTALL_STATE_FOREIGN), int(agentv1.InstallState_INSTALL_STATE_FAILED))
 	for _, s := range t.Stores {
-		s.TrustOnly = containsString(theirs, s.Store)
+		s.TrustOnly = slices.Contains(foreign, s.Store)
 	}
 	return err
 }
 
-func storeTargets(ctx context.Context, q state.Querier, node string, n Names) ([]*agentv1.StoreTarget, error) {
+func storeTargets(ctx context.Context, q state.Querier, node string, n nodenames.Names) ([]*agentv1.StoreTarget, error) {
 	return state.Collect(ctx, q, func(r state.Scanner) (*agentv1.StoreTarget, error) {
 		s := &agentv1.StoreTarget{Template: TemplateNode, Names: n.Wire(), KeyAlgorithm: "P-384"}
 		var renewAt int64
@@ -110,33 +121,78 @@ func storeTargets(ctx context.Context, q state.Querier, node string, n Names) ([
 			s.RenewAt = timestamppb.New(state.Time(renewAt))
 		}
 		return s, err
-	}, `SELECT store, generation, renew_at_ms, coalesce(wanted_sha256, CASE WHEN `+givenLeaf+` THEN leaf_sha256 END), reason, wish_move, plan_hash, kept_sha256, kept_done FROM stores WHERE node = ? ORDER BY store`, node)
+	}, `SELECT store, generation, renew_at_ms, coalesce(wanted_sha256, CASE WHEN `+record.GivenLeaf+
+		` THEN leaf_sha256 END), reason, wish_move, plan_hash, kept_sha256, kept_done FROM stores WHERE node = ? ORDER BY store`, node)
 }
 
 // targetGeneration returns the index of the newest log entry that changed the node's target. It never decreases,
 // because each of its parts only grows.
 func targetGeneration(ctx context.Context, q state.Querier, node string) (g uint64, err error) {
-	s := scopes(node)
-	err = q.QueryRowContext(ctx, `SELECT max(coalesce((SELECT changed FROM nodes WHERE name = ?), 0), coalesce((SELECT changed FROM clusters WHERE name = ?), 0),
+	s := record.Scopes(node)
+	err = q.QueryRowContext(ctx,
+		`SELECT max(coalesce((SELECT changed FROM nodes WHERE name = ?), 0), coalesce((SELECT changed FROM clusters WHERE name = ?), 0),
 		coalesce((SELECT max(generation) FROM stores WHERE node = ?), 0), coalesce((SELECT max(changed) FROM freezes WHERE scope IN (?,?,?,?)), 0))`,
 		s[0], s[1], s[0], s[0], s[1], s[2], s[3]).Scan(&g)
 	return g, err
 }
 
 // bundle returns the anchors of a trust domain. It reads them once per version.
-func (f *Fleet) bundle(ctx context.Context, q state.Querier, trust string, version uint64) ([][]byte, error) {
+func (f *Fleet) bundle(ctx context.Context, q state.Querier, trustDomain string, version uint64) ([][]byte, error) {
 	f.mu.Lock()
-	b, ok := f.bundles[trust]
+	b, ok := f.bundles[trustDomain]
 	f.mu.Unlock()
 	if ok && b.version == version {
 		return b.anchors, nil
 	}
-	anchors, err := state.Collect(ctx, q, state.Bytes, `SELECT der FROM trust_anchors WHERE trust_domain = ? ORDER BY sha256`, trust)
+	anchors, err := state.Collect(ctx, q, state.Bytes, `SELECT der FROM trust_anchors WHERE trust_domain = ? ORDER BY sha256`, trustDomain)
 	if err != nil {
 		return nil, err
 	}
 	f.mu.Lock()
-	f.bundles[trust] = bundle{version, anchors}
+	f.bundles[trustDomain] = bundle{version, anchors}
 	f.mu.Unlock()
 	return anchors, nil
+}
+
+// aheadFor is how long a refused agent stays in NodesAhead. An agent retries each controller every few seconds, so a
+// longer silence means that another controller accepted it or that it was stopped.
+const aheadFor = 3 * time.Minute
+
+// aheadNodes records when each node's agent last presented a generation that this state never had. It is not
+// replicated, because these agents contact every controller.
+type aheadNodes struct {
+	mu   sync.Mutex
+	seen map[string]time.Time
+}
+
+// IsAhead reports whether a node's agent has seen a higher generation than its current target, and remembers the answer
+// for NodesAhead. Generations never decrease, so true means that the state was rolled back. The caller must first make
+// sure that this controller is not just lagging.
+func (f *Fleet) IsAhead(ctx context.Context, node string, highest uint64) (bool, error) {
+	generation, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (uint64, error) {
+		return targetGeneration(ctx, q, node)
+	})
+	if err != nil {
+		return false, err
+	}
+	f.ahead.mu.Lock()
+	defer f.ahead.mu.Unlock()
+	if highest <= generation {
+		delete(f.ahead.seen, node)
+		return false, nil
+	}
+	if f.ahead.seen == nil {
+		f.ahead.seen = map[string]time.Time{}
+	}
+	f.ahead.seen[node] = f.clock.Now()
+	return true, nil
+}
+
+// NodesAhead lists, sorted, the nodes that IsAhead has recently found.
+func (f *Fleet) NodesAhead() []string {
+	f.ahead.mu.Lock()
+	defer f.ahead.mu.Unlock()
+	now := f.clock.Now()
+	maps.DeleteFunc(f.ahead.seen, func(_ string, at time.Time) bool { return now.Sub(at) > aheadFor })
+	return slices.Sorted(maps.Keys(f.ahead.seen))
 }

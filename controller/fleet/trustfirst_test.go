@@ -17,7 +17,8 @@ func (w *world) foreign(node string) *member {
 	m := w.joined(node)
 	m.instance.Running = true
 	m.store.State = agentv1.InstallState_INSTALL_STATE_FOREIGN
-	m.store.LeafSha256, m.store.KeystoreSha256, m.store.TruststoreSha256 = leafOf("theirs of "+node), leafOf("their keystore"), leafOf("their truststore")
+	m.store.LeafSha256, m.store.KeystoreSha256, m.store.TruststoreSha256 = leafOf("theirs of "+
+		node), leafOf("their keystore"), leafOf("their truststore")
 	m.must(m.connect())
 	return m
 }
@@ -77,7 +78,8 @@ func TestALeafThatChangedUnderATrustMoveIsNotTaken(t *testing.T) {
 
 // A move's report may arrive late. A store that became contested since stays so until the agent reports otherwise.
 func TestALateReportDoesNotHideThatAStoreIsContested(t *testing.T) {
-	for _, outcome := range []agentv1.MoveOutcome{agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN, agentv1.MoveOutcome_MOVE_OUTCOME_ROLLED_BACK, agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED} {
+	for _, outcome := range []agentv1.MoveOutcome{agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN,
+		agentv1.MoveOutcome_MOVE_OUTCOME_ROLLED_BACK, agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED} {
 		w := newWorld(t)
 		m := w.foreign("n1")
 		m.must(w.Onboard(ctx, cluster, "trust first", ann))
@@ -151,7 +153,8 @@ func TestAClusterThatWasLetGoIsLeftAlone(t *testing.T) {
 	if err != nil || tgt.Released == "" {
 		t.Errorf("target = %v, %v", tgt, err)
 	}
-	if c, err := w.GetCluster(ctx, cluster); err != nil || c.Released == nil || c.Released.Actor != ann || c.Released.Reason != "goes to team B" {
+	if c, err := w.GetCluster(ctx, cluster); err != nil || c.Released == nil || c.Released.Actor != ann ||
+		c.Released.Reason != "goes to team B" {
 		t.Errorf("cluster = %+v, %v", c, err)
 	}
 }

@@ -3,36 +3,33 @@ package fleet
 import (
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 )
-
-// Names are the subject alternative names of a node's certificates: DNS names in lower case and addresses in canonical
-// form. Each list is sorted and has no duplicates. The issuer adds the node's SPIFFE ID.
-type Names struct {
-	DNS []string `json:"dns,omitempty" doc:"DNS names"`
-	IPs []string `json:"ips,omitempty" doc:"IP addresses"`
-}
 
 // Cluster is one Cassandra ring.
 type Cluster struct {
-	Name          string      `json:"name"`
-	UID           string      `json:"uid"`
-	CassandraName string      `json:"cassandraName,omitempty" doc:"cluster_name of cassandra.yaml"`
-	Authority     string      `json:"authority" doc:"authority that signs for its nodes"`
-	Region        string      `json:"region,omitempty" doc:"issuers of this region are preferred"`
-	TrustDomain   string      `json:"trustDomain"`
-	BundleVersion uint64      `json:"bundleVersion"`
-	Anchors       []string    `json:"anchors,omitempty" doc:"SHA-256 of each trust anchor"`
-	Nodes         int         `json:"nodes" doc:"number of nodes"`
-	Connected     int         `json:"connected" doc:"nodes whose agent has an open stream to some controller"`
-	Moving        []string    `json:"moving,omitempty" doc:"nodes with an open claim"`
-	Frozen        *Freeze     `json:"frozen,omitempty"`
-	Onboarded     time.Time   `json:"onboardTime,omitzero" doc:"since when stores of another CA may take our anchors"`
-	Released      *Release    `json:"released,omitempty"`
-	Conditions    []Condition `json:"conditions,omitempty"`
-	CreateTime    time.Time   `json:"createTime"`
-	UpdateTime    time.Time   `json:"updateTime"`
-	Revision      uint64      `json:"revision"`
+	Name          string         `json:"name"`
+	UID           string         `json:"uid"`
+	CassandraName string         `json:"cassandraName,omitempty" doc:"cluster_name of cassandra.yaml"`
+	Authority     string         `json:"authority" doc:"authority that signs for its nodes"`
+	Region        string         `json:"region,omitempty" doc:"issuers of this region are preferred"`
+	TrustDomain   string         `json:"trustDomain"`
+	BundleVersion uint64         `json:"bundleVersion"`
+	Anchors       []string       `json:"anchors,omitempty" doc:"SHA-256 of each trust anchor"`
+	Nodes         int            `json:"nodes" doc:"number of nodes"`
+	Connected     int            `json:"connected" doc:"nodes whose agent has an open stream to some controller"`
+	Moving        []string       `json:"moving,omitempty" doc:"nodes with an open claim"`
+	Frozen        *freeze.Freeze `json:"frozen,omitempty"`
+	Onboarded     time.Time      `json:"onboardTime,omitzero" doc:"since when stores of another CA may take our anchors"`
+	Released      *Release       `json:"released,omitempty"`
+	Conditions    []Condition    `json:"conditions,omitempty"`
+	CreateTime    time.Time      `json:"createTime"`
+	UpdateTime    time.Time      `json:"updateTime"`
+	Revision      uint64         `json:"revision"`
 }
 
 // Release records who released a cluster from management, when and why.
@@ -52,21 +49,21 @@ type ClusterSpec struct {
 
 // Node is one Cassandra node. Its UID identifies it, not its name or address.
 type Node struct {
-	Name        string `json:"name"`
-	UID         string `json:"uid"`
-	Cluster     string `json:"cluster"`
-	Incarnation uint64 `json:"incarnation" doc:"counts up each time the node is replaced; 0 before the first join"`
-	State       string `json:"state" enum:"pending,active,suspended,revoked" doc:"state of the agent's identity"`
-	StateReason string `json:"stateReason,omitempty"`
-	Names       Names  `json:"names" doc:"what its certificates carry"`
+	Name        string          `json:"name"`
+	UID         string          `json:"uid"`
+	Cluster     string          `json:"cluster"`
+	Incarnation uint64          `json:"incarnation" doc:"counts up each time the node is replaced; 0 before the first join"`
+	State       string          `json:"state" enum:"pending,active,suspended,revoked" doc:"state of the agent's identity"`
+	StateReason string          `json:"stateReason,omitempty"`
+	Names       nodenames.Names `json:"names" doc:"what its certificates carry"`
 	// Generation is the generation of the node's target.
 	Generation uint64          `json:"generation"`
 	Agent      AgentView       `json:"agent"`
 	Instance   Instance        `json:"instance"`
 	Stores     []Store         `json:"stores,omitempty"`
-	Links      *ring.NodeLinks `json:"links,omitempty" doc:"internode connections that live on certificates of before the last reload"`
+	Links      *ring.NodeLinks `json:"links,omitempty" doc:"internode connections that still use certificates from before the last reload"`
 	Claim      *Move           `json:"claim,omitempty" doc:"the open claim, if there is one"`
-	Frozen     *Freeze         `json:"frozen,omitempty"`
+	Frozen     *freeze.Freeze  `json:"frozen,omitempty"`
 	Conditions []Condition     `json:"conditions,omitempty"`
 	Obstacle   *Obstacle       `json:"obstacle,omitempty" doc:"the first thing that an operator must do before its certificates can change"`
 	// Why explains in one sentence what the node is waiting for, or that it is up to date.
@@ -75,19 +72,11 @@ type Node struct {
 	UpdateTime time.Time `json:"updateTime"`
 	Revision   uint64    `json:"revision"`
 
-	life life
+	lifecycle trust.Lifecycle
 	// last is the newest move, if it ended without success. failures counts against that store's failure budget.
 	last     *Move
 	failures int
 }
-
-// States of an agent's identity.
-const (
-	Pending   = "pending"
-	Active    = "active"
-	Suspended = "suspended"
-	Revoked   = "revoked"
-)
 
 // AgentView describes a node's agent.
 type AgentView struct {
@@ -111,20 +100,20 @@ type AgentView struct {
 
 // Instance describes Cassandra as the agent detected it.
 type Instance struct {
-	ClusterName      string    `json:"clusterName,omitempty"`
-	HostID           string    `json:"hostId,omitempty"`
-	ConfigPath       string    `json:"configPath,omitempty"`
-	ListenAddress    string    `json:"listenAddress,omitempty"`
-	BroadcastAddress string    `json:"broadcastAddress,omitempty"`
-	RPCAddress       string    `json:"rpcAddress,omitempty"`
-	StoragePort      uint32    `json:"storagePort,omitempty"`
-	NativePort       uint32    `json:"nativePort,omitempty"`
-	Datacenter       string    `json:"datacenter,omitempty"`
-	Rack             string    `json:"rack,omitempty"`
-	Version          string    `json:"version,omitempty"`
-	Running          bool      `json:"running"`
-	Findings         []Finding `json:"findings,omitempty"`
-	Reload           *Reload   `json:"reload,omitempty" doc:"how Cassandra is made to read its stores again"`
+	ClusterName      string       `json:"clusterName,omitempty"`
+	HostID           string       `json:"hostId,omitempty"`
+	ConfigPath       string       `json:"configPath,omitempty"`
+	ListenAddress    string       `json:"listenAddress,omitempty"`
+	BroadcastAddress string       `json:"broadcastAddress,omitempty"`
+	RPCAddress       string       `json:"rpcAddress,omitempty"`
+	StoragePort      uint32       `json:"storagePort,omitempty"`
+	NativePort       uint32       `json:"nativePort,omitempty"`
+	Datacenter       string       `json:"datacenter,omitempty"`
+	Rack             string       `json:"rack,omitempty"`
+	Version          string       `json:"version,omitempty"`
+	Running          bool         `json:"running"`
+	Findings         []Finding    `json:"findings,omitempty"`
+	Reload           *move.Reload `json:"reload,omitempty" doc:"how Cassandra is made to read its stores again"`
 }
 
 // Finding is a problem or a notable fact on a node, with its remedy.
@@ -215,19 +204,6 @@ type Proof struct {
 	Time      time.Time `json:"time,omitzero"`
 }
 
-// Freeze stops new changes from starting in a scope.
-type Freeze struct {
-	Scope  string    `json:"scope" doc:"system, or the name of a tenant, cluster or node"`
-	Actor  string    `json:"actor"`
-	Reason string    `json:"reason"`
-	Since  time.Time `json:"since"`
-	Until  time.Time `json:"until,omitzero" doc:"zero: until it is lifted"`
-	// Expiring counts the stores written by CSM that expire during the freeze, or within 21 days if it has no end.
-	Expiring    int       `json:"expiring,omitempty" doc:"stores that expire under it; said by the status of the system"`
-	FirstExpiry time.Time `json:"firstExpireTime,omitzero"`
-	Alarm       string    `json:"alarm,omitempty" doc:"what will expire under it, in words"`
-}
-
 // Alarm is a recorded security event.
 type Alarm struct {
 	Revision uint64    `json:"revision"`
@@ -242,6 +218,3 @@ type Page struct {
 	Size  int
 	Token string
 }
-
-// System is the scope that freezes everything.
-const System = "system"

@@ -10,6 +10,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -34,7 +35,7 @@ func (k *walk) holders() map[string]bool {
 			out[m.name] = true
 		}
 		for _, s := range n.Stores {
-			if s.Unproved && n.State != fleet.Revoked {
+			if s.Unproved && n.State != record.Revoked {
 				out[m.name] = true
 			}
 		}
@@ -89,7 +90,7 @@ func (k *walk) report(t *rapid.T) {
 
 func (k *walk) proveAll(t *rapid.T) {
 	m := k.pick(t)
-	tasks, prober, err := k.RequestProofs(ctx, fleet.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
+	tasks, prober, err := k.RequestProofs(ctx, record.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
 		&agentv1.RequestProofsRequest{Claim: k.claims[m], Store: "node", Ports: m.store.Ports, LeafSha256: m.store.LeafSha256}, everywhere)
 	if err != nil {
 		return
@@ -185,7 +186,8 @@ func TestNoOrderOfEventsMovesTwoNodesOrTurnsAGenerationBack(t *testing.T) {
 			k.nodes = append(k.nodes, ring[n])
 		}
 		r.Repeat(map[string]func(*rapid.T){
-			"claim": k.claim, "claim more": k.claim, "issue": k.issue, "report": k.report, "prove": k.proveAll, "people": k.people, "again": k.again,
+			"claim": k.claim, "claim more": k.claim, "issue": k.issue, "report": k.report, "prove": k.proveAll,
+			"people": k.people, "again": k.again,
 			"time": func(t *rapid.T) {
 				k.log.Clock.Advance(time.Duration(rapid.IntRange(1, 20).Draw(t, "minutes")) * time.Minute)
 			},

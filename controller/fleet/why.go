@@ -5,14 +5,15 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // policy is one possible answer to "why is this node not moving?". The first non-empty answer is used.
-type policy func(n Node, b *blocking, now time.Time) string
+type policy func(n Node, b *move.Blocking, now time.Time) string
 
 // why explains a node's state in one sentence. It is pure.
-func why(n Node, b *blocking, now time.Time) string {
+func why(n Node, b *move.Blocking, now time.Time) string {
 	said := "the agent is about to claim its move"
 	for _, p := range []policy{whyGone, whyMembership, whyAgent, whyFailed, whyMoving, whyObstacle, whyTurnedBack, whyForeign, whyNothing,
 		whyHeld, whyWave, whyRefused, whyUnproved} {
@@ -29,7 +30,7 @@ func why(n Node, b *blocking, now time.Time) string {
 }
 
 // whyGone describes a node that its peers no longer see. Its agent may still be connected.
-func whyGone(n Node, _ *blocking, _ time.Time) string {
+func whyGone(n Node, _ *move.Blocking, _ time.Time) string {
 	for _, c := range n.Conditions {
 		if c.Type == "removal-proposed" {
 			return c.Message
@@ -38,19 +39,20 @@ func whyGone(n Node, _ *blocking, _ time.Time) string {
 	return ""
 }
 
-func whyMembership(n Node, _ *blocking, _ time.Time) string {
+func whyMembership(n Node, _ *move.Blocking, _ time.Time) string {
 	if o := membershipObstacle(n); o != nil {
 		return o.sentence()
 	}
 	return ""
 }
 
-func whyAgent(n Node, _ *blocking, _ time.Time) string {
+func whyAgent(n Node, _ *move.Blocking, _ time.Time) string {
 	switch {
 	case n.Claim == nil && !n.Agent.Connected && n.Agent.Transition.IsZero():
 		return "the agent has joined and has not connected yet"
 	case n.Claim == nil && n.Agent.orphaned:
-		return fmt.Sprintf("%s, which held the agent's stream, does not answer, and the agent has not come to another controller: files stay as they are", n.Agent.Controller)
+		return fmt.Sprintf("%s, which held the agent's stream, does not answer, and the agent has not come to another controller: files stay as they are",
+			n.Agent.Controller)
 	case n.Claim == nil && !n.Agent.Connected:
 		return "no controller hears the agent since " + n.Agent.Transition.Format(time.RFC3339) + ": files stay as they are"
 	case len(n.Stores) == 0:
@@ -59,16 +61,17 @@ func whyAgent(n Node, _ *blocking, _ time.Time) string {
 	return ""
 }
 
-func whyFailed(n Node, _ *blocking, _ time.Time) string {
+func whyFailed(n Node, _ *move.Blocking, _ time.Time) string {
 	for _, s := range n.Stores {
 		if s.State == "failed" {
-			return fmt.Sprintf("store %s could neither go forward nor back: %s; run `csm-agent doctor` on the node", resource.Last(s.Name), s.Detail)
+			return fmt.Sprintf("store %s could neither go forward nor back: %s; run `csm-agent doctor` on the node",
+				resource.Last(s.Name), s.Detail)
 		}
 	}
 	return ""
 }
 
-func whyObstacle(n Node, _ *blocking, _ time.Time) string {
+func whyObstacle(n Node, _ *move.Blocking, _ time.Time) string {
 	if all := storeObstacles(n); len(all) > 0 {
 		return all[0].sentence()
 	}
@@ -76,7 +79,7 @@ func whyObstacle(n Node, _ *blocking, _ time.Time) string {
 }
 
 // whyForeign describes a store that has taken our anchors and waits for its turn in the take-over.
-func whyForeign(n Node, _ *blocking, _ time.Time) string {
+func whyForeign(n Node, _ *move.Blocking, _ time.Time) string {
 	for _, s := range n.Stores {
 		if s.foreign && s.Installed >= s.Generation {
 			return trustsBoth
@@ -85,18 +88,20 @@ func whyForeign(n Node, _ *blocking, _ time.Time) string {
 	return ""
 }
 
-func whyMoving(n Node, _ *blocking, _ time.Time) string {
+func whyMoving(n Node, _ *move.Blocking, _ time.Time) string {
 	if n.Claim == nil {
 		return ""
 	}
-	words := fmt.Sprintf("on the move since %s (claim of store %s, until %s)", n.Claim.Opened.Format(time.RFC3339), n.Claim.Store, n.Claim.Expires.Format(time.RFC3339))
+	words := fmt.Sprintf("on the move since %s (claim of store %s, until %s)", n.Claim.Opened.Format(time.RFC3339),
+		n.Claim.Store, n.Claim.Expires.Format(time.RFC3339))
 	if r := n.Instance.Reload; r != nil && r.Waits == n.Claim.Store {
-		words += fmt.Sprintf(": its files are written and wait for Cassandra's own look at them, at most until %s", r.Until.Format(time.RFC3339))
+		words += fmt.Sprintf(": its files are written and wait for Cassandra's own look at them, at most until %s",
+			r.Until.Format(time.RFC3339))
 	}
 	return words
 }
 
-func whyTurnedBack(n Node, b *blocking, now time.Time) string {
+func whyTurnedBack(n Node, b *move.Blocking, now time.Time) string {
 	for _, s := range n.Stores {
 		detail, rolledBack := n.rolledBack(s)
 		if !rolledBack {
@@ -127,7 +132,7 @@ func moves(n Node, now time.Time) bool {
 	})
 }
 
-func whyNothing(n Node, _ *blocking, now time.Time) string {
+func whyNothing(n Node, _ *move.Blocking, now time.Time) string {
 	unproved := slices.ContainsFunc(n.Stores, func(s Store) bool { return s.State != "proven" })
 	switch {
 	case moves(n, now):
@@ -141,7 +146,7 @@ func whyNothing(n Node, _ *blocking, now time.Time) string {
 }
 
 // whyUnproved describes a node that has its certificates but lacks a proof.
-func whyUnproved(n Node, _ *blocking, now time.Time) string {
+func whyUnproved(n Node, _ *move.Blocking, now time.Time) string {
 	if moves(n, now) {
 		return ""
 	}
@@ -156,7 +161,7 @@ func worst(n Node, or string) string {
 	return or
 }
 
-func whyHeld(n Node, _ *blocking, _ time.Time) string {
+func whyHeld(n Node, _ *move.Blocking, _ time.Time) string {
 	if z := n.Frozen; z != nil && !z.Until.IsZero() {
 		return fmt.Sprintf("frozen (%s) until %s by %s: %s", z.Scope, z.Until.Format(time.RFC3339), z.Actor, z.Reason)
 	}
@@ -166,21 +171,22 @@ func whyHeld(n Node, _ *blocking, _ time.Time) string {
 	return ""
 }
 
-func whyWave(_ Node, b *blocking, _ time.Time) string {
+func whyWave(_ Node, b *move.Blocking, _ time.Time) string {
 	if b == nil {
 		return ""
 	}
-	if b.unproved != "" {
-		return "waits for " + resource.Short(b.node) + ", which has moved and is not proved"
+	if b.Unproved != "" {
+		return "waits for " + resource.Short(b.Node) + ", which has moved and is not proved"
 	}
-	return "waits for " + resource.Short(b.node) + ", which is on the move"
+	return "waits for " + resource.Short(b.Node) + ", which is on the move"
 }
 
 // whyRefused returns the agent's reason for refusing its last move.
-func whyRefused(n Node, _ *blocking, _ time.Time) string {
+func whyRefused(n Node, _ *move.Blocking, _ time.Time) string {
 	for _, s := range n.Stores {
 		if m := n.lastMoveOf(s); m != nil && m.Outcome == "refused" {
-			return fmt.Sprintf("its agent refused the move of store %s at %s, and will retry: %s", m.Store, m.Closed.Format(time.RFC3339), m.Detail)
+			return fmt.Sprintf("its agent refused the move of store %s at %s, and will retry: %s", m.Store,
+				m.Closed.Format(time.RFC3339), m.Detail)
 		}
 	}
 	return ""

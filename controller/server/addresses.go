@@ -20,11 +20,13 @@ const maxAddresses = 3
 // checkPKI validates pki_url (one or more comma-separated addresses) and pki_max_state_age.
 func (c *Config) checkPKI(p *config.Problems) {
 	if c.PKIMaxStateAge < time.Minute {
-		p.Add("pki_max_state_age", fmt.Sprintf("%s is too short", c.PKIMaxStateAge), "use 1m or more, so that an election does not stop OCSP")
+		p.Add("pki_max_state_age", fmt.Sprintf("%s is too short", c.PKIMaxStateAge),
+			"use 1m or more, so that an election does not stop OCSP")
 	}
 	all := c.pkiURLs()
 	if len(all) > maxAddresses {
-		p.Add("pki_url", fmt.Sprintf("holds %d addresses", len(all)), fmt.Sprintf("use at most %d: they stand in every certificate", maxAddresses))
+		p.Add("pki_url", fmt.Sprintf("holds %d addresses", len(all)),
+			fmt.Sprintf("use at most %d: they stand in every certificate", maxAddresses))
 	}
 	for _, a := range all {
 		if u, err := url.Parse(a); err != nil || u.Host == "" || u.RawQuery != "" || u.Fragment != "" || len(a) > 200 {

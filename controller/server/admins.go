@@ -17,8 +17,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// addAdmin signs a person's certificate request and records the person.
-func addAdmin(ctx context.Context, dom *domain, trustDomain, name string, role access.Role, csr []byte, actor string) (chain, bundle [][]byte, err error) {
+// addAdmin signs a certificate request and records its holder. The role access.None leaves the roles as they are.
+func addAdmin(ctx context.Context, dom *domain, trustDomain, name string, role access.Role, csr []byte,
+	actor string) (chain, bundle [][]byte, err error) {
 	req, err := certificate.ParseTLSRequest(csr)
 	if err != nil {
 		return nil, nil, err
@@ -40,6 +41,9 @@ func admit(ctx context.Context, p *access.People, name string, role access.Role,
 	if err != nil {
 		return err
 	}
+	if role == access.None {
+		return p.Reissue(ctx, name, leaf, actor)
+	}
 	if role == access.Administrator {
 		sum := certificate.Fingerprint(der)
 		_, err = p.AddAdmin(ctx, name, sum[:], actor)
@@ -49,17 +53,20 @@ func admit(ctx context.Context, p *access.People, name string, role access.Role,
 	return err
 }
 
-// roleOf returns the requested role, or else the person's current one. Issuing a new file for a viewer must not make
-// the viewer an administrator.
-func roleOf(ctx context.Context, p *access.People, name, asked string) (access.Role, error) {
+// roleOf returns the role to give with a new certificate, and the role that the holder then has. Without a requested
+// role, a new name becomes an administrator and a known name keeps its roles.
+func roleOf(ctx context.Context, p *access.People, name, asked string) (give, result access.Role, err error) {
 	if asked != "" {
-		return access.ParseRole(asked)
+		if give, err = access.ParseRole(asked); give == access.None {
+			err = p.CheckWithoutRole(ctx, name)
+		}
+		return give, give, err
 	}
 	a, err := p.Admin(ctx, name)
 	if fault.Is(err, fault.NotFound) {
-		return access.Administrator, nil
+		return access.Administrator, access.Administrator, nil
 	}
-	return a.Role, err
+	return access.None, a.Role, err
 }
 
 // newAdmin makes a key and has its request signed; the key never leaves the caller.
@@ -86,7 +93,8 @@ func refuseExisting(path string) error {
 		return fault.New(fault.Invalid, "no-file", "a file to write to is missing").Do("see --help")
 	}
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
-		return fault.New(fault.Conflict, "file-exists", "%s already exists; csm does not overwrite a file that may contain a key", path).Do("move it away or name another")
+		return fault.New(fault.Conflict, "file-exists", "%s already exists; csm does not overwrite a file that may contain a key", path).
+			Do("move it away or name another")
 	}
 	return nil
 }

@@ -16,9 +16,11 @@ func (s *Server) backups(kek *keyring.KEK) (*backup.Backups, error) {
 	if err != nil {
 		return nil, err
 	}
-	if o.Migrations, err = state.Numbers(modules()); err != nil {
+	if o.Migrations, err = state.Numbers(Modules()); err != nil {
 		return nil, err
 	}
 	o.Scratch, o.Controller, o.SystemID, o.Version = s.cfg.DataDir, s.in.Name, s.in.SystemID, cli.Version
-	return backup.New(s.dom.store, rest.Log(s.dom.node), kek, s.dom.keyring.Recipients, s.dom.node.IsLeader, clockwork.NewRealClock(), s.log, o), nil
+	o.Jobs, o.Archive = s.jobs, s.dom.archive
+	return backup.New(s.dom.store, rest.Log(s.dom.node), kek, s.dom.keyring.Recipients, s.dom.node.IsLeader,
+		clockwork.NewRealClock(), s.log, o), nil
 }

@@ -69,6 +69,16 @@ func (c *Config) checkLog(p *config.Problems) {
 	}
 }
 
+func (c *Config) checkLoginSources(p *config.Problems) {
+	names := map[string]bool{}
+	for i := range c.LDAP {
+		c.LDAP[i].Check(p, fmt.Sprintf("ldap[%d]", i), names)
+	}
+	for i := range c.OIDC {
+		c.OIDC[i].Check(p, fmt.Sprintf("oidc[%d]", i), names)
+	}
+}
+
 func addFault(p *config.Problems, key string, err error) {
 	f := fault.From(err)
 	p.Add(key, f.Message, f.Remedy)
@@ -127,6 +137,22 @@ func (c *Config) checkHost(p *config.Problems) {
 	}
 	if _, err := useVault(*c, slog.New(slog.DiscardHandler)); err != nil {
 		addFault(p, "vault", err)
+	}
+	for i, source := range c.LDAP {
+		if _, err := source.TLSConfig(); err != nil {
+			addFault(p, fmt.Sprintf("ldap[%d].ca", i), err)
+		}
+	}
+	for i, source := range c.OIDC {
+		if _, err := source.TLSConfig(); err != nil {
+			addFault(p, fmt.Sprintf("oidc[%d].ca", i), err)
+		}
+	}
+	if _, err := c.Tracing.Roots(); err != nil {
+		addFault(p, "tracing.ca", err)
+	}
+	if err := c.APITLS.CheckFile(); err != nil {
+		addFault(p, "api_tls.certificate", err)
 	}
 }
 

@@ -23,15 +23,18 @@ type identityHolder struct {
 func openIdentity(d dataDir) (*identityHolder, error) {
 	key, err := d.readKey()
 	if err != nil {
-		return nil, fault.Wrap(err, fault.Internal, "broken-installation", "the controller's key").Do("remove this controller from the system and join it again")
+		return nil, fault.Wrap(err, fault.Internal, "broken-installation", "the controller's key").
+			Do("remove this controller from the system and join it again")
 	}
 	chain, bundle, err := d.readChain()
 	if err != nil {
-		return nil, fault.Wrap(err, fault.Internal, "broken-installation", "the controller's certificate").Do("remove this controller from the system and join it again")
+		return nil, fault.Wrap(err, fault.Internal, "broken-installation", "the controller's certificate").
+			Do("remove this controller from the system and join it again")
 	}
 	cross, err := d.readCross()
 	if err != nil {
-		return nil, fault.Wrap(err, fault.Internal, "broken-installation", "the certificates between the roots of the system CA").Do("remove identity/cross.pem: it is written again")
+		return nil, fault.Wrap(err, fault.Internal, "broken-installation", "the certificates between the roots of the system CA").
+			Do("remove identity/cross.pem: it is written again")
 	}
 	h := &identityHolder{dir: d, key: key}
 	h.set(chain, bundle, cross)

@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/tlstickets"
@@ -36,10 +37,12 @@ import (
 // domain holds the services that one controller runs on top of its state.
 type domain struct {
 	store       *state.Store
+	log         state.Log
 	node        *consensus.Node
 	keyring     *keyring.Keyring
 	authorities *authority.Authorities
 	ledger      ledger.Ledger
+	archive     *archive.Archive
 	issuance    *issuance.Issuance
 	handout     *serverkeys.Handout
 	rules       *rules.Rulebooks
@@ -60,12 +63,13 @@ type domain struct {
 func openStore(ctx context.Context, cfg Config, in installation, fatal func(error), log *slog.Logger) (*state.Store, error) {
 	return state.Open(ctx, state.Options{
 		Dir: dataDir(cfg.DataDir).path("state"), ClusterID: in.SystemID, NodeID: in.NodeID,
-		Modules: modules(), Logger: log, Fatal: fatal, Checked: true,
+		Modules: Modules(), Logger: log, Fatal: fatal, Checked: true,
 	})
 }
 
 // consensusConfig returns this controller's consensus configuration, without a listener. Prepare does not need one.
-func consensusConfig(cfg Config, in installation, id *identityHolder, kek *keyring.KEK, fatal func(error), log *slog.Logger) (consensus.Config, error) {
+func consensusConfig(cfg Config, in installation, id *identityHolder, kek *keyring.KEK, fatal func(error),
+	log *slog.Logger) (consensus.Config, error) {
 	key, err := keyHash(id.key.Public())
 	if err != nil {
 		return consensus.Config{}, err
@@ -97,6 +101,7 @@ func assemble(cfg Config, in installation, kek *keyring.KEK, store *state.Store,
 	log := rest.Log(timedLog{node, m.commit})
 	d := assembleOn(cfg, keyring.New(store, log, kek, in.Name), store, log, m)
 	d.node = node
+	d.archive.Store = archive.Mirror{Folder: archive.FolderIn(cfg.DataDir), Peers: node}
 	d.fleet.Holders(node.Answers)
 	d.fleet.Regions(node.RegionOf)
 	d.authorities.JudgeClock(d.judgeClock)
@@ -115,14 +120,19 @@ func (d *domain) judgeClock() error {
 // assembleOn is like assemble but takes any log: a quorum's, or one that writes to a private copy of the state.
 func assembleOn(cfg Config, ring *keyring.Keyring, store *state.Store, log state.Log, m *metrics) *domain {
 	clock := clockwork.NewRealClock()
-	d := &domain{store: store, keyring: ring, metrics: m}
-	d.authorities = authority.New(store, log, d.keyring, clock, rand.Reader, authority.Options{Addresses: cfg.addressesIn(store), NameResponder: cfg.PKIOCSP, KeepIssuers: !cfg.CARenewal, AllowBenchmark: benchmark,
-		MaxStateAge: cfg.PKIMaxStateAge, RestoredAt: restoredAt})
-	d.ledger = ledger.NewReplicated(store, clock)
+	d := &domain{store: store, log: log, keyring: ring, metrics: m}
+	d.authorities = authority.New(store, log, d.keyring, clock, rand.Reader,
+		authority.Options{Addresses: cfg.addressesIn(store), NameResponder: cfg.PKIOCSP, KeepIssuers: !cfg.CARenewal,
+			AllowBenchmark: benchmark,
+			MaxStateAge:    cfg.PKIMaxStateAge, RestoredAt: restoredAt})
+	d.archive = archive.New(archive.Options{State: store, Log: log, Store: archive.FolderIn(cfg.DataDir), Keys: ring, Clock: clock})
+	certificates := ledger.NewReplicated(store, clock).WithArchive(d.archive)
+	d.ledger = certificates
 	d.turns = signqueue.New(signqueue.Options{Rate: cfg.Signer.RateLimit, Clock: clock, Observe: d.metrics.observeTurn})
 	d.rules = rules.New(store, log, clock, issuance.Bases)
-	d.issuance = issuance.New(d.authorities, log, clock, rand.Reader, issuance.Options{AllowBenchmark: benchmark, HourlyCap: hourlyCap, Observe: d.metrics.observeIssue, Turns: d.turns,
-		Rules: d.rules, Facts: RuleFacts(ledger.NewReplicated(store, clock), func() *fleet.Fleet { return d.fleet })})
+	d.issuance = issuance.New(d.authorities, log, clock, rand.Reader,
+		issuance.Options{AllowBenchmark: benchmark, HourlyCap: hourlyCap, Observe: d.metrics.observeIssue, Turns: d.turns,
+			Rules: d.rules, Facts: RuleFacts(certificates, func() *fleet.Fleet { return d.fleet })})
 	d.handout = serverkeys.New(store, log, d.keyring, clock)
 	d.fleet = fleet.New(store, log, clock, d.anchors)
 	d.fleet.Revocations(ledger.IsRevoked)

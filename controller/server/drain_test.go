@@ -14,11 +14,12 @@ func TestTheDrainIsAsLongAsABalancerNeeds(t *testing.T) {
 		pauses []time.Duration // between probes, the last one until the stop
 		want   time.Duration
 	}{
-		"nobody asks":             {nil, 0},
-		"a person looked":         {[]time.Duration{time.Second}, 0},
-		"a person looked twice":   {[]time.Duration{time.Second, time.Second}, 0},
-		"each second":             {[]time.Duration{time.Second, time.Second, time.Second}, 4 * time.Second},
-		"two ports each second":   {[]time.Duration{50 * time.Millisecond, 950 * time.Millisecond, 50 * time.Millisecond, 900 * time.Millisecond}, 3800 * time.Millisecond},
+		"nobody asks":           {nil, 0},
+		"a person looked":       {[]time.Duration{time.Second}, 0},
+		"a person looked twice": {[]time.Duration{time.Second, time.Second}, 0},
+		"each second":           {[]time.Duration{time.Second, time.Second, time.Second}, 4 * time.Second},
+		"two ports each second": {[]time.Duration{50 * time.Millisecond, 950 * time.Millisecond, 50 * time.Millisecond,
+			900 * time.Millisecond}, 3800 * time.Millisecond},
 		"Kubernetes":              {[]time.Duration{10 * time.Second, 10 * time.Second, time.Second}, drainMost},
 		"each minute":             {[]time.Duration{time.Minute, time.Minute, time.Second}, 0},
 		"a balancer that is gone": {[]time.Duration{time.Second, time.Second, time.Second, time.Minute}, 0},

@@ -27,12 +27,14 @@ import (
 
 // drills returns this controller's drill service, and registers its work for drills that other controllers run.
 func (s *Server) drills() *drill.Drills {
-	d := drill.New(drill.Options{Name: s.in.Name, Store: s.dom.store, Log: rest.Log(s.dom.node), Quorum: s.dom.node, Gates: drillGates, LastVerified: s.copies.LastVerified,
+	d := drill.New(drill.Options{Name: s.in.Name, Store: s.dom.store, Log: rest.Log(s.dom.node), Quorum: s.dom.node,
+		Gates: drillGates, LastVerified: s.copies.LastVerified,
 		Newest: func(ctx context.Context) (string, error) { b, err := s.newestBackup(ctx); return b.Controller, err },
 		Tokens: func(ctx context.Context) (out []drill.Token, err error) {
 			all, err := s.peers.Tokens(ctx, s.tokens)
 			for _, t := range all {
-				out = append(out, drill.Token{Controller: t.Controller, Name: strings.TrimPrefix(t.Name, "system/tokens/"+t.Controller+"."), Ready: t.State == "ready"})
+				out = append(out, drill.Token{Controller: t.Controller,
+					Name: strings.TrimPrefix(t.Name, "system/tokens/"+t.Controller+"."), Ready: t.State == "ready"})
 			}
 			return out, err
 		}, Logger: s.log})
@@ -66,7 +68,8 @@ func (s *Server) drillSigning(ctx context.Context, d drill.Duty, tell func(strin
 			return err
 		}
 		if n == 0 {
-			return fault.New(fault.Refused, "no-hsm-ca", "no CA has its key in an HSM, so nothing was tried").Do("see `csm ca list -o wide`")
+			return fault.New(fault.Refused, "no-hsm-ca", "no CA has its key in an HSM, so nothing was tried").
+				Do("see `csm ca list -o wide`")
 		}
 		if signed == 0 {
 			tell(fmt.Sprintf("%d CAs signed within %s without %s", n, time.Since(first).Round(time.Millisecond), d.Token))
@@ -78,7 +81,8 @@ func (s *Server) drillSigning(ctx context.Context, d drill.Duty, tell func(strin
 		}
 	}
 	if signed == 0 {
-		return fault.New(fault.Unavailable, "not-signed", "no CA signed in time without %s", d.Token).Do("see `csm hsm list`: another token must hold the same keys")
+		return fault.New(fault.Unavailable, "not-signed", "no CA signed in time without %s", d.Token).
+			Do("see `csm hsm list`: another token must hold the same keys")
 	}
 	tell(fmt.Sprintf("%d signatures without %s", signed, d.Token))
 	return nil
@@ -125,7 +129,7 @@ func (s *Server) drillRestore(ctx context.Context, _ drill.Duty, tell func(strin
 	if err != nil {
 		return err
 	}
-	file, err := backup.Open(strings.TrimPrefix(b.Location, "file://"), backup.Key(s.keeper.Load().KEK))
+	file, err := backup.Open(strings.TrimPrefix(b.Location, "file://"), backup.Key(s.keeper.KEK))
 	if err != nil {
 		return err
 	}
@@ -144,12 +148,14 @@ func (s *Server) drillRestore(ctx context.Context, _ drill.Duty, tell func(strin
 	if err := system.restore(ctx, file, b); err != nil {
 		return err
 	}
-	tell(fmt.Sprintf("backup %s of %s is restored, after %s", b.ID, b.Created.Format(time.RFC3339), time.Since(began).Round(100*time.Millisecond)))
+	tell(fmt.Sprintf("backup %s of %s is restored, after %s", b.ID, b.Created.Format(time.RFC3339),
+		time.Since(began).Round(100*time.Millisecond)))
 	signed, err := system.sign(ctx)
 	if err != nil {
 		return err
 	}
-	tell(fmt.Sprintf("the restored system leads, writes, and its %d CAs sign, after %s", signed, time.Since(began).Round(100*time.Millisecond)))
+	tell(fmt.Sprintf("the restored system leads, writes, and its %d CAs sign, after %s", signed,
+		time.Since(began).Round(100*time.Millisecond)))
 	return nil
 }
 
@@ -175,7 +181,8 @@ func (s *Server) room() error {
 	}
 	free, err := consensus.FreeBytes(s.cfg.DataDir)
 	if err == nil && copies*size > free/2 {
-		err = fault.New(fault.Refused, "no-room", "a restore needs %d MiB in %s, and %d MiB are free", copies*size>>20, s.cfg.DataDir, free>>20).Do("free or add space, so that at least twice as much is free")
+		err = fault.New(fault.Refused, "no-room", "a restore needs %d MiB in %s, and %d MiB are free", copies*size>>20,
+			s.cfg.DataDir, free>>20).Do("free or add space, so that at least twice as much is free")
 	}
 	return err
 }
@@ -192,7 +199,7 @@ type twin struct {
 }
 
 func (t *twin) restore(ctx context.Context, file *backup.Reader, b backup.Backup) error {
-	migrations, err := state.Numbers(modules())
+	migrations, err := state.Numbers(Modules())
 	if err != nil {
 		return err
 	}
@@ -203,7 +210,7 @@ func (t *twin) restore(ctx context.Context, file *backup.Reader, b backup.Backup
 	if _, err := file.Restore(ctx, scratch, migrations); err != nil {
 		return err
 	}
-	s, kek := t.server, t.server.keeper.Load().KEK
+	s, kek := t.server, t.server.keeper.KEK
 	r, err := beget(ctx, t.cfg, s.in, scratch, kek, s.in.Name, 0, t.log)
 	if err != nil {
 		return err
@@ -213,8 +220,10 @@ func (t *twin) restore(ctx context.Context, file *backup.Reader, b backup.Backup
 	if err != nil {
 		return err
 	}
-	self := &clusterv1.Member{Name: s.in.Name, Id: s.in.NodeID, Address: t.cfg.ClusterAddress(), Region: t.cfg.Region, Zone: t.cfg.Zone, Key: ccfg.Identity.Key[:], KekPublic: kek.Public(), Version: ccfg.Version}
-	if _, err := r.begin(ctx, []*clusterv1.Member{self}, "restore", &backup.File{Header: file.Header, Path: b.Location, Size: file.Size}, "drill"); err != nil {
+	self := &clusterv1.Member{Name: s.in.Name, Id: s.in.NodeID, Address: t.cfg.ClusterAddress(), Region: t.cfg.Region,
+		Zone: t.cfg.Zone, Key: ccfg.Identity.Key[:], KekPublic: kek.Public(), Version: ccfg.Version}
+	if _, err := r.begin(ctx, []*clusterv1.Member{self}, "restore",
+		&backup.File{Header: file.Header, Path: b.Location, Size: file.Size}, "drill"); err != nil {
 		return err
 	}
 	return r.plant(ctx, t.dir, ccfg)
@@ -222,7 +231,7 @@ func (t *twin) restore(ctx context.Context, file *backup.Reader, b backup.Backup
 
 // sign starts the system and has it write and sign.
 func (t *twin) sign(ctx context.Context) (signed int, err error) {
-	s, kek := t.server, t.server.keeper.Load().KEK
+	s, kek := t.server, t.server.keeper.KEK
 	broken := make(chan error, 1)
 	fatal := func(err error) { // fails the drill without stopping this controller
 		select {

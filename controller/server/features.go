@@ -5,18 +5,45 @@ import (
 	"log/slog"
 	"net/http"
 
+	"google.golang.org/grpc"
+
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
+	"github.com/cassandra-security-manager/csm/controller/access/apitls"
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
+	"github.com/cassandra-security-manager/csm/controller/access/approval/approvalapi"
+	"github.com/cassandra-security-manager/csm/controller/access/directory/directoryapi"
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
+	"github.com/cassandra-security-manager/csm/controller/access/login"
+	"github.com/cassandra-security-manager/csm/controller/access/login/loginapi"
+	"github.com/cassandra-security-manager/csm/controller/access/tenant"
+	"github.com/cassandra-security-manager/csm/controller/access/tenant/tenantapi"
+	"github.com/cassandra-security-manager/csm/controller/audit"
+	"github.com/cassandra-security-manager/csm/controller/audit/auditapi"
+	"github.com/cassandra-security-manager/csm/controller/audit/auditarchive"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationapi"
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/complianceapi"
+	"github.com/cassandra-security-manager/csm/controller/inventory/expiryapi"
+	"github.com/cassandra-security-manager/csm/controller/inventory/forecast"
+	"github.com/cassandra-security-manager/csm/controller/inventory/forecast/forecastapi"
+	"github.com/cassandra-security-manager/csm/controller/inventory/inventoryapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/inventory/report"
+	"github.com/cassandra-security-manager/csm/controller/inventory/report/reportapi"
+	"github.com/cassandra-security-manager/csm/controller/inventory/report/trend"
+	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
+	"github.com/cassandra-security-manager/csm/controller/inventory/scan/scanapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
@@ -30,6 +57,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/backup/backupapi"
 	"github.com/cassandra-security-manager/csm/controller/ops/drill"
 	"github.com/cassandra-security-manager/csm/controller/ops/drill/drillapi"
+	"github.com/cassandra-security-manager/csm/controller/ops/notify"
+	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
+	"github.com/cassandra-security-manager/csm/controller/ops/notify/notifyapi"
+	"github.com/cassandra-security-manager/csm/controller/ops/servicelevel"
+	"github.com/cassandra-security-manager/csm/controller/ops/servicelevel/servicelevelapi"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/systemapi"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/authorityapi"
@@ -42,17 +74,26 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/systemca/systemcaapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobsapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tracing/otlp"
+	"github.com/cassandra-security-manager/csm/controller/web"
 )
 
 // Services are the packages that serve each other and the ports of a controller.
 type Services struct {
+	// Env is all that most features need. Its Store is nil when only the routes are read.
+	Env         feature.Env
+	Config      Config
 	Region      string
 	Store       *state.Store
 	Members     systemapi.Members
 	Authorities *authority.Authorities
 	Ledger      ledger.Ledger
+	Archive     *archive.Archive
 	Issuance    *issuance.Issuance
 	Handout     *serverkeys.Handout
 	Rules       *rules.Rulebooks
@@ -63,6 +104,12 @@ type Services struct {
 	SystemCA    *systemca.Rotations
 	People      *access.People
 	Grace       *grace.Grace
+	// Logins is built from Env if it is nil.
+	Logins *login.Service
+	// Traces is nil if tracing is off.
+	Traces *otlp.Exporter
+	// APIPort holds the certificates of the API port; optional.
+	APIPort *apitls.Port
 	// Backups of this controller; optional.
 	Backups *backup.Backups
 	Keyring *keyring.Keyring
@@ -78,6 +125,8 @@ type Services struct {
 	Peers  *hsmapi.Peers
 	Uses   *hsmlog.Recorder
 	Drills *drill.Drills
+	// Drill is this controller's part in drills.
+	Drill *drill.Member
 	// Unsealed says whether this controller can use its keys; optional, then it is not part of readiness.
 	Unsealed func() bool
 	// Stopping says whether this controller is about to end; optional.
@@ -85,6 +134,8 @@ type Services struct {
 	// AfterApprove runs after a controller was approved. Optional.
 	AfterApprove func(ctx context.Context, m consensus.Member, actor string) error
 	Logger       *slog.Logger
+
+	health *health.Sources
 }
 
 // features is the one list of what a controller can do, a line each: the tables and commands of a feature, and what serves it. Features
@@ -94,12 +145,14 @@ var features = []struct {
 	serve func(Services) feature.Feature
 }{
 	{consensus.Module(), Services.system},
-	{keyring.Module(), Services.keyring},
+	{keyring.Module(archive.CheckNoHold), Services.keyring},
 	{hsmlog.Module(), Services.hsm},
 	{state.Module{Name: "vault"}, Services.vault},
+	{state.Module{Name: "apitls"}, Services.apiPort},
+	{state.Module{Name: "tracing"}, func(s Services) feature.Feature { return s.Traces.Feature() }},
 	{authority.Module(), Services.authority},
 	{rules.Module(), Services.rules},
-	{ledger.Module(authority.Issuers{}, rules.Guard(fleet.Guard)), Services.issuance},
+	{ledger.Module(authority.Issuers{}, rules.Guard(move.Guard), tenant.Guard), Services.issuance},
 	{serverkeys.Module(), nil},
 	{fleet.Module(rollout.Gate{}, rotation.Guard()), Services.fleet},
 	{joining.Module(), nil},
@@ -107,22 +160,50 @@ var features = []struct {
 	{rotation.Module(rotation.Rollouts{}), Services.rotation},
 	{access.Module(), Services.people},
 	{grace.Module(), nil},
+	{login.Module(access.ForgetSubject), Services.logins},
+	{state.Module{Name: "directory"}, Services.directories},
+	{audit.Module(), Services.audit},
+	{jobs.Module(), Services.jobs},
+	{notify.Module(), Services.notify},
+	{alert.Module(), nil},
+	{archiveModule(), Services.archive},
 	{backup.Module(), Services.backup},
+	{report.Module(), Services.reports},
+	{trend.Module(), nil},
 	{systemca.Module(), Services.systemCA},
 	{tlstickets.Module(), nil},
 	{drill.Module(drillGates...), Services.drills},
+	{forecast.Module(), func(s Services) feature.Feature { return forecastapi.Feature(s.Forecaster()) }},
+	{state.Module{Name: "expiry"}, func(s Services) feature.Feature { return expiryapi.Feature(s.Fleet, s.Ledger) }},
+	{state.Module{Name: "web"}, func(Services) feature.Feature { return web.Feature() }},
+	{tenant.Module(archive.RefuseHeld, authority.RetireTenant, rules.DeleteTenant, notify.DeleteTenant, access.DeleteTenant,
+		report.DeleteTenant, trend.DeleteTenant,
+		forecast.DeleteTenant,
+		servicelevel.DeleteTenant, compliance.DeleteTenant, scan.DeleteTenant),
+		Services.tenants},
+	{scan.Module(), func(s Services) feature.Feature { return scanapi.Feature(s.Env) }},
+	{state.Module{Name: "inventory"}, func(s Services) feature.Feature { return inventoryapi.Feature(s.Env) }},
+	{approval.Module(), Services.approvals},
+	{compliance.Module(), Services.compliance},
+	{servicelevel.Module(), func(s Services) feature.Feature { return servicelevelapi.Feature(s.Env) }},
 }
 
 // drillGates are what a drill waits for.
-var drillGates = drill.Gates{fleet.Thawed, systemca.Idle, rotation.Idle, rollout.Idle}
+var drillGates = drill.Gates{freeze.Thawed, systemca.Idle, rotation.Idle, rollout.Idle}
 
-func (s Services) system() feature.Feature {
-	return systemapi.Feature(systemapi.Deps{Region: s.Region, Members: s.Members, Schema: s.Store, Fleet: s.Fleet, Grace: s.Grace, SystemCA: s.SystemCA, Authorities: s.Authorities, Backups: s.Backups,
-		Drills: s.Drills, Keyring: s.Keyring, Unsealed: s.Unsealed, Stopping: s.Stopping, AfterApprove: s.AfterApprove})
+func (s Services) system() feature.Feature { return systemapi.Feature(s.systemDeps()) }
+
+func (s Services) systemDeps() systemapi.Deps {
+	d := systemapi.Deps{Env: s.Env, Region: s.Region, Members: s.Members, Schema: s.Store, Fleet: s.Fleet, Grace: s.Grace,
+		Health: s.health, Pin: s.SystemCA.Pin, Unsealed: s.Unsealed, Stopping: s.Stopping, AfterApprove: s.AfterApprove}
+	if s.Backups != nil {
+		d.LastBackup = s.Backups.LastVerified
+	}
+	return d
 }
 
 func (s Services) keyring() feature.Feature {
-	d := keyringapi.Deps{Keyring: s.Keyring, Keeper: s.Keeper, Members: s.Dialer}
+	d := keyringapi.Deps{Jobs: s.Env.Jobs, Keyring: s.Keyring, Keeper: s.Keeper, Members: s.Dialer}
 	if s.VaultUse != nil {
 		d.RewrapInVault = s.VaultUse.RewrapKeys
 	}
@@ -130,15 +211,16 @@ func (s Services) keyring() feature.Feature {
 }
 
 func (s Services) vault() feature.Feature {
-	return vaultapi.Feature(vaultapi.Deps{Local: s.VaultUse, Members: s.Dialer})
+	return vaultapi.Feature(vaultapi.Deps{Env: s.Env, Local: s.VaultUse, Members: s.Dialer})
 }
 
 func (s Services) hsm() feature.Feature {
-	return hsmapi.Feature(hsmapi.Deps{Tokens: s.Tokens, Peers: s.Peers, Recorder: s.Uses, Store: s.Store})
+	return hsmapi.Feature(hsmapi.Deps{Env: s.Env, Requiring: s.Authorities.Requiring,
+		Tokens: s.Tokens, Peers: s.Peers, Recorder: s.Uses, Store: s.Store, Unsealed: s.Unsealed})
 }
 
 func (s Services) authority() feature.Feature {
-	d := authorityapi.Deps{Authorities: s.Authorities, Uses: s.Uses}
+	d := authorityapi.Deps{Env: s.Env, Members: s.Dialer, Authorities: s.Authorities, Uses: s.Uses}
 	if s.Vault != nil { // a nil client in the interface would not be nil
 		d.Parent = s.Vault
 	}
@@ -146,7 +228,8 @@ func (s Services) authority() feature.Feature {
 }
 
 func (s Services) issuance() feature.Feature {
-	d := issuanceapi.Deps{Region: s.Region, Store: s.Store, Issuance: s.Issuance, Handout: s.Handout, Keyring: s.Keyring, Rules: s.Rules, Authorities: s.Authorities, Ledger: s.Ledger, Fleet: s.Fleet, Logger: s.Logger}
+	d := issuanceapi.Deps{Region: s.Region, Store: s.Store, Issuance: s.Issuance, Handout: s.Handout, Keyring: s.Keyring,
+		Rules: s.Rules, Authorities: s.Authorities, Ledger: s.Ledger, Fleet: s.Fleet, Logger: s.Logger}
 	if s.Vault != nil {
 		d.Delivery = s.Vault
 	}
@@ -158,7 +241,7 @@ func (s Services) rules() feature.Feature {
 }
 
 func (s Services) fleet() feature.Feature {
-	return fleetapi.Feature(fleetapi.Deps{Fleet: s.Fleet, Joining: s.Joining, Rollouts: s.Rollouts, Rotations: s.Rotations, Authorities: s.Authorities,
+	return fleetapi.Feature(fleetapi.Deps{Fleet: s.Fleet, Joining: s.Joining, Rollouts: s.Rollouts, Rotations: s.Rotations,
 		Readiness: s.readiness()})
 }
 
@@ -175,23 +258,64 @@ func (s Services) readiness() readiness.Sources {
 }
 
 func (s Services) people() feature.Feature {
-	return accessapi.Feature(accessapi.Deps{People: s.People, Issuance: s.Issuance})
+	return accessapi.Feature(accessapi.Deps{Env: s.Env, Authorities: s.Authorities, People: s.People, Issuance: s.Issuance})
+}
+
+func (s Services) audit() feature.Feature {
+	return auditapi.Feature(s.Env, auditapi.Deps{Ledger: s.Ledger, Archive: auditarchive.Reader{Archive: s.Archive}})
+}
+
+func (s Services) jobs() feature.Feature { return jobsapi.Feature(s.Env) }
+
+func (s Services) directories() feature.Feature {
+	return directoryapi.Feature(s.Env, s.Logins, s.Config.LDAP, s.Config.OIDC)
+}
+
+func (s Services) logins() feature.Feature { return loginapi.Feature(s.Logins) }
+func (s Services) notify() feature.Feature {
+	return notifyapi.Feature(s.Env, notifyapi.Deps{Keyring: s.Keyring, Ledger: s.Ledger,
+		Audit: audit.Log{Store: s.Env.Store, Archive: auditarchive.Reader{Archive: s.Archive}}, Conditions: s.systemDeps().AllConditions})
+}
+
+func (s Services) reports() feature.Feature {
+	return reportapi.Feature(s.Env, reportapi.Deps{Keyring: s.Keyring,
+		Audit: audit.Log{Store: s.Env.Store, Archive: auditarchive.Reader{Archive: s.Archive}}})
 }
 
 func (s Services) backup() feature.Feature {
-	return backupapi.Feature(backupapi.Deps{Backups: s.Backups})
+	return backupapi.Feature(backupapi.Deps{Env: s.Env, Backups: s.Backups})
 }
 
 func (s Services) systemCA() feature.Feature {
 	return systemcaapi.Feature(systemcaapi.Deps{SystemCA: s.SystemCA})
 }
 
-func (s Services) drills() feature.Feature {
-	return drillapi.Feature(drillapi.Deps{Drills: s.Drills})
+func (s Services) tenants() feature.Feature {
+	return tenantapi.Feature(s.Env, tenantapi.Deps{Config: s.Config.Tenants, Fleet: s.Fleet, Authorities: s.Authorities,
+		Ledger: s.Ledger, Keyring: s.Keyring})
 }
 
-// modules are the tables and commands of all features.
-func modules() []state.Module {
+func (s Services) compliance() feature.Feature {
+	return complianceapi.Feature(s.Env, complianceapi.Deps{Fleet: s.Fleet, Readiness: s.readiness(), Rollouts: s.Rollouts,
+		Authorities: s.Authorities, Issuance: s.Issuance, Ledger: s.Ledger, Keyring: s.Keyring, Login: s.Config.Login})
+}
+
+func (s Services) approvals() feature.Feature {
+	return approvalapi.Feature(s.Env, approvalapi.Deps{Templates: s.Rules, RequirePlan: s.Config.RequirePlan})
+}
+
+// Forecaster returns the forecasts of this controller.
+func (s Services) Forecaster() *forecast.Forecaster {
+	return &forecast.Forecaster{Env: s.Env, Fleet: s.Fleet, Authorities: s.Authorities, Issuance: s.Issuance,
+		Members: s.Members, SignerLimit: s.Config.Signer.RateLimit}
+}
+
+func (s Services) drills() feature.Feature {
+	return drillapi.Feature(drillapi.Deps{Drills: s.Drills, Member: s.Drill})
+}
+
+// Modules returns the tables and commands of all features.
+func Modules() []state.Module {
 	var out []state.Module
 	for _, f := range features {
 		out = append(out, f.state)
@@ -200,23 +324,46 @@ func modules() []state.Module {
 }
 
 func (s Services) features() (out []feature.Feature) {
+	s.health = &health.Sources{}
+	if s.Logins == nil {
+		s.Logins = login.New(s.Env, s.Config.Login, s.Keyring, login.Costs{})
+	}
 	for _, f := range features {
 		if f.serve != nil {
 			out = append(out, f.serve(s))
 		}
 	}
+	for _, f := range out {
+		s.health.Add(f.Conditions, f.Diagnose)
+	}
 	return out
 }
 
-// API is the handler of REST with the routes of every feature.
-func API(d rest.Deps, s Services) http.Handler { return rest.New(d, routes(s.features())...) }
+// API returns the REST handler with the routes of every feature, and the features.
+func API(d rest.Deps, s Services) (http.Handler, []feature.Feature) {
+	all := s.features()
+	d.Events = s.Env.Events
+	for _, f := range all {
+		s.Env.Jobs.Register(f.Jobs...)
+	}
+	return rest.New(d, routes(all)...), all
+}
 
 // OpenAPI is the document of that API, as YAML.
 func OpenAPI() ([]byte, error) { return rest.OpenAPI(routes(Services{}.features())...) }
 
 func routes(all []feature.Feature) (out []rest.Routes) {
 	for _, f := range all {
-		out = append(out, f.Routes)
+		out = append(out, f.Register)
+	}
+	return out
+}
+
+func peerServices(all []feature.Feature) (out []func(grpc.ServiceRegistrar)) {
+	for _, f := range all {
+		if f.Peers != nil {
+			out = append(out, f.Peers)
+		}
 	}
 	return out
 }

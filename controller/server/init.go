@@ -192,7 +192,8 @@ func (b *birth) keys(ctx context.Context, dom *domain) error {
 	}
 	defer share.Zero()
 	if err := atomicfile.Replace(b.opt.RecoveryOut, append(share.Reveal(), '\n'), 0o600); err != nil {
-		return fault.Wrap(err, fault.Invalid, "recovery-file", "cannot write %s", b.opt.RecoveryOut).Do("choose another place with --recovery-out")
+		return fault.Wrap(err, fault.Invalid, "recovery-file", "cannot write %s", b.opt.RecoveryOut).
+			Do("choose another place with --recovery-out")
 	}
 	if err := dom.keyring.Initialise(ctx, genesis, public); err != nil {
 		return err
@@ -207,7 +208,8 @@ func (b *birth) identities(ctx context.Context, dom *domain) (pin string, err er
 	if err != nil {
 		return "", err
 	}
-	chain, bundle, err := dom.issuance.IssueIdentity(ctx, identity.ControllerID(b.in.trustDomain(), b.in.Name), csr, genesis, "genesis-controller")
+	chain, bundle, err := dom.issuance.IssueIdentity(ctx, identity.ControllerID(b.in.trustDomain(), b.in.Name), csr,
+		genesis, "genesis-controller")
 	if err != nil {
 		return "", err
 	}
@@ -229,7 +231,8 @@ func (b *birth) identities(ctx context.Context, dom *domain) (pin string, err er
 
 // root makes the lab root and the issuer of this region.
 func (b *birth) root(ctx context.Context, dom *domain) (root, issuer string, err error) {
-	a, err := dom.authorities.CreateRoot(ctx, resource.DefaultTenant, "root", authority.CreateOptions{Signatures: authority.DefaultSignatures(""), Actor: genesis})
+	a, err := dom.authorities.CreateRoot(ctx, resource.DefaultTenant, "root",
+		authority.CreateOptions{Signatures: authority.DefaultSignatures(""), Actor: genesis})
 	if err != nil {
 		return "", "", err
 	}
@@ -242,7 +245,8 @@ func (b *birth) root(ctx context.Context, dom *domain) (root, issuer string, err
 
 // request generates the key of this region's issuer and writes the request for an external CA to sign.
 func (b *birth) request(ctx context.Context, dom *domain) error {
-	der, err := dom.authorities.Request(ctx, resource.Authority(resource.DefaultTenant, "root"), authority.RequestOptions{Region: b.cfg.Region, Actor: genesis})
+	der, err := dom.authorities.Request(ctx, resource.Authority(resource.DefaultTenant, "root"),
+		authority.RequestOptions{Region: b.cfg.Region, Actor: genesis})
 	if err != nil {
 		return err
 	}
@@ -257,7 +261,8 @@ func writeAdmin(path string, key []byte, chain [][]byte, roots []*x509.Certifica
 	out := append(key, encodePEM(chain)...)
 	out = append(out, encodePEM(raw(roots))...)
 	if err := atomicfile.Replace(path, out, 0o600); err != nil {
-		return fault.Wrap(err, fault.Invalid, "admin-file", "cannot write %s", path).Do("choose another place; the folder must exist: %s", filepath.Dir(path))
+		return fault.Wrap(err, fault.Invalid, "admin-file", "cannot write %s", path).
+			Do("choose another place; the folder must exist: %s", filepath.Dir(path))
 	}
 	return nil
 }

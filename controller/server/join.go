@@ -39,7 +39,8 @@ type JoinResult struct {
 func Join(ctx context.Context, cfg Config, opt JoinOptions) (JoinResult, error) {
 	var res JoinResult
 	if len(cfg.JoinPeers) == 0 {
-		return res, fault.New(fault.Invalid, "no-peers", "join_peers is empty").Do("name the cluster address (host:9642) of a running controller in controller.yaml")
+		return res, fault.New(fault.Invalid, "no-peers", "join_peers is empty").
+			Do("name the cluster address (host:9642) of a running controller in controller.yaml")
 	}
 	if _, err := identity.ParsePin(opt.Pin); err != nil {
 		return res, err

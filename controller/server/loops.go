@@ -10,7 +10,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/tlstickets"
-	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
@@ -100,33 +99,6 @@ func (s *Server) ticketLoop(ctx context.Context) error {
 	return nil
 }
 
-// repeat runs a loop of a feature until the context ends.
-func (s *Server) repeat(ctx context.Context, l feature.Loop) error {
-	if l.Every == 0 && l.Rest == 0 {
-		return l.Run(ctx)
-	}
-	var wake <-chan struct{}
-	if len(l.Wake) > 0 {
-		w := s.dom.store.Watch(l.Wake...)
-		defer w.Close()
-		wake = w.C()
-	}
-	var rested time.Time
-	for wait(ctx, wake, l.Every) && wait(ctx, nil, max(l.Rest, time.Until(rested))) {
-		if l.Leader && !s.dom.node.IsLeader() {
-			continue
-		}
-		began := time.Now()
-		if err := l.Run(ctx); err != nil && ctx.Err() == nil {
-			s.log.Warn("background work failed; trying again", "work", l.Name, "error", err)
-		}
-		if l.Sparing {
-			rested = time.Now().Add(min(4*time.Since(began), 5*time.Second))
-		}
-	}
-	return nil
-}
-
 // wait blocks until wake is signalled, d has passed or ctx is done. It returns false if ctx is done.
 func wait(ctx context.Context, wake <-chan struct{}, d time.Duration) bool {
 	t := time.NewTimer(d)
@@ -180,7 +152,7 @@ func (s *Server) identityLoop(ctx context.Context) error {
 
 // followBundle applies the trusted roots and cross-certificates in the state to every listener and dialler.
 func (s *Server) followBundle(ctx context.Context) error {
-	w, err := s.dom.systemCA.Wish(ctx)
+	w, err := s.dom.systemCA.DesiredRoots(ctx)
 	if err != nil {
 		return err
 	}
@@ -195,7 +167,8 @@ func (s *Server) followBundle(ctx context.Context) error {
 		}
 	}
 	now := s.id.current.Load()
-	if len(bundle) == 0 || slices.EqualFunc(bundle, now.bundle, (*x509.Certificate).Equal) && slices.EqualFunc(cross, now.cross, (*x509.Certificate).Equal) {
+	if len(bundle) == 0 || slices.EqualFunc(bundle, now.bundle, (*x509.Certificate).Equal) &&
+		slices.EqualFunc(cross, now.cross, (*x509.Certificate).Equal) {
 		return nil
 	}
 	chain, _, err := s.id.dir.readChain()
@@ -208,7 +181,7 @@ func (s *Server) followBundle(ctx context.Context) error {
 
 // hasTurn reports whether this controller must now get an identity from another root.
 func (s *Server) hasTurn(ctx context.Context) (bool, error) {
-	w, err := s.dom.systemCA.Wish(ctx)
+	w, err := s.dom.systemCA.DesiredRoots(ctx)
 	if err != nil || !w.Moves(resource.Controller(s.in.Name)) {
 		return false, err
 	}

@@ -26,7 +26,8 @@ func (s *Server) memoryLoop(ctx context.Context) error {
 	if os.Getenv("GOGC") != "" {
 		return nil
 	}
-	now := []runtimemetrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/cycles/total:gc-cycles"}, {Name: "/memory/classes/heap/free:bytes"}, {Name: "/memory/classes/heap/objects:bytes"}}
+	now := []runtimemetrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/cycles/total:gc-cycles"},
+		{Name: "/memory/classes/heap/free:bytes"}, {Name: "/memory/classes/heap/objects:bytes"}}
 	percent, cycles := 0, uint64(0)
 	for ok := true; ok; ok = wait(ctx, nil, 10*time.Second) {
 		runtimemetrics.Read(now)

@@ -39,15 +39,20 @@ func newMetrics() *metrics {
 		duration: prometheus.NewHistogram(prometheus.HistogramOpts{Name: "csm_issue_duration_seconds",
 			Help: "Time from a request to the recorded certificate.", Buckets: prometheus.ExponentialBuckets(0.001, 2, 14)}),
 		commit: prometheus.NewHistogram(prometheus.HistogramOpts{Name: "csm_raft_commit_duration_seconds",
-			Help: "Time from proposing a command here to its decision by a majority.", Buckets: prometheus.ExponentialBuckets(0.001, 2, 14)}),
+			Help:    "Time from proposing a command here to its decision by a majority.",
+			Buckets: prometheus.ExponentialBuckets(0.001, 2, 14)}),
 		waited: prometheus.NewHistogram(prometheus.HistogramOpts{Name: "csm_signer_wait_seconds",
-			Help: "Time that a request waited for its turn at the signer; nothing is counted without signer.rate_limit.", Buckets: prometheus.ExponentialBuckets(0.001, 2, 15)}),
+			Help:    "Time that a request waited for its turn at the signer; nothing is counted without signer.rate_limit.",
+			Buckets: prometheus.ExponentialBuckets(0.001, 2, 15)}),
 		busy: prometheus.NewCounter(prometheus.CounterOpts{Name: "csm_signer_busy_total",
 			Help: "Requests that were told when to come back, because their turn at the signer could not come in time."}),
 		handshakes: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "csm_agent_handshakes_total",
-			Help: "TLS handshakes on the agents' port, by result: full, resumed, failed, crowded (sent to another controller after waiting for a turn), no-leader."}, []string{"result"}),
-		mismatch: gauge("csm_state_checksum_mismatch", "Controllers whose state differed from the leader's when it was last compared; only the leader compares."),
-		verified: gauge("csm_state_checksum_last_verified_timestamp_seconds", "When the states of all controllers were last proved equal, by this controller as leader; 0 when it never did."),
+			Help: "TLS handshakes on the agents' port, by result: full, resumed, failed, crowded (sent to another controller after waiting for a turn), no-leader."},
+			[]string{"result"}),
+		mismatch: gauge("csm_state_checksum_mismatch",
+			"Controllers whose state differed from the leader's when it was last compared; only the leader compares."),
+		verified: gauge("csm_state_checksum_last_verified_timestamp_seconds",
+			"When the states of all controllers were last proved equal, by this controller as leader; 0 when it never did."),
 	}
 }
 
@@ -76,8 +81,12 @@ func (s *Server) signerGauges() []prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, of)
 	}
 	return []prometheus.Collector{
-		gauge("csm_signer_queue_length", "Requests that wait for their turn at the signer.", func() float64 { n, _ := s.dom.turns.Len(); return float64(n) }),
-		gauge("csm_signer_queue_expected", "Requests that were told when to come back and have a place kept.", func() float64 { _, n := s.dom.turns.Len(); return float64(n) }),
+		gauge("csm_signer_queue_length", "Requests that wait for their turn at the signer.", func() float64 {
+			n, _ := s.dom.turns.Len()
+			return float64(n)
+		}),
+		gauge("csm_signer_queue_expected", "Requests that were told when to come back and have a place kept.",
+			func() float64 { _, n := s.dom.turns.Len(); return float64(n) }),
 	}
 }
 
@@ -101,7 +110,8 @@ func (l timedLog) Propose(ctx context.Context, p state.Proposal) (state.Result, 
 func (s *Server) metricsHandler(api http.Handler, all []feature.Feature) http.Handler {
 	reg := prometheus.NewRegistry()
 	m := s.dom.metrics
-	reg.MustRegister(quorumCollector{s.dom.node}, featureCollector{s, all}, m.issued, m.duration, m.commit, m.waited, m.busy, m.mismatch, m.verified, m.handshakes,
+	reg.MustRegister(quorumCollector{s.dom.node}, featureCollector{s, all}, m.issued, m.duration, m.commit, m.waited,
+		m.busy, m.mismatch, m.verified, m.handshakes,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	reg.MustRegister(s.signerGauges()...)
 	mux := http.NewServeMux()
@@ -133,7 +143,8 @@ func (s *Server) verifyLoop(ctx context.Context) error {
 		}
 		s.dom.metrics.mismatch.Set(float64(differ))
 		if differ > 0 {
-			s.log.Error("the states of controllers differ: `csm status --verify` shows them; remove those that differ and join them again", "controllers", differ)
+			s.log.Error("the states of controllers differ: `csm status --verify` shows them; remove those that differ and join them again",
+				"controllers", differ)
 			continue
 		}
 		s.dom.metrics.verified.SetToCurrentTime()

@@ -86,7 +86,8 @@ func (l *notedLog) Propose(_ context.Context, p state.Proposal) (state.Result, e
 	}
 	l.noted = proto.Clone(c).(*clusterv1.RecordCertificate)
 	sum := certificate.Fingerprint(c.Der)
-	return state.Result{Reply: &clusterv1.RecordedCertificate{Name: ledger.Name(c.Tenant, sum[:]), Issuer: c.Issuer, RenewAtMs: c.RenewAtMs}, Time: l.now()}, nil
+	return state.Result{Reply: &clusterv1.RecordedCertificate{Name: ledger.Name(c.Tenant, sum[:]), Issuer: c.Issuer,
+		RenewAtMs: c.RenewAtMs}, Time: l.now()}, nil
 }
 
 // OfflineIssue opens the issuer's key with the recovery share and signs one certificate, with the usual template, lint
@@ -94,10 +95,12 @@ func (l *notedLog) Propose(_ context.Context, p state.Proposal) (state.Result, e
 // running.
 func OfflineIssue(ctx context.Context, o OfflineOptions) (res OfflineResult, err error) {
 	if o.Validity <= 0 || o.Validity > OfflineMax {
-		return res, fault.New(fault.Invalid, "bad-validity", "a certificate signed offline is valid for at most %d days", int(OfflineMax.Hours()/24)).Do("add --validity 168h")
+		return res, fault.New(fault.Invalid, "bad-validity", "a certificate signed offline is valid for at most %d days",
+			int(OfflineMax.Hours()/24)).Do("add --validity 168h")
 	}
 	if (o.DataDir == "") == (o.Backup == "") {
-		return res, fault.New(fault.Invalid, "no-state", "the state comes from a data folder or from a backup").Do("give one of --data-dir and --backup")
+		return res, fault.New(fault.Invalid, "no-state", "the state comes from a data folder or from a backup").
+			Do("give one of --data-dir and --backup")
 	}
 	kek, err := keyring.OpenRecovery(o.Share)
 	if err != nil {
@@ -126,17 +129,19 @@ func (o OfflineOptions) bring(ctx context.Context, to string, kek *keyring.KEK, 
 	}
 	if conn, err := net.DialTimeout("unix", d.socket(), time.Second); err == nil {
 		_ = conn.Close()
-		return in, fault.New(fault.Refused, "controller-runs", "the controller of %s runs: it records what it issues", d).Do("ask it: csm certificate issue, csm node renew")
+		return in, fault.New(fault.Refused, "controller-runs", "the controller of %s runs: it records what it issues", d).
+			Do("ask it: csm certificate issue, csm node renew")
 	}
 	if err := copyTree(to, d.path("state")); err != nil {
-		return in, fault.Wrap(err, fault.Invalid, "data-dir", "the state in %s cannot be read", d).Do("run this as the user of the controller, or on a copy that you may read")
+		return in, fault.Wrap(err, fault.Invalid, "data-dir", "the state in %s cannot be read", d).
+			Do("run this as the user of the controller, or on a copy that you may read")
 	}
 	return in, nil
 }
 
 // restore restores the whole backup into the folder to, and returns a made-up installation to open it with.
 func (o OfflineOptions) restore(ctx context.Context, to string, kek *keyring.KEK, res *OfflineResult) (in installation, err error) {
-	migrations, err := state.Numbers(modules())
+	migrations, err := state.Numbers(Modules())
 	if err != nil {
 		return in, err
 	}
@@ -159,7 +164,7 @@ func (o OfflineOptions) restore(ctx context.Context, to string, kek *keyring.KEK
 func (o OfflineOptions) sign(ctx context.Context, dir string, in installation, kek *keyring.KEK, res *OfflineResult) (err error) {
 	clock := clockwork.NewRealClock()
 	var broken error
-	store, err := state.Open(ctx, state.Options{Dir: dir, ClusterID: in.SystemID, NodeID: in.NodeID, Modules: modules(),
+	store, err := state.Open(ctx, state.Options{Dir: dir, ClusterID: in.SystemID, NodeID: in.NodeID, Modules: Modules(),
 		Logger: slog.New(slog.DiscardHandler), Fatal: func(err error) { broken = err }})
 	if err != nil {
 		return err
@@ -177,7 +182,8 @@ func (o OfflineOptions) sign(ctx context.Context, dir string, in installation, k
 	defer stop()
 	authorities := authority.New(store, log, ring, clock, rand.Reader, authority.Options{})
 	tenant := resource.Segment(o.Authority, "tenants")
-	req := issuance.Request{RequestID: rand.Text(), Actor: "offline", Reason: o.Reason, Tenant: tenant, Authority: o.Authority, Region: o.Region,
+	req := issuance.Request{RequestID: rand.Text(), Actor: "offline", Reason: o.Reason, Tenant: tenant,
+		Authority: o.Authority, Region: o.Region,
 		CSR: o.CSR, FromCSR: true, Validity: o.Validity}
 	if o.Node != "" {
 		req.Template, req.Node = "node", o.Node
@@ -202,7 +208,8 @@ func (o OfflineOptions) sign(ctx context.Context, dir string, in installation, k
 	if res.Revocation, err = revocation(issued.Chain[0]); err != nil {
 		return err
 	}
-	res.Entry, err = json.MarshalIndent(offline.Entry{Kind: offline.Kind, SystemID: in.SystemID, Tenant: tenant, Node: o.Node, Host: host, Time: clock.Now().UTC(), Reason: o.Reason, Record: record}, "", "  ")
+	res.Entry, err = json.MarshalIndent(offline.Entry{Kind: offline.Kind, SystemID: in.SystemID, Tenant: tenant,
+		Node: o.Node, Host: host, Time: clock.Now().UTC(), Reason: o.Reason, Record: record}, "", "  ")
 	return err
 }
 
@@ -236,14 +243,16 @@ func revocation(der []byte) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := []string{"it cannot be revoked before it is imported: until " + leaf.NotAfter.UTC().Format(time.RFC3339) + " whoever holds its key is believed"}
+	out := []string{"it cannot be revoked before it is imported: until " + leaf.NotAfter.UTC().Format(time.RFC3339) +
+		" whoever holds its key is believed"}
 	if len(leaf.CRLDistributionPoints) == 0 {
 		return out, nil
 	}
 	return append(out,
 		"it names revocation lists that no controller serves now: "+strings.Join(leaf.CRLDistributionPoints, " "),
 		"who asks for them before it trusts (openssl verify -crl_check, clients with hard-fail revocation) refuses it as soon as the list that it holds has ended, "+
-			strconv.Itoa(int(authority.DefaultCRLValidity.Hours()/24))+" days after it was made at the latest; Cassandra, left at Java's default, asks for none"), nil
+			strconv.Itoa(int(authority.DefaultCRLValidity.Hours()/24))+
+			" days after it was made at the latest; Cassandra, left at Java's default, asks for none"), nil
 }
 
 // copyTree copies the regular files under from, which must not change meanwhile.

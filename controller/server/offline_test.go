@@ -46,7 +46,8 @@ func post(t *testing.T, cfg server.Config, admin, path string, in any) (int, str
 	if err != nil {
 		t.Fatal(err)
 	}
-	client := &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{cert}}}}
+	client := &http.Client{Timeout: 20 * time.Second,
+		Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{cert}}}}
 	defer client.CloseIdleConnections()
 	res, err := client.Post("https://"+cfg.Listen.API+path, "application/json", bytes.NewReader(body))
 	if err != nil {
@@ -67,7 +68,8 @@ func TestACertificateIsSignedWithEveryControllerDeadAndRecordedLater(t *testing.
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := server.OfflineOptions{DataDir: cfg.DataDir, Share: keyring.NewSecret(bytes.Clone(share)), Node: "tenants/default/clusters/prod/nodes/n7", Authority: "tenants/default/authorities/root",
+	o := server.OfflineOptions{DataDir: cfg.DataDir, Share: keyring.NewSecret(bytes.Clone(share)),
+		Node: "tenants/default/clusters/prod/nodes/n7", Authority: "tenants/default/authorities/root",
 		CSR: csrOf(t, "n7.example"), Validity: 7 * 24 * time.Hour, Reason: "INC-4711"}
 	before := files(t, cfg.DataDir)
 	for name, c := range map[string]struct {
@@ -107,7 +109,8 @@ func TestACertificateIsSignedWithEveryControllerDeadAndRecordedLater(t *testing.
 		}
 		inter.AddCert(c)
 	}
-	if _, err := leaf.Verify(x509.VerifyOptions{DNSName: "n7.example", Roots: roots, Intermediates: inter, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}); err != nil {
+	if _, err := leaf.Verify(x509.VerifyOptions{DNSName: "n7.example", Roots: roots, Intermediates: inter,
+		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}); err != nil {
 		t.Fatal(err)
 	}
 	var entry offline.Entry
@@ -133,7 +136,8 @@ func TestACertificateIsSignedWithEveryControllerDeadAndRecordedLater(t *testing.
 			t.Fatalf("import: %d %s", code, body)
 		}
 	}
-	if code, body := ask(t, cfg, opt.AdminOut, "/v1/tenants/default/certificates:search?query=n7.example"); code != http.StatusOK || strings.Count(body, `"serial"`) != 1 {
+	if code, body := ask(t, cfg, opt.AdminOut, "/v1/tenants/default/certificates:search?query=n7.example"); code != http.StatusOK ||
+		strings.Count(body, `"serial"`) != 1 {
 		t.Errorf("it stands in the ledger once: %d %s", code, body)
 	}
 }

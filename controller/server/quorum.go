@@ -35,7 +35,8 @@ func (q quorum) Remove(ctx context.Context, name, actor, reason string) error {
 		return fault.Wrap(err, fault.Partial, "not-rotated", "%s is removed, but it still knows the data key", name).
 			Do("remove it once more: csm system remove %s", name)
 	}
-	q.s.log.Warn("a controller was removed and the data key replaced", "removed", name, "resealed", rotation.Resealed, "known_to_removed", rotation.Exposed)
+	q.s.log.Warn("a controller was removed and the data key replaced", "removed", name, "resealed", rotation.Resealed,
+		"known_to_removed", rotation.Exposed)
 	return nil
 }
 

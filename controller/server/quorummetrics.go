@@ -28,14 +28,17 @@ var (
 	leaderChanges = feature.Desc("csm_raft_leader_changes_total", "Leaders that this controller heard of since it started.")
 	appliedIndex  = feature.Desc("csm_state_applied_index", "Raft index that the state of this controller has reached.")
 	appliedLag    = feature.Desc("csm_state_applied_lag", "Entries that this controller is behind the leader.")
-	stateAge      = feature.Desc("csm_state_age_seconds", "How long ago the leader had applied no more than this controller has; absent before the first leader.")
-	clockOffset   = feature.Desc("csm_clock_offset_seconds", "Clock of another controller minus this one's.", "peer")
-	clockAhead    = feature.Desc("csm_state_clock_ahead_seconds", "Clock of the state minus this controller's: above 0, an earlier leader dated writes in the future.")
-	diskFree      = feature.Desc("csm_disk_free_ratio", "Free share of the disk that holds the data folder.")
+	stateAge      = feature.Desc("csm_state_age_seconds",
+		"How long ago the leader had applied no more than this controller has; absent before the first leader.")
+	clockOffset = feature.Desc("csm_clock_offset_seconds", "Clock of another controller minus this one's.", "peer")
+	clockAhead  = feature.Desc("csm_state_clock_ahead_seconds",
+		"Clock of the state minus this controller's: above 0, an earlier leader dated writes in the future.")
+	diskFree = feature.Desc("csm_disk_free_ratio", "Free share of the disk that holds the data folder.")
 )
 
 func (q quorumCollector) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{hasLeader, healthyVoters, allVoters, leaderChanges, appliedIndex, appliedLag, stateAge, clockOffset, clockAhead, diskFree} {
+	for _, d := range []*prometheus.Desc{hasLeader, healthyVoters, allVoters, leaderChanges, appliedIndex, appliedLag,
+		stateAge, clockOffset, clockAhead, diskFree} {
 		ch <- d
 	}
 }

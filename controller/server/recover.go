@@ -36,9 +36,9 @@ type RecoverPlan struct {
 	Last    uint64 `json:"last"`
 	// Newest is when the newest applied entry was written. Whatever the others acknowledged after Last is lost.
 	Newest time.Time `json:"newestTime"`
-	// ShutOut lists the controllers that can never rejoin with their current keys.
-	ShutOut []string `json:"shutOut"`
-	// Answering lists the controllers in ShutOut that accept connections.
+	// Excluded lists the controllers that can never rejoin with their current keys.
+	Excluded []string `json:"shutOut"`
+	// Answering lists the controllers in Excluded that accept connections.
 	Answering []string `json:"answering"`
 	// RolledBack says that the state is older than what agents have seen.
 	RolledBack bool   `json:"rolledBack,omitempty"`
@@ -75,7 +75,8 @@ func openSalvage(ctx context.Context, cfg Config, log *slog.Logger) (*salvage, e
 	}
 	if conn, err := net.DialTimeout("unix", s.dir.socket(), time.Second); err == nil {
 		conn.Close()
-		return nil, fault.New(fault.Refused, "still-running", "the controller of %s runs", s.dir).Do("stop it first: systemctl stop csm-controller")
+		return nil, fault.New(fault.Refused, "still-running", "the controller of %s runs", s.dir).
+			Do("stop it first: systemctl stop csm-controller")
 	}
 	id, err := openIdentity(s.dir)
 	if err != nil {
@@ -114,7 +115,7 @@ func PlanRecover(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Lo
 }
 
 func (s *salvage) plan(ctx context.Context, rolledBack bool) (self *members.Member, p RecoverPlan, err error) {
-	p = RecoverPlan{SystemID: s.in.SystemID, Controller: s.in.Name, ShutOut: []string{}, Answering: []string{}, RolledBack: rolledBack}
+	p = RecoverPlan{SystemID: s.in.SystemID, Controller: s.in.Name, Excluded: []string{}, Answering: []string{}, RolledBack: rolledBack}
 	store, err := openStore(ctx, s.cfg, s.in, nil, s.log)
 	if err != nil {
 		return nil, p, err
@@ -143,14 +144,16 @@ func (s *salvage) plan(ctx context.Context, rolledBack bool) (self *members.Memb
 			self = &m
 		} else {
 			others = append(others, m)
-			p.ShutOut = append(p.ShutOut, m.Name)
+			p.Excluded = append(p.Excluded, m.Name)
 		}
 	}
 	if self == nil || self.State != members.Unsealed {
-		return nil, p, fault.New(fault.Refused, "not-a-member", "%s does not hold the keys of the system", s.in.Name).Do("recover on another controller, or restore a backup: csm-controller snapshot restore")
+		return nil, p, fault.New(fault.Refused, "not-a-member", "%s does not hold the keys of the system", s.in.Name).
+			Do("recover on another controller, or restore a backup: csm-controller snapshot restore")
 	}
 	if len(others) == 0 && !rolledBack {
-		return nil, p, fault.New(fault.Refused, "nothing-to-recover", "%s is the only controller, so there is nothing to recover", s.in.Name).
+		return nil, p, fault.New(fault.Refused, "nothing-to-recover",
+			"%s is the only controller, so there is nothing to recover", s.in.Name).
 			Do("start it: csm-controller run. If its disk was put back from a snapshot, add --rolled-back")
 	}
 	p.Answering = answering(ctx, others)
@@ -159,7 +162,8 @@ func (s *salvage) plan(ctx context.Context, rolledBack bool) (self *members.Memb
 			Do("stop all controllers first. If one of them has the later state, keep that one: see docs/runbooks/state-rolled-back.md")
 	}
 	if !rolledBack && 1+len(p.Answering) > voters/2 {
-		return nil, p, fault.New(fault.Refused, "majority-answers", "%v take connections: with this one they are a majority, and nothing is lost", p.Answering).
+		return nil, p, fault.New(fault.Refused, "majority-answers",
+			"%v take connections: with this one they are a majority, and nothing is lost", p.Answering).
 			Do("start this controller: csm-controller run. If they are really to be given up, stop them first")
 	}
 	p.Hash = p.hash()
@@ -205,7 +209,8 @@ func Recover(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Logger
 		return res, err
 	}
 	if s.kek, err = loadKEK(s.dir, cfg, o.Shares...); fault.HasReason(err, "needs-custodians") {
-		return res, fault.Wrap(err, fault.Refused, "needs-custodians", "only custodians open %s", s.in.Name).Do("name enough of their shares: --share FILE, once for each")
+		return res, fault.Wrap(err, fault.Refused, "needs-custodians", "only custodians open %s", s.in.Name).
+			Do("name enough of their shares: --share FILE, once for each")
 	} else if err != nil {
 		return res, err
 	}

@@ -33,10 +33,12 @@ func Reset(cfg Config, now time.Time, dryRun bool) (ResetPlan, error) {
 	}
 	if conn, err := net.DialTimeout("unix", d.socket(), time.Second); err == nil {
 		conn.Close()
-		return p, fault.New(fault.Refused, "still-running", "the controller of %s runs", d).Do("stop it first: systemctl stop csm-controller")
+		return p, fault.New(fault.Refused, "still-running", "the controller of %s runs", d).
+			Do("stop it first: systemctl stop csm-controller")
 	}
 	// Move node.json first, so that a crash cannot leave a folder that looks like a complete installation.
-	for _, name := range []string{"node.json", joiningFile, restoringFile, "identity", "kek", "raft", "snapshots", "snapshots-bad", "state", "rebirth", crlDir} {
+	for _, name := range []string{"node.json", joiningFile, restoringFile, "identity", "kek", "raft", "snapshots",
+		"snapshots-bad", "state", "rebirth", crlDir} {
 		if _, err := os.Lstat(d.path(name)); err == nil {
 			p.Moves = append(p.Moves, name)
 		} else if !errors.Is(err, fs.ErrNotExist) {

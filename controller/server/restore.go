@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io/fs"
 	"log/slog"
 	"net"
@@ -13,6 +14,7 @@ import (
 	"filippo.io/age"
 	"github.com/google/uuid"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -68,7 +70,7 @@ func Restore(ctx context.Context, cfg Config, opt RestoreOptions, log *slog.Logg
 	if err != nil {
 		return res, err
 	}
-	migrations, err := state.Numbers(modules())
+	migrations, err := state.Numbers(Modules())
 	if err != nil {
 		return res, err
 	}
@@ -86,12 +88,17 @@ func Restore(ctx context.Context, cfg Config, opt RestoreOptions, log *slog.Logg
 	if err != nil {
 		return res, err
 	}
+	file.Archive = archive.FolderIn(cfg.DataDir)
 	opt.Step("restoring the state of " + file.Header.Created.Format(time.RFC3339))
 	if _, err := file.Restore(ctx, scratch, migrations); err != nil {
 		return res, errors.Join(err, d.abandon())
 	}
+	if len(file.Lacks) > 0 {
+		opt.Step(fmt.Sprintf("warning: %d archive segments were already lost when this backup was made", len(file.Lacks)))
+	}
 	in := installation{SystemID: file.Header.SystemID, NodeID: uuid.NewString(), Name: cfg.Name}
-	res = RestoreResult{SystemID: in.SystemID, Controller: in.Name, Backup: file.Header.ID, Index: file.Header.Index, Created: file.Header.Created,
+	res = RestoreResult{SystemID: in.SystemID, Controller: in.Name, Backup: file.Header.ID, Index: file.Header.Index,
+		Created:    file.Header.Created,
 		APIAddress: net.JoinHostPort(cfg.Advertise, port(cfg.Listen.API))}
 	w := &reviver{cfg: cfg, dir: d, in: in, recovery: recovery, log: log, step: opt.Step, res: &res}
 	if err := w.run(ctx, scratch, backup.File{Header: file.Header, Path: opt.File, Size: file.Size}); err != nil {
@@ -172,7 +179,8 @@ func (w *reviver) run(ctx context.Context, scratch string, from backup.File) err
 	}
 	w.res.Fingerprint = hex.EncodeToString(key[:])
 	w.step("giving the keys to " + w.in.Name + " and taking them from the controllers of before")
-	self := &clusterv1.Member{Name: w.in.Name, Id: w.in.NodeID, Address: w.cfg.ClusterAddress(), Region: w.cfg.Region, Zone: w.cfg.Zone, Key: key[:],
+	self := &clusterv1.Member{Name: w.in.Name, Id: w.in.NodeID, Address: w.cfg.ClusterAddress(), Region: w.cfg.Region,
+		Zone: w.cfg.Zone, Key: key[:],
 		KekPublic: kek.Public(), Version: cli.Version}
 	era, err := r.begin(ctx, []*clusterv1.Member{self}, "restore", &from, restorer)
 	if err != nil {
@@ -191,12 +199,13 @@ func (w *reviver) run(ctx context.Context, scratch string, from backup.File) err
 }
 
 // identify gives the new controller a certificate of the system CA, which the state holds.
-func (w *reviver) identify(ctx context.Context, r *rebirth, id *identityHolder) (pin string, err error) {
+func (w *reviver) identify(ctx context.Context, r *newEra, id *identityHolder) (pin string, err error) {
 	csr, err := certificate.NewRequest(id.key, certificate.Names{})
 	if err != nil {
 		return "", err
 	}
-	chain, bundle, err := r.dom.issuance.IssueIdentity(ctx, identity.ControllerID(w.in.trustDomain(), w.in.Name), csr, restorer, "restore-"+w.res.Fingerprint[:32])
+	chain, bundle, err := r.dom.issuance.IssueIdentity(ctx, identity.ControllerID(w.in.trustDomain(), w.in.Name), csr,
+		restorer, "restore-"+w.res.Fingerprint[:32])
 	if err != nil {
 		return "", err
 	}
@@ -230,7 +239,7 @@ func InspectBackup(ctx context.Context, path string, keys ...age.Identity) (Insp
 	if err != nil || len(keys) == 0 {
 		return out, err
 	}
-	migrations, err := state.Numbers(modules())
+	migrations, err := state.Numbers(Modules())
 	if err != nil {
 		return out, err
 	}

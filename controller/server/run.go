@@ -26,7 +26,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
-	"github.com/cassandra-security-manager/csm/controller/keys/keyring/keyringapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/localkek"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaultapi"
@@ -34,8 +33,13 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/drill"
 	"github.com/cassandra-security-manager/csm/controller/ops/drill/simulate"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
+	"github.com/cassandra-security-manager/csm/controller/platform/tracing/otlp"
 	"github.com/cassandra-security-manager/csm/shared/owner"
 )
 
@@ -45,6 +49,8 @@ type Server struct {
 	in  installation
 	id  *identityHolder
 	dom *domain
+	// jobs runs long work.
+	jobs *jobs.Jobs
 	// copies makes and verifies backups.
 	copies *backup.Backups
 	// tokens are the HSMs of this controller, and peers the way to those of others.
@@ -52,13 +58,18 @@ type Server struct {
 	peers  *hsmapi.Peers
 	// uses records what the tokens and Vault do.
 	uses *hsmlog.Recorder
+	// events records the audit events that no command describes.
+	events *events.Recorder
 	// vault is nil without one.
 	vault    *vault.Client
-	vaultUse atomic.Pointer[vaultapi.Local]
-	// ring is the keyring once there is one, and keeper looks after the key that opens it: other controllers may ask before.
-	ring   atomic.Pointer[keyring.Keyring]
-	keeper atomic.Pointer[localkek.Keeper]
+	vaultUse *vaultapi.Local
+	// ring is the keyring once there is one. Consensus asks about it earlier.
+	ring atomic.Pointer[keyring.Keyring]
+	// keeper maintains the key that opens the keyring.
+	keeper *localkek.Keeper
 	drain  *drain
+	// traces is nil if tracing is off.
+	traces *otlp.Exporter
 	// drill is the part of this controller in drills: all that may fail here on purpose asks its simulator.
 	drill *drill.Member
 	// takesAgents and issues are what this controller can do for its region.
@@ -88,6 +99,13 @@ func Run(ctx context.Context, cfg Config, log *slog.Logger, ready func()) error 
 	if s.vault, err = useVault(cfg, s.log); err != nil {
 		return err
 	}
+	if s.traces, err = otlp.Open(ctx, cfg.Tracing, in.Name, cfg.Region, s.log); err != nil {
+		return err
+	}
+	defer s.traces.Close()
+	if s.traces != nil {
+		s.log = tracing.Logger(s.log)
+	}
 	stopLists := s.serveSavedLists()
 	kek, err := awaitKEK(ctx, d, cfg, s.vault, s.log)
 	stopLists()
@@ -97,8 +115,8 @@ func Run(ctx context.Context, cfg Config, log *slog.Logger, ready func()) error 
 	return s.run(ctx, kek, ready)
 }
 
-// fatal ends the process: this machine can no longer keep what it promised. The supervisor starts it anew, and the start-up
-// rules decide what can be healed.
+// fatal ends the process after a fault that puts its state in doubt. The supervisor restarts it, and the startup checks
+// decide what can be repaired.
 func (s *Server) fatal(err error) {
 	s.log.Error("cannot continue safely; stopping", "error", err)
 	os.Exit(1)
@@ -128,13 +146,7 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 	s.drill = &drill.Member{Name: s.in.Name, Store: store, Simulator: &simulate.Simulator{}}
 	s.tokens.Drill(s.drill.Simulator.TokenLost)
 	ccfg.Drill, ccfg.Clock = s.drill.Simulator, s.drill.Simulator.Clock()
-	ccfg.Services = func(r grpc.ServiceRegistrar) {
-		clusterv1.RegisterHSMServiceServer(r, hsmapi.Service{Tokens: s.tokens, Open: s.unsealed, Uses: func() keyring.UseLog { return s.uses }})
-		clusterv1.RegisterUnsealServiceServer(r, keyringapi.Service{Keeper: s.keeper.Load})
-		clusterv1.RegisterVaultServiceServer(r, vaultapi.Service{Local: s.vaultUse.Load})
-		clusterv1.RegisterDrillServiceServer(r, s.drill)
-	}
-	ccfg.Able = s.able
+	ccfg.Able, ccfg.Tracer = s.able, s.traces.Tracer()
 	ccfg.SignMember = func(ctx context.Context, name string, csr []byte) (chain, bundle [][]byte, err error) {
 		return s.signController(ctx, name, csr)
 	}
@@ -146,6 +158,7 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 	s.dom = assemble(s.cfg, s.in, kek, store, node)
 	s.dom.authorities.SaveLists(dataDir(s.cfg.DataDir).path(crlDir), s.log)
 	s.dom.issuance.Report(s.log)
+	s.events = events.NewRecorder(state.AppendEvents(store, node), clockwork.NewRealClock(), s.log)
 	s.uses = hsmlog.NewRecorder(s.in.Name, node, clockwork.NewRealClock())
 	s.tokens.Observe(s.uses.Note)
 	s.dom.keyring.LogUses(s.uses)
@@ -153,7 +166,7 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 	if s.vault != nil {
 		s.dom.keyring.Use(keyring.Vault, s.uses.VaultKeys(newVaultKeys(s.vault, s.dom.keyring)))
 	}
-	s.vaultUse.Store(s.localVault(kek))
+	s.vaultUse = s.localVault(kek)
 	s.peers = hsmapi.NewPeers(s.in.Name, s.cfg.Region, node)
 	s.tokens.Reach(s.peers)
 	// With open keys from the first request on; unsealLoop tells what is wrong, and tries again.
@@ -161,7 +174,9 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 		s.log.Debug("the keyring is not open yet", "error", err)
 	}
 	s.ring.Store(s.dom.keyring)
-	s.keeper.Store(&localkek.Keeper{Controller: s.in.Name, KEK: kek, Ring: s.dom.keyring, Quorum: node, Store: store, Clock: clockwork.NewRealClock(), Logger: s.log, Outside: s.cfg.Seal.outside()})
+	s.keeper = &localkek.Keeper{Controller: s.in.Name, KEK: kek, Ring: s.dom.keyring, Quorum: node, Store: store,
+		Clock: clockwork.NewRealClock(), Logger: s.log, Outside: s.cfg.Seal.outside()}
+	s.jobs = jobs.New(jobs.Options{Controller: s.in.Name, Store: store, Log: s.dom.log, Clock: clockwork.NewRealClock(), Logger: s.log})
 	if s.copies, err = s.backups(kek); err != nil {
 		return err
 	}
@@ -173,7 +188,7 @@ func (s *Server) serve(stop context.Context, ready func()) error {
 	life, end := context.WithCancel(context.WithoutCancel(stop))
 	defer end()
 	group, ctx := errgroup.WithContext(life)
-	type door struct {
+	type listener struct {
 		key, addr string
 		serve     func(net.Listener) error
 		stop      func(context.Context)
@@ -182,16 +197,19 @@ func (s *Server) serve(stop context.Context, ready func()) error {
 	watches, endWatches := context.WithCancel(context.WithoutCancel(ctx))
 	defer endWatches()
 	services := s.services()
-	served := services.features()
-	routes := rest.New(s.restDeps(), routes(served)...)
+	services.APIPort, services.Traces = s.apiPort(), s.traces
+	services.APIPort.Refresh(ctx)
+	routes, served := API(s.restDeps(), services)
+	s.dom.node.ServePeers(peerServices(served)...)
 	api := s.httpServer(s.drain.serve(endingWatches(watches, routes)))
-	api.TLSConfig = rest.TLSConfig(s.id.certificate)
+	api.TLSConfig = services.APIPort.TLSConfig(rest.TLSConfig(s.id.certificate))
 	pki := s.httpServer(s.dom.authorities.PKIHandler())
 	agents := s.agentAPI()
 	agentServer := agents.GRPCServer(agents.TLSConfig(s.id.certificate, s.id.roots))
 	lost := s.drill.Simulator.Door // in a drill that loses this controller, its clients lose it too
-	doors := []door{
-		{"listen.api", s.cfg.Listen.API, func(l net.Listener) error { return api.ServeTLS(lost(l), "", "") }, func(ctx context.Context) { endWatches(); stopHTTP(api)(ctx) }},
+	doors := []listener{
+		{"listen.api", s.cfg.Listen.API, func(l net.Listener) error { return api.ServeTLS(lost(l), "", "") },
+			func(ctx context.Context) { endWatches(); stopHTTP(api)(ctx) }},
 		{"listen.pki", s.cfg.Listen.PKI, func(l net.Listener) error { return pki.Serve(lost(l)) }, stopHTTP(pki)},
 		{"listen.agents", s.cfg.Listen.Agents, func(l net.Listener) error { return agentServer.Serve(lost(l)) }, func(ctx context.Context) {
 			agents.Close()
@@ -201,9 +219,14 @@ func (s *Server) serve(stop context.Context, ready func()) error {
 	}
 	if s.cfg.Metrics != "" {
 		metrics := s.httpServer(s.drain.serve(s.metricsHandler(routes, served)))
-		doors = append(doors, door{"metrics", s.cfg.Metrics, metrics.Serve, stopHTTP(metrics)})
+		doors = append(doors, listener{"metrics", s.cfg.Metrics, metrics.Serve, stopHTTP(metrics)})
 	}
-	admin, err := s.adminDoor()
+	for _, f := range served {
+		for _, l := range f.Listeners {
+			doors = append(doors, listener{l.Key, l.Address, func(port net.Listener) error { return l.Serve(lost(port)) }, l.Stop})
+		}
+	}
+	admin, err := s.adminSocket()
 	if err != nil {
 		return err
 	}
@@ -239,7 +262,7 @@ func (s *Server) serve(stop context.Context, ready func()) error {
 	group.Go(func() error { return s.systemCALoop(ctx, agents) })
 	for _, f := range served {
 		for _, l := range f.Loops {
-			group.Go(func() error { return s.repeat(ctx, l) })
+			group.Go(func() error { return l.Repeat(ctx, services.Env) })
 		}
 	}
 	s.log.Info("controller runs", "region", s.cfg.Region, "api", s.cfg.Listen.API, "agents", s.cfg.Listen.Agents,
@@ -290,7 +313,7 @@ func (s *Server) httpServer(h http.Handler) *http.Server {
 		MaxHeaderBytes: 32 << 10, ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug)}
 }
 
-// unsealed says whether this controller may use keys.
+// unsealed reports whether this controller may use keys.
 func (s *Server) unsealed() bool {
 	ring := s.ring.Load()
 	return ring != nil && ring.Unsealed()
@@ -298,21 +321,36 @@ func (s *Server) unsealed() bool {
 
 func (s *Server) restDeps() rest.Deps {
 	return rest.Deps{
-		Name: s.in.Name, TrustDomain: s.in.trustDomain(), Roots: s.id.roots, Guard: accessapi.Guard{People: s.dom.people, SystemCA: s.dom.systemCA, Clock: clockwork.NewRealClock()},
-		Quorum: s.dom.node, State: s.dom.store, Limits: apiLimits, Clock: clockwork.NewRealClock(), JudgeClock: s.dom.judgeClock, Logger: s.log,
+		Tracer: s.traces.Tracer(),
+		Name:   s.in.Name, TrustDomain: s.in.trustDomain(), Roots: s.id.roots,
+		Guard:  accessapi.Guard{People: s.dom.people, SystemCA: s.dom.systemCA, Clock: clockwork.NewRealClock()},
+		Quorum: s.dom.node, State: s.dom.store, Limits: apiLimits, Clock: clockwork.NewRealClock(),
+		JudgeClock: s.dom.judgeClock, Logger: s.log,
 	}
 }
 
+func (s *Server) env() feature.Env {
+	return feature.Env{Controller: s.in.Name, Region: s.cfg.Region, SystemID: s.in.SystemID, DataDir: s.cfg.DataDir,
+		Store: s.dom.store, Log: s.dom.log, Quorum: s.dom.node, Jobs: s.jobs, Events: s.events,
+		Clock: clockwork.NewRealClock(), Logger: s.log}
+}
+
 func (s *Server) services() Services {
-	return Services{Drills: s.drills(), Vault: s.vault, Region: s.cfg.Region, Store: s.dom.store, Members: quorum{s.dom.node, s}, Authorities: s.dom.authorities, Ledger: s.dom.ledger, Issuance: s.dom.issuance, Rules: s.dom.rules, Handout: s.dom.handout,
-		Fleet: s.dom.fleet, Joining: s.dom.joining, Rollouts: s.dom.rollouts, Rotations: s.dom.rotations, SystemCA: s.dom.systemCA, People: s.dom.people, Grace: s.dom.grace, Backups: s.copies,
-		Keyring: s.dom.keyring, Keeper: s.keeper.Load(), Dialer: s.dom.node, Tokens: s.tokens, Peers: s.peers, Uses: s.uses, VaultUse: s.vaultUse.Load(),
+	return Services{Env: s.env(), Config: s.cfg, Drill: s.drill, Drills: s.drills(), Vault: s.vault, Region: s.cfg.Region,
+		Store: s.dom.store, Members: quorum{s.dom.node, s}, Authorities: s.dom.authorities, Ledger: s.dom.ledger,
+		Issuance: s.dom.issuance, Rules: s.dom.rules, Handout: s.dom.handout,
+		Fleet: s.dom.fleet, Joining: s.dom.joining, Rollouts: s.dom.rollouts, Rotations: s.dom.rotations,
+		SystemCA: s.dom.systemCA, People: s.dom.people, Grace: s.dom.grace, Backups: s.copies,
+		Archive: s.dom.archive,
+		Keyring: s.dom.keyring, Keeper: s.keeper, Dialer: s.dom.node, Tokens: s.tokens, Peers: s.peers, Uses: s.uses, VaultUse: s.vaultUse,
 		Unsealed: s.dom.keyring.Unsealed, Stopping: s.drain.stopping, AfterApprove: s.approved, Logger: s.log}
 }
 
 func (s *Server) agentAPI() *agentapi.Server {
 	d := agentapi.Deps{
-		Fleet: s.dom.fleet, Joining: s.dom.joining, Store: s.dom.store, Log: s.dom.node, Issuer: s.dom.issuance, Linearize: s.dom.node.Linearize, Grace: s.dom.grace.Open,
+		Tracer: s.traces.Tracer(), Events: s.events,
+		Fleet: s.dom.fleet, Joining: s.dom.joining, Store: s.dom.store, Log: s.dom.node, Issuer: s.dom.issuance,
+		Linearize: s.dom.node.Linearize, Grace: s.dom.grace.Open,
 		SystemCA: s.dom.systemCA, RetiredRoots: s.retiredRoots,
 		Emergency:  s.dom.rotations.Emergency,
 		Tickets:    s.dom.tickets.Config,

@@ -17,13 +17,17 @@ import (
 
 // SealConfig says what opens the key-encryption key.
 type SealConfig struct {
-	// `file`: a key file, which CSM makes. `passphrase`: a file that holds a passphrase. `systemd-credential`: a credential of the unit, at least 32 bytes. `vault`: a key of Vault's transit engine. `pkcs11`: a key in an HSM. `custodians`: people who hand in shares.
+	// `file`: a key file, which CSM makes. `passphrase`: a file that holds a passphrase. `systemd-credential`: a
+	// credential of the unit, at least 32 bytes. `vault`: a key of Vault's transit engine. `pkcs11`: a key in an HSM.
+	// `custodians`: people who hand in shares.
 	Type string `yaml:"type"`
 	// The key file, or the file of the passphrase, mode 0600. `passphrase` needs it. Default: `kek/master.key` in `data_dir`.
 	Path string `yaml:"path"`
-	// `systemd-credential`: name of the credential in `LoadCredentialEncrypted=` of the unit. `vault`: name of the transit key. `pkcs11`: name of the token in `hsm.tokens`.
+	// `systemd-credential`: name of the credential in `LoadCredentialEncrypted=` of the unit. `vault`: name of the
+	// transit key. `pkcs11`: name of the token in `hsm.tokens`.
 	Name string `yaml:"name"`
-	// Further seals, each of another type. Any one opens the key. To replace a seal, name the new one here for one start, then make it the first.
+	// Further seals, each of another type. Any one opens the key. To replace a seal, name the new one here for one
+	// start, then make it the first.
 	Also []FurtherSeal `yaml:"also"`
 }
 
@@ -68,7 +72,8 @@ func (c *Config) checkSeal(p *config.Problems) {
 		missing := need.key == "path" && s.Path == "" || need.key == "name" && s.Name == ""
 		switch {
 		case !known:
-			p.Add(key("type"), fmt.Sprintf("%.40q is unknown", s.Type), "use file, passphrase, systemd-credential, vault, pkcs11 or custodians")
+			p.Add(key("type"), fmt.Sprintf("%.40q is unknown", s.Type),
+				"use file, passphrase, systemd-credential, vault, pkcs11 or custodians")
 			continue
 		case seen[s.Type]:
 			p.Add(key("type"), fmt.Sprintf("there are two seals of type %s", s.Type), "use each type once")
@@ -79,7 +84,8 @@ func (c *Config) checkSeal(p *config.Problems) {
 		case s.Type == "pkcs11" && c.sealToken(s.Name) == nil:
 			p.Add(key("name"), fmt.Sprintf("%.80q is no token in hsm.tokens", s.Name), need.example)
 		case s.Type == "pkcs11" && c.sealToken(s.Name).Custodians:
-			p.Add(key("name"), fmt.Sprintf("%.80q waits for its custodians, who can reach only a controller that runs", s.Name), "seal by another token, or give this one a pin")
+			p.Add(key("name"), fmt.Sprintf("%.80q waits for its custodians, who can reach only a controller that runs", s.Name),
+				"seal by another token, or give this one a pin")
 		case s.Type == "passphrase" || s.Type == "systemd-credential":
 			if _, err := c.sealer(s, nil); err != nil {
 				addFault(p, key("type"), err)
@@ -200,7 +206,8 @@ func awaitKEK(ctx context.Context, d dataDir, cfg Config, v *vault.Client, log *
 				err = kek.OpenBy(cfg.Seal.kinds()...)
 			}
 			if err != nil {
-				log.Warn("this controller starts sealed and waits for its custodians", "need", c.Need, "of", c.Of, "set", c.Set[:8], "error", err)
+				log.Warn("this controller starts sealed and waits for its custodians", "need", c.Need, "of", c.Of, "set",
+					c.Set[:8], "error", err)
 			}
 			return kek, nil
 		}

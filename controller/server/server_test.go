@@ -48,7 +48,8 @@ func configure(t *testing.T) server.Config {
 
 func options(cfg server.Config) server.InitOptions {
 	dir := filepath.Dir(cfg.DataDir)
-	return server.InitOptions{Admin: "alice", AdminOut: filepath.Join(dir, "alice.pem"), RecoveryOut: filepath.Join(dir, "recovery.key"), Root: "lab"}
+	return server.InitOptions{Admin: "alice", AdminOut: filepath.Join(dir, "alice.pem"),
+		RecoveryOut: filepath.Join(dir, "recovery.key"), Root: "lab"}
 }
 
 func silent() *slog.Logger { return slog.New(slog.DiscardHandler) }
@@ -77,7 +78,8 @@ func ask(t *testing.T, cfg server.Config, admin, path string) (int, string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	client := &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{cert}}}}
+	client := &http.Client{Timeout: 10 * time.Second,
+		Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{cert}}}}
 	defer client.CloseIdleConnections()
 	res, err := client.Get("https://" + cfg.Listen.API + path)
 	if err != nil {
@@ -180,7 +182,8 @@ func TestAWatchDoesNotHoldUpAStop(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{cert}}}}
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true,
+		Certificates: []tls.Certificate{cert}}}}
 	defer client.CloseIdleConnections()
 	res, err := client.Get("https://" + cfg.Listen.API + "/v1/tenants/default/clusters?watch=true")
 	if err != nil || res.StatusCode != http.StatusOK {

@@ -24,7 +24,7 @@ func (s *Server) systemCALoop(ctx context.Context, agents *agentapi.Server) erro
 
 func (s *Server) systemCATick(ctx context.Context, agents *agentapi.Server) error {
 	seen := s.dom.systemCA.Used()
-	w, err := s.dom.systemCA.Wish(ctx)
+	w, err := s.dom.systemCA.DesiredRoots(ctx)
 	if err != nil {
 		return err
 	}
@@ -32,7 +32,8 @@ func (s *Server) systemCATick(ctx context.Context, agents *agentapi.Server) erro
 		return err
 	}
 	for _, p := range s.dom.node.Prove(ctx) {
-		seen = append(seen, systemca.Sighting{Identity: identity.ControllerID(s.in.trustDomain(), p.Name).String(), Leaf: p.Leaf, Trusts: p.Trusts})
+		seen = append(seen, systemca.Sighting{Identity: identity.ControllerID(s.in.trustDomain(), p.Name).String(),
+			Leaf: p.Leaf, Trusts: p.Trusts})
 	}
 	if err := s.dom.systemCA.Saw(ctx, s.in.Name, true, seen); err != nil {
 		return err
@@ -47,7 +48,7 @@ func (s *Server) systemCATick(ctx context.Context, agents *agentapi.Server) erro
 func (s *Server) retiredRoots() []*x509.Certificate {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	w, err := s.dom.systemCA.Wish(ctx)
+	w, err := s.dom.systemCA.DesiredRoots(ctx)
 	if err != nil {
 		return nil
 	}

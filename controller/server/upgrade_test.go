@@ -9,7 +9,8 @@ import (
 
 // Every schema change that an administrator finalizes needs a description.
 func TestEveryChangeOfTheSchemaSaysWhatItOpens(t *testing.T) {
-	store, err := openStore(context.Background(), Config{DataDir: t.TempDir()}, installation{SystemID: "s", NodeID: "n"}, nil, slog.New(slog.DiscardHandler))
+	store, err := openStore(context.Background(), Config{DataDir: t.TempDir()}, installation{SystemID: "s", NodeID: "n"},
+		nil, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -18,7 +19,7 @@ func TestEveryChangeOfTheSchemaSaysWhatItOpens(t *testing.T) {
 	if err != nil || len(pending) == 0 {
 		t.Fatal(pending, err)
 	}
-	serving := []int{3, 410} // the progress of a copied table, and the keys that 411 blocks
+	serving := []int{3, 410, 910} // the progress of a copied table, the keys that 411 blocks, and the table that 911 fills
 	for _, n := range pending {
 		if len(store.Opens([]int{n})) == 0 && !slices.Contains(serving, n) {
 			t.Errorf("change %d of the schema says nothing: set Opens, or name it here if it only serves another one", n)

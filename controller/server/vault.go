@@ -42,7 +42,8 @@ func useVault(cfg Config, log *slog.Logger) (*vault.Client, error) {
 	return c, nil
 }
 
-// vaultKeys are signing keys in the transit engine, for the keyring. The engine knows no post-quantum keys: it encrypts them, and this process signs.
+// vaultKeys are signing keys in the transit engine, for the keyring. The engine knows no post-quantum keys: it encrypts
+// them, and this process signs.
 type vaultKeys struct {
 	client *vault.Client
 	ring   *keyring.Keyring
@@ -150,7 +151,8 @@ func (v *vaultKeys) sign(ctx context.Context, spki, reference, digest []byte, op
 }
 
 // SignNow is Sign: the client tries again within its time limit, and fails at once while Vault is known to be down.
-func (v *vaultKeys) SignNow(ctx context.Context, public crypto.PublicKey, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
+func (v *vaultKeys) SignNow(ctx context.Context, public crypto.PublicKey, reference, digest []byte,
+	opts crypto.SignerOpts) ([]byte, error) {
 	return v.Sign(ctx, public, reference, digest, opts)
 }
 

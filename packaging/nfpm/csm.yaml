@@ -19,4 +19,4 @@ contents:
   - {src: build/packages/stage/completion/csm.zsh, dst: /usr/share/zsh/vendor-completions/_csm, packager: deb, file_info: {mode: 0644}}
   - {src: build/packages/stage/completion/csm.zsh, dst: /usr/share/zsh/site-functions/_csm, packager: rpm, file_info: {mode: 0644}}
   - {src: LICENSE, dst: /usr/share/doc/csm/copyright, file_info: {mode: 0644}}
-  - {src: docs/packages.md, dst: /usr/share/doc/csm/packages.md, file_info: {mode: 0644}}
+  - {src: docs/start/packages.md, dst: /usr/share/doc/csm/packages.md, file_info: {mode: 0644}}

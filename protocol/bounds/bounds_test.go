@@ -20,9 +20,10 @@ func TestWhatIsTooLargeIsRefusedByName(t *testing.T) {
 		message proto.Message
 		field   string
 	}{
-		"bytes with a bound":    {&agentv1.JoinRequest{Csr: big(16385)}, "JoinRequest.csr"},
-		"text with a bound":     {&agentv1.JoinRequest{Method: strings.Repeat("x", 33)}, "JoinRequest.method"},
-		"deep inside":           {&agentv1.SyncRequest{Message: &agentv1.SyncRequest_Hello{Hello: &agentv1.Hello{Instance: &agentv1.InstanceFacts{Rack: strings.Repeat("r", 129)}}}}, "InstanceFacts.rack"},
+		"bytes with a bound": {&agentv1.JoinRequest{Csr: big(16385)}, "JoinRequest.csr"},
+		"text with a bound":  {&agentv1.JoinRequest{Method: strings.Repeat("x", 33)}, "JoinRequest.method"},
+		"deep inside": {&agentv1.SyncRequest{Message: &agentv1.SyncRequest_Hello{Hello: &agentv1.Hello{Instance: &agentv1.InstanceFacts{Rack: strings.Repeat("r", 129)}}}},
+			"InstanceFacts.rack"},
 		"too many entries":      {&agentv1.Hello{Stores: make17()}, "Hello.stores"},
 		"an entry too large":    {&agentv1.StoreFacts{Anchors: [][]byte{big(33)}}, "StoreFacts.anchors"},
 		"bytes without a bound": {&clusterv1.Outcome{Reply: big(1048577)}, "Outcome.reply"},
@@ -44,7 +45,8 @@ func make17() []*agentv1.StoreFacts {
 }
 
 func TestWhatFitsPasses(t *testing.T) {
-	for _, m := range []proto.Message{nil, &agentv1.JoinRequest{}, &agentv1.JoinRequest{Csr: make([]byte, 16384), Method: strings.Repeat("x", 32)},
+	for _, m := range []proto.Message{nil, &agentv1.JoinRequest{},
+		&agentv1.JoinRequest{Csr: make([]byte, 16384), Method: strings.Repeat("x", 32)},
 		&agentv1.StoreFacts{Anchors: [][]byte{make([]byte, 32)}}} {
 		if err := bounds.Check(m); err != nil {
 			t.Errorf("%T: %v", m, err)

@@ -138,7 +138,8 @@ func CheckCA(pub crypto.PublicKey) error {
 // CheckTLS refuses a post-quantum key. Use it for the TLS certificates of Cassandra and of CSM's programs.
 func CheckTLS(pub crypto.PublicKey) error {
 	if p, ok := pub.(*PublicKey); ok {
-		return fault.New(fault.Refused, "post-quantum-key", "a certificate of a %s key cannot be used here: the TLS of Cassandra's JVMs and of CSM knows no such keys", p.Algorithm()).
+		return fault.New(fault.Refused, "post-quantum-key",
+			"a certificate of a %s key cannot be used here: the TLS of Cassandra's JVMs and of CSM knows no such keys", p.Algorithm()).
 			Do("make a key of one of %v; post-quantum keys are for applications that ask with `csm certificate issue`", All())
 	}
 	return nil
@@ -174,7 +175,8 @@ func Signature(pub crypto.PublicKey) (x509.SignatureAlgorithm, error) {
 		return x509.UnknownSignatureAlgorithm, err
 	}
 	if k.PostQuantum() {
-		return x509.UnknownSignatureAlgorithm, fault.New(fault.Invalid, "post-quantum", "%s does not sign where a classical key is needed", k).Do("use one of %v", All())
+		return x509.UnknownSignatureAlgorithm, fault.New(fault.Invalid, "post-quantum",
+			"%s does not sign where a classical key is needed", k).Do("use one of %v", All())
 	}
 	return map[Key]x509.SignatureAlgorithm{P384: x509.ECDSAWithSHA384, P521: x509.ECDSAWithSHA512,
 		RSA4096: x509.SHA384WithRSA, RSA6144: x509.SHA384WithRSA, RSA8192: x509.SHA384WithRSA, P256: x509.ECDSAWithSHA256}[k], nil

@@ -59,7 +59,8 @@ func TestWhatIsGeneratedIsOfTheCatalogueAndSigns(t *testing.T) {
 		}
 	}
 	for k, bits := range map[algorithm.Key]int{algorithm.RSA4096: 4096, algorithm.RSA6144: 6144, algorithm.RSA8192: 8192} {
-		if got, err := algorithm.OfPublic(&rsa.PublicKey{N: new(big.Int).SetBit(big.NewInt(1), bits-1, 1), E: 65537}); err != nil || got != k {
+		if got, err := algorithm.OfPublic(&rsa.PublicKey{N: new(big.Int).SetBit(big.NewInt(1), bits-1, 1), E: 65537}); err != nil ||
+			got != k {
 			t.Errorf("%s is %q: %v", k, got, err)
 		}
 	}

@@ -38,7 +38,8 @@ const ecScalar = 48
 // with the ML-DSA part first. The private ML-DSA part is the seed.
 func composite() *set {
 	s := &set{name: CompositeMLDSA65P384, oid: asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 6, 46},
-		public: mldsa65.PublicKeySize + 1 + 2*ecScalar, private: mldsa65.SeedSize + len(ecHead) + ecScalar + len(ecTail), verifier: compositeVerifier}
+		public: mldsa65.PublicKeySize + 1 + 2*ecScalar, private: mldsa65.SeedSize + len(ecHead) + ecScalar + len(ecTail),
+		verifier: compositeVerifier}
 	s.check = func(public []byte) error {
 		_, err := ecdsa.ParseUncompressedPublicKey(elliptic.P384(), public[mldsa65.PublicKeySize:])
 		return err
@@ -102,6 +103,7 @@ func compositeVerifier(public []byte) verifier {
 		}
 		m := representative(message)
 		hash := sha512.Sum384(m)
-		return mldsa65.Verify(&first, m, []byte(compositeLabel), signature[:mldsa65.SignatureSize]) && ecdsa.VerifyASN1(second, hash[:], signature[mldsa65.SignatureSize:])
+		return mldsa65.Verify(&first, m, []byte(compositeLabel), signature[:mldsa65.SignatureSize]) &&
+			ecdsa.VerifyASN1(second, hash[:], signature[mldsa65.SignatureSize:])
 	}
 }

@@ -25,7 +25,8 @@ func (k *PrivateKey) Decapsulate(ciphertext []byte) ([]byte, error) {
 		return nil, encryptsNothing(k.Algorithm())
 	}
 	if len(ciphertext) != scheme.CiphertextSize() {
-		return nil, fault.New(fault.Invalid, "bad-ciphertext", "a ciphertext for %s has %d bytes, this one has %d", k.Algorithm(), scheme.CiphertextSize(), len(ciphertext))
+		return nil, fault.New(fault.Invalid, "bad-ciphertext", "a ciphertext for %s has %d bytes, this one has %d",
+			k.Algorithm(), scheme.CiphertextSize(), len(ciphertext))
 	}
 	key, err := scheme.UnmarshalBinaryPrivateKey(k.raw)
 	if err != nil {

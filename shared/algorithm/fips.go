@@ -12,5 +12,6 @@ func CheckFIPS(name, instead string) error {
 	if !fips140.Enabled() {
 		return nil
 	}
-	return fault.New(fault.Refused, "not-fips", "this program runs in FIPS 140-3 mode, and %s is not in the FIPS module", name).Do("%s", instead)
+	return fault.New(fault.Refused, "not-fips", "this program runs in FIPS 140-3 mode, and %s is not in the FIPS module", name).
+		Do("%s", instead)
 }

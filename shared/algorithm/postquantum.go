@@ -159,7 +159,8 @@ func (k *PrivateKey) Sign(_ io.Reader, message []byte, opts crypto.SignerOpts) (
 		return nil, fault.New(fault.Internal, "prehashed", "%s signs messages, not digests", k.Algorithm())
 	}
 	if k.sign == nil {
-		return nil, fault.New(fault.Invalid, "cannot-sign", "a key of %s encrypts, and cannot sign", k.Algorithm()).Do("sign with a key of ML-DSA, SLH-DSA, P-384, P-521 or RSA-4096")
+		return nil, fault.New(fault.Invalid, "cannot-sign", "a key of %s encrypts, and cannot sign", k.Algorithm()).
+			Do("sign with a key of ML-DSA, SLH-DSA, P-384, P-521 or RSA-4096")
 	}
 	if err := CheckFIPS(string(k.Algorithm()), "sign with P-384, P-521 or RSA-4096"); err != nil {
 		return nil, err

@@ -87,7 +87,8 @@ func badKey(s *set, err error) error {
 
 // inconsistent returns the fault for an expanded key whose parts do not match, due to damage or a faulty generator.
 func inconsistent(k Key) error {
-	return fault.New(fault.Invalid, "bad-key", "the parts of the private key of %s do not belong together", k).Do("export the key again from where it was made")
+	return fault.New(fault.Invalid, "bad-key", "the parts of the private key of %s do not belong together", k).
+		Do("export the key again from where it was made")
 }
 
 // opener returns a function that loads public keys of a circl scheme.
@@ -122,7 +123,8 @@ func (s *set) whole(k sign.PrivateKey, seed []byte, signs signer) (*PrivateKey, 
 }
 
 func lattice(k Key, oid int, scheme sign.Scheme, signs signer, form shape) *set {
-	s := &set{name: k, oid: signatureOID(oid), public: scheme.PublicKeySize(), private: scheme.PrivateKeySize(), seed: scheme.SeedSize(), verifier: opener(scheme)}
+	s := &set{name: k, oid: signatureOID(oid), public: scheme.PublicKeySize(), private: scheme.PrivateKeySize(),
+		seed: scheme.SeedSize(), verifier: opener(scheme)}
 	s.derive = func(seed []byte) (*PrivateKey, error) {
 		_, key := scheme.DeriveKey(seed)
 		return s.whole(key, seed, signs)
@@ -171,7 +173,8 @@ func hashBased(k Key, oid int, id slhdsa.ID) *set {
 }
 
 func encrypting(k Key, oid int, scheme kem.Scheme) *set {
-	s := &set{name: k, oid: kemOID(oid), public: scheme.PublicKeySize(), private: scheme.PrivateKeySize(), seed: scheme.SeedSize(), kem: scheme}
+	s := &set{name: k, oid: kemOID(oid), public: scheme.PublicKeySize(), private: scheme.PrivateKeySize(),
+		seed: scheme.SeedSize(), kem: scheme}
 	s.check = func(public []byte) error {
 		_, err := scheme.UnmarshalBinaryPublicKey(public)
 		return err

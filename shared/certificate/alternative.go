@@ -113,9 +113,11 @@ func CheckAlternative(signed []byte, issuer *x509.Certificate) error {
 		return err
 	}
 	if key == nil {
-		return fault.New(fault.Refused, "no-alternative", "%s has no post-quantum key", Subject(issuer)).Do("check the first signature alone, or use a hybrid CA")
+		return fault.New(fault.Refused, "no-alternative", "%s has no post-quantum key", Subject(issuer)).
+			Do("check the first signature alone, or use a hybrid CA")
 	}
-	if err := algorithm.CheckFIPS(algorithm.Name(key), "check hybrid certificates with a program that does not run in FIPS mode"); err != nil {
+	if err := algorithm.CheckFIPS(algorithm.Name(key),
+		"check hybrid certificates with a program that does not run in FIPS mode"); err != nil {
 		return err
 	}
 	p, err := takeApart(signed)
@@ -171,7 +173,8 @@ func extensionValue(extension []byte) []byte {
 	var inner, value cryptobyte.String
 	var oid asn1.ObjectIdentifier
 	whole := cryptobyte.String(extension)
-	if !whole.ReadASN1(&inner, cbasn1.SEQUENCE) || !inner.ReadASN1ObjectIdentifier(&oid) || !inner.SkipOptionalASN1(cbasn1.BOOLEAN) || !inner.ReadASN1(&value, cbasn1.OCTET_STRING) || !inner.Empty() {
+	if !whole.ReadASN1(&inner, cbasn1.SEQUENCE) || !inner.ReadASN1ObjectIdentifier(&oid) ||
+		!inner.SkipOptionalASN1(cbasn1.BOOLEAN) || !inner.ReadASN1(&value, cbasn1.OCTET_STRING) || !inner.Empty() {
 		return nil
 	}
 	return value
@@ -181,7 +184,8 @@ func extensionValue(extension []byte) []byte {
 func verifies(key crypto.PublicKey, identifier, message, signature []byte) bool {
 	var inner cryptobyte.String
 	var oid asn1.ObjectIdentifier
-	if named := cryptobyte.String(identifier); !named.ReadASN1(&inner, cbasn1.SEQUENCE) || !named.Empty() || !inner.ReadASN1ObjectIdentifier(&oid) {
+	if named := cryptobyte.String(identifier); !named.ReadASN1(&inner, cbasn1.SEQUENCE) || !named.Empty() ||
+		!inner.ReadASN1ObjectIdentifier(&oid) {
 		return false
 	}
 	if k, ok := key.(*algorithm.PublicKey); ok {

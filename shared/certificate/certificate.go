@@ -57,7 +57,8 @@ func Parse(der []byte) (*x509.Certificate, error) {
 // ParseChain reads 1 to MaxChain certificates in DER, in the order given.
 func ParseChain(chain [][]byte) ([]*x509.Certificate, error) {
 	if len(chain) == 0 || len(chain) > MaxChain {
-		return nil, fault.New(fault.Invalid, "bad-chain", "a chain of %d certificates is not taken", len(chain)).Do("send 1 to %d, leaf first", MaxChain)
+		return nil, fault.New(fault.Invalid, "bad-chain", "a chain of %d certificates is not taken", len(chain)).
+			Do("send 1 to %d, leaf first", MaxChain)
 	}
 	return ParseAll(chain)
 }
@@ -181,7 +182,8 @@ func DecodeKeyPEM(data []byte) (crypto.Signer, error) {
 		}
 		switch b.Type {
 		case "RSA PRIVATE KEY", "EC PRIVATE KEY", "DSA PRIVATE KEY", "ENCRYPTED PRIVATE KEY":
-			return nil, fault.New(fault.Invalid, "bad-key", "a key of kind %q is not read, only PKCS#8", b.Type).Do("convert it with `openssl pkcs8 -topk8 -nocrypt`")
+			return nil, fault.New(fault.Invalid, "bad-key", "a key of kind %q is not read, only PKCS#8", b.Type).
+				Do("convert it with `openssl pkcs8 -topk8 -nocrypt`")
 		case "PRIVATE KEY":
 			k, err := ParseKey(b.Bytes)
 			if err != nil {

@@ -19,7 +19,8 @@ import (
 )
 
 func TestNamesAreComparedInOneForm(t *testing.T) {
-	a, err := certificate.ParseNames([]string{"N1.Example.", "n1.example"}, []string{"10.0.0.1", "::ffff:10.0.0.1"}, []string{"spiffe://x.csm/node/a/b/c"})
+	a, err := certificate.ParseNames([]string{"N1.Example.", "n1.example"}, []string{"10.0.0.1", "::ffff:10.0.0.1"},
+		[]string{"spiffe://x.csm/node/a/b/c"})
 	if err != nil || len(a.DNS) != 1 || len(a.IPs) != 1 {
 		t.Fatalf("%v, %v", a, err)
 	}
@@ -35,8 +36,10 @@ func TestNamesAreComparedInOneForm(t *testing.T) {
 
 func TestWhatCannotBeANameIsRefused(t *testing.T) {
 	for _, c := range []struct{ dns, ip, uri string }{
-		{dns: "*.example"}, {dns: ""}, {dns: "a..b"}, {dns: "-a.example"}, {dns: "10.0.0.1"}, {dns: "a b"}, {dns: strings.Repeat("a", 64) + ".example"},
-		{dns: "n1.example\x00.evil"}, {ip: "0.0.0.0"}, {ip: "fe80::1%eth0"}, {ip: "224.0.0.1"}, {ip: "n1"}, {uri: "/relative"}, {uri: "spiffe:x"}, {uri: "spiffe://a b/"},
+		{dns: "*.example"}, {dns: ""}, {dns: "a..b"}, {dns: "-a.example"}, {dns: "10.0.0.1"}, {dns: "a b"},
+		{dns: strings.Repeat("a", 64) + ".example"},
+		{dns: "n1.example\x00.evil"}, {ip: "0.0.0.0"}, {ip: "fe80::1%eth0"}, {ip: "224.0.0.1"}, {ip: "n1"},
+		{uri: "/relative"}, {uri: "spiffe:x"}, {uri: "spiffe://a b/"},
 	} {
 		var d, i, u []string
 		switch {
@@ -119,8 +122,10 @@ func TestAChainMustBeGoodForEachUsage(t *testing.T) {
 		c, _ := certificate.Parse(der)
 		return c
 	}
-	root := make(&x509.Certificate{Subject: pkix.Name{CommonName: "root"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}, nil)
-	leaf := make(&x509.Certificate{Subject: pkix.Name{CommonName: "leaf"}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}, root)
+	root := make(&x509.Certificate{Subject: pkix.Name{CommonName: "root"}, IsCA: true, BasicConstraintsValid: true,
+		KeyUsage: x509.KeyUsageCertSign}, nil)
+	leaf := make(&x509.Certificate{Subject: pkix.Name{CommonName: "leaf"},
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}, root)
 	roots := []*x509.Certificate{root}
 	if err := certificate.VerifyChain(leaf, nil, roots, now, x509.ExtKeyUsageServerAuth); err != nil {
 		t.Error(err)

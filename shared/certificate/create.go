@@ -42,7 +42,8 @@ func Create(template, parent *x509.Certificate, pub crypto.PublicKey, s Signing)
 		return nil, err
 	}
 	if known := KeyOf(parent); known != nil && !SameKey(s.Key.Public(), known) {
-		return nil, fault.New(fault.Internal, "sign", "the key is not the one in the certificate of %s; nothing was signed", Subject(parent)).
+		return nil, fault.New(fault.Internal, "sign", "the key is not the one in the certificate of %s; nothing was signed",
+			Subject(parent)).
 			Do("compare the key of this CA with its certificate before it signs again")
 	}
 	t, above := *template, *parent
@@ -63,12 +64,13 @@ func Create(template, parent *x509.Certificate, pub crypto.PublicKey, s Signing)
 	return s.Sign(c.RawTBSCertificate, spki)
 }
 
-// KeyID is the subject key identifier of a SubjectPublicKeyInfo in DER: the first 160 bits of the SHA-256 of the key's bits (RFC 7093, 2(1)), as
-// crypto/x509 writes it.
+// KeyID is the subject key identifier of a SubjectPublicKeyInfo in DER: the first 160 bits of the SHA-256 of the key's
+// bits (RFC 7093, 2(1)), as crypto/x509 writes it.
 func KeyID(spki []byte) ([]byte, error) {
 	var info, bits cryptobyte.String
 	whole := cryptobyte.String(spki)
-	if !whole.ReadASN1(&info, cbasn1.SEQUENCE) || !info.SkipASN1(cbasn1.SEQUENCE) || !info.ReadASN1(&bits, cbasn1.BIT_STRING) || !bits.Skip(1) {
+	if !whole.ReadASN1(&info, cbasn1.SEQUENCE) || !info.SkipASN1(cbasn1.SEQUENCE) || !info.ReadASN1(&bits, cbasn1.BIT_STRING) ||
+		!bits.Skip(1) {
 		return nil, fault.New(fault.Invalid, "bad-key", "the public key is not a SubjectPublicKeyInfo")
 	}
 	sum := sha256.Sum256(bits)

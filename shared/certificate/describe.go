@@ -30,8 +30,9 @@ type Description struct {
 }
 
 var ekuNames = map[x509.ExtKeyUsage]string{x509.ExtKeyUsageAny: "any", x509.ExtKeyUsageServerAuth: "serverAuth",
-	x509.ExtKeyUsageClientAuth: "clientAuth", x509.ExtKeyUsageCodeSigning: "codeSigning", x509.ExtKeyUsageEmailProtection: "emailProtection",
-	x509.ExtKeyUsageTimeStamping: "timeStamping", x509.ExtKeyUsageOCSPSigning: "ocspSigning"}
+	x509.ExtKeyUsageClientAuth: "clientAuth", x509.ExtKeyUsageCodeSigning: "codeSigning",
+	x509.ExtKeyUsageEmailProtection: "emailProtection",
+	x509.ExtKeyUsageTimeStamping:    "timeStamping", x509.ExtKeyUsageOCSPSigning: "ocspSigning"}
 
 // UsageName is the name of an extended key usage as RFC 5280 writes it without "id-kp-".
 func UsageName(u x509.ExtKeyUsage) string {
@@ -48,7 +49,8 @@ func ParseUsage(name string) (x509.ExtKeyUsage, error) {
 			return u, nil
 		}
 	}
-	return 0, fault.New(fault.Invalid, "bad-usage", "%.40q is no extended key usage", name).Do("write serverAuth, clientAuth or another name of RFC 5280")
+	return 0, fault.New(fault.Invalid, "bad-usage", "%.40q is no extended key usage", name).
+		Do("write serverAuth, clientAuth or another name of RFC 5280")
 }
 
 // Describe summarizes a certificate.
@@ -57,7 +59,8 @@ func Describe(c *x509.Certificate) Description {
 	d := Description{SHA256: Hex(Fingerprint(c.Raw)), Subject: c.Subject.String(), Issuer: c.Issuer.String(),
 		DNS: n.DNS, IPs: n.IPStrings(), URIs: n.URIs, NotBefore: c.NotBefore.UTC(), NotAfter: c.NotAfter.UTC(),
 		KeyAlgorithm: algorithm.Name(KeyOf(c)), SignatureAlgorithm: SignatureName(c.Raw, c.SignatureAlgorithm), CA: c.IsCA,
-		SubjectKeyID: hex.EncodeToString(c.SubjectKeyId), AuthorityKeyID: hex.EncodeToString(c.AuthorityKeyId), CRL: c.CRLDistributionPoints}
+		SubjectKeyID: hex.EncodeToString(c.SubjectKeyId), AuthorityKeyID: hex.EncodeToString(c.AuthorityKeyId),
+		CRL: c.CRLDistributionPoints}
 	if c.SerialNumber != nil {
 		d.Serial = hex.EncodeToString(c.SerialNumber.Bytes()) // whole bytes, as openssl writes it
 	}

@@ -15,7 +15,8 @@ const makeRequest = "openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-38
 func FindRequest(data []byte) ([]byte, error) {
 	in, err := readInput(data)
 	if fault.HasReason(err, "unknown-format") {
-		return nil, fault.New(fault.Invalid, "bad-csr", "the file holds no certificate request: %s", fault.From(err).Message).Do("make one with: %s", makeRequest)
+		return nil, fault.New(fault.Invalid, "bad-csr", "the file holds no certificate request: %s", fault.From(err).Message).
+			Do("make one with: %s", makeRequest)
 	}
 	if err != nil || in.der != nil {
 		return in.der, err
@@ -34,10 +35,12 @@ func FindRequest(data []byte) ([]byte, error) {
 	}
 	switch {
 	case n > 1:
-		return nil, fault.New(fault.Invalid, "several-requests", "the file holds %d certificate requests, and one certificate is issued at a time", n).
+		return nil, fault.New(fault.Invalid, "several-requests",
+			"the file holds %d certificate requests, and one certificate is issued at a time", n).
 			Do("put each request into a file of its own")
 	case n == 0:
-		return nil, fault.New(fault.Invalid, "bad-csr", "the file holds no certificate request, only: %.100s", strings.Join(other, ", ")).Do("make one with: %s", makeRequest)
+		return nil, fault.New(fault.Invalid, "bad-csr", "the file holds no certificate request, only: %.100s", strings.Join(other, ", ")).
+			Do("make one with: %s", makeRequest)
 	}
 	return found, nil
 }

@@ -31,8 +31,10 @@ func ca(t testing.TB, name string, parent *x509.Certificate, above certificate.S
 	if err != nil {
 		t.Fatal(err)
 	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(7), Subject: pkix.Name{CommonName: name}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, SubjectKeyId: []byte(name), ExtraExtensions: []pkix.Extension{second}}
+	template := &x509.Certificate{SerialNumber: big.NewInt(7), Subject: pkix.Name{CommonName: name},
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
+		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
+		SubjectKeyId: []byte(name), ExtraExtensions: []pkix.Extension{second}}
 	if parent == nil {
 		parent, above = template, s
 	}
@@ -53,7 +55,8 @@ func create(t testing.TB, template, parent *x509.Certificate, pub crypto.PublicK
 }
 
 func leafTemplate() *x509.Certificate {
-	return &x509.Certificate{SerialNumber: big.NewInt(9), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), DNSNames: []string{"n1.example"}, KeyUsage: x509.KeyUsageDigitalSignature}
+	return &x509.Certificate{SerialNumber: big.NewInt(9), NotBefore: time.Now().Add(-time.Hour),
+		NotAfter: time.Now().Add(time.Hour), DNSNames: []string{"n1.example"}, KeyUsage: x509.KeyUsageDigitalSignature}
 }
 
 func TestBothSignaturesOfAHybridChainVerify(t *testing.T) {
@@ -79,7 +82,8 @@ func TestACertificateForgedWithTheClassicalKeyIsFound(t *testing.T) {
 	if err := certificate.CheckAlternative(plain.RawTBSCertificate, issuer); !fault.HasReason(err, "no-alternative") {
 		t.Error("without a second signature:", err)
 	}
-	other := create(t, leafTemplate(), issuer, key(t, algorithm.P384).Public(), certificate.Signing{Key: keys.Key, Alternative: key(t, algorithm.MLDSA65)})
+	other := create(t, leafTemplate(), issuer, key(t, algorithm.P384).Public(),
+		certificate.Signing{Key: keys.Key, Alternative: key(t, algorithm.MLDSA65)})
 	if err := certificate.CheckAlternative(other.RawTBSCertificate, issuer); !fault.HasReason(err, "bad-alternative") {
 		t.Error("with that of another key:", err)
 	}
@@ -87,7 +91,8 @@ func TestACertificateForgedWithTheClassicalKeyIsFound(t *testing.T) {
 
 func TestHybridRevocationListsVerify(t *testing.T) {
 	issuer, keys := ca(t, "issuer", nil, certificate.Signing{})
-	der, err := certificate.CreateList(&x509.RevocationList{Number: big.NewInt(1), ThisUpdate: time.Now(), NextUpdate: time.Now().Add(time.Hour),
+	der, err := certificate.CreateList(&x509.RevocationList{Number: big.NewInt(1), ThisUpdate: time.Now(),
+		NextUpdate:                time.Now().Add(time.Hour),
 		RevokedCertificateEntries: []x509.RevocationListEntry{{SerialNumber: big.NewInt(9), RevocationTime: time.Now()}}}, issuer, keys)
 	if err != nil {
 		t.Fatal(err)
@@ -105,7 +110,8 @@ func TestHybridRevocationListsVerify(t *testing.T) {
 }
 
 func TestPostQuantumKeysSurviveBeingWritten(t *testing.T) {
-	for _, k := range []algorithm.Key{algorithm.MLDSA44, algorithm.MLDSA65, algorithm.MLDSA87, algorithm.SLHDSASHA2128f, algorithm.MLKEM768, algorithm.MLKEM1024} {
+	for _, k := range []algorithm.Key{algorithm.MLDSA44, algorithm.MLDSA65, algorithm.MLDSA87, algorithm.SLHDSASHA2128f,
+		algorithm.MLKEM768, algorithm.MLKEM1024} {
 		made := key(t, k)
 		der, err := certificate.EncodeKey(made)
 		if err != nil {

@@ -110,7 +110,8 @@ func pemBlocks(text []byte) (out []*pem.Block, err error) {
 			continue
 		}
 		if block == nil {
-			return nil, fault.New(fault.Invalid, "bad-pem", "the PEM block that begins on line %d (%.60s) is damaged or incomplete", begin+1, lines[begin]).
+			return nil, fault.New(fault.Invalid, "bad-pem",
+				"the PEM block that begins on line %d (%.60s) is damaged or incomplete", begin+1, lines[begin]).
 				Do("copy the whole block again, from its BEGIN line to its END line")
 		}
 		out = append(out, block)

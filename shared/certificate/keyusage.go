@@ -14,7 +14,8 @@ import (
 const usagesToEncrypt = x509.KeyUsageKeyEncipherment | x509.KeyUsageDataEncipherment | x509.KeyUsageKeyAgreement | x509.KeyUsageEncipherOnly | x509.KeyUsageDecipherOnly
 
 // keyUsageNames are those of RFC 5280, 4.2.1.3, by the number of their bit.
-var keyUsageNames = []string{"digitalSignature", "nonRepudiation", "keyEncipherment", "dataEncipherment", "keyAgreement", "keyCertSign", "cRLSign", "encipherOnly", "decipherOnly"}
+var keyUsageNames = []string{"digitalSignature", "nonRepudiation", "keyEncipherment", "dataEncipherment", "keyAgreement",
+	"keyCertSign", "cRLSign", "encipherOnly", "decipherOnly"}
 
 // KeyUsageNames lists key usages as RFC 5280 writes them.
 func KeyUsageNames(u x509.KeyUsage) (out []string) {
@@ -45,6 +46,7 @@ func CheckKeyUsage(pub crypto.PublicKey, u x509.KeyUsage) error {
 	if wrong == 0 {
 		return nil
 	}
-	return fault.New(fault.Invalid, "bad-key-usage", "a key of %s cannot be used for %s", algorithm.Name(pub), strings.Join(KeyUsageNames(wrong), ", ")).
+	return fault.New(fault.Invalid, "bad-key-usage", "a key of %s cannot be used for %s", algorithm.Name(pub),
+		strings.Join(KeyUsageNames(wrong), ", ")).
 		Do("leave these key usages out")
 }

@@ -21,7 +21,8 @@ type Limits struct {
 func LimitsOf(cas ...*x509.Certificate) *Limits {
 	var l Limits
 	for _, c := range cas {
-		if len(c.PermittedDNSDomains)+len(c.ExcludedDNSDomains)+len(c.PermittedIPRanges)+len(c.ExcludedIPRanges)+len(c.PermittedURIDomains)+len(c.ExcludedURIDomains) > 0 {
+		if len(c.PermittedDNSDomains)+len(c.ExcludedDNSDomains)+len(c.PermittedIPRanges)+len(c.ExcludedIPRanges)+
+			len(c.PermittedURIDomains)+len(c.ExcludedURIDomains) > 0 {
 			l.named = append(l.named, c)
 		}
 		if len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) > 0 && !slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny) {
@@ -54,7 +55,8 @@ func (l *Limits) Check(n Names, commonName string, usages ...x509.ExtKeyUsage) e
 	}
 	for _, c := range l.named {
 		if name := forbidden(c, Names{DNS: dns, IPs: n.IPs, URIs: n.URIs}); name != "" {
-			return fault.New(fault.Refused, "name-not-permitted", "%s does not permit certificates for %s: its name constraints allow %s", Subject(c), name, allowance(c)).
+			return fault.New(fault.Refused, "name-not-permitted",
+				"%s does not permit certificates for %s: its name constraints allow %s", Subject(c), name, allowance(c)).
 				Do("ask for a permitted name, or use another authority")
 		}
 	}
@@ -90,7 +92,9 @@ func forbidden(c *x509.Certificate, n Names) string {
 		exactly := func(domain string) bool {
 			return strings.HasPrefix(domain, ".") && withinDomain(host, domain) || strings.EqualFold(host, domain)
 		}
-		if !permitted(c.PermittedURIDomains, c.ExcludedURIDomains, exactly, func(domain string) bool { return withinDomain(host, domain) }) {
+		if !permitted(c.PermittedURIDomains, c.ExcludedURIDomains, exactly, func(domain string) bool {
+			return withinDomain(host, domain)
+		}) {
 			return "URI:" + s
 		}
 	}

@@ -65,7 +65,8 @@ func TestSignaturesThatBreakTheRulesAreRefused(t *testing.T) {
 		"no signature":            {sequence(c.RawTBSCertificate, sequence(oid)), false},
 		"a signature of no bytes": {sequence(c.RawTBSCertificate, sequence(oid), []byte{3, 1, 0}), false},
 	} {
-		if err := certificate.CheckSignature(x.der, x509.UnknownSignatureAlgorithm, signer.Public()); (err == nil) != x.ok || err != nil && !fault.HasReason(err, "bad-signature") {
+		if err := certificate.CheckSignature(x.der, x509.UnknownSignatureAlgorithm, signer.Public()); (err == nil) != x.ok ||
+			err != nil && !fault.HasReason(err, "bad-signature") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -78,7 +79,8 @@ func TestKeysHaveTheUsagesOfTheirKind(t *testing.T) {
 		usage x509.KeyUsage
 		ok    bool
 	}{
-		{algorithm.MLDSA65, sign | x509.KeyUsageCertSign, true}, {algorithm.MLDSA65, sign | encrypt, false}, {algorithm.MLDSA65, agree, false},
+		{algorithm.MLDSA65, sign | x509.KeyUsageCertSign, true}, {algorithm.MLDSA65, sign | encrypt, false},
+		{algorithm.MLDSA65, agree, false},
 		{algorithm.SLHDSASHA2128f, x509.KeyUsageCRLSign, true}, {algorithm.SLHDSASHA2128f, x509.KeyUsageDataEncipherment, false},
 		{algorithm.MLKEM768, encrypt, true}, {algorithm.MLKEM768, sign, false}, {algorithm.MLKEM768, encrypt | agree, false},
 		{algorithm.P384, sign | agree, true}, {algorithm.P384, sign | encrypt, false}, {algorithm.MLDSA65, 0, true},
@@ -92,7 +94,8 @@ func TestKeysHaveTheUsagesOfTheirKind(t *testing.T) {
 // FuzzRequests: a request that passes was signed by its own key, and crypto/x509 says the same of classical ones.
 func FuzzRequests(f *testing.F) {
 	for _, k := range []algorithm.Key{algorithm.P384, algorithm.MLDSA44} {
-		der, err := certificate.CreateRequest(&x509.CertificateRequest{Subject: pkix.Name{CommonName: "app"}, DNSNames: []string{"app.example"}}, key(f, k))
+		der, err := certificate.CreateRequest(&x509.CertificateRequest{Subject: pkix.Name{CommonName: "app"},
+			DNSNames: []string{"app.example"}}, key(f, k))
 		if err != nil {
 			f.Fatal(err)
 		}

@@ -44,10 +44,12 @@ func (n Names) Normalise() (Names, error) {
 	for _, d := range n.DNS {
 		d = strings.ToLower(strings.TrimSuffix(d, "."))
 		if strings.ContainsFunc(d, func(c rune) bool { return c > 0x7f }) {
-			return Names{}, fault.New(fault.Invalid, "bad-name", "%.80q is not ASCII", d).Do("write each label in its ASCII form, which begins with xn--")
+			return Names{}, fault.New(fault.Invalid, "bad-name", "%.80q is not ASCII", d).
+				Do("write each label in its ASCII form, which begins with xn--")
 		}
 		if !validDNS(d) {
-			return Names{}, fault.New(fault.Invalid, "bad-name", "%.80q is not a DNS name", d).Do("use a full host name without wildcard; addresses go among the IPs")
+			return Names{}, fault.New(fault.Invalid, "bad-name", "%.80q is not a DNS name", d).
+				Do("use a full host name without wildcard; addresses go among the IPs")
 		}
 		out.DNS = append(out.DNS, d)
 	}

@@ -30,7 +30,8 @@ func readAsWritten(der []byte, cause error) (*x509.CertificateRequest, error) {
 		return nil, cause
 	}
 	rest := signed
-	if !rest.ReadASN1(&info, cbasn1.SEQUENCE) || !info.ReadASN1Element(&version, cbasn1.INTEGER) || !info.ReadASN1Element(&subject, cbasn1.SEQUENCE) ||
+	if !rest.ReadASN1(&info, cbasn1.SEQUENCE) || !info.ReadASN1Element(&version, cbasn1.INTEGER) ||
+		!info.ReadASN1Element(&subject, cbasn1.SEQUENCE) ||
 		!info.ReadASN1Element(&key, cbasn1.SEQUENCE) || !info.ReadOptionalASN1(&attributes, &present, tag) || cause != nil && present {
 		return nil, cause
 	}

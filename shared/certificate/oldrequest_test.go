@@ -87,9 +87,10 @@ func TestRequestsThatOpenSSLReadsAreRead(t *testing.T) {
 		attributes []byte
 		dns        string
 	}{
-		"without attributes":             {nil, ""},
-		"with Microsoft's attribute":     {extensions(microsoft, "billing.example"), "billing.example"},
-		"with the attribute of PKCS #9":  {extensions(asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 9, 14}, "billing.example"), "billing.example"},
+		"without attributes":         {nil, ""},
+		"with Microsoft's attribute": {extensions(microsoft, "billing.example"), "billing.example"},
+		"with the attribute of PKCS #9": {extensions(asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 9, 14}, "billing.example"),
+			"billing.example"},
 		"with an attribute of their own": {extensions(asn1.ObjectIdentifier{1, 2, 3, 4}, "billing.example"), ""},
 	} {
 		der := signRequest(t, key, "billing", x.attributes)
@@ -117,7 +118,8 @@ func TestRequestsThatOpenSSLReadsAreRead(t *testing.T) {
 func TestOneRequestIsFoundInEveryFormThatPeopleHave(t *testing.T) {
 	s := newShell(t)
 	for _, name := range []string{"one", "two"} {
-		s.run("openssl", append([]string{"req", "-new", "-keyout", name + ".key", "-out", name + ".csr", "-subj", "/CN=" + name}, p384...)...)
+		s.run("openssl", append([]string{"req", "-new", "-keyout", name + ".key", "-out", name + ".csr", "-subj", "/CN=" + name},
+			p384...)...)
 	}
 	s.run("openssl", "req", "-in", "one.csr", "-outform", "DER", "-out", "one.der")
 	one, der := s.read("one.csr"), s.read("one.der")
@@ -130,7 +132,8 @@ func TestOneRequestIsFoundInEveryFormThatPeopleHave(t *testing.T) {
 			t.Errorf("%s: %d bytes, %v", name, len(got), err)
 		}
 	}
-	for reason, data := range map[string][]byte{"several-requests": append(one, s.read("two.csr")...), "bad-csr": s.read("one.key"), "bad-pem": one[:len(one)/2]} {
+	for reason, data := range map[string][]byte{"several-requests": append(one, s.read("two.csr")...),
+		"bad-csr": s.read("one.key"), "bad-pem": one[:len(one)/2]} {
 		if _, err := certificate.FindRequest(data); !fault.HasReason(err, reason) {
 			t.Errorf("%v, want %s", err, reason)
 		}

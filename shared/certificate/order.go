@@ -19,7 +19,8 @@ func Order(certs []*x509.Certificate) ([]*x509.Certificate, error) {
 		}
 	}
 	if len(left) > MaxChain {
-		return nil, fault.New(fault.Invalid, "bad-chain", "the file holds %d different certificates, a chain has at most %d", len(left), MaxChain).
+		return nil, fault.New(fault.Invalid, "bad-chain", "the file holds %d different certificates, a chain has at most %d",
+			len(left), MaxChain).
 			Do("keep only the certificates of this chain")
 	}
 	lowest := slices.IndexFunc(left, func(c *x509.Certificate) bool {
@@ -38,14 +39,16 @@ func Order(certs []*x509.Certificate) ([]*x509.Certificate, error) {
 		return out, nil
 	}
 	if last := out[len(out)-1]; !SelfSigned(last) {
-		return nil, fault.New(fault.Invalid, "bad-chain", "%s is not signed by any certificate of the file: that of %s is missing", Subject(last), last.Issuer).
+		return nil, fault.New(fault.Invalid, "bad-chain", "%s is not signed by any certificate of the file: that of %s is missing",
+			Subject(last), last.Issuer).
 			Do("add the missing certificate")
 	}
 	var names []string
 	for _, c := range left {
 		names = append(names, Subject(c))
 	}
-	return nil, fault.New(fault.Invalid, "bad-chain", "the file holds certificates that are not part of the chain of %s: %.300s", Subject(out[0]), strings.Join(names, "; ")).
+	return nil, fault.New(fault.Invalid, "bad-chain", "the file holds certificates that are not part of the chain of %s: %.300s",
+		Subject(out[0]), strings.Join(names, "; ")).
 		Do("remove them, or add the certificates that are missing between them")
 }
 

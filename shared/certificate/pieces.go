@@ -42,7 +42,8 @@ func Pieces(data []byte) ([]*pem.Block, error) {
 				if b.Type == "TRUSTED CERTIFICATE" { // openssl x509 -trustout appends trust settings
 					break
 				}
-				return nil, fault.New(fault.Invalid, "bad-der", "value %d of the file is truncated or not DER", len(out)+1).Do("copy or export the file again")
+				return nil, fault.New(fault.Invalid, "bad-der", "value %d of the file is truncated or not DER", len(out)+1).
+					Do("copy or export the file again")
 			}
 			whole := one
 			if whole.ReadASN1(&inner, cbasn1.SEQUENCE) && inner.PeekASN1Tag(cbasn1.OBJECT_IDENTIFIER) {
@@ -61,7 +62,8 @@ func Pieces(data []byte) ([]*pem.Block, error) {
 			}
 		}
 		if len(out) > MaxPieces {
-			return nil, fault.New(fault.Invalid, "too-many-pieces", "the file holds more than %d certificates, lists or keys", MaxPieces).Do("split it")
+			return nil, fault.New(fault.Invalid, "too-many-pieces", "the file holds more than %d certificates, lists or keys", MaxPieces).
+				Do("split it")
 		}
 	}
 	if len(out) == 0 {

@@ -92,7 +92,8 @@ func TestAFormThatAKeyDoesNotHaveIsRefused(t *testing.T) {
 	for _, x := range []struct {
 		key  crypto.Signer
 		form certificate.KeyForm
-	}{{whole, certificate.SeedForm}, {whole, certificate.BothForms}, {whole, "raw"}, {key(t, algorithm.P384), certificate.SeedForm}, {key(t, algorithm.SLHDSASHA2128f), certificate.ExpandedForm}} {
+	}{{whole, certificate.SeedForm}, {whole, certificate.BothForms}, {whole, "raw"},
+		{key(t, algorithm.P384), certificate.SeedForm}, {key(t, algorithm.SLHDSASHA2128f), certificate.ExpandedForm}} {
 		if _, err := certificate.EncodeKeyAs(x.key, x.form); !fault.HasReason(err, "key-format") {
 			t.Errorf("%s as %s: %v", algorithm.Name(x.key.Public()), x.form, err)
 		}
@@ -105,7 +106,8 @@ func TestPrivateKeysWhosePartsContradictAreRefused(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	for _, k := range []algorithm.Key{algorithm.MLDSA65, algorithm.MLDSA87, algorithm.SLHDSASHA2128f, algorithm.MLKEM768, algorithm.CompositeMLDSA65P384} {
+	for _, k := range []algorithm.Key{algorithm.MLDSA65, algorithm.MLDSA87, algorithm.SLHDSASHA2128f, algorithm.MLKEM768,
+		algorithm.CompositeMLDSA65P384} {
 		raw := key(t, k).(*algorithm.PrivateKey).Bytes()
 		if _, err := algorithm.OpenPrivateKey(k, raw); err != nil {
 			t.Errorf("%s: its own key: %v", k, err)
@@ -130,14 +132,16 @@ func TestKeysThatStandWithoutATagAreRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	head := seed[2 : len(seed)-36] // version and algorithm
-	for name, bare := range map[string][]byte{"seed": made.Seed(), "key": made.Bytes(), "key and public key": append(made.Bytes(), public...)} {
+	for name, bare := range map[string][]byte{"seed": made.Seed(), "key": made.Bytes(),
+		"key and public key": append(made.Bytes(), public...)} {
 		k, err := certificate.ParseKey(sequence(bytes.Clone(head), octets(bare)))
 		if err != nil || !certificate.SameKey(k.Public(), made.Public()) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 	other := key(t, algorithm.MLDSA44).Public().(*algorithm.PublicKey).Bytes()
-	if _, err := certificate.ParseKey(sequence(bytes.Clone(head), octets(append(made.Bytes(), other...)))); !fault.HasReason(err, "bad-key") {
+	if _, err := certificate.ParseKey(sequence(bytes.Clone(head), octets(append(made.Bytes(), other...)))); !fault.HasReason(err,
+		"bad-key") {
 		t.Error("with another public key:", err)
 	}
 }
@@ -191,7 +195,8 @@ func TestPublicKeysThatBreakTheRulesAreRefused(t *testing.T) {
 
 func TestRequestsOfPostQuantumKeysAreProved(t *testing.T) {
 	template := &x509.CertificateRequest{Subject: pkix.Name{CommonName: "app"}, DNSNames: []string{"app.example"}}
-	for _, k := range []algorithm.Key{algorithm.MLDSA44, algorithm.MLDSA65, algorithm.MLDSA87, algorithm.SLHDSASHA2128f, algorithm.CompositeMLDSA65P384, algorithm.P384, algorithm.P521} {
+	for _, k := range []algorithm.Key{algorithm.MLDSA44, algorithm.MLDSA65, algorithm.MLDSA87, algorithm.SLHDSASHA2128f,
+		algorithm.CompositeMLDSA65P384, algorithm.P384, algorithm.P521} {
 		signer := key(t, k)
 		der, err := certificate.CreateRequest(template, signer)
 		if k == algorithm.SLHDSASHA2128f {
@@ -227,7 +232,8 @@ func TestRequestsOfPostQuantumKeysAreProved(t *testing.T) {
 
 func TestSigningWithTheKeyOfAnotherCAIsRefused(t *testing.T) {
 	issuer, _ := ca(t, "issuer", nil, certificate.Signing{})
-	if _, err := certificate.Create(leafTemplate(), issuer, key(t, algorithm.P384).Public(), certificate.Signing{Key: key(t, algorithm.P384)}); !fault.HasReason(err, "sign") {
+	if _, err := certificate.Create(leafTemplate(), issuer, key(t, algorithm.P384).Public(),
+		certificate.Signing{Key: key(t, algorithm.P384)}); !fault.HasReason(err, "sign") {
 		t.Error(err)
 	}
 }
@@ -285,7 +291,8 @@ func FuzzKeys(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, der []byte) {
 		k, err := certificate.ParseKey(der)
-		if known, classical := x509.ParsePKCS8PrivateKey(der); classical == nil && err == nil && !certificate.SameKey(k.Public(), known.(crypto.Signer).Public()) {
+		if known, classical := x509.ParsePKCS8PrivateKey(der); classical == nil && err == nil &&
+			!certificate.SameKey(k.Public(), known.(crypto.Signer).Public()) {
 			t.Error("crypto/x509 reads another private key")
 		}
 		if p, ok := k.(*algorithm.PrivateKey); ok && err == nil {

@@ -34,11 +34,15 @@ func EncodeKeyAs(key crypto.Signer, form KeyForm) ([]byte, error) {
 	switch {
 	case form == "":
 	case form != SeedForm && form != ExpandedForm && form != BothForms:
-		return nil, fault.New(fault.Invalid, "key-format", "%.40q is no form of a private key", string(form)).Do("use seed, expanded or both")
+		return nil, fault.New(fault.Invalid, "key-format", "%.40q is no form of a private key", string(form)).
+			Do("use seed, expanded or both")
 	case !ok || !hasSeed(k.Algorithm()):
-		return nil, fault.New(fault.Invalid, "key-format", "a %s key has one form only", algorithm.Name(key.Public())).Do("leave the form out: only keys of ML-DSA and ML-KEM have several")
+		return nil, fault.New(fault.Invalid, "key-format", "a %s key has one form only", algorithm.Name(key.Public())).
+			Do("leave the form out: only keys of ML-DSA and ML-KEM have several")
 	case form != ExpandedForm && k.Seed() == nil:
-		return nil, fault.New(fault.Invalid, "key-format", "the seed of this %s key is not known, and cannot be computed from the expanded key", k.Algorithm()).Do("use expanded, or the file that the key was made in")
+		return nil, fault.New(fault.Invalid, "key-format",
+			"the seed of this %s key is not known, and cannot be computed from the expanded key", k.Algorithm()).
+			Do("use expanded, or the file that the key was made in")
 	}
 	if !ok {
 		der, err := x509.MarshalPKCS8PrivateKey(key)
@@ -89,7 +93,8 @@ func postQuantumKey(der []byte) (key *algorithm.PrivateKey, known bool, err erro
 	var version int
 	var oid asn1.ObjectIdentifier
 	rest := cryptobyte.String(der)
-	if !rest.ReadASN1(&info, cbasn1.SEQUENCE) || !info.ReadASN1Integer(&version) || !info.ReadASN1(&identifier, cbasn1.SEQUENCE) || !identifier.ReadASN1ObjectIdentifier(&oid) {
+	if !rest.ReadASN1(&info, cbasn1.SEQUENCE) || !info.ReadASN1Integer(&version) ||
+		!info.ReadASN1(&identifier, cbasn1.SEQUENCE) || !identifier.ReadASN1ObjectIdentifier(&oid) {
 		return nil, false, nil
 	}
 	name, known := algorithm.ByOID(oid)
@@ -98,7 +103,8 @@ func postQuantumKey(der []byte) (key *algorithm.PrivateKey, known bool, err erro
 	}
 	var public cryptobyte.String
 	var stated bool
-	if !rest.Empty() || version < 0 || version > 1 || !identifier.Empty() || !info.ReadASN1(&octets, cbasn1.OCTET_STRING) || !info.SkipOptionalASN1(attributesTag) ||
+	if !rest.Empty() || version < 0 || version > 1 || !identifier.Empty() || !info.ReadASN1(&octets, cbasn1.OCTET_STRING) ||
+		!info.SkipOptionalASN1(attributesTag) ||
 		!info.ReadOptionalASN1(&public, &stated, publicTag) || !info.Empty() {
 		return nil, true, badPrivateKey(name, "is not PKCS#8 without algorithm parameters")
 	}
@@ -138,7 +144,8 @@ func seedOrWhole(name algorithm.Key, choice cryptobyte.String) (*algorithm.Priva
 		}
 		return algorithm.OpenPrivateKey(name, whole)
 	}
-	if !choice.ReadASN1(&both, cbasn1.SEQUENCE) || !choice.Empty() || !both.ReadASN1(&seed, cbasn1.OCTET_STRING) || !both.ReadASN1(&whole, cbasn1.OCTET_STRING) || !both.Empty() {
+	if !choice.ReadASN1(&both, cbasn1.SEQUENCE) || !choice.Empty() || !both.ReadASN1(&seed, cbasn1.OCTET_STRING) ||
+		!both.ReadASN1(&whole, cbasn1.OCTET_STRING) || !both.Empty() {
 		return nil, badPrivateKey(name, "is neither a seed nor a whole key")
 	}
 	key, err := algorithm.NewPrivateKey(name, seed)
@@ -159,7 +166,8 @@ func bareKey(name algorithm.Key, b []byte) (key *algorithm.PrivateKey, bare bool
 	case seed:
 		key, err = algorithm.NewPrivateKey(name, b)
 	case private, private + public:
-		if key, err = algorithm.OpenPrivateKey(name, b[:private]); err == nil && len(b) > private && !bytes.Equal(key.Public().(*algorithm.PublicKey).Bytes(), b[private:]) {
+		if key, err = algorithm.OpenPrivateKey(name, b[:private]); err == nil && len(b) > private &&
+			!bytes.Equal(key.Public().(*algorithm.PublicKey).Bytes(), b[private:]) {
 			err = badPrivateKey(name, "does not belong to the public key that stands beside it")
 		}
 	default:

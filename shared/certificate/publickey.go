@@ -41,7 +41,8 @@ func ParsePublicKey(spki []byte) (crypto.PublicKey, error) {
 	var info, identifier, key cryptobyte.String
 	var oid asn1.ObjectIdentifier
 	rest := cryptobyte.String(spki)
-	if !rest.ReadASN1(&info, cbasn1.SEQUENCE) || !rest.Empty() || !info.ReadASN1(&identifier, cbasn1.SEQUENCE) || !identifier.ReadASN1ObjectIdentifier(&oid) {
+	if !rest.ReadASN1(&info, cbasn1.SEQUENCE) || !rest.Empty() || !info.ReadASN1(&identifier, cbasn1.SEQUENCE) ||
+		!identifier.ReadASN1ObjectIdentifier(&oid) {
 		return nil, fault.New(fault.Invalid, "bad-key", "the public key is not a SubjectPublicKeyInfo")
 	}
 	name, known := algorithm.ByOID(oid)

@@ -51,7 +51,8 @@ var p384 = []string{"-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-no
 
 func (s shell) root(name string, args ...string) {
 	s.t.Helper()
-	s.run("openssl", append(append([]string{"req", "-x509", "-keyout", name + ".key", "-out", name + ".pem", "-days", "3650", "-subj", "/O=Example/CN=" + name}, p384...), args...)...)
+	s.run("openssl", append(append([]string{"req", "-x509", "-keyout", name + ".key", "-out", name + ".pem", "-days",
+		"3650", "-subj", "/O=Example/CN=" + name}, p384...), args...)...)
 }
 
 // asUTF16 is how Windows PowerShell writes a redirected output.
@@ -105,7 +106,8 @@ func TestCertificatesAreReadInEveryFormThatPeopleHave(t *testing.T) {
 	files["with a private key"] = append(s.read("one.key"), both...)
 	for name, data := range files {
 		got, err := certificate.ReadCertificates(data)
-		if err != nil || len(got) != 2 || !(got[0].Equal(want[0]) && got[1].Equal(want[1]) || got[0].Equal(want[1]) && got[1].Equal(want[0])) {
+		if err != nil || len(got) != 2 ||
+			!(got[0].Equal(want[0]) && got[1].Equal(want[1]) || got[0].Equal(want[1]) && got[1].Equal(want[0])) {
 			t.Errorf("%s: %d certificates, %v", name, len(got), err)
 		}
 	}
@@ -129,8 +131,9 @@ func TestAFileThatIsNoChainNamesItsCause(t *testing.T) {
 		"nothing":            {[]byte("\n"), "no-certificate", "empty"},
 		"half of the second": {[]byte(pem + pem[:len(pem)/2]), "bad-pem", "line "},
 		"a changed letter":   {[]byte(pem + strings.Replace(pem, "MII", "M*I", 1)), "bad-pem", "damaged"},
-		"rubbish in a block": {[]byte("-----BEGIN CERTIFICATE-----\nMAMCAQE=\n-----END CERTIFICATE-----\n"), "bad-certificate", "certificate 1 of the file"},
-		"too much":           {make([]byte, certificate.MaxPiecesFile+1), "pem-too-large", "larger"},
+		"rubbish in a block": {[]byte("-----BEGIN CERTIFICATE-----\nMAMCAQE=\n-----END CERTIFICATE-----\n"),
+			"bad-certificate", "certificate 1 of the file"},
+		"too much": {make([]byte, certificate.MaxPiecesFile+1), "pem-too-large", "larger"},
 	} {
 		cs, err := certificate.ReadCertificates(x.data)
 		if !fault.HasReason(err, x.reason) || !strings.Contains(err.Error(), x.word) {

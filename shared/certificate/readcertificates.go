@@ -20,7 +20,8 @@ func ReadCertificates(data []byte) ([]*x509.Certificate, error) {
 	}
 	in, err := readAnyInput(data)
 	if fault.HasReason(err, "unknown-format") {
-		return nil, fault.New(fault.Invalid, "no-certificate", "the file holds no certificate: %s", fault.From(err).Message).Do("send the certificates as PEM")
+		return nil, fault.New(fault.Invalid, "no-certificate", "the file holds no certificate: %s", fault.From(err).Message).
+			Do("send the certificates as PEM")
 	}
 	if err != nil {
 		return nil, err
@@ -38,7 +39,8 @@ func ReadCertificates(data []byte) ([]*x509.Certificate, error) {
 				b.Bytes = first
 			}
 		}
-		if strings.HasSuffix(b.Type, "CERTIFICATE") || strings.HasPrefix(b.Type, "PKCS7") || strings.HasPrefix(b.Type, "PKCS #7") || b.Type == "CMS" {
+		if strings.HasSuffix(b.Type, "CERTIFICATE") || strings.HasPrefix(b.Type, "PKCS7") ||
+			strings.HasPrefix(b.Type, "PKCS #7") || b.Type == "CMS" {
 			if out, err = certificatesIn(b.Bytes, out); err != nil {
 				return nil, err
 			}
@@ -48,7 +50,8 @@ func ReadCertificates(data []byte) ([]*x509.Certificate, error) {
 		return out, nil
 	}
 	if found["CERTIFICATE REQUEST"] || found["NEW CERTIFICATE REQUEST"] {
-		return nil, fault.New(fault.Invalid, "no-certificate", "the file holds a certificate request, and no certificate").Do("send the certificate that the CA made from this request")
+		return nil, fault.New(fault.Invalid, "no-certificate", "the file holds a certificate request, and no certificate").
+			Do("send the certificate that the CA made from this request")
 	}
 	return nil, fault.New(fault.Invalid, "no-certificate", "there is no certificate in the PEM text")
 }
@@ -60,7 +63,8 @@ func certificatesIn(der []byte, out []*x509.Certificate) ([]*x509.Certificate, e
 	for !rest.Empty() {
 		var value, body cryptobyte.String
 		if !rest.ReadASN1Element(&value, cbasn1.SEQUENCE) {
-			return nil, fault.New(fault.Invalid, "bad-certificate", "the certificate is truncated or not DER").Do("convert it with `openssl x509 -in FILE -out certificate.pem`")
+			return nil, fault.New(fault.Invalid, "bad-certificate", "the certificate is truncated or not DER").
+				Do("convert it with `openssl x509 -in FILE -out certificate.pem`")
 		}
 		inner := value
 		var version int
@@ -83,7 +87,8 @@ func certificatesIn(der []byte, out []*x509.Certificate) ([]*x509.Certificate, e
 		}
 		c, err := Parse(value)
 		if err != nil {
-			return nil, fault.From(err).Do("the problem is in certificate %d of the file; ask its CA for a certificate that follows RFC 5280", len(out)+1)
+			return nil, fault.From(err).
+				Do("the problem is in certificate %d of the file; ask its CA for a certificate that follows RFC 5280", len(out)+1)
 		}
 		out = append(out, c)
 	}
@@ -100,7 +105,8 @@ func signedData(info cryptobyte.String) ([][]byte, error) {
 	var version int
 	var present bool
 	tag := cbasn1.Tag(0).ContextSpecific().Constructed()
-	if !info.ReadASN1ObjectIdentifier(&kind) || !kind.Equal(oidSignedData) || !info.ReadASN1(&content, tag) || !content.ReadASN1(&signed, cbasn1.SEQUENCE) ||
+	if !info.ReadASN1ObjectIdentifier(&kind) || !kind.Equal(oidSignedData) || !info.ReadASN1(&content, tag) ||
+		!content.ReadASN1(&signed, cbasn1.SEQUENCE) ||
 		!signed.ReadASN1Integer(&version) || !signed.ReadASN1(&skipped, cbasn1.SET) || !signed.ReadASN1(&skipped, cbasn1.SEQUENCE) ||
 		!signed.ReadOptionalASN1(&certs, &present, tag) || !present {
 		return nil, fault.New(fault.Invalid, "no-certificate", "the PKCS#7 file holds no certificates that can be read").

@@ -15,7 +15,8 @@ import (
 // returns a fault if there is no key. open decrypts an EncryptedPrivateKeyInfo (RFC 5958) to PKCS#8. DecodeKeyPEM, in
 // contrast, reads only what Java reads.
 func ReadKeys(data []byte, open func(encrypted []byte) ([]byte, error)) ([]crypto.Signer, error) {
-	none := fault.New(fault.Invalid, "no-key", "the file holds no private key, or a damaged one").Do("give the file that was made with the certificate request, in PEM or DER")
+	none := fault.New(fault.Invalid, "no-key", "the file holds no private key, or a damaged one").
+		Do("give the file that was made with the certificate request, in PEM or DER")
 	in, err := readInput(data)
 	if fault.HasReason(err, "unknown-format") {
 		return nil, none
@@ -31,7 +32,8 @@ func ReadKeys(data []byte, open func(encrypted []byte) ([]byte, error)) ([]crypt
 				continue
 			}
 			if b.Headers["DEK-Info"] != "" {
-				return nil, fault.New(fault.Invalid, "bad-key", "the private key is encrypted in the old way of OpenSSL").Do("encrypt it as PKCS#8: openssl pkcs8 -topk8 -in FILE -out key.pem")
+				return nil, fault.New(fault.Invalid, "bad-key", "the private key is encrypted in the old way of OpenSSL").
+					Do("encrypt it as PKCS#8: openssl pkcs8 -topk8 -in FILE -out key.pem")
 			}
 			ders = append(ders, b.Bytes)
 		}
@@ -72,8 +74,8 @@ func anyKey(der []byte) (crypto.Signer, error) {
 	return ParseKey(der)
 }
 
-// FindPublicKey gives the first public key of a file, as SubjectPublicKeyInfo in DER; nil when there is none. private says that the file holds a
-// private key.
+// FindPublicKey gives the first public key of a file, as SubjectPublicKeyInfo in DER; nil when there is none. private
+// says that the file holds a private key.
 func FindPublicKey(data []byte) (spki []byte, private bool) {
 	in, err := readInput(data)
 	if err != nil {

@@ -83,7 +83,8 @@ func ParseTLSRequest(der []byte) (*x509.CertificateRequest, error) {
 // reject a request cheaply before calling ProveRequest.
 func ReadRequest(der []byte) (*x509.CertificateRequest, error) {
 	if len(der) > MaxRequest {
-		return nil, fault.New(fault.Invalid, "csr-too-large", "the certificate request has %d bytes, at most %d are taken", len(der), MaxRequest)
+		return nil, fault.New(fault.Invalid, "csr-too-large", "the certificate request has %d bytes, at most %d are taken",
+			len(der), MaxRequest)
 	}
 	r, err := DecodeRequest(der)
 	if err != nil {
@@ -94,7 +95,8 @@ func ReadRequest(der []byte) (*x509.CertificateRequest, error) {
 	}
 	switch r.SignatureAlgorithm {
 	case x509.MD2WithRSA, x509.MD5WithRSA, x509.SHA1WithRSA, x509.DSAWithSHA1, x509.ECDSAWithSHA1:
-		return nil, fault.New(fault.Refused, "weak-signature", "the certificate request is signed with %s", r.SignatureAlgorithm).Do("sign it with SHA-384")
+		return nil, fault.New(fault.Refused, "weak-signature", "the certificate request is signed with %s", r.SignatureAlgorithm).
+			Do("sign it with SHA-384")
 	}
 	return r, nil
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// signedValue is what certificates, requests and revocation lists have in common (RFC 5280, 4.1 and 5.1; RFC 2986, 4.2): what is signed, the
-// AlgorithmIdentifier, and the signature.
+// signedValue is what certificates, requests and revocation lists have in common (RFC 5280, 4.1 and 5.1; RFC 2986,
+// 4.2): what is signed, the AlgorithmIdentifier, and the signature.
 type signedValue struct{ signed, identifier, signature []byte }
 
 func splitSigned(der []byte) (signedValue, bool) {
@@ -41,14 +41,16 @@ func CheckSignature(der []byte, by x509.SignatureAlgorithm, key crypto.PublicKey
 		return nil
 	}
 	if !k.Algorithm().Signs() {
-		return fault.New(fault.Invalid, "cannot-sign", "a key of %s encrypts and cannot sign, so this signature is not its own", k.Algorithm()).
+		return fault.New(fault.Invalid, "cannot-sign", "a key of %s encrypts and cannot sign, so this signature is not its own",
+			k.Algorithm()).
 			Do("ask without a request: csm certificate issue --key-file FILE")
 	}
 	if err := algorithm.CheckFIPS(string(k.Algorithm()), "check it with a program that does not run in FIPS mode"); err != nil {
 		return err
 	}
 	if !verifies(k, v.identifier, v.signed, v.signature) {
-		return fault.New(fault.Refused, "bad-signature", "the signature by %s does not fit the %s key", SignatureName(der, by), k.Algorithm())
+		return fault.New(fault.Refused, "bad-signature", "the signature by %s does not fit the %s key",
+			SignatureName(der, by), k.Algorithm())
 	}
 	return nil
 }

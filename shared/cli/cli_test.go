@@ -119,7 +119,8 @@ func TestTimesAreToldAsPeopleSayThem(t *testing.T) {
 			t.Errorf("%v: %q", d, got)
 		}
 	}
-	for at, want := range map[time.Time]string{{}: "", time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC): "never", time.Date(2970, 1, 13, 0, 0, 0, 0, time.UTC): "in 365243d"} {
+	for at, want := range map[time.Time]string{{}: "", time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC): "never",
+		time.Date(2970, 1, 13, 0, 0, 0, 0, time.UTC): "in 365243d"} {
 		if got := cli.Ago(now, at); got != want {
 			t.Errorf("%v: %q", at, got)
 		}

@@ -59,6 +59,7 @@ func Root(use, short, long, example string) *cobra.Command {
 		return Formats, cobra.ShellCompDirectiveNoFileComp
 	})
 	root.AddCommand(versionCommand(), manualCommand())
+	useHelp(root)
 	root.CompletionOptions.HiddenDefaultCmd = false
 	return root
 }
@@ -110,10 +111,11 @@ func (g *Global) Format() string {
 
 func (g *Global) check() error {
 	if !slices.Contains(Formats, g.Format()) {
-		return fault.New(fault.Invalid, "bad-output", "there is no output format %.40q", g.Format()).Do("use -o %s", strings.Join(Formats, "|"))
+		return fault.New(fault.Invalid, "bad-output", "there is no output format %.40q", g.Format()).
+			Do("use -o %s", strings.Join(Formats, "|"))
 	}
 	if g.Timeout <= 0 {
-		return fault.New(fault.Invalid, "bad-timeout", "--timeout must be longer than nothing").Do("write --timeout 30s")
+		return fault.New(fault.Invalid, "bad-timeout", "--timeout must be positive").Do("write --timeout 30s")
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func Run(ctx context.Context, root *cobra.Command, args []string) int {
 		return 0
 	}
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
-		fmt.Fprintln(g.Err, "interrupted; what was asked for goes on where it runs")
+		fmt.Fprintln(g.Err, "interrupted; work that a controller has accepted continues there")
 		return ExitInterrupted
 	}
 	var own Exit

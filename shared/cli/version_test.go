@@ -7,13 +7,15 @@ import (
 
 func TestAnInstalledProgramHasTheVersionOfItsModule(t *testing.T) {
 	installed := &debug.BuildInfo{Main: debug.Module{Version: "v1.2.3"}}
-	checkout := &debug.BuildInfo{Main: debug.Module{Version: "v1.2.4-0.20261218"}, Settings: []debug.BuildSetting{{Key: "vcs", Value: "git"}}}
+	checkout := &debug.BuildInfo{Main: debug.Module{Version: "v1.2.4-0.20261218"},
+		Settings: []debug.BuildSetting{{Key: "vcs", Value: "git"}}}
 	local := &debug.BuildInfo{Main: debug.Module{Version: "(devel)"}}
 	for _, c := range []struct {
 		set  string
 		info *debug.BuildInfo
 		want string
-	}{{"dev", installed, "v1.2.3"}, {"v2", installed, "v2"}, {"dev", checkout, "dev"}, {"dev", local, "dev"}, {"dev", &debug.BuildInfo{}, "dev"}} {
+	}{{"dev", installed, "v1.2.3"}, {"v2", installed, "v2"}, {"dev", checkout, "dev"}, {"dev", local, "dev"},
+		{"dev", &debug.BuildInfo{}, "dev"}} {
 		if got := versionOf(c.set, c.info); got != c.want {
 			t.Errorf("%s set, module %q: %s, want %s", c.set, c.info.Main.Version, got, c.want)
 		}

@@ -152,7 +152,8 @@ func TestAMissingFileSaysSo(t *testing.T) {
 
 func TestAFileOfAnotherEncodingIsNamedWithItsLine(t *testing.T) {
 	_, err := load(t, "name: a\n# caf\xe9\n")
-	if ps := config.Of(err); len(ps) != 1 || ps[0].Line != 2 || !strings.Contains(ps[0].String(), "c.yaml:2: the file is not UTF-8") || !strings.Contains(ps[0].Remedy, "iconv") {
+	if ps := config.Of(err); len(ps) != 1 || ps[0].Line != 2 ||
+		!strings.Contains(ps[0].String(), "c.yaml:2: the file is not UTF-8") || !strings.Contains(ps[0].Remedy, "iconv") {
 		t.Errorf("%v", err)
 	}
 	utf16 := "\xff\xfe"
@@ -173,14 +174,16 @@ func TestWhatLooksLikeASpaceIsNamed(t *testing.T) {
 		"name: a\ndata_dir: @hunter2\n":                     "c.yaml:2: a value begins with a character that YAML keeps for itself",
 		"name: [a\n":                                        "c.yaml:",
 	} {
-		if _, err := load(t, text); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "line 4: ") || strings.Contains(err.Error(), "hunter2") {
+		if _, err := load(t, text); err == nil || !strings.Contains(err.Error(), want) ||
+			strings.Contains(err.Error(), "line 4: ") || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%q: %v", text, err)
 		}
 	}
 }
 
 func FuzzNoDocumentBreaksTheLoader(f *testing.F) {
-	for _, s := range []string{"", "a", "name: a", "listen: &x {api: *x}", "a: &a [*a]", "? {a: b}\n: c", "<<: {name: b}", "name: !!binary aGk="} {
+	for _, s := range []string{"", "a", "name: a", "listen: &x {api: *x}", "a: &a [*a]", "? {a: b}\n: c", "<<: {name: b}",
+		"name: !!binary aGk="} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, body string) {

@@ -97,7 +97,8 @@ func Unparsed(text []byte, err error) (line int, message, remedy string) {
 	if strings.Contains(err.Error(), "cannot start any token") {
 		return yamlLine(err), "a value begins with a character that YAML keeps for itself", "put the value into quotes"
 	}
-	return yamlLine(err), position.ReplaceAllString(strings.TrimPrefix(err.Error(), "yaml: "), ""), "correct the YAML: spaces not tabs, 'key: value', lists with '- '"
+	return yamlLine(err), position.ReplaceAllString(strings.TrimPrefix(err.Error(), "yaml: "),
+		""), "correct the YAML: spaces not tabs, 'key: value', lists with '- '"
 }
 
 var lineOf = regexp.MustCompile(`line (\d+)`)

@@ -11,8 +11,8 @@ import (
 )
 
 // Reference says where a secret is: "file:/etc/csm/pass", "env:NAME", "credential:name" (systemd credentials,
-// systemd.exec(5), LoadCredential=), or "vault://mount/path#field" in a program that can reach Vault. A configuration never holds the secret
-// itself; printing a Reference is safe.
+// systemd.exec(5), LoadCredential=), or "vault://mount/path#field" in a program that can reach Vault. A configuration
+// never holds the secret itself; printing a Reference is safe.
 type Reference string
 
 // fromVault reads a secret of Vault.
@@ -27,7 +27,8 @@ const maxSecret = 64 << 10
 // ParseReference checks the shape. Its fault never repeats the text, which may be a secret written there by mistake.
 func ParseReference(s string) (Reference, *fault.Error) {
 	kind, rest, ok := strings.Cut(s, ":")
-	known := kind == "file" || kind == "env" || kind == "credential" || kind == "vault" && strings.HasPrefix(rest, "//") && strings.Contains(rest, "#")
+	known := kind == "file" || kind == "env" || kind == "credential" ||
+		kind == "vault" && strings.HasPrefix(rest, "//") && strings.Contains(rest, "#")
 	if kind == "vault" && !known {
 		return "", fault.New(fault.Invalid, "secret-in-config", "a reference to Vault has the form vault://MOUNT/PATH#FIELD").
 			Do("for example vault://secret/csm/hsm#pin")
@@ -55,7 +56,8 @@ func (r Reference) Resolve() ([]byte, error) {
 	case "credential":
 		dir := os.Getenv("CREDENTIALS_DIRECTORY")
 		if dir == "" {
-			return nil, fault.New(fault.Invalid, "no-secret", "systemd gave no credentials to this program").Do("add LoadCredentialEncrypted=%s:... to the unit", rest)
+			return nil, fault.New(fault.Invalid, "no-secret", "systemd gave no credentials to this program").
+				Do("add LoadCredentialEncrypted=%s:... to the unit", rest)
 		}
 		return readSecret(filepath.Join(dir, filepath.Base(rest)))
 	case "file":
@@ -64,7 +66,8 @@ func (r Reference) Resolve() ([]byte, error) {
 		if read := fromVault.Load(); read != nil {
 			return (*read)(string(r))
 		}
-		return nil, fault.New(fault.Invalid, "no-vault", "this program reads no secrets from Vault").Do("set vault.address in controller.yaml; agents take file:/path, env:NAME or credential:NAME")
+		return nil, fault.New(fault.Invalid, "no-vault", "this program reads no secrets from Vault").
+			Do("set vault.address in controller.yaml; agents take file:/path, env:NAME or credential:NAME")
 	}
 	return nil, fault.New(fault.Invalid, "no-secret", "no secret is configured").Do("write file:/path, env:NAME or credential:NAME")
 }
@@ -72,10 +75,12 @@ func (r Reference) Resolve() ([]byte, error) {
 func readSecret(path string) ([]byte, error) {
 	b, err := readAtMost(path, maxSecret)
 	if errors.Is(err, errTooLarge) {
-		return nil, fault.New(fault.Invalid, "no-secret", "%s is larger than %d bytes", path, maxSecret).Do("name a file that contains only the secret")
+		return nil, fault.New(fault.Invalid, "no-secret", "%s is larger than %d bytes", path, maxSecret).
+			Do("name a file that contains only the secret")
 	}
 	if err != nil {
-		return nil, fault.Wrap(err, fault.Invalid, "no-secret", "the secret cannot be read").Do("check that the file exists and belongs to the user of this program")
+		return nil, fault.Wrap(err, fault.Invalid, "no-secret", "the secret cannot be read").
+			Do("check that the file exists and belongs to the user of this program")
 	}
 	if n := len(b); n > 0 && b[n-1] == '\n' {
 		b = b[:n-1]

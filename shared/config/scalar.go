@@ -30,7 +30,8 @@ func setScalar(v reflect.Value, text string) *mistake {
 	case v.Type() == duration:
 		d, err := parseDuration(text)
 		if err != nil {
-			return &mistake{fmt.Sprintf("%.60q is not a time span", text), "correct the value: write a number and a unit, like 30s, 5m, 6h or 30d"}
+			return &mistake{fmt.Sprintf("%.60q is not a time span", text),
+				"correct the value: write a number and a unit, like 30s, 5m, 6h or 30d"}
 		}
 		v.SetInt(int64(d))
 	case v.Type() == reference:

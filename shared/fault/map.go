@@ -84,7 +84,8 @@ func FromGRPC(err error) error {
 		switch info := d.(type) {
 		case *errdetails.ErrorInfo:
 			if info.Domain == domain && ours == nil {
-				ours = &Error{Code: ParseCode(info.Metadata["code"]), Reason: info.Reason, Message: s.Message(), Remedy: info.Metadata["remedy"]}
+				ours = &Error{Code: ParseCode(info.Metadata["code"]), Reason: info.Reason, Message: s.Message(),
+					Remedy: info.Metadata["remedy"]}
 			}
 		case *errdetails.RetryInfo:
 			after = max(0, info.GetRetryDelay().AsDuration())
@@ -101,10 +102,12 @@ func FromGRPC(err error) error {
 	}
 	switch s.Code() {
 	case codes.DeadlineExceeded:
-		return said(Unavailable, "unreachable", "the other side did not answer in time").Do("check that it runs and is not overloaded; then try again")
+		return said(Unavailable, "unreachable", "the other side did not answer in time").
+			Do("check that it runs and is not overloaded; then try again")
 	case codes.Unavailable, codes.Canceled:
 		if strings.HasSuffix(strings.TrimSuffix(s.Message(), `"`), "handshake failed: EOF") {
-			return said(Unavailable, "sent-away", "the other side closed the connection before a handshake").Do("it has no leader, goes down, or too many come at once: try another controller, and see `csm status`")
+			return said(Unavailable, "sent-away", "the other side closed the connection before a handshake").
+				Do("it has no leader, goes down, or too many come at once: try another controller, and see `csm status`")
 		}
 		e := said(Unavailable, "unreachable", "the other side cannot be reached")
 		if strings.Contains(s.Message(), "certificate") {
@@ -122,7 +125,8 @@ func FromGRPC(err error) error {
 }
 
 // wrappings are the prefixes that gRPC adds to a connection error.
-var wrappings = []string{"connection error: desc = ", "error reading server preface: ", "transport: Error while dialing: ", "transport: authentication handshake failed: ",
+var wrappings = []string{"connection error: desc = ", "error reading server preface: ", "transport: Error while dialing: ",
+	"transport: authentication handshake failed: ",
 	"last connection error: "}
 
 // plain strips gRPC's prefixes from a message, leaving the network or TLS error that the user needs.

@@ -88,7 +88,8 @@ func Parse(s string) (ID, error) {
 	if err != nil || u.Scheme != "spiffe" {
 		return bad("no spiffe URI")
 	}
-	if u.User != nil || u.RawQuery != "" || u.Fragment != "" || u.Host == "" || u.Port() != "" || strings.HasSuffix(u.Host, ":") || u.RawPath != "" {
+	if u.User != nil || u.RawQuery != "" || u.Fragment != "" || u.Host == "" || u.Port() != "" ||
+		strings.HasSuffix(u.Host, ":") || u.RawPath != "" {
 		return bad("only a trust domain and a path are allowed")
 	}
 	parts := strings.Split(strings.TrimPrefix(u.Path, "/"), "/")
@@ -114,7 +115,8 @@ func Parse(s string) (ID, error) {
 // FromCertificate reads the one identity of a certificate: exactly one URI SAN (X.509-SVID, section 2).
 func FromCertificate(c *x509.Certificate) (ID, error) {
 	if len(c.URIs) != 1 {
-		return ID{}, fault.New(fault.Unauthenticated, "bad-identity", "the certificate of %q carries %d URI names, one is needed", c.Subject, len(c.URIs))
+		return ID{}, fault.New(fault.Unauthenticated, "bad-identity",
+			"the certificate of %q carries %d URI names, one is needed", c.Subject, len(c.URIs))
 	}
 	return Parse(c.URIs[0].String())
 }
@@ -126,5 +128,6 @@ func (id ID) Require(td string, kinds ...Kind) error {
 			return nil
 		}
 	}
-	return fault.New(fault.Refused, "wrong-identity", "%s has no permission for this", id).Do("use a certificate of kind %s of %s", fmt.Sprint(kinds), td)
+	return fault.New(fault.Refused, "wrong-identity", "%s has no permission for this", id).
+		Do("use a certificate of kind %s of %s", fmt.Sprint(kinds), td)
 }

@@ -33,7 +33,8 @@ func TestWhatIsNotExactlyOneOfOurNamesIsRefused(t *testing.T) {
 	for _, s := range []string{
 		"", "https://x.csm/controller/a", "spiffe://x.csm", "spiffe://x.csm/controller", "spiffe://x.csm/controller/a/b",
 		"spiffe://x.csm/root/a", "spiffe://user@x.csm/controller/a", "spiffe://x.csm:1/controller/a", "spiffe://x.csm:/controller/a",
-		"spiffe://x.csm/controller/a?b", "spiffe://x.csm/controller/a#b", "spiffe://x.csm/controller/../admin", "spiffe://x.csm/controller//",
+		"spiffe://x.csm/controller/a?b", "spiffe://x.csm/controller/a#b", "spiffe://x.csm/controller/../admin",
+		"spiffe://x.csm/controller//",
 		"spiffe://x.csm/controller/%61", "spiffe:///controller/a", "spiffe://x.csm/agent/u", "spiffe://x.csm/" + strings.Repeat("a", 3000),
 	} {
 		if id, err := identity.Parse(s); err == nil {
@@ -59,7 +60,8 @@ func TestAPinHasOneShape(t *testing.T) {
 	if b, err := identity.ParsePin(good); err != nil || len(b) != 32 {
 		t.Error(err)
 	}
-	for _, s := range []string{"", good[7:], "sha256:", good + "00", "sha1:" + strings.Repeat("ab", 20), "sha256:" + strings.Repeat("zz", 32)} {
+	for _, s := range []string{"", good[7:], "sha256:", good + "00", "sha1:" + strings.Repeat("ab", 20),
+		"sha256:" + strings.Repeat("zz", 32)} {
 		if _, err := identity.ParsePin(s); err == nil {
 			t.Errorf("%q was taken for a pin", s)
 		}

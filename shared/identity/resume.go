@@ -52,7 +52,8 @@ func (v Verifier) Recheck(chain []*x509.Certificate) error {
 	now := v.Now()
 	for _, c := range chain {
 		if now.Before(c.NotBefore) || now.After(c.NotAfter) {
-			return fault.New(fault.Unauthenticated, "untrusted-peer", "the certificate of %q is not valid now", c.Subject).Do("connect again; a full handshake shows the reason")
+			return fault.New(fault.Unauthenticated, "untrusted-peer", "the certificate of %q is not valid now", c.Subject).
+				Do("connect again; a full handshake shows the reason")
 		}
 	}
 	_, err := v.admit(chain[0])

@@ -27,13 +27,15 @@ type resumption struct {
 }
 
 func newResumption(t *testing.T, system ca) *resumption {
-	r := &resumption{t: t, clock: now, trusted: []*x509.Certificate{system.cert}, bundle: []*x509.Certificate{system.cert}, servers: map[string]*tls.Config{}}
+	r := &resumption{t: t, clock: now, trusted: []*x509.Certificate{system.cert}, bundle: []*x509.Certificate{system.cert},
+		servers: map[string]*tls.Config{}}
 	r.own = system.issue(t, now.Add(time.Hour), identity.AgentID(td, "u", 1))
 	r.turn(1)
 	tick := func() time.Time { return r.clock }
 	for _, name := range []string{"c1", "c2"} {
 		own := system.issue(t, now.Add(time.Hour), identity.ControllerID(td, name))
-		v := identity.Verifier{Roots: func() []*x509.Certificate { return r.trusted }, TrustDomain: td, Kinds: []identity.Kind{identity.Agent}, Now: tick,
+		v := identity.Verifier{Roots: func() []*x509.Certificate { return r.trusted }, TrustDomain: td,
+			Kinds: []identity.Kind{identity.Agent}, Now: tick,
 			Check: func(*x509.Certificate, identity.ID) error {
 				if r.away {
 					return fault.New(fault.Unauthenticated, "away", "it is suspended")
@@ -45,10 +47,13 @@ func newResumption(t *testing.T, system ca) *resumption {
 		identity.Resume(c, v, func() *tls.Config { return r.keys })
 		r.servers[name] = c
 	}
-	v := identity.Verifier{Roots: func() []*x509.Certificate { return r.bundle }, TrustDomain: td, Kinds: []identity.Kind{identity.Controller}, Now: tick}
+	v := identity.Verifier{Roots: func() []*x509.Certificate { return r.bundle }, TrustDomain: td,
+		Kinds: []identity.Kind{identity.Controller}, Now: tick}
 	r.client = identity.ClientConfig(func() (*tls.Certificate, error) { return r.own, nil }, v)
 	r.client.Time, r.client.ServerName = tick, "controllers"
-	r.client.ClientSessionCache = &identity.Sessions{Owner: func() [sha256.Size]byte { return identity.Mark([]*x509.Certificate{r.own.Leaf}, r.bundle) }}
+	r.client.ClientSessionCache = &identity.Sessions{Owner: func() [sha256.Size]byte {
+		return identity.Mark([]*x509.Certificate{r.own.Leaf}, r.bundle)
+	}}
 	return r
 }
 
@@ -103,7 +108,8 @@ func (r *resumption) meet(server string) string {
 	c := tls.Client(raw, identity.ForDial(r.client))
 	_, err = c.Read(make([]byte, 1))
 	how := <-served
-	if err != nil && !strings.Contains(how, "suspended") && !strings.Contains(how, "not trusted") && !strings.Contains(how, "bad certificate") {
+	if err != nil && !strings.Contains(how, "suspended") && !strings.Contains(how, "not trusted") &&
+		!strings.Contains(how, "bad certificate") {
 		r.t.Errorf("the client: %v; the server: %s", err, how)
 	}
 	return how

@@ -27,7 +27,8 @@ func ParsePin(s string) ([]byte, error) {
 	h, ok := strings.CutPrefix(s, "sha256:")
 	b, err := hex.DecodeString(h)
 	if !ok || err != nil || len(b) != sha256.Size {
-		return nil, fault.New(fault.Invalid, "bad-pin", "%.100q is not a pin", s).Do("it looks like sha256: and 64 hex digits; `csm status` prints it")
+		return nil, fault.New(fault.Invalid, "bad-pin", "%.100q is not a pin", s).
+			Do("it looks like sha256: and 64 hex digits; `csm status` prints it")
 	}
 	return b, nil
 }
@@ -77,7 +78,8 @@ func (v Verifier) Verify(chain []*x509.Certificate) (ID, error) {
 	if (now.Before(leaf.NotBefore) || now.After(leaf.NotAfter)) && v.IgnoreExpiry != nil && v.IgnoreExpiry(leaf) {
 		now = leaf.NotBefore.Add(leaf.NotAfter.Sub(leaf.NotBefore) / 2)
 	}
-	if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: inter, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
+	if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: inter, CurrentTime: now,
+		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
 		return ID{}, fault.Wrap(err, fault.Unauthenticated, "untrusted-peer", "the certificate of %q is not trusted", leaf.Subject).
 			Do("compare the system CA pin on both sides and both clocks")
 	}

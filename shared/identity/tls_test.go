@@ -30,8 +30,9 @@ func makeCA(t *testing.T) ca {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tmpl := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "system"}, IsCA: true, BasicConstraintsValid: true,
-		KeyUsage: x509.KeyUsageCertSign, NotBefore: now.Add(-time.Hour), NotAfter: now.AddDate(10, 0, 0)}
+	tmpl := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "system"}, IsCA: true,
+		BasicConstraintsValid: true,
+		KeyUsage:              x509.KeyUsageCertSign, NotBefore: now.Add(-time.Hour), NotAfter: now.AddDate(10, 0, 0)}
 	der, err := x509.CreateCertificate(rand.Reader, tmpl, tmpl, key.Public(), key)
 	if err != nil {
 		t.Fatal(err)
@@ -53,7 +54,8 @@ func (c ca) issue(t *testing.T, until time.Time, ids ...identity.ID) *tls.Certif
 	for _, id := range ids {
 		uris = append(uris, id.URL())
 	}
-	tmpl := &x509.Certificate{SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: "x"}, URIs: uris, NotBefore: now.Add(-time.Hour), NotAfter: until}
+	tmpl := &x509.Certificate{SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: "x"}, URIs: uris,
+		NotBefore: now.Add(-time.Hour), NotAfter: until}
 	der, err := x509.CreateCertificate(rand.Reader, tmpl, c.cert, key.Public(), c.key)
 	if err != nil {
 		t.Fatal(err)
@@ -97,7 +99,8 @@ func own(c *tls.Certificate) func() (*tls.Certificate, error) {
 func TestOnlyThePeerThatWasAskedForGetsThrough(t *testing.T) {
 	system, other := makeCA(t), makeCA(t)
 	verifier := func(kinds ...identity.Kind) identity.Verifier {
-		return identity.Verifier{Roots: func() []*x509.Certificate { return []*x509.Certificate{system.cert} }, TrustDomain: td, Kinds: kinds, Now: func() time.Time { return now }}
+		return identity.Verifier{Roots: func() []*x509.Certificate { return []*x509.Certificate{system.cert} },
+			TrustDomain: td, Kinds: kinds, Now: func() time.Time { return now }}
 	}
 	tomorrow := now.AddDate(0, 0, 1)
 	server := system.issue(t, tomorrow, identity.ControllerID(td, "csm1"))
@@ -122,7 +125,8 @@ func TestOnlyThePeerThatWasAskedForGetsThrough(t *testing.T) {
 		}
 	}
 	impostor := system.issue(t, tomorrow, identity.AgentID(td, "u", 2))
-	if err, _ := shake(t, identity.ClientConfig(own(good), verifier(identity.Controller)), identity.ServerConfig(own(impostor), tls.RequireAnyClientCert, verifier(identity.Agent))); err == nil {
+	if err, _ := shake(t, identity.ClientConfig(own(good), verifier(identity.Controller)),
+		identity.ServerConfig(own(impostor), tls.RequireAnyClientCert, verifier(identity.Agent))); err == nil {
 		t.Error("an agent was taken for a controller")
 	}
 }

@@ -109,7 +109,8 @@ func keyUsageLine(in cryptobyte.String) []string {
 func basicLine(in cryptobyte.String) []string {
 	var body cryptobyte.String
 	ca, length := false, -1
-	if !in.ReadASN1(&body, cbasn1.SEQUENCE) || body.PeekASN1Tag(cbasn1.BOOLEAN) && !body.ReadASN1Boolean(&ca) || !body.Empty() && !body.ReadASN1Integer(&length) {
+	if !in.ReadASN1(&body, cbasn1.SEQUENCE) || body.PeekASN1Tag(cbasn1.BOOLEAN) && !body.ReadASN1Boolean(&ca) ||
+		!body.Empty() && !body.ReadASN1Integer(&length) {
 		return nil
 	}
 	out := []string{"CA:" + strings.ToUpper(fmt.Sprint(ca))}
@@ -155,8 +156,10 @@ func usageLines(in cryptobyte.String) []string {
 	return out
 }
 
-var usages = map[string]string{"2.5.29.37.0": "any", "1.3.6.1.5.5.7.3.1": "serverAuth", "1.3.6.1.5.5.7.3.2": "clientAuth", "1.3.6.1.5.5.7.3.3": "codeSigning",
-	"1.3.6.1.5.5.7.3.4": "emailProtection", "1.3.6.1.5.5.7.3.8": "timeStamping", "1.3.6.1.5.5.7.3.9": "ocspSigning", "1.3.6.1.4.1.311.20.2.2": "smartcardLogon"}
+var usages = map[string]string{"2.5.29.37.0": "any", "1.3.6.1.5.5.7.3.1": "serverAuth", "1.3.6.1.5.5.7.3.2": "clientAuth",
+	"1.3.6.1.5.5.7.3.3": "codeSigning",
+	"1.3.6.1.5.5.7.3.4": "emailProtection", "1.3.6.1.5.5.7.3.8": "timeStamping", "1.3.6.1.5.5.7.3.9": "ocspSigning",
+	"1.3.6.1.4.1.311.20.2.2": "smartcardLogon"}
 
 // firstOIDs returns the leading object identifier of each element of a sequence.
 func firstOIDs(in cryptobyte.String) []string {
@@ -222,7 +225,8 @@ func textLine(in cryptobyte.String) []string {
 	return []string{string(text[:min(len(text), 500)])}
 }
 
-var reasons = []string{"", "keyCompromise", "cACompromise", "affiliationChanged", "superseded", "cessationOfOperation", "certificateHold", "", "removeFromCRL", "privilegeWithdrawn", "aACompromise"}
+var reasons = []string{"", "keyCompromise", "cACompromise", "affiliationChanged", "superseded", "cessationOfOperation",
+	"certificateHold", "", "removeFromCRL", "privilegeWithdrawn", "aACompromise"}
 
 func reasonName(code int) string {
 	if code < 0 || code >= len(reasons) {

@@ -34,7 +34,8 @@ func (i *Item) checkCertificate(c *x509.Certificate, now time.Time) {
 	}
 	for _, e := range c.Extensions {
 		if e.Critical && (e.Id.Equal(oidAlternativeAlgorithm) || strings.HasPrefix(known[e.Id.String()].name, "subjectAltPublicKey")) {
-			i.find("critical-alternative", failure, "its post-quantum extensions are critical: Java, OpenSSL and Go refuse it, because they do not know them")
+			i.find("critical-alternative", failure,
+				"its post-quantum extensions are critical: Java, OpenSSL and Go refuse it, because they do not know them")
 			break
 		}
 	}
@@ -61,7 +62,8 @@ func (i *Item) checkLeaf(c *x509.Certificate) {
 	default:
 		i.find("no-tls-usage", warning, "its extended key usages do not allow TLS")
 	}
-	if k, ok := i.public.(*algorithm.PublicKey); c.KeyUsage != 0 && c.KeyUsage&x509.KeyUsageDigitalSignature == 0 && (!ok || k.Algorithm().Signs()) {
+	if k, ok := i.public.(*algorithm.PublicKey); c.KeyUsage != 0 && c.KeyUsage&x509.KeyUsageDigitalSignature == 0 &&
+		(!ok || k.Algorithm().Signs()) {
 		i.find("no-digital-signature", warning, "it lacks the key usage digitalSignature, without which TLS 1.3 refuses it")
 	}
 }
@@ -74,6 +76,8 @@ func (i *Item) checkChain() {
 		n++
 	}
 	if size > keystore.MaxSentChain {
-		i.find("large-chain", warning, fmt.Sprintf("with the CAs above it in this file it has %d bytes: links between Cassandra nodes fail above 15.6 KB, and %d are safe", size, keystore.MaxSentChain))
+		i.find("large-chain", warning,
+			fmt.Sprintf("with the CAs above it in this file it has %d bytes: links between Cassandra nodes fail above 15.6 KB, and %d are safe",
+				size, keystore.MaxSentChain))
 	}
 }

@@ -143,7 +143,8 @@ func Read(data, password []byte, now time.Time) ([]*Item, error) {
 		for n, b := range blocks {
 			item := of(b, now)
 			if item == nil {
-				return nil, fault.New(fault.Invalid, "unknown-format", "value %d of the file (%.60s) is no certificate, request, revocation list or key that can be read", n+1, label(b)).
+				return nil, fault.New(fault.Invalid, "unknown-format",
+					"value %d of the file (%.60s) is no certificate, request, revocation list or key that can be read", n+1, label(b)).
 					Do("look at it with `openssl asn1parse -in FILE`, and take it out")
 			}
 			items = append(items, item)

@@ -118,17 +118,20 @@ openssl ec -in node.key -out sec1.key 2>/dev/null`)
 		t.Errorf("the signature of the node is %+v", node.Signature)
 	}
 	text := node.Text()
-	for _, want := range []string{"DNS:n1.example, IP:10.0.0.1, email:a@b.example, URI:urn:x:y", "serverAuth, clientAuth", "URI:http://ca.example/a.crl", "CA issuers URI:http://ca.example/ca.crt", "1.2.3.4", "digitalSignature"} {
+	for _, want := range []string{"DNS:n1.example, IP:10.0.0.1, email:a@b.example, URI:urn:x:y", "serverAuth, clientAuth",
+		"URI:http://ca.example/a.crl", "CA issuers URI:http://ca.example/ca.crt", "1.2.3.4", "digitalSignature"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the text lacks %q:\n%s", want, text)
 		}
 	}
-	if text := s.items("all.pem")[1].Text(); !strings.Contains(text, "permitted DNS:example") || !strings.Contains(text, "verified with its own key") {
+	if text := s.items("all.pem")[1].Text(); !strings.Contains(text, "permitted DNS:example") ||
+		!strings.Contains(text, "verified with its own key") {
 		t.Error(text)
 	}
 	for _, file := range []string{"crl-and-ca.pem", "v1-and-ca.pem"} { // an old list has no reasons
 		list := s.items(file)[0]
-		if list.Signature.State != inspect.Verified || list.RevokedCount != 1 || file[0] == 'c' && list.Revoked[0].Reason != "keyCompromise" {
+		if list.Signature.State != inspect.Verified || list.RevokedCount != 1 ||
+			file[0] == 'c' && list.Revoked[0].Reason != "keyCompromise" {
 			t.Errorf("%s: %+v, signature %+v", file, list.Revoked, list.Signature)
 		}
 	}
@@ -144,7 +147,8 @@ func hybrid(t *testing.T, forged bool) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	root := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "root\x1b[31m"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(1000 * time.Hour),
+	root := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "root\x1b[31m"},
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(1000 * time.Hour),
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, ExtraExtensions: []pkix.Extension{second}}
 	ca, err := certificate.Create(root, root, keys.Key.Public(), keys)
 	if err != nil {
@@ -157,7 +161,8 @@ func hybrid(t *testing.T, forged bool) []byte {
 	if forged {
 		keys.Alternative = nil
 	}
-	leaf, err := certificate.Create(&x509.Certificate{SerialNumber: big.NewInt(2), NotBefore: root.NotBefore, NotAfter: root.NotAfter, DNSNames: []string{"n1.example"}}, parent, generate(t, algorithm.P384).Public(), keys)
+	leaf, err := certificate.Create(&x509.Certificate{SerialNumber: big.NewInt(2), NotBefore: root.NotBefore,
+		NotAfter: root.NotAfter, DNSNames: []string{"n1.example"}}, parent, generate(t, algorithm.P384).Public(), keys)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -175,7 +180,8 @@ func generate(t *testing.T, k algorithm.Key) crypto.Signer {
 
 func TestBothSignaturesOfAHybridCertificateAreChecked(t *testing.T) {
 	items, err := inspect.Read(hybrid(t, false), nil, time.Now())
-	if err != nil || items[0].Second == nil || items[0].Second.State != inspect.Verified || items[0].Second.Algorithm != "ML-DSA-87" || findings(items[0]) != "" {
+	if err != nil || items[0].Second == nil || items[0].Second.State != inspect.Verified ||
+		items[0].Second.Algorithm != "ML-DSA-87" || findings(items[0]) != "" {
 		t.Errorf("%+v %s %v", items[0].Second, findings(items[0]), err)
 	}
 	if text := items[1].Text(); strings.Contains(text, "\x1b") {
@@ -188,7 +194,8 @@ func TestBothSignaturesOfAHybridCertificateAreChecked(t *testing.T) {
 }
 
 func TestWhatIsNoCertificateNamesItsCause(t *testing.T) {
-	for text, reason := range map[string]string{"": "unknown-format", "hello": "unknown-format", "\x30\x03\x02\x01\x01": "unknown-format", "\x30\x82\x01\x01\x02": "bad-der"} {
+	for text, reason := range map[string]string{"": "unknown-format", "hello": "unknown-format",
+		"\x30\x03\x02\x01\x01": "unknown-format", "\x30\x82\x01\x01\x02": "bad-der"} {
 		if _, err := inspect.Read([]byte(text), nil, time.Now()); !fault.HasReason(err, reason) {
 			t.Errorf("%q: %v", text, err)
 		}
@@ -224,8 +231,9 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:brainpoolP384r1 -nodes -
 openssl req -new -newkey ed448 -nodes -keyout key -subj /CN=own -out curve.csr
 openssl req -x509 -newkey rsa:2048 -md5 -nodes -keyout key -subj /CN=own -out md5.pem
 openssl req -x509 -key key -sha3-256 -subj /CN=own -out sha3.pem`)
-	for file, want := range map[string]string{"curve.pem": "the key of its issuer is not supported", "curve.csr": "its key is not supported",
-		"md5.pem": "this algorithm is not supported", "sha3.pem": "this algorithm is not supported"} {
+	for file, want := range map[string]string{"curve.pem": "the key of its issuer is not supported",
+		"curve.csr": "its key is not supported",
+		"md5.pem":   "this algorithm is not supported", "sha3.pem": "this algorithm is not supported"} {
 		if got := s.items(file)[0].Signature; got.State != inspect.Unchecked || !strings.HasPrefix(got.Reason, want) {
 			t.Errorf("%s: %+v", file, got)
 		}

@@ -18,9 +18,11 @@ import (
 
 func ofCertificate(c *x509.Certificate, now time.Time) *Item {
 	begin, end := c.NotBefore.UTC(), c.NotAfter.UTC()
-	i := &Item{Kind: Certificate, Subject: c.Subject.String(), Issuer: c.Issuer.String(), Serial: serial(c.SerialNumber), Version: c.Version, CA: c.IsCA, NotBefore: &begin, NotAfter: &end,
-		Signature: &Signature{Algorithm: certificate.SignatureName(c.Raw, c.SignatureAlgorithm), State: Unchecked}, Extensions: extensions(c.Extensions),
-		SHA256: certificate.Hex(certificate.Fingerprint(c.Raw)), Size: len(c.Raw), raw: c.Raw, public: certificate.KeyOf(c), cert: c}
+	i := &Item{Kind: Certificate, Subject: c.Subject.String(), Issuer: c.Issuer.String(), Serial: serial(c.SerialNumber),
+		Version: c.Version, CA: c.IsCA, NotBefore: &begin, NotAfter: &end,
+		Signature:  &Signature{Algorithm: certificate.SignatureName(c.Raw, c.SignatureAlgorithm), State: Unchecked},
+		Extensions: extensions(c.Extensions),
+		SHA256:     certificate.Hex(certificate.Fingerprint(c.Raw)), Size: len(c.Raw), raw: c.Raw, public: certificate.KeyOf(c), cert: c}
 	i.Key = keyOf(i.public, c.RawSubjectPublicKeyInfo)
 	i.Second = second(c.Extensions)
 	i.checkCertificate(c, now)
@@ -28,8 +30,10 @@ func ofCertificate(c *x509.Certificate, now time.Time) *Item {
 }
 
 func ofRequest(r *x509.CertificateRequest, unknown error) *Item {
-	i := &Item{Kind: Request, Subject: r.Subject.String(), Version: r.Version + 1, Signature: &Signature{Algorithm: certificate.SignatureName(r.Raw, r.SignatureAlgorithm), State: Unchecked},
-		Extensions: extensions(r.Extensions), SHA256: certificate.Hex(certificate.Fingerprint(r.Raw)), Size: len(r.Raw), raw: r.Raw, public: r.PublicKey}
+	i := &Item{Kind: Request, Subject: r.Subject.String(), Version: r.Version + 1,
+		Signature:  &Signature{Algorithm: certificate.SignatureName(r.Raw, r.SignatureAlgorithm), State: Unchecked},
+		Extensions: extensions(r.Extensions), SHA256: certificate.Hex(certificate.Fingerprint(r.Raw)), Size: len(r.Raw),
+		raw: r.Raw, public: r.PublicKey}
 	i.Key = keyOf(r.PublicKey, r.RawSubjectPublicKeyInfo)
 	i.checkKey()
 	if unknown != nil {
@@ -87,8 +91,10 @@ const maxRevoked = 100
 
 func ofList(l *x509.RevocationList, now time.Time) *Item {
 	begin := l.ThisUpdate.UTC()
-	i := &Item{Kind: RevocationList, Issuer: l.Issuer.String(), NotBefore: &begin, Signature: &Signature{Algorithm: certificate.SignatureName(l.Raw, l.SignatureAlgorithm), State: Unchecked},
-		Extensions: extensions(l.Extensions), RevokedCount: len(l.RevokedCertificateEntries), SHA256: certificate.Hex(certificate.Fingerprint(l.Raw)), Size: len(l.Raw), raw: l.Raw, list: l}
+	i := &Item{Kind: RevocationList, Issuer: l.Issuer.String(), NotBefore: &begin,
+		Signature:  &Signature{Algorithm: certificate.SignatureName(l.Raw, l.SignatureAlgorithm), State: Unchecked},
+		Extensions: extensions(l.Extensions), RevokedCount: len(l.RevokedCertificateEntries),
+		SHA256: certificate.Hex(certificate.Fingerprint(l.Raw)), Size: len(l.Raw), raw: l.Raw, list: l}
 	i.Second = second(l.Extensions)
 	for _, e := range l.RevokedCertificateEntries[:min(maxRevoked, len(l.RevokedCertificateEntries))] {
 		i.Revoked = append(i.Revoked, Revoked{serial(e.SerialNumber), e.RevocationTime.UTC(), reasonName(e.ReasonCode)})

@@ -92,7 +92,9 @@ func (i *Item) verify(signed []byte, by x509.SignatureAlgorithm, issuers []*Item
 		return
 	}
 	if i.Signature.State == Wrong {
-		i.find("bad-signature", failure, "the signature is not that of "+i.Issuer+", whose certificate is in the file: one of them was changed, or another CA has the same name")
+		i.find("bad-signature", failure,
+			"the signature is not that of "+i.Issuer+
+				", whose certificate is in the file: one of them was changed, or another CA has the same name")
 	}
 }
 

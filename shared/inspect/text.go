@@ -15,7 +15,8 @@ func (i *Item) Text() string {
 			fmt.Fprintf(&b, "  %-28s %s\n", name, printable(text))
 		}
 	}
-	b.WriteString(map[Kind]string{Certificate: "Certificate", Request: "Certificate request", RevocationList: "Revocation list", PublicKey: "Public key", PrivateKey: "Private key"}[i.Kind] + "\n")
+	b.WriteString(map[Kind]string{Certificate: "Certificate", Request: "Certificate request",
+		RevocationList: "Revocation list", PublicKey: "Public key", PrivateKey: "Private key"}[i.Kind] + "\n")
 	line("alias", "%s", i.Alias)
 	line("subject", "%s", i.Subject)
 	line("issuer", "%s", i.Issuer)

@@ -23,7 +23,9 @@ func odd(t *testing.T, args ...string) []byte {
 	t.Helper()
 	dir := t.TempDir()
 	out := filepath.Join(dir, "c.der")
-	c := exec.Command("openssl", append([]string{"req", "-x509", "-nodes", "-outform", "DER", "-keyout", filepath.Join(dir, "k"), "-out", out, "-subj", "/CN=odd"}, args...)...)
+	c := exec.Command("openssl",
+		append([]string{"req", "-x509", "-nodes", "-outform", "DER", "-keyout", filepath.Join(dir, "k"), "-out", out, "-subj", "/CN=odd"},
+			args...)...)
 	if text, err := c.CombinedOutput(); err != nil {
 		t.Fatalf("openssl: %v\n%s", err, text)
 	}
@@ -39,8 +41,10 @@ func TestACertificateThatGoRefusesIsReadWithItsOwnBytes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	mail := pkix.Name{ExtraNames: []pkix.AttributeTypeAndValue{{Type: asn1.ObjectIdentifier{2, 5, 4, 3}, Value: asn1.RawValue{Tag: asn1.TagPrintableString, Bytes: []byte("pki@corp")}}}}
-	tmpl := &x509.Certificate{SerialNumber: big.NewInt(7), Subject: mail, NotBefore: now, NotAfter: now.AddDate(1, 0, 0), IsCA: true, BasicConstraintsValid: true}
+	mail := pkix.Name{ExtraNames: []pkix.AttributeTypeAndValue{{Type: asn1.ObjectIdentifier{2, 5, 4, 3},
+		Value: asn1.RawValue{Tag: asn1.TagPrintableString, Bytes: []byte("pki@corp")}}}}
+	tmpl := &x509.Certificate{SerialNumber: big.NewInt(7), Subject: mail, NotBefore: now, NotAfter: now.AddDate(1, 0, 0),
+		IsCA: true, BasicConstraintsValid: true}
 	printable, err := x509.CreateCertificate(rand.Reader, tmpl, tmpl, key.Public(), key)
 	if err != nil {
 		t.Fatal(err)
@@ -53,7 +57,8 @@ func TestACertificateThatGoRefusesIsReadWithItsOwnBytes(t *testing.T) {
 	}{
 		{"a negative serial", "CN=odd", odd(t, "-newkey", "rsa:2048", "-set_serial", "-5"), -5, false},
 		{"an @ in a PrintableString", "CN=pki@corp", printable, 7, false},
-		{"a curve that Go does not know", "CN=odd", odd(t, "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:secp256k1", "-set_serial", "-9"), -9, true},
+		{"a curve that Go does not know", "CN=odd",
+			odd(t, "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:secp256k1", "-set_serial", "-9"), -9, true},
 	} {
 		if _, err := x509.ParseCertificate(c.der); err == nil {
 			t.Errorf("%s: Go reads it, so it tries nothing here", c.what)
@@ -63,7 +68,8 @@ func TestACertificateThatGoRefusesIsReadWithItsOwnBytes(t *testing.T) {
 			t.Errorf("%s: %v", c.what, err)
 			continue
 		}
-		if string(got.Raw) != string(c.der) || got.Subject.String() != c.subject || got.SerialNumber.Int64() != c.serial || !got.IsCA || (got.PublicKey == nil) != c.keyless {
+		if string(got.Raw) != string(c.der) || got.Subject.String() != c.subject || got.SerialNumber.Int64() != c.serial ||
+			!got.IsCA || (got.PublicKey == nil) != c.keyless {
 			t.Errorf("%s: subject %s, serial %s, CA %v, key %T", c.what, got.Subject, got.SerialNumber, got.IsCA, got.PublicKey)
 		}
 		if !c.keyless && got.CheckSignatureFrom(got) != nil {

@@ -84,31 +84,37 @@ func Check(ks *KeyStore, anchors []*x509.Certificate, e Expect) []Problem {
 func (c *checker) leaf(ks *KeyStore, e Expect) {
 	l := ks.Leaf()
 	if !certificate.SameKey(ks.Key.Public(), l.PublicKey) {
-		c.add(true, "key-mismatch", "put the certificate of this key in", "the private key does not belong to the certificate of %s", certificate.Subject(l))
+		c.add(true, "key-mismatch", "put the certificate of this key in",
+			"the private key does not belong to the certificate of %s", certificate.Subject(l))
 	}
 	if l.IsCA {
 		c.add(true, "leaf-is-ca", "use a certificate issued for the node", "the certificate of the node is a CA certificate")
 	}
 	switch left := l.NotAfter.Sub(e.Now); {
 	case left <= 0:
-		c.add(true, "expired", "renew it now: a restarted node cannot join the ring with it", "the certificate expired on %s", l.NotAfter.UTC().Format(time.RFC3339))
+		c.add(true, "expired", "renew it now: a restarted node cannot join the ring with it", "the certificate expired on %s",
+			l.NotAfter.UTC().Format(time.RFC3339))
 	case left < e.MinRemaining:
-		c.add(true, "expires-soon", "renew it", "the certificate expires on %s, in %s", l.NotAfter.UTC().Format(time.RFC3339), left.Round(time.Minute))
+		c.add(true, "expires-soon", "renew it", "the certificate expires on %s, in %s", l.NotAfter.UTC().Format(time.RFC3339),
+			left.Round(time.Minute))
 	}
 	if e.Now.Before(l.NotBefore) {
 		c.add(true, "not-yet-valid", "compare the clocks", "the certificate is valid only from %s", l.NotBefore.UTC().Format(time.RFC3339))
 	}
 	if have := certificate.OfCertificate(l); !have.Contains(e.Names) {
-		c.add(true, "wrong-names", "issue it again with all addresses that peers and clients use", "the certificate lacks the names %s", have.Missing(e.Names))
+		c.add(true, "wrong-names", "issue it again with all addresses that peers and clients use",
+			"the certificate lacks the names %s", have.Missing(e.Names))
 	} else if e.Exact && !e.Names.Contains(have) {
 		c.add(true, "wrong-names", "issue it again", "the certificate contains names that were not requested: %s", e.Names.Missing(have))
 	}
 	if len(l.DNSNames)+len(l.IPAddresses) == 0 {
-		c.add(false, "no-names", "issue it again with the node's addresses", "the certificate carries no DNS name and no address, so no peer can verify the endpoint")
+		c.add(false, "no-names", "issue it again with the node's addresses",
+			"the certificate carries no DNS name and no address, so no peer can verify the endpoint")
 	}
 	for _, u := range e.EKUs {
 		if !allows(l, u) {
-			c.add(true, "wrong-usage", "issue it with serverAuth and clientAuth: one keystore serves both directions", "the certificate's extended key usage lacks %s", certificate.UsageName(u))
+			c.add(true, "wrong-usage", "issue it with serverAuth and clientAuth: one keystore serves both directions",
+				"the certificate's extended key usage lacks %s", certificate.UsageName(u))
 		}
 	}
 	if e.Floor {
@@ -153,7 +159,8 @@ func (c *checker) chain(ks *KeyStore, anchors []*x509.Certificate, e Expect) {
 		size += len(x.Raw)
 	}
 	if size > MaxSentChain {
-		c.add(true, "chain-too-large", "leave out the root and extra intermediates", "the chain has %d bytes; links between nodes fail above 15.6 KB, at most %d are allowed", size, MaxSentChain)
+		c.add(true, "chain-too-large", "leave out the root and extra intermediates",
+			"the chain has %d bytes; links between nodes fail above 15.6 KB, at most %d are allowed", size, MaxSentChain)
 	}
 	roots := anchors
 	if e.Roots != nil {
@@ -184,11 +191,13 @@ func (c *checker) chain(ks *KeyStore, anchors []*x509.Certificate, e Expect) {
 
 func (c *checker) truststore(anchors []*x509.Certificate, e Expect) {
 	if len(anchors) == 0 {
-		c.add(true, "empty-truststore", "import the CA certificates", "the truststore holds no anchor; Cassandra loads it and then every handshake fails")
+		c.add(true, "empty-truststore", "import the CA certificates",
+			"the truststore holds no anchor; Cassandra loads it and then every handshake fails")
 	}
 	for _, a := range anchors {
 		if e.Now.After(a.NotAfter) {
-			c.add(false, "anchor-expired", "remove it once nothing chains to it", "the anchor %s expired on %s", certificate.Subject(a), a.NotAfter.UTC().Format(time.DateOnly))
+			c.add(false, "anchor-expired", "remove it once nothing chains to it", "the anchor %s expired on %s",
+				certificate.Subject(a), a.NotAfter.UTC().Format(time.DateOnly))
 		}
 		if !a.IsCA {
 			c.add(false, "anchor-not-ca", "trust the CA instead of a leaf", "the anchor %s is not a CA certificate", certificate.Subject(a))

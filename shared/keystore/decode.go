@@ -25,7 +25,8 @@ func DecodeKeyStore(f Format, data, password []byte) (ks *KeyStore, err error) {
 		return decodeKeyPEM(data, password)
 	}
 	if password == nil {
-		return nil, fault.New(fault.Invalid, "wrong-password", "there is no password for the keystore, and Cassandra opens none without").Do("set keystore_password in cassandra.yaml")
+		return nil, fault.New(fault.Invalid, "wrong-password", "there is no password for the keystore, and Cassandra opens none without").
+			Do("set keystore_password in cassandra.yaml")
 	}
 	c, err := read(data, password)
 	if err != nil {
@@ -54,7 +55,8 @@ func DecodeTrustStore(f Format, data, password []byte) (cs []*x509.Certificate, 
 	}
 	anchors := c.anchors()
 	if len(anchors) == 0 && len(c.hidden) > 0 {
-		return nil, fault.New(fault.Invalid, "untrusted-entries", "the PKCS#12 truststore holds certificates that are not marked as trusted, so a JVM does not see them").
+		return nil, fault.New(fault.Invalid, "untrusted-entries",
+			"the PKCS#12 truststore holds certificates that are not marked as trusted, so a JVM does not see them").
 			Do("import them with `keytool -importcert -trustcacerts`; openssl cannot make a Java truststore")
 	}
 	return anchors, nil
@@ -96,7 +98,9 @@ func (c *contents) keyStore() (*KeyStore, error) {
 	var out *KeyStore
 	for _, e := range c.entries {
 		if len(e.Chain) == 0 { // Cassandra reads each entry's expiry and fails without a certificate
-			return nil, fault.New(fault.Invalid, "no-key", "the entry %.60q of the %s keystore has no certificate, and Cassandra does not start with such a keystore", e.Alias, c.format).
+			return nil, fault.New(fault.Invalid, "no-key",
+				"the entry %.60q of the %s keystore has no certificate, and Cassandra does not start with such a keystore",
+				e.Alias, c.format).
 				Do("remove it: `keytool -delete -alias %s`", e.Alias)
 		}
 	}
@@ -113,7 +117,8 @@ func (c *contents) keyStore() (*KeyStore, error) {
 	}
 	switch {
 	case out == nil && c.plainKeys > 0:
-		return nil, fault.New(fault.Invalid, "no-key", "the private key in the PKCS#12 keystore is not encrypted, and a JVM does not see such a key").
+		return nil, fault.New(fault.Invalid, "no-key",
+			"the private key in the PKCS#12 keystore is not encrypted, and a JVM does not see such a key").
 			Do("make the keystore again with keytool, or with `openssl pkcs12 -export` without `-keypbe NONE`")
 	case out == nil:
 		return nil, fault.New(fault.Invalid, "no-key", "the %s keystore holds no private key with a certificate", c.format).
@@ -132,7 +137,8 @@ func (c *contents) signer(e *Entry) (crypto.Signer, error) {
 	der, err := c.open(e.key)
 	switch {
 	case errors.Is(err, errPassword):
-		return nil, fault.New(fault.Invalid, "wrong-password", "the private key %.60q in the %s keystore does not open with the store's password", e.Alias, c.format).
+		return nil, fault.New(fault.Invalid, "wrong-password",
+			"the private key %.60q in the %s keystore does not open with the store's password", e.Alias, c.format).
 			Do("use one password for store and key (`keytool -keypasswd`): Cassandra passes only one")
 	case err != nil:
 		return nil, p12Fault(err)
@@ -178,7 +184,8 @@ func checkInput(f Format, data []byte) error {
 		return fault.New(fault.Invalid, "bad-keystore", "the store is an empty file")
 	}
 	if s := Sniff(data); s != "" && (s == PEM) != (f == PEM) {
-		return fault.New(fault.Invalid, "wrong-format", "the store is %s, not %s", s, f).Do("make ssl_context_factory in cassandra.yaml agree with the file")
+		return fault.New(fault.Invalid, "wrong-format", "the store is %s, not %s", s, f).
+			Do("make ssl_context_factory in cassandra.yaml agree with the file")
 	}
 	return nil
 }

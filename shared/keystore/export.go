@@ -72,7 +72,8 @@ type Contents struct {
 // CheckFilePassword refuses a password that some keystore readers would reject.
 func CheckFilePassword(password []byte) error {
 	if err := checkPassword(PKCS12, password); err != nil {
-		return fault.New(fault.Invalid, fault.From(err).Reason, "%s", fault.From(err).Message).Do("choose a password of six or more letters, digits and signs of ASCII")
+		return fault.New(fault.Invalid, fault.From(err).Reason, "%s", fault.From(err).Message).
+			Do("choose a password of six or more letters, digits and signs of ASCII")
 	}
 	return nil
 }
@@ -83,13 +84,16 @@ func (c Contents) Encode(f FileFormat) ([]byte, error) {
 	case len(c.Certificates) == 0:
 		return nil, fault.New(fault.Invalid, "no-certificate", "there is no certificate to write")
 	case f.NeedsKey() && c.Key == nil:
-		return nil, fault.New(fault.Invalid, "no-key", "a file of format %s needs the private key", f).Do("give the private key, or choose pkcs7, truststore or truststore-jks for certificates alone")
+		return nil, fault.New(fault.Invalid, "no-key", "a file of format %s needs the private key", f).
+			Do("give the private key, or choose pkcs7, truststore or truststore-jks for certificates alone")
 	case c.Key != nil && !f.TakesKey():
 		return nil, fault.New(fault.Invalid, "key-not-taken", "a file of format %s holds no private key", f).Do("choose pem, pkcs12 or jks")
 	case f.NeedsKey() && algorithm.Key(algorithm.Name(c.Key.Public())).PostQuantum():
-		return nil, fault.New(fault.Invalid, "key-not-taken", "software that reads %s files knows no keys of kind %s", f, algorithm.Name(c.Key.Public())).Do("choose pem")
+		return nil, fault.New(fault.Invalid, "key-not-taken", "software that reads %s files knows no keys of kind %s", f,
+			algorithm.Name(c.Key.Public())).Do("choose pem")
 	case c.Key != nil && !certificate.SameKey(c.Key.Public(), certificate.KeyOf(c.Certificates[0])):
-		return nil, fault.New(fault.Invalid, "key-mismatch", "the private key does not belong to the certificate of %s", certificate.Subject(c.Certificates[0])).
+		return nil, fault.New(fault.Invalid, "key-mismatch", "the private key does not belong to the certificate of %s",
+			certificate.Subject(c.Certificates[0])).
 			Do("give the file that was made with the request of this certificate")
 	}
 	switch f {

@@ -61,17 +61,21 @@ func TestOpensslAndKeytoolReadEachFormat(t *testing.T) {
 	entry, names := "PrivateKeyEntry", []string{"CN=n1", "CN=issuer"}
 	reads(t, encode("pem", nil, chain...), []string{"subject=CN = n1"}, "openssl", "x509", "-in", "FILE", "-noout", "-subject")
 	reads(t, encode("pem", key, chain...), []string{"-----BEGIN PRIVATE KEY-----"}, "openssl", "pkey", "-in", "FILE")
-	reads(t, encode("der", nil, chain...), []string{"subject=CN = n1"}, "openssl", "x509", "-inform", "DER", "-in", "FILE", "-noout", "-subject")
-	reads(t, encode("pkcs7", nil, chain...), []string{"CN = n1", "subject=CN = issuer"}, "openssl", "pkcs7", "-in", "FILE", "-print_certs", "-noout")
+	reads(t, encode("der", nil, chain...), []string{"subject=CN = n1"}, "openssl", "x509", "-inform", "DER", "-in", "FILE",
+		"-noout", "-subject")
+	reads(t, encode("pkcs7", nil, chain...), []string{"CN = n1", "subject=CN = issuer"}, "openssl", "pkcs7", "-in", "FILE",
+		"-print_certs", "-noout")
 	reads(t, encode("pkcs7", nil, chain...), names, "keytool", "-printcert", "-file", "FILE")
 	for _, f := range []keystore.FileFormat{"pkcs12", "pkcs12-legacy", "jks"} {
 		reads(t, encode(f, key, chain...), append(names, "Alias name: my app", entry, "chain length: 2"), "keytool", list...)
 	}
 	for _, f := range []keystore.FileFormat{"pkcs12", "pkcs12-legacy"} {
-		reads(t, encode(f, key, chain...), []string{"friendlyName: My App", "BEGIN PRIVATE KEY", "CN = n1", "CN = issuer"}, "openssl", "pkcs12", "-in", "FILE", "-passin", "pass:changeit", "-nodes")
+		reads(t, encode(f, key, chain...), []string{"friendlyName: My App", "BEGIN PRIVATE KEY", "CN = n1", "CN = issuer"},
+			"openssl", "pkcs12", "-in", "FILE", "-passin", "pass:changeit", "-nodes")
 	}
 	for _, f := range []keystore.FileFormat{"truststore", "truststore-jks"} {
-		reads(t, encode(f, nil, p.root, p.issuer), []string{"Alias name: my app", "Alias name: my app-2", "trustedCertEntry", "CN=root"}, "keytool", list...)
+		reads(t, encode(f, nil, p.root, p.issuer),
+			[]string{"Alias name: my app", "Alias name: my app-2", "trustedCertEntry", "CN=root"}, "keytool", list...)
 	}
 }
 
@@ -88,9 +92,10 @@ func TestAFormatSaysWhatItCannotHold(t *testing.T) {
 		"another key":              {"jks", keystore.Contents{Certificates: chain, Key: newKey(t), Password: password}, "key-mismatch"},
 		"no password":              {"pkcs12", keystore.Contents{Certificates: chain, Key: key}, "short-password"},
 		"no password, legacy":      {"pkcs12-legacy", keystore.Contents{Certificates: chain, Key: key}, "short-password"},
-		"an alias with a line end": {"jks", keystore.Contents{Certificates: chain, Key: key, Password: password, Alias: "a\nb"}, "bad-alias"},
-		"no certificate":           {"pem", keystore.Contents{}, "no-certificate"},
-		"an unknown format":        {"bks", keystore.Contents{Certificates: chain}, "unknown-format"},
+		"an alias with a line end": {"jks", keystore.Contents{Certificates: chain, Key: key, Password: password, Alias: "a\nb"},
+			"bad-alias"},
+		"no certificate":    {"pem", keystore.Contents{}, "no-certificate"},
+		"an unknown format": {"bks", keystore.Contents{Certificates: chain}, "unknown-format"},
 	} {
 		if _, err := c.c.Encode(c.f); !fault.HasReason(err, c.reason) {
 			t.Errorf("%s: %v", what, err)
@@ -115,7 +120,8 @@ func TestAPostQuantumKeyLeavesAsPEMOnly(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := keystore.Contents{Certificates: certs, Key: keys[0], Password: password}
-	for form, size := range map[certificate.KeyForm]int{"": 54, certificate.SeedForm: 54, certificate.ExpandedForm: 4060, certificate.BothForms: 4098} {
+	for form, size := range map[certificate.KeyForm]int{"": 54, certificate.SeedForm: 54, certificate.ExpandedForm: 4060,
+		certificate.BothForms: 4098} {
 		c.KeyForm = form
 		text, err := c.Encode("pem")
 		if b, _ := pem.Decode(text); err != nil || b == nil || b.Type != "PRIVATE KEY" || len(b.Bytes) != size {
@@ -173,7 +179,8 @@ func TestKeysAreReadInEachFormat(t *testing.T) {
 		return openssl(append(args, "-in", plain(ecKey), "-passout", "pass:changeit")...)
 	}
 	pfx := func(password string, more ...string) []byte {
-		return openssl(append([]string{"pkcs12", "-export", "-nocerts", "-inkey", plain(ecKey), "-passout", "pass:" + password}, more...)...)
+		return openssl(append([]string{"pkcs12", "-export", "-nocerts", "-inkey", plain(ecKey), "-passout", "pass:" + password},
+			more...)...)
 	}
 	for what, c := range map[string]struct {
 		data     []byte
@@ -188,10 +195,12 @@ func TestKeysAreReadInEachFormat(t *testing.T) {
 		"SEC 1 with groups": {openssl("ecparam", "-name", "secp384r1", "-genkey"), nil, nil},
 		"SEC 1 in DER":      {sec1, nil, ecKey},
 		"encrypted":         {openssl("pkcs8", "-topk8", "-in", plain(ecKey), "-passout", "pass:changeit"), password, ecKey},
-		"encrypted in DER":  {openssl("pkcs8", "-topk8", "-outform", "DER", "-in", plain(ecKey), "-passout", "pass:changeit"), password, ecKey},
-		"encrypted by 3DES": {openssl("pkcs8", "-topk8", "-v1", "PBE-SHA1-3DES", "-in", plain(ecKey), "-passout", "pass:changeit"), password, ecKey},
-		"PKCS#12":           {store(keystore.PKCS12), password, ecKey},
-		"JKS":               {store(keystore.JKS), password, ecKey},
+		"encrypted in DER": {openssl("pkcs8", "-topk8", "-outform", "DER", "-in", plain(ecKey), "-passout", "pass:changeit"),
+			password, ecKey},
+		"encrypted by 3DES": {openssl("pkcs8", "-topk8", "-v1", "PBE-SHA1-3DES", "-in", plain(ecKey), "-passout", "pass:changeit"),
+			password, ecKey},
+		"PKCS#12": {store(keystore.PKCS12), password, ecKey},
+		"JKS":     {store(keystore.JKS), password, ecKey},
 
 		"PBES2 with 3DES":            {locked("pkcs8", "-topk8", "-v2", "des3"), password, ecKey},
 		"PBES2 with AES-192":         {locked("pkcs8", "-topk8", "-v2", "aes-192-cbc"), password, ecKey},
@@ -222,7 +231,8 @@ func TestKeysAreReadInEachFormat(t *testing.T) {
 			t.Errorf("wrong password %d: %v", i, err)
 		}
 	}
-	old := pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Headers: map[string]string{"Proc-Type": "4,ENCRYPTED", "DEK-Info": "AES-256-CBC,00"}, Bytes: []byte{1}})
+	old := pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY",
+		Headers: map[string]string{"Proc-Type": "4,ENCRYPTED", "DEK-Info": "AES-256-CBC,00"}, Bytes: []byte{1}})
 	for reason, data := range map[string][]byte{"no-key": certificate.EncodePEM(p.root), "bad-key": old} {
 		if _, err := keystore.ReadKeys(data, password); !fault.HasReason(err, reason) {
 			t.Errorf("%s: %v", reason, err)

@@ -16,7 +16,8 @@ const oidJKSKey = "1.3.6.1.4.1.42.2.17.1.1"
 // Layout: magic, version, count, entries {tag, alias, date, key and chain, or certificate}, 20 bytes of SHA-1.
 func readJKS(data, password []byte) (*contents, error) {
 	if bytes.HasPrefix(data, jceksMagic) {
-		return nil, fault.New(fault.Invalid, "wrong-format", "the store is JCEKS").Do("convert it with `keytool -importkeystore -deststoretype PKCS12`")
+		return nil, fault.New(fault.Invalid, "wrong-format", "the store is JCEKS").
+			Do("convert it with `keytool -importkeystore -deststoretype PKCS12`")
 	}
 	w := walker{data: data, ok: bytes.HasPrefix(data, jksMagic)}
 	w.take(4)

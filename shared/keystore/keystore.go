@@ -176,7 +176,8 @@ func checkPassword(f Format, password []byte) error {
 	}
 	for _, b := range password {
 		if b < 0x20 || b > 0x7e {
-			return fault.New(fault.Invalid, "bad-password", "the store password holds a character outside of ASCII").Do("choose printable ASCII: JVMs encode others differently")
+			return fault.New(fault.Invalid, "bad-password", "the store password holds a character outside of ASCII").
+				Do("choose printable ASCII: JVMs encode others differently")
 		}
 	}
 	return nil
@@ -184,7 +185,8 @@ func checkPassword(f Format, password []byte) error {
 
 func checkAlias(alias string) error {
 	if len(alias) > 128 || strings.ContainsFunc(alias, func(r rune) bool { return !unicode.IsPrint(r) }) {
-		return fault.New(fault.Invalid, "bad-alias", "the alias %.140q is too long, or has a character that cannot be printed", alias).Do("use up to 128 letters and digits")
+		return fault.New(fault.Invalid, "bad-alias", "the alias %.140q is too long, or has a character that cannot be printed", alias).
+			Do("use up to 128 letters and digits")
 	}
 	return nil
 }

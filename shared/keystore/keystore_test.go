@@ -154,13 +154,15 @@ func TestADamagedStoreIsNamedForWhatItIs(t *testing.T) {
 			}
 		}
 		for _, n := range []int{0, 1, 10, len(data) / 2, len(data) - 1} {
-			if ks, err := keystore.DecodeKeyStore(f, data[:n], passwordOf(f)); err == nil && (f != keystore.PEM || len(ks.Chain) == 2 && n < len(data)-1) {
+			if ks, err := keystore.DecodeKeyStore(f, data[:n], passwordOf(f)); err == nil &&
+				(f != keystore.PEM || len(ks.Chain) == 2 && n < len(data)-1) {
 				t.Errorf("%s cut to %d bytes is read", f, n)
 			}
 		}
 		for _, other := range formats {
 			_, err := keystore.DecodeKeyStore(other, data, passwordOf(other))
-			if compatible := (other == keystore.PEM) == (f == keystore.PEM); compatible && err != nil || !compatible && !fault.HasReason(err, "wrong-format") {
+			if compatible := (other == keystore.PEM) == (f == keystore.PEM); compatible && err != nil ||
+				!compatible && !fault.HasReason(err, "wrong-format") {
 				t.Errorf("%s read as %s: %v", f, other, err)
 			}
 		}
@@ -303,7 +305,8 @@ func TestCheckSeesWhatCassandraDoesNot(t *testing.T) {
 	wrongNames := expect
 	wrongNames.Names = certificate.Names{DNS: []string{"n1.example"}, IPs: []netip.Addr{netip.MustParseAddr("10.0.0.1")}}
 	fat := func(c *x509.Certificate) {
-		c.ExtraExtensions = []pkix.Extension{{Id: []int{1, 3, 6, 1, 4, 1, 99999, 1}, Value: append([]byte{0x04, 0x82, 0x2e, 0xe0}, make([]byte, 12000)...)}}
+		c.ExtraExtensions = []pkix.Extension{{Id: []int{1, 3, 6, 1, 4, 1, 99999, 1},
+			Value: append([]byte{0x04, 0x82, 0x2e, 0xe0}, make([]byte, 12000)...)}}
 	}
 	weak, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	cases := []struct {
@@ -320,13 +323,16 @@ func TestCheckSeesWhatCassandraDoesNot(t *testing.T) {
 		{"hours left", good(func(c *x509.Certificate) { c.NotAfter = now.Add(time.Hour) }), anchors, expect, "expires-soon", true},
 		{"future", good(func(c *x509.Certificate) { c.NotBefore = now.Add(time.Hour) }), anchors, expect, "not-yet-valid", true},
 		{"missing address", good(nil), anchors, wrongNames, "wrong-names", true},
-		{"a name too many", good(func(c *x509.Certificate) { c.DNSNames = append(c.DNSNames, "bank.example") }), anchors, expect, "wrong-names", true},
+		{"a name too many", good(func(c *x509.Certificate) { c.DNSNames = append(c.DNSNames, "bank.example") }), anchors,
+			expect, "wrong-names", true},
 		{"server only", good(func(c *x509.Certificate) { c.ExtKeyUsage = c.ExtKeyUsage[:1] }), anchors, expect, "wrong-usage", true},
-		{"CA as leaf", good(func(c *x509.Certificate) { c.IsCA, c.BasicConstraintsValid = true, true }), anchors, expect, "leaf-is-ca", true},
+		{"CA as leaf", good(func(c *x509.Certificate) { c.IsCA, c.BasicConstraintsValid = true, true }), anchors, expect,
+			"leaf-is-ca", true},
 		{"chain of 12 KB", good(fat), anchors, expect, "chain-too-large", true},
 		{"untrusted", good(nil), []*x509.Certificate{other.root}, expect, "untrusted", true},
 		{"empty truststore", good(nil), nil, expect, "empty-truststore", true},
-		{"weak key", &keystore.KeyStore{Key: weak, Chain: []*x509.Certificate{p.leaf(t, weak.Public(), nil), p.issuer}}, anchors, expect, "weak-key", true},
+		{"weak key", &keystore.KeyStore{Key: weak, Chain: []*x509.Certificate{p.leaf(t, weak.Public(), nil), p.issuer}},
+			anchors, expect, "weak-key", true},
 		{"leaf as anchor", good(nil), append([]*x509.Certificate{good(nil).Leaf()}, anchors...), expect, "anchor-not-ca", false},
 	}
 	for _, c := range cases {

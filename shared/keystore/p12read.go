@@ -32,7 +32,8 @@ type p12 struct {
 // readP12 reads a store. With a nil password it skips the MAC and all encrypted parts, as a JVM does.
 func readP12(data, password []byte) (*contents, error) {
 	if bytes.ContainsFunc(password, func(c rune) bool { return c < 0x20 || c > 0x7e }) {
-		return nil, fault.New(fault.Invalid, "bad-password", "the store password holds a character outside of ASCII, and with such a password a JVM opens no PKCS#12 store").
+		return nil, fault.New(fault.Invalid, "bad-password",
+			"the store password holds a character outside of ASCII, and with such a password a JVM opens no PKCS#12 store").
 			Do("make the store again with an ASCII password, or as JKS")
 	}
 	r := &p12{hasPassword: password != nil, opener: opener{password: password, rounds: maxIterations}}
@@ -199,14 +200,17 @@ func p12Fault(err error) error {
 	var algorithm unsupported
 	switch {
 	case errors.Is(err, errPassword):
-		return fault.New(fault.Invalid, "wrong-password", "the password does not open the PKCS#12 store").Do("compare it with keystore_password or truststore_password in cassandra.yaml")
+		return fault.New(fault.Invalid, "wrong-password", "the password does not open the PKCS#12 store").
+			Do("compare it with keystore_password or truststore_password in cassandra.yaml")
 	case errors.Is(err, errCostly):
-		return fault.New(fault.Invalid, "keystore-too-costly", "the PKCS#12 store uses more than %d rounds of key derivation", maxIterations).
+		return fault.New(fault.Invalid, "keystore-too-costly", "the PKCS#12 store uses more than %d rounds of key derivation",
+			maxIterations).
 			Do("make it again with keytool's defaults")
 	case errors.Is(err, errTooMany):
 		return fault.New(fault.Invalid, "keystore-too-large", "the PKCS#12 store has more than %d entries", MaxEntries)
 	case errors.As(err, &algorithm):
-		return fault.New(fault.Invalid, "bad-keystore", "the PKCS#12 store cannot be read: %v", err).Do("make it again with keytool, or with openssl's defaults")
+		return fault.New(fault.Invalid, "bad-keystore", "the PKCS#12 store cannot be read: %v", err).
+			Do("make it again with keytool, or with openssl's defaults")
 	}
 	return fault.Wrap(err, fault.Invalid, "bad-keystore", "the PKCS#12 store cannot be read")
 }

@@ -53,7 +53,8 @@ func decodeKeyPEM(data, password []byte) (*KeyStore, error) {
 	}
 	for i, c := range chain {
 		if i > 0 && !sameName(chain[i-1].RawIssuer, c.RawSubject) || slices.ContainsFunc(chain[:i], c.Equal) {
-			return nil, fault.New(fault.Invalid, "chain-order", "Cassandra refuses this PEM keystore (\"Certificate chain is not valid\"): %s does not stand right behind the certificate that it issued",
+			return nil, fault.New(fault.Invalid, "chain-order",
+				"Cassandra refuses this PEM keystore (\"Certificate chain is not valid\"): %s does not stand right behind the certificate that it issued",
 				certificate.Subject(c)).Do("write the leaf first, then its issuer, then that one's issuer, and nothing else")
 		}
 	}
@@ -101,13 +102,17 @@ func keyOfPEM(data, password []byte) (crypto.Signer, error) {
 	label, _, _ = strings.Cut(label, "-")
 	encrypted := strings.Contains(strings.ToUpper(label), "ENCRYPTED")
 	switch {
-	case strings.Contains(strings.ToUpper(label), "RSA PRIVATE"), strings.Contains(strings.ToUpper(label), "EC PRIVATE"), strings.Contains(strings.ToUpper(label), "DSA PRIVATE"):
-		return nil, fault.New(fault.Invalid, "bad-key", "a key of kind %q is not read, only PKCS#8", strings.TrimPrefix(strings.ToUpper(label), "BEGIN ")).Do("convert it with `openssl pkcs8 -topk8 -nocrypt`")
+	case strings.Contains(strings.ToUpper(label), "RSA PRIVATE"), strings.Contains(strings.ToUpper(label), "EC PRIVATE"),
+		strings.Contains(strings.ToUpper(label), "DSA PRIVATE"):
+		return nil, fault.New(fault.Invalid, "bad-key", "a key of kind %q is not read, only PKCS#8",
+			strings.TrimPrefix(strings.ToUpper(label), "BEGIN ")).Do("convert it with `openssl pkcs8 -topk8 -nocrypt`")
 	case encrypted && password == nil:
-		return nil, fault.New(fault.Invalid, "wrong-password", "the private key in the PEM keystore is encrypted, and there is no keystore_password").
+		return nil, fault.New(fault.Invalid, "wrong-password",
+			"the private key in the PEM keystore is encrypted, and there is no keystore_password").
 			Do("decrypt it with `openssl pkcs8 -topk8 -nocrypt`; the file's mode protects it")
 	case !encrypted && password != nil:
-		return nil, fault.New(fault.Invalid, "pem-password", "with a keystore_password Cassandra expects an encrypted private key, and this one is not").
+		return nil, fault.New(fault.Invalid, "pem-password",
+			"with a keystore_password Cassandra expects an encrypted private key, and this one is not").
 			Do("remove keystore_password from the TLS sections of cassandra.yaml")
 	case encrypted:
 		if der, err = decryptPEMKey(der, password); err != nil {
@@ -116,7 +121,8 @@ func keyOfPEM(data, password []byte) (crypto.Signer, error) {
 	}
 	signer, err := certificate.ParseKey(der)
 	if _, ed := signer.(ed25519.PrivateKey); ed {
-		return nil, fault.New(fault.Invalid, "bad-key", "Cassandra reads no Ed25519 key from PEM").Do("use a key of kind EC or RSA, or a PKCS#12 keystore")
+		return nil, fault.New(fault.Invalid, "bad-key", "Cassandra reads no Ed25519 key from PEM").
+			Do("use a key of kind EC or RSA, or a PKCS#12 keystore")
 	}
 	return signer, err
 }
@@ -133,14 +139,16 @@ func decryptPEMKey(der, password []byte) ([]byte, error) {
 	}
 	if algorithm, err := info[0].children(tagSequence, 1); err == nil {
 		if id, _ := algorithm[0].oid(); id == oidPBES2 {
-			return nil, fault.New(fault.Invalid, "bad-key", "the private key in the PEM keystore is encrypted with PBES2, which Cassandra cannot open on Java 17").
+			return nil, fault.New(fault.Invalid, "bad-key",
+				"the private key in the PEM keystore is encrypted with PBES2, which Cassandra cannot open on Java 17").
 				Do("decrypt it with `openssl pkcs8 -topk8 -nocrypt` and remove keystore_password, or encrypt it with `-v1 PBE-SHA1-3DES`")
 		}
 	}
 	o := opener{password: password, rounds: maxIterations}
 	out, err := o.decrypt(info[0], data)
 	if errors.Is(err, errPassword) {
-		return nil, fault.New(fault.Invalid, "wrong-password", "keystore_password does not open the private key in the PEM keystore").Do("compare both")
+		return nil, fault.New(fault.Invalid, "wrong-password", "keystore_password does not open the private key in the PEM keystore").
+			Do("compare both")
 	} else if err != nil {
 		return nil, p12Fault(err)
 	}

@@ -13,14 +13,18 @@ func pemFault(data []byte, reason, what string) error {
 	f := fault.New(fault.Invalid, reason, "there is no %s in the PEM file", what)
 	switch {
 	case bytes.HasPrefix(data, []byte{0x30}):
-		return fault.New(fault.Invalid, reason, "the file is DER, not PEM").Do("convert it, for a certificate with `openssl x509 -inform DER`")
+		return fault.New(fault.Invalid, reason, "the file is DER, not PEM").
+			Do("convert it, for a certificate with `openssl x509 -inform DER`")
 	case bytes.HasPrefix(data, []byte{0xff, 0xfe}), bytes.HasPrefix(data, []byte{0xfe, 0xff}), bytes.IndexByte(data, 0) >= 0:
-		return fault.New(fault.Invalid, reason, "the PEM file is UTF-16, in which Cassandra finds no %s", what).Do("save it as UTF-8 or ASCII")
+		return fault.New(fault.Invalid, reason, "the PEM file is UTF-16, in which Cassandra finds no %s", what).
+			Do("save it as UTF-8 or ASCII")
 	case bytes.Contains(data, []byte("BEGIN PKCS7")), bytes.Contains(data, []byte("BEGIN CMS")):
-		return fault.New(fault.Invalid, reason, "the file is PKCS#7, in which Cassandra finds no %s", what).Do("convert it with `openssl pkcs7 -print_certs`")
+		return fault.New(fault.Invalid, reason, "the file is PKCS#7, in which Cassandra finds no %s", what).
+			Do("convert it with `openssl pkcs7 -print_certs`")
 	}
 	if line := badLine(data); line != "" {
-		return fault.New(fault.Invalid, reason, "Cassandra finds no %s in the PEM file: %s", what, line).Do("copy the block again, without blanks and with its BEGIN and END lines")
+		return fault.New(fault.Invalid, reason, "Cassandra finds no %s in the PEM file: %s", what, line).
+			Do("copy the block again, without blanks and with its BEGIN and END lines")
 	}
 	return f
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// ReadKeys reads the private keys of a file in any common format: PEM or DER (PKCS#8, PKCS#1, SEC 1), PKCS#12 or JKS. password, nil for none,
-// opens a store or an encrypted key. Reasons: "no-key", "bad-key", "wrong-password".
+// ReadKeys reads the private keys of a file in any common format: PEM or DER (PKCS#8, PKCS#1, SEC 1), PKCS#12 or JKS.
+// password, nil for none, opens a store or an encrypted key. Reasons: "no-key", "bad-key", "wrong-password".
 func ReadKeys(data, password []byte) (keys []crypto.Signer, err error) {
 	defer guard(Sniff(data), &err)
 	format := Sniff(data)
@@ -110,7 +110,8 @@ func decryptTraditionalPEM(data, password []byte) ([]byte, error) {
 }
 
 func locked(what string) error {
-	return fault.New(fault.Invalid, "wrong-password", "the %s is encrypted, and there is no password", what).Do("name a file with the password")
+	return fault.New(fault.Invalid, "wrong-password", "the %s is encrypted, and there is no password", what).
+		Do("name a file with the password")
 }
 
 func openPKCS8(der, password []byte) ([]byte, error) {

@@ -35,11 +35,14 @@ func TestAStoreOfAHybridCANeedsBothSignaturesUnlessTheIssuerSaysOtherwise(t *tes
 		return c
 	}
 	both := certificate.Signing{Key: newKey(t), Alternative: second}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "hybrid"}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(9000 * time.Hour), IsCA: true,
-		BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, SubjectKeyId: []byte("hybrid"), ExtraExtensions: []pkix.Extension{named}}
+	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "hybrid"},
+		NotBefore: now.Add(-time.Hour), NotAfter: now.Add(9000 * time.Hour), IsCA: true,
+		BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, SubjectKeyId: []byte("hybrid"),
+		ExtraExtensions: []pkix.Extension{named}}
 	root := create(template, template, both.Key.Public(), both)
 	key := newKey(t)
-	leaf := &x509.Certificate{SerialNumber: big.NewInt(2), NotBefore: template.NotBefore, NotAfter: template.NotAfter, DNSNames: []string{"n1.example"}, KeyUsage: x509.KeyUsageDigitalSignature,
+	leaf := &x509.Certificate{SerialNumber: big.NewInt(2), NotBefore: template.NotBefore, NotAfter: template.NotAfter,
+		DNSNames: []string{"n1.example"}, KeyUsage: x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
 	other, err := algorithm.Generate(algorithm.MLDSA65, rand.Reader)
 	if err != nil {

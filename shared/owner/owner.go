@@ -13,6 +13,7 @@ func Check(dir string) error {
 	if !foreign {
 		return nil
 	}
-	return fault.New(fault.Refused, "wrong-user", "%s belongs to the user %s: what root writes there, the service could not read", dir, name).
+	return fault.New(fault.Refused, "wrong-user", "%s belongs to the user %s: what root writes there, the service could not read",
+		dir, name).
 		Do("run the same command as that user: runuser -u %s -- …", name)
 }

@@ -75,18 +75,21 @@ func Sign(key crypto.Signer, statement []byte) ([]byte, error) {
 }
 
 func unusable() error {
-	return fault.New(fault.Refused, "key-unusable", "Cassandra's key is neither RSA nor ECDSA nor Ed25519").Do("join this node by a token: `csm cluster join-command`")
+	return fault.New(fault.Refused, "key-unusable", "Cassandra's key is neither RSA nor ECDSA nor Ed25519").
+		Do("join this node by a token: `csm cluster join-command`")
 }
 
 // Verify refuses a signature that the certificate's key did not make over the statement.
 func Verify(leaf *x509.Certificate, statement, signature []byte) error {
-	algorithms := map[x509.PublicKeyAlgorithm]x509.SignatureAlgorithm{x509.RSA: x509.SHA256WithRSAPSS, x509.ECDSA: x509.ECDSAWithSHA256, x509.Ed25519: x509.PureEd25519}
+	algorithms := map[x509.PublicKeyAlgorithm]x509.SignatureAlgorithm{x509.RSA: x509.SHA256WithRSAPSS,
+		x509.ECDSA: x509.ECDSAWithSHA256, x509.Ed25519: x509.PureEd25519}
 	a, ok := algorithms[leaf.PublicKeyAlgorithm]
 	if !ok {
 		return unusable()
 	}
 	if err := leaf.CheckSignature(a, statement, signature); err != nil {
-		return fault.New(fault.Refused, "not-possessed", "the signature was not made by the key of that certificate on this connection for this request").
+		return fault.New(fault.Refused, "not-possessed",
+			"the signature was not made by the key of that certificate on this connection for this request").
 			Do("the agent must read the keystore that Cassandra uses; it tries again on a new connection")
 	}
 	return nil

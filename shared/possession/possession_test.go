@@ -52,7 +52,8 @@ func TestASignatureCountsForOneConnectionOneKeyAndOneCluster(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 		for what, s := range map[string][]byte{"connection": possession.Statement(possession.Binding{2}, []byte("new key"), "prod"),
-			"key": possession.Statement(here, []byte("another"), "prod"), "cluster": possession.Statement(here, []byte("new key"), "prod2")} {
+			"key":     possession.Statement(here, []byte("another"), "prod"),
+			"cluster": possession.Statement(here, []byte("new key"), "prod2")} {
 			if err := possession.Verify(c, s, sig); !fault.HasReason(err, "not-possessed") {
 				t.Errorf("%s: a signature for another %s was taken: %v", name, what, err)
 			}

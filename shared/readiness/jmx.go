@@ -10,7 +10,8 @@ import (
 func (j *judge) jmx() {
 	x := j.node.Instance.GetJmx()
 	if x == nil || !x.Seen {
-		j.unseen("JMX", "the command line of the running Cassandra cannot be seen by the agent", "start Cassandra, and run the agent as its user")
+		j.unseen("JMX", "the command line of the running Cassandra cannot be seen by the agent",
+			"start Cassandra, and run the agent as its user")
 		return
 	}
 	where := fmt.Sprintf("port %d", x.Port)

@@ -51,7 +51,9 @@ func TestNamesThatTheNextCertificateWouldLackAreListed(t *testing.T) {
 			want: "blocker names-required", missing: "10.0.0.1"},
 		"an address that peers may verify": {ips: []string{"192.0.2.9"}, node: verifies,
 			want: "blocker link-address-lost", missing: "192.0.2.9"},
-		"a source that peers do not verify yet": {node: func(n *readiness.Node) { n.Instance.LinkSources = []string{"10.0.0.1", "10.9.0.1"} },
+		"a source that peers do not verify yet": {node: func(n *readiness.Node) {
+			n.Instance.LinkSources = []string{"10.0.0.1", "10.9.0.1"}
+		},
 			want: "warning link-address-missing", missing: "10.9.0.1"},
 		"a source behind NAT": {node: func(n *readiness.Node) { verifies(n); n.Instance.LinkSources = []string{"172.17.0.2"} }},
 	} {
@@ -120,7 +122,8 @@ func TestJMXWithTheStoresOfTheNodeNeedsARestartBeforeTheTakeOver(t *testing.T) {
 
 func TestANodeIsNotReadyWhenAPeerCouldNotUseItsNextKey(t *testing.T) {
 	root := ca(t, "root", time.Time{})
-	nodes := []readiness.Node{member(1, leafOf(t, root, key(t), nil, "10.0.0.1"), root), member(2, leafOf(t, root, key(t), nil, "10.0.0.2"), root)}
+	nodes := []readiness.Node{member(1, leafOf(t, root, key(t), nil, "10.0.0.1"), root),
+		member(2, leafOf(t, root, key(t), nil, "10.0.0.2"), root)}
 	nodes[0].Instance.Internode.RsaOnly = true
 	r := readiness.Judge(nodes, now)
 	if f := finding(r.Nodes[1], "peer-needs-rsa"); !r.Nodes[0].Ready || r.Nodes[1].Ready || !strings.HasSuffix(f.Message, ": n1") {

@@ -17,7 +17,7 @@ func (j *judge) membership() {
 			Remedy: "run the line of `csm cluster join-command` there"})
 	case "suspended", "revoked":
 		j.add(Concern{Severity: Blocker, Code: "agent-" + n.State, Message: "the agent's identity is " + n.State, Evidence: n.StateReason,
-			Remedy: "`csm node get` says more; a host that was replaced joins anew: `csm cluster join-command --rejoin`"})
+			Remedy: "`csm node get` says more; a host that was replaced joins again: `csm cluster join-command --rejoin`"})
 	case "active":
 		if !n.Connected {
 			j.add(Concern{Severity: Warning, Code: "agent-away", Message: "the agent is not connected: what follows is what it knew then",
@@ -29,10 +29,12 @@ func (j *judge) membership() {
 	}
 	j.report.Mode = strings.ToLower(strings.TrimPrefix(n.Agent.Mode.String(), "MODE_"))
 	if n.Agent.Mode == agentv1.Mode_MODE_OBSERVE {
-		j.add(Concern{Severity: Info, Code: "mode-observe", Message: "the agent observes and changes nothing", Remedy: "set mode: manage in agent.yaml once this report is clean"})
+		j.add(Concern{Severity: Info, Code: "mode-observe", Message: "the agent observes and changes nothing",
+			Remedy: "set mode: manage in agent.yaml once this report is clean"})
 	}
 	if n.Agent.Hold != "" {
-		j.add(Concern{Severity: Warning, Code: "held", Message: "a HOLD file stops the agent", Evidence: n.Agent.Hold, Remedy: "`csm-agent release` on the host"})
+		j.add(Concern{Severity: Warning, Code: "held", Message: "a HOLD file stops the agent", Evidence: n.Agent.Hold,
+			Remedy: "`csm-agent release` on the host"})
 	}
 }
 
@@ -79,7 +81,8 @@ func (j *judge) clients() {
 		if c != nil {
 			why = c.Unseen
 		}
-		j.unseen("plaintext clients", why, "ask Cassandra: SELECT address, username, driver_name FROM system_views.clients WHERE ssl_enabled = false ALLOW FILTERING")
+		j.unseen("plaintext clients", why,
+			"ask Cassandra: SELECT address, username, driver_name FROM system_views.clients WHERE ssl_enabled = false ALLOW FILTERING")
 		return
 	}
 	if c.Plaintext == 0 {
@@ -89,7 +92,8 @@ func (j *judge) clients() {
 	for _, p := range c.PlaintextClients {
 		who = append(who, strings.TrimSpace(p.Address+" "+strings.Trim(p.User+" "+p.Driver, " ")))
 	}
-	j.add(Concern{Severity: Warning, Code: "plaintext-clients", Message: fmt.Sprintf("%d CQL connections are not encrypted; they break when TLS is made mandatory", c.Plaintext),
+	j.add(Concern{Severity: Warning, Code: "plaintext-clients",
+		Message:  fmt.Sprintf("%d CQL connections are not encrypted; they break when TLS is made mandatory", c.Plaintext),
 		Evidence: some(who), Remedy: "move these clients to TLS before optional: false"})
 }
 

@@ -140,7 +140,8 @@ func Judge(nodes []Node, now time.Time) Report {
 	r := newRing(nodes)
 	out := Report{Time: now, Total: len(nodes), Nodes: make([]NodeReport, 0, len(nodes))}
 	for i := range nodes {
-		j := &judge{node: &nodes[i], ring: r, now: now, report: NodeReport{Node: nodes[i].Name, HotReload: "unknown", Findings: []Concern{}}}
+		j := &judge{node: &nodes[i], ring: r, now: now,
+			report: NodeReport{Node: nodes[i].Name, HotReload: "unknown", Findings: []Concern{}}}
 		for _, c := range j.checks() {
 			c(j)
 		}

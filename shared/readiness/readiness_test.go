@@ -63,11 +63,13 @@ func sign(t testing.TB, c *x509.Certificate, k *ecdsa.PrivateKey, parent *signer
 }
 
 func ca(t testing.TB, name string, until time.Time) *signer {
-	return sign(t, &x509.Certificate{Subject: pkix.Name{CommonName: name}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, NotAfter: until}, key(t), nil)
+	return sign(t, &x509.Certificate{Subject: pkix.Name{CommonName: name}, IsCA: true, BasicConstraintsValid: true,
+		KeyUsage: x509.KeyUsageCertSign, NotAfter: until}, key(t), nil)
 }
 
 func leafOf(t testing.TB, by *signer, k *ecdsa.PrivateKey, change func(*x509.Certificate), ips ...string) *signer {
-	c := &x509.Certificate{Subject: pkix.Name{CommonName: "node"}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
+	c := &x509.Certificate{Subject: pkix.Name{CommonName: "node"},
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
 	for _, ip := range ips {
 		c.IPAddresses = append(c.IPAddresses, net.ParseIP(ip))
 	}
@@ -82,11 +84,15 @@ const ks, ts = "/etc/cassandra/tls/node.p12", "/etc/cassandra/tls/trust.p12"
 // member is a node whose store is as it should be.
 func member(n int, l *signer, anchors ...*signer) readiness.Node {
 	ip := fmt.Sprintf("10.0.0.%d", n)
-	s := &agentv1.StoreFacts{Store: "node", KeystorePath: ks, TruststorePath: ts, LeafSha256: l.p.SHA256[:], State: agentv1.InstallState_INSTALL_STATE_PROVEN,
+	s := &agentv1.StoreFacts{Store: "node", KeystorePath: ks, TruststorePath: ts, LeafSha256: l.p.SHA256[:],
+		State:    agentv1.InstallState_INSTALL_STATE_PROVEN,
 		Required: &agentv1.Names{Ips: []string{ip}}}
-	node := readiness.Node{Name: fmt.Sprintf("n%d", n), State: "active", Connected: true, Scanned: true, Agent: &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE},
-		Instance: &agentv1.InstanceFacts{ConfigPath: "/etc/cassandra/cassandra.yaml", ListenAddress: ip, CassandraVersion: "5.0.8", Jmx: &agentv1.JMXFacts{Seen: true},
-			Internode: &agentv1.TLSSection{Enabled: true, Mode: "all", ClientAuth: "true"}, Client: &agentv1.TLSSection{Enabled: true, ClientAuth: "true"}},
+	node := readiness.Node{Name: fmt.Sprintf("n%d", n), State: "active", Connected: true, Scanned: true,
+		Agent: &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE},
+		Instance: &agentv1.InstanceFacts{ConfigPath: "/etc/cassandra/cassandra.yaml", ListenAddress: ip,
+			CassandraVersion: "5.0.8", Jmx: &agentv1.JMXFacts{Seen: true},
+			Internode: &agentv1.TLSSection{Enabled: true, Mode: "all", ClientAuth: "true"},
+			Client:    &agentv1.TLSSection{Enabled: true, ClientAuth: "true"}},
 		Stores: []*agentv1.StoreFacts{s}, Found: []readiness.Found{{Parsed: l.p, Path: ks, HasPrivateKey: true, Mode: 0o600}}}
 	for _, a := range anchors {
 		s.Anchors = append(s.Anchors, a.p.SHA256[:])
@@ -108,7 +114,8 @@ func codes(r readiness.NodeReport) (out []string) {
 
 func TestAGoodRingHasNoFinding(t *testing.T) {
 	root := ca(t, "root", time.Time{})
-	r := readiness.Judge([]readiness.Node{member(1, leafOf(t, root, key(t), nil, "10.0.0.1"), root), member(2, leafOf(t, root, key(t), nil, "10.0.0.2"), root)}, now)
+	r := readiness.Judge([]readiness.Node{member(1, leafOf(t, root, key(t), nil, "10.0.0.1"), root),
+		member(2, leafOf(t, root, key(t), nil, "10.0.0.2"), root)}, now)
 	for _, n := range r.Nodes {
 		// P-256 lies below the floor of this system, which is worth knowing and no more.
 		if got := codes(n); !slices.Equal(got, []string{"info key-below-floor"}) || !n.Ready || len(n.Unseen) != 0 || n.HotReload != "yes" {
@@ -234,7 +241,8 @@ func TestTheCertificateItself(t *testing.T) {
 func TestAKeyOfSeveralNodesIsNamedOnEach(t *testing.T) {
 	root, k := ca(t, "root", time.Time{}), key(t)
 	a, b := leafOf(t, root, k, nil, "10.0.0.1"), leafOf(t, root, k, nil, "10.0.0.2") // two certificates of one key
-	r := readiness.Judge([]readiness.Node{member(1, a, root), member(2, b, root), member(3, leafOf(t, root, key(t), nil, "10.0.0.3"), root)}, now)
+	r := readiness.Judge([]readiness.Node{member(1, a, root), member(2, b, root),
+		member(3, leafOf(t, root, key(t), nil, "10.0.0.3"), root)}, now)
 	for i, want := range []bool{true, true, false} {
 		if got := slices.Contains(codes(r.Nodes[i]), "error shared-key"); got != want {
 			t.Errorf("n%d: %v", i+1, codes(r.Nodes[i]))
@@ -247,7 +255,8 @@ func TestAKeyOfSeveralNodesIsNamedOnEach(t *testing.T) {
 
 func TestTrustIsJudgedBetweenNodes(t *testing.T) {
 	root, other := ca(t, "root", time.Time{}), ca(t, "other", time.Time{})
-	inter := sign(t, &x509.Certificate{Subject: pkix.Name{CommonName: "issuer"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}, key(t), root)
+	inter := sign(t, &x509.Certificate{Subject: pkix.Name{CommonName: "issuer"}, IsCA: true, BasicConstraintsValid: true,
+		KeyUsage: x509.KeyUsageCertSign}, key(t), root)
 	one := member(1, leafOf(t, inter, key(t), nil, "10.0.0.1"), root, other)
 	one.Found = append(one.Found, readiness.Found{Parsed: inter.p, Path: ks})
 	two := member(2, leafOf(t, other, key(t), nil, "10.0.0.2"), other) // does not trust root
@@ -289,7 +298,8 @@ func TestWhatNobodyCouldLookAtIsListedAndNotCounted(t *testing.T) {
 		}
 		what = append(what, u.What)
 	}
-	if !slices.Equal(what, []string{"release of Cassandra", "JMX", "plaintext clients", "certificates"}) || len(r.Findings) != 0 || r.HotReload != "unknown" {
+	if !slices.Equal(what, []string{"release of Cassandra", "JMX", "plaintext clients", "certificates"}) ||
+		len(r.Findings) != 0 || r.HotReload != "unknown" {
 		t.Errorf("unseen %v, findings %v", what, codes(r))
 	}
 }

@@ -22,7 +22,8 @@ func (j *judge) stores() {
 		j.unseen("stores", "cassandra.yaml names no TLS store that is in use", "")
 	}
 	if !n.Scanned && len(n.Stores) > 0 {
-		j.unseen("certificates", "the agent has not sent an inventory yet", "wait for its first scan; `csm node get` says whether it is connected")
+		j.unseen("certificates", "the agent has not sent an inventory yet",
+			"wait for its first scan; `csm node get` says whether it is connected")
 	}
 	for _, s := range n.Stores {
 		j.state(s)
@@ -40,7 +41,8 @@ func (j *judge) explained() bool {
 
 func (j *judge) state(s *agentv1.StoreFacts) {
 	say := func(sev Severity, code, message, remedy string) {
-		j.add(Concern{Severity: sev, Code: code, Store: s.Store, Message: message, Evidence: first(s.Detail, s.KeystorePath), Remedy: remedy})
+		j.add(Concern{Severity: sev, Code: code, Store: s.Store, Message: message, Evidence: first(s.Detail, s.KeystorePath),
+			Remedy: remedy})
 	}
 	switch s.State {
 	case agentv1.InstallState_INSTALL_STATE_CONTESTED:
@@ -57,7 +59,8 @@ func (j *judge) state(s *agentv1.StoreFacts) {
 	case agentv1.InstallState_INSTALL_STATE_FOREIGN:
 		say(Info, "store-foreign", "CSM did not write these files: they are observed", "")
 		if len(s.LeafSha256) == 0 {
-			say(Blocker, "store-unread", "the keystore gives no private key with a certificate", "check the file and its password in cassandra.yaml")
+			say(Blocker, "store-unread", "the keystore gives no private key with a certificate",
+				"check the file and its password in cassandra.yaml")
 		}
 	}
 }
@@ -74,7 +77,8 @@ func (j *judge) certificates(s *agentv1.StoreFacts) {
 	leaf := j.node.leaf(s)
 	if leaf == nil {
 		if len(s.LeafSha256) > 0 {
-			j.unseen("certificates", "the agent's inventory does not have the certificate of store "+s.Store+" yet", "wait for its next scan")
+			j.unseen("certificates", "the agent's inventory does not have the certificate of store "+s.Store+" yet",
+				"wait for its next scan")
 		}
 		return
 	}
@@ -90,13 +94,16 @@ func (j *judge) certificates(s *agentv1.StoreFacts) {
 }
 
 func (j *judge) expires(s *agentv1.StoreFacts, kind string, p *Parsed, path string) {
-	j.report.Expires = append(j.report.Expires, Expiry{Store: s.Store, Kind: kind, Subject: certificate.Subject(p.X), SHA256: hex.EncodeToString(p.SHA256[:]), NotAfter: p.X.NotAfter.UTC(), Path: path})
+	j.report.Expires = append(j.report.Expires,
+		Expiry{Store: s.Store, Kind: kind, Subject: certificate.Subject(p.X), SHA256: hex.EncodeToString(p.SHA256[:]),
+			NotAfter: p.X.NotAfter.UTC(), Path: path})
 }
 
 func (j *judge) leaf(s *agentv1.StoreFacts, leaf *Found) {
 	shown := certificate.Subject(leaf.X) + " in " + s.KeystorePath
 	for _, w := range scan.Weaknesses(leaf.X, j.now, Soon) {
-		f := Concern{Severity: Severity(w.Severity), Code: w.Code, Store: s.Store, Message: "the certificate: " + w.Message, Evidence: shown, Remedy: "a certificate of CSM has none of this"}
+		f := Concern{Severity: Severity(w.Severity), Code: w.Code, Store: s.Store, Message: "the certificate: " + w.Message,
+			Evidence: shown, Remedy: "a certificate of CSM has none of this"}
 		switch w.Code {
 		case "expired":
 			f.Severity, f.Remedy = Blocker, "do not restart Cassandra: it could not join the ring; renew first"
@@ -111,8 +118,11 @@ func (j *judge) leaf(s *agentv1.StoreFacts, leaf *Found) {
 		if s.Store == "client" && u == x509.ExtKeyUsageClientAuth {
 			continue
 		}
-		if len(leaf.X.ExtKeyUsage)+len(leaf.X.UnknownExtKeyUsage) > 0 && !slices.Contains(leaf.X.ExtKeyUsage, u) && !slices.Contains(leaf.X.ExtKeyUsage, x509.ExtKeyUsageAny) {
-			j.add(Concern{Severity: Error, Code: "wrong-usage", Store: s.Store, Message: "the certificate lacks the usage " + certificate.UsageName(u) + ", which links between nodes need", Evidence: shown, Remedy: "issue it with serverAuth and clientAuth"})
+		if len(leaf.X.ExtKeyUsage)+len(leaf.X.UnknownExtKeyUsage) > 0 && !slices.Contains(leaf.X.ExtKeyUsage, u) &&
+			!slices.Contains(leaf.X.ExtKeyUsage, x509.ExtKeyUsageAny) {
+			j.add(Concern{Severity: Error, Code: "wrong-usage", Store: s.Store, Message: "the certificate lacks the usage " +
+				certificate.UsageName(u) + ", which links between nodes need", Evidence: shown,
+				Remedy: "issue it with serverAuth and clientAuth"})
 		}
 	}
 }
@@ -133,10 +143,14 @@ func (j *judge) names(s *agentv1.StoreFacts, leaf *Found) {
 	if have.Contains(want) {
 		return
 	}
-	f := Concern{Severity: Warning, Code: "names-missing", Store: s.Store, Message: "the certificate lacks " + have.Missing(want).String() + ": require_endpoint_verification, and drivers that verify names, would refuse this node",
-		Evidence: "it carries " + first(have.String(), "no names"), Remedy: "CSM installs only certificates that carry them; keep endpoint verification off until then"}
+	f := Concern{Severity: Warning, Code: "names-missing", Store: s.Store,
+		Message: "the certificate lacks " + have.Missing(want).String() +
+			": require_endpoint_verification, and drivers that verify names, would refuse this node",
+		Evidence: "it carries " + first(have.String(), "no names"),
+		Remedy:   "CSM installs only certificates that carry them; keep endpoint verification off until then"}
 	if i := j.node.Instance; s.Store != "client" && i.GetInternode().GetEndpointVerification() {
-		f.Severity, f.Message = Blocker, "endpoint verification is on and the certificate lacks "+have.Missing(want).String()+": links to this node fail when they reconnect"
+		f.Severity, f.Message = Blocker, "endpoint verification is on and the certificate lacks "+have.Missing(want).String()+
+			": links to this node fail when they reconnect"
 		f.Remedy = "renew the certificate with these names before any restart"
 	}
 	j.add(f)
@@ -163,8 +177,10 @@ func (j *judge) shared(s *agentv1.StoreFacts, leaf *Found) {
 		}
 	}
 	if len(others) > 0 {
-		j.add(Concern{Severity: Error, Code: "shared-key", Store: s.Store, Message: fmt.Sprintf("the same private key serves %d nodes: who takes one host can be each of them", len(others)+1),
-			Evidence: "also on " + some(others), Remedy: "give each node a key of its own; with CSM keys are made on the node and never leave it"})
+		j.add(Concern{Severity: Error, Code: "shared-key", Store: s.Store,
+			Message:  fmt.Sprintf("the same private key serves %d nodes: who takes one host can be each of them", len(others)+1),
+			Evidence: "also on " + some(others),
+			Remedy:   "give each node a key of its own; with CSM keys are made on the node and never leave it"})
 	}
 	var copies []string
 	for _, f := range j.node.Found {
@@ -173,7 +189,8 @@ func (j *judge) shared(s *agentv1.StoreFacts, leaf *Found) {
 		}
 	}
 	if len(copies) > 0 {
-		j.add(Concern{Severity: Warning, Code: "key-copied", Store: s.Store, Message: "the private key lies in other files as well", Evidence: some(copies), Remedy: "remove the copies that nobody needs"})
+		j.add(Concern{Severity: Warning, Code: "key-copied", Store: s.Store,
+			Message: "the private key lies in other files as well", Evidence: some(copies), Remedy: "remove unused copies"})
 	}
 }
 
@@ -189,11 +206,15 @@ func (j *judge) trust(s *agentv1.StoreFacts, leaf *Found) {
 		}
 	}
 	if len(refused) > 0 {
-		j.add(Concern{Severity: Blocker, Code: "peer-untrusted", Store: s.Store, Message: fmt.Sprintf("the truststore does not hold the CA of %d other nodes: links to them fail when they reconnect", len(refused)),
+		j.add(Concern{Severity: Blocker, Code: "peer-untrusted", Store: s.Store,
+			Message: fmt.Sprintf("the truststore does not hold the CA of %d other nodes: links to them fail when they reconnect",
+				len(refused)),
 			Evidence: some(refused), Remedy: "add their CA to " + s.TruststorePath + " before any restart"})
 	}
 	if own := j.ring.leafOf(j.node, s.Store); own != nil && !j.ring.trusts(s, own) {
-		j.add(Concern{Severity: Warning, Code: "own-ca-untrusted", Store: s.Store, Message: "the truststore does not hold the CA of the node's own certificate", Evidence: certificate.Subject(leaf.X), Remedy: "add it: the other nodes need it too"})
+		j.add(Concern{Severity: Warning, Code: "own-ca-untrusted", Store: s.Store,
+			Message:  "the truststore does not hold the CA of the node's own certificate",
+			Evidence: certificate.Subject(leaf.X), Remedy: "add it: the other nodes need it too"})
 	}
 }
 
@@ -214,16 +235,22 @@ func (j *judge) anchors(s *agentv1.StoreFacts) {
 		shown := fmt.Sprintf("%s (sha256 %s) in %s", certificate.Subject(p.X), hex.EncodeToString(p.SHA256[:8]), s.TruststorePath)
 		switch {
 		case j.now.After(p.X.NotAfter):
-			j.add(Concern{Severity: Warning, Code: "anchor-expired", Store: s.Store, Message: "a trust anchor expired on " + p.X.NotAfter.UTC().Format(time.DateOnly), Evidence: shown, Remedy: "once nothing chains to it, " + removeAnchor})
+			j.add(Concern{Severity: Warning, Code: "anchor-expired", Store: s.Store,
+				Message: "a trust anchor expired on " + p.X.NotAfter.UTC().Format(time.DateOnly), Evidence: shown,
+				Remedy: "once nothing chains to it, " + removeAnchor})
 		case !j.ring.used[p.SHA256]:
 			sev := Warning
 			if s.Store == "client" {
 				sev = Info
 			}
-			j.add(Concern{Severity: sev, Code: "anchor-unused", Store: s.Store, Message: "no certificate seen on any node chains to this trust anchor; whoever holds a certificate of it is let in", Evidence: shown, Remedy: "clients may use it; if none does, " + removeAnchor})
+			j.add(Concern{Severity: sev, Code: "anchor-unused", Store: s.Store,
+				Message:  "no certificate seen on any node chains to this trust anchor; any holder of a certificate from it can connect",
+				Evidence: shown, Remedy: "clients may use it; if none does, " + removeAnchor})
 		}
 		if !p.X.IsCA && p.X.BasicConstraintsValid {
-			j.add(Concern{Severity: Info, Code: "anchor-not-ca", Store: s.Store, Message: "a leaf is trusted by itself instead of by its CA", Evidence: shown, Remedy: "a common CA saves touching each truststore at each renewal"})
+			j.add(Concern{Severity: Info, Code: "anchor-not-ca", Store: s.Store,
+				Message: "a leaf is trusted by itself instead of by its CA", Evidence: shown,
+				Remedy: "a common CA saves touching each truststore at each renewal"})
 		}
 	}
 }
@@ -237,6 +264,7 @@ func (j *judge) otherFiles() {
 		}
 	}
 	if len(open) > 0 {
-		j.add(Concern{Severity: Error, Code: "key-readable", Message: "every user of the host may read private keys", Evidence: some(open), Remedy: "chmod 0600, or remove what nobody needs"})
+		j.add(Concern{Severity: Error, Code: "key-readable", Message: "every user of the host may read private keys",
+			Evidence: some(open), Remedy: "chmod 0600, or remove the file if it is unused"})
 	}
 }

@@ -30,5 +30,6 @@ func Why(controller, at, own string, source Source) string {
 	case at == own:
 		return fmt.Sprintf("%s in %s, the agent's region (%s)", controller, at, known)
 	}
-	return fmt.Sprintf("%s in %s: no controller of the agent's region %s (%s) took it, and it goes back by itself", controller, at, own, known)
+	return fmt.Sprintf("%s in %s: no controller of the agent's region %s (%s) took it, and it goes back by itself",
+		controller, at, own, known)
 }

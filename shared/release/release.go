@@ -106,11 +106,14 @@ func OneReload(versions map[string]string) error {
 		r, ok := Parse(v)
 		switch {
 		case !ok:
-			return fault.New(fault.Refused, "release-unknown", "%s runs a release of Cassandra that is not known (%.64q)", n, v).Do("start Cassandra there, and run the agent as its user")
+			return fault.New(fault.Refused, "release-unknown", "%s runs a release of Cassandra that is not known (%.64q)", n, v).
+				Do("start Cassandra there, and run the agent as its user")
 		case r.Reload() == None:
-			return fault.New(fault.Refused, "no-hot-reload", "%s runs Cassandra %.64s, which reads its stores at start only", n, v).Do("upgrade it to 4.1.4 or newer")
+			return fault.New(fault.Refused, "no-hot-reload", "%s runs Cassandra %.64s, which reads its stores at start only", n, v).
+				Do("upgrade it to 4.1.4 or newer")
 		case node != "" && (r.Major != line.Major || r.Minor != line.Minor || r.Reload() != line.Reload()):
-			return fault.New(fault.Refused, "releases-mixed", "%s runs Cassandra %.64s, %s runs %.64s: they differ in when and how they read their stores again", n, v, node, version).
+			return fault.New(fault.Refused, "releases-mixed",
+				"%s runs Cassandra %.64s, %s runs %.64s: they differ in when and how they read their stores again", n, v, node, version).
 				Do("finish the upgrade of Cassandra first; renewals continue meanwhile")
 		}
 		node, version, line = n, v, r

@@ -11,7 +11,8 @@ import (
 func TestEachReleaseReloadsAsItsSourcesSay(t *testing.T) {
 	for version, want := range map[string]release.Reload{
 		"3.11.19": release.None, "4.0.0": release.Joint, "4.0.20": release.Joint, "4.1.0": release.Apart, "4.1.3": release.Apart,
-		"4.1.4": release.Forced, "4.1.10": release.Forced, "5.0.8": release.Forced, "5.0-rc1": release.Forced, "6.0-alpha2": release.Forced, "7.1": release.Forced,
+		"4.1.4": release.Forced, "4.1.10": release.Forced, "5.0.8": release.Forced, "5.0-rc1": release.Forced,
+		"6.0-alpha2": release.Forced, "7.1": release.Forced,
 	} {
 		r, ok := release.Parse(version)
 		if !ok || r.Reload() != want {

@@ -208,7 +208,8 @@ func (s *scanner) unread(path, reason string) {
 }
 
 var extensions = map[string]bool{".pem": true, ".crt": true, ".cer": true, ".der": true, ".key": true, ".p12": true,
-	".pfx": true, ".jks": true, ".keystore": true, ".truststore": true, ".bundle": true, ".ca": true, ".pkcs12": true, ".ks": true, ".ts": true}
+	".pfx": true, ".jks": true, ".keystore": true, ".truststore": true, ".bundle": true, ".ca": true, ".pkcs12": true,
+	".ks": true, ".ts": true}
 
 // looks decides by name or first bytes whether a file is worth reading as a whole.
 func looks(path string, head []byte) bool {
@@ -251,7 +252,9 @@ func (s *scanner) file(path string, fi fs.FileInfo) {
 		x.DER = x.Certificate.Raw
 		x.Weak = Weaknesses(x.Certificate, s.o.Now, s.o.Near)
 		if x.HasPrivateKey && worldReadable(x.Mode) {
-			x.Weak = append(x.Weak, Weakness{"world-readable-key", "error", fmt.Sprintf("each user of this machine can read the private key (mode %04o)", x.Mode)})
+			x.Weak = append(x.Weak,
+				Weakness{"world-readable-key", "error",
+					fmt.Sprintf("each user of this machine can read the private key (mode %04o)", x.Mode)})
 		}
 		s.res.Found = append(s.res.Found, x)
 	}

@@ -26,7 +26,8 @@ var now = time.Date(2026, 11, 22, 0, 0, 0, 0, time.UTC)
 func self(t *testing.T, key crypto.Signer, cn string, notAfter time.Time) *x509.Certificate {
 	t.Helper()
 	serial, _ := certificate.Serial(rand.Reader)
-	tmpl := &x509.Certificate{SerialNumber: serial, Subject: pkix.Name{CommonName: cn}, DNSNames: []string{cn}, NotBefore: now.Add(-time.Hour), NotAfter: notAfter}
+	tmpl := &x509.Certificate{SerialNumber: serial, Subject: pkix.Name{CommonName: cn}, DNSNames: []string{cn},
+		NotBefore: now.Add(-time.Hour), NotAfter: notAfter}
 	der, err := x509.CreateCertificate(rand.Reader, tmpl, tmpl, key.Public(), key)
 	if err != nil {
 		t.Fatal(err)
@@ -67,7 +68,8 @@ func TestCertificatesAreFoundInEachFormat(t *testing.T) {
 	dir, key := t.TempDir(), newKey(t)
 	c := self(t, key, "n1", now.AddDate(1, 0, 0))
 	pw := []byte("changeit")
-	for f, name := range map[keystore.Format]string{keystore.PKCS12: "a/keystore.p12", keystore.JKS: "b/.keystore", keystore.PEM: "c/n1.pem"} {
+	for f, name := range map[keystore.Format]string{keystore.PKCS12: "a/keystore.p12", keystore.JKS: "b/.keystore",
+		keystore.PEM: "c/n1.pem"} {
 		p := pw
 		if f == keystore.PEM {
 			p = nil
@@ -86,7 +88,8 @@ func TestCertificatesAreFoundInEachFormat(t *testing.T) {
 	write(t, filepath.Join(dir, "n1.der"), c.Raw, 0o644)
 	write(t, filepath.Join(dir, "notes.txt"), []byte("nothing"), 0o644)
 	write(t, filepath.Join(dir, "locked.jks"), append([]byte{0xfe, 0xed, 0xfe, 0xed}, 1, 2, 3), 0o644)
-	r, err := scan.Files(context.Background(), []string{dir, filepath.Join(dir, "a"), filepath.Join(dir, "absent")}, scan.Options{Now: now, Passwords: [][]byte{[]byte("wrong!"), pw}})
+	r, err := scan.Files(context.Background(), []string{dir, filepath.Join(dir, "a"), filepath.Join(dir, "absent")},
+		scan.Options{Now: now, Passwords: [][]byte{[]byte("wrong!"), pw}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +101,8 @@ func TestCertificatesAreFoundInEachFormat(t *testing.T) {
 		rel, _ := filepath.Rel(dir, f.Path)
 		got[rel+" "+f.Format] = f.HasPrivateKey
 	}
-	want := map[string]bool{"a/keystore.p12 PKCS12": true, "b/.keystore JKS": true, "c/n1.pem PEM": true, "ts.p12 PKCS12": false, "n1.der DER": false}
+	want := map[string]bool{"a/keystore.p12 PKCS12": true, "b/.keystore JKS": true, "c/n1.pem PEM": true,
+		"ts.p12 PKCS12": false, "n1.der DER": false}
 	if len(r.Found) != len(want) {
 		t.Errorf("found %d: %v", len(r.Found), got)
 	}
@@ -169,7 +173,8 @@ func TestLinksAreNotFollowedOutOfTheRoots(t *testing.T) {
 	c := certificate.EncodePEM(self(t, newKey(t), "n", now.AddDate(1, 0, 0)))
 	write(t, filepath.Join(outside, "out.pem"), c, 0o644)
 	write(t, filepath.Join(dir, "sub", "in.pem"), c, 0o644)
-	for link, target := range map[string]string{"out": outside, "out.pem": filepath.Join(outside, "out.pem"), "in.pem": filepath.Join(dir, "sub", "in.pem"), "loop": dir, "broken": "/nowhere"} {
+	for link, target := range map[string]string{"out": outside, "out.pem": filepath.Join(outside, "out.pem"),
+		"in.pem": filepath.Join(dir, "sub", "in.pem"), "loop": dir, "broken": "/nowhere"} {
 		if err := os.Symlink(target, filepath.Join(dir, link)); err != nil {
 			t.Fatal(err)
 		}

@@ -68,7 +68,8 @@ func KeyWeakness(pub crypto.PublicKey) *Weakness {
 		return &Weakness{"weak-key", "error", "the key is " + name}
 	}
 	if _, ok := pub.(*algorithm.PublicKey); ok {
-		return &Weakness{"post-quantum-key", "warning", "the key is " + name + ", which the TLS of Cassandra's JVMs does not know: no connection can use it"}
+		return &Weakness{"post-quantum-key", "warning",
+			"the key is " + name + ", which the TLS of Cassandra's JVMs does not know: no connection can use it"}
 	}
 	if algorithm.CheckCA(pub) != nil {
 		return &Weakness{"key-below-floor", "info", "the key is " + name + ", below the floor of this system"}

@@ -10,7 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Alternative says what to do with the second, post-quantum signature that a certificate may carry in extensions (ITU-T X.509 (10/2019), 9.8).
+// Alternative says what to do with the second, post-quantum signature that a certificate may carry in extensions (ITU-T
+// X.509 (10/2019), 9.8).
 type Alternative string
 
 // How second signatures are checked.
@@ -69,7 +70,8 @@ func (c *Certificate) classicalLeaf() bool {
 func distrust(c *Certificate) string {
 	remedy := "do not trust it: a certificate that was forged with the classical key alone looks like this"
 	if c.classicalLeaf() {
-		remedy += ". If `csm certificate get " + c.Fingerprint() + "` finds it, its template leaves this signature out: verify it with --alternative cas"
+		remedy += ". If `csm certificate get " + c.Fingerprint() +
+			"` finds it, its template leaves this signature out: verify it with --alternative cas"
 	}
 	return remedy
 }

@@ -27,7 +27,8 @@ func signing(t *testing.T, first, second algorithm.Key) (s certificate.Signing) 
 	return s
 }
 
-func issue(t *testing.T, template *x509.Certificate, own certificate.Signing, parent *x509.Certificate, by certificate.Signing) *x509.Certificate {
+func issue(t *testing.T, template *x509.Certificate, own certificate.Signing, parent *x509.Certificate,
+	by certificate.Signing) *x509.Certificate {
 	t.Helper()
 	serial++
 	template.SerialNumber, template.NotBefore, template.NotAfter = big.NewInt(serial), now.Add(-time.Hour), now.Add(time.Hour)

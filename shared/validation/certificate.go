@@ -82,11 +82,14 @@ type publicKey struct {
 // failed check.
 func Parse(der []byte) (*Certificate, error) {
 	if len(der) > certificate.MaxCertificate {
-		return nil, fault.New(fault.Invalid, "certificate-too-large", "a certificate of %d bytes is not read", len(der)).Do("certificates have at most %d bytes", certificate.MaxCertificate)
+		return nil, fault.New(fault.Invalid, "certificate-too-large", "a certificate of %d bytes is not read", len(der)).
+			Do("certificates have at most %d bytes", certificate.MaxCertificate)
 	}
 	c := &Certificate{Raw: der, pathLen: -1, explicitPolicy: -1, inhibitMapping: -1, inhibitAny: -1}
 	if what := c.parse(der); what != "" {
-		return nil, fault.New(fault.Invalid, "bad-certificate", "the certificate cannot be read: its %s is not as RFC 5280, 4.1 says", what).Do("ask the CA for the certificate again, in DER or PEM")
+		return nil, fault.New(fault.Invalid, "bad-certificate",
+			"the certificate cannot be read: its %s is not as RFC 5280, 4.1 says", what).
+			Do("ask the CA for the certificate again, in DER or PEM")
 	}
 	return c, nil
 }
@@ -130,7 +133,8 @@ func (c *Certificate) parseSigned(tbs cryptobyte.String) string {
 	if c.Issuer, ok = readName(&tbs); !ok {
 		return "issuer"
 	}
-	if !tbs.ReadASN1(&validity, cbasn1.SEQUENCE) || !readTime(&validity, &c.NotBefore, &c.generalized[0]) || !readTime(&validity, &c.NotAfter, &c.generalized[1]) || !validity.Empty() {
+	if !tbs.ReadASN1(&validity, cbasn1.SEQUENCE) || !readTime(&validity, &c.NotBefore, &c.generalized[0]) ||
+		!readTime(&validity, &c.NotAfter, &c.generalized[1]) || !validity.Empty() {
 		return "validity"
 	}
 	if c.Subject, ok = readName(&tbs); !ok {
@@ -213,7 +217,8 @@ func readExtensions(in *cryptobyte.String, problems *[]problem) (out []extension
 		var one, id cryptobyte.String
 		var e extension
 		if !list.ReadASN1(&one, cbasn1.SEQUENCE) || !one.ReadASN1(&id, cbasn1.OBJECT_IDENTIFIER) ||
-			one.PeekASN1Tag(cbasn1.BOOLEAN) && !one.ReadASN1Boolean(&e.critical) || !one.ReadASN1(&e.value, cbasn1.OCTET_STRING) || !one.Empty() {
+			one.PeekASN1Tag(cbasn1.BOOLEAN) && !one.ReadASN1Boolean(&e.critical) ||
+			!one.ReadASN1(&e.value, cbasn1.OCTET_STRING) || !one.Empty() {
 			return nil, false
 		}
 		e.id = oid(id)

@@ -26,9 +26,11 @@ func (s *search) checkValidity(r *report, c *Certificate, at int) {
 	now := s.query.At
 	switch {
 	case now.Before(c.NotBefore):
-		r.fail(at, name, section, fmt.Sprintf("%s is valid only from %s", c, stamp(c.NotBefore)), "wait, or check the clock of the machine that asks")
+		r.fail(at, name, section, fmt.Sprintf("%s is valid only from %s", c, stamp(c.NotBefore)),
+			"wait, or check the clock of the machine that asks")
 	case now.After(c.NotAfter):
-		r.fail(at, name, section, fmt.Sprintf("%s expired on %s", c, stamp(c.NotAfter)), "renew it, or replace it in the chain with the renewed one")
+		r.fail(at, name, section, fmt.Sprintf("%s expired on %s", c, stamp(c.NotAfter)),
+			"renew it, or replace it in the chain with the renewed one")
 	default:
 		r.pass(at, name, section, fmt.Sprintf("valid from %s to %s", stamp(c.NotBefore), stamp(c.NotAfter)))
 	}
@@ -40,7 +42,9 @@ func stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST"
 func (s *search) checkAlgorithm(r *report, c *Certificate, at int) {
 	const name = "algorithm"
 	if c.algorithm.id != c.inner.id || c.algorithm.parameters != c.inner.parameters {
-		r.fail(at, name, "RFC 5280, 4.1.1.2", fmt.Sprintf("%s names the signature algorithm %s outside and %s inside", c, c.algorithm, c.inner), "ask the CA for a new certificate")
+		r.fail(at, name, "RFC 5280, 4.1.1.2",
+			fmt.Sprintf("%s names the signature algorithm %s outside and %s inside", c, c.algorithm, c.inner),
+			"ask the CA for a new certificate")
 		return
 	}
 	if c.algorithm.hash() == crypto.SHA1 {
@@ -67,11 +71,13 @@ func (s *search) checkExtensions(r *report, c *Certificate, at int) {
 	const name = "extensions"
 	before := r.failures
 	for _, p := range c.problems {
-		r.fail(at, name, "RFC 5280, "+p.section, fmt.Sprintf("%s cannot be processed: %s", c, p.text), "ask the CA for a certificate that follows the RFC")
+		r.fail(at, name, "RFC 5280, "+p.section, fmt.Sprintf("%s cannot be processed: %s", c, p.text),
+			"ask the CA for a certificate that follows the RFC")
 	}
 	for _, e := range c.extensions {
 		if _, ok := readers[e.id]; e.critical && !ok {
-			r.fail(at, name, "RFC 5280, 4.2", fmt.Sprintf("%s has the critical extension %s, which is not known", c, e.id), "ask the CA to mark this extension as not critical, or to leave it out")
+			r.fail(at, name, "RFC 5280, 4.2", fmt.Sprintf("%s has the critical extension %s, which is not known", c, e.id),
+				"ask the CA to mark this extension as not critical, or to leave it out")
 		}
 	}
 	if r.failures == before && len(c.extensions) > 0 {
@@ -100,11 +106,13 @@ func (s *search) checkPurpose(r *report, c *Certificate, at int) {
 		if at > 0 {
 			remedy = "use a CA that may issue certificates for " + usageName(wanted)
 		}
-		r.fail(at, name, "RFC 5280, 4.2.1.12", fmt.Sprintf("extKeyUsage of %s does not have %s: it has %v", c, usageName(wanted), has), remedy)
+		r.fail(at, name, "RFC 5280, 4.2.1.12",
+			fmt.Sprintf("extKeyUsage of %s does not have %s: it has %v", c, usageName(wanted), has), remedy)
 		return
 	}
 	if at == 0 && c.hasUsage && c.usage&bits == 0 {
-		r.fail(at, name, "RFC 5280, 4.2.1.12", fmt.Sprintf("keyUsage of %s does not fit %s: it needs %s", c, usageName(wanted), bitsText), "issue it with digitalSignature")
+		r.fail(at, name, "RFC 5280, 4.2.1.12",
+			fmt.Sprintf("keyUsage of %s does not fit %s: it needs %s", c, usageName(wanted), bitsText), "issue it with digitalSignature")
 		return
 	}
 	r.pass(at, name, "RFC 5280, 4.2.1.12", "may be used for "+usageName(wanted))
@@ -115,13 +123,17 @@ func (s *search) checkCA(r *report, c *Certificate, at int) {
 	const name, section = "ca", "RFC 5280, 6.1.4 (k)"
 	switch {
 	case c.version < 3:
-		r.fail(at, name, section, fmt.Sprintf("%s is a certificate of version %d, which cannot say that it is a CA", c, c.version), "trust it directly, or replace it with one of version 3")
+		r.fail(at, name, section, fmt.Sprintf("%s is a certificate of version %d, which cannot say that it is a CA", c, c.version),
+			"trust it directly, or replace it with one of version 3")
 	case !c.hasBasic:
-		r.fail(at, name, section, fmt.Sprintf("%s is not a CA: it has no basicConstraints", c), "use the certificate of the CA that issued the one below")
+		r.fail(at, name, section, fmt.Sprintf("%s is not a CA: it has no basicConstraints", c),
+			"use the certificate of the CA that issued the one below")
 	case !c.ca:
-		r.fail(at, name, section, fmt.Sprintf("%s is not a CA: its basicConstraints say so", c), "use the certificate of the CA that issued the one below")
+		r.fail(at, name, section, fmt.Sprintf("%s is not a CA: its basicConstraints say so", c),
+			"use the certificate of the CA that issued the one below")
 	case c.hasUsage && c.usage&keyCertSign == 0:
-		r.fail(at, name, "RFC 5280, 6.1.4 (n)", fmt.Sprintf("%s may not sign certificates: its keyUsage has no keyCertSign", c), "use a CA whose key may sign certificates")
+		r.fail(at, name, "RFC 5280, 6.1.4 (n)", fmt.Sprintf("%s may not sign certificates: its keyUsage has no keyCertSign", c),
+			"use a CA whose key may sign certificates")
 	default:
 		r.pass(at, name, section, "is a CA and may sign certificates")
 	}
@@ -141,7 +153,9 @@ func (s *search) checkDepth(r *report, c *Certificate, path []*Certificate) {
 	}
 	const name, section = "path-length", "RFC 5280, 6.1.4 (l)"
 	if below > c.pathLen {
-		r.fail(len(path), name, section, fmt.Sprintf("%s allows at most %d CAs between itself and the target, and the path has %d", c, c.pathLen, below), "issue from a CA that is higher up, or ask for a CA certificate with a greater path length")
+		r.fail(len(path), name, section,
+			fmt.Sprintf("%s allows at most %d CAs between itself and the target, and the path has %d", c, c.pathLen, below),
+			"issue from a CA that is higher up, or ask for a CA certificate with a greater path length")
 		return
 	}
 	r.pass(len(path), name, section, fmt.Sprintf("allows %d CAs between itself and the target; the path has %d", c.pathLen, below))
@@ -162,7 +176,8 @@ func (s *search) checkNames(r *report, c *Certificate, at int, above []*Certific
 		constrained = true
 		for _, n := range c.constrained() {
 			if why := ca.constraints.refuses(n, s.meter.compare); why != "" {
-				r.fail(at, name, section, fmt.Sprintf("%s is outside of the name constraints of %s: %s", c, ca, why), "issue it with permitted names, or from another CA")
+				r.fail(at, name, section, fmt.Sprintf("%s is outside of the name constraints of %s: %s", c, ca, why),
+					"issue it with permitted names, or from another CA")
 				return
 			}
 		}
@@ -187,7 +202,8 @@ func (s *search) checkSignature(r *report, c *Certificate, at int, issuer *Certi
 	done, err := s.secondSignature(c, issuer)
 	switch {
 	case err != nil:
-		r.fail(at, "alternative-signature", "ITU-T X.509, 9.8", fmt.Sprintf("the second, post-quantum signature of %s does not hold: %v", c, err), distrust(c))
+		r.fail(at, "alternative-signature", "ITU-T X.509, 9.8",
+			fmt.Sprintf("the second, post-quantum signature of %s does not hold: %v", c, err), distrust(c))
 	case done:
 		r.pass(at, "alternative-signature", "ITU-T X.509, 9.8", fmt.Sprintf("also signed with the second key of %s", issuer))
 	}

@@ -57,7 +57,8 @@ func readBase(tree *cryptobyte.String) (generalName, error) {
 	}
 	if base.kind == rfc822Name || base.kind == dnsName || base.kind == uriName {
 		host := base.text[strings.LastIndexByte(base.text, '@')+1:]
-		if _, err := hostName(strings.TrimPrefix(host, ".")); err != nil && base.text != "" || host != base.text && base.kind != rfc822Name {
+		if _, err := hostName(strings.TrimPrefix(host, ".")); err != nil && base.text != "" ||
+			host != base.text && base.kind != rfc822Name {
 			return base, fmt.Errorf("the constraint %q on %ss is no host or domain, and would hold for none", base.text, base.kind)
 		}
 	}

@@ -50,11 +50,13 @@ type issuingPoint struct {
 // ParseCRL reads a revocation list in DER.
 func ParseCRL(der []byte) (*CRL, error) {
 	if len(der) > MaxCRL {
-		return nil, fault.New(fault.Invalid, "crl-too-large", "a revocation list of %d bytes is not read", len(der)).Do("lists have at most %d MiB", MaxCRL>>20)
+		return nil, fault.New(fault.Invalid, "crl-too-large", "a revocation list of %d bytes is not read", len(der)).
+			Do("lists have at most %d MiB", MaxCRL>>20)
 	}
 	l := &CRL{}
 	if what := l.parse(der); what != "" {
-		return nil, fault.New(fault.Invalid, "bad-crl", "the revocation list cannot be read: its %s is not as RFC 5280, 5.1 says", what).Do("fetch it again from the CA, in DER or PEM")
+		return nil, fault.New(fault.Invalid, "bad-crl", "the revocation list cannot be read: its %s is not as RFC 5280, 5.1 says", what).
+			Do("fetch it again from the CA, in DER or PEM")
 	}
 	return l, nil
 }
@@ -85,7 +87,8 @@ func (l *CRL) parse(der cryptobyte.String) string {
 	if (tbs.PeekASN1Tag(cbasn1.UTCTime) || tbs.PeekASN1Tag(cbasn1.GeneralizedTime)) && !readTime(&tbs, &l.NextUpdate, &generalized) {
 		return "nextUpdate"
 	}
-	if !tbs.ReadOptionalASN1(&l.entries, &present, cbasn1.SEQUENCE) || !tbs.ReadOptionalASN1(&extensions, &present, cbasn1.Tag(0).ContextSpecific().Constructed()) || !tbs.Empty() {
+	if !tbs.ReadOptionalASN1(&l.entries, &present, cbasn1.SEQUENCE) ||
+		!tbs.ReadOptionalASN1(&extensions, &present, cbasn1.Tag(0).ContextSpecific().Constructed()) || !tbs.Empty() {
 		return "list of entries"
 	}
 	if present {
@@ -137,7 +140,8 @@ func readIssuingPoint(in cryptobyte.String, issuer Name) (*issuingPoint, error) 
 	p := &issuingPoint{raw: string(in), reasons: allReasons}
 	var body, name cryptobyte.String
 	var named bool
-	if !in.ReadASN1(&body, cbasn1.SEQUENCE) || !in.Empty() || !body.ReadOptionalASN1(&name, &named, cbasn1.Tag(0).ContextSpecific().Constructed()) {
+	if !in.ReadASN1(&body, cbasn1.SEQUENCE) || !in.Empty() ||
+		!body.ReadOptionalASN1(&name, &named, cbasn1.Tag(0).ContextSpecific().Constructed()) {
 		return p, errEncoding
 	}
 	var err error
@@ -176,7 +180,8 @@ type entry struct {
 
 const removeFromCRL = 8
 
-var reasonNames = [...]string{"unspecified", "keyCompromise", "cACompromise", "affiliationChanged", "superseded", "cessationOfOperation", "certificateHold", "", "removeFromCRL",
+var reasonNames = [...]string{"unspecified", "keyCompromise", "cACompromise", "affiliationChanged", "superseded",
+	"cessationOfOperation", "certificateHold", "", "removeFromCRL",
 	"privilegeWithdrawn", "aACompromise"}
 
 func (e entry) String() string {

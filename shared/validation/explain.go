@@ -51,11 +51,14 @@ func (s *search) unfinished(path []*Certificate) *attempt {
 	case len(s.anchors.all) == 0:
 		a.fail(last, "issuer", section, "there is no trust anchor", "name the root certificates that you trust")
 	case c.selfIssued() && s.signature(c, c.key) == nil:
-		a.fail(last, "issuer", section, fmt.Sprintf("%s is self-signed, and is not a trust anchor", c), "add it to the trust anchors if you trust it")
+		a.fail(last, "issuer", section, fmt.Sprintf("%s is self-signed, and is not a trust anchor", c),
+			"add it to the trust anchors if you trust it")
 	case len(s.cas.named(c.Issuer)) > 0:
-		a.fail(last, "issuer", section, fmt.Sprintf("no path was found from %s to a trust anchor", c), "leave out certificates that do not belong to the chain")
+		a.fail(last, "issuer", section, fmt.Sprintf("no path was found from %s to a trust anchor", c),
+			"leave out certificates that do not belong to the chain")
 	default:
-		a.fail(last, "issuer", section, fmt.Sprintf("the issuer of %s is missing: %s is neither a trust anchor nor among the certificates", c, c.Issuer),
+		a.fail(last, "issuer", section,
+			fmt.Sprintf("the issuer of %s is missing: %s is neither a trust anchor nor among the certificates", c, c.Issuer),
 			"add the certificate of this CA")
 	}
 	return a

@@ -57,8 +57,10 @@ func extensionName(id oid) string {
 
 // sections maps extensions to their section in RFC 5280. All others fall under 4.2.
 var sections = map[oid]string{
-	oidAuthorityKeyID: "4.2.1.1", oidSubjectKeyID: "4.2.1.2", oidKeyUsage: "4.2.1.3", oidPolicies: "4.2.1.4", oidMappings: "4.2.1.5", oidSubjectAltName: "4.2.1.6",
-	oidBasicConstraints: "4.2.1.9", oidNameConstraints: "4.2.1.10", oidPolicyLimits: "4.2.1.11", oidExtKeyUsage: "4.2.1.12", oidCRLPoints: "4.2.1.13", oidInhibitAny: "4.2.1.14",
+	oidAuthorityKeyID: "4.2.1.1", oidSubjectKeyID: "4.2.1.2", oidKeyUsage: "4.2.1.3", oidPolicies: "4.2.1.4",
+	oidMappings: "4.2.1.5", oidSubjectAltName: "4.2.1.6",
+	oidBasicConstraints: "4.2.1.9", oidNameConstraints: "4.2.1.10", oidPolicyLimits: "4.2.1.11", oidExtKeyUsage: "4.2.1.12",
+	oidCRLPoints: "4.2.1.13", oidInhibitAny: "4.2.1.14",
 	oidFreshestCRL: "4.2.1.15", oidAuthorityInfo: "4.2.2.1", oidSubjectInfo: "4.2.2.2",
 }
 
@@ -238,7 +240,8 @@ func (c *Certificate) readMappings(in cryptobyte.String) error {
 	}
 	for !body.Empty() {
 		var one, from, to cryptobyte.String
-		if !body.ReadASN1(&one, cbasn1.SEQUENCE) || !one.ReadASN1(&from, cbasn1.OBJECT_IDENTIFIER) || !one.ReadASN1(&to, cbasn1.OBJECT_IDENTIFIER) || !one.Empty() {
+		if !body.ReadASN1(&one, cbasn1.SEQUENCE) || !one.ReadASN1(&from, cbasn1.OBJECT_IDENTIFIER) ||
+			!one.ReadASN1(&to, cbasn1.OBJECT_IDENTIFIER) || !one.Empty() {
 			return errEncoding
 		}
 		c.mappings = append(c.mappings, mapping{oid(from), oid(to)})

@@ -47,7 +47,8 @@ func newKey(t testing.TB) crypto.Signer {
 }
 
 func caTemplate(name string) *x509.Certificate {
-	return &x509.Certificate{Subject: pkix.Name{CommonName: name}, IsCA: true, BasicConstraintsValid: true, MaxPathLen: -1, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign}
+	return &x509.Certificate{Subject: pkix.Name{CommonName: name}, IsCA: true, BasicConstraintsValid: true, MaxPathLen: -1,
+		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign}
 }
 
 func newRoot(t testing.TB, name string, changes ...change) *authority {
@@ -96,7 +97,8 @@ func (a *authority) cross(o *authority, changes ...change) *x509.Certificate {
 }
 
 func leafTemplate() *x509.Certificate {
-	return &x509.Certificate{Subject: pkix.Name{CommonName: "n1"}, DNSNames: []string{"n1.example"}, KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
+	return &x509.Certificate{Subject: pkix.Name{CommonName: "n1"}, DNSNames: []string{"n1.example"},
+		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
 }
 
 // leaf makes a certificate for n1.example.
@@ -138,7 +140,8 @@ func mustFail(t testing.TB, what string, q validation.Query, check string, words
 	t.Helper()
 	r := validation.Verify(context.Background(), q)
 	failed := r.Failed()
-	if r.Valid || len(failed) == 0 || failed[0].Name != check || failed[0].Remedy == "" || !strings.HasPrefix(failed[0].Section, "RFC ") && !strings.HasPrefix(failed[0].Section, "ITU") {
+	if r.Valid || len(failed) == 0 || failed[0].Name != check || failed[0].Remedy == "" ||
+		!strings.HasPrefix(failed[0].Section, "RFC ") && !strings.HasPrefix(failed[0].Section, "ITU") {
 		t.Fatalf("%s: valid = %t, %+v; want a failed %s", what, r.Valid, failed, check)
 	}
 	for _, w := range words {
@@ -186,7 +189,8 @@ func (a *authority) resign(like *x509.Certificate, tbs []byte) []byte {
 	a.t.Helper()
 	var whole, signed, algorithm cryptobyte.String
 	in := cryptobyte.String(like.Raw)
-	if !in.ReadASN1(&whole, cbasn1.SEQUENCE) || !whole.ReadASN1Element(&signed, cbasn1.SEQUENCE) || !whole.ReadASN1Element(&algorithm, cbasn1.SEQUENCE) {
+	if !in.ReadASN1(&whole, cbasn1.SEQUENCE) || !whole.ReadASN1Element(&signed, cbasn1.SEQUENCE) ||
+		!whole.ReadASN1Element(&algorithm, cbasn1.SEQUENCE) {
 		a.t.Fatal("not a certificate")
 	}
 	var b cryptobyte.Builder
@@ -223,7 +227,8 @@ func everything(c *x509.Certificate) {
 	_, network, _ := net.ParseCIDR("10.0.0.0/8")
 	c.PermittedDNSDomains, c.PermittedIPRanges, c.PermittedEmailAddresses, c.PermittedURIDomains = []string{"example"}, []*net.IPNet{network}, []string{"ada@example"}, []string{".example"}
 	c.ExcludedDNSDomains, c.PermittedDNSDomainsCritical = []string{"other.example"}, true
-	c.DNSNames, c.IPAddresses, c.EmailAddresses, c.URIs = []string{"a.example"}, []net.IP{{10, 0, 0, 1}}, []string{"ada@example"}, []*url.URL{{Scheme: "https", Host: "a.example"}}
+	c.DNSNames, c.IPAddresses, c.EmailAddresses, c.URIs = []string{"a.example"}, []net.IP{{10, 0, 0,
+		1}}, []string{"ada@example"}, []*url.URL{{Scheme: "https", Host: "a.example"}}
 	c.CRLDistributionPoints, c.OCSPServer = []string{"http://csm.example/1.crl"}, []string{"http://csm.example/ocsp"}
 	c.ExtKeyUsage, c.MaxPathLen = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, 2
 	issuer := append([]byte{0xa1, 5, 0x82, 3}, "a.b"...)

@@ -17,7 +17,8 @@ func seeds(f *testing.F) (ca *authority, cert, list, answer []byte) {
 	l := listTemplate(ca.cert)
 	forPoint("http://csm.example/1.crl")(l)
 	list = ca.rawList(l)
-	answer, err := ocsp.CreateResponse(ca.cert, ca.cert, ocsp.Response{SerialNumber: ca.cert.SerialNumber, ThisUpdate: now, NextUpdate: now.Add(time.Hour), Certificate: ca.cert}, ca.key)
+	answer, err := ocsp.CreateResponse(ca.cert, ca.cert,
+		ocsp.Response{SerialNumber: ca.cert.SerialNumber, ThisUpdate: now, NextUpdate: now.Add(time.Hour), Certificate: ca.cert}, ca.key)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -35,11 +36,14 @@ func FuzzCertificate(f *testing.F) {
 			return
 		}
 		// Every certificate that parses must be verifiable, as target and as CA.
-		r := validation.Verify(context.Background(), validation.Query{Target: c, Chain: append(root, c), Anchors: root, At: now, Host: "n1.example", Purpose: validation.Server})
+		r := validation.Verify(context.Background(),
+			validation.Query{Target: c, Chain: append(root, c), Anchors: root, At: now, Host: "n1.example", Purpose: validation.Server})
 		if r.Valid == (len(r.Failed()) > 0) {
 			t.Errorf("valid = %t with %v", r.Valid, r.Failed())
 		}
-		validation.Verify(context.Background(), validation.Query{Target: root[0], Chain: []*validation.Certificate{c}, Anchors: []*validation.Certificate{c}, At: now, Strict: true})
+		validation.Verify(context.Background(),
+			validation.Query{Target: root[0], Chain: []*validation.Certificate{c}, Anchors: []*validation.Certificate{c},
+				At: now, Strict: true})
 		_ = c.String() + c.Serial()
 	})
 }
@@ -53,7 +57,9 @@ func FuzzCRL(f *testing.F) {
 		if err != nil {
 			return
 		}
-		validation.Verify(context.Background(), validation.Query{Target: leaf[0], Anchors: parse(t, ca.cert), CRLs: []*validation.CRL{l}, At: now, Revocation: validation.RevocationOfAll})
+		validation.Verify(context.Background(),
+			validation.Query{Target: leaf[0], Anchors: parse(t, ca.cert), CRLs: []*validation.CRL{l}, At: now,
+				Revocation: validation.RevocationOfAll})
 	})
 }
 
@@ -66,6 +72,8 @@ func FuzzOCSP(f *testing.F) {
 		if err != nil {
 			return
 		}
-		validation.Verify(context.Background(), validation.Query{Target: leaf[0], Anchors: parse(t, ca.cert), Answers: []*validation.OCSP{a}, At: now, Revocation: validation.RevocationOfAll})
+		validation.Verify(context.Background(),
+			validation.Query{Target: leaf[0], Anchors: parse(t, ca.cert), Answers: []*validation.OCSP{a}, At: now,
+				Revocation: validation.RevocationOfAll})
 	})
 }

@@ -24,7 +24,8 @@ const (
 	registeredID
 )
 
-var kindNames = [...]string{"otherName", "e-mail address", "DNS name", "X.400 address", "directory name", "EDI party name", "URI", "IP address", "registered ID"}
+var kindNames = [...]string{"otherName", "e-mail address", "DNS name", "X.400 address", "directory name", "EDI party name",
+	"URI", "IP address", "registered ID"}
 
 func (k nameKind) String() string { return kindNames[k] }
 

@@ -47,7 +47,8 @@ func (n Name) within(base Name) bool {
 }
 
 var attributeNames = map[oid]string{
-	known("2.5.4.3"): "CN", known("2.5.4.4"): "SN", known("2.5.4.5"): "serialNumber", known("2.5.4.6"): "C", known("2.5.4.7"): "L", known("2.5.4.8"): "ST",
+	known("2.5.4.3"): "CN", known("2.5.4.4"): "SN", known("2.5.4.5"): "serialNumber", known("2.5.4.6"): "C",
+	known("2.5.4.7"): "L", known("2.5.4.8"): "ST",
 	known("2.5.4.9"): "STREET", known("2.5.4.10"): "O", known("2.5.4.11"): "OU", known("2.5.4.12"): "title", known("2.5.4.42"): "GN",
 	known("0.9.2342.19200300.100.1.1"): "UID", known("0.9.2342.19200300.100.1.25"): "DC", attributeMail: "emailAddress",
 }
@@ -82,7 +83,8 @@ func (n *Name) add(rdn cryptobyte.String, texts *[]string) bool {
 	for !rdn.Empty() {
 		var pair, id, value cryptobyte.String
 		var tag cbasn1.Tag
-		if !rdn.ReadASN1(&pair, cbasn1.SEQUENCE) || !pair.ReadASN1(&id, cbasn1.OBJECT_IDENTIFIER) || !pair.ReadAnyASN1(&value, &tag) || !pair.Empty() {
+		if !rdn.ReadASN1(&pair, cbasn1.SEQUENCE) || !pair.ReadASN1(&id, cbasn1.OBJECT_IDENTIFIER) ||
+			!pair.ReadAnyASN1(&value, &tag) || !pair.Empty() {
 			return false
 		}
 		text, ok := decodeText(tag, value)

@@ -44,7 +44,8 @@ func TestNamesAreComparedAsPeopleReadThem(t *testing.T) {
 	if b := dn(t, "C=de", "!O=ACME ltd ", "!CN=root"); !a.equal(b) {
 		t.Errorf("%s is not %s", a, b)
 	}
-	for _, b := range []Name{dn(t, "C=DE", "CN=Root", "O=Acme Ltd"), dn(t, "C=DE", "O=AcmeLtd", "CN=Root"), dn(t, "C=DE", "O=Acme Ltd"), dn(t, "C=DE", "OU=Acme Ltd", "CN=Root")} {
+	for _, b := range []Name{dn(t, "C=DE", "CN=Root", "O=Acme Ltd"), dn(t, "C=DE", "O=AcmeLtd", "CN=Root"),
+		dn(t, "C=DE", "O=Acme Ltd"), dn(t, "C=DE", "OU=Acme Ltd", "CN=Root")} {
 		if a.equal(b) {
 			t.Errorf("%s is %s", a, b)
 		}
@@ -87,18 +88,21 @@ func general(t testing.TB, s string) generalName {
 
 func TestNameConstraints(t *testing.T) {
 	for _, x := range []struct{ name, constraint, in, out string }{
-		{"DNS", "DNS:example.org", "DNS:example.org DNS:a.b.EXAMPLE.org DNS:*.example.org", "DNS:badexample.org DNS:org DNS:example.org. DNS:*.org"},
+		{"DNS", "DNS:example.org", "DNS:example.org DNS:a.b.EXAMPLE.org DNS:*.example.org",
+			"DNS:badexample.org DNS:org DNS:example.org. DNS:*.org"},
 		{"one host", "DNS:n1.example.org", "DNS:n1.example.org DNS:a.n1.example.org", "DNS:*.example.org DNS:n2.example.org"},
 		{"a leading dot", "DNS:.example.org", "DNS:a.example.org DNS:*.example.org", "DNS:example.org DNS:aexample.org"},
 		{"all DNS names", "DNS:", "DNS:a DNS:a.b", "DNS:a..b"},
 		{"IPv4", "IP:10.0.0.0/8", "IP:10.1.2.3", "IP:11.0.0.1 IP:fd00::1 IP:::ffff:10.1.2.3"},
 		{"IPv6", "IP:fd00::/8", "IP:fd12::1", "IP:fe80::1 IP:10.0.0.1"},
-		{"a host's mailboxes", "mail:example.org", "mail:ada@example.org mail:ada@EXAMPLE.org mail8:ädä@example.org", "mail:ada@a.example.org mail:ada mail:@example.org mail8:ada@example.com"},
+		{"a host's mailboxes", "mail:example.org", "mail:ada@example.org mail:ada@EXAMPLE.org mail8:ädä@example.org",
+			"mail:ada@a.example.org mail:ada mail:@example.org mail8:ada@example.com"},
 		{"a domain's mailboxes", "mail:.example.org", "mail:ada@a.example.org", "mail:ada@example.org"},
 		{"two @", "mail:example.org", `mail:"a@b"@example.org`, `mail:a@b@example.org mail:"a"@"b"@example.org mail8:ä@b@example.org`},
 		{"two @ in a URI", "URI:example.org", "URI:https://a@example.org/@", "URI:https://a@b@example.org/"},
 		{"one mailbox", "mail:ada@example.org", "mail:ada@Example.org", "mail:Ada@example.org mail:bob@example.org"},
-		{"a host's URIs", "URI:example.org", "URI:spiffe://example.org/node URI:https://u:p@example.org:99/x?y#z", "URI:https://a.example.org URI:https://10.0.0.1/ URI:https://[::1]:8/ URI:urn:a:b URI:https://x.com/@example.org URI:https://x.com\\@example.org"},
+		{"a host's URIs", "URI:example.org", "URI:spiffe://example.org/node URI:https://u:p@example.org:99/x?y#z",
+			"URI:https://a.example.org URI:https://10.0.0.1/ URI:https://[::1]:8/ URI:urn:a:b URI:https://x.com/@example.org URI:https://x.com\\@example.org"},
 		{"a domain's URIs", "URI:.example.org", "URI:https://a.example.org/", "URI:https://example.org/ URI:https:///example.org"},
 		{"directory names", "DN:C=DE/O=Acme", "DN:C=DE/O=acme/CN=x DN:C=DE/O=Acme", "DN:C=DE/CN=Acme DN:O=Acme/C=DE DN:C=DE"},
 		{"names without a rule for constraints", "other:1.2.3", "other:1.2.4", "other:1.2.3"},
@@ -127,7 +131,8 @@ func TestNameConstraints(t *testing.T) {
 		}
 	}
 	excluded := constraints{excluded: []generalName{general(t, "DNS:n1.example.org")}}
-	for n, refused := range map[string]bool{"DNS:*.example.org": true, "DNS:n2.example.org": false, "DNS:*.a.example.org": false, "DNS:*.n1.example.org": true} {
+	for n, refused := range map[string]bool{"DNS:*.example.org": true, "DNS:n2.example.org": false,
+		"DNS:*.a.example.org": false, "DNS:*.n1.example.org": true} {
 		if why := excluded.refuses(general(t, n), func() bool { return true }); (why != "") != refused {
 			t.Errorf("excluded n1.example.org, %s: %q", n, why)
 		}
@@ -135,9 +140,12 @@ func TestNameConstraints(t *testing.T) {
 }
 
 func TestHosts(t *testing.T) {
-	c := &Certificate{names: []generalName{general(t, "DNS:n1.example.org"), general(t, "DNS:*.ring.example.org"), general(t, "IP:10.0.0.1"), general(t, "IP:fd00::1"), general(t, "DNS:10.0.0.2")}}
-	for host, want := range map[string]bool{"n1.example.org": true, "N1.Example.Org.": true, "a.ring.example.org": true, "10.0.0.1": true, "fd00:0::1": true, "[fd00::1]": true, "::ffff:10.0.0.1": true,
-		"a.b.ring.example.org": false, "ring.example.org": false, "*.ring.example.org": false, "10.0.0.2": false, "n2.example.org": false, "": false} {
+	c := &Certificate{names: []generalName{general(t, "DNS:n1.example.org"), general(t, "DNS:*.ring.example.org"),
+		general(t, "IP:10.0.0.1"), general(t, "IP:fd00::1"), general(t, "DNS:10.0.0.2")}}
+	for host, want := range map[string]bool{"n1.example.org": true, "N1.Example.Org.": true, "a.ring.example.org": true,
+		"10.0.0.1": true, "fd00:0::1": true, "[fd00::1]": true, "::ffff:10.0.0.1": true,
+		"a.b.ring.example.org": false, "ring.example.org": false, "*.ring.example.org": false, "10.0.0.2": false,
+		"n2.example.org": false, "": false} {
 		if c.matchesHost(host) != want {
 			t.Errorf("%q: %t", host, !want)
 		}

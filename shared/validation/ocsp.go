@@ -46,10 +46,12 @@ var responseStatus = map[int]string{1: "malformedRequest", 2: "internalError", 3
 // ParseOCSP reads an OCSP response in DER.
 func ParseOCSP(der []byte) (*OCSP, error) {
 	if len(der) > MaxOCSP {
-		return nil, fault.New(fault.Invalid, "ocsp-too-large", "an OCSP response of %d bytes is not read", len(der)).Do("responses have at most %d MiB", MaxOCSP>>20)
+		return nil, fault.New(fault.Invalid, "ocsp-too-large", "an OCSP response of %d bytes is not read", len(der)).
+			Do("responses have at most %d MiB", MaxOCSP>>20)
 	}
 	bad := func(what string) error {
-		return fault.New(fault.Invalid, "bad-ocsp", "the OCSP response cannot be read: its %s is not as RFC 6960, 4.2.1 says", what).Do("write it with `openssl ocsp -respout FILE`")
+		return fault.New(fault.Invalid, "bad-ocsp", "the OCSP response cannot be read: its %s is not as RFC 6960, 4.2.1 says", what).
+			Do("write it with `openssl ocsp -respout FILE`")
 	}
 	var whole, wrapped, body, kind, response cryptobyte.String
 	var status int
@@ -58,7 +60,8 @@ func ParseOCSP(der []byte) (*OCSP, error) {
 		return nil, bad("status")
 	}
 	if status != 0 {
-		return nil, fault.New(fault.Invalid, "ocsp-error", "the OCSP responder gave no answer, but the error %d %s", status, responseStatus[status]).Do("ask it again, or another responder")
+		return nil, fault.New(fault.Invalid, "ocsp-error", "the OCSP responder gave no answer, but the error %d %s", status,
+			responseStatus[status]).Do("ask it again, or another responder")
 	}
 	if !whole.ReadASN1(&wrapped, cbasn1.Tag(0).ContextSpecific().Constructed()) || !wrapped.ReadASN1(&body, cbasn1.SEQUENCE) ||
 		!body.ReadASN1(&kind, cbasn1.OBJECT_IDENTIFIER) || oid(kind) != oidBasicResponse || !body.ReadASN1(&response, cbasn1.OCTET_STRING) {
@@ -81,7 +84,8 @@ func (o *OCSP) parse(response cryptobyte.String) string {
 	if o.algorithm, ok = readAlgorithm(&basic); !ok || !readSignature(&basic, &o.signature) {
 		return "signature"
 	}
-	if !basic.ReadOptionalASN1(&certs, &present, cbasn1.Tag(0).ContextSpecific().Constructed()) || present && !certs.ReadASN1(&list, cbasn1.SEQUENCE) {
+	if !basic.ReadOptionalASN1(&certs, &present, cbasn1.Tag(0).ContextSpecific().Constructed()) ||
+		present && !certs.ReadASN1(&list, cbasn1.SEQUENCE) {
 		return "list of certificates"
 	}
 	for !list.Empty() {
@@ -110,7 +114,8 @@ func (o *OCSP) parseData(data cryptobyte.String) string {
 		if o.byName, ok = readName(&responder); !ok {
 			return "responder"
 		}
-	case !data.ReadASN1(&responder, cbasn1.Tag(2).ContextSpecific().Constructed()) || !responder.ReadASN1Bytes(&o.byKey, cbasn1.OCTET_STRING):
+	case !data.ReadASN1(&responder, cbasn1.Tag(2).ContextSpecific().Constructed()) ||
+		!responder.ReadASN1Bytes(&o.byKey, cbasn1.OCTET_STRING):
 		return "responder"
 	}
 	if !data.ReadASN1GeneralizedTime(&produced) || !data.ReadASN1(&answers, cbasn1.SEQUENCE) {
@@ -158,7 +163,8 @@ func readAnswer(in *cryptobyte.String) (a answer, ok bool) {
 	case 0, 2:
 	case 1:
 		var reason cryptobyte.String
-		if !status.ReadASN1GeneralizedTime(&a.revoked.time) || !status.ReadOptionalASN1(&reason, &present, cbasn1.Tag(0).ContextSpecific().Constructed()) ||
+		if !status.ReadASN1GeneralizedTime(&a.revoked.time) ||
+			!status.ReadOptionalASN1(&reason, &present, cbasn1.Tag(0).ContextSpecific().Constructed()) ||
 			present && !reason.ReadASN1Enum(&a.revoked.reason) {
 			return a, false
 		}
@@ -166,7 +172,8 @@ func readAnswer(in *cryptobyte.String) (a answer, ok bool) {
 		return a, false
 	}
 	if !one.ReadASN1GeneralizedTime(&a.from) || !one.ReadOptionalASN1(&until, &present, cbasn1.Tag(0).ContextSpecific().Constructed()) ||
-		present && !until.ReadASN1GeneralizedTime(&a.until) || !one.ReadOptionalASN1(&extensions, &present, cbasn1.Tag(1).ContextSpecific().Constructed()) {
+		present && !until.ReadASN1GeneralizedTime(&a.until) ||
+		!one.ReadOptionalASN1(&extensions, &present, cbasn1.Tag(1).ContextSpecific().Constructed()) {
 		return a, false
 	}
 	if present {
@@ -194,7 +201,8 @@ func (a answer) about(c, issuer *Certificate) bool {
 		h.Write(b)
 		return string(h.Sum(nil))
 	}
-	return a.issuerKey == sum(issuer.key.bits) && (a.issuerName == sum([]byte(c.Issuer.raw)) || a.issuerName == sum([]byte(issuer.Subject.raw)))
+	return a.issuerKey == sum(issuer.key.bits) &&
+		(a.issuerName == sum([]byte(c.Issuer.raw)) || a.issuerName == sum([]byte(issuer.Subject.raw)))
 }
 
 // by says whether a certificate is that of the responder.

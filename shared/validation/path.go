@@ -85,7 +85,8 @@ func newPolicies(s *search, length int) *policies {
 		}
 		return length + 1
 	}
-	return &policies{newPolicyGraph(), counter(s.query.ExplicitPolicy), counter(s.query.InhibitMapping), counter(s.query.InhibitAny), s, false}
+	return &policies{newPolicyGraph(), counter(s.query.ExplicitPolicy), counter(s.query.InhibitMapping),
+		counter(s.query.InhibitAny), s, false}
 }
 
 // add processes the policies of a certificate: 6.1.3 (d) to (f).
@@ -105,7 +106,8 @@ func (p *policies) demand(r *report, c *Certificate, at int, section string, non
 // prepare is 6.1.4 (a), (b) and (h) to (j).
 func (p *policies) prepare(r *report, c *Certificate, at int) {
 	if slices.ContainsFunc(c.mappings, func(m mapping) bool { return m.issuer == anyPolicy || m.subject == anyPolicy }) {
-		r.fail(at, "policies", "RFC 5280, 6.1.4 (a)", fmt.Sprintf("%s maps anyPolicy", c), "ask its CA for a certificate without this mapping")
+		r.fail(at, "policies", "RFC 5280, 6.1.4 (a)", fmt.Sprintf("%s maps anyPolicy", c),
+			"ask its CA for a certificate without this mapping")
 	}
 	p.graph.mapPolicies(c.mappings, p.mapping > 0)
 	if !c.selfIssued() {

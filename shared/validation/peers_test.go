@@ -53,7 +53,8 @@ var peerCases = []struct {
 		ca := root.ca("issuing", permitDNS("other.example"))
 		return under(root, ca.leaf(), ca.cert)
 	}},
-	{"directory names within the constraints", "us OpenSSL Java", "Go does not know constraints on directory names, and refuses all of them",
+	{"directory names within the constraints", "us OpenSSL Java",
+		"Go does not know constraints on directory names, and refuses all of them",
 		func(t *testing.T, root *authority) presented {
 			ca := root.ca("issuing", permitDirectory(t, "n1"))
 			return under(root, ca.leaf(), ca.cert)
@@ -62,16 +63,18 @@ var peerCases = []struct {
 		ca := root.ca("issuing", permitDirectory(t, "n2"))
 		return under(root, ca.leaf(), ca.cert)
 	}},
-	{"a wildcard that covers an excluded name", "OpenSSL Java", "the excluded host could be reached by this certificate", func(t *testing.T, root *authority) presented {
-		ca := root.ca("issuing", func(c *x509.Certificate) {
-			c.ExcludedDNSDomains, c.PermittedDNSDomainsCritical = []string{"secret.example"}, true
-		})
-		return under(root, ca.leaf(func(c *x509.Certificate) { c.DNSNames = []string{"*.example"} }), ca.cert)
-	}},
-	{"a CA for e-mail alone", "Java", "Java looks at extKeyUsage of the leaf alone; browsers, Go and OpenSSL demand it of each CA", func(t *testing.T, root *authority) presented {
-		ca := root.ca("issuing", func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageEmailProtection} })
-		return under(root, ca.leaf(), ca.cert)
-	}},
+	{"a wildcard that covers an excluded name", "OpenSSL Java", "the excluded host could be reached by this certificate",
+		func(t *testing.T, root *authority) presented {
+			ca := root.ca("issuing", func(c *x509.Certificate) {
+				c.ExcludedDNSDomains, c.PermittedDNSDomainsCritical = []string{"secret.example"}, true
+			})
+			return under(root, ca.leaf(func(c *x509.Certificate) { c.DNSNames = []string{"*.example"} }), ca.cert)
+		}},
+	{"a CA for e-mail alone", "Java", "Java looks at extKeyUsage of the leaf alone; browsers, Go and OpenSSL demand it of each CA",
+		func(t *testing.T, root *authority) presented {
+			ca := root.ca("issuing", func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageEmailProtection} })
+			return under(root, ca.leaf(), ca.cert)
+		}},
 	{"too long a path", "", "", func(t *testing.T, root *authority) presented {
 		upper := root.ca("upper", func(c *x509.Certificate) { c.MaxPathLen, c.MaxPathLenZero = 0, true })
 		ca := upper.ca("issuing")
@@ -82,26 +85,30 @@ var peerCases = []struct {
 		a.cert = root.sign(&x509.Certificate{Subject: pkix.Name{CommonName: "n0"}, BasicConstraintsValid: true}, a.key.Public())
 		return under(root, a.leaf(), a.cert)
 	}},
-	{"the name of the issuer in another string type and letter case", "us OpenSSL Java", "Go compares the bytes of names", func(t *testing.T, root *authority) presented {
-		ca := root.ca("issuing")
-		renamed := *ca.cert
-		renamed.RawSubject = sequence(set(sequence([]byte{6, 3, 0x55, 4, 3}, append([]byte{asn1.TagUTF8String, 7}, "ISSUING"...))))
-		return under(root, (&authority{t: t, key: ca.key, cert: &renamed}).leaf(), ca.cert)
-	}},
+	{"the name of the issuer in another string type and letter case", "us OpenSSL Java", "Go compares the bytes of names",
+		func(t *testing.T, root *authority) presented {
+			ca := root.ca("issuing")
+			renamed := *ca.cert
+			renamed.RawSubject = sequence(set(sequence([]byte{6, 3, 0x55, 4, 3}, append([]byte{asn1.TagUTF8String, 7}, "ISSUING"...))))
+			return under(root, (&authority{t: t, key: ca.key, cert: &renamed}).leaf(), ca.cert)
+		}},
 	{"an unknown critical extension", "", "", func(t *testing.T, root *authority) presented {
 		return under(root, root.leaf(func(c *x509.Certificate) {
 			c.ExtraExtensions = []pkix.Extension{{Id: asn1.ObjectIdentifier{1, 2, 3, 4}, Critical: true, Value: []byte{5, 0}}}
 		}))
 	}},
-	{"a negative serial number", "us OpenSSL Java", "old CAs made them, and Go reads no such certificate", func(t *testing.T, root *authority) presented {
-		leaf := root.leaf()
-		s := leaf.SerialNumber.Bytes()
-		tbs := bytes.Replace(leaf.RawTBSCertificate, append([]byte{2, byte(len(s))}, s...), append([]byte{2, byte(len(s)), s[0] | 0x80}, s[1:]...), 1)
-		return presented{leaf: root.resign(leaf, tbs), root: root.cert.Raw}
-	}},
-	{"a signature with SHA-1", "OpenSSL Java", "TLS forbids it (RFC 8446, 4.4.2.4); without a purpose we warn", func(t *testing.T, root *authority) presented {
-		return under(root, root.leaf(func(c *x509.Certificate) { c.SignatureAlgorithm = x509.ECDSAWithSHA1 }))
-	}},
+	{"a negative serial number", "us OpenSSL Java", "old CAs made them, and Go reads no such certificate",
+		func(t *testing.T, root *authority) presented {
+			leaf := root.leaf()
+			s := leaf.SerialNumber.Bytes()
+			tbs := bytes.Replace(leaf.RawTBSCertificate, append([]byte{2, byte(len(s))}, s...),
+				append([]byte{2, byte(len(s)), s[0] | 0x80}, s[1:]...), 1)
+			return presented{leaf: root.resign(leaf, tbs), root: root.cert.Raw}
+		}},
+	{"a signature with SHA-1", "OpenSSL Java", "TLS forbids it (RFC 8446, 4.4.2.4); without a purpose we warn",
+		func(t *testing.T, root *authority) presented {
+			return under(root, root.leaf(func(c *x509.Certificate) { c.SignatureAlgorithm = x509.ECDSAWithSHA1 }))
+		}},
 	{"a leaf of version 1, as openssl x509 -req makes it", "us Go OpenSSL Java", "", func(t *testing.T, root *authority) presented {
 		return presented{leaf: root.plain(root.leaf()), root: root.cert.Raw}
 	}},
@@ -151,7 +158,9 @@ func permitDirectory(t *testing.T, name string) change {
 		t.Fatal(err)
 	}
 	return func(c *x509.Certificate) {
-		c.ExtraExtensions = append(c.ExtraExtensions, pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 30}, Critical: true, Value: sequence(tagged(0, sequence(tagged(4, subject))))})
+		c.ExtraExtensions = append(c.ExtraExtensions,
+			pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 30}, Critical: true,
+				Value: sequence(tagged(0, sequence(tagged(4, subject))))})
 	}
 }
 
@@ -162,7 +171,8 @@ func mapPolicy(one, two x509.OID) change {
 		to, _ := two.MarshalBinary()
 		c.Policies = []x509.OID{one}
 		c.ExtraExtensions = append(c.ExtraExtensions,
-			pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 33}, Critical: true, Value: sequence(sequence(wrap(cbasn1.OBJECT_IDENTIFIER, from), wrap(cbasn1.OBJECT_IDENTIFIER, to)))},
+			pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 33}, Critical: true,
+				Value: sequence(sequence(wrap(cbasn1.OBJECT_IDENTIFIER, from), wrap(cbasn1.OBJECT_IDENTIFIER, to)))},
 			pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 36}, Critical: true, Value: sequence([]byte{0x80, 1, 0, 0x81, 1, 5})})
 	}
 }
@@ -245,7 +255,8 @@ func (p presented) golang() string {
 
 func (p presented) write(t *testing.T, dir string) {
 	t.Helper()
-	files := map[string][]byte{"leaf.der": p.leaf, "root.der": p.root, "leaf.pem": certificate.EncodeDER(p.leaf), "root.pem": certificate.EncodeDER(p.root), "chain.pem": certificate.EncodeDER(p.between...)}
+	files := map[string][]byte{"leaf.der": p.leaf, "root.der": p.root, "leaf.pem": certificate.EncodeDER(p.leaf),
+		"root.pem": certificate.EncodeDER(p.root), "chain.pem": certificate.EncodeDER(p.between...)}
 	for _, l := range p.lists {
 		files["lists.pem"] = append(files["lists.pem"], pem.EncodeToMemory(&pem.Block{Type: "X509 CRL", Bytes: l})...)
 	}
@@ -258,7 +269,8 @@ func (p presented) write(t *testing.T, dir string) {
 
 func (p presented) openssl(t *testing.T, dir string) string {
 	t.Helper()
-	args := []string{"verify", "-x509_strict", "-policy_check", "-policy", "anyPolicy", "-purpose", "sslserver", "-attime", strconv.FormatInt(now.Unix(), 10), "-CAfile", "root.pem"}
+	args := []string{"verify", "-x509_strict", "-policy_check", "-policy", "anyPolicy", "-purpose", "sslserver", "-attime",
+		strconv.FormatInt(now.Unix(), 10), "-CAfile", "root.pem"}
 	if len(p.between) > 0 {
 		args = append(args, "-untrusted", "chain.pem")
 	}

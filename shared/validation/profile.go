@@ -30,7 +30,9 @@ func isCA(c *Certificate) bool { return c.hasBasic && c.ca }
 const year2050 = 2050
 
 var profile = []rule{
-	{"4.1.2.2", "its serial number is not positive", func(c *Certificate) bool { return strings.Trim(c.serial, "\x00") == "" || c.serial[0]&0x80 != 0 }},
+	{"4.1.2.2", "its serial number is not positive", func(c *Certificate) bool {
+		return strings.Trim(c.serial, "\x00") == "" || c.serial[0]&0x80 != 0
+	}},
 	{"4.1.2.2", "its serial number is longer than 20 bytes", func(c *Certificate) bool { return len(c.serial) > 20 }},
 	{"4.1.2.4", "its issuer has no name", func(c *Certificate) bool { return c.Issuer.Empty() }},
 	{"4.1.2.5", "a date before 2050 is not written as UTCTime, or a later one is", func(c *Certificate) bool {
@@ -38,13 +40,16 @@ var profile = []rule{
 	}},
 	{"4.1.2.6", "it is a CA without a subject", func(c *Certificate) bool { return isCA(c) && c.Subject.Empty() }},
 	{"4.1.2.8", "it has unique identifiers", func(c *Certificate) bool { return c.uniqueIDs }},
-	{"4.2.1.1", "it has no authorityKeyIdentifier with the key of its issuer", func(c *Certificate) bool { return c.issuerKeyID == nil && !c.selfIssued() }},
+	{"4.2.1.1", "it has no authorityKeyIdentifier with the key of its issuer", func(c *Certificate) bool {
+		return c.issuerKeyID == nil && !c.selfIssued()
+	}},
 	{"4.2.1.1", "authorityKeyIdentifier does not name a key", func(c *Certificate) bool {
 		_, ok := c.find(oidAuthorityKeyID)
 		return ok && c.issuerKeyID == nil && c.selfIssued()
 	}},
 	{"4.2.1.1", "authorityKeyIdentifier is critical", critical(oidAuthorityKeyID)},
-	{"4.2.1.1", "authorityKeyIdentifier names the issuer without a serial number, or the other way round", func(c *Certificate) bool { return (c.issuerNamed.issuer == nil) != (c.issuerNamed.serial == nil) }},
+	{"4.2.1.1", "authorityKeyIdentifier names the issuer without a serial number, or the other way round",
+		func(c *Certificate) bool { return (c.issuerNamed.issuer == nil) != (c.issuerNamed.serial == nil) }},
 	{"4.2.1.2", "it is a CA without subjectKeyIdentifier", func(c *Certificate) bool { return isCA(c) && c.keyID == nil }},
 	{"4.2.1.2", "subjectKeyIdentifier is critical", critical(oidSubjectKeyID)},
 	{"4.2.1.3", "it is a CA without keyUsage", func(c *Certificate) bool { return isCA(c) && !c.hasUsage }},
@@ -70,16 +75,21 @@ var profile = []rule{
 			return n.kind == rfc822Name && err != nil
 		})
 	}},
-	{"4.2.1.9", "it is a CA, and basicConstraints is not critical", func(c *Certificate) bool { return isCA(c) && notCritical(oidBasicConstraints)(c) }},
+	{"4.2.1.9", "it is a CA, and basicConstraints is not critical", func(c *Certificate) bool {
+		return isCA(c) && notCritical(oidBasicConstraints)(c)
+	}},
 	{"4.2.1.9", "it is not a CA, and keyUsage has keyCertSign", func(c *Certificate) bool { return !isCA(c) && c.usage&keyCertSign != 0 }},
-	{"4.2.1.9", "it has a path length, and may not sign certificates", func(c *Certificate) bool { return c.pathLen >= 0 && (!c.ca || c.hasUsage && c.usage&keyCertSign == 0) }},
+	{"4.2.1.9", "it has a path length, and may not sign certificates", func(c *Certificate) bool {
+		return c.pathLen >= 0 && (!c.ca || c.hasUsage && c.usage&keyCertSign == 0)
+	}},
 	{"4.2.1.10", "it has name constraints and is not a CA", func(c *Certificate) bool { return c.constraints != nil && !isCA(c) }},
 	{"4.2.1.10", "nameConstraints is not critical", notCritical(oidNameConstraints)},
 	{"4.2.1.10", "a constraint on DNS names begins with a dot", func(c *Certificate) bool {
 		if c.constraints == nil {
 			return false
 		}
-		for _, n := range append(c.constraints.permitted[:len(c.constraints.permitted):len(c.constraints.permitted)], c.constraints.excluded...) {
+		for _, n := range append(c.constraints.permitted[:len(c.constraints.permitted):len(c.constraints.permitted)],
+			c.constraints.excluded...) {
 			if n.kind == dnsName && strings.HasPrefix(n.text, ".") {
 				return true
 			}
@@ -101,7 +111,8 @@ func (s *search) checkProfile(r *report, c *Certificate, at int, path []*Certifi
 		outcome, remedy = Failed, "ask its CA for a certificate that follows the profile, or verify without it: path validation does not need this rule"
 	}
 	if c.version < 3 {
-		r.add(outcome, at, "profile", "RFC 5280, 4.1.2.1", fmt.Sprintf("%s is a certificate of version %d, without extensions", c, c.version), remedy)
+		r.add(outcome, at, "profile", "RFC 5280, 4.1.2.1",
+			fmt.Sprintf("%s is a certificate of version %d, without extensions", c, c.version), remedy)
 		return
 	}
 	for _, p := range profile {
@@ -110,7 +121,8 @@ func (s *search) checkProfile(r *report, c *Certificate, at int, path []*Certifi
 		}
 	}
 	if at+1 < len(path) && c.issuerKeyID != nil && path[at+1].keyID != nil && !bytes.Equal(c.issuerKeyID, path[at+1].keyID) {
-		r.add(outcome, at, "profile", "RFC 5280, 4.2.1.1", fmt.Sprintf("%s names another key of its issuer than the one that signed it", c), remedy)
+		r.add(outcome, at, "profile", "RFC 5280, 4.2.1.1",
+			fmt.Sprintf("%s names another key of its issuer than the one that signed it", c), remedy)
 	}
 	if at+1 < len(path) && !c.issuerNamed.matches(path[at+1]) { // RFC 5280 lets the path pass, so Strict does too
 		r.add(Warning, at, "profile", "RFC 5280, 4.2.1.1", fmt.Sprintf("authorityKeyIdentifier of %s names another certificate of %s "+

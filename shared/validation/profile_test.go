@@ -14,7 +14,8 @@ import (
 
 func extension(last int, critical bool, value []byte) change {
 	return func(c *x509.Certificate) {
-		c.ExtraExtensions = append(c.ExtraExtensions, pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, last}, Critical: critical, Value: value})
+		c.ExtraExtensions = append(c.ExtraExtensions,
+			pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, last}, Critical: critical, Value: value})
 	}
 }
 
@@ -29,7 +30,8 @@ func TestRulesForCAsAreWarningsUnlessStrict(t *testing.T) {
 		"RFC 5280, 4.2.1.2": {root.rawLeaf(extension(14, true, []byte{4, 1, 7}))},
 		"RFC 5280, 4.2.1.3": {root.rawLeaf(func(c *x509.Certificate) { c.IsCA, c.BasicConstraintsValid, c.KeyUsage = true, true, 0 })},
 		"RFC 5280, 4.2.1.6": {root.rawLeaf(extension(17, false, sequence([]byte{0x82, 2, 'a', '.'})))},
-		"RFC 5280, 4.2.1.9": {root.rawLeaf(extension(19, false, ca)), root.rawLeaf(func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageCertSign })},
+		"RFC 5280, 4.2.1.9": {root.rawLeaf(extension(19, false, ca)),
+			root.rawLeaf(func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageCertSign })},
 		"RFC 5280, 4.2.1.10": {root.rawLeaf(func(c *x509.Certificate) {
 			c.PermittedDNSDomains, c.PermittedDNSDomainsCritical = []string{"example"}, true
 		})},
@@ -68,15 +70,19 @@ func TestDamagedCertificatesAreNeverValid(t *testing.T) {
 		change  change
 		section string
 	}{
-		"a constraint that is a URL":   {extension(30, true, sequence(tagged(1, sequence(sequence([]byte{0x86, 11}, []byte("https://a.b")))))), "RFC 5280, 4.2.1.10"},
-		"a wildcard in a constraint":   {extension(30, true, sequence(tagged(1, sequence(sequence([]byte{0x82, 5}, []byte("*.a.b")))))), "RFC 5280, 4.2.1.10"},
-		"constraints without any":      {extension(30, true, sequence()), "RFC 5280, 4.2.1.10"},
-		"a constraint with a minimum":  {extension(30, true, sequence(tagged(1, sequence(sequence([]byte{0x82, 1, 'a', 0x80, 1, 1}))))), "RFC 5280, 4.2.1.10"},
-		"no name in subjectAltName":    {extension(17, false, sequence()), "RFC 5280, 4.2.1.6"},
-		"an address of three bytes":    {extension(17, false, sequence([]byte{0x87, 3, 1, 2, 3})), "RFC 5280, 4.2.1.6"},
-		"a policy that is there twice": {extension(32, false, sequence(sequence([]byte{6, 1, 42}), sequence([]byte{6, 1, 42}))), "RFC 5280, 4.2.1.4"},
-		"a negative path length":       {extension(19, true, sequence([]byte{1, 1, 0xff, 2, 1, 0x80})), "RFC 5280, 4.2.1.9"},
-		"an empty extKeyUsage":         {extension(37, false, sequence()), "RFC 5280, 4.2.1.12"},
+		"a constraint that is a URL": {extension(30, true,
+			sequence(tagged(1, sequence(sequence([]byte{0x86, 11}, []byte("https://a.b")))))), "RFC 5280, 4.2.1.10"},
+		"a wildcard in a constraint": {extension(30, true, sequence(tagged(1, sequence(sequence([]byte{0x82, 5}, []byte("*.a.b")))))),
+			"RFC 5280, 4.2.1.10"},
+		"constraints without any": {extension(30, true, sequence()), "RFC 5280, 4.2.1.10"},
+		"a constraint with a minimum": {extension(30, true, sequence(tagged(1, sequence(sequence([]byte{0x82, 1, 'a', 0x80, 1, 1}))))),
+			"RFC 5280, 4.2.1.10"},
+		"no name in subjectAltName": {extension(17, false, sequence()), "RFC 5280, 4.2.1.6"},
+		"an address of three bytes": {extension(17, false, sequence([]byte{0x87, 3, 1, 2, 3})), "RFC 5280, 4.2.1.6"},
+		"a policy that is there twice": {extension(32, false, sequence(sequence([]byte{6, 1, 42}), sequence([]byte{6, 1, 42}))),
+			"RFC 5280, 4.2.1.4"},
+		"a negative path length": {extension(19, true, sequence([]byte{1, 1, 0xff, 2, 1, 0x80})), "RFC 5280, 4.2.1.9"},
+		"an empty extKeyUsage":   {extension(37, false, sequence()), "RFC 5280, 4.2.1.12"},
 	} {
 		q := query(t, root.cert, nil, root.cert)
 		q.Target = read(t, root.rawLeaf(x.change))

@@ -32,7 +32,8 @@ func limit(r *rand.Rand, c *x509.Certificate) {
 		}
 		return out
 	}
-	hosts, mail, uris := []string{"a.example", "example", "b.a.example", ".example", ".a.example"}, []string{"ada@a.example", ".example", "bob@example"}, []string{".a.example", ".example"}
+	hosts, mail, uris := []string{"a.example", "example", "b.a.example", ".example", ".a.example"}, []string{"ada@a.example",
+		".example", "bob@example"}, []string{".a.example", ".example"}
 	c.PermittedDNSDomainsCritical = true
 	c.PermittedDNSDomains, c.ExcludedDNSDomains = some(r, .15, hosts...), some(r, .05, hosts...)
 	c.PermittedEmailAddresses, c.ExcludedEmailAddresses = some(r, .15, mail...), some(r, .05, mail...)
@@ -42,7 +43,8 @@ func limit(r *rand.Rand, c *x509.Certificate) {
 		c.MaxPathLen = r.IntN(3)
 		c.MaxPathLenZero = c.MaxPathLen == 0
 	}
-	c.ExtKeyUsage = [][]x509.ExtKeyUsage{nil, nil, nil, {x509.ExtKeyUsageServerAuth}, {x509.ExtKeyUsageAny}, {x509.ExtKeyUsageClientAuth}, {x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth}}[r.IntN(7)]
+	c.ExtKeyUsage = [][]x509.ExtKeyUsage{nil, nil, nil, {x509.ExtKeyUsageServerAuth}, {x509.ExtKeyUsageAny},
+		{x509.ExtKeyUsageClientAuth}, {x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth}}[r.IntN(7)]
 }
 
 // crypto/x509 is an independent implementation. The test avoids the cases in which it departs from the RFC: it counts

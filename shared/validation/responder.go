@@ -53,7 +53,8 @@ func (s *search) reliable(o *OCSP, a answer, path []*Certificate, i int) error {
 	}
 	err := fmt.Errorf("neither the CA nor a responder of its own signed it")
 	for _, c := range o.certs {
-		if !o.by(c) || !c.Issuer.equal(issuer.Subject) || s.signature(c, issuer.key) != nil || verify(c.key, o.signed, o.algorithm, o.signature) != nil {
+		if !o.by(c) || !c.Issuer.equal(issuer.Subject) || s.signature(c, issuer.key) != nil ||
+			verify(c.key, o.signed, o.algorithm, o.signature) != nil {
 			continue
 		}
 		if err = s.appointed(c, path, i); err == nil {

@@ -78,7 +78,8 @@ func (s *search) listed(path []*Certificate, i int) status {
 	c := path[i]
 	st := status{section: "RFC 5280, 6.3.3"}
 	// The CA's own CRLs count too, as if from a distribution point with the CA's name.
-	points := append(slices.Clone(c.points), distributionPoint{names: []generalName{{kind: directoryName, dir: c.Issuer}}, reasons: allReasons})
+	points := append(slices.Clone(c.points),
+		distributionPoint{names: []generalName{{kind: directoryName, dir: c.Issuer}}, reasons: allReasons})
 	var said []opinion
 	for _, p := range points {
 		for _, l := range s.query.CRLs {

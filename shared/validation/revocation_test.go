@@ -20,7 +20,8 @@ import (
 func listTemplate(revoked ...*x509.Certificate) *x509.RevocationList {
 	l := &x509.RevocationList{Number: big.NewInt(5), ThisUpdate: now.Add(-time.Hour), NextUpdate: now.Add(time.Hour)}
 	for _, c := range revoked {
-		l.RevokedCertificateEntries = append(l.RevokedCertificateEntries, x509.RevocationListEntry{SerialNumber: c.SerialNumber, RevocationTime: now.Add(-time.Hour), ReasonCode: 1})
+		l.RevokedCertificateEntries = append(l.RevokedCertificateEntries,
+			x509.RevocationListEntry{SerialNumber: c.SerialNumber, RevocationTime: now.Add(-time.Hour), ReasonCode: 1})
 	}
 	return l
 }
@@ -59,7 +60,8 @@ func forPoint(url string) func(*x509.RevocationList) {
 				})
 			})
 		})
-		l.ExtraExtensions = append(l.ExtraExtensions, pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 28}, Critical: true, Value: b.BytesOrPanic()})
+		l.ExtraExtensions = append(l.ExtraExtensions,
+			pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 28}, Critical: true, Value: b.BytesOrPanic()})
 	}
 }
 
@@ -78,13 +80,17 @@ func TestRevocationListsDecide(t *testing.T) {
 	mustPass(t, "its own shard", with(above, issuing.list(nil, forPoint(url))))
 	mustFail(t, "listed", with(above, issuing.list([]*x509.Certificate{leaf})), "revocation", "revoked on 2026-12-01 (keyCompromise)")
 	mustFail(t, "listed in its shard", with(above, issuing.list([]*x509.Certificate{leaf}, forPoint(url))), "revocation", "revoked on")
-	mustFail(t, "the CA is listed", with(root.list([]*x509.Certificate{issuing.cert}), issuing.list(nil)), "revocation", "CN=issuing is revoked")
-	mustFail(t, "another shard", with(above, issuing.list(nil, forPoint("http://csm.example/crl/issuing/4.crl"))), "revocation", "not known", "4.crl")
+	mustFail(t, "the CA is listed", with(root.list([]*x509.Certificate{issuing.cert}), issuing.list(nil)), "revocation",
+		"CN=issuing is revoked")
+	mustFail(t, "another shard", with(above, issuing.list(nil, forPoint("http://csm.example/crl/issuing/4.crl"))),
+		"revocation", "not known", "4.crl")
 	mustFail(t, "none of the CA", with(above), "revocation", "not known whether CN=n1")
 	mustFail(t, "none of the root", with(issuing.list(nil)), "revocation", "not known whether CN=issuing")
 	mustFail(t, "of a CA with the same name", with(above, other.list(nil)), "revocation", "signature does not fit")
-	mustFail(t, "stale", with(above, issuing.list(nil, func(l *x509.RevocationList) { l.NextUpdate = now.Add(-time.Minute) })), "revocation", "stale", "2026-12-01 11:59:00")
-	mustFail(t, "of later", with(above, issuing.list(nil, func(l *x509.RevocationList) { l.ThisUpdate = now.Add(time.Minute) })), "revocation", "later")
+	mustFail(t, "stale", with(above, issuing.list(nil, func(l *x509.RevocationList) { l.NextUpdate = now.Add(-time.Minute) })),
+		"revocation", "stale", "2026-12-01 11:59:00")
+	mustFail(t, "of later", with(above, issuing.list(nil, func(l *x509.RevocationList) { l.ThisUpdate = now.Add(time.Minute) })),
+		"revocation", "later")
 	mustFail(t, "with a critical extension", with(above, issuing.list(nil, func(l *x509.RevocationList) {
 		l.ExtraExtensions = []pkix.Extension{{Id: asn1.ObjectIdentifier{1, 2, 3}, Critical: true, Value: []byte{5, 0}}}
 	})), "revocation", "critical extension 1.2.3")
@@ -112,7 +118,8 @@ func TestARevokedCrossCertificateIsPassedBy(t *testing.T) {
 	issuing := one.ca("issuing")
 	cross := two.cross(issuing)
 	q := query(t, issuing.leaf(), []*x509.Certificate{issuing.cert, cross}, one.cert, two.cert)
-	q.Revocation, q.CRLs = validation.RevocationOfAll, []*validation.CRL{one.list([]*x509.Certificate{issuing.cert}), two.list(nil), issuing.list(nil)}
+	q.Revocation, q.CRLs = validation.RevocationOfAll, []*validation.CRL{one.list([]*x509.Certificate{issuing.cert}),
+		two.list(nil), issuing.list(nil)}
 	if r := mustPass(t, "cross", q); r.Path[2].String() != "CN=two" {
 		t.Errorf("%v", r.Path)
 	}
@@ -124,12 +131,14 @@ func TestAListDoesNotVouchForItsRevokedSigner(t *testing.T) {
 	issuing := root.ca("issuing")
 	leaf := issuing.leaf()
 	signer := &authority{t: t, key: newKey(t)}
-	signer.cert = issuing.sign(&x509.Certificate{Subject: pkix.Name{CommonName: "issuing"}, KeyUsage: x509.KeyUsageCRLSign, SubjectKeyId: []byte{7}}, signer.key.Public())
+	signer.cert = issuing.sign(&x509.Certificate{Subject: pkix.Name{CommonName: "issuing"}, KeyUsage: x509.KeyUsageCRLSign,
+		SubjectKeyId: []byte{7}}, signer.key.Public())
 	q := query(t, leaf, []*x509.Certificate{issuing.cert, signer.cert}, root.cert)
 	q.Revocation, q.CRLs = validation.RevocationOfAll, []*validation.CRL{root.list(nil), signer.list(nil)}
 	mustPass(t, "a signer that is not revoked", q)
 	newer := signer.list(nil, func(l *x509.RevocationList) { l.ThisUpdate = now.Add(-time.Minute) })
-	for _, lists := range [][]*validation.CRL{{newer, issuing.list([]*x509.Certificate{leaf, signer.cert})}, {issuing.list([]*x509.Certificate{leaf, signer.cert}), newer}} {
+	for _, lists := range [][]*validation.CRL{{newer, issuing.list([]*x509.Certificate{leaf, signer.cert})},
+		{issuing.list([]*x509.Certificate{leaf, signer.cert}), newer}} {
 		q.CRLs = append(lists, root.list(nil))
 		mustFail(t, "a revoked signer", q, "revocation", "CN=n1 is revoked on")
 	}
@@ -166,7 +175,8 @@ func TestAListOfFiftyMegabytesIsRead(t *testing.T) {
 	}
 	entries = append(entries, entry(leaf.SerialNumber.Bytes())...)
 	algorithm := []byte{0x30, 10, 6, 8, 0x2a, 0x86, 0x48, 0xce, 0x3d, 4, 3, 2} // ecdsa-with-SHA256
-	signed := sequence([]byte{2, 1, 1}, algorithm, root.cert.RawSubject, utc(now.Add(-time.Hour)), utc(now.Add(time.Hour)), sequence(entries))
+	signed := sequence([]byte{2, 1, 1}, algorithm, root.cert.RawSubject, utc(now.Add(-time.Hour)), utc(now.Add(time.Hour)),
+		sequence(entries))
 	var b cryptobyte.Builder
 	b.AddASN1BitString(signature(t, root.key, signed))
 	l, err := validation.ParseCRL(sequence(signed, algorithm, b.BytesOrPanic()))
@@ -187,11 +197,13 @@ func TestOCSPAnswersDecide(t *testing.T) {
 	leaf := root.leaf()
 	responder := &authority{t: t, key: newKey(t)}
 	appointed := func(changes ...change) *x509.Certificate {
-		return root.sign(&x509.Certificate{Subject: pkix.Name{CommonName: "responder"}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageOCSPSigning}}, responder.key.Public(), changes...)
+		return root.sign(&x509.Certificate{Subject: pkix.Name{CommonName: "responder"},
+			ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageOCSPSigning}}, responder.key.Public(), changes...)
 	}
 	answer := func(by *x509.Certificate, key *authority, change func(*ocsp.Response)) *validation.OCSP {
 		t.Helper()
-		r := ocsp.Response{Status: ocsp.Good, SerialNumber: leaf.SerialNumber, ThisUpdate: now.Add(-time.Minute), NextUpdate: now.Add(time.Minute)}
+		r := ocsp.Response{Status: ocsp.Good, SerialNumber: leaf.SerialNumber, ThisUpdate: now.Add(-time.Minute),
+			NextUpdate: now.Add(time.Minute)}
 		if by != root.cert {
 			r.Certificate = by
 		}
@@ -218,13 +230,20 @@ func TestOCSPAnswersDecide(t *testing.T) {
 	mustPass(t, "by the CA", with(answer(root.cert, root, nil)))
 	mustPass(t, "by a responder of the CA", with(answer(appointed(), responder, nil)))
 	mustFail(t, "revoked", with(answer(appointed(), responder, revoked)), "revocation", "superseded")
-	mustFail(t, "unknown", with(answer(root.cert, root, func(r *ocsp.Response) { r.Status = ocsp.Unknown })), "revocation", "does not know it")
-	mustFail(t, "about another", with(answer(root.cert, root, func(r *ocsp.Response) { r.SerialNumber = big.NewInt(1 << 40) })), "revocation", "no list and no answer")
-	mustFail(t, "stale", with(answer(root.cert, root, func(r *ocsp.Response) { r.NextUpdate = now.Add(-time.Second) })), "revocation", "stale")
-	mustFail(t, "by a leaf of the CA", with(answer(appointed(func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} }), responder, nil)), "revocation", "no OCSPSigning")
-	mustFail(t, "by an expired responder", with(answer(appointed(func(c *x509.Certificate) { c.NotAfter = now.Add(-time.Second) }), responder, nil)), "revocation", "expired")
+	mustFail(t, "unknown", with(answer(root.cert, root, func(r *ocsp.Response) { r.Status = ocsp.Unknown })), "revocation",
+		"does not know it")
+	mustFail(t, "about another", with(answer(root.cert, root, func(r *ocsp.Response) { r.SerialNumber = big.NewInt(1 << 40) })),
+		"revocation", "no list and no answer")
+	mustFail(t, "stale", with(answer(root.cert, root, func(r *ocsp.Response) { r.NextUpdate = now.Add(-time.Second) })),
+		"revocation", "stale")
+	mustFail(t, "by a leaf of the CA",
+		with(answer(appointed(func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} }),
+			responder, nil)), "revocation", "no OCSPSigning")
+	mustFail(t, "by an expired responder",
+		with(answer(appointed(func(c *x509.Certificate) { c.NotAfter = now.Add(-time.Second) }), responder, nil)), "revocation", "expired")
 	other := newRoot(t, "root")
-	mustFail(t, "by another CA", with(answer(other.cert, other, func(r *ocsp.Response) { r.Certificate = nil })), "revocation", "neither the CA")
+	mustFail(t, "by another CA", with(answer(other.cert, other, func(r *ocsp.Response) { r.Certificate = nil })),
+		"revocation", "neither the CA")
 
 	gone := appointed()
 	both := with(answer(gone, responder, nil))

@@ -90,7 +90,8 @@ func (a *attempt) valid() bool { return a.finished && a.failures == 0 }
 func newSearch(ctx context.Context, q Query) *search {
 	q.At = q.At.Truncate(time.Second) // validity counts whole seconds and includes the last one (RFC 5280, 4.1.2.5)
 	s := &search{query: q, meter: newMeter(ctx, q.Limits), cas: newDirectory(q.Chain, q.Anchors...), anchors: newDirectory(q.Anchors),
-		usable: map[place]bool{}, signed: map[step]error{}, lists: map[*CRL]bool{}, signedLists: map[signedList]error{}, found: map[lookup]finding{}, seconds: map[second]secondResult{}}
+		usable: map[place]bool{}, signed: map[step]error{}, lists: map[*CRL]bool{}, signedLists: map[signedList]error{},
+		found: map[lookup]finding{}, seconds: map[second]secondResult{}}
 	for _, p := range q.Policies {
 		if id, err := parseOID(p); err == nil {
 			s.accepted = append(s.accepted, id)
@@ -117,8 +118,9 @@ func (s *search) run(target *Certificate) *attempt {
 		s.best = &attempt{path: []*Certificate{target}}
 	}
 	if s.meter.over != "" {
-		s.best.fail(0, "work", "RFC 4158", fmt.Sprintf("the search for a path ended after %d signatures, %d paths and %d steps: too many %s", s.meter.spent.Signatures,
-			s.meter.spent.Paths, s.meter.spent.Steps, s.meter.over), "leave out certificates that do not belong to the chain")
+		s.best.fail(0, "work", "RFC 4158",
+			fmt.Sprintf("the search for a path ended after %d signatures, %d paths and %d steps: too many %s", s.meter.spent.Signatures,
+				s.meter.spent.Paths, s.meter.spent.Steps, s.meter.over), "leave out certificates that do not belong to the chain")
 	}
 	return s.best
 }
@@ -146,7 +148,8 @@ func (s *search) extend(path []*Certificate) bool {
 		if !s.meter.step() {
 			return false
 		}
-		if (s.tolerant || len(path)+1 == s.length && s.isUsable(anchor, true) && s.allows(anchor, path) && s.follows(last, anchor)) && s.finish(append(slices.Clone(path), anchor)) {
+		if (s.tolerant || len(path)+1 == s.length && s.isUsable(anchor, true) && s.allows(anchor, path) && s.follows(last, anchor)) &&
+			s.finish(append(slices.Clone(path), anchor)) {
 			return true
 		}
 	}

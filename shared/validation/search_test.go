@@ -122,7 +122,8 @@ func TestAnAnchorMayBeAnyCertificate(t *testing.T) {
 	mustPass(t, "the certificate itself", query(t, leaf, nil, leaf))
 	mustFail(t, "another one", query(t, leaf, nil, issuing.leaf()), "issuer", "CN=issuing")
 	mustFail(t, "none", query(t, leaf, nil), "issuer", "no trust anchor")
-	mustFail(t, "a root that is not trusted", query(t, leaf, []*x509.Certificate{issuing.cert, root.cert}, issuing.leaf()), "issuer", "self-signed")
+	mustFail(t, "a root that is not trusted", query(t, leaf, []*x509.Certificate{issuing.cert, root.cert}, issuing.leaf()),
+		"issuer", "self-signed")
 }
 
 func BenchmarkTwoHundredCrossCertificates(b *testing.B) {

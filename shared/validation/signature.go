@@ -104,7 +104,8 @@ func verify(key publicKey, signed []byte, by algorithmIdentifier, signature []by
 		return fmt.Errorf("the key of the issuer cannot be read: %w", err)
 	}
 	if k, ok := public.(*algorithm.PublicKey); ok {
-		if err := algorithm.CheckFIPS(algorithm.Name(k), "check these certificates with a program that does not run in FIPS mode"); err != nil {
+		if err := algorithm.CheckFIPS(algorithm.Name(k),
+			"check these certificates with a program that does not run in FIPS mode"); err != nil {
 			return err
 		}
 		return signedIf(by.parameters == "" && by.id == key.algorithm.id && k.Verify(signed, signature))

@@ -72,8 +72,8 @@ type Query struct {
 // Result is a verdict with the checks that led to it.
 type Result struct {
 	Valid bool
-	// Path begins with the target. It ends with the anchor, or where no issuer was found. Of several invalid paths it is the one with the fewest
-	// failed checks.
+	// Path begins with the target. It ends with the anchor, or where no issuer was found. Of several invalid paths it
+	// is the one with the fewest failed checks.
 	Path []*Certificate
 	// Checks in the order in which they were done.
 	Checks []Check

@@ -38,7 +38,8 @@ var errWrong = errors.New("the row does not hold what was written last")
 func (k *key) read(ctx context.Context, s *gocql.Session, c gocql.Consistency) (wrong bool, err error) {
 	var seq int64
 	var body []byte
-	err = s.Query(`SELECT seq, body FROM `+k.keyspace+`.kv WHERE worker = ? AND slot = ?`, k.worker, k.slot).Consistency(c).ScanContext(ctx, &seq, &body)
+	err = s.Query(`SELECT seq, body FROM `+k.keyspace+`.kv WHERE worker = ? AND slot = ?`, k.worker,
+		k.slot).Consistency(c).ScanContext(ctx, &seq, &body)
 	if err != nil || k.doubtful {
 		return false, err
 	}

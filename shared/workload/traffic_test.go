@@ -14,11 +14,11 @@ func TestADialThatWeGaveUpIsNobodysFailure(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	nobody := free.Addr().(*net.TCPAddr)
+	unused := free.Addr().(*net.TCPAddr)
 	if err := free.Close(); err != nil {
 		t.Fatal(err)
 	}
-	host, err := gocql.NewHostInfoFromAddrPort(nobody.IP, nobody.Port)
+	host, err := gocql.NewHostInfoFromAddrPort(unused.IP, unused.Port)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -189,7 +189,8 @@ func (l *Load) schema(ctx context.Context, s *gocql.Session) error {
 	if l.o.Own && !l.made {
 		unless = ""
 	}
-	err := s.Query(fmt.Sprintf(`CREATE KEYSPACE %s%s WITH replication = {'class': 'NetworkTopologyStrategy'%s}`, unless, l.o.Keyspace, replicas(l.o.Replication))).Consistency(gocql.All).ExecContext(ctx)
+	err := s.Query(fmt.Sprintf(`CREATE KEYSPACE %s%s WITH replication = {'class': 'NetworkTopologyStrategy'%s}`, unless,
+		l.o.Keyspace, replicas(l.o.Replication))).Consistency(gocql.All).ExecContext(ctx)
 	if exists := (*gocql.RequestErrAlreadyExists)(nil); errors.As(err, &exists) {
 		return fmt.Errorf("%w: %s", ErrKeyspace, l.o.Keyspace)
 	}
@@ -197,7 +198,8 @@ func (l *Load) schema(ctx context.Context, s *gocql.Session) error {
 		return err
 	}
 	l.made = true
-	return s.Query(fmt.Sprintf(`CREATE TABLE IF NOT EXISTS %s.kv (worker int, slot int, seq bigint, body blob, PRIMARY KEY ((worker, slot)))`, l.o.Keyspace)).Consistency(gocql.All).ExecContext(ctx)
+	return s.Query(fmt.Sprintf(`CREATE TABLE IF NOT EXISTS %s.kv (worker int, slot int, seq bigint, body blob, PRIMARY KEY ((worker, slot)))`,
+		l.o.Keyspace)).Consistency(gocql.All).ExecContext(ctx)
 }
 
 // replicas returns the data centre entries of a CQL replication map, sorted by name.

@@ -20,7 +20,7 @@ import (
 const settle = 30 * time.Second
 
 // check asks the healed system for everything that was promised.
-func (e *estate) check(ctx context.Context, l *load) error {
+func (e *deployment) check(ctx context.Context, l *load) error {
 	if err := e.plane.Ready(ctx); err != nil {
 		return fmt.Errorf("healed, but not whole again: %w", err)
 	}
@@ -69,14 +69,15 @@ func (e *estate) check(ctx context.Context, l *load) error {
 }
 
 // serials are unique for each issuer.
-func (e *estate) serials(ctx context.Context) error {
+func (e *deployment) serials(ctx context.Context) error {
 	seen := map[[2]string]string{}
 	for token := ""; ; {
 		var page struct {
 			Items         []struct{ Name, Issuer, Serial string }
 			NextPageToken string
 		}
-		if err := e.plane.API.Do(ctx, http.MethodGet, "/v1/tenants/default/certificates?pageSize=500&pageToken="+token, nil, &page); err != nil {
+		if err := e.plane.API.Do(ctx, http.MethodGet, "/v1/tenants/default/certificates?pageSize=500&pageToken="+token, nil,
+			&page); err != nil {
 			return err
 		}
 		for _, c := range page.Items {
@@ -93,7 +94,7 @@ func (e *estate) serials(ctx context.Context) error {
 }
 
 // listed: every acknowledged revocation is in the list that the certificate names, on each controller.
-func (e *estate) listed(ctx context.Context, l *load) error {
+func (e *deployment) listed(ctx context.Context, l *load) error {
 	client := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DialContext: e.office.DialContext, DisableKeepAlives: true}}
 	for _, name := range l.revoked {
 		var c struct{ PEM string }
@@ -117,7 +118,9 @@ func (e *estate) listed(ctx context.Context, l *load) error {
 		}
 		for _, k := range e.keepers {
 			at.Host = k.Address(9643)
-			if err := controllers.Eventually(ctx, 30*time.Second, func() error { return lists(ctx, client, at.String(), leaf) }); err != nil {
+			if err := controllers.Eventually(ctx, 30*time.Second, func() error {
+				return lists(ctx, client, at.String(), leaf)
+			}); err != nil {
 				return fmt.Errorf("%s was revoked: %w", name, err)
 			}
 		}
@@ -152,7 +155,7 @@ func lists(ctx context.Context, client *http.Client, at string, leaf *x509.Certi
 }
 
 // equal is what `csm status --verify` asks.
-func (e *estate) equal(ctx context.Context) error {
+func (e *deployment) equal(ctx context.Context) error {
 	var sums struct {
 		Consistent  bool
 		Controllers []map[string]any

@@ -45,7 +45,7 @@ type load struct {
 	odd []string
 }
 
-// request is one that was sent until somebody answered, or patience ended.
+// request is sent until a controller answers or the time is up.
 type request struct {
 	what     string
 	at, took time.Duration
@@ -62,7 +62,8 @@ func newLoad(p *controllers.Plane) (*load, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &load{api: p.API, names: map[string]string{}, history: &History{began: time.Now()}, csr: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der}))}
+	l := &load{api: p.API, names: map[string]string{}, history: &History{began: time.Now()},
+		csr: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der}))}
 	for _, c := range p.Controllers {
 		l.hosts = append(l.hosts, c.Address(9640))
 		l.names[c.Address(9640)] = c.Name
@@ -127,7 +128,7 @@ func passing(err error) bool {
 	return !errors.As(err, &p) || p.Status > http.StatusInternalServerError || p.Status == http.StatusTooManyRequests
 }
 
-// ask tries one controller after the other, as csm and agents do. maybe: it may have been done although nobody says so.
+// ask tries the controllers in turn, as csm and agents do. maybe is true if the outcome is unknown.
 func (l *load) ask(r *rand.Rand, what string, try func(ctx context.Context, host string) error) (host string, maybe bool, err error) {
 	began := time.Now()
 	order := r.Perm(len(l.hosts))
@@ -147,7 +148,8 @@ func (l *load) ask(r *rand.Rand, what string, try func(ctx context.Context, host
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.asked = append(l.asked, request{what: what, at: began.Sub(l.history.began), took: time.Since(began), answered: err == nil || !passing(err), last: err})
+	l.asked = append(l.asked,
+		request{what: what, at: began.Sub(l.history.began), took: time.Since(began), answered: err == nil || !passing(err), last: err})
 	return l.names[host], maybe, err
 }
 
@@ -170,7 +172,7 @@ func (l *load) refused(what string, err error, statuses ...int) bool {
 	return false
 }
 
-// set gives the version that the policy has then. It is refused when another client was quicker.
+// set returns the version that the policy has then. It is refused when another client was quicker.
 func (l *load) set(client int, r *rand.Rand, key, value string, after int) (s State, ok bool) {
 	in := Input{Do: Set, Key: key, Value: value, After: after}
 	body := map[string]any{"text": fmt.Sprintf("description: %q\nrules: []\n", value), "after": after}
@@ -200,7 +202,7 @@ func path(key string) string {
 	return "/v1/tenants/default/policies/" + key
 }
 
-// read gives the state of a policy or a certificate; one that does not exist is the zero state.
+// read returns the state of a policy or a certificate; one that does not exist is the zero state.
 func (l *load) read(ctx context.Context, host, key, query string) (State, error) {
 	var v struct {
 		Version     int
@@ -253,7 +255,8 @@ func (l *load) issue(client int, r *rand.Rand, application string) {
 	id, began := cryptorand.Text(), time.Now()
 	var made struct{ Name, Issuer string }
 	by, _, err := l.ask(r, "issue", func(ctx context.Context, host string) error {
-		return l.api.Once(ctx, host, "/v1/tenants/default/certificates:issue", id, map[string]any{"authority": "root", "csr": l.csr, "subject": application, "dns": []string{application}}, &made)
+		return l.api.Once(ctx, host, "/v1/tenants/default/certificates:issue", id,
+			map[string]any{"authority": "root", "csr": l.csr, "subject": application, "dns": []string{application}}, &made)
 	})
 	if err != nil {
 		l.refused("issue", err)

@@ -20,7 +20,7 @@ type disk struct{ image, at string }
 // diskSize has room for the log, which lays out 64 MiB at a time, and for some seconds of work.
 const diskSize = 512 << 20
 
-// format makes the disk anew and mounts it.
+// format makes the disk again and mounts it.
 func (d disk) format() error {
 	if err := os.WriteFile(d.image, nil, 0o600); err != nil {
 		return err

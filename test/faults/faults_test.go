@@ -12,13 +12,13 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if os.Geteuid() == 0 { // who is not root can run all tests but that of the seeds
+	if os.Geteuid() == 0 { // only the test of the seeds needs root
 		enter()
 	}
 	os.Exit(m.Run())
 }
 
-// seeds of CI: three controllers, all kinds of faults but clocks, for which all programs would have to be compiled anew.
+// seeds of CI: three controllers, all kinds of faults but clocks, for which all programs would have to be compiled again.
 var seeds = []uint64{2, 11, 16, 17, 29}
 
 func TestWhatWasAcknowledgedOutlivesEverySchedule(t *testing.T) {

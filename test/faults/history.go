@@ -53,7 +53,7 @@ const (
 	revoked = "revoked"
 )
 
-// step says whether an operation can have had this output in a state, and what it leaves.
+// step reports whether an operation can have had this output in a state, and what it leaves.
 func step(s State, in Input, out Output) (bool, State) {
 	switch in.Do {
 	case Get:
@@ -102,7 +102,8 @@ func (h *History) Add(client int, in Input, out Output, began time.Time) {
 func (h *History) AddStale(client int, in Input, out Output, began time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.stale = append(h.stale, porcupine.Operation{ClientId: client, Input: in, Output: out, Call: int64(began.Sub(h.began)), Return: int64(time.Since(h.began))})
+	h.stale = append(h.stale,
+		porcupine.Operation{ClientId: client, Input: in, Output: out, Call: int64(began.Sub(h.began)), Return: int64(time.Since(h.began))})
 }
 
 // checkFor bounds the search of one resource's history.
@@ -149,14 +150,14 @@ func checkStale(reads []porcupine.Operation, byKey map[string][]porcupine.Operat
 			return false
 		})
 		if !possible {
-			return fmt.Errorf("a stale read gave what nobody had written yet:\n%s", show([]porcupine.Operation{r}))
+			return fmt.Errorf("a stale read gave what was not written yet:\n%s", show([]porcupine.Operation{r}))
 		}
 	}
 	return nil
 }
 
-// smallest gives a part of a history that has no explanation either: nothing after the first contradiction, and no read without which there is
-// none. Leaving out a write could make a contradiction of its own.
+// smallest returns a part of a history that has no explanation either: nothing after the first contradiction, and no
+// read without which there is none. Leaving out a write could make a contradiction of its own.
 func smallest(ops []porcupine.Operation) []porcupine.Operation {
 	bad := func(ops []porcupine.Operation) bool {
 		return porcupine.CheckOperationsTimeout(model, ops, checkFor) == porcupine.Illegal

@@ -117,7 +117,8 @@ func (k *keeper) loseTail(ctx context.Context, p *controllers.Plane) error {
 		return fmt.Errorf("%s does not say that its log lost something: %s", k.Name, last)
 	}
 	if err := controllers.Eventually(ctx, 30*time.Second, func() error { // it may have led
-		return p.API.Do(ctx, http.MethodPost, "/v1/system/controllers/"+k.Name+":remove", map[string]string{"reason": "its log is cut short"}, nil)
+		return p.API.Do(ctx, http.MethodPost, "/v1/system/controllers/"+k.Name+":remove",
+			map[string]string{"reason": "its log is cut short"}, nil)
 	}); err != nil {
 		return fmt.Errorf("removing %s: %w", k.Name, err)
 	}

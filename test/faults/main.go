@@ -2,7 +2,7 @@
 
 // Command faults is `make faults`: real controllers under a schedule of faults that a seed generates, while clients use them. Afterwards
 // everything that was acknowledged must be there, and the answers must be those of one machine that does one thing at a time.
-// docs/reliability.md has the method.
+// docs/internals/reliability.md has the method.
 package main
 
 import (
@@ -98,7 +98,8 @@ func runAll(ctx context.Context, bin, keep, out string, o order) error {
 		})
 	}
 	running.Wait()
-	fmt.Printf("%d of %d seeds held; %d of %d requests that a healthy quorum could serve were answered\n", sum.Seeds-len(sum.Failed), sum.Seeds, sum.Due-sum.Missed, sum.Due)
+	fmt.Printf("%d of %d seeds held; %d of %d requests that a healthy quorum could serve were answered\n",
+		sum.Seeds-len(sum.Failed), sum.Seeds, sum.Due-sum.Missed, sum.Due)
 	if out != "" {
 		j, err := json.Marshal(sum)
 		if err != nil {

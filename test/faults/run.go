@@ -29,7 +29,7 @@ type Result struct {
 }
 
 // run puts a copy of the system through a schedule.
-func (e *estate) run(ctx context.Context, s Schedule, bin string) (r Result, err error) {
+func (e *deployment) run(ctx context.Context, s Schedule, bin string) (r Result, err error) {
 	began := time.Now()
 	if err := e.begin(ctx, bin); err != nil {
 		return r, fmt.Errorf("starting: %w", err)
@@ -61,13 +61,15 @@ func (e *estate) run(ctx context.Context, s Schedule, bin string) (r Result, err
 	if err := e.check(ctx, l); err != nil {
 		return r, err
 	}
-	r = Result{Requests: len(l.asked), Certificates: len(l.issued), Revocations: len(l.revoked), Rotations: len(l.rotations), Took: time.Since(began)}
+	r = Result{Requests: len(l.asked), Certificates: len(l.issued), Revocations: len(l.revoked), Rotations: len(l.rotations),
+		Took: time.Since(began)}
 	for _, q := range l.asked {
 		if s.Served(q.at) {
 			r.Due++
 			if !q.answered {
 				r.Missed++
-				fmt.Printf("no answer to %s at %s within %s: %v\n", q.what, q.at.Round(time.Millisecond), q.took.Round(time.Millisecond), q.last)
+				fmt.Printf("no answer to %s at %s within %s: %v\n", q.what, q.at.Round(time.Millisecond),
+					q.took.Round(time.Millisecond), q.last)
 			}
 		}
 	}
@@ -75,7 +77,7 @@ func (e *estate) run(ctx context.Context, s Schedule, bin string) (r Result, err
 }
 
 // strike makes the faults happen and end.
-func (e *estate) strike(ctx context.Context, s Schedule) error {
+func (e *deployment) strike(ctx context.Context, s Schedule) error {
 	began := time.Now()
 	var net network
 	failed := make(chan error, len(s.Faults))
@@ -141,7 +143,7 @@ func (k *keeper) suffer(ctx context.Context, f Fault) error {
 	case ClockJump:
 		return k.jump(ctx, f.By, f.For)
 	}
-	return fmt.Errorf("nobody knows how to do %q", f.Kind)
+	return fmt.Errorf("unknown step %q", f.Kind)
 }
 
 // network holds the faults that are in force; they may overlap.
@@ -173,7 +175,7 @@ func (n *network) change(l *netlab.Lab, f Fault, begins bool) {
 }
 
 // restarted lists the controllers that ended by themselves, with their last words.
-func (e *estate) restarted() string {
+func (e *deployment) restarted() string {
 	var b strings.Builder
 	for _, k := range e.keepers {
 		k.mu.Lock()

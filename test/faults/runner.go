@@ -19,11 +19,11 @@ type runner struct {
 	// clocked makes programs with a clock that can be set, once a seed needs them, and returns their folder.
 	clocked func() (string, error)
 	mu      sync.Mutex
-	free    map[int][]*estate
+	free    map[int][]*deployment
 }
 
 func newRunner(bin, keep string) (r *runner, err error) {
-	r = &runner{free: map[int][]*estate{}}
+	r = &runner{free: map[int][]*deployment{}}
 	if r.bin, err = filepath.Abs(bin); err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func (r *runner) run(ctx context.Context, seed uint64) (Result, error) {
 }
 
 // system takes a free one, or makes one.
-func (r *runner) system(ctx context.Context, controllers int) (*estate, error) {
+func (r *runner) system(ctx context.Context, controllers int) (*deployment, error) {
 	r.mu.Lock()
 	free := r.free[controllers]
 	if n := len(free); n > 0 {
@@ -102,7 +102,7 @@ func (r *runner) system(ctx context.Context, controllers int) (*estate, error) {
 	return newEstate(ctx, dir, r.bin, controllers)
 }
 
-func (r *runner) try(ctx context.Context, e *estate, s Schedule) (res Result, err error) {
+func (r *runner) try(ctx context.Context, e *deployment, s Schedule) (res Result, err error) {
 	bin := r.bin
 	if s.Clocks() {
 		if bin, err = r.clocked(); err != nil {
@@ -116,7 +116,7 @@ func (r *runner) try(ctx context.Context, e *estate, s Schedule) (res Result, er
 }
 
 // save copies the logs.
-func (e *estate) save(to string) error {
+func (e *deployment) save(to string) error {
 	if err := os.RemoveAll(to); err != nil {
 		return err
 	}

@@ -77,7 +77,7 @@ func (s Schedule) String() string {
 	return b.String()
 }
 
-// Clocks says whether the programs need clocks that can be set.
+// Clocks reports whether the programs need clocks that can be set.
 func (s Schedule) Clocks() bool {
 	return slices.ContainsFunc(s.Faults, func(f Fault) bool { return f.Kind == ClockJump })
 }
@@ -88,8 +88,8 @@ const (
 	least, most = 500 * time.Millisecond, 7 * time.Second
 )
 
-// Generate draws the schedule of a seed. It depends on nothing else. Each fifth seed has five controllers, each third may set clocks, and each
-// fourth ends with a log that lost its tail.
+// Generate draws the schedule of a seed. It depends on nothing else. Each fifth seed has five controllers, each third
+// may set clocks, and each fourth ends with a log that lost its tail.
 func Generate(seed uint64) Schedule {
 	r := rand.New(rand.NewPCG(seed, 0x63736d))
 	s := Schedule{Seed: seed, Controllers: 3, Length: length}
@@ -112,7 +112,8 @@ func Generate(seed uint64) Schedule {
 		case Slow:
 			f.By = []time.Duration{20, 50, 100}[r.IntN(3)] * time.Millisecond
 		case ClockJump:
-			f.By = []time.Duration{-400 * 24 * time.Hour, -time.Hour, -5 * time.Minute, 5 * time.Minute, time.Hour, 400 * 24 * time.Hour}[r.IntN(6)]
+			f.By = []time.Duration{-400 * 24 * time.Hour, -time.Hour, -5 * time.Minute, 5 * time.Minute, time.Hour,
+				400 * 24 * time.Hour}[r.IntN(6)]
 		}
 		f.At, f.For = f.At.Round(10*time.Millisecond), f.For.Round(10*time.Millisecond)
 		if !slices.ContainsFunc(s.Faults, f.clashes) {
@@ -126,7 +127,8 @@ func Generate(seed uint64) Schedule {
 	return s
 }
 
-// clashes: one controller has one fault of its own at a time, and one clock at a time is wrong: where most are, nobody can tell.
+// clashes allows one fault per controller and one wrong clock at a time. With several wrong clocks, the right one
+// cannot be identified.
 func (f Fault) clashes(g Fault) bool {
 	if f.network() || g.network() || f.At > g.end()+again || g.At > f.end()+again {
 		return false
@@ -156,7 +158,8 @@ func shape(r *rand.Rand, n int) (string, [][2]int) {
 	case 4:
 		half := slices.Clone(order[:n/2])
 		slices.Sort(half)
-		return fmt.Sprintf("around csm%s", strings.Trim(strings.ReplaceAll(fmt.Sprint(half), " ", ", csm"), "[]")), between(half, order[n/2:], true)
+		return fmt.Sprintf("around csm%s", strings.Trim(strings.ReplaceAll(fmt.Sprint(half), " ", ", csm"), "[]")), between(half,
+			order[n/2:], true)
 	}
 	return fmt.Sprintf("around csm%d", a), between([]int{a}, order, true)
 }

@@ -14,9 +14,10 @@ const (
 	calm = 5 * time.Second
 )
 
-// Served says whether a healthy quorum could have answered a request that began at a time: within the client's patience, one and the same
-// majority of controllers was untouched by every fault for as long as calm. A fault touches a majority that holds its controller, or
-// both ends of one of its links; that of a controller does so until again after its end.
+// Served reports whether a healthy quorum could have answered a request that began at a time: within the client's
+// patience, one and the same majority of controllers was untouched by every fault for as long as calm. A fault touches
+// a majority that holds its controller, or both ends of one of its links; that of a controller does so until again
+// after its end.
 func (s Schedule) Served(at time.Duration) bool {
 	for all := range uint(1) << s.Controllers {
 		if bits.OnesCount(all) == s.Controllers/2+1 && s.calmWithin(all, at, at+patience-calm) {

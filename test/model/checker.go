@@ -81,7 +81,8 @@ func Build(ctx context.Context, dir, file string, defines ...string) (*Checker, 
 	}
 	// Breadth first finds the shortest trace. Nothing runs beside the one process, so partial order has nothing to reduce.
 	// Unoptimised on purpose: the compiler needs longer than the search it would speed up.
-	if out, err := command(ctx, dir, nil, "gcc", "-O0", "-w", "-DSAFETY", "-DNOCLAIM", "-DBFS", "-DNOREDUCE", "-DNOFAIR", "-o", "pan", "pan.c"); err != nil {
+	if out, err := command(ctx, dir, nil, "gcc", "-O0", "-w", "-DSAFETY", "-DNOCLAIM", "-DBFS", "-DNOREDUCE", "-DNOFAIR",
+		"-o", "pan", "pan.c"); err != nil {
 		return nil, fmt.Errorf("%w\n%s", err, out)
 	}
 	return &Checker{program: filepath.Join(dir, "pan"), name: filepath.Base(file), Gates: gates(string(source))}, nil

@@ -15,7 +15,8 @@ import (
 )
 
 // phaseNames are the phases of the model in the words of the code.
-var phaseNames = map[uint8]fleetphases.Phase{distribute: fleetphases.Distribute, reissue: fleetphases.Reissue, retire: fleetphases.Retire, done: fleetphases.Done,
+var phaseNames = map[uint8]fleetphases.Phase{distribute: fleetphases.Distribute, reissue: fleetphases.Reissue,
+	retire: fleetphases.Retire, done: fleetphases.Done,
 	backLeaf: fleetphases.Undoing, backTrust: fleetphases.Withdrawing, backDone: fleetphases.RolledBack}
 
 // view is what the control plane can know of a world at best: all that is in force, and all that lies on disk.
@@ -45,7 +46,7 @@ func view(w world) rotation.View {
 	return v
 }
 
-// clients fills in what is known of the application as a client that was seen.
+// clients fills in the application as a seen client.
 func clients(v *rotation.View, w world) {
 	if w.named || w.seen || w.phase != reissue {
 		return
@@ -105,7 +106,7 @@ func proved(w world, without gateSet) world {
 	return w
 }
 
-// opens says whether the code lets the phase end.
+// opens reports whether the code lets the phase end.
 func opens(g rotation.Gates, w world) bool {
 	v := view(w)
 	ask := func(steps ...rotation.Step) bool {
@@ -174,8 +175,7 @@ func looser(g rotation.Gates, w world) (out []string) {
 	return out
 }
 
-// gaps are the gates of the model that the pure gates of the code do not ask: others do, or nobody yet. A gap that is closed
-// must leave this list.
+// gaps lists the model's gates that the code's pure gates do not check. Remove a gap once it is closed.
 var gaps = map[string]string{
 	"LINKS in distribute":       "not asked: a context for dialling that was being built during the reload lives on until Cassandra's next poll",
 	"LINKS in leaves back":      "as in distribute; README.md says what that costs",
@@ -236,8 +236,8 @@ func TestCodeOpensEachPhase(t *testing.T) {
 // Each pure gate of the code that is about trust is needed: without it the code opens where the model does not.
 func TestCodeNeedsEachGate(t *testing.T) {
 	t.Parallel()
-	// They are about time, load, people, keys that sign, clients that nobody registered, or the way back of a take-over, and are killed by tests of their own package; of a
-	// member without an agent no store is known either, which closes every gate that asks about stores.
+	// These gates concern time, load, operators, signing keys, unregistered clients, or the rollback of a take-over.
+	// Their own package tests them. A member without an agent has no known store, which closes every store gate.
 	others := []string{"frozen", "paused", "settled", "one-version", "signer", "installed", "enrolled", "seen", "kept", "trusted-before"}
 	stranger := begin(false, false)
 	stranger.n[joiner] = bUp | bGossip | bDiskO | bServerO | bClientO
@@ -263,7 +263,7 @@ func TestCodeNeedsEachGate(t *testing.T) {
 					return
 				}
 			}
-			t.Errorf("nobody misses the gate %q: it is not needed, or the model does not see why", g.Code)
+			t.Errorf("no test misses the gate %q: it is not needed, or the model does not see why", g.Code)
 		})
 	}
 }

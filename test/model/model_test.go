@@ -108,7 +108,8 @@ func TestInstallNeedsEachGate(t *testing.T) {
 func outage(t *testing.T, r Result, g Gate) {
 	t.Helper()
 	if !r.Trace.Ends("OUTAGE") {
-		t.Fatalf("without %q (%s) nothing happens in %d states: the gate is not needed, or the model does not see why", g.Name, g.Text, r.States)
+		t.Fatalf("without %q (%s) nothing happens in %d states: the gate is not needed, or the model does not see why",
+			g.Name, g.Text, r.States)
 	}
 	t.Logf("without the gate %s (%s):\n%s", g.Name, g.Text, r.Trace)
 }
@@ -116,7 +117,8 @@ func outage(t *testing.T, r Result, g Gate) {
 func TestInstallReaches(t *testing.T) {
 	t.Parallel()
 	c := build(t, "install.pml")
-	for goal, name := range map[int]string{1: "the ring counts the move", 2: "rolled back", 3: "recovered from a half-done move", 4: "given up after it was proved"} {
+	for goal, name := range map[int]string{1: "the ring counts the move", 2: "rolled back",
+		3: "recovered from a half-done move", 4: "given up after it was proved"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			reached(t, check(t, c, Run{Goal: goal}))
@@ -182,7 +184,8 @@ func TestRotationNeedsEachGate(t *testing.T) {
 func TestRotationReachesEachPhase(t *testing.T) {
 	t.Parallel()
 	c := build(t, "rotation.pml", "NODES=4")
-	for goal, name := range []string{1: "distribute", 2: "reissue", 3: "retire", 4: "done", 5: "leaves back", 6: "anchors back", 7: "rolled back"} {
+	for goal, name := range []string{1: "distribute", 2: "reissue", 3: "retire", 4: "done", 5: "leaves back",
+		6: "anchors back", 7: "rolled back"} {
 		if goal == 0 {
 			continue
 		}

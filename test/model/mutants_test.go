@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -25,7 +26,7 @@ const mutantLimit = 5 * time.Minute
 
 var mutantOnly = os.Getenv("CSM_TEST_MUTANTS") // "all", or a part of a file's path; with ":3-9", only these of the file's
 
-// wanted says whether the k-th mutant of its file is to be run.
+// wanted reports whether the k-th mutant of its file is to be run.
 func wanted(t *testing.T, file string, k int) bool {
 	part, bounds, some := strings.Cut(mutantOnly, ":")
 	if mutantOnly != "all" && !strings.Contains(file, part) {
@@ -111,7 +112,7 @@ func (m mutant) survives(t *testing.T, root string, source []byte) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), mutantLimit)
 	defer cancel()
 	tested := []string{"./" + filepath.Dir(m.file)}
-	if strings.HasPrefix(m.file, "controller/fleet/ring/") { // its tests need the nodes of package fleet
+	if slices.Contains([]string{"ring", "move", "trust", "freeze", "record"}, filepath.Base(filepath.Dir(m.file))) { // their tests need the nodes of package fleet
 		tested = append(tested, "./controller/fleet")
 	}
 	c := exec.CommandContext(ctx, "go", append([]string{"test", "-overlay", overlay, "-failfast", "-short", "-timeout", "4m"}, tested...)...)
@@ -131,7 +132,7 @@ const (
 	rowFile     = "controller/fleet/rotation/row.go"
 	planFile    = "controller/fleet/rotation/plan.go"
 	asideFile   = "controller/fleet/rotation/aside.go"
-	askedFile   = "controller/fleet/rotation/asked.go"
+	askedFile   = "controller/fleet/rotation/guard.go"
 	turnFile    = "controller/fleet/rotation/back.go"
 	decideFile  = "controller/fleet/rotation/decide.go"
 	typesFile   = "controller/fleet/rotation/rotation.go"
@@ -139,10 +140,10 @@ const (
 	openFile    = "controller/fleet/rollout/gate.go"
 	setFile     = "controller/fleet/rollout/apply.go"
 	factsFile   = "controller/fleet/rollout/facts.go"
-	claimFile   = "controller/fleet/claims.go"
+	claimFile   = "controller/fleet/move/claims.go"
 	backFile    = "agent/install/reprove.go"
 	eyesFile    = "controller/fleet/ring/clients.go"
-	guardFile   = "controller/fleet/guard.go"
+	guardFile   = "controller/fleet/move/guard.go"
 	outsideFile = "controller/fleet/rotation/outside.go"
 	leaversFile = "controller/fleet/ring/outside.go"
 	toldFile    = "controller/fleet/ring/looks.go"
@@ -210,11 +211,9 @@ var mutants = []mutant{
 	{seenFile, `if !x.Named && (node == "" || slices.Contains(x.Nodes, node)) {`, `if false && !x.Named && (node == "" || slices.Contains(x.Nodes, node)) {`},
 	{seenFile, `if !x.Named && (node == "" || slices.Contains(x.Nodes, node)) {`, `if node == "" || slices.Contains(x.Nodes, node) {`},
 	{viewFile, `	if more {`, `	if false && more {`},
-	{viewFile, `if s.r.phase.Undo() {
-		goes, stays`, `if false {
-		goes, stays`},
+	{viewFile, "if s.r.phase.Undo() {\n\t\twithdrawnAnchors, stays", "if false {\n\t\twithdrawnAnchors, stays"},
 	{outsideFile, `if n.Incarnation == 0 ||`, `if true || n.Incarnation == 0 ||`},
-	{outsideFile, `minds && n.Agent == fleet.Revoked ||`, `minds && false ||`},
+	{outsideFile, `minds && n.Agent == record.Revoked ||`, `minds && false ||`},
 	{outsideFile, `case i >= 0:`, `case false:`},
 	{outsideFile, `n.Running && n.Connected, "normal"`, `true, "normal"`},
 	{leaversFile, `return m.unborn() || lacks >= 2 || o.revoked[m.Node]`, `return true`},
@@ -233,7 +232,7 @@ var mutants = []mutant{
 	{applyFile, `m.gates.Ask(StepRetire, named, ""); len(reasons) > 0 {`, `m.gates.Ask(StepRetire, named, ""); false && len(reasons) > 0 {`},
 	{applyFile, `case r.phase == phases.Retire:`, `case false:`},
 	{applyFile, `case r.phase.Undo():`, `case false:`},
-	{applyFile, `m.gates.wayBack(named); len(reasons) > 0 {`, `m.gates.wayBack(named); false && len(reasons) > 0 {`},
+	{applyFile, `m.gates.rollbackReasons(named); len(reasons) > 0 {`, `m.gates.rollbackReasons(named); false && len(reasons) > 0 {`},
 	{turnFile, `if who != "" && m.Node != who || s.Gone == "" || s.Stays || s.Leaf == phases.Before {`, `if true {`},
 	{turnFile, `case s.LacksBefore != "":`, `case false:`},
 	{turnFile, `case s.Leaf == phases.Unknown && !s.Moving && m.Up && m.Node != who:`, `case false:`},
@@ -247,7 +246,7 @@ var mutants = []mutant{
 	{planFile, `if draft.kind != Rekey && draft.kind != Takeover {`, `if draft.kind != Rekey {`},
 	{planFile, `if draft.kind != Rekey && draft.kind != Takeover {`, `if draft.kind != Takeover {`},
 	{applyFile, `w.Kind, w.Authority, w.Undo = waveLeaf, r.before, true`, `w.Kind, w.Authority, w.Undo = waveLeaf, r.before, false`},
-	{applyFile, `fleet.SetClusterAuthority(a, r.cluster, r.after)`, `fleet.SetClusterAuthority(a, r.cluster, r.before)`},
+	{applyFile, `trust.SetClusterAuthority(a, r.cluster, r.after)`, `trust.SetClusterAuthority(a, r.cluster, r.before)`},
 
 	{applyFile, `if len(c.Exceptions) > 0 && c.Verb == "pause" {`, `if false {`},
 	{applyFile, `if first != "" {
@@ -272,7 +271,7 @@ var mutants = []mutant{
 	{asideFile, `r.phase.Undo() && r.kind != Takeover && old(phases.Before):`, `false:`},
 	{asideFile, `(r.phase == phases.Retire || r.phase == phases.Withdrawing) && s.Behind || s.Stale:`, `(r.phase == phases.Retire || r.phase == phases.Withdrawing) && s.Behind:`},
 	{asideFile, `here = here && !s.Moving`, `here = true || here && !s.Moving`},
-	{decideFile, `if v.Phase == phases.Retire && s.Leaf == phases.Before || v`, `if v`},
+	{decideFile, "if v.Phase == phases.Retire && s.Leaf == phases.Before ||\n\t\tv", `if v`},
 	{decideFile, `v.Phase == phases.Withdrawing && v.Kind != Takeover && s.Leaf == phases.After {`, `false {`},
 	{askedFile, `case s.Leaf == phases.After && !r.phase.Undo():`, `case s.Leaf == phases.After && r.phase != phases.Undoing:`},
 	{viewFile, `x.Stale = !done`, `x.Stale = true`},
@@ -329,22 +328,22 @@ var mutants = []mutant{
 	{setFile, `if r.spec.Owner != "" && (c.Verb == AbortIt || c.Verb == Rollback) {`, `if false {`},
 	{setFile, `} else if r != nil {`, `} else if false {`},
 
-	{claimFile, `if n.name != r.GetNode() {`, `if false {`},
-	{claimFile, `case r.Generation < s.generation:`, `case false:`},
-	{claimFile, `case r.Generation > s.generation:`, `case false:`},
-	{claimFile, `case !bytes.Equal(r.KeystoreSha256, s.keystore) ||`, `case false && !bytes.Equal(r.KeystoreSha256, s.keystore) || false &&`},
-	{claimFile, `case s.state == agentv1.InstallState_INSTALL_STATE_CONTESTED:`, `case false:`},
-	{claimFile, `if err != nil || failed < maxFailures {`, `if true {`},
-	{claimFile, `if counter >= n.agent.counter {`, `if false {`},
+	{claimFile, `if n.Name != r.GetNode() {`, `if false {`},
+	{claimFile, `case r.Generation < s.Generation:`, `case false:`},
+	{claimFile, `case r.Generation > s.Generation:`, `case false:`},
+	{claimFile, `case !bytes.Equal(r.KeystoreSha256, s.Keystore) ||`, `case false && !bytes.Equal(r.KeystoreSha256, s.Keystore) || false &&`},
+	{claimFile, `case s.State == agentv1.InstallState_INSTALL_STATE_CONTESTED:`, `case false:`},
+	{claimFile, `if err != nil || failed < MaxFailures {`, `if true {`},
+	{claimFile, `if counter >= n.Agent.Counter {`, `if false {`},
 	{claimFile, `if alone && !owned {`, `if false && alone && !owned {`},
-	{claimFile, `case n.agent.mode != agentv1.Mode_MODE_MANAGE:`, `case false:`},
-	{claimFile, `case n.agent.hold != "":`, `case false:`},
+	{claimFile, `case n.Agent.Mode != agentv1.Mode_MODE_MANAGE:`, `case false:`},
+	{claimFile, `case n.Agent.Hold != "":`, `case false:`},
 	{claimFile, `if err != nil || z == nil {`, `if err != nil || true {`},
-	{claimFile, `if trustAlone(r.Kind) || r.Kind == agentv1.MoveKind_MOVE_KIND_GIVE_BACK {`, `if false {`},
+	{claimFile, `if trust.ChangesOnlyTrust(r.Kind) || r.Kind == agentv1.MoveKind_MOVE_KIND_GIVE_BACK {`, `if false {`},
 
-	{guardFile, `case m.node != c.Node || m.store != c.Store:`, `case false:`},
-	{guardFile, `case c.Incarnation != n.incarnation || m.incarnation != n.incarnation:`, `case false:`},
-	{guardFile, `case m.state != moveOpen || m.expires <= a.Now.UnixMilli():`, `case false:`},
+	{guardFile, `case m.Node != c.Node || m.Store != c.Store:`, `case false:`},
+	{guardFile, `case c.Incarnation != n.Incarnation || m.Incarnation != n.Incarnation:`, `case false:`},
+	{guardFile, `case m.State != record.MoveOpen || m.Expires <= a.Now.UnixMilli():`, `case false:`},
 	{guardFile, `if err := authorityFits(a, m, c.Issuer); err != nil {`, `if err := authorityFits(a, m, c.Issuer); false && err != nil {`},
 	{guardFile, `if !ok {`, `if false && !ok {`},
 

@@ -27,7 +27,7 @@ func (t Trace) String() string {
 	return b.String()
 }
 
-// Ends says whether the last step is of this event.
+// Ends reports whether the last step is of this event.
 func (t Trace) Ends(event string) bool { return len(t) > 0 && t[len(t)-1].Event == event }
 
 var (

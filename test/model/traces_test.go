@@ -27,7 +27,8 @@ func (t Trace) file() string {
 func TestTracesForTheRealMachineAreFresh(t *testing.T) {
 	t.Parallel()
 	c := build(t, "rotation.pml", "NODES=4")
-	want := map[string]Run{"to-reissue": {Goal: reissue, Well: true}, "to-done": {Goal: done, Well: true}, "to-rolled-back": {Goal: backDone, Well: true}}
+	want := map[string]Run{"to-reissue": {Goal: reissue, Well: true}, "to-done": {Goal: done, Well: true},
+		"to-rolled-back": {Goal: backDone, Well: true}}
 	for _, g := range c.Gates {
 		switch g.Name {
 		case "UNENROLLED", "TWO_PEERS", "JOINING", "JOIN_BUNDLE", "JOIN_CANARY", "CLIENT_TRUST", "CLIENT_RETIRE", "CLIENT_BACK":

@@ -66,7 +66,8 @@ type gateSet uint32
 func (g gateSet) has(n int) bool { return g>>n&1 != 0 }
 
 // The gates that the mirror asks about nodes and clients, by their numbers in rotation.pml.
-var gateNames = map[int]string{1: "MEMBERS", 5: "UNENROLLED", 6: "TWO_PEERS", 7: "JOINING", 13: "OPEN_CLAIMS", 15: "LINKS", 17: "CLIENT_TRUST",
+var gateNames = map[int]string{1: "MEMBERS", 5: "UNENROLLED", 6: "TWO_PEERS", 7: "JOINING", 13: "OPEN_CLAIMS", 15: "LINKS",
+	17: "CLIENT_TRUST",
 	18: "CLIENT_RETIRE", 19: "CLIENT_BACK", 23: "FILES"}
 
 func begin(application, joins bool) world {
@@ -120,7 +121,7 @@ func (w *world) move(i int, without gateSet) uint32 {
 	return 0
 }
 
-// shows says whether one of the three places of a node (disk, server, client: shifted by 0, 3, 6) has what the phase asks for.
+// shows reports whether one of the three places of a node (disk, server, client: shifted by 0, 3, 6) has what the phase asks for.
 func (w *world) shows(i, shift int) bool {
 	has := func(b uint32) bool { return w.n[i]&(b<<shift) != 0 }
 	switch w.phase {
@@ -275,7 +276,8 @@ func (w world) stepsOf(i int, try func(bool, func(*world))) {
 
 // String shows a world to people.
 func (w world) String() string {
-	s := fmt.Sprintf("phase %q, application uses %d of %d (named %v, seen %v), gossip late %v\n", phases[w.phase], w.using, w.issued, w.named, w.seen, w.late)
+	s := fmt.Sprintf("phase %q, application uses %d of %d (named %v, seen %v), gossip late %v\n", phases[w.phase], w.using,
+		w.issued, w.named, w.seen, w.late)
 	for i := range w.n {
 		three := func(shift int) string {
 			out := ""
@@ -286,13 +288,14 @@ func (w world) String() string {
 			}
 			return "{" + out + "}"
 		}
-		s += fmt.Sprintf("  node %d: up %v, enrolled %v, gossip %v, disk %s server %s client %s, proved %v, aside %v, canary %v, claim %q\n", i, w.has(i, bUp), w.has(i, bEnrolled),
+		s += fmt.Sprintf("  node %d: up %v, enrolled %v, gossip %v, disk %s server %s client %s, proved %v, aside %v, canary %v, claim %q\n",
+			i, w.has(i, bUp), w.has(i, bEnrolled),
 			w.has(i, bGossip), three(0), three(3), three(6), w.has(i, bProved), w.has(i, bAside), w.has(i, bCanary), kinds[w.kind(i)])
 	}
 	return s
 }
 
-// cut says who is cut off in a world; empty when nobody is.
+// cut names the nodes that are cut off in a world, if any.
 func (w *world) cut() string {
 	side := func(leaf bool, o, n uint32) uint32 {
 		if leaf {
@@ -345,7 +348,7 @@ func reachable(start world) map[world]bool {
 	return seen
 }
 
-// The mirror in Go has exactly the states that the checker finds, and none in which somebody is cut off.
+// The Go mirror has exactly the states that the checker finds, and no node is cut off in any.
 func TestMirrorIsTheModel(t *testing.T) {
 	t.Parallel()
 	c := build(t, "rotation.pml", "NODES=4")

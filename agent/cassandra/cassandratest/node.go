@@ -65,9 +65,11 @@ type Node struct {
 // Start opens both ports on 127.0.0.1 over the store's files, which need not exist before the first handshake.
 func Start(t testing.TB, s *cassandra.Store) *Node {
 	t.Helper()
-	n := &Node{Store: s, listeners: map[agentv1.PortKind]net.Listener{}, cached: map[agentv1.PortKind]*tls.Config{}, times: map[agentv1.PortKind]map[string]time.Time{}, mode: map[agentv1.PortKind]Mode{}}
+	n := &Node{Store: s, listeners: map[agentv1.PortKind]net.Listener{}, cached: map[agentv1.PortKind]*tls.Config{},
+		times: map[agentv1.PortKind]map[string]time.Time{}, mode: map[agentv1.PortKind]Mode{}}
 	loop := netip.MustParseAddr("127.0.0.1")
-	n.instance = &cassandra.Instance{ConfigPath: "/etc/cassandra/cassandra.yaml", Listen: loop, Broadcast: loop, RPC: loop, BroadcastRPC: loop,
+	n.instance = &cassandra.Instance{ConfigPath: "/etc/cassandra/cassandra.yaml", Listen: loop, Broadcast: loop, RPC: loop,
+		BroadcastRPC:    loop,
 		NativeTransport: true, Stores: []*cassandra.Store{s}}
 	for _, k := range []agentv1.PortKind{agentv1.PortKind_PORT_KIND_INTERNODE, agentv1.PortKind_PORT_KIND_CQL} {
 		l, err := port.Listen()
@@ -334,7 +336,8 @@ func (n *Node) build() (*tls.Config, error) {
 	for _, c := range ks.Chain {
 		cert.Certificate = append(cert.Certificate, c.Raw)
 	}
-	return &tls.Config{Certificates: []tls.Certificate{cert}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: roots, SessionTicketsDisabled: true}, nil
+	return &tls.Config{Certificates: []tls.Certificate{cert}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: roots,
+		SessionTicketsDisabled: true}, nil
 }
 
 func crc(b []byte) uint32 {

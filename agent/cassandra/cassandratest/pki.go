@@ -89,7 +89,8 @@ func NewCA(t testing.TB, name string) *CA {
 func NewCAOf(t testing.TB, name string, rk, ik crypto.Signer) *CA {
 	t.Helper()
 	ca := func(cn string) *x509.Certificate {
-		return &x509.Certificate{Subject: pkix.Name{CommonName: cn}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
+		return &x509.Certificate{Subject: pkix.Name{CommonName: cn}, IsCA: true, BasicConstraintsValid: true,
+			KeyUsage:  x509.KeyUsageCertSign,
 			NotBefore: time.Now().Add(-1000 * 24 * time.Hour), NotAfter: time.Now().Add(1000 * 24 * time.Hour)}
 	}
 	rt := ca(name + " root")
@@ -105,7 +106,8 @@ func (ca *CA) Leaf(change ...func(*x509.Certificate)) Leaf {
 // LeafOf is Leaf for a key.
 func (ca *CA) LeafOf(k crypto.Signer, change ...func(*x509.Certificate)) Leaf {
 	ca.t.Helper()
-	tpl := &x509.Certificate{Subject: pkix.Name{CommonName: "node"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, KeyUsage: x509.KeyUsageDigitalSignature,
+	tpl := &x509.Certificate{Subject: pkix.Name{CommonName: "node"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+		KeyUsage:    x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
 	for _, c := range change {
 		c(tpl)

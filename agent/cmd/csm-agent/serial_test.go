@@ -28,7 +28,8 @@ func TestANegativeSerialIsReadInAHandshake(t *testing.T) {
 	if err := os.WriteFile(keyFile, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if text, err := exec.Command("openssl", "req", "-x509", "-key", keyFile, "-set_serial", "-5", "-subj", "/CN=n1", "-outform", "DER", "-out", out).CombinedOutput(); err != nil {
+	if text, err := exec.Command("openssl", "req", "-x509", "-key", keyFile, "-set_serial", "-5", "-subj", "/CN=n1",
+		"-outform", "DER", "-out", out).CombinedOutput(); err != nil {
 		t.Fatalf("openssl: %v\n%s", err, text)
 	}
 	der, err := os.ReadFile(out)

@@ -30,20 +30,11 @@ type RenewedIdentity struct {
 }
 
 func (s *api) renewal() {
-	s.Kind("admins", func(ctx context.Context, name string) (any, error) {
-		return s.People.Admin(ctx, resource.Last(name))
-	})
-	rest.Handle(s.API, huma.Operation{OperationID: "whoami", Method: http.MethodGet, Path: "/v1/whoami", Tags: []string{"health"},
-		Summary: "Get the caller's identity"}, "self:get",
-		func(ctx context.Context, _ *struct{ rest.Read }) (*rest.Body[WhoAmI], error) {
-			who := rest.RequestOf(ctx).Caller
-			return &rest.Body[WhoAmI]{Body: WhoAmI{Name: who.Name, Actor: who.Actor, Kind: who.Role, Role: who.Role,
-				CertificateEnd: who.Leaf.NotAfter, Permissions: access.Role(who.Role).Permissions()}}, nil
-		})
-	rest.Handle(s.API, rest.TakesExpired(huma.Operation{OperationID: "renewIdentity", Method: http.MethodPost, Path: "/v1/whoami:renew", Tags: []string{"health"},
+	rest.Handle(s.API, rest.TakesExpired(huma.Operation{OperationID: "renewIdentity", Method: http.MethodPost,
+		Path: "/v1/whoami:renew", Tags: tags,
 		Summary: "Renew the caller's client certificate for the same key",
 		Description: "For viewers. A certificate can be renewed up to 180 days after its end. Answers carry the header CSM-Renew while it is time to renew. " +
-			"Repeats within a day get the same certificate."}), access.Renew,
+			"Repeats within a day get the same certificate."}), rest.Authenticated,
 		func(ctx context.Context, in *struct {
 			Body struct {
 				CSR string `json:"csr" minLength:"1" maxLength:"16384" doc:"PKCS#10 request of the present key: PEM, or base64 of its DER"`
@@ -53,7 +44,12 @@ func (s *api) renewal() {
 		})
 }
 
-func (s *api) renew(ctx context.Context, who rest.Caller, csr string) (*rest.Body[RenewedIdentity], error) {
+func (s *api) renew(ctx context.Context, who *rest.Principal, csr string) (*rest.Body[RenewedIdentity], error) {
+	if holder, ok := s.People.Holder(ctx, who); !ok || !holder.Renews {
+		return nil, fault.New(fault.Refused, "not-renewable",
+			"only the client certificate of a viewer that can change nothing is renewed over the network").
+			Do("make a new one on a controller: `csm-controller admin add %s --out FILE`", resource.Last(who.Name))
+	}
 	der, err := certificate.FindRequest([]byte(csr))
 	if err != nil {
 		return nil, err
@@ -102,26 +98,23 @@ type Guard struct {
 }
 
 // Authenticate returns the caller that a verified client certificate belongs to.
-func (g Guard) Authenticate(ctx context.Context, leaf *x509.Certificate, id identity.ID) (rest.Caller, error) {
+func (g Guard) Authenticate(ctx context.Context, leaf *x509.Certificate, id identity.ID) (*rest.Principal, error) {
 	a, err := g.People.Authenticate(ctx, leaf, id)
 	if err != nil {
-		return rest.Caller{}, err
+		return nil, err
 	}
 	if g.SystemCA != nil {
 		g.SystemCA.Use(id.String(), sha256.Sum256(leaf.Raw))
 	}
-	return rest.Caller{Actor: id.String(), Name: a.Name, Role: string(a.Role), Leaf: leaf}, nil
-}
-
-// Allowed returns an error unless actor has the permission on the named resource.
-func (g Guard) Allowed(ctx context.Context, actor, permission, name string) error {
-	return g.People.Allowed(ctx, actor, permission, name)
+	return &rest.Principal{Actor: id.String(), Subject: rest.CertificateSubject(id.Path), Name: a.Name,
+		Method:  rest.ByCertificate,
+		Expires: leaf.NotAfter, DependsOn: []string{a.Name}, Leaf: leaf}, nil
 }
 
 // RenewalDue reports whether the caller should renew: a third of the certificate's lifetime has passed, or another root
 // of the system CA signs now. It is false for roles that cannot renew.
-func (g Guard) RenewalDue(ctx context.Context, who rest.Caller) bool {
-	if !access.Role(who.Role).Renews() {
+func (g Guard) RenewalDue(ctx context.Context, who *rest.Principal) bool {
+	if holder, ok := g.People.Holder(ctx, who); !ok || !holder.Renews {
 		return false
 	}
 	life := who.Leaf.NotAfter.Sub(who.Leaf.NotBefore)
@@ -131,16 +124,6 @@ func (g Guard) RenewalDue(ctx context.Context, who rest.Caller) bool {
 	if g.SystemCA == nil {
 		return false
 	}
-	w, err := g.SystemCA.Wish(ctx)
+	w, err := g.SystemCA.DesiredRoots(ctx)
 	return err == nil && w.Signing != nil && !bytes.Equal(w.Signing.Certificate.SubjectKeyId, who.Leaf.AuthorityKeyId)
-}
-
-// WhoAmI describes the authenticated caller.
-type WhoAmI struct {
-	Name           string    `json:"name" doc:"system/admins/…"`
-	Actor          string    `json:"actor" doc:"SPIFFE ID, as audit entries name it"`
-	Kind           string    `json:"kind" doc:"the same as role"`
-	Role           string    `json:"role" enum:"admin,viewer"`
-	CertificateEnd time.Time `json:"certificateNotAfter"`
-	Permissions    []string  `json:"permissions" doc:"what may be done, on which names"`
 }

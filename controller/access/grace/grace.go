@@ -59,7 +59,8 @@ func New(read Reader, log state.Log, clock clockwork.Clock) *Grace {
 // Give lets agents with expired identities renew until the given time.
 func (g *Grace) Give(ctx context.Context, until time.Time, reason, actor string) error {
 	if until.IsZero() {
-		return fault.New(fault.Invalid, "bad-until", "a grace needs an end").Do("add --until, at most %d days ahead", int(Longest.Hours()/24))
+		return fault.New(fault.Invalid, "bad-until", "a grace needs an end").
+			Do("add --until, at most %d days ahead", int(Longest.Hours()/24))
 	}
 	return g.set(ctx, until.UnixMilli(), reason, actor)
 }
@@ -73,7 +74,8 @@ func (g *Grace) set(ctx context.Context, untilMs int64, reason, actor string) er
 	if reason == "" {
 		return fault.NoReason()
 	}
-	_, err := g.log.Propose(ctx, state.Proposal{Actor: actor, Reason: reason, Command: &clusterv1.SetGrace{UntilMs: untilMs, Reason: reason}})
+	_, err := g.log.Propose(ctx,
+		state.Proposal{Actor: actor, Reason: reason, Command: &clusterv1.SetGrace{UntilMs: untilMs, Reason: reason}})
 	g.last.Store(nil)
 	return err
 }
@@ -84,7 +86,8 @@ func (g *Grace) Current(ctx context.Context) (*Given, error) {
 	err := g.read.View(ctx, func(ctx context.Context, q state.Querier) error {
 		var v Given
 		var since, until int64
-		err := q.QueryRowContext(ctx, `SELECT actor, reason, since_ms, until_ms FROM renewal_grace WHERE id = 1`).Scan(&v.Actor, &v.Reason, &since, &until)
+		err := q.QueryRowContext(ctx, `SELECT actor, reason, since_ms, until_ms FROM renewal_grace WHERE id = 1`).
+			Scan(&v.Actor, &v.Reason, &since, &until)
 		if errors.Is(err, sql.ErrNoRows) {
 			return nil
 		}
@@ -133,7 +136,8 @@ func apply(a *state.Apply, c *clusterv1.SetGrace) (*clusterv1.Empty, error) {
 	case c.UntilMs != 0 && !until.After(a.Now):
 		return nil, fault.New(fault.Invalid, "bad-until", "%s is past", until.UTC().Format(time.RFC3339)).Do("name a time to come")
 	case until.After(a.Now.Add(Longest)):
-		return nil, fault.New(fault.Refused, "grace-too-long", "a grace may last %d days at most", int(Longest.Hours()/24)).Do("name an earlier end, and give it again if it must be")
+		return nil, fault.New(fault.Refused, "grace-too-long", "a grace may last %d days at most", int(Longest.Hours()/24)).
+			Do("name an earlier end, and give it again if it must be")
 	}
 	if _, err := a.Exec(`INSERT INTO renewal_grace (id, actor, reason, since_ms, until_ms) VALUES (1,?,?,?,?)
 		ON CONFLICT (id) DO UPDATE SET actor = excluded.actor, reason = excluded.reason, since_ms = excluded.since_ms, until_ms = excluded.until_ms`,

@@ -56,9 +56,11 @@ func initCommand() *cobra.Command {
 	f.StringVar(&opt.Admin, "admin", "admin", "name of the first administrator")
 	f.StringVar(&opt.AdminOut, "admin-out", "admin.pem", "file for the administrator's key and certificate")
 	f.StringVar(&opt.RecoveryOut, "recovery-out", "csm-recovery.key", "file for the recovery share")
-	f.StringVar(&opt.Root, "root", "lab", "lab: a root whose key is sealed in the state, and an issuer for this region; subordinate: a request for an issuer under\n"+
-		"your own CA; offline: no CA yet, issuers are signed elsewhere (csm ca csr, csm ca install); none: no CA yet")
-	f.StringVar(&opt.PKIURL, "pki-url", "", "URL of revocation lists and CA certificates in certificates of the first issuer (default pki_url)")
+	f.StringVar(&opt.Root, "root", "lab",
+		"lab: a root whose key is sealed in the state, and an issuer for this region; subordinate: a request for an issuer under\n"+
+			"your own CA; offline: no CA yet, issuers are signed elsewhere (csm ca csr, csm ca install); none: no CA yet")
+	f.StringVar(&opt.PKIURL, "pki-url", "",
+		"URL of revocation lists and CA certificates in certificates of the first issuer (default pki_url)")
 	f.StringVar(&opt.CSROut, "csr-out", "csm-issuer.csr", "file for the CSR of --root subordinate")
 	return c
 }
@@ -86,7 +88,8 @@ func joinCommand() *cobra.Command {
 			}
 			token, err := os.ReadFile(tokenFile)
 			if err != nil {
-				return fault.Wrap(err, fault.Invalid, "no-token", "the token cannot be read").Do("make one with `csm system join-token` and name its file with --token-file")
+				return fault.Wrap(err, fault.Invalid, "no-token", "the token cannot be read").
+					Do("make one with `csm system join-token` and name its file with --token-file")
 			}
 			opt.Token = string(bytes.TrimSpace(token))
 			g := cli.Of(cmd)
@@ -151,8 +154,10 @@ func adminCommand() *cobra.Command {
 	var out, reason, role string
 	add := &cobra.Command{
 		Use: "add NAME", Short: "Create a key and client certificate for a person", Args: cobra.ExactArgs(1),
-		Long: "The role admin may do everything. The role viewer can read what monitoring needs, and csm renews its certificate automatically. If the name exists, it gets a\n" +
-			"new key and certificate, and the old ones are refused from then on.",
+		Long: "The role admin may do everything. The role viewer can read what monitoring needs, and csm renews its certificate\n" +
+			"automatically. With --role none the holder has no rights until `csm access grant` gives it a role.\n" +
+			"If the name exists, it gets a new key and certificate, and the old ones are refused from then on. It keeps its\n" +
+			"roles, unless --role admin or --role viewer replaces them.",
 		Example: "  csm-controller admin add alice --out alice.pem\n  csm-controller admin add nagios --role viewer --out nagios.pem",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withConfig(cmd, func(ctx context.Context, g *cli.Global, cfg server.Config) error {
@@ -172,7 +177,8 @@ func adminCommand() *cobra.Command {
 			})
 		},
 	}
-	add.Flags().StringVar(&role, "role", "", "admin or viewer (default: the current role; admin for a new name)")
+	add.Flags().StringVar(&role, "role", "",
+		"admin, viewer, or none for use with csm access grant (default: the current roles; admin for a new name)")
 	add.Flags().StringVar(&out, "out", "", "output file (default NAME.pem)")
 	revoke := &cobra.Command{
 		Use: "revoke NAME", Short: "Revoke the access of a person on every controller", Args: cobra.ExactArgs(1),

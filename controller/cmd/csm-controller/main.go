@@ -27,7 +27,8 @@ func root() *cobra.Command {
 			"  csm-controller join --token-file token --pin sha256:…     # every further one\n"+
 			"  csm-controller run                                        # serve until stopped")
 	r.PersistentFlags().String("config", defaultConfig, "configuration file")
-	r.AddCommand(dev.Command(), initCommand(), joinCommand(), runCommand(), adminCommand(), unsealCommand(), snapshotCommand(), recoverCommand(), resetCommand(), offlineCommand(),
+	r.AddCommand(dev.Command(), initCommand(), joinCommand(), runCommand(), adminCommand(), unsealCommand(),
+		snapshotCommand(), recoverCommand(), resetCommand(), offlineCommand(),
 		cli.ConfigCommand(server.DefaultConfig, options))
 	return r
 }

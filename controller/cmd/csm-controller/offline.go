@@ -19,7 +19,7 @@ import (
 )
 
 var offlineRisks = []string{
-	"the recovery share opens every key of the system: whoever sees it, or this machine's memory, can sign anything",
+	"the recovery share opens every key of the system: with it, or with this machine's memory, an attacker can sign anything",
 	"no controller records this certificate: until its entry is imported it cannot be found, listed or revoked",
 	"no claim, no freeze and no proof by a neighbour protect the node: install the certificate yourself, and check that the node serves it",
 }
@@ -67,7 +67,8 @@ func offlineCommand() *cobra.Command {
 }
 
 func signOffline(ctx context.Context, g *cli.Global, order offlinecli.Order, cfg server.Config, reason string) error {
-	o := server.OfflineOptions{DataDir: order.DataDir, Backup: order.Backup, Authority: order.Authority, Region: order.Region, Node: order.Node,
+	o := server.OfflineOptions{DataDir: order.DataDir, Backup: order.Backup, Authority: order.Authority,
+		Region: order.Region, Node: order.Node,
 		Validity: time.Duration(order.Validity), Reason: reason, Config: cfg}
 	request, err := admin.ReadInput(g.In, order.CSR)
 	if err != nil {
@@ -102,7 +103,8 @@ func writeOffline(g *cli.Global, res server.OfflineResult, out, entry string) er
 		body []byte
 	}{{entry, res.Entry}, {out, chain}} {
 		if err := os.WriteFile(f.path, f.body, 0o600); err != nil {
-			return fault.Wrap(err, fault.Internal, "not-written", "%s", f.path).Do("choose a folder that you may write; nothing was handed out")
+			return fault.Wrap(err, fault.Internal, "not-written", "%s", f.path).
+				Do("choose a folder that you may write; nothing was handed out")
 		}
 	}
 	if !res.AsOf.IsZero() {
@@ -116,9 +118,11 @@ func writeOffline(g *cli.Global, res server.OfflineResult, out, entry string) er
 	}
 	g.Say("NOT RECORDED yet. As soon as a controller runs: csm certificate import %s", entry)
 	sum := certificate.Fingerprint(res.Chain[0])
-	v := map[string]any{"sha256": certificate.Hex(sum), "issuer": res.Issuer, "notAfter": res.NotAfter, "file": out, "entry": entry, "revocation": res.Revocation, "changes": res.Changes}
+	v := map[string]any{"sha256": certificate.Hex(sum), "issuer": res.Issuer, "notAfter": res.NotAfter, "file": out,
+		"entry": entry, "revocation": res.Revocation, "changes": res.Changes}
 	if !res.AsOf.IsZero() {
 		v["asOf"] = res.AsOf
 	}
-	return g.Print(cli.View{Object: v, Text: fmt.Sprintf("signed by %s until %s: %s\n", admin.Short(res.Issuer), res.NotAfter.UTC().Format(time.RFC3339), out)})
+	return g.Print(cli.View{Object: v,
+		Text: fmt.Sprintf("signed by %s until %s: %s\n", admin.Short(res.Issuer), res.NotAfter.UTC().Format(time.RFC3339), out)})
 }

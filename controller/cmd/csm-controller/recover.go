@@ -59,7 +59,7 @@ func recoverCommand() *cobra.Command {
 				return err
 			}
 			next := "csm-controller run"
-			if len(res.ShutOut) > 0 {
+			if len(res.Excluded) > 0 {
 				next += "; then run reset-identity on the other controllers and join them again"
 			}
 			g.Say("%s continues alone, era %d. Next: %s", res.Controller, res.Era, next)
@@ -70,7 +70,8 @@ func recoverCommand() *cobra.Command {
 	c.Flags().BoolVar(&o.RolledBack, "rolled-back", false,
 		"the state was put back from a disk snapshot, and agents have seen a later one")
 	c.Flags().StringVar(&o.Plan, "plan", "", "hash of the plan that --dry-run printed")
-	c.Flags().StringArrayVar(&files, "share", nil, "file with the share of a custodian, where only custodians open this controller; repeat it")
+	c.Flags().StringArrayVar(&files, "share", nil,
+		"file with the share of a custodian, where only custodians open this controller; repeat it")
 	return c
 }
 
@@ -85,8 +86,8 @@ func recoverPairs(p server.RecoverPlan, now time.Time) cli.Pairs {
 	} else {
 		out.Add("may be lost", "what the others acknowledged after entry %d: certificates, revocations, approvals since then", p.Last)
 	}
-	if len(p.ShutOut) > 0 {
-		out.Add("shut out", "%s", strings.Join(p.ShutOut, ", "))
+	if len(p.Excluded) > 0 {
+		out.Add("shut out", "%s", strings.Join(p.Excluded, ", "))
 	}
 	if len(p.Answering) > 0 {
 		out.Add("still answering", "%s: stop them first", strings.Join(p.Answering, ", "))
@@ -98,7 +99,8 @@ func recoverPairs(p server.RecoverPlan, now time.Time) cli.Pairs {
 // typed asks the user to confirm by typing name. Without a terminal it returns an error that suggests otherwise.
 func typed(g *cli.Global, name, otherwise string) error {
 	if f, ok := g.In.(*os.File); !ok || !cli.Terminal(f) || !cli.Terminal(g.Err) {
-		return fault.New(fault.Refused, "not-confirmed", "not confirmed; nothing was changed").Do("check the plan with --dry-run, then run it with %s", otherwise)
+		return fault.New(fault.Refused, "not-confirmed", "not confirmed; nothing was changed").
+			Do("check the plan with --dry-run, then run it with %s", otherwise)
 	}
 	fmt.Fprintf(g.Err, "type %q to go on: ", name)
 	line, err := bufio.NewReader(io.LimitReader(g.In, 4096)).ReadString('\n')

@@ -37,7 +37,8 @@ func readKeyFile(path, what string) ([]byte, error) {
 		b, err = os.ReadFile(path)
 	}
 	if err != nil {
-		return nil, fault.Wrap(err, fault.Invalid, "no-key-file", "the file of the %s cannot be read", what).Do("check the file name, and run the command as a user who can read the file")
+		return nil, fault.Wrap(err, fault.Invalid, "no-key-file", "the file of the %s cannot be read", what).
+			Do("check the file name, and run the command as a user who can read the file")
 	}
 	return b, nil
 }
@@ -145,7 +146,8 @@ func snapshotRestore() *cobra.Command {
 			p.Add("controller", "%s, key %s", res.Controller, res.Fingerprint)
 			p.Add("state", "of %s, entry %d; what came later is lost", res.Created.Format(time.RFC3339), res.Index)
 			p.Add("shut out", "%s", strings.Join(res.Removed, ", "))
-			g.Say("next: csm-controller run; then let the others join with new tokens, and repeat revocations made after %s", res.Created.Format(time.RFC3339))
+			g.Say("next: csm-controller run; then let the others join with new tokens, and repeat revocations made after %s",
+				res.Created.Format(time.RFC3339))
 			return g.Print(cli.View{Object: res, Pairs: p})
 		},
 	}

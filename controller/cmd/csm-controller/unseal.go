@@ -13,7 +13,8 @@ import (
 
 func unsealCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "unseal FILE...", Short: "Open a sealed controller on its own host, with enough shares of its custodians at once", Args: cobra.MinimumNArgs(1),
+		Use: "unseal FILE...", Short: "Open a sealed controller on its own host, with enough shares of its custodians at once",
+		Args: cobra.MinimumNArgs(1),
 		Long: "For the case that custodians cannot hand in their shares with `csm system unseal`: without a quorum, or when every certificate has expired. The controller must be\n" +
 			"running. The files are read and not changed.",
 		Example: "  csm-controller unseal share-1.txt share-4.txt share-5.txt",

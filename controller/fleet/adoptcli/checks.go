@@ -88,7 +88,7 @@ func nodeBlocker(r ring, n node) reason {
 		return reason{} // its facts may be old; missingFacts reports it
 	case len(n.Stores) == 0:
 		return reason{Code: "no-tls", Message: "its cassandra.yaml names no keystore in use, and CSM does not edit that file",
-			Remedy: "stop Cassandra, turn on TLS as docs/configuration.md shows, and run this command again; it creates the stores"}
+			Remedy: "stop Cassandra, turn on TLS as docs/reference/configuration.md shows, and run this command again; it creates the stores"}
 	case r.takeover() && n.has(store.absent):
 		return reason{Code: "mixed-stores", Message: "it has no stores, so it would not trust the CA that the other nodes use",
 			Remedy: "give it stores like those of its peers, or remove it (`csm node remove`) and add it after the adoption"}

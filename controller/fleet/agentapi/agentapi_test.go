@@ -41,7 +41,8 @@ func TestTwoAgentsJoinInstallAndProveEachOther(t *testing.T) {
 	issued := one.install(claim)
 	leaf, err := x509.ParseCertificate(issued.Chain[0])
 	w.must(err)
-	if got := certificate.OfCertificate(leaf).String(); got != "DNS:n1.example, IP:127.0.0.1, URI:spiffe://"+w.domain+"/node/default/prod/n1" {
+	if got := certificate.OfCertificate(leaf).String(); got != "DNS:n1.example, IP:127.0.0.1, URI:spiffe://"+w.domain+
+		"/node/default/prod/n1" {
 		t.Errorf("the leaf carries %s", got)
 	}
 	if issued.RenewAt.AsTime().IsZero() || !strings.HasPrefix(issued.Certificate, "tenants/default/certificates/") {
@@ -49,7 +50,8 @@ func TestTwoAgentsJoinInstallAndProveEachOther(t *testing.T) {
 	}
 	wantReason(t, one.report(claim, agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN), "not-proved")
 	s := one.hello.Stores[0]
-	asked, err := one.call.RequestProofs(t.Context(), &agentv1.RequestProofsRequest{Claim: claim, Store: "node", Ports: s.Ports, LeafSha256: s.LeafSha256})
+	asked, err := one.call.RequestProofs(t.Context(),
+		&agentv1.RequestProofsRequest{Claim: claim, Store: "node", Ports: s.Ports, LeafSha256: s.LeafSha256})
 	w.must(err)
 	if asked.Prober != two.node || len(asked.Tasks) != 2 {
 		t.Fatalf("asked = %v", asked)
@@ -59,9 +61,12 @@ func TestTwoAgentsJoinInstallAndProveEachOther(t *testing.T) {
 		if task.TargetNode != one.node || !bytes.Equal(task.LeafSha256, s.LeafSha256) {
 			t.Errorf("task = %v", task)
 		}
-		_, err := two.call.ReportProof(t.Context(), &agentv1.ReportProofRequest{Task: task.Task, Proof: &agentv1.Proof{Port: task.Port, Verdict: agentv1.Verdict_VERDICT_ACCEPTED, ServedSha256: s.LeafSha256}})
+		_, err := two.call.ReportProof(t.Context(),
+			&agentv1.ReportProofRequest{Task: task.Task,
+				Proof: &agentv1.Proof{Port: task.Port, Verdict: agentv1.Verdict_VERDICT_ACCEPTED, ServedSha256: s.LeafSha256}})
 		w.must(err)
-		if r := next(t, one.results, "proof result"); r.Task != task.Task || r.Proof.Prober != two.node || r.Proof.Verdict != agentv1.Verdict_VERDICT_ACCEPTED {
+		if r := next(t, one.results, "proof result"); r.Task != task.Task || r.Proof.Prober != two.node ||
+			r.Proof.Verdict != agentv1.Verdict_VERDICT_ACCEPTED {
 			t.Errorf("result = %v", r)
 		}
 	}
@@ -97,13 +102,15 @@ func TestAnotherNodesNamesAndClaimsCannotBeUsed(t *testing.T) {
 	w.must(err)
 	two.open()
 	ask := func(a *agent, dns, ips []string) error {
-		_, err := a.call.IssueCertificate(t.Context(), &agentv1.IssueCertificateRequest{Claim: c1, RequestId: a.id(), Store: "node", Csr: w.csr(w.key(), dns, ips)})
+		_, err := a.call.IssueCertificate(t.Context(),
+			&agentv1.IssueCertificateRequest{Claim: c1, RequestId: a.id(), Store: "node", Csr: w.csr(w.key(), dns, ips)})
 		return err
 	}
 	wantReason(t, ask(one, []string{"n2.example"}, nil), "name-not-allowed")
 	wantReason(t, ask(one, nil, []string{"127.0.0.2"}), "name-not-allowed")
 	wantReason(t, ask(two, nil, nil), "not-your-claim")
-	_, err = two.call.ClaimMove(t.Context(), &agentv1.ClaimMoveRequest{Node: one.node, Incarnation: 1, Store: "node", Kind: agentv1.MoveKind_MOVE_KIND_FIRST, RequestId: "x"})
+	_, err = two.call.ClaimMove(t.Context(),
+		&agentv1.ClaimMoveRequest{Node: one.node, Incarnation: 1, Store: "node", Kind: agentv1.MoveKind_MOVE_KIND_FIRST, RequestId: "x"})
 	wantReason(t, err, "not-your-node")
 	wantReason(t, two.report(c1, agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED), "not-your-claim")
 	if err := ask(one, []string{"n1.example"}, nil); err != nil {
@@ -154,9 +161,11 @@ func TestEachBadJoinIsRefusedByItsName(t *testing.T) {
 		reason string
 		change func(*agentv1.JoinRequest)
 	}{
-		"method":     {"join-method", func(r *agentv1.JoinRequest) { r.Method = "kubernetes" }},
-		"no clock":   {"no-clock", func(r *agentv1.JoinRequest) { r.Agent = nil }},
-		"clock":      {"clock-skew", func(r *agentv1.JoinRequest) { r.Agent.Clock = timestamppb.New(w.log.Clock.Now().Add(11 * time.Minute)) }},
+		"method":   {"join-method", func(r *agentv1.JoinRequest) { r.Method = "kubernetes" }},
+		"no clock": {"no-clock", func(r *agentv1.JoinRequest) { r.Agent = nil }},
+		"clock": {"clock-skew", func(r *agentv1.JoinRequest) {
+			r.Agent.Clock = timestamppb.New(w.log.Clock.Now().Add(11 * time.Minute))
+		}},
 		"no token":   {"token-malformed", func(r *agentv1.JoinRequest) { r.Evidence = []byte("csmt_") }},
 		"unknown":    {"token-unknown", func(r *agentv1.JoinRequest) { r.Evidence = []byte("csmt_" + strings.Repeat("A", 43)) }},
 		"cluster":    {"token-cluster", func(r *agentv1.JoinRequest) { r.Cluster = "test" }},
@@ -229,7 +238,8 @@ func TestAnIdentityIsRenewedEvenAfterItExpiredButDoesNothingElse(t *testing.T) {
 		t.Errorf("an expired identity cannot renew: %v", err)
 	}
 	w.log.Clock.Advance(180 * 24 * time.Hour)
-	if _, err := newPort(w).client(a.own).RenewIdentity(t.Context(), &agentv1.RenewIdentityRequest{Csr: w.csr(w.key(), nil, nil)}); err == nil {
+	if _, err := newPort(w).client(a.own).RenewIdentity(t.Context(),
+		&agentv1.RenewIdentityRequest{Csr: w.csr(w.key(), nil, nil)}); err == nil {
 		t.Error("an identity renewed after its grace period")
 	}
 	open := newPort(w)
@@ -322,7 +332,8 @@ func TestWhatIsAskedForAndFrozenIsPushedAtOnce(t *testing.T) {
 	before := a.open()
 	g, err := w.fleet.RequestRenewal(t.Context(), a.node, "node", "key seen on a mailing list", ann)
 	w.must(err)
-	if x := a.target(); x.Stores[0].Generation != g || x.Generation != g || g <= before.Generation || x.Stores[0].Reason != "key seen on a mailing list" {
+	if x := a.target(); x.Stores[0].Generation != g || x.Generation != g || g <= before.Generation ||
+		x.Stores[0].Reason != "key seen on a mailing list" {
 		t.Errorf("target = %v", x)
 	}
 	w.must(w.fleet.Freeze(t.Context(), cluster, "stop", time.Time{}, ann))
@@ -341,7 +352,9 @@ func TestARevokedCertificateIsToldAtOnce(t *testing.T) {
 	a.firstInstall(a.open())
 	a.facts()
 	leaf := a.hello.Stores[0].LeafSha256
-	if x := a.targetWith("the leaf", func(x *agentv1.Target) bool { return bytes.Equal(x.Stores[0].LeafSha256, leaf) }); x.Stores[0].Revoked {
+	if x := a.targetWith("the leaf", func(x *agentv1.Target) bool {
+		return bytes.Equal(x.Stores[0].LeafSha256, leaf)
+	}); x.Stores[0].Revoked {
 		t.Error("a good certificate is told as revoked")
 	}
 	_, err := w.door.Revoke(t.Context(), resource.Certificate("default", hex.EncodeToString(leaf)), ledger.Superseded, ann)

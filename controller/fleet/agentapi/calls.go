@@ -9,6 +9,8 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -21,7 +23,8 @@ import (
 func (s *Server) ClaimMove(ctx context.Context, r *agentv1.ClaimMoveRequest) (*agentv1.ClaimMoveResponse, error) {
 	c := callerOf(ctx)
 	if r.Incarnation != c.Incarnation {
-		return nil, fault.New(fault.Refused, "not-your-node", "the claim is for incarnation %d, the caller is %d", r.Incarnation, c.Incarnation)
+		return nil, fault.New(fault.Refused, "not-your-node", "the claim is for incarnation %d, the caller is %d",
+			r.Incarnation, c.Incarnation)
 	}
 	claim, expires, err := s.Fleet.Claim(ctx, c.UID, r)
 	if fault.HasReason(err, "wave-busy") {
@@ -40,7 +43,7 @@ func (s *Server) IssueCertificate(ctx context.Context, r *agentv1.IssueCertifica
 	if r.RequestId == "" {
 		return nil, fault.New(fault.Invalid, "no-request-id", "a request for a certificate needs an id")
 	}
-	o, err := fresh(ctx, s, func() (fleet.OpenClaim, error) { return s.Fleet.OpenClaim(ctx, r.Claim) })
+	o, err := fresh(ctx, s, func() (move.OpenClaim, error) { return s.Fleet.OpenClaim(ctx, r.Claim) })
 	if err != nil {
 		return nil, err
 	}
@@ -65,21 +68,26 @@ func (s *Server) IssueCertificate(ctx context.Context, r *agentv1.IssueCertifica
 			due = time.Time{}
 		}
 	}
-	out, err := s.Issuer.Issue(ctx, issuance.Request{RequestID: r.RequestId, Due: due, Actor: c.id.String(), Tenant: resource.Segment(o.Node, "tenants"), Authority: o.Authority,
-		Region: o.Region, Template: fleet.TemplateNode, CSR: r.Csr, Names: names, Node: o.Node, Incarnation: o.Incarnation, Store: o.Store, Claim: o.Claim})
+	out, err := s.Issuer.Issue(ctx,
+		issuance.Request{RequestID: r.RequestId, Due: due, Actor: c.id.String(), Tenant: resource.Segment(o.Node, "tenants"),
+			Authority: o.Authority,
+			Region:    o.Region, Template: fleet.TemplateNode, CSR: r.Csr, Names: names, Node: o.Node, Incarnation: o.Incarnation,
+			Store: o.Store, Claim: o.Claim})
 	if err != nil {
 		return nil, err
 	}
-	return &agentv1.IssueCertificateResponse{Chain: out.Chain, RenewAt: timestamppb.New(out.RenewAt), Certificate: out.Name, Classical: out.Classical}, nil
+	return &agentv1.IssueCertificateResponse{Chain: out.Chain, RenewAt: timestamppb.New(out.RenewAt), Certificate: out.Name,
+		Classical: out.Classical}, nil
 }
 
 // allowed returns the names of the certificate: the node's names and its SPIFFE ID. It refuses a request for others.
-func (s *Server) allowed(node string, held fleet.Names, asked certificate.Names) (certificate.Names, error) {
+func (s *Server) allowed(node string, held nodenames.Names, asked certificate.Names) (certificate.Names, error) {
 	names, err := held.Certificate()
 	if err != nil {
 		return names, err
 	}
-	names.URIs = []string{identity.NodeID(s.TrustDomain, resource.Segment(node, "tenants"), resource.Segment(node, "clusters"), resource.Last(node)).String()}
+	names.URIs = []string{identity.NodeID(s.TrustDomain, resource.Segment(node, "tenants"), resource.Segment(node, "clusters"),
+		resource.Last(node)).String()}
 	if missing := names.Missing(asked); !missing.Empty() {
 		return names, fault.New(fault.Refused, "name-not-allowed", "this node has no permission to use the name %.300s", missing).
 			Do("an administrator sets its names: `csm node set-names %s/%s`", resource.Segment(node, "clusters"), resource.Last(node))
@@ -99,7 +107,7 @@ func (s *Server) RequestProofs(ctx context.Context, r *agentv1.RequestProofsRequ
 // IssueProbe signs the probe certificate for one of the caller's open tasks.
 func (s *Server) IssueProbe(ctx context.Context, r *agentv1.IssueProbeRequest) (*agentv1.IssueProbeResponse, error) {
 	c := callerOf(ctx)
-	t, err := fresh(ctx, s, func() (fleet.ProbeTask, error) { return s.Fleet.OpenProbe(ctx, r.Task) })
+	t, err := fresh(ctx, s, func() (move.ProbeTask, error) { return s.Fleet.OpenProbe(ctx, r.Task) })
 	if err != nil {
 		return nil, err
 	}
@@ -114,8 +122,10 @@ func (s *Server) IssueProbe(ctx context.Context, r *agentv1.IssueProbeRequest) (
 	if err != nil {
 		return nil, err
 	}
-	out, err := s.Issuer.Issue(ctx, issuance.Request{RequestID: t.Task, Actor: c.id.String(), Tenant: resource.Segment(t.Prober, "tenants"), Authority: t.Authority,
-		Region: t.Region, Template: fleet.TemplateProbe, CSR: r.Csr, Names: names, Node: t.Prober, Incarnation: t.Incarnation, Task: t.Task})
+	out, err := s.Issuer.Issue(ctx,
+		issuance.Request{RequestID: t.Task, Actor: c.id.String(), Tenant: resource.Segment(t.Prober, "tenants"), Authority: t.Authority,
+			Region: t.Region, Template: move.TemplateProbe, CSR: r.Csr, Names: names, Node: t.Prober,
+			Incarnation: t.Incarnation, Task: t.Task})
 	if err != nil {
 		return nil, err
 	}
@@ -145,7 +155,8 @@ func (s *Server) ReportInventory(ctx context.Context, r *agentv1.ReportInventory
 	c := callerOf(ctx)
 	seen := make([]ledger.Seen, 0, len(r.Found))
 	for _, f := range r.Found {
-		seen = append(seen, ledger.Seen{DER: f.Der, Path: f.Path, Entry: f.Entry, Format: f.Format, Owner: f.Owner, HasPrivateKey: f.HasPrivateKey, Mode: f.Mode})
+		seen = append(seen, ledger.Seen{DER: f.Der, Path: f.Path, Entry: f.Entry, Format: f.Format, Owner: f.Owner,
+			HasPrivateKey: f.HasPrivateKey, Mode: f.Mode})
 	}
 	if _, err := ledger.ReportFound(ctx, s.Store, s.Log, c.Node, c.id.String(), seen); err != nil {
 		return nil, err

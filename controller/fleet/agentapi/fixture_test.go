@@ -22,6 +22,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -62,14 +64,16 @@ type world struct {
 func newWorld(t testing.TB) *world {
 	t.Helper()
 	ctx := t.Context()
-	w := &world{t: t, log: statetest.New(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, fleet.Guard), fleet.Module(), joining.Module(), members.Module(), access.Module(), systemca.Module())}
+	w := &world{t: t, log: statetest.New(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
+		fleet.Module(), joining.Module(), members.Module(), access.Module(), systemca.Module())}
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: t.TempDir() + "/master"})
 	w.must(err)
 	keys := keyring.New(w.log.Store, w.log, kek, "c1")
 	public, _, err := keyring.NewRecovery()
 	w.must(err)
 	w.must(keys.Initialise(ctx, ann, public))
-	cas := authority.New(w.log.Store, w.log, keys, w.log.Clock, rand.Reader, authority.Options{BaseURLs: []string{"http://csm1.example:9643"}})
+	cas := authority.New(w.log.Store, w.log, keys, w.log.Clock, rand.Reader,
+		authority.Options{BaseURLs: []string{"http://csm1.example:9643"}})
 	_, err = cas.Genesis(ctx, "0123456789abcdef", ann)
 	w.must(err)
 	ca, err := cas.CreateRoot(ctx, "default", "internal", authority.CreateOptions{Actor: ann})
@@ -90,7 +94,8 @@ func newWorld(t testing.TB) *world {
 	w.fleet.Revocations(ledger.IsRevoked)
 	_, err = w.fleet.CreateCluster(ctx, fleet.ClusterSpec{Name: cluster, Authority: ca.Name, Region: "eu"}, ann)
 	w.must(err)
-	w.server = agentapi.New(agentapi.Deps{Fleet: w.fleet, Joining: w.joining, Store: w.log.Store, Log: w.log, Issuer: w.door, Controller: "c1", TrustDomain: w.domain, Clock: w.log.Clock})
+	w.server = agentapi.New(agentapi.Deps{Fleet: w.fleet, Joining: w.joining, Store: w.log.Store, Log: w.log, Issuer: w.door,
+		Controller: "c1", TrustDomain: w.domain, Clock: w.log.Clock})
 	return w
 }
 
@@ -98,7 +103,8 @@ func clock(w *world) *timestamppb.Timestamp { return timestamppb.New(w.log.Clock
 
 // reopen creates a new server for the same controller.
 func (w *world) reopen() *world {
-	w.server = agentapi.New(agentapi.Deps{Fleet: w.fleet, Joining: w.joining, Store: w.log.Store, Log: w.log, Issuer: w.door, Controller: "c1", TrustDomain: w.domain, Clock: w.log.Clock})
+	w.server = agentapi.New(agentapi.Deps{Fleet: w.fleet, Joining: w.joining, Store: w.log.Store, Log: w.log, Issuer: w.door,
+		Controller: "c1", TrustDomain: w.domain, Clock: w.log.Clock})
 	return w.listen()
 }
 
@@ -108,7 +114,8 @@ func (w *world) listen() *world {
 	own := w.identity(identity.ControllerID(w.domain, "c1"))
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	w.must(err)
-	g := w.server.GRPCServer(w.server.TLSConfig(func() (*tls.Certificate, error) { return own, nil }, func() []*x509.Certificate { return w.roots }))
+	g := w.server.GRPCServer(w.server.TLSConfig(func() (*tls.Certificate, error) { return own, nil },
+		func() []*x509.Certificate { return w.roots }))
 	done := make(chan struct{})
 	go func() { defer close(done); _ = g.Serve(l) }()
 	w.t.Cleanup(func() { w.server.Close(); g.Stop(); <-done })
@@ -161,14 +168,16 @@ func (w *world) client(own *tls.Certificate) agentv1.AgentServiceClient {
 	return agentv1.NewAgentServiceClient(conn)
 }
 
-func faults(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+func faults(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker,
+	opts ...grpc.CallOption) error {
 	return fault.FromGRPC(invoke(ctx, method, req, reply, cc, opts...))
 }
 
 func (w *world) token(node string) string {
 	w.t.Helper()
 	i := node[len(node)-1:]
-	secret, _, err := w.joining.CreateToken(w.t.Context(), cluster, joining.TokenSpec{Node: node, Names: fleet.Names{DNS: []string{node + ".example"}, IPs: []string{"127.0.0." + i}}}, ann)
+	secret, _, err := w.joining.CreateToken(w.t.Context(), cluster,
+		joining.TokenSpec{Node: node, Names: nodenames.Names{DNS: []string{node + ".example"}, IPs: []string{"127.0.0." + i}}}, ann)
 	w.must(err)
 	return secret
 }
@@ -204,10 +213,12 @@ func (w *world) join(node string) *agent {
 	w.must(err)
 	a := &agent{w: w, node: j.Node, inc: j.Incarnation, own: &tls.Certificate{Certificate: j.Chain, PrivateKey: k}}
 	i := node[len(node)-1:]
-	a.hello = &agentv1.Hello{Agent: &agentv1.AgentFacts{Version: "test", Protocol: 1, Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1, Machine: []byte(node), Clock: timestamppb.New(w.log.Clock.Now())},
+	a.hello = &agentv1.Hello{Agent: &agentv1.AgentFacts{Version: "test", Protocol: 1, Mode: agentv1.Mode_MODE_MANAGE,
+		GenerationCounter: 1, Machine: []byte(node), Clock: timestamppb.New(w.log.Clock.Now())},
 		Instance: &agentv1.InstanceFacts{ClusterName: "ring"},
 		Stores: []*agentv1.StoreFacts{{Store: "node", State: agentv1.InstallState_INSTALL_STATE_ABSENT, Ports: []*agentv1.Port{
-			{Kind: agentv1.PortKind_PORT_KIND_INTERNODE, Address: "127.0.0." + i, Port: 7000}, {Kind: agentv1.PortKind_PORT_KIND_CQL, Address: "127.0.0." + i, Port: 9042}}}}}
+			{Kind: agentv1.PortKind_PORT_KIND_INTERNODE, Address: "127.0.0." + i, Port: 7000},
+			{Kind: agentv1.PortKind_PORT_KIND_CQL, Address: "127.0.0." + i, Port: 9042}}}}}
 	a.call = w.client(a.own)
 	return a
 }
@@ -224,7 +235,8 @@ func (a *agent) dial() {
 	s, err := a.call.Sync(a.w.t.Context())
 	a.w.must(err)
 	a.stream = s
-	a.targets, a.tasks, a.results, a.control, a.ended = make(chan *agentv1.Target, 64), make(chan *agentv1.ProofTask, 64), make(chan *agentv1.ProofResult, 64),
+	a.targets, a.tasks, a.results, a.control, a.ended = make(chan *agentv1.Target, 64), make(chan *agentv1.ProofTask,
+		64), make(chan *agentv1.ProofResult, 64),
 		make(chan *agentv1.Control, 64), make(chan error, 1)
 	a.places = make(chan *agentv1.Controllers, 64)
 	targets, tasks, results, control, places, ended := a.targets, a.tasks, a.results, a.control, a.places, a.ended
@@ -282,15 +294,17 @@ func (a *agent) id() string { a.n++; return fmt.Sprintf("%s-%d", resource.Last(a
 
 func (a *agent) claim(t *agentv1.Target, kind agentv1.MoveKind) (string, error) {
 	s := a.hello.Stores[0]
-	r, err := a.call.ClaimMove(a.w.t.Context(), &agentv1.ClaimMoveRequest{Node: a.node, Incarnation: a.inc, Store: "node", Generation: t.Stores[0].Generation, Kind: kind,
-		KeystoreSha256: s.KeystoreSha256, TruststoreSha256: s.TruststoreSha256, RequestId: a.id()})
+	r, err := a.call.ClaimMove(a.w.t.Context(),
+		&agentv1.ClaimMoveRequest{Node: a.node, Incarnation: a.inc, Store: "node", Generation: t.Stores[0].Generation, Kind: kind,
+			KeystoreSha256: s.KeystoreSha256, TruststoreSha256: s.TruststoreSha256, RequestId: a.id()})
 	return r.GetClaim(), err
 }
 
 // install requests a certificate under the claim and installs it.
 func (a *agent) install(claim string) *agentv1.IssueCertificateResponse {
 	a.w.t.Helper()
-	r, err := a.call.IssueCertificate(a.w.t.Context(), &agentv1.IssueCertificateRequest{Claim: claim, RequestId: a.id(), Store: "node", Csr: a.w.csr(a.w.key(), nil, nil)})
+	r, err := a.call.IssueCertificate(a.w.t.Context(),
+		&agentv1.IssueCertificateRequest{Claim: claim, RequestId: a.id(), Store: "node", Csr: a.w.csr(a.w.key(), nil, nil)})
 	a.w.must(err)
 	leaf := sha256.Sum256(r.Chain[0])
 	file := sha256.Sum256(leaf[:])
@@ -307,7 +321,8 @@ func (a *agent) report(claim string, o agentv1.MoveOutcome) error {
 
 func (a *agent) facts() {
 	a.w.t.Helper()
-	a.w.must(a.stream.Send(&agentv1.SyncRequest{Message: &agentv1.SyncRequest_Report{Report: &agentv1.Report{Agent: a.hello.Agent, Instance: a.hello.Instance, Stores: a.hello.Stores}}}))
+	a.w.must(a.stream.Send(&agentv1.SyncRequest{Message: &agentv1.SyncRequest_Report{Report: &agentv1.Report{Agent: a.hello.Agent,
+		Instance: a.hello.Instance, Stores: a.hello.Stores}}}))
 }
 
 // firstInstall writes the store before Cassandra's first start.

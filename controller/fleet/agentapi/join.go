@@ -23,7 +23,8 @@ func (s *Server) Join(ctx context.Context, r *agentv1.JoinRequest) (*agentv1.Joi
 		joining.MethodToken: s.byToken, joining.MethodPossession: s.byPossession}
 	method, known := methods[r.Method]
 	if !known {
-		return nil, fault.New(fault.Invalid, "join-method", "joining by %q is not known here", r.Method).Do("set join: {method: token, file: ...} or join: {method: possession} in agent.yaml")
+		return nil, fault.New(fault.Invalid, "join-method", "joining by %q is not known here", r.Method).
+			Do("set join: {method: token, file: ...} or join: {method: possession} in agent.yaml")
 	}
 	if err := s.sameTime(r.GetAgent().GetClock()); err != nil {
 		return nil, err
@@ -43,8 +44,10 @@ func (s *Server) Join(ctx context.Context, r *agentv1.JoinRequest) (*agentv1.Joi
 	if err != nil {
 		return nil, err
 	}
-	s.Logger.InfoContext(ctx, "an agent joined", "node", j.Node, "incarnation", j.Incarnation, "peer", host, "method", r.Method, "repeated", j.Repeated)
-	return &agentv1.JoinResponse{Node: j.Node, Uid: j.UID, Incarnation: j.Incarnation, Chain: chain, Bundle: bundle, TrustDomain: s.TrustDomain}, nil
+	s.Logger.InfoContext(ctx, "an agent joined", "node", j.Node, "incarnation", j.Incarnation, "peer", host, "method",
+		r.Method, "repeated", j.Repeated)
+	return &agentv1.JoinResponse{Node: j.Node, Uid: j.UID, Incarnation: j.Incarnation, Chain: chain, Bundle: bundle,
+		TrustDomain: s.TrustDomain}, nil
 }
 
 func (s *Server) byToken(ctx context.Context, r *agentv1.JoinRequest, csr *x509.CertificateRequest) (joining.Joined, string, error) {
@@ -57,7 +60,8 @@ func (s *Server) byToken(ctx context.Context, r *agentv1.JoinRequest, csr *x509.
 	}
 	host, _ := s.transport(ctx)
 	key := keyHash(csr)
-	j, err := s.Joining.Join(ctx, joining.JoinSpec{Token: string(r.Evidence), Key: key, Cluster: r.Cluster, Agent: r.Agent, Instance: r.Instance, Peer: host})
+	j, err := s.Joining.Join(ctx,
+		joining.JoinSpec{Token: string(r.Evidence), Key: key, Cluster: r.Cluster, Agent: r.Agent, Instance: r.Instance, Peer: host})
 	return j, joinID(sum, key), err
 }
 
@@ -119,5 +123,6 @@ func (s *Server) sameTime(says *timestamppb.Timestamp) error {
 		return nil
 	}
 	return fault.New(fault.Refused, "clock-skew", "the agent's clock is off by %s: agent %s, controller %s", off.Round(time.Second),
-		says.AsTime().UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339)).Do("set both clocks by NTP; at most %s are allowed", MaxSkew)
+		says.AsTime().UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339)).
+		Do("set both clocks by NTP; at most %s are allowed", MaxSkew)
 }

@@ -38,9 +38,11 @@ func (s *Server) LeaseLogin(ctx context.Context, r *agentv1.LeaseLoginRequest) (
 		return nil, err
 	}
 	if l.Username != "" {
-		s.Logger.InfoContext(ctx, "lent a Cassandra login", "node", resource.Short(c.Node), "role", l.Username, "seconds", l.Lasts.Seconds())
+		s.Logger.InfoContext(ctx, "lent a Cassandra login", "node", resource.Short(c.Node), "role", l.Username, "seconds",
+			l.Lasts.Seconds())
 	}
-	return &agentv1.LeaseLoginResponse{Lease: l.ID, Username: l.Username, Password: l.Password.Reveal(), Lasts: durationpb.New(l.Lasts)}, nil
+	return &agentv1.LeaseLoginResponse{Lease: l.ID, Username: l.Username, Password: l.Password.Reveal(),
+		Lasts: durationpb.New(l.Lasts)}, nil
 }
 
 // ReturnLogin ends the lease of a login for the caller's cluster.

@@ -23,7 +23,8 @@ func rejoin(w *world, node string) error {
 		return err
 	}
 	k := w.key()
-	r := &agentv1.JoinRequest{Method: "token", Evidence: []byte(secret), Csr: w.csr(k, nil, nil), Cluster: cluster, Agent: &agentv1.AgentFacts{Clock: clock(w)}}
+	r := &agentv1.JoinRequest{Method: "token", Evidence: []byte(secret), Csr: w.csr(k, nil, nil), Cluster: cluster,
+		Agent: &agentv1.AgentFacts{Clock: clock(w)}}
 	_, err = w.client(nil).Join(w.t.Context(), r)
 	return err
 }
@@ -64,7 +65,8 @@ func FuzzReport(f *testing.F) {
 	w := newWorld(f)
 	j, err := w.server.Join(f.Context(), w.joinRequest("n1", w.key()))
 	w.must(err)
-	seed, _ := proto.Marshal(&agentv1.Report{Agent: &agentv1.AgentFacts{GenerationCounter: 1, Mode: agentv1.Mode_MODE_MANAGE}, Stores: []*agentv1.StoreFacts{{Store: "node"}}})
+	seed, _ := proto.Marshal(&agentv1.Report{Agent: &agentv1.AgentFacts{GenerationCounter: 1, Mode: agentv1.Mode_MODE_MANAGE},
+		Stores: []*agentv1.StoreFacts{{Store: "node"}}})
 	f.Add(seed)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r := &agentv1.Report{}

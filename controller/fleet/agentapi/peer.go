@@ -20,7 +20,7 @@ import (
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
@@ -29,7 +29,7 @@ type callerKey struct{}
 
 // caller is the calling agent. admit sets it for every call except Join.
 type caller struct {
-	fleet.Caller
+	record.Caller
 	id   identity.ID
 	leaf []byte // SubjectPublicKeyInfo of its certificate
 	cert *x509.Certificate
@@ -66,18 +66,19 @@ func (s *Server) admit(ctx context.Context, method string) (context.Context, err
 		return ctx, s.withNode(ctx, err, uid, incarnation)
 	}
 	if now.After(leaf.NotAfter) && method != agentv1.AgentService_RenewIdentity_FullMethodName {
-		return ctx, fault.New(fault.Unauthenticated, "identity-expired", "the agent's identity expired at %s", leaf.NotAfter.UTC().Format(time.RFC3339)).
+		return ctx, fault.New(fault.Unauthenticated, "identity-expired", "the agent's identity expired at %s",
+			leaf.NotAfter.UTC().Format(time.RFC3339)).
 			Do("renew it: that is possible until %s", leaf.NotAfter.Add(RenewalGrace).UTC().Format(time.RFC3339))
 	}
 	c, err := s.Fleet.Caller(ctx, uid, incarnation)
 	if fault.Is(err, fault.Unauthenticated) {
-		c, err = fresh(ctx, s, func() (fleet.Caller, error) { return s.Fleet.Caller(ctx, uid, incarnation) })
+		c, err = fresh(ctx, s, func() (record.Caller, error) { return s.Fleet.Caller(ctx, uid, incarnation) })
 	}
 	if err != nil {
 		return ctx, err
 	}
 	// A suspended agent may open a stream to learn the reason, and may report the outcome of a move.
-	if err := c.Allowed(); err != nil && (c.State != fleet.Suspended || !forSuspended[method]) {
+	if err := c.Allowed(); err != nil && (c.State != record.Suspended || !forSuspended[method]) {
 		return ctx, err
 	}
 	return context.WithValue(ctx, callerKey{}, caller{Caller: c, id: id, leaf: leaf.RawSubjectPublicKeyInfo, cert: leaf}), nil
@@ -99,10 +100,11 @@ func (s *Server) transport(ctx context.Context) (host string, info credentials.T
 }
 
 func (s *Server) admitUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
-	if m, ok := req.(proto.Message); ok && info.FullMethod != agentv1.AgentService_ReportInventory_FullMethodName && proto.Size(m) > MaxMessage {
+	if m, ok := req.(proto.Message); ok && info.FullMethod != agentv1.AgentService_ReportInventory_FullMethodName &&
+		proto.Size(m) > MaxMessage {
 		return nil, fault.New(fault.Invalid, "too-large", "the request has more than %d bytes", MaxMessage)
 	}
-	ctx, err := s.admit(ctx, info.FullMethod)
+	ctx, err := s.admitAudited(ctx, info.FullMethod)
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +112,7 @@ func (s *Server) admitUnary(ctx context.Context, req any, info *grpc.UnaryServer
 }
 
 func (s *Server) admitStream(srv any, ss grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
-	ctx, err := s.admit(ss.Context(), info.FullMethod)
+	ctx, err := s.admitAudited(ss.Context(), info.FullMethod)
 	if err != nil {
 		return err
 	}

@@ -38,7 +38,8 @@ func (p *places) settle(now []*agentv1.ControllerPlace, at time.Time) (next []*a
 	differs := map[string]time.Time{}
 	for _, place := range now {
 		place = proto.CloneOf(place)
-		if k := slices.IndexFunc(p.told, func(o *agentv1.ControllerPlace) bool { return o.Name == place.Name }); k >= 0 && p.told[k].Ready != place.Ready {
+		if k := slices.IndexFunc(p.told, func(o *agentv1.ControllerPlace) bool { return o.Name == place.Name }); k >= 0 &&
+			p.told[k].Ready != place.Ready {
 			since := p.differs[place.Name]
 			if since.IsZero() {
 				since = at
@@ -87,9 +88,11 @@ func (s *Server) Places(now []*agentv1.ControllerPlace) {
 // that an agent accepts for a message type that it does not know.
 func fitting(all []*agentv1.ControllerPlace, region, from string, back bool) *agentv1.SyncResponse {
 	own := func(c *agentv1.ControllerPlace) bool { return c.Region == region }
-	all = slices.Concat(slices.DeleteFunc(slices.Clone(all), func(c *agentv1.ControllerPlace) bool { return !own(c) }), slices.DeleteFunc(slices.Clone(all), own))
+	all = slices.Concat(slices.DeleteFunc(slices.Clone(all), func(c *agentv1.ControllerPlace) bool { return !own(c) }),
+		slices.DeleteFunc(slices.Clone(all), own))
 	for {
-		m := &agentv1.SyncResponse{Message: &agentv1.SyncResponse_Controllers{Controllers: &agentv1.Controllers{Places: all, From: from, Return: back}}}
+		m := &agentv1.SyncResponse{Message: &agentv1.SyncResponse_Controllers{Controllers: &agentv1.Controllers{Places: all,
+			From: from, Return: back}}}
 		if proto.Size(m) <= bounds.MaxUnknown || len(all) == 0 {
 			return m
 		}

@@ -20,7 +20,8 @@ import (
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 	"github.com/cassandra-security-manager/csm/shared/possession"
 )
@@ -36,7 +37,8 @@ func (w *world) oldCA() oldCA {
 	k, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	w.must(err)
 	now := w.log.Clock.Now()
-	tpl := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "old root"}, IsCA: true, BasicConstraintsValid: true, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(9000 * time.Hour)}
+	tpl := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "old root"}, IsCA: true,
+		BasicConstraintsValid: true, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(9000 * time.Hour)}
 	return oldCA{w.signed(tpl, tpl, k.Public(), k), k}
 }
 
@@ -55,7 +57,8 @@ func (w *world) leaf(ca oldCA, name string, d time.Duration) (crypto.Signer, *x5
 	k, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	w.must(err)
 	now := w.log.Clock.Now()
-	return k, w.signed(&x509.Certificate{SerialNumber: big.NewInt(2), DNSNames: []string{name}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(d)}, ca.cert, k.Public(), ca.key)
+	return k, w.signed(&x509.Certificate{SerialNumber: big.NewInt(2), DNSNames: []string{name},
+		NotBefore: now.Add(-time.Hour), NotAfter: now.Add(d)}, ca.cert, k.Public(), ca.key)
 }
 
 // line is a connection with a known TLS exporter value.
@@ -81,9 +84,12 @@ func (e exporting) Clone() credentials.TransportCredentials { return e }
 
 func (w *world) line() *line {
 	w.t.Helper()
-	c := identity.ClientConfig(nil, identity.Verifier{Roots: func() []*x509.Certificate { return w.roots }, TrustDomain: w.domain, Kinds: []identity.Kind{identity.Controller}, Now: w.log.Clock.Now})
+	c := identity.ClientConfig(nil,
+		identity.Verifier{Roots: func() []*x509.Certificate { return w.roots }, TrustDomain: w.domain,
+			Kinds: []identity.Kind{identity.Controller}, Now: w.log.Clock.Now})
 	l := &line{}
-	conn, err := grpc.NewClient(w.address, grpc.WithTransportCredentials(exporting{credentials.NewTLS(c), &l.binding}), grpc.WithChainUnaryInterceptor(faults))
+	conn, err := grpc.NewClient(w.address, grpc.WithTransportCredentials(exporting{credentials.NewTLS(c), &l.binding}),
+		grpc.WithChainUnaryInterceptor(faults))
 	w.must(err)
 	w.t.Cleanup(func() { conn.Close() })
 	l.AgentServiceClient = agentv1.NewAgentServiceClient(conn)
@@ -100,15 +106,17 @@ func (w *world) proof(l *line, key crypto.Signer, leaf *x509.Certificate) *agent
 	w.must(err)
 	sig, err := possession.Sign(key, possession.Statement(l.binding, parsed.RawSubjectPublicKeyInfo, "prod"))
 	w.must(err)
-	return &agentv1.JoinRequest{Method: "possession", Csr: csr, Cluster: "prod", Node: "n7", Names: &agentv1.Names{Dns: []string{"n7.example"}, Ips: []string{"127.0.0.1"}},
+	return &agentv1.JoinRequest{Method: "possession", Csr: csr, Cluster: "prod", Node: "n7",
+		Names: &agentv1.Names{Dns: []string{"n7.example"}, Ips: []string{"127.0.0.1"}},
 		Agent: &agentv1.AgentFacts{Clock: timestamppb.New(w.log.Clock.Now())}, Instance: &agentv1.InstanceFacts{ClusterName: "ring"},
 		Proof: &agentv1.JoinRequest_Possession{Possession: &agentv1.Possession{Chain: [][]byte{leaf.Raw}, Signature: sig}}}
 }
 
 func (w *world) register(ca oldCA) {
 	w.t.Helper()
-	_, err := w.fleet.AddAnchor(w.t.Context(), "tenants/default/trustDomains/prod", fleet.AnchorSpec{Certificate: ca.cert, Owner: "pki", Reason: "today", Expires: w.log.Clock.Now().Add(time.Hour),
-		Rule: fleet.Rule{DNS: []string{"*.example"}, Networks: []string{"127.0.0.0/8"}, FirstNodes: 2}}, ann)
+	_, err := w.fleet.AddAnchor(w.t.Context(), "tenants/default/trustDomains/prod",
+		trust.AnchorSpec{Certificate: ca.cert, Owner: "pki", Reason: "today", Expires: w.log.Clock.Now().Add(time.Hour),
+			Rule: nodenames.Rule{DNS: []string{"*.example"}, Networks: []string{"127.0.0.0/8"}, FirstNodes: 2}}, ann)
 	w.must(err)
 }
 
@@ -138,32 +146,36 @@ func TestEachFalseProofOfPossessionIsRefused(t *testing.T) {
 		reason string
 		change func(w *world, ca oldCA, l *line, r *agentv1.JoinRequest) *agentv1.JoinRequest
 	}{
-		"another chain than the registered CA's": {"anchor-unknown", func(w *world, _ oldCA, l *line, _ *agentv1.JoinRequest) *agentv1.JoinRequest {
-			key, leaf := w.leaf(w.oldCA(), "n7.example", time.Hour)
-			return w.proof(l, key, leaf)
-		}},
-		"a key that is not the certificate's": {"not-possessed", func(w *world, ca oldCA, l *line, _ *agentv1.JoinRequest) *agentv1.JoinRequest {
-			_, leaf := w.leaf(ca, "n7.example", time.Hour)
-			return w.proof(l, w.key(), leaf)
-		}},
+		"another chain than the registered CA's": {"anchor-unknown",
+			func(w *world, _ oldCA, l *line, _ *agentv1.JoinRequest) *agentv1.JoinRequest {
+				key, leaf := w.leaf(w.oldCA(), "n7.example", time.Hour)
+				return w.proof(l, key, leaf)
+			}},
+		"a key that is not the certificate's": {"not-possessed",
+			func(w *world, ca oldCA, l *line, _ *agentv1.JoinRequest) *agentv1.JoinRequest {
+				_, leaf := w.leaf(ca, "n7.example", time.Hour)
+				return w.proof(l, w.key(), leaf)
+			}},
 		"an expired leaf": {"leaf-expired", func(w *world, ca oldCA, l *line, _ *agentv1.JoinRequest) *agentv1.JoinRequest {
 			key, leaf := w.leaf(ca, "n7.example", -time.Minute)
 			return w.proof(l, key, leaf)
 		}},
-		"replayed over another connection": {"not-possessed", func(w *world, _ oldCA, l *line, r *agentv1.JoinRequest) *agentv1.JoinRequest {
-			*l = *w.line()
-			return r
-		}},
+		"replayed over another connection": {"not-possessed",
+			func(w *world, _ oldCA, l *line, r *agentv1.JoinRequest) *agentv1.JoinRequest {
+				*l = *w.line()
+				return r
+			}},
 		"replayed with another key": {"not-possessed", func(w *world, _ oldCA, _ *line, r *agentv1.JoinRequest) *agentv1.JoinRequest {
 			r.Csr = w.csr(w.key(), nil, nil)
 			return r
 		}},
-		"twice on one connection, for two keys": {"evidence-replayed", func(w *world, ca oldCA, l *line, r *agentv1.JoinRequest) *agentv1.JoinRequest {
-			_, err := l.Join(w.t.Context(), r)
-			w.must(err)
-			key, leaf := w.leaf(ca, "n7.example", time.Hour)
-			return w.proof(l, key, leaf)
-		}},
+		"twice on one connection, for two keys": {"evidence-replayed",
+			func(w *world, ca oldCA, l *line, r *agentv1.JoinRequest) *agentv1.JoinRequest {
+				_, err := l.Join(w.t.Context(), r)
+				w.must(err)
+				key, leaf := w.leaf(ca, "n7.example", time.Hour)
+				return w.proof(l, key, leaf)
+			}},
 		"for another cluster": {"not-possessed", func(_ *world, _ oldCA, _ *line, r *agentv1.JoinRequest) *agentv1.JoinRequest {
 			r.Cluster = "prod2"
 			return r
@@ -178,7 +190,10 @@ func TestEachFalseProofOfPossessionIsRefused(t *testing.T) {
 			next.Instance.ClusterName = "another"
 			return next
 		}},
-		"nothing": {"no-evidence", func(_ *world, _ oldCA, _ *line, r *agentv1.JoinRequest) *agentv1.JoinRequest { r.Proof = nil; return r }},
+		"nothing": {"no-evidence", func(_ *world, _ oldCA, _ *line, r *agentv1.JoinRequest) *agentv1.JoinRequest {
+			r.Proof = nil
+			return r
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t).listen()

@@ -10,14 +10,16 @@ import (
 func TestAnAgentOfAnotherRegionIsToldWhereToGoAndWhen(t *testing.T) {
 	w := newWorld(t).listen()
 	list := func(euReady bool) []*agentv1.ControllerPlace {
-		return []*agentv1.ControllerPlace{{Name: "c1", Region: "us", Address: "us:9641", Ready: true}, {Name: "c2", Region: "eu", Address: "eu:9641", Ready: euReady}}
+		return []*agentv1.ControllerPlace{{Name: "c1", Region: "us", Address: "us:9641", Ready: true},
+			{Name: "c2", Region: "eu", Address: "eu:9641", Ready: euReady}}
 	}
 	w.server.Places(list(false))
 	stray, at := w.join("n1"), w.join("n2")
 	stray.hello.Agent.Choice = &agentv1.ControllerChoice{Region: "eu", Source: "datacenter"}
 	stray.open()
 	at.open()
-	if got := next(t, stray.places, "list"); got.From != "c1" || len(got.Places) != 2 || got.Places[0].Name != "c2" || got.Places[0].Ready || got.Return {
+	if got := next(t, stray.places, "list"); got.From != "c1" || len(got.Places) != 2 || got.Places[0].Name != "c2" ||
+		got.Places[0].Ready || got.Return {
 		t.Errorf("at first: %v", got)
 	}
 	next(t, at.places, "list")

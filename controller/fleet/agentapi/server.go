@@ -28,6 +28,8 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/protocol/bounds"
 
@@ -94,6 +96,10 @@ type Deps struct {
 	// Jitter returns a number in [0, 1). Nil selects a random one for each call.
 	Jitter func() float64
 	Logger *slog.Logger
+	// Events records denied calls. It may be nil.
+	Events *events.Recorder
+	// Tracer is nil if tracing is off.
+	Tracer *tracing.Tracer
 }
 
 // Server implements agentv1.AgentServiceServer.
@@ -156,7 +162,8 @@ func New(d Deps) *Server {
 func (s *Server) TLSConfig(own func() (*tls.Certificate, error), roots func() []*x509.Certificate) *tls.Config {
 	s.roots = roots
 	v := identity.Verifier{
-		Roots: func() []*x509.Certificate { return slices.Concat(roots(), s.RetiredRoots()) }, TrustDomain: s.TrustDomain, Kinds: []identity.Kind{identity.Agent}, Now: s.Clock.Now,
+		Roots: func() []*x509.Certificate { return slices.Concat(roots(), s.RetiredRoots()) }, TrustDomain: s.TrustDomain,
+		Kinds: []identity.Kind{identity.Agent}, Now: s.Clock.Now,
 		IgnoreExpiry: func(leaf *x509.Certificate) bool {
 			return !s.Clock.Now().After(leaf.NotAfter.Add(RenewalGrace)) || s.Grace()
 		},
@@ -178,9 +185,10 @@ func (s *Server) GRPCServer(tlsConfig *tls.Config, more ...grpc.ServerOption) *g
 		grpc.ConnectionTimeout(startWait + helloWait + handshakeWait + shakeWait),
 		// gRPC's default of 32 kB each way would be most of an idle agent's memory.
 		grpc.ReadBufferSize(4 << 10), grpc.WriteBufferSize(8 << 10),
-		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionAge: ConnectionAge, MaxConnectionAgeGrace: 30 * time.Second, Time: 30 * time.Second, Timeout: 30 * time.Second}),
+		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionAge: ConnectionAge,
+			MaxConnectionAgeGrace: 30 * time.Second, Time: 30 * time.Second, Timeout: 30 * time.Second}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 10 * time.Second, PermitWithoutStream: true}),
-		grpc.ChainUnaryInterceptor(s.guardUnary, s.admitUnary, bounds.UnaryServer),
+		grpc.ChainUnaryInterceptor(s.guardUnary, s.admitUnary, bounds.UnaryServer, s.traceUnary),
 		grpc.ChainStreamInterceptor(s.guardStream, s.admitStream, bounds.StreamServer),
 	}
 	g := grpc.NewServer(append(opts, more...)...)

@@ -48,7 +48,8 @@ func (s *Server) open(c caller, trusts [][]byte) (*session, error) {
 	if _, err := rand.Read(id[:]); err != nil {
 		return nil, fault.Wrap(err, fault.Internal, "no-randomness", "cannot read random bytes")
 	}
-	x := &session{caller: c, stream: hex.EncodeToString(id[:]), ended: make(chan struct{}), away: make(chan struct{}), wave: make(chan struct{}, 1), system: make(chan struct{}, 1), places: make(chan struct{}, 1), retired: make(chan struct{})}
+	x := &session{caller: c, stream: hex.EncodeToString(id[:]), ended: make(chan struct{}), away: make(chan struct{}),
+		wave: make(chan struct{}, 1), system: make(chan struct{}, 1), places: make(chan struct{}, 1), retired: make(chan struct{})}
 	x.lastSeen.Store(s.Clock.Now().UnixMilli())
 	x.trusts.Store(&trusts)
 	s.mu.Lock()

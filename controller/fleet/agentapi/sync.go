@@ -17,6 +17,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -85,9 +86,11 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 		return err
 	}
 	if v := hello.GetAgent().GetProtocol(); v > Protocol {
-		return fault.New(fault.Refused, "protocol-newer", "the agent speaks version %d of the protocol, this controller %d", v, Protocol).Do("update the controllers before the agents")
+		return fault.New(fault.Refused, "protocol-newer", "the agent speaks version %d of the protocol, this controller %d", v, Protocol).
+			Do("update the controllers before the agents")
 	}
-	report, err := fleet.Report{UID: c.UID, Incarnation: c.Incarnation, Agent: hello.Agent, Instance: hello.Instance, Stores: hello.Stores}.Encode()
+	report, err := fleet.Report{UID: c.UID, Incarnation: c.Incarnation, Agent: hello.Agent, Instance: hello.Instance,
+		Stores: hello.Stores}.Encode()
 	if err != nil {
 		return err
 	}
@@ -100,15 +103,16 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 	}
 	connected := false
 	defer func() { s.closeSession(x, connected) }()
-	p := &pusher{s: s, x: x, stream: stream, at: map[string]time.Time{}, reported: sumOf(report), reportedAt: s.Clock.Now(), region: hello.GetAgent().GetChoice().GetRegion()}
+	p := &pusher{s: s, x: x, stream: stream, at: map[string]time.Time{}, reported: sumOf(report), reportedAt: s.Clock.Now(),
+		region: hello.GetAgent().GetChoice().GetRegion()}
 	p.watch(certificates(c.Node, hello.Stores))
-	p.watches.proofs = s.Store.Watch(fleet.ProofSignal(c.Node))
-	p.watches.agent = s.Store.Watch(fleet.AgentSignal(c.UID))
-	p.watches.wave = s.Store.Watch(fleet.WaveSignal(c.Cluster))
+	p.watches.proofs = s.Store.Watch(record.ProofSignal(c.Node))
+	p.watches.agent = s.Store.Watch(record.AgentSignal(c.UID))
+	p.watches.wave = s.Store.Watch(record.WaveSignal(c.Cluster))
 	defer p.close()
 	if err := s.Fleet.Connected(ctx, report, s.Controller, x.stream); err != nil {
 		if fault.HasReason(err, "agent-suspended") {
-			return s.dismiss(stream, fleet.Caller{State: fleet.Suspended, Reason: fault.From(err).Message}, err)
+			return s.dismiss(stream, record.Caller{State: record.Suspended, Reason: fault.From(err).Message}, err)
 		}
 		return err
 	}
@@ -120,9 +124,10 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 }
 
 // dismiss tells an agent why it may not act, and ends its stream.
-func (s *Server) dismiss(stream agentv1.AgentService_SyncServer, c fleet.Caller, err error) error {
+func (s *Server) dismiss(stream agentv1.AgentService_SyncServer, c record.Caller, err error) error {
 	// Ignore a send error: the returned error carries the same information, and a closed stream needs no message.
-	_ = stream.Send(&agentv1.SyncResponse{Message: &agentv1.SyncResponse_Control{Control: &agentv1.Control{Suspended: true, Reason: c.Reason, ServerTime: timestamppb.New(s.Clock.Now())}}})
+	_ = stream.Send(&agentv1.SyncResponse{Message: &agentv1.SyncResponse_Control{Control: &agentv1.Control{Suspended: true,
+		Reason: c.Reason, ServerTime: timestamppb.New(s.Clock.Now())}}})
 	return err
 }
 
@@ -194,7 +199,8 @@ func (p *pusher) run(ctx context.Context) error {
 		case <-p.due():
 			err = p.timed(ctx)
 		case <-p.x.ended:
-			return fault.New(fault.Unavailable, "replaced", "the node opened another stream").Do("an agent may have only one stream; check whether its state folder was copied")
+			return fault.New(fault.Unavailable, "replaced", "the node opened another stream").
+				Do("an agent may have only one stream; check whether its state folder was copied")
 		case <-p.x.away:
 			return errAway
 		case <-p.s.stop:
@@ -264,7 +270,7 @@ func (p *pusher) report(ctx context.Context) error {
 	case fault.Is(err, fault.Unavailable) || fault.Is(err, fault.Unknown):
 		p.at["report"] = now.Add(5 * time.Second)
 	case fault.HasReason(err, "agent-suspended"):
-		return p.s.dismiss(p.stream, fleet.Caller{Reason: fault.From(err).Message}, err)
+		return p.s.dismiss(p.stream, record.Caller{Reason: fault.From(err).Message}, err)
 	default:
 		return err
 	}
@@ -302,7 +308,7 @@ func (p *pusher) watch(leaves []string) {
 	if p.watches.target != nil {
 		p.watches.target.Close()
 	}
-	p.watches.target, p.leaves = p.s.Store.Watch(append(fleet.TargetSignals(p.x.Node), leaves...)...), leaves
+	p.watches.target, p.leaves = p.s.Store.Watch(append(record.TargetSignals(p.x.Node), leaves...)...), leaves
 }
 
 // certificates returns the resource names of the leaves in a node's stores.
@@ -386,7 +392,8 @@ func (p *pusher) due() <-chan time.Time {
 // timed runs the scheduled actions that are due.
 func (p *pusher) timed(ctx context.Context) error {
 	now := p.s.Clock.Now()
-	for what, do := range map[string]func(context.Context) error{"report": p.report, "freeze": p.target, "wave": p.wave, "return": p.goBack} {
+	for what, do := range map[string]func(context.Context) error{"report": p.report, "freeze": p.target, "wave": p.wave,
+		"return": p.goBack} {
 		t := p.at[what]
 		if t.IsZero() || now.Before(t) {
 			continue

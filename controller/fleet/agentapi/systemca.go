@@ -17,7 +17,7 @@ import (
 
 // SystemCA is what this port needs of package systemca; *systemca.Rotations is one.
 type SystemCA interface {
-	Wish(ctx context.Context) (systemca.Wish, error)
+	DesiredRoots(ctx context.Context) (systemca.DesiredRoots, error)
 	Saw(ctx context.Context, by string, keep bool, seen []systemca.Sighting) error
 }
 
@@ -46,7 +46,7 @@ const shortestSpan = 2 * time.Second
 
 // Succeed does this port's part of a system CA rotation. It records the status of the agents connected here, wakes the
 // streams that need an update, and ends those whose root is retired.
-func (s *Server) Succeed(ctx context.Context, w systemca.Wish) error {
+func (s *Server) Succeed(ctx context.Context, w systemca.DesiredRoots) error {
 	s.mu.Lock()
 	var seen []systemca.Sighting
 	noted := map[*session]note{}
@@ -88,7 +88,7 @@ func (p *pusher) system(ctx context.Context) error {
 	if p.s.SystemCA == nil {
 		return nil
 	}
-	w, err := p.s.SystemCA.Wish(ctx)
+	w, err := p.s.SystemCA.DesiredRoots(ctx)
 	if err != nil || w.Signing == nil {
 		return err
 	}
@@ -114,7 +114,7 @@ func (p *pusher) system(ctx context.Context) error {
 }
 
 // asked reports whether an agent must renew now.
-func asked(x *session, w systemca.Wish) bool {
+func asked(x *session, w systemca.DesiredRoots) bool {
 	return w.Moves(systemca.Agents) && w.Due(x.id.String(), x.cert)
 }
 
@@ -146,7 +146,8 @@ func (s *Server) current(leaf *x509.Certificate) error {
 }
 
 func errRetired() *fault.Error {
-	return fault.New(fault.Unauthenticated, "identity-retired", "the identity of this agent is of a root of the system CA that is trusted no more")
+	return fault.New(fault.Unauthenticated, "identity-retired",
+		"the identity of this agent is of a root of the system CA that is trusted no more")
 }
 
 // withNode adds the remedy to err, with the node's name if it is known.

@@ -47,7 +47,7 @@ func (w *world) succeed() *successor {
 	return s
 }
 
-// renewed gives the controller an identity from the signing root.
+// renewed returns the controller an identity from the signing root.
 func (s *successor) renewed() {
 	s.leaf = sha256.Sum256(s.identity(identity.ControllerID(s.domain, "c1")).Certificate[0])
 }
@@ -64,7 +64,8 @@ func (s *successor) follow() phases.Phase {
 		sum := certificate.Fingerprint(r.Raw)
 		trusts = append(trusts, sum[:])
 	}
-	s.must(s.Saw(ctx, "c1", true, []systemca.Sighting{{Identity: identity.ControllerID(s.domain, "c1").String(), Leaf: s.leaf, Trusts: trusts}}))
+	s.must(s.Saw(ctx, "c1", true,
+		[]systemca.Sighting{{Identity: identity.ControllerID(s.domain, "c1").String(), Leaf: s.leaf, Trusts: trusts}}))
 	s.must(s.Watch(ctx))
 	r, err := s.Get(ctx, s.name)
 	s.must(err)
@@ -108,7 +109,7 @@ func TestAnIdentityThatExpiredLongAgoComesBackInTheMiddleOfARotation(t *testing.
 		s.follow()
 	}
 	if p := s.follow(); p != phases.Reissue {
-		t.Fatalf("it goes on to %s without the agent that nobody has seen", p)
+		t.Fatalf("it goes on to %s without the agent that was never seen", p)
 	}
 	_, err := s.Control(t.Context(), s.name, "rollback", "test", ann)
 	w.must(err)

@@ -37,9 +37,11 @@ type Asked struct {
 
 func (s *api) seen() {
 	tags := []string{"clusters"}
-	rest.Handle(s.API, huma.Operation{OperationID: "listClusterClients", Method: http.MethodGet, Path: "/v1/tenants/{tenant}/clusters/{cluster}/clients", Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "listClusterClients", Method: http.MethodGet,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}/clients", Tags: tags,
 		Summary:     "List the CQL clients of the cluster in the last 30 days",
-		Description: "The agents read system_views.clients; `looks` shows for each node when it did so last, or why it failed."}, "cluster:listClients",
+		Description: "The agents read system_views.clients; `looks` shows for each node when it did so last, or why it failed."},
+		"cluster:listClients",
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath
 			rest.Read
@@ -47,9 +49,11 @@ func (s *api) seen() {
 			c, err := s.Fleet.Clients(ctx, in.Name())
 			return &rest.Body[Clients]{Body: Clients{Name: in.Name(), SeenClients: c}}, err
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "checkClusterHealth", Method: http.MethodGet, Path: "/v1/tenants/{tenant}/clusters/{cluster}:checkHealth", Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "checkClusterHealth", Method: http.MethodGet,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}:checkHealth", Tags: tags,
 		Summary:     "Show ring health as its members report it",
-		Description: "Shows for each member what the others report: its gossip state, and whether its ranges can be read at each quorum. It uses the last reports of the agents."}, "cluster:checkHealth",
+		Description: "Shows for each member what the others report: its gossip state, and whether its ranges can be read at each quorum. It uses the last reports of the agents."},
+		"cluster:checkHealth",
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath
 			rest.Read
@@ -64,7 +68,8 @@ func (s *api) seen() {
 			}
 			return &rest.Body[RingHealth]{Body: out}, err
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "askClusterHealth", Method: http.MethodPost, Path: "/v1/tenants/{tenant}/clusters/{cluster}:askHealth", Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "askClusterHealth", Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}:askHealth", Tags: tags,
 		Summary: "Let every agent of the cluster check its ring and clients now"}, "cluster:askHealth",
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath

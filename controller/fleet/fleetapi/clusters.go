@@ -9,7 +9,9 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -24,22 +26,22 @@ type Cluster struct {
 }
 
 func clusterOf(c fleet.Cluster) Cluster {
-	out := Cluster{Cluster: c, ETag: frozenETag(c.Revision, c.Frozen), State: frozenState(c.Frozen)}
+	out := Cluster{Cluster: c, ETag: FrozenETag(c.Revision, c.Frozen), State: frozenState(c.Frozen)}
 	if c.Released != nil {
 		out.State = "released"
 	}
 	return out
 }
 
-func frozenState(z *fleet.Freeze) string {
+func frozenState(z *freeze.Freeze) string {
 	if z != nil {
 		return "frozen"
 	}
 	return "active"
 }
 
-// frozenETag includes the freeze in the ETag, because a freeze does not change the resource's revision.
-func frozenETag(revision uint64, z *fleet.Freeze) string {
+// FrozenETag includes the freeze in the ETag, because a freeze does not change the resource's revision.
+func FrozenETag(revision uint64, z *freeze.Freeze) string {
 	if z == nil {
 		return rest.Etag(revision)
 	}
@@ -72,7 +74,8 @@ func (s *api) clusters() {
 		return JoinToken{Token: t}, err
 	})
 	tags := []string{"clusters"}
-	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listClusters", Method: http.MethodGet, Path: "/v1/tenants/{tenant}/clusters", Tags: tags, Summary: "List clusters"}), "cluster:list",
+	rest.Handle(s.API, s.Watchable(rest.Filtered(huma.Operation{OperationID: "listClusters", Method: http.MethodGet,
+		Path: "/v1/tenants/{tenant}/clusters", Tags: tags, Summary: "List clusters"})), "cluster:list",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			rest.List
@@ -80,18 +83,19 @@ func (s *api) clusters() {
 			if err := rest.PlainList(in.List, "clusters"); err != nil {
 				return nil, err
 			}
-			return rest.Paged(ctx, s.API, in.List, clusterOf, func(token string) ([]fleet.Cluster, string, error) {
-				return s.Fleet.ListClusters(ctx, in.Tenant, fleet.Page{Size: in.Size(), Token: token})
-			})
+			return s.listClusters(ctx, in.Tenant, in.List)
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "getCluster", Method: http.MethodGet, Path: "/v1/tenants/{tenant}/clusters/{cluster}", Tags: tags, Summary: "Get a cluster"}, "cluster:get",
+	rest.Handle(s.API, huma.Operation{OperationID: "getCluster", Method: http.MethodGet,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}", Tags: tags, Summary: "Get a cluster"}, "cluster:get",
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath
 			rest.Read
 		}) (*rest.One[Cluster], error) {
 			return s.oneCluster(ctx, in.Name())
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "createCluster", Method: http.MethodPost, Path: "/v1/tenants/{tenant}/clusters", Tags: tags, DefaultStatus: http.StatusCreated, Summary: "Create a cluster"}, "cluster:create",
+	rest.Handle(s.API, huma.Operation{OperationID: "createCluster", Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/clusters", Tags: tags, DefaultStatus: http.StatusCreated, Summary: "Create a cluster"},
+		"cluster:create",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			rest.Created
@@ -104,34 +108,46 @@ func (s *api) clusters() {
 		}) (*rest.One[Cluster], error) {
 			spec := fleet.ClusterSpec{Name: resource.Cluster(in.Tenant, in.Body.ID), CassandraName: in.Body.CassandraName,
 				Authority: rest.FullName(in.Tenant, "authority", in.Body.Authority), Region: in.Body.Region}
+			if err := rest.Authorize(ctx, "authority:get", spec.Authority); err != nil {
+				return nil, err
+			}
 			c, err := s.Fleet.CreateCluster(ctx, spec, rest.Actor(ctx))
 			if rest.Effect(err) == nil && err != nil {
-				return &rest.One[Cluster]{Body: Cluster{Cluster: fleet.Cluster{Name: spec.Name, Authority: spec.Authority, CassandraName: spec.CassandraName, Region: spec.Region}, State: "active"}}, nil
+				return &rest.One[Cluster]{Body: Cluster{Cluster: fleet.Cluster{Name: spec.Name, Authority: spec.Authority,
+					CassandraName: spec.CassandraName, Region: spec.Region}, State: "active"}}, nil
 			}
 			out := clusterOf(c)
 			return &rest.One[Cluster]{ETag: out.ETag, Body: out}, err
 		})
-	s.clusterVerb("freezeCluster", "freeze", "Stop all changes on the nodes of a cluster", func(ctx context.Context, name string, w rest.Why) error {
-		return s.Fleet.Freeze(ctx, name, w.Reason, w.Until, rest.Actor(ctx))
-	})
-	s.clusterVerb("unfreezeCluster", "unfreeze", "Lift the freeze of a cluster; other freezes above and below it stay", func(ctx context.Context, name string, w rest.Why) error {
-		return s.Fleet.Unfreeze(ctx, name, w.Reason, rest.Actor(ctx))
-	})
-	s.clusterVerb("growClusterTrust", "growTrust", "Add new trust anchors of the cluster's CA to its truststores, one node at a time", func(ctx context.Context, name string, _ rest.Why) error {
-		_, err := s.Fleet.GrowTrust(ctx, name, rest.Actor(ctx))
-		return err
-	})
-	s.clusterVerb("onboardCluster", "onboard", "Add the cluster's CA to truststores that use another CA, one node at a time; certificates stay", func(ctx context.Context, name string, w rest.Why) error {
-		return s.Fleet.Onboard(ctx, name, w.Reason, rest.Actor(ctx))
-	})
-	s.clusterVerb("releaseCluster", "release", "Release a cluster for good; files on its nodes stay", func(ctx context.Context, name string, w rest.Why) error {
-		return s.Fleet.Release(ctx, name, w.Reason, rest.Actor(ctx))
-	})
+	s.clusterVerb("freezeCluster", "freeze", "Stop all changes on the nodes of a cluster",
+		func(ctx context.Context, name string, w rest.Why) error {
+			return s.Fleet.Freeze(ctx, name, w.Reason, w.Until, rest.Actor(ctx))
+		})
+	s.clusterVerb("unfreezeCluster", "unfreeze", "Lift the freeze of a cluster; other freezes above and below it stay",
+		func(ctx context.Context, name string, w rest.Why) error {
+			return s.Fleet.Unfreeze(ctx, name, w.Reason, rest.Actor(ctx))
+		})
+	s.clusterVerb("growClusterTrust", "growTrust",
+		"Add new trust anchors of the cluster's CA to its truststores, one node at a time",
+		func(ctx context.Context, name string, _ rest.Why) error {
+			_, err := s.Fleet.GrowTrust(ctx, name, rest.Actor(ctx))
+			return err
+		})
+	s.clusterVerb("onboardCluster", "onboard",
+		"Add the cluster's CA to truststores that use another CA, one node at a time; certificates stay",
+		func(ctx context.Context, name string, w rest.Why) error {
+			return s.Fleet.Onboard(ctx, name, w.Reason, rest.Actor(ctx))
+		})
+	s.clusterVerb("releaseCluster", "release", "Release a cluster for good; files on its nodes stay",
+		func(ctx context.Context, name string, w rest.Why) error {
+			return s.Fleet.Release(ctx, name, w.Reason, rest.Actor(ctx))
+		})
 	s.joinTokens()
 }
 
 func (s *api) clusterVerb(id, verb, summary string, do func(ctx context.Context, name string, w rest.Why) error) {
-	rest.Handle(s.API, huma.Operation{OperationID: id, Method: http.MethodPost, Path: "/v1/tenants/{tenant}/clusters/{cluster}:" + verb, Tags: []string{"clusters"}, Summary: summary}, "cluster:"+verb,
+	rest.Handle(s.API, huma.Operation{OperationID: id, Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}:" + verb, Tags: []string{"clusters"}, Summary: summary}, "cluster:"+verb,
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath
 			rest.Created
@@ -155,7 +171,8 @@ func (s *api) oneCluster(ctx context.Context, name string) (*rest.One[Cluster], 
 
 func (s *api) joinTokens() {
 	tags := []string{"clusters"}
-	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listJoinTokens", Method: http.MethodGet, Path: "/v1/tenants/{tenant}/clusters/{cluster}/joinTokens", Tags: tags,
+	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listJoinTokens", Method: http.MethodGet,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}/joinTokens", Tags: tags,
 		Summary: "List the join tokens of a cluster, without their secrets"}), "joinToken:list",
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath
@@ -168,12 +185,15 @@ func (s *api) joinTokens() {
 			if err != nil {
 				return nil, err
 			}
-			return rest.Paged(ctx, s.API, in.List, func(t joining.Token) JoinToken { return JoinToken{Token: t} }, func(token string) ([]joining.Token, string, error) {
-				page, next := rest.SlicePage(rest.ByName(all, func(t joining.Token) string { return t.Name }), func(t joining.Token) string { return t.Name }, in.Size(), token)
-				return page, next, nil
-			})
+			return rest.Paged(ctx, s.API, in.List, func(t joining.Token) JoinToken { return JoinToken{Token: t} },
+				func(token string) ([]joining.Token, string, error) {
+					page, next := rest.SlicePage(rest.ByName(all, func(t joining.Token) string { return t.Name }),
+						func(t joining.Token) string { return t.Name }, in.Size(), token)
+					return page, next, nil
+				})
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "createJoinToken", Method: http.MethodPost, Path: "/v1/tenants/{tenant}/clusters/{cluster}/joinTokens", Tags: tags, DefaultStatus: http.StatusCreated,
+	rest.Handle(s.API, huma.Operation{OperationID: "createJoinToken", Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}/joinTokens", Tags: tags, DefaultStatus: http.StatusCreated,
 		Summary: "Create a one-time token for the agent of one node"}, "joinToken:create",
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath
@@ -191,7 +211,8 @@ func (s *api) joinTokens() {
 			}
 			return &rest.Body[JoinToken]{Body: JoinToken{Token: t, Secret: secret}}, err
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "revokeJoinToken", Method: http.MethodPost, Path: "/v1/tenants/{tenant}/clusters/{cluster}/joinTokens/{token}:revoke", Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "revokeJoinToken", Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}/joinTokens/{token}:revoke", Tags: tags,
 		Summary: "Revoke a join token; nodes that joined with it stay"}, "joinToken:revoke",
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath
@@ -207,7 +228,7 @@ func (s *api) joinTokens() {
 }
 
 func (b JoinTokenBody) spec() (joining.TokenSpec, error) {
-	spec := joining.TokenSpec{Node: b.Node, Names: fleet.Names{DNS: b.DNS, IPs: b.IPs}, Uses: b.Uses, Rejoin: b.Rejoin}
+	spec := joining.TokenSpec{Node: b.Node, Names: nodenames.Names{DNS: b.DNS, IPs: b.IPs}, Uses: b.Uses, Rejoin: b.Rejoin}
 	var err error
 	spec.TTL, err = rest.Span("ttl", b.TTL)
 	return spec, err

@@ -1,27 +1,28 @@
-// Package fleetapi serves tenants, clusters, nodes, their trust and their requests to join over REST.
+// Package fleetapi serves clusters, nodes, their trust and their requests to join over REST.
 package fleetapi
 
 import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
 // Deps are the packages behind the routes.
 type Deps struct {
-	Fleet       *fleet.Fleet
-	Joining     *joining.Joining
-	Rollouts    *rollout.Rollouts
-	Rotations   *rotation.Rotations
-	Authorities *authority.Authorities
-	Readiness   readiness.Sources
+	Fleet     *fleet.Fleet
+	Joining   *joining.Joining
+	Rollouts  *rollout.Rollouts
+	Rotations *rotation.Rotations
+	Readiness readiness.Sources
 }
 
 type api struct {
@@ -31,16 +32,20 @@ type api struct {
 
 // Feature returns the package's routes, metrics and loops.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Routes: d.routes, Metrics: d.metrics(), Loops: []feature.Loop{{Name: "tell what expires under a freeze", Leader: true, Every: time.Minute, Run: d.Fleet.WatchFreezes}}}
+	return feature.Feature{Conditions: d.conditions,
+		Events:      []events.Type{record.AlarmRaised, agentapi.Denied},
+		Permissions: permissions, Routes: d.routes, Metrics: d.metrics(),
+		Loops: []feature.Loop{{Name: "tell what expires under a freeze", Leader: true, Every: time.Minute, Run: d.Fleet.WatchFreezes}}}
 }
 
 func (d Deps) routes(a *rest.API) {
 	s := &api{a, d}
-	s.tenants()
+	s.Exists = s.clustersExist
 	s.clusters()
 	s.readiness()
 	s.seen()
 	s.trust()
 	s.requests()
 	s.nodes()
+	s.plans()
 }

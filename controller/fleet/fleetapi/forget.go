@@ -13,7 +13,8 @@ import (
 // entries stay.
 func (s *api) forgetting() {
 	const base = "/v1/tenants/{tenant}/clusters/{cluster}"
-	rest.Handle(s.API, huma.Operation{OperationID: "forgetNode", Method: http.MethodPost, Path: base + "/nodes/{node}:forget", Tags: []string{"nodes"}, DefaultStatus: http.StatusNoContent,
+	rest.Handle(s.API, huma.Operation{OperationID: "forgetNode", Method: http.MethodPost, Path: base + "/nodes/{node}:forget",
+		Tags: []string{"nodes"}, DefaultStatus: http.StatusNoContent,
 		Summary: "Remove a node from all lists after it was removed from the cluster"}, "node:forget",
 		func(ctx context.Context, in *struct {
 			NodePath
@@ -22,7 +23,8 @@ func (s *api) forgetting() {
 		}) (*struct{}, error) {
 			return nil, s.Fleet.Forget(ctx, in.name(), in.Body.Reason, rest.Actor(ctx))
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "forgetCluster", Method: http.MethodPost, Path: base + ":forget", Tags: []string{"clusters"}, DefaultStatus: http.StatusNoContent,
+	rest.Handle(s.API, huma.Operation{OperationID: "forgetCluster", Method: http.MethodPost, Path: base + ":forget",
+		Tags: []string{"clusters"}, DefaultStatus: http.StatusNoContent,
 		Summary: "Remove a cluster without nodes from all lists"}, "cluster:forget",
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath

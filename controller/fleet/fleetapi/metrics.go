@@ -11,13 +11,16 @@ import (
 )
 
 var (
-	expiringNow  = feature.Desc("csm_certificates_expiring", "Node stores whose leaf ends within the window; each store stands in the narrowest one.", "cluster", "window")
-	agentsNow    = feature.Desc("csm_agents", "Agents by state.", "cluster", "state")
-	troubles     = feature.Desc("csm_node_conditions", "Nodes with a condition, as csm status counts them.", "cluster", "type", "severity")
-	conflicts    = feature.Desc("csm_agent_identity_conflicts_total", "Copied state folders and tokens used with two keys, since the system was made.")
+	expiringNow = feature.Desc("csm_certificates_expiring",
+		"Node stores whose leaf ends within the window; each store stands in the narrowest one.", "cluster", "window")
+	agentsNow = feature.Desc("csm_agents", "Agents by state.", "cluster", "state")
+	troubles  = feature.Desc("csm_node_conditions", "Nodes with a condition, as csm status counts them.", "cluster", "type", "severity")
+	conflicts = feature.Desc("csm_agent_identity_conflicts_total",
+		"Copied state folders and tokens used with two keys, since the system was made.")
 	freezes      = feature.Desc("csm_freeze_active", "1 for each freeze in force.", "scope")
-	proofsFailed = feature.Desc("csm_agent_proof_failures_total", "Proofs of a node's port that were not accepted, by port and verdict, since this controller started.", "cluster", "port", "reason")
-	rolledBack   = feature.Desc("csm_agent_rollbacks_total", "Installs that were rolled back, since this controller started.", "cluster")
+	proofsFailed = feature.Desc("csm_agent_proof_failures_total",
+		"Proofs of a node's port that were not accepted, by port and verdict, since this controller started.", "cluster", "port", "reason")
+	rolledBack = feature.Desc("csm_agent_rollbacks_total", "Installs that were rolled back, since this controller started.", "cluster")
 )
 
 // metrics returns metrics per cluster, never per node. Every controller reports the same values, so alert rules take
@@ -42,7 +45,7 @@ func (d Deps) tally(ctx context.Context, to chan<- prometheus.Metric) error {
 	for k, n := range t.Expiring {
 		feature.Gauge(to, expiringNow, float64(n), k.Cluster, k.What)
 	}
-	for _, f := range t.Freezes {
+	for _, f := range t.List {
 		feature.Gauge(to, freezes, 1, f.Scope)
 	}
 	n := 0

@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -28,7 +29,7 @@ type Node struct {
 	Rotation *rotation.RotationPart `json:"rotation,omitempty"`
 }
 
-func nodeOf(n fleet.Node) Node { return Node{Node: n, ETag: frozenETag(n.Revision, n.Frozen)} }
+func nodeOf(n fleet.Node) Node { return Node{Node: n, ETag: FrozenETag(n.Revision, n.Frozen)} }
 
 // NodePath is the path of a node.
 type NodePath struct {
@@ -73,7 +74,8 @@ func (s *api) nodes() {
 	})
 	tags := []string{"nodes"}
 	const base = "/v1/tenants/{tenant}/clusters/{cluster}/nodes"
-	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listNodes", Method: http.MethodGet, Path: base, Tags: tags, Summary: "List nodes; use - as the cluster for all clusters"}), "node:list",
+	rest.Handle(s.API, s.Watchable(rest.Filtered(huma.Operation{OperationID: "listNodes", Method: http.MethodGet,
+		Path: base, Tags: tags, Summary: "List nodes; use - as the cluster for all clusters"})), "node:list",
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath
 			rest.List
@@ -81,18 +83,18 @@ func (s *api) nodes() {
 			if err := rest.PlainList(in.List, "nodes"); err != nil {
 				return nil, err
 			}
-			return rest.Paged(ctx, s.API, in.List, nodeOf, func(token string) ([]fleet.Node, string, error) {
-				return s.Fleet.ListNodes(ctx, in.ClusterPath.Name(), fleet.Page{Size: in.Size(), Token: token})
-			})
+			return s.listNodes(ctx, in.ClusterPath.Name(), in.List)
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "getNode", Method: http.MethodGet, Path: base + "/{node}", Tags: tags, Summary: "Get a node: its agent, Cassandra, keystores, current change, and what it waits for"}, "node:get",
+	rest.Handle(s.API, huma.Operation{OperationID: "getNode", Method: http.MethodGet, Path: base + "/{node}", Tags: tags,
+		Summary: "Get a node: its agent, Cassandra, keystores, current change, and what it waits for"}, "node:get",
 		func(ctx context.Context, in *struct {
 			NodePath
 			rest.Read
 		}) (*rest.One[Node], error) {
 			return s.oneNode(ctx, in.name())
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "renewNode", Method: http.MethodPost, Path: base + "/{node}:renew", Tags: tags, DefaultStatus: http.StatusAccepted,
+	rest.Handle(s.API, huma.Operation{OperationID: "renewNode", Method: http.MethodPost, Path: base + "/{node}:renew",
+		Tags: tags, DefaultStatus: http.StatusAccepted,
 		Summary: "Request new certificates for a node; it renews them when its turn comes"}, "node:renew",
 		func(ctx context.Context, in *struct {
 			NodePath
@@ -113,9 +115,11 @@ func (s *api) nodes() {
 			n, err = s.Fleet.GetNode(ctx, in.name())
 			return &rest.Body[Renewal]{Body: Renewal{Node: nodeOf(n), Generation: g}}, err
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "cycleNodeLinks", Method: http.MethodPost, Path: base + "/{node}:cycleLinks", Tags: tags, DefaultStatus: http.StatusAccepted,
+	rest.Handle(s.API, huma.Operation{OperationID: "cycleNodeLinks", Method: http.MethodPost,
+		Path: base + "/{node}:cycleLinks", Tags: tags, DefaultStatus: http.StatusAccepted,
 		Summary:     "Close internode connections of a node that still use pre-reload certificates",
-		Description: "The node closes connections to one peer at a time, never while Cassandra streams, and waits until the peer has reconnected. Only one node of a cluster does this at a time. It has finished when links.cycled of the node has reached the generation."}, "node:cycleLinks",
+		Description: "The node closes connections to one peer at a time, never while Cassandra streams, and waits until the peer has reconnected. Only one node of a cluster does this at a time. It has finished when links.cycled of the node has reached the generation."},
+		"node:cycleLinks",
 		func(ctx context.Context, in *struct {
 			NodePath
 			rest.Created
@@ -144,7 +148,7 @@ func (s *api) nodes() {
 			if err := s.matches(ctx, in.name(), in.IfMatch); err != nil {
 				return nil, err
 			}
-			names := fleet.Names{DNS: in.Body.DNS, IPs: in.Body.IPs}
+			names := nodenames.Names{DNS: in.Body.DNS, IPs: in.Body.IPs}
 			if err := rest.Effect(s.Fleet.SetNames(ctx, in.name(), names, rest.Actor(ctx))); err != nil {
 				return nil, err
 			}
@@ -154,13 +158,16 @@ func (s *api) nodes() {
 	s.resumeNode()
 	s.nodeTokens()
 	s.forgetting()
-	s.nodeVerb("removeNode", "remove", "Remove a node: revoke its agent's identity; files on the node stay, and it can only join again with a rejoin token", s.Fleet.Revoke)
+	s.nodeVerb("removeNode", "remove",
+		"Remove a node: revoke its agent's identity; files on the node stay, and it can only join again with a rejoin token",
+		s.Fleet.Revoke)
 	s.nodeFreeze("freezeNode", "freeze", "Stop all changes on a node", func(ctx context.Context, node string, w rest.Why) error {
 		return s.Fleet.Freeze(ctx, node, w.Reason, w.Until, rest.Actor(ctx))
 	})
-	s.nodeFreeze("unfreezeNode", "unfreeze", "Lift the freeze of a node; freezes above it stay", func(ctx context.Context, node string, w rest.Why) error {
-		return s.Fleet.Unfreeze(ctx, node, w.Reason, rest.Actor(ctx))
-	})
+	s.nodeFreeze("unfreezeNode", "unfreeze", "Lift the freeze of a node; freezes above it stay",
+		func(ctx context.Context, node string, w rest.Why) error {
+			return s.Fleet.Unfreeze(ctx, node, w.Reason, rest.Actor(ctx))
+		})
 	s.moves()
 }
 
@@ -177,7 +184,8 @@ func (s *api) matches(ctx context.Context, node, etagWanted string) error {
 }
 
 func (s *api) nodeVerb(id, verb, summary string, do func(ctx context.Context, node, reason, actor string) error) {
-	rest.Handle(s.API, huma.Operation{OperationID: id, Method: http.MethodPost, Path: "/v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}:" + verb, Tags: []string{"nodes"}, Summary: summary}, "node:"+verb,
+	rest.Handle(s.API, huma.Operation{OperationID: id, Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}:" + verb, Tags: []string{"nodes"}, Summary: summary}, "node:"+verb,
 		func(ctx context.Context, in *struct {
 			NodePath
 			rest.Created
@@ -191,7 +199,8 @@ func (s *api) nodeVerb(id, verb, summary string, do func(ctx context.Context, no
 }
 
 func (s *api) nodeFreeze(id, verb, summary string, do func(ctx context.Context, node string, w rest.Why) error) {
-	rest.Handle(s.API, huma.Operation{OperationID: id, Method: http.MethodPost, Path: "/v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}:" + verb, Tags: []string{"nodes"}, Summary: summary}, "node:"+verb,
+	rest.Handle(s.API, huma.Operation{OperationID: id, Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}:" + verb, Tags: []string{"nodes"}, Summary: summary}, "node:"+verb,
 		func(ctx context.Context, in *struct {
 			NodePath
 			rest.Created
@@ -217,7 +226,8 @@ func (s *api) oneNode(ctx context.Context, name string) (*rest.One[Node], error)
 type Move = fleet.Move
 
 func (s *api) moves() {
-	rest.Handle(s.API, huma.Operation{OperationID: "listMoves", Method: http.MethodGet, Path: "/v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}/moves", Tags: []string{"nodes"},
+	rest.Handle(s.API, huma.Operation{OperationID: "listMoves", Method: http.MethodGet,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}/moves", Tags: []string{"nodes"},
 		Summary: "List the certificate changes of a node, newest first, with their verifications"}, "node:get",
 		func(ctx context.Context, in *struct {
 			NodePath
@@ -230,7 +240,8 @@ func (s *api) moves() {
 				return s.Fleet.ListMoves(ctx, in.name(), fleet.Page{Size: in.Size(), Token: token})
 			})
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "listProofs", Method: http.MethodGet, Path: "/v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}/proofs", Tags: []string{"nodes"},
+	rest.Handle(s.API, huma.Operation{OperationID: "listProofs", Method: http.MethodGet,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}/proofs", Tags: []string{"nodes"},
 		Summary: "List how neighbours verified the node's ports, newest change first; pageSize counts changes"}, "node:get",
 		func(ctx context.Context, in *struct {
 			NodePath
@@ -239,14 +250,15 @@ func (s *api) moves() {
 			if err := rest.PlainList(in.List, "proofs"); err != nil {
 				return nil, err
 			}
-			return rest.Paged(ctx, s.API, in.List, func(p fleet.Proof) fleet.Proof { return p }, func(token string) ([]fleet.Proof, string, error) {
-				moves, next, err := s.Fleet.ListMoves(ctx, in.name(), fleet.Page{Size: in.Size(), Token: token})
-				var out []fleet.Proof
-				for _, m := range moves {
-					out = append(out, m.Proofs...)
-				}
-				return out, next, err
-			})
+			return rest.Paged(ctx, s.API, in.List, func(p fleet.Proof) fleet.Proof { return p },
+				func(token string) ([]fleet.Proof, string, error) {
+					moves, next, err := s.Fleet.ListMoves(ctx, in.name(), fleet.Page{Size: in.Size(), Token: token})
+					var out []fleet.Proof
+					for _, m := range moves {
+						out = append(out, m.Proofs...)
+					}
+					return out, next, err
+				})
 		})
 }
 

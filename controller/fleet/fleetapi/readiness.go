@@ -17,9 +17,11 @@ type Readiness struct {
 }
 
 func (s *api) readiness() {
-	rest.Handle(s.API, huma.Operation{OperationID: "checkClusterReadiness", Method: http.MethodGet, Path: "/v1/tenants/{tenant}/clusters/{cluster}:checkReadiness", Tags: []string{"clusters"},
+	rest.Handle(s.API, huma.Operation{OperationID: "checkClusterReadiness", Method: http.MethodGet,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}:checkReadiness", Tags: []string{"clusters"},
 		Summary:     "Report what prevents CSM from managing each node, and existing problems",
-		Description: "Uses what the agents found. A blocker is something that would break or that CSM cannot manage. Nothing is changed."}, "cluster:checkReadiness",
+		Description: "Uses what the agents found. A blocker is something that would break or that CSM cannot manage. Nothing is changed."},
+		"cluster:checkReadiness",
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath
 			rest.Read

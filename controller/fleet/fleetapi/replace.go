@@ -6,8 +6,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -32,7 +32,8 @@ type RejoinBody struct {
 }
 
 func (s *api) resumeNode() {
-	rest.Handle(s.API, huma.Operation{OperationID: "resumeNode", Method: http.MethodPost, Path: "/v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}:resume", Tags: []string{"nodes"},
+	rest.Handle(s.API, huma.Operation{OperationID: "resumeNode", Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}:resume", Tags: []string{"nodes"},
 		Summary: "Resume a suspended agent"}, "node:resume",
 		func(ctx context.Context, in *struct {
 			NodePath
@@ -57,7 +58,8 @@ func (s *api) nodeTokens() {
 	const base = "/v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}"
 	rest.Handle(s.API, huma.Operation{OperationID: "replaceNode", Method: http.MethodPost, Path: base + ":replace", Tags: []string{"nodes"},
 		Summary:     "Replace a lost host: revoke its identity now, and create a join token for the new host",
-		Description: "Names, where given, become those of the new host. The certificates of the old host stay valid until they expire or are revoked."}, "node:replace",
+		Description: "Names, where given, become those of the new host. The certificates of the old host stay valid until they expire or are revoked."},
+		"node:replace",
 		func(ctx context.Context, in *struct {
 			NodePath
 			rest.Created
@@ -71,7 +73,8 @@ func (s *api) nodeTokens() {
 			if err != nil {
 				return nil, err
 			}
-			secret, t, err := s.Joining.Replace(ctx, in.name(), fleet.Names{DNS: in.Body.DNS, IPs: in.Body.IPs}, ttl, in.Body.Reason, rest.Actor(ctx))
+			secret, t, err := s.Joining.Replace(ctx, in.name(), nodenames.Names{DNS: in.Body.DNS, IPs: in.Body.IPs}, ttl,
+				in.Body.Reason, rest.Actor(ctx))
 			return shownOnce(ctx, secret, t, err)
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "rejoinNode", Method: http.MethodPost, Path: base + ":rejoin", Tags: []string{"nodes"},
@@ -86,13 +89,15 @@ func (s *api) nodeTokens() {
 				return nil, err
 			}
 			if n.Incarnation == 0 {
-				return nil, fault.New(fault.NotFound, "no-agent", "no agent has ever joined for this node").Do("let it join: `csm cluster join-command`")
+				return nil, fault.New(fault.NotFound, "no-agent", "no agent has ever joined for this node").
+					Do("let it join: `csm cluster join-command`")
 			}
 			ttl, err := rest.Span("ttl", in.Body.TTL)
 			if err != nil {
 				return nil, err
 			}
-			secret, t, err := s.Joining.CreateToken(ctx, resource.Parent(in.name()), joining.TokenSpec{Node: in.Node, TTL: ttl, Rejoin: true}, rest.Actor(ctx))
+			secret, t, err := s.Joining.CreateToken(ctx, resource.Parent(in.name()),
+				joining.TokenSpec{Node: in.Node, TTL: ttl, Rejoin: true}, rest.Actor(ctx))
 			return shownOnce(ctx, secret, t, err)
 		})
 }

@@ -42,9 +42,11 @@ func (s *api) requests() {
 		r, err := s.Joining.GetJoinRequest(ctx, name)
 		return joinRequestOf(r), err
 	})
+	s.KindInReach("requests", s.requestInReach)
 	tags := []string{"requests"}
 	const base = "/v1/tenants/{tenant}/requests"
-	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listRequests", Method: http.MethodGet, Path: base, Tags: tags, Summary: "List requests to join that needed approval"}), "request:list",
+	rest.Handle(s.API, s.Watchable(rest.Filtered(huma.Operation{OperationID: "listRequests", Method: http.MethodGet,
+		Path: base, Tags: tags, Summary: "List requests to join that needed approval"})), "request:list",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			rest.List
@@ -55,21 +57,30 @@ func (s *api) requests() {
 			all, err := s.Joining.ListJoinRequests(ctx, in.Tenant)
 			return rest.Listed(ctx, s.API, in.List, all, err, joinRequestOf, func(r joining.JoinRequest) string { return r.Name })
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "getRequest", Method: http.MethodGet, Path: base + "/{request}", Tags: tags, Summary: "Get a request to join, and why it needs approval"}, "request:get",
+	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "getRequest", Method: http.MethodGet,
+		Path: base + "/{request}", Tags: tags, Summary: "Get a request to join, and why it needs approval"}), "request:get",
 		func(ctx context.Context, in *struct {
 			RequestPath
 			rest.Read
 		}) (*rest.One[JoinRequest], error) {
+			if err := rest.Authorize(ctx, "request:get", in.name()); err != nil {
+				return nil, err
+			}
 			return oneRequest(s.Joining.GetJoinRequest(ctx, in.name()))
 		})
 	for verb, approve := range map[string]bool{"approve": true, "deny": false} {
-		summary := map[bool]string{true: "Approve a join; the agent gets its identity when it asks again", false: "Deny a join; the agent is told why"}[approve]
-		rest.Handle(s.API, huma.Operation{OperationID: verb + "Request", Method: http.MethodPost, Path: base + "/{request}:" + verb, Tags: tags, Summary: summary}, "request:"+verb,
+		summary := map[bool]string{true: "Approve a join; the agent gets its identity when it asks again",
+			false: "Deny a join; the agent is told why"}[approve]
+		rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: verb + "Request", Method: http.MethodPost,
+			Path: base + "/{request}:" + verb, Tags: tags, Summary: summary}), "request:"+verb,
 			func(ctx context.Context, in *struct {
 				RequestPath
 				rest.Created
 				Body Word
 			}) (*rest.One[JoinRequest], error) {
+				if err := rest.Authorize(ctx, "request:"+verb, in.name()); err != nil {
+					return nil, err
+				}
 				r, err := s.Joining.DecideJoin(ctx, in.name(), approve, in.Body.Reason, rest.Actor(ctx))
 				if errors.Is(err, state.ErrTried) {
 					r, err = s.Joining.GetJoinRequest(ctx, in.name())
@@ -77,7 +88,8 @@ func (s *api) requests() {
 				return oneRequest(r, err)
 			})
 	}
-	rest.Handle(s.API, huma.Operation{OperationID: "approveNode", Method: http.MethodPost, Path: "/v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}:approve", Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "approveNode", Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}:approve", Tags: tags,
 		Summary: "Approve the pending request to join as this node"}, "node:approve",
 		func(ctx context.Context, in *struct {
 			NodePath
@@ -123,7 +135,9 @@ func (s *api) pendingFor(ctx context.Context, tenant, node string) (joining.Join
 		return joining.JoinRequest{}, fault.New(fault.Conflict, "requests-differ", "%d hosts ask to be %s", len(found), node).
 			Do("compare them with `csm request list`, deny the wrong one, approve the right one by `csm request approve`")
 	case last.Name != "":
-		return joining.JoinRequest{}, fault.New(fault.Conflict, "request-decided", "the request of %s is %s", node, last.State).Do("see `csm request get %s`", resource.Last(last.Name))
+		return joining.JoinRequest{}, fault.New(fault.Conflict, "request-decided", "the request of %s is %s", node, last.State).
+			Do("see `csm request get %s`", resource.Last(last.Name))
 	}
-	return joining.JoinRequest{}, fault.New(fault.NotFound, "no-request", "there is no request to join as %s", node).Do("see `csm request list`")
+	return joining.JoinRequest{}, fault.New(fault.NotFound, "no-request", "there is no request to join as %s", node).
+		Do("see `csm request list`")
 }

@@ -26,14 +26,11 @@ type clientsView struct {
 	}
 }
 
-// App is the noun app: the applications of a cluster.
-func App(a *cli.App) *cobra.Command {
-	return cli.Group("app", "Applications that use the clusters", appClients(a))
-}
-
-func appClients(a *cli.App) *cobra.Command {
+// AppClients returns the `csm app clients` command.
+func AppClients(a *cli.App) *cobra.Command {
 	var plain bool
-	c := &cobra.Command{Use: "clients [CLUSTER]", Short: "List the CQL clients of a cluster in the last 30 days", Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames),
+	c := &cobra.Command{Use: "clients [CLUSTER]", Short: "List the CQL clients of a cluster in the last 30 days",
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames),
 		Long: "Each agent reads system_views.clients of its own node every hour, and when `csm cluster health --ask` asks for it. Clients with the same address, login\n" +
 			"and driver are one line. Clients without TLS come first. Nodes whose clients could not be read are listed with the reason.",
 		Example: "  csm app clients prod-eu\n  csm app clients prod-eu --plaintext\n  csm app clients prod-eu -o json | jq -r '.clients[] | select(.tls | not) | .address'"}
@@ -47,8 +44,10 @@ func appClients(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "ADDRESS"}, {Name: "USER"}, {Name: "DRIVER"}, {Name: "TLS"}, {Name: "CONNECTIONS", Right: true}, {Name: "NODES", Right: true},
-			{Name: "LAST SEEN"}, {Name: "PROTOCOL", Right: true, Wide: true}, {Name: "FIRST SEEN", Wide: true}, {Name: "SEEN BY", Wide: true}}}
+		t := &ui.Table{Columns: []ui.Column{{Name: "ADDRESS"}, {Name: "USER"}, {Name: "DRIVER"}, {Name: "TLS"},
+			{Name: "CONNECTIONS", Right: true}, {Name: "NODES", Right: true},
+			{Name: "LAST SEEN"}, {Name: "PROTOCOL", Right: true, Wide: true}, {Name: "FIRST SEEN", Wide: true},
+			{Name: "SEEN BY", Wide: true}}}
 		for _, x := range v.Clients {
 			tls := x.TLS
 			if tls == "" {
@@ -56,7 +55,8 @@ func appClients(a *cli.App) *cobra.Command {
 			} else if plain {
 				continue
 			}
-			t.Add(x.Address, x.User, strings.TrimSpace(x.Driver+" "+x.DriverVersion), tls, fmt.Sprint(x.Connections), fmt.Sprint(len(x.Nodes)), s.Ago(x.LastSeenTime),
+			t.Add(x.Address, x.User, strings.TrimSpace(x.Driver+" "+x.DriverVersion), tls, fmt.Sprint(x.Connections),
+				fmt.Sprint(len(x.Nodes)), s.Ago(x.LastSeenTime),
 				fmt.Sprint(x.Protocol), s.Ago(x.FirstSeenTime), cli.NodesCell(x.Nodes))
 		}
 		return s.Print(ui.View{Object: raw, Table: t, Note: unseenClients(v)})

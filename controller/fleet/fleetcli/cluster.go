@@ -15,19 +15,23 @@ import (
 
 // Cluster is the noun cluster.
 func Cluster(a *cli.App) *cobra.Command {
-	return cli.Group("cluster", "Cassandra clusters", clusterList(a), clusterGet(a), clusterCreate(a), joinCommand(a), joinTokens(a), clusterOnboard(a), clusterRelease(a), clusterReadiness(a), clusterHealth(a),
+	return cli.Group("cluster", "Cassandra clusters", clusterList(a), clusterGet(a), clusterCreate(a), joinCommand(a),
+		joinTokens(a), clusterOnboard(a), clusterRelease(a), clusterReadiness(a), clusterHealth(a),
 		clusterKeepNames(a), forgetCommand(a, "cluster"), FreezeCommand(a, "cluster", "freeze"), FreezeCommand(a, "cluster", "unfreeze"))
 }
 
 func clusterTable(s *cli.Session, cs []view.Cluster) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "CLUSTER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "NODES", Right: true}, {Name: "CONNECTED", Right: true}, {Name: "MOVING"},
-		{Name: "AUTHORITY"}, {Name: "BUNDLE", Wide: true, Right: true}, {Name: "CASSANDRA NAME", Wide: true}, {Name: "REGION", Wide: true}, {Name: "CREATED"}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "CLUSTER"}, {Name: "STATE", Style: cli.StateStyle},
+		{Name: "NODES", Right: true}, {Name: "CONNECTED", Right: true}, {Name: "MOVING"},
+		{Name: "AUTHORITY"}, {Name: "BUNDLE", Wide: true, Right: true}, {Name: "CASSANDRA NAME", Wide: true},
+		{Name: "REGION", Wide: true}, {Name: "CREATED"}}}
 	for _, c := range cs {
 		var moving []string
 		for _, m := range c.Moving {
 			moving = append(moving, resource.Last(m))
 		}
-		t.Add(resource.Last(c.Name), c.State, fmt.Sprint(c.Nodes), fmt.Sprint(c.Connected), strings.Join(moving, ","), resource.Last(c.Authority),
+		t.Add(resource.Last(c.Name), c.State, fmt.Sprint(c.Nodes), fmt.Sprint(c.Connected), strings.Join(moving, ","),
+			resource.Last(c.Authority),
 			fmt.Sprint(c.BundleVersion), c.CassandraName, c.Region, s.Ago(c.CreateTime))
 	}
 	return t
@@ -45,8 +49,9 @@ func clusterList(a *cli.App) *cobra.Command {
 }
 
 func clusterGet(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "get [NAME]", Short: "Show a cluster", Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames),
-		Example: "  csm cluster get prod-eu\n  csm cluster get prod-eu -o yaml"}
+	c := &cobra.Command{Use: "get [NAME]", Short: "Show a cluster", Args: cobra.MaximumNArgs(1),
+		ValidArgsFunction: a.CompleteWith(a.ClusterNames),
+		Example:           "  csm cluster get prod-eu\n  csm cluster get prod-eu -o yaml"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name, err := s.ClusterName(cli.First(args))
 		if err != nil {
@@ -62,8 +67,9 @@ func clusterGet(a *cli.App) *cobra.Command {
 
 func clusterCreate(a *cli.App) *cobra.Command {
 	var authority, cassandraName, region string
-	c := &cobra.Command{Use: "create NAME", Short: "Create a cluster whose nodes get certificates of an authority", Args: cobra.ExactArgs(1),
-		Example: "  csm cluster create prod-eu --ca main --cassandra-name 'Prod EU' --region eu-west"}
+	c := &cobra.Command{Use: "create NAME", Short: "Create a cluster whose nodes get certificates of an authority",
+		Args:    cobra.ExactArgs(1),
+		Example: "  csm cluster create prod-eu --ca root --cassandra-name 'Prod EU' --region eu-west"}
 	c.Flags().StringVar(&authority, "ca", "", "CA that signs the certificates of its nodes")
 	c.Flags().StringVar(&cassandraName, "cassandra-name", "", "cluster_name in cassandra.yaml; agents with another name are refused")
 	c.Flags().StringVar(&region, "region", "", "prefer issuers of this region")
@@ -76,7 +82,9 @@ func clusterCreate(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		ans, err := s.Post(resource.Parent(name)+"/clusters", map[string]any{"id": resource.Last(name), "authority": s.AuthorityName(authority), "cassandraName": cassandraName, "region": region})
+		ans, err := s.Post(resource.Parent(name)+"/clusters",
+			map[string]any{"id": resource.Last(name), "authority": s.AuthorityName(authority), "cassandraName": cassandraName,
+				"region": region})
 		if err != nil {
 			return err
 		}

@@ -24,7 +24,8 @@ type reissued struct {
 
 func emergencyReissue(a *cli.App) *cobra.Command {
 	var each time.Duration
-	c := &cobra.Command{Use: "reissue", Short: "Renew the certificates of every node of a cluster now, one node at a time", Args: cobra.NoArgs,
+	c := &cobra.Command{Use: "reissue", Short: "Renew the certificates of every node of a cluster now, one node at a time",
+		Args: cobra.NoArgs,
 		Long: "Each node creates a new key, gets a certificate, installs and reloads it, and a neighbour verifies it. Then the next node starts, without a pause.\n" +
 			"Nodes whose certificate expires first go first. Verification, freezes, HOLD files and rollback work as always. The command stops at the first node that\n" +
 			"fails; the other nodes keep their certificates. Run it again to continue with the remaining nodes. It restarts no node.\n" +
@@ -47,7 +48,8 @@ func emergencyReissue(a *cli.App) *cobra.Command {
 		p := cli.Change{Verb: "reissue", Name: cluster, Etag: PlanOf(able), Grave: true}
 		for _, n := range able {
 			_, end := n.WorstStore()
-			p.Effects = append(p.Effects, fmt.Sprintf("%s takes new certificates (the first of the old ones ends %s)", cli.Short(n.Name), s.At(end)))
+			p.Effects = append(p.Effects,
+				fmt.Sprintf("%s takes new certificates (the first of the old ones ends %s)", cli.Short(n.Name), s.At(end)))
 		}
 		for _, l := range left {
 			p.Effects = append(p.Effects, fmt.Sprintf("%s is left out: %s", l.Node, l.Detail))

@@ -20,7 +20,8 @@ func forgetCommand(a *cli.App, noun string) *cobra.Command {
 		c.Short = "Remove a cluster without nodes from all lists"
 	}
 	c.ValidArgsFunction = a.CompleteWith(complete)
-	c.Example = fmt.Sprintf("  csm %s forget %s --reason decommissioned --dry-run\n  csm %s forget %s --reason decommissioned --plan HASH", noun, example, noun, example)
+	c.Example = fmt.Sprintf("  csm %s forget %s --reason decommissioned --dry-run\n  csm %s forget %s --reason decommissioned --plan HASH",
+		noun, example, noun, example)
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name, err := s.ClusterName(args[0])
 		if noun == "node" {
@@ -32,14 +33,7 @@ func forgetCommand(a *cli.App, noun string) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		v, _, err := cli.Read[struct{ ETag string }](s, name, nil)
-		if err != nil {
-			return err
-		}
-		if err := s.Confirm(cli.Change{Verb: "forget", Name: name, Etag: v.ETag, Grave: true, Effects: []string{"it leaves every list", "what is on record of it stays: certificates, moves, audit entries"}}); err != nil {
-			return err
-		}
-		if _, err := s.Post(name+":forget", map[string]any{"reason": s.Reason}); err != nil || s.DryRun {
+		if _, err := s.PostConfirmed(name+":forget", map[string]any{"reason": s.Reason}); err != nil || s.DryRun {
 			return err
 		}
 		return s.Print(ui.View{Object: map[string]string{"name": name, "state": "forgotten"}, Text: cli.Short(name) + " is forgotten\n"})

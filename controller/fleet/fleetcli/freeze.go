@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -16,13 +15,15 @@ import (
 
 // FreezeCommand makes freeze and unfreeze of the system, tenants, clusters and nodes.
 func FreezeCommand(a *cli.App, noun, verb string) *cobra.Command {
-	shorts := map[string]string{"freeze": "Stop all changes on nodes; monitoring and identity renewal continue", "unfreeze": "Lift a freeze; other freezes above and below it stay"}
+	shorts := map[string]string{"freeze": "Stop all changes on nodes; monitoring and identity renewal continue",
+		"unfreeze": "Lift a freeze; other freezes above and below it stay"}
 	use, args := verb+" NAME", cobra.ExactArgs(1)
 	if noun == "system" {
 		use, args = verb, cobra.NoArgs
 	}
 	line := strings.TrimSuffix(fmt.Sprintf("csm %s %s", noun, use), " ")
-	c := &cobra.Command{Use: use, Short: shorts[verb], Args: args, Example: fmt.Sprintf("  %s --reason 'incident 4711' --dry-run\n  %s --reason 'incident 4711' --plan HASH", line, line)}
+	c := &cobra.Command{Use: use, Short: shorts[verb], Args: args,
+		Example: fmt.Sprintf("  %s --reason 'incident 4711' --dry-run\n  %s --reason 'incident 4711' --plan HASH", line, line)}
 	switch noun {
 	case "node":
 		c.ValidArgsFunction = a.CompleteWith(a.NodeNames)
@@ -73,40 +74,18 @@ func UntilTime(s *cli.Session, v string) (time.Time, error) {
 	}
 	d, err := time.ParseDuration(v)
 	if err != nil || d <= 0 {
-		return time.Time{}, fault.New(fault.Invalid, "bad-until", "--until: %.40q is neither a time nor a span", v).Do("write 4h or 2026-01-31T18:00:00Z")
+		return time.Time{}, fault.New(fault.Invalid, "bad-until", "--until: %.40q is neither a time nor a span", v).
+			Do("write 4h or 2026-01-31T18:00:00Z")
 	}
 	return s.Now().Add(d), nil
 }
 
 func freeze(s *cli.Session, verb, name string, until time.Time) error {
-	now, _, err := cli.Read[struct {
-		ETag    string
-		Freezes []view.Freeze
-	}](s, name, nil)
-	if err != nil {
-		return err
-	}
-	if name == "system" { // which has no etag: its plan dies with the freeze that it found
-		for _, f := range now.Freezes {
-			if f.Scope == name {
-				now.ETag = f.Since.String()
-			}
-		}
-	}
-	ch := cli.Change{Verb: verb, Name: name, Etag: now.ETag, Grave: verb == "freeze",
-		Effects: []string{"no agent below begins a move until it is lifted", "a move under way ends, or rolls back, within 30 s"}}
 	body := map[string]any{"reason": s.Reason}
 	if !until.IsZero() {
-		ch.Effects = append(ch.Effects, "it ends by itself: "+s.At(until))
 		body["until"] = until.UTC().Format(time.RFC3339)
 	}
-	if verb == "unfreeze" {
-		ch.Effects = []string{"moves that waited for it may begin"}
-	}
-	if err := s.Confirm(ch); err != nil {
-		return err
-	}
-	ans, err := s.Post(name+":"+verb, body)
+	ans, err := s.PostConfirmed(name+":"+verb, body)
 	if err != nil {
 		return err
 	}

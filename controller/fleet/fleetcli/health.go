@@ -44,7 +44,8 @@ type witnessView struct {
 
 func clusterHealth(a *cli.App) *cobra.Command {
 	var ask bool
-	c := &cobra.Command{Use: "health [CLUSTER]", Short: "Show ring health as its members report it, and what blocks each node", Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames),
+	c := &cobra.Command{Use: "health [CLUSTER]", Short: "Show ring health as its members report it, and what blocks each node",
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames),
 		Long: "Shows for each member what the others report: its gossip state, and whether its ranges can be read at LOCAL_QUORUM, QUORUM and ALL.\n" +
 			"With --ask every agent checks now, and the command waits for the results (at most --timeout). Exit code 10 when a node must not be changed.",
 		Example: "  csm cluster health prod-eu\n  csm cluster health prod-eu --ask\n  csm cluster health prod-eu -o json | jq '.held'"}
@@ -62,7 +63,8 @@ func clusterHealth(a *cli.App) *cobra.Command {
 			return err
 		}
 		if len(v.Held) > 0 {
-			return fault.New(fault.Differs, "ring-held", "%d nodes of %s must not be changed now", len(v.Held), cli.Short(name)).Do("the reasons are listed above; `csm cluster health %s --ask` checks again", cli.Short(name))
+			return fault.New(fault.Differs, "ring-held", "%d nodes of %s must not be changed now", len(v.Held), cli.Short(name)).
+				Do("the reasons are listed above; `csm cluster health %s --ask` checks again", cli.Short(name))
 		}
 		return nil
 	})
@@ -81,7 +83,8 @@ func health(s *cli.Session, name string, ask bool) (v healthView, raw any, err e
 		}
 	}
 	for end := time.Now().Add(askFor); ; {
-		if v, raw, err = cli.Read[healthView](s, name+":checkHealth", nil); err != nil || asked.Look == 0 || v.answered(asked.Look) || time.Now().After(end) {
+		if v, raw, err = cli.Read[healthView](s, name+":checkHealth", nil); err != nil || asked.Look == 0 ||
+			v.answered(asked.Look) || time.Now().After(end) {
 			return v, raw, err
 		}
 		select {
@@ -105,7 +108,8 @@ func (v healthView) answered(look uint64) bool {
 }
 
 func healthTable(s *cli.Session, v healthView) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "MEMBER"}, {Name: "ADDRESS"}, {Name: "GOSSIP"}, {Name: "LOCAL_QUORUM"}, {Name: "QUORUM"}, {Name: "ALL"}, {Name: "AT WORK"}, {Name: "ANSWERED"}, {Name: "HOST ID", Wide: true}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "MEMBER"}, {Name: "ADDRESS"}, {Name: "GOSSIP"}, {Name: "LOCAL_QUORUM"},
+		{Name: "QUORUM"}, {Name: "ALL"}, {Name: "AT WORK"}, {Name: "ANSWERED"}, {Name: "HOST ID", Wide: true}}}
 	for _, m := range v.Members {
 		name := resource.Last(m.Node)
 		if m.Node == "" {
@@ -118,7 +122,8 @@ func healthTable(s *cli.Session, v healthView) *ui.Table {
 		if len(works) == 0 && m.Unseen != "" {
 			works = []string{"? " + m.Unseen}
 		}
-		t.Add(name, m.Address, gossipCell(m.Witnesses), answerCell(m.Witnesses, "LOCAL_QUORUM"), answerCell(m.Witnesses, "QUORUM"), answerCell(m.Witnesses, "ALL"), strings.Join(works, "; "), s.Ago(m.SeenTime), m.HostID)
+		t.Add(name, m.Address, gossipCell(m.Witnesses), answerCell(m.Witnesses, "LOCAL_QUORUM"),
+			answerCell(m.Witnesses, "QUORUM"), answerCell(m.Witnesses, "ALL"), strings.Join(works, "; "), s.Ago(m.SeenTime), m.HostID)
 	}
 	return t
 }
@@ -180,7 +185,8 @@ func healthNote(v healthView) string {
 		}
 	}
 	if len(v.SingleReplica) > 0 {
-		out = append(out, "keyspaces with data of one replica, which nobody can read while its node restarts: "+strings.Join(v.SingleReplica, ", "))
+		out = append(out, "keyspaces with data of one replica, which is unreadable while its node restarts: "+
+			strings.Join(v.SingleReplica, ", "))
 	}
 	return strings.Join(out, "\n")
 }

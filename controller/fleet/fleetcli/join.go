@@ -16,7 +16,8 @@ import (
 )
 
 func joinTokens(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "join-tokens [NAME]", Short: "List the join tokens of a cluster", Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames), Example: "  csm cluster join-tokens prod-eu"}
+	c := &cobra.Command{Use: "join-tokens [NAME]", Short: "List the join tokens of a cluster", Args: cobra.MaximumNArgs(1),
+		ValidArgsFunction: a.CompleteWith(a.ClusterNames), Example: "  csm cluster join-tokens prod-eu"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name, err := s.ClusterName(cli.First(args))
 		if err != nil {
@@ -31,9 +32,11 @@ func joinTokens(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "TOKEN"}, {Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "USED", Right: true}, {Name: "EXPIRES"}, {Name: "BY"}, {Name: "CONFIRMED", Wide: true}}}
+		t := &ui.Table{Columns: []ui.Column{{Name: "TOKEN"}, {Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle},
+			{Name: "USED", Right: true}, {Name: "EXPIRES"}, {Name: "BY"}, {Name: "CONFIRMED", Wide: true}}}
 		for _, i := range items {
-			t.Add(resource.Last(i.Name), resource.Last(i.Node), i.State, fmt.Sprintf("%d/%d", i.Used, i.Uses), s.Ago(i.ExpireTime), cli.ActorName(i.Creator), i.Confirmed)
+			t.Add(resource.Last(i.Name), resource.Last(i.Node), i.State, fmt.Sprintf("%d/%d", i.Used, i.Uses),
+				s.Ago(i.ExpireTime), cli.ActorName(i.Creator), i.Confirmed)
 		}
 		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
 	})
@@ -70,9 +73,11 @@ func joinCommand(a *cli.App) *cobra.Command {
 		case "possession":
 			return possessionLines(s, node, p)
 		default:
-			return fault.New(fault.Invalid, "unknown-method", "joining by %.40q is not known", method).Do("use --method token or --method possession")
+			return fault.New(fault.Invalid, "unknown-method", "joining by %.40q is not known", method).
+				Do("use --method token or --method possession")
 		}
-		ans, err := s.Post(cluster+"/joinTokens", map[string]any{"node": resource.Last(node), "dns": dns, "ips": ips, "ttl": p.ttl.String(), "uses": uses, "rejoin": rejoin})
+		ans, err := s.Post(cluster+"/joinTokens",
+			map[string]any{"node": resource.Last(node), "dns": dns, "ips": ips, "ttl": p.ttl.String(), "uses": uses, "rejoin": rejoin})
 		if err != nil {
 			return err
 		}
@@ -123,7 +128,8 @@ func possessionLines(s *cli.Session, node string, p paste) error {
 		}
 	}
 	if usable == 0 {
-		return fault.New(fault.Refused, "no-anchor", "no CA of today is registered for %s, so possession proves nothing", cli.Short(cluster)).
+		return fault.New(fault.Refused, "no-anchor", "no CA of today is registered for %s, so possession proves nothing",
+			cli.Short(cluster)).
 			Do("csm trust anchor-add %s --file CA.pem --owner WHO --reason WHY --expires 720h", cli.Short(cluster))
 	}
 	lines, err := p.lines(s, node, "", false)

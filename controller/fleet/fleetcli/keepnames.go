@@ -33,7 +33,8 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 		var kept []KeptNames
 		for _, n := range r.Nodes {
 			if i := slices.IndexFunc(n.Unseen, func(u readiness.Unseen) bool { return u.What == "certificates" }); i >= 0 {
-				return fault.New(fault.Unavailable, "names-unknown", "the current names of %s are not known: %s", cli.Short(n.Node), n.Unseen[i].Why).
+				return fault.New(fault.Unavailable, "names-unknown", "the current names of %s are not known: %s",
+					cli.Short(n.Node), n.Unseen[i].Why).
 					Do("check that its agent is connected (`csm node list`), then run the command again")
 			}
 			if n.MissingNames == nil {

@@ -18,24 +18,28 @@ import (
 
 // Node is the noun node.
 func Node(a *cli.App) *cobra.Command {
-	return cli.Group("node", "Cassandra nodes", nodeList(a), nodeGet(a), nodeApprove(a), nodeRenew(a), nodeCycleLinks(a), nodeSetNames(a), nodeMoves(a),
-		nodeVerb(a, "suspend", "Suspend a node's agent until `resume`; files on the node stay", "its agent's streams close and its claims are refused", false),
+	return cli.Group("node", "Cassandra nodes", nodeList(a), nodeGet(a), nodeApprove(a), nodeRenew(a), nodeCycleLinks(a),
+		nodeSetNames(a), nodeMoves(a),
+		nodeVerb(a, "suspend", "Suspend a node's agent until `resume`; files on the node stay", "--yes"),
 		nodeResume(a), nodeReplace(a), nodeRejoin(a),
-		nodeVerb(a, "remove", "Remove a node: revoke its agent's identity; files on the node stay", "the node comes back only with a token made with --rejoin", true),
+		nodeVerb(a, "remove", "Remove a node: revoke its agent's identity; files on the node stay", "--dry-run"),
 		forgetCommand(a, "node"),
 		FreezeCommand(a, "node", "freeze"), FreezeCommand(a, "node", "unfreeze"))
 }
 
 func nodeTable(s *cli.Session, ns []view.Node) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "MODE", Style: cli.StateStyle}, {Name: "CONNECTED", Style: cli.StateStyle}, {Name: "DC/RACK"},
-		{Name: "STORES", Style: cli.StateStyle}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "NAMES", Wide: true}, {Name: "CASSANDRA", Wide: true}, {Name: "AGENT", Wide: true}, {Name: "WHY"}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle},
+		{Name: "MODE", Style: cli.StateStyle}, {Name: "CONNECTED", Style: cli.StateStyle}, {Name: "DC/RACK"},
+		{Name: "STORES", Style: cli.StateStyle}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "NAMES", Wide: true},
+		{Name: "CASSANDRA", Wide: true}, {Name: "AGENT", Wide: true}, {Name: "WHY"}}}
 	for _, n := range ns {
 		stores, until := n.WorstStore()
 		mode := n.Agent.Mode
 		if n.Agent.Hold != "" {
 			mode += "*"
 		}
-		t.Add(cli.Short(n.Name), n.State, mode, cli.YesNo(n.Agent.Connected), strings.Trim(n.Instance.Datacenter+"/"+n.Instance.Rack, "/"), stores, s.Ago(until),
+		t.Add(cli.Short(n.Name), n.State, mode, cli.YesNo(n.Agent.Connected),
+			strings.Trim(n.Instance.Datacenter+"/"+n.Instance.Rack, "/"), stores, s.Ago(until),
 			cli.NamesCell(n.Names.DNS, n.Names.IPs), n.Instance.Version, n.Agent.Version, n.Why)
 	}
 	return t
@@ -43,8 +47,9 @@ func nodeTable(s *cli.Session, ns []view.Node) *ui.Table {
 
 func nodeList(a *cli.App) *cobra.Command {
 	var pending bool
-	c := &cobra.Command{Use: "list", Short: "List nodes of a cluster, or of all", Args: cobra.NoArgs, Example: "  csm node list\n  csm node list -c prod-eu -o wide\n  csm node list --pending"}
-	c.Flags().BoolVar(&pending, "pending", false, "hosts that wait for `csm node approve`")
+	c := &cobra.Command{Use: "list", Short: "List nodes of a cluster, or of all", Args: cobra.NoArgs,
+		Example: "  csm node list\n  csm node list -c prod-eu -o wide\n  csm node list --pending"}
+	c.Flags().BoolVar(&pending, "pending", false, "hosts that wait for 'csm node approve'")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		if pending {
 			return listRequests(s, false)
@@ -65,7 +70,8 @@ func nodeList(a *cli.App) *cobra.Command {
 }
 
 func nodeGet(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "get NODE", Short: "Show a node: agent, Cassandra, keystores and problems", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
+	c := &cobra.Command{Use: "get NODE", Short: "Show a node: agent, Cassandra, keystores and problems",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
 		Example: "  csm node get prod-eu/n7\n  csm node get n7 -c prod-eu -o json"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name, err := s.NodeName(args[0])
@@ -92,7 +98,8 @@ func printNode(s *cli.Session, n view.Node, raw json.RawMessage) error {
 	p.Add("names", "%s", strings.Join(append(n.Names.DNS, n.Names.IPs...), ", "))
 	agent := "has not joined"
 	if !n.Agent.JoinTime.IsZero() {
-		agent = fmt.Sprintf("%s  mode %s  connected %s (%s, %s)", n.Agent.Version, n.Agent.Mode, cli.YesNo(n.Agent.Connected), n.Agent.Controller, s.Ago(n.Agent.TransitionTime))
+		agent = fmt.Sprintf("%s  mode %s  connected %s (%s, %s)", n.Agent.Version, n.Agent.Mode, cli.YesNo(n.Agent.Connected),
+			n.Agent.Controller, s.Ago(n.Agent.TransitionTime))
 	}
 	p.Add("agent", "%s", agent)
 	if n.Agent.Connected {
@@ -100,7 +107,8 @@ func printNode(s *cli.Session, n view.Node, raw json.RawMessage) error {
 	}
 	p.Add("HOLD", "%s", n.Agent.Hold)
 	if i := n.Instance; i.ListenAddress != "" {
-		p.Add("cassandra", "%s  %s  %s/%s  %s:%d  cql %d  running %s", i.Version, i.ClusterName, i.Datacenter, i.Rack, i.ListenAddress, i.StoragePort, i.NativePort, cli.YesNo(i.Running))
+		p.Add("cassandra", "%s  %s  %s/%s  %s:%d  cql %d  running %s", i.Version, i.ClusterName, i.Datacenter, i.Rack,
+			i.ListenAddress, i.StoragePort, i.NativePort, cli.YesNo(i.Running))
 	}
 	if n.Frozen != nil {
 		p.Add("frozen", "%s", s.FreezeText(*n.Frozen))
@@ -115,23 +123,26 @@ func printNode(s *cli.Session, n view.Node, raw json.RawMessage) error {
 		return err
 	}
 	fmt.Fprintln(s.Out)
-	t := &ui.Table{Columns: []ui.Column{{Name: "STORE"}, {Name: "FORMAT"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "LEAF"}, {Name: "PROVEN"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "RENEWS"},
+	t := &ui.Table{Columns: []ui.Column{{Name: "STORE"}, {Name: "FORMAT"}, {Name: "STATE", Style: cli.StateStyle},
+		{Name: "LEAF"}, {Name: "PROVEN"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "RENEWS"},
 		{Name: "GENERATION"}, {Name: "KEYSTORE"}, {Name: "TRUSTSTORE", Wide: true}, {Name: "DETAIL", Wide: true}}}
 	for _, st := range n.Stores {
 		gen := fmt.Sprint(st.Installed)
 		if st.Generation != st.Installed {
 			gen += fmt.Sprintf(" -> %d", st.Generation)
 		}
-		t.Add(resource.Last(st.Name), st.Format, st.State, cli.Finger(st.LeafSha256), cli.Finger(st.ProvenSha256), s.Ago(st.NotAfter), s.Ago(st.RenewAt), gen, st.KeystorePath, st.TruststorePath, st.Detail)
+		t.Add(resource.Last(st.Name), st.Format, st.State, cli.Finger(st.LeafSha256), cli.Finger(st.ProvenSha256),
+			s.Ago(st.NotAfter), s.Ago(st.RenewAt), gen, st.KeystorePath, st.TruststorePath, st.Detail)
 	}
 	return s.Print(ui.View{Table: t})
 }
 
 func nodeSetNames(a *cli.App) *cobra.Command {
 	var dns, ips []string
-	c := &cobra.Command{Use: "set-names NODE", Short: "Set the names in a node's certificates", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
-		Long:    "The names apply to the next certificate. `csm node renew` requests one now.",
-		Example: "  csm node set-names prod-eu/n7 --dns n7.example --ip 10.0.0.7 --yes"}
+	c := &cobra.Command{Use: "set-names NODE", Short: "Set the names in a node's certificates", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: a.CompleteWith(a.NodeNames),
+		Long:              "The names apply to the next certificate. `csm node renew` requests one now.",
+		Example:           "  csm node set-names prod-eu/n7 --dns n7.example --ip 10.0.0.7 --yes"}
 	c.Flags().StringSliceVar(&dns, "dns", nil, "DNS names")
 	c.Flags().StringSliceVar(&ips, "ip", nil, "addresses")
 	return a.Run(c, func(s *cli.Session, args []string) error {
@@ -139,16 +150,8 @@ func nodeSetNames(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		n, _, err := cli.Read[view.Node](s, name, nil)
-		if err != nil {
-			return err
-		}
-		err = s.Confirm(cli.Change{Verb: "set-names", Name: name, Etag: n.ETag, Effects: []string{
-			"now:  " + strings.Join(append(n.Names.DNS, n.Names.IPs...), ", "), "then: " + strings.Join(append(dns, ips...), ", ")}})
-		if err != nil {
-			return err
-		}
-		ans, err := s.Post(name+":setNames", map[string]any{"dns": dns, "ips": ips})
+		var n view.Node
+		ans, err := s.PostConfirmed(name+":setNames", map[string]any{"dns": dns, "ips": ips})
 		if err != nil {
 			return err
 		}
@@ -159,9 +162,9 @@ func nodeSetNames(a *cli.App) *cobra.Command {
 	})
 }
 
-func nodeVerb(a *cli.App, verb, shortHelp, effect string, grave bool) *cobra.Command {
+func nodeVerb(a *cli.App, verb, shortHelp, flag string) *cobra.Command {
 	c := &cobra.Command{Use: verb + " NODE", Short: shortHelp, Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
-		Example: fmt.Sprintf("  csm node %s prod-eu/n7 --reason 'disk swap'%s", verb, map[bool]string{true: " --dry-run", false: " --yes"}[grave])}
+		Example: fmt.Sprintf("  csm node %s prod-eu/n7 --reason 'disk swap' %s", verb, flag)}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name, err := s.NodeName(args[0])
 		if err != nil {
@@ -170,14 +173,7 @@ func nodeVerb(a *cli.App, verb, shortHelp, effect string, grave bool) *cobra.Com
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		n, _, err := cli.Read[view.Node](s, name, nil)
-		if err != nil {
-			return err
-		}
-		if err := s.Confirm(cli.Change{Verb: verb, Name: name, Etag: n.ETag, Grave: grave, Effects: []string{effect}}); err != nil {
-			return err
-		}
-		ans, err := s.Post(name+":"+verb, map[string]any{"reason": s.Reason})
+		ans, err := s.PostConfirmed(name+":"+verb, map[string]any{"reason": s.Reason})
 		if err != nil {
 			return err
 		}
@@ -191,7 +187,8 @@ func nodeVerb(a *cli.App, verb, shortHelp, effect string, grave bool) *cobra.Com
 
 func nodeMoves(a *cli.App) *cobra.Command {
 	var limit int
-	c := &cobra.Command{Use: "moves NODE", Short: "List the certificate changes of a node, and how neighbours verified them", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
+	c := &cobra.Command{Use: "moves NODE", Short: "List the certificate changes of a node, and how neighbours verified them",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
 		Example: "  csm node moves prod-eu/n7\n  csm node moves prod-eu/n7 -o json | jq '.items[0].proofs'"}
 	c.Flags().IntVar(&limit, "limit", 20, "maximum number of results; 0 for all")
 	return a.Run(c, func(s *cli.Session, args []string) error {
@@ -203,13 +200,16 @@ func nodeMoves(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "BEGAN"}, {Name: "STORE"}, {Name: "KIND"}, {Name: "OUTCOME", Style: cli.StateStyle}, {Name: "BEFORE"}, {Name: "AFTER"}, {Name: "TOOK", Right: true}, {Name: "PROVED BY"}, {Name: "DETAIL", Wide: true}}}
+		t := &ui.Table{Columns: []ui.Column{{Name: "BEGAN"}, {Name: "STORE"}, {Name: "KIND"},
+			{Name: "OUTCOME", Style: cli.StateStyle}, {Name: "BEFORE"}, {Name: "AFTER"}, {Name: "TOOK", Right: true},
+			{Name: "PROVED BY"}, {Name: "DETAIL", Wide: true}}}
 		for _, m := range items {
 			took := ""
 			if m.Seconds > 0 {
 				took = fmt.Sprintf("%.1fs", m.Seconds)
 			}
-			t.Add(s.Ago(m.OpenTime), resource.Last(m.Store), m.Kind, cli.Pick(m.Outcome, m.State), cli.Finger(m.BeforeSha256), cli.Finger(m.AfterSha256), took, proofsCell(m.Proofs), m.Detail)
+			t.Add(s.Ago(m.OpenTime), resource.Last(m.Store), m.Kind, cli.Pick(m.Outcome, m.State), cli.Finger(m.BeforeSha256),
+				cli.Finger(m.AfterSha256), took, proofsCell(m.Proofs), m.Detail)
 		}
 		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
 	})
@@ -225,7 +225,8 @@ func proofsCell(ps []view.Proof) string {
 
 // Why is the command why.
 func Why(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "why NODE", Short: "Explain why a node changes, waits or does nothing", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames), Example: "  csm why prod-eu/n7"}
+	c := &cobra.Command{Use: "why NODE", Short: "Explain why a node changes, waits or does nothing", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: a.CompleteWith(a.NodeNames), Example: "  csm why prod-eu/n7"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name, err := s.NodeName(args[0])
 		if err != nil {
@@ -247,7 +248,8 @@ func Why(a *cli.App) *cobra.Command {
 
 func nodeRenew(a *cli.App) *cobra.Command {
 	var store string
-	c := &cobra.Command{Use: "renew NODE", Short: "Renew the certificates of a node", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
+	c := &cobra.Command{Use: "renew NODE", Short: "Renew the certificates of a node", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: a.CompleteWith(a.NodeNames),
 		Long: "The node creates a new key, gets a certificate, installs and reloads it, and a neighbour verifies it. With --wait the command shows progress:\n" +
 			"exit code 0 when the certificate is verified, 1 when it was rolled back or failed, 3 when the node refused it, 9 when --timeout ended first\n" +
 			"or an operator must act.",
@@ -270,7 +272,8 @@ func nodeRenew(a *cli.App) *cobra.Command {
 			return err
 		}
 		if !s.Wait || s.DryRun {
-			return s.Print(ui.View{Object: ans.Body, Text: fmt.Sprintf("%s: %s\n", cli.Short(name), r.Node.Why), Name: func(any) string { return name }})
+			return s.Print(ui.View{Object: ans.Body, Text: fmt.Sprintf("%s: %s\n", cli.Short(name), r.Node.Why),
+				Name: func(any) string { return name }})
 		}
 		n, raw, err := waitForNode(s, name, store, r.Node, r.Generation)
 		if err != nil {
@@ -363,7 +366,7 @@ func refusedMove(s *cli.Session, name, store string, generation uint64) error {
 	return nil
 }
 
-// outcome says whether a renewal is over. moved is whether a move was seen since it was asked for: a store that was
+// outcome reports whether a renewal is over. moved is whether a move was seen since it was asked for: a store that was
 // rolled back before that says nothing about this one.
 func outcome(n view.Node, store string, generation uint64, moved bool) (done bool, err error) {
 	done = len(n.Stores) > 0
@@ -375,7 +378,8 @@ func outcome(n view.Node, store string, generation uint64, moved bool) (done boo
 		case st.Installed >= generation && (st.State == "proven" || st.State == "installed-unproven"):
 			continue
 		case st.State == "failed", st.State == "contested", st.State == "rolled-back" && moved && n.Claim == nil:
-			return false, fault.New(fault.Internal, "move-"+st.State, "%s: store %s is %s: %s", cli.Short(n.Name), resource.Last(st.Name), st.State, st.Detail).
+			return false, fault.New(fault.Internal, "move-"+st.State, "%s: store %s is %s: %s", cli.Short(n.Name),
+				resource.Last(st.Name), st.State, st.Detail).
 				Do("see `csm node moves %s`; after rolled-back the previous keystore is in use", cli.Short(n.Name))
 		}
 		done = false

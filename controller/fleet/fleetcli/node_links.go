@@ -17,7 +17,8 @@ import (
 )
 
 func nodeCycleLinks(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "cycle-links NODE", Short: "Close internode connections that still use pre-reload certificates", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
+	c := &cobra.Command{Use: "cycle-links NODE", Short: "Close internode connections that still use pre-reload certificates",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
 		Long: "Connections that were open before a reload keep using the old certificates. A rotation closes them itself before it retires a CA; use this command to do it\n" +
 			"for one node. The node closes its old connections to one peer at a time, never while Cassandra streams, and waits until the peer has reconnected.\n" +
 			"Client connections are never closed.\n" +
@@ -54,7 +55,8 @@ func nodeCycleLinks(a *cli.App) *cobra.Command {
 		if err := s.Print(linksText(name, raw, oldLinks(n))); err != nil || n.Links.Result == "done" {
 			return err
 		}
-		return fault.New(fault.Internal, n.Links.Result, "%s: %s", cli.Short(name), n.Links.Detail).Do("put it right and ask again; `csm node get %s` shows what is left", cli.Short(name))
+		return fault.New(fault.Internal, n.Links.Result, "%s: %s", cli.Short(name), n.Links.Detail).
+			Do("put it right and ask again; `csm node get %s` shows what is left", cli.Short(name))
 	})
 }
 
@@ -62,7 +64,7 @@ func linksText(name string, raw json.RawMessage, text string) ui.View {
 	return ui.View{Object: raw, Text: text + "\n", Name: func(any) string { return name }}
 }
 
-// oldLinks says in a sentence what is known.
+// oldLinks describes a node's old connections in one sentence.
 func oldLinks(n view.Node) string {
 	l := n.Links
 	switch {
@@ -71,16 +73,17 @@ func oldLinks(n view.Node) string {
 	case l.Unseen != "":
 		return cli.Short(n.Name) + ": its connections are not known: " + l.Unseen
 	case l.Old == 0:
-		return cli.Short(n.Name) + ": no internode connection lives on certificates of before the last reload"
+		return cli.Short(n.Name) + ": no internode connection uses a certificate from before the last reload"
 	}
 	shown := l.Peers
 	if len(shown) > 8 {
 		shown = append(append([]string{}, shown[:8]...), fmt.Sprintf("and %d more", len(l.Peers)-8))
 	}
-	return fmt.Sprintf("%s: %d internode connections live on certificates of before %s, with %s", cli.Short(n.Name), l.Old, l.SinceTime.UTC().Format(time.RFC3339), strings.Join(shown, ", "))
+	return fmt.Sprintf("%s: %d internode connections still use certificates from before %s, with %s", cli.Short(n.Name),
+		l.Old, l.SinceTime.UTC().Format(time.RFC3339), strings.Join(shown, ", "))
 }
 
-// waitForLinks follows a node until the wish of a generation has come to its end.
+// waitForLinks follows a node until the request of a generation has finished.
 func waitForLinks(s *cli.Session, name string, n view.Node, generation uint64) (view.Node, json.RawMessage, error) {
 	ctx, cancel := context.WithTimeout(s.Cmd.Context(), s.Timeout)
 	defer cancel()
@@ -108,7 +111,8 @@ func waitForLinks(s *cli.Session, name string, n view.Node, generation uint64) (
 	})
 	line.Done()
 	if err != nil && s.Cmd.Context().Err() == nil && ctx.Err() != nil {
-		err = fault.New(fault.Running, "still-running", "%s has not ended within %s", cli.Short(name), s.Timeout).Do("it continues: `csm node get %s`", cli.Short(name))
+		err = fault.New(fault.Running, "still-running", "%s has not ended within %s", cli.Short(name), s.Timeout).
+			Do("it continues: `csm node get %s`", cli.Short(name))
 	}
 	return n, raw, err
 }

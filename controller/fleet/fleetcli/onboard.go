@@ -18,7 +18,8 @@ import (
 )
 
 func clusterOnboard(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "onboard NAME", Short: "Add the cluster's CA to the truststores of a ring that uses another CA", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames),
+	c := &cobra.Command{Use: "onboard NAME", Short: "Add the cluster's CA to the truststores of a ring that uses another CA",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames),
 		Long: "One node at a time, each agent in mode manage adds the CA to its truststore, reloads Cassandra, and a neighbour verifies that both nodes still connect.\n" +
 			"Existing certificates and trust anchors stay. To replace the certificates too, start a rotation afterwards.",
 		Example: "  csm cluster onboard prod-eu --reason 'change 4711' --dry-run\n  csm cluster onboard prod-eu --reason 'change 4711' --plan HASH"}
@@ -30,32 +31,14 @@ func clusterOnboard(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		nodes, _, _, err := cli.List[view.Node](s, name+"/nodes", nil, 0)
-		if err != nil {
-			return err
-		}
-		effects := []string{"certificates and anchors in place stay"}
-		for _, n := range nodes {
-			for _, st := range n.Stores {
-				if st.State == "foreign" {
-					effects = append(effects, fmt.Sprintf("%s: our anchors are added to %s (agent in mode %s)", cli.Short(n.Name), st.TruststorePath, n.Agent.Mode))
-				}
-			}
-		}
-		return clusterChange(s, name, "onboard", effects, "its stores of another CA take our anchors, one node at a time: csm node list -c "+cli.Short(name))
+		return clusterChange(s, name, "onboard",
+			"its stores of another CA take our anchors, one node at a time: csm node list -c "+cli.Short(name))
 	})
 }
 
 // clusterChange does a grave change of a cluster by the hash of its plan.
-func clusterChange(s *cli.Session, name, verb string, effects []string, done string) error {
-	now, _, err := cli.Read[struct{ ETag string }](s, name, nil)
-	if err != nil {
-		return err
-	}
-	if err := s.Confirm(cli.Change{Verb: verb, Name: name, Etag: now.ETag, Grave: true, Effects: effects}); err != nil {
-		return err
-	}
-	ans, err := s.Post(name+":"+verb, map[string]any{"reason": s.Reason})
+func clusterChange(s *cli.Session, name, verb, done string) error {
+	ans, err := s.PostConfirmed(name+":"+verb, map[string]any{"reason": s.Reason})
 	if err != nil || s.DryRun {
 		return err
 	}
@@ -84,7 +67,8 @@ type handoverExpiry struct {
 
 func clusterRelease(a *cli.App) *cobra.Command {
 	var to string
-	c := &cobra.Command{Use: "release NAME", Short: "Release a cluster from CSM for good; files on its nodes stay", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames),
+	c := &cobra.Command{Use: "release NAME", Short: "Release a cluster from CSM for good; files on its nodes stay",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames),
 		Long: "The command prints when each certificate expires, and writes a hand-over file for the new owner: nodes, stores, trust anchors and expiry dates. The file\n" +
 			"contains no key and no password. Afterwards CSM renews nothing in this cluster.",
 		Example: "  csm cluster release prod-eu --reason 'goes to team B' --dry-run\n  csm cluster release prod-eu --reason 'goes to team B' --to prod-eu.json --plan HASH"}
@@ -104,16 +88,13 @@ func clusterRelease(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		effects := []string{"agents change nothing any more; join tokens are revoked; no certificate is issued for its nodes", "hand-over file: " + to}
-		for _, e := range h.Expiries {
-			effects = append(effects, fmt.Sprintf("%s/%s expires %s", cli.Short(e.Node), e.Store, s.Ago(e.NotAfter)))
-		}
+		s.Say("hand-over file: %s", to)
 		if !s.DryRun {
 			if err := writeNew(to, h); err != nil {
 				return err
 			}
 		}
-		if err := clusterChange(s, name, "release", effects, "let go; hand "+to+" to its new owner"); err != nil {
+		if err := clusterChange(s, name, "release", "let go; hand "+to+" to its new owner"); err != nil {
 			if !s.DryRun {
 				_ = os.Remove(to)
 			}
@@ -124,10 +105,11 @@ func clusterRelease(a *cli.App) *cobra.Command {
 }
 
 func handOver(s *cli.Session, cluster string) (handover, error) {
-	h := handover{Cluster: cluster, Written: s.Now().UTC(), Reason: s.Reason, Nodes: []json.RawMessage{}, Expiries: []handoverExpiry{}, Next: []string{
-		"renew each certificate before its notAfter: nobody else does",
-		"stop and remove csm-agent on each node when the stores have a new owner; it changes nothing meanwhile",
-		"keep the anchors in every truststore until no certificate chains to them"}}
+	h := handover{Cluster: cluster, Written: s.Now().UTC(), Reason: s.Reason, Nodes: []json.RawMessage{},
+		Expiries: []handoverExpiry{}, Next: []string{
+			"renew each certificate before its notAfter: CSM no longer does",
+			"stop and remove csm-agent on each node when the stores have a new owner; it changes nothing meanwhile",
+			"keep the anchors in every truststore until no certificate chains to them"}}
 	nodes, raws, _, err := cli.List[view.Node](s, cluster+"/nodes", nil, 0)
 	if err != nil {
 		return h, err
@@ -136,7 +118,8 @@ func handOver(s *cli.Session, cluster string) (handover, error) {
 		h.Nodes = append(h.Nodes, raws[i].(json.RawMessage))
 		for _, st := range n.Stores {
 			if !st.NotAfter.IsZero() {
-				h.Expiries = append(h.Expiries, handoverExpiry{st.NotAfter, n.Name, resource.Last(st.Name), st.State, st.LeafSha256, st.KeystorePath})
+				h.Expiries = append(h.Expiries,
+					handoverExpiry{st.NotAfter, n.Name, resource.Last(st.Name), st.State, st.LeafSha256, st.KeystorePath})
 			}
 		}
 	}
@@ -152,7 +135,8 @@ func writeNew(path string, v any) error {
 		return err
 	}
 	if err := atomicfile.Create(path, append(b, '\n'), 0o600); err != nil {
-		return fault.Wrap(err, fault.Refused, "no-handover", "the hand-over file cannot be written, so nothing was changed").Do("name another file with --to, in a folder that you may write: %s", filepath.Dir(path))
+		return fault.Wrap(err, fault.Refused, "no-handover", "the hand-over file cannot be written, so nothing was changed").
+			Do("name another file with --to, in a folder that you may write: %s", filepath.Dir(path))
 	}
 	return nil
 }

@@ -25,11 +25,13 @@ type paste struct {
 
 func (p *paste) flags(c *cobra.Command) {
 	f := c.Flags()
-	f.StringSliceVar(&p.controllers, "controllers", nil, "controllers under addresses that the node can reach, host:9641 (default: all controllers)")
+	f.StringSliceVar(&p.controllers, "controllers", nil,
+		"controllers under addresses that the node can reach, host:9641 (default: all controllers)")
 	f.DurationVar(&p.ttl, "ttl", time.Hour, "token lifetime")
 	f.StringVar(&p.mode, "mode", "observe", "what the agent may do: observe, stage or manage")
 	f.StringVar(&p.conf, "config", "/etc/cassandra/cassandra.yaml", "cassandra.yaml on the node; without this flag the agent finds it")
-	f.BoolVar(&p.script, "script", false, "print a shell script that works with agents of every release (default: true unless stdout is a terminal)")
+	f.BoolVar(&p.script, "script", false,
+		"print a shell script that works with agents of every release (default: true unless stdout is a terminal)")
 	c.PreRunE = func(*cobra.Command, []string) error {
 		if !slices.Contains([]string{"observe", "stage", "manage"}, p.mode) {
 			return fault.New(fault.Invalid, "bad-mode", "%.40q is not a mode", p.mode).Do("use --mode observe, stage or manage")
@@ -103,7 +105,8 @@ EOF
 // keepConfiguration changes the lines for a host that has joined before: agent.yaml with its mode, store roots and logins is written only
 // where it is lost, and an agent that still runs with the old identity is stopped first.
 func keepConfiguration(lines string) string {
-	lines = strings.Replace(lines, "install -m 0644 /dev/stdin /etc/csm/agent.yaml", "grep -qs '^controllers:' /etc/csm/agent.yaml || install -m 0644 /dev/stdin /etc/csm/agent.yaml", 1)
+	lines = strings.Replace(lines, "install -m 0644 /dev/stdin /etc/csm/agent.yaml",
+		"grep -qs '^controllers:' /etc/csm/agent.yaml || install -m 0644 /dev/stdin /etc/csm/agent.yaml", 1)
 	return strings.Replace(lines, "# exit code 5",
 		"# an agent.yaml that is there stays; if it joins another way, set in it: join: {method: token, file: /etc/csm/join.token}\nsystemctl stop csm-agent 2>/dev/null\n# exit code 5", 1)
 }

@@ -20,7 +20,8 @@ var gravities = []string{string(readiness.Blocker), string(readiness.Error), str
 
 func clusterReadiness(a *cli.App) *cobra.Command {
 	var least, node string
-	c := &cobra.Command{Use: "readiness [CLUSTER]", Short: "Report what prevents CSM from managing each node, and existing problems", Args: cobra.MaximumNArgs(1),
+	c := &cobra.Command{Use: "readiness [CLUSTER]",
+		Short: "Report what prevents CSM from managing each node, and existing problems", Args: cobra.MaximumNArgs(1),
 		ValidArgsFunction: a.CompleteWith(a.ClusterNames),
 		Long: "The report uses what the agents found; agents in mode observe are enough. A blocker is something that CSM cannot manage, or that breaks at the next\n" +
 			"restart, reload or reconnect. Checks that no agent could make are listed as unseen. Exit code 10 when there are blockers.\n" +
@@ -45,14 +46,16 @@ func clusterReadiness(a *cli.App) *cobra.Command {
 		}
 		if node != "" {
 			if r.Nodes = only(r.Nodes, node); len(r.Nodes) == 0 {
-				return fault.New(fault.NotFound, "no-node", "there is no node %.80q in %s", node, cli.Short(name)).Do("`csm node list -c %s` shows them", cli.Short(name))
+				return fault.New(fault.NotFound, "no-node", "there is no node %.80q in %s", node, cli.Short(name)).
+					Do("`csm node list -c %s` shows them", cli.Short(name))
 			}
 		}
 		if err := printReadiness(s, name, r, raw, shown); err != nil {
 			return err
 		}
 		if r.Blockers > 0 {
-			return fault.New(fault.Differs, "blockers", "%d of %d nodes are not ready", r.Total-r.Ready, r.Total).Do("each finding has a remedy; `--severity blocker` shows only blockers")
+			return fault.New(fault.Differs, "blockers", "%d of %d nodes are not ready", r.Total-r.Ready, r.Total).
+				Do("each finding has a remedy; `--severity blocker` shows only blockers")
 		}
 		return nil
 	})
@@ -95,7 +98,8 @@ func printReadiness(s *cli.Session, cluster string, r readiness.Report, raw any,
 	if err := s.Print(ui.View{Pairs: p}); err != nil {
 		return err
 	}
-	t := &ui.Table{Columns: []ui.Column{{Name: "SEVERITY", Style: gravityStyle}, {Name: "NODES"}, {Name: "FINDING"}, {Name: "WHAT"}, {Name: "SHOWN BY", Wide: true}, {Name: "DO"}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "SEVERITY", Style: gravityStyle}, {Name: "NODES"}, {Name: "FINDING"},
+		{Name: "WHAT"}, {Name: "SHOWN BY", Wide: true}, {Name: "DO"}}}
 	for _, g := range gatherFindings(r.Nodes, shown) {
 		code := g.Code
 		if g.Store != "" {
@@ -136,13 +140,15 @@ func printExpiries(s *cli.Session, nodes []readiness.NodeReport) error {
 		return nil
 	}
 	sortBy(ends, func(e *end) int64 { return e.NotAfter.Unix() })
-	t := &ui.Table{Columns: []ui.Column{{Name: "EXPIRES", Style: cli.Expiry}, {Name: "ON"}, {Name: "KIND"}, {Name: "SUBJECT"}, {Name: "NODES"}, {Name: "FILE", Wide: true}, {Name: "SHA256", Wide: true}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "EXPIRES", Style: cli.Expiry}, {Name: "ON"}, {Name: "KIND"},
+		{Name: "SUBJECT"}, {Name: "NODES"}, {Name: "FILE", Wide: true}, {Name: "SHA256", Wide: true}}}
 	for i, e := range ends {
 		if i == 20 && s.Format() != "wide" {
 			fmt.Fprintf(s.Err, "%d more certificates end later: -o wide shows them\n", len(ends)-i)
 			break
 		}
-		t.Add(s.Ago(e.NotAfter), e.NotAfter.UTC().Format(time.DateOnly), e.Kind, e.Subject, cli.NodesCell(e.nodes), e.Path, cli.Finger(e.SHA256))
+		t.Add(s.Ago(e.NotAfter), e.NotAfter.UTC().Format(time.DateOnly), e.Kind, e.Subject, cli.NodesCell(e.nodes), e.Path,
+			cli.Finger(e.SHA256))
 	}
 	fmt.Fprintln(s.Out)
 	return s.Print(ui.View{Table: t})

@@ -2,7 +2,6 @@ package fleetcli
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -13,11 +12,12 @@ import (
 
 func nodeResume(a *cli.App) *cobra.Command {
 	var keep string
-	c := &cobra.Command{Use: "resume NODE", Short: "Resume a suspended agent", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
+	c := &cobra.Command{Use: "resume NODE", Short: "Resume a suspended agent", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: a.CompleteWith(a.NodeNames),
 		Long: "If two machines used the same identity (a cloned state folder), --keep selects the machine that stays; `csm node get` lists both.\n" +
 			"The other machine is refused: remove its state folder and join it as a new node.",
 		Example: "  csm node resume prod-eu/n7 --reason 'looked into it' --yes\n  csm node resume prod-eu/n7 --keep 3fa4c2d19b07 --reason 'n7 was cloned' --yes"}
-	c.Flags().StringVar(&keep, "keep", "", "machine that stays, as shown by `csm node get`")
+	c.Flags().StringVar(&keep, "keep", "", "machine that stays, as shown by 'csm node get'")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name, err := s.NodeName(args[0])
 		if err != nil {
@@ -26,18 +26,8 @@ func nodeResume(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		n, _, err := cli.Read[view.Node](s, name, nil)
-		if err != nil {
-			return err
-		}
-		effects := []string{"its agent may connect and claim again"}
-		if keep != "" {
-			effects = append(effects, "only on machine "+keep+": the other one is refused")
-		}
-		if err := s.Confirm(cli.Change{Verb: "resume", Name: name, Etag: n.ETag, Effects: effects}); err != nil {
-			return err
-		}
-		ans, err := s.Post(name+":resume", map[string]any{"reason": s.Reason, "keep": keep})
+		var n view.Node
+		ans, err := s.PostConfirmed(name+":resume", map[string]any{"reason": s.Reason, "keep": keep})
 		if err != nil {
 			return err
 		}
@@ -51,7 +41,8 @@ func nodeResume(a *cli.App) *cobra.Command {
 func nodeReplace(a *cli.App) *cobra.Command {
 	var p paste
 	var dns, ips []string
-	c := &cobra.Command{Use: "replace NODE", Short: "Replace a lost host by another one, and print the commands that join it", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
+	c := &cobra.Command{Use: "replace NODE", Short: "Replace a lost host by another one, and print the commands that join it",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
 		Long: "The new host gets the node's name. The identity of the old host ends at once, and the certificate names become those of the new host.\n" +
 			"If a host only lost its state folder, use `csm node rejoin`.",
 		Example: "  csm node replace prod-eu/n7 --ip 10.0.0.17 --dns n7.example --reason 'disk died' --dry-run\n" +
@@ -67,20 +58,7 @@ func nodeReplace(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		n, _, err := cli.Read[view.Node](s, name, nil)
-		if err != nil {
-			return err
-		}
-		names := append(append([]string{}, dns...), ips...)
-		effects := []string{fmt.Sprintf("the identity of incarnation %d ends now; its certificates stay valid until they expire or are revoked", n.Incarnation)}
-		if len(names) > 0 {
-			effects = append(effects, "names now:  "+strings.Join(append(n.Names.DNS, n.Names.IPs...), ", "), "names then: "+strings.Join(names, ", "))
-		}
-		ch := cli.Change{Verb: "replace", Name: name + " " + strings.Join(names, ","), Etag: n.ETag, Grave: true, Effects: append(effects, "a token for the new host is made")}
-		if err := s.Confirm(ch); err != nil {
-			return err
-		}
-		ans, err := s.Post(name+":replace", map[string]any{"dns": dns, "ips": ips, "ttl": p.ttl.String(), "reason": s.Reason})
+		ans, err := s.PostConfirmed(name+":replace", map[string]any{"dns": dns, "ips": ips, "ttl": p.ttl.String(), "reason": s.Reason})
 		if err != nil {
 			return err
 		}
@@ -90,7 +68,8 @@ func nodeReplace(a *cli.App) *cobra.Command {
 
 func nodeRejoin(a *cli.App) *cobra.Command {
 	var p paste
-	c := &cobra.Command{Use: "rejoin NODE", Short: "Let the same host join again, and print the commands for it", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
+	c := &cobra.Command{Use: "rejoin NODE", Short: "Let the same host join again, and print the commands for it",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
 		Long: "Use it for a host that was rebuilt, lost its state folder, or was off for so long that its identity cannot be renewed. The old identity stays valid until\n" +
 			"the host has joined. If another host takes its place, use `csm node replace`.",
 		Example: "  csm node rejoin prod-eu/n7\n  csm node rejoin prod-eu/n7 --ttl 15m -o json | jq -r .token"}

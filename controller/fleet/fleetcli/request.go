@@ -22,8 +22,8 @@ type requestView struct {
 // Request is the noun request: hosts that ask to join.
 func Request(a *cli.App) *cobra.Command {
 	return cli.Group("request", "Requests of hosts to join", requestList(a), requestGet(a),
-		requestVerb(a, "approve", "Approve a join; the agent gets its identity when it asks again", "the host gets an identity and the names it asks for"),
-		requestVerb(a, "deny", "Deny a join; the agent is told why", "the agent is refused, and ends"))
+		requestVerb(a, "approve", "Approve a join; the agent gets its identity when it asks again"),
+		requestVerb(a, "deny", "Deny a join; the agent is told why"))
 }
 
 func requestNames(a *cli.App, cmd *cobra.Command) []string {
@@ -38,20 +38,24 @@ func requestName(s *cli.Session, arg string) string {
 }
 
 func requestTable(s *cli.Session, rs []requestView) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "REQUEST"}, {Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "METHOD", Wide: true}, {Name: "FROM"}, {Name: "SINCE"}, {Name: "NAMES", Wide: true}, {Name: "BY", Wide: true}, {Name: "WHY"}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "REQUEST"}, {Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle},
+		{Name: "METHOD", Wide: true}, {Name: "FROM"}, {Name: "SINCE"}, {Name: "NAMES", Wide: true}, {Name: "BY", Wide: true},
+		{Name: "WHY"}}}
 	for _, r := range rs {
 		why := r.Reason
 		if r.State == "pending" {
 			why = strings.Join(r.Doubts, "; ")
 		}
-		t.Add(resource.Last(r.Name), cli.Short(r.Node), r.State, r.Method, r.Peer, s.Ago(r.CreateTime), cli.NamesCell(r.Names.DNS, r.Names.IPs), cli.ActorName(r.Decider), why)
+		t.Add(resource.Last(r.Name), cli.Short(r.Node), r.State, r.Method, r.Peer, s.Ago(r.CreateTime),
+			cli.NamesCell(r.Names.DNS, r.Names.IPs), cli.ActorName(r.Decider), why)
 	}
 	return t
 }
 
 func requestList(a *cli.App) *cobra.Command {
 	var all bool
-	c := &cobra.Command{Use: "list", Short: "List hosts that wait for approval", Args: cobra.NoArgs, Example: "  csm request list\n  csm request list --all -o wide"}
+	c := &cobra.Command{Use: "list", Short: "List hosts that wait for approval", Args: cobra.NoArgs,
+		Example: "  csm request list\n  csm request list --all -o wide"}
 	c.Flags().BoolVar(&all, "all", false, "also requests that were approved or denied")
 	return a.Run(c, func(s *cli.Session, _ []string) error { return listRequests(s, all) })
 }
@@ -79,8 +83,9 @@ func listRequests(s *cli.Session, all bool) error {
 }
 
 func requestGet(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "get REQUEST", Short: "Show a request, and why it needs approval", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return requestNames(a, cmd) }),
-		Example: "  csm request get abcdefghij\n  csm request get abcdefghij -o json"}
+	c := &cobra.Command{Use: "get REQUEST", Short: "Show a request, and why it needs approval", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return requestNames(a, cmd) }),
+		Example:           "  csm request get abcdefghij\n  csm request get abcdefghij -o json"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		r, raw, err := cli.Read[requestView](s, requestName(s, args[0]), nil)
 		if err != nil {
@@ -121,9 +126,10 @@ func (r requestView) evidence() string {
 	return "it holds the key that Cassandra uses today; the certificate of that key chains to anchor " + resource.Last(r.Anchor)
 }
 
-func requestVerb(a *cli.App, verb, short, effect string) *cobra.Command {
-	c := &cobra.Command{Use: verb + " REQUEST", Short: short, Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return requestNames(a, cmd) }),
-		Example: "  csm request " + verb + " abcdefghij --reason 'change 4711' --yes"}
+func requestVerb(a *cli.App, verb, short string) *cobra.Command {
+	c := &cobra.Command{Use: verb + " REQUEST", Short: short, Args: cobra.ExactArgs(1),
+		ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return requestNames(a, cmd) }),
+		Example:           "  csm request " + verb + " abcdefghij --reason 'change 4711' --yes"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name := requestName(s, args[0])
 		if verb == "deny" {
@@ -131,20 +137,13 @@ func requestVerb(a *cli.App, verb, short, effect string) *cobra.Command {
 				return err
 			}
 		}
-		r, _, err := cli.Read[requestView](s, name, nil)
-		if err != nil {
-			return err
-		}
-		return decide(s, verb, name, name+":"+verb, r, effect)
+		return decide(s, name+":"+verb)
 	})
 }
 
-func decide(s *cli.Session, verb, name, path string, r requestView, effect string) error {
-	effects := []string{effect, "node " + r.Node + ", names " + strings.Join(append(r.Names.DNS, r.Names.IPs...), ", ")}
-	if err := s.Confirm(cli.Change{Verb: verb, Name: name, Etag: r.ETag, Effects: append(effects, r.Doubts...)}); err != nil {
-		return err
-	}
-	ans, err := s.Post(path, map[string]any{"reason": s.Reason})
+func decide(s *cli.Session, path string) error {
+	var r requestView
+	ans, err := s.PostConfirmed(path, map[string]any{"reason": s.Reason})
 	if err != nil {
 		return err
 	}
@@ -163,16 +162,6 @@ func nodeApprove(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		all, _, _, err := cli.List[requestView](s, s.TenantName()+"/requests", nil, 0)
-		if err != nil {
-			return err
-		}
-		r := requestView{Node: name}
-		for _, x := range all {
-			if x.Node == name && x.State == "pending" {
-				r = x
-			}
-		}
-		return decide(s, "approve", name, name+":approve", r, "the host gets an identity and the names it asks for")
+		return decide(s, name+":approve")
 	})
 }

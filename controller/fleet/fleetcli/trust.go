@@ -66,20 +66,23 @@ func TrustName(s *cli.Session, arg string) (string, error) {
 }
 
 func anchorTable(s *cli.Session, anchors []anchorView) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "TRUST"}, {Name: "ANCHOR"}, {Name: "KIND"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SUBJECT"}, {Name: "CA EXPIRES", Style: cli.Expiry},
+	t := &ui.Table{Columns: []ui.Column{{Name: "TRUST"}, {Name: "ANCHOR"}, {Name: "KIND"},
+		{Name: "STATE", Style: cli.StateStyle}, {Name: "SUBJECT"}, {Name: "CA EXPIRES", Style: cli.Expiry},
 		{Name: "OWNER"}, {Name: "JOIN UNTIL", Style: cli.Expiry}, {Name: "RULE"}, {Name: "REASON", Wide: true}, {Name: "BY", Wide: true}}}
 	for _, x := range anchors {
 		rule, until := "", ""
 		if x.Kind == "external" {
 			rule, until = x.Rule.String(), s.Ago(x.ExpireTime)
 		}
-		t.Add(resource.Last(resource.Parent(x.Name)), cli.Finger(x.SHA256), x.Kind, x.State, x.Subject, s.Ago(x.NotAfter), x.Owner, until, rule, x.Reason, cli.ActorName(x.Creator))
+		t.Add(resource.Last(resource.Parent(x.Name)), cli.Finger(x.SHA256), x.Kind, x.State, x.Subject, s.Ago(x.NotAfter),
+			x.Owner, until, rule, x.Reason, cli.ActorName(x.Creator))
 	}
 	return t
 }
 
 func trustList(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "list", Short: "List the trust anchors of all clusters", Args: cobra.NoArgs, Example: "  csm trust list\n  csm trust list -o wide"}
+	c := &cobra.Command{Use: "list", Short: "List the trust anchors of all clusters", Args: cobra.NoArgs,
+		Example: "  csm trust list\n  csm trust list -o wide"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		items, raws, doc, err := cli.List[trustView](s, s.TenantName()+"/trustDomains", nil, 0)
 		if err != nil {
@@ -94,8 +97,9 @@ func trustList(a *cli.App) *cobra.Command {
 }
 
 func trustGet(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "get [CLUSTER]", Short: "Show the trust anchors of a cluster", Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return trustNames(a, cmd) }),
-		Example: "  csm trust get prod-eu\n  csm trust get prod-eu -o json"}
+	c := &cobra.Command{Use: "get [CLUSTER]", Short: "Show the trust anchors of a cluster", Args: cobra.MaximumNArgs(1),
+		ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return trustNames(a, cmd) }),
+		Example:           "  csm trust get prod-eu\n  csm trust get prod-eu -o json"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name, err := TrustName(s, cli.First(args))
 		if err != nil {
@@ -116,7 +120,8 @@ func anchorAdd(a *cli.App) *cobra.Command {
 		firstNodes    int
 		anySource     bool
 	}
-	c := &cobra.Command{Use: "anchor-add [CLUSTER]", Short: "Register the CA that signed the current certificates of a ring", Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return trustNames(a, cmd) }),
+	c := &cobra.Command{Use: "anchor-add [CLUSTER]", Short: "Register the CA that signed the current certificates of a ring",
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return trustNames(a, cmd) }),
 		Long: "Nodes with a certificate of this CA can join by proving that they hold its key. Hosts join without approval if their names match --dns and --network and\n" +
 			"two enrolled nodes see them in the ring. All others wait for `csm node approve`. No truststore changes.",
 		Example: "  csm trust anchor-add prod-eu --file corporate-root.pem --owner 'PKI team' --reason 'ring of today' --expires 720h \\\n" +
@@ -157,7 +162,8 @@ func anchorAdd(a *cli.App) *cobra.Command {
 		if err := cli.Decode(ans.Body, &v); err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: ans.Body, Table: anchorTable(s, []anchorView{v}), Note: "compare its SHA-256 with the owner's: " + v.SHA256})
+		return s.Print(ui.View{Object: ans.Body, Table: anchorTable(s, []anchorView{v}),
+			Note: "compare its SHA-256 with the owner's: " + v.SHA256})
 	})
 }
 
@@ -172,11 +178,13 @@ func when(now time.Time, v string) (time.Time, error) {
 	if t, err := time.Parse(time.RFC3339, v); err == nil {
 		return t, nil
 	}
-	return time.Time{}, fault.New(fault.Invalid, "bad-expiry", "%.40q is neither a time span nor a date", v).Do("write it like 30d, 720h, 2027-01-31 or 2027-01-31T12:00:00Z")
+	return time.Time{}, fault.New(fault.Invalid, "bad-expiry", "%.40q is neither a time span nor a date", v).
+		Do("write it like 30d, 720h, 2027-01-31 or 2027-01-31T12:00:00Z")
 }
 
 func anchorRemove(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "anchor-remove CLUSTER SHA256", Short: "Remove the registration of an external CA; no truststore changes", Args: cobra.ExactArgs(2), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return trustNames(a, cmd) }),
+	c := &cobra.Command{Use: "anchor-remove CLUSTER SHA256", Short: "Remove the registration of an external CA; no truststore changes",
+		Args: cobra.ExactArgs(2), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return trustNames(a, cmd) }),
 		Example: "  csm trust anchor-remove prod-eu 9f2c1a --reason 'all nodes have joined' --dry-run\n  csm trust anchor-remove prod-eu 9f2c1a --reason 'all nodes have joined' --plan HASH"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name, err := TrustName(s, args[0])
@@ -194,11 +202,7 @@ func anchorRemove(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := s.Confirm(cli.Change{Verb: "anchor-remove", Name: x.Name, Etag: fmt.Sprint(x.Revision), Grave: true, Effects: []string{
-			"nobody joins by a certificate of " + x.Subject + " any more", "who has joined stays, and no truststore changes"}}); err != nil {
-			return err
-		}
-		ans, err := s.Post(x.Name+":remove", map[string]any{"reason": s.Reason})
+		ans, err := s.PostConfirmed(x.Name+":remove", map[string]any{"reason": s.Reason})
 		if err != nil || s.DryRun {
 			return err
 		}
@@ -216,5 +220,6 @@ func oneAnchor(d trustView, prefix string) (anchorView, error) {
 	if len(found) == 1 {
 		return found[0], nil
 	}
-	return anchorView{}, fault.New(fault.NotFound, "no-anchor", "%d external anchors of %s begin with %.64q", len(found), cli.Short(d.Name), prefix).Do("see `csm trust get %s`", cli.Short(d.Name))
+	return anchorView{}, fault.New(fault.NotFound, "no-anchor", "%d external anchors of %s begin with %.64q", len(found),
+		cli.Short(d.Name), prefix).Do("see `csm trust get %s`", cli.Short(d.Name))
 }

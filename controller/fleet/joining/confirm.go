@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
-
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -38,8 +38,8 @@ type newcomer struct {
 // The token alone decides if fewer than two nodes report a view of the ring. It also decides if Cassandra has not
 // started yet and no member has its address, because no peer can know such a node.
 func (n newcomer) judge() (confirmation string, doubts []string) {
-	if len(n.asked) < fleet.EnoughPeers {
-		return fmt.Sprintf("by the token alone: %d peers can be asked, %d are needed", len(n.asked), fleet.EnoughPeers), nil
+	if len(n.asked) < nodenames.EnoughPeers {
+		return fmt.Sprintf("by the token alone: %d peers can be asked, %d are needed", len(n.asked), nodenames.EnoughPeers), nil
 	}
 	for _, i := range n.addresses {
 		if i == "127.0.0.1" && len(n.addresses) > 1 {
@@ -47,12 +47,16 @@ func (n newcomer) judge() (confirmation string, doubts []string) {
 		}
 		held, other := n.held[i]
 		switch k := n.seenBy[i]; {
-		case n.running && k < fleet.EnoughPeers && other:
-			doubts = append(doubts, fmt.Sprintf("%s belongs to another member of the ring (host id %s), as the gossip of enrolled peers says", i, held.HostID))
-		case n.running && k < fleet.EnoughPeers:
-			doubts = append(doubts, fmt.Sprintf("%s is known to the gossip of %d enrolled peers, %d are needed", i, k, fleet.EnoughPeers))
+		case n.running && k < nodenames.EnoughPeers && other:
+			doubts = append(doubts,
+				fmt.Sprintf("%s belongs to another member of the ring (host id %s), as the gossip of enrolled peers says", i, held.HostID))
+		case n.running && k < nodenames.EnoughPeers:
+			doubts = append(doubts,
+				fmt.Sprintf("%s is known to the gossip of %d enrolled peers, %d are needed", i, k, nodenames.EnoughPeers))
 		case !n.running && other:
-			doubts = append(doubts, fmt.Sprintf("%s belongs to a member of the ring (host id %s, %s), and no Cassandra runs here that could be it", i, held.HostID, upOrDown(held.Up)))
+			doubts = append(doubts,
+				fmt.Sprintf("%s belongs to a member of the ring (host id %s, %s), and no Cassandra runs here that could be it",
+					i, held.HostID, upOrDown(held.Up)))
 		}
 	}
 	if n.running {
@@ -87,7 +91,7 @@ func shorts(names []string) (out []string) {
 }
 
 // newcomerOf reads the facts that judge needs.
-func newcomerOf(ctx context.Context, q state.Querier, t tokenRow, names fleet.Names, i *agentv1.InstanceFacts) (n newcomer, err error) {
+func newcomerOf(ctx context.Context, q state.Querier, t tokenRow, names nodenames.Names, i *agentv1.InstanceFacts) (n newcomer, err error) {
 	n = newcomer{addresses: names.IPs, running: i.Running, hostID: i.HostId, seenBy: map[string]int{}, held: map[string]ring.Peer{}}
 	if n.formerID, err = ring.HostIDOf(ctx, q, t.node); err != nil {
 		return n, err
@@ -107,7 +111,8 @@ func newcomerOf(ctx context.Context, q state.Querier, t tokenRow, names fleet.Na
 		see, _ := ring.Witnesses(views, t.node, func(m ring.Peer) bool { return there(m) && known(m) })
 		n.seenBy[s] = len(see)
 		for _, v := range views {
-			if k := slices.IndexFunc(v.Members, func(m ring.Peer) bool { return there(m) && !known(m) }); v.Counts && v.Node != t.node && k >= 0 {
+			if k := slices.IndexFunc(v.Members, func(m ring.Peer) bool { return there(m) && !known(m) }); v.Counts &&
+				v.Node != t.node && k >= 0 {
 				n.held[s] = v.Members[k]
 			}
 		}
@@ -116,17 +121,19 @@ func newcomerOf(ctx context.Context, q state.Querier, t tokenRow, names fleet.Na
 }
 
 // tokenAsking converts a token join to the form that the queue stores. The names are those of the token's node.
-func tokenAsking(ctx context.Context, q state.Querier, c *clusterv1.JoinNode, t tokenRow) (x petition, names fleet.Names, err error) {
-	x = petition{method: MethodToken, cluster: t.cluster, node: t.node, token: t.name, attested: "{}", key: c.KeySha256, cassandraKey: []byte{}, peer: c.Peer, instance: c.Instance, id: c.Id}
+func tokenAsking(ctx context.Context, q state.Querier, c *clusterv1.JoinNode, t tokenRow) (x petition, names nodenames.Names, err error) {
+	x = petition{method: MethodToken, cluster: t.cluster, node: t.node, token: t.name, attested: "{}", key: c.KeySha256,
+		cassandraKey: []byte{}, peer: c.Peer, instance: c.Instance, id: c.Id}
 	if err := q.QueryRowContext(ctx, `SELECT names FROM nodes WHERE name = ?`, t.node).Scan(&x.names); err != nil {
 		return x, names, err
 	}
-	names, err = fleet.NamesFromColumn(x.names)
+	names, err = nodenames.FromColumn(x.names)
 	return x, names, err
 }
 
 // confirmed returns how a token join was confirmed. If an operator must decide, it returns the reply in waits instead.
-func confirmed(a *state.Apply, c *clusterv1.JoinNode, t tokenRow, i *agentv1.InstanceFacts) (how string, waits *clusterv1.JoinNodeReply, err error) {
+func confirmed(a *state.Apply, c *clusterv1.JoinNode, t tokenRow,
+	i *agentv1.InstanceFacts) (how string, waits *clusterv1.JoinNodeReply, err error) {
 	x, names, err := tokenAsking(a.Context(), a.Querier(), c, t)
 	if err != nil {
 		return "", nil, err
@@ -166,10 +173,11 @@ func approvedToken(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (bool, err
 // heldByAnother refuses a key if requests of other keys already hold the token's remaining uses.
 func heldByAnother(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNodeReply, error) {
 	var n int
-	if err := a.QueryRow(`SELECT count(*) FROM join_requests WHERE token = ? AND key_sha256 <> ? AND state IN (?, ?)`, t.name, c.KeySha256, requestPending, requestApproved).Scan(&n); err != nil || t.used+n < t.uses {
+	if err := a.QueryRow(`SELECT count(*) FROM join_requests WHERE token = ? AND key_sha256 <> ? AND state IN (?, ?)`,
+		t.name, c.KeySha256, requestPending, requestApproved).Scan(&n); err != nil || t.used+n < t.uses {
 		return nil, err
 	}
-	err := fleet.RaiseAlarm(a, "token-reused", t.node, "a join token for which another key waits came with a key from "+c.Peer)
+	err := record.RaiseAlarm(a, "token-reused", t.node, "a join token for which another key waits came with a key from "+c.Peer)
 	refused := fault.New(fault.Refused, "token-held", "another key waits for a person's word on this join token").
 		Do("`csm request list` shows who; if this host lost its key, deny that request and make a new token with `csm cluster join-command`")
 	return &clusterv1.JoinNodeReply{Refused: state.EncodeFault(refused)}, err

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // uncovered returns the names that the rule does not cover.
-func uncovered(r fleet.Rule, n fleet.Names) (out fleet.Names) {
+func uncovered(r nodenames.Rule, n nodenames.Names) (out nodenames.Names) {
 	for _, d := range n.DNS {
 		if !slices.ContainsFunc(r.DNS, func(p string) bool { return matches(p, d) }) {
 			out.DNS = append(out.DNS, d)
@@ -20,7 +20,10 @@ func uncovered(r fleet.Rule, n fleet.Names) (out fleet.Names) {
 	}
 	for _, i := range n.IPs {
 		a, err := netip.ParseAddr(i)
-		if err != nil || !slices.ContainsFunc(r.Networks, func(p string) bool { n, err := netip.ParsePrefix(p); return err == nil && n.Contains(a) }) {
+		if err != nil || !slices.ContainsFunc(r.Networks, func(p string) bool {
+			n, err := netip.ParsePrefix(p)
+			return err == nil && n.Contains(a)
+		}) {
 			out.IPs = append(out.IPs, i)
 		}
 	}
@@ -45,7 +48,7 @@ func matches(pattern, name string) bool {
 type claimant struct {
 	// names are requested, attested are in Cassandra's current certificate, and recorded were set by an operator, if
 	// any.
-	names, attested, recorded fleet.Names
+	names, attested, recorded nodenames.Names
 	// peer is the source address of the request.
 	peer string
 	// incarnation belongs to the existing node of that name. It is 0 if none has joined.
@@ -61,7 +64,7 @@ type claimant struct {
 
 // doubts returns the reasons why an operator must decide. There are none if the rule and the peers cover the join. It
 // is pure.
-func doubts(rule fleet.Rule, c claimant) (out []string) {
+func doubts(rule nodenames.Rule, c claimant) (out []string) {
 	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	if c.incarnation > 0 {
 		say("a node of this name has joined before (incarnation %d): approving replaces it and revokes its identity", c.incarnation)
@@ -92,15 +95,15 @@ func doubts(rule fleet.Rule, c claimant) (out []string) {
 	if !rule.AnySource && !slices.Contains(c.names.IPs, c.peer) {
 		say("the request came from %s, which is none of the node's addresses", c.peer)
 	}
-	if c.enrolled < fleet.EnoughPeers && c.enrolled < rule.FirstNodes {
+	if c.enrolled < nodenames.EnoughPeers && c.enrolled < rule.FirstNodes {
 		return out
 	}
 	for _, i := range c.names.IPs {
 		if i == "127.0.0.1" && len(c.names.IPs) > 1 {
 			continue // source address of connections within one machine, not a member's address
 		}
-		if k := c.seenBy[i]; k < fleet.EnoughPeers {
-			say("%s is known to the gossip of %d enrolled peers, %d are needed", i, k, fleet.EnoughPeers)
+		if k := c.seenBy[i]; k < nodenames.EnoughPeers {
+			say("%s is known to the gossip of %d enrolled peers, %d are needed", i, k, nodenames.EnoughPeers)
 		}
 	}
 	return out

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -52,7 +53,7 @@ func (j *Joining) Join(ctx context.Context, s JoinSpec) (Joined, error) {
 	if err != nil {
 		return Joined{}, err
 	}
-	agent, instance, err := fleet.EncodeFacts(s.Agent, s.Instance)
+	agent, instance, err := record.EncodeFacts(s.Agent, s.Instance)
 	if err != nil {
 		return Joined{}, err
 	}
@@ -60,7 +61,8 @@ func (j *Joining) Join(ctx context.Context, s JoinSpec) (Joined, error) {
 	if err != nil {
 		return Joined{}, err
 	}
-	c := &clusterv1.JoinNode{TokenSha256: sum[:], KeySha256: s.Key[:], Cluster: s.Cluster, Method: MethodToken, Agent: agent, Instance: instance, Peer: s.Peer, Id: id}
+	c := &clusterv1.JoinNode{TokenSha256: sum[:], KeySha256: s.Key[:], Cluster: s.Cluster, Method: MethodToken, Agent: agent,
+		Instance: instance, Peer: s.Peer, Id: id}
 	if err := j.tokenWaits(ctx, c); err != nil {
 		return Joined{}, err
 	}
@@ -82,7 +84,8 @@ type tokenRow struct {
 }
 
 func tokenOf(ctx context.Context, q state.Querier, sum []byte) (t tokenRow, known bool, err error) {
-	known, err = state.Found(q.QueryRowContext(ctx, `SELECT name, cluster, node, method, uses, used, rejoin, revoked, replaces, expires_ms FROM node_tokens WHERE sha256 = ?`, sum).
+	known, err = state.Found(q.QueryRowContext(ctx,
+		`SELECT name, cluster, node, method, uses, used, rejoin, revoked, replaces, expires_ms FROM node_tokens WHERE sha256 = ?`, sum).
 		Scan(&t.name, &t.cluster, &t.node, &t.method, &t.uses, &t.used, &t.rejoin, &t.revoked, &t.replaces, &t.expires))
 	return t, known, err
 }
@@ -109,7 +112,8 @@ func applyJoinNode(a *state.Apply, c *clusterv1.JoinNode) (*clusterv1.JoinNodeRe
 	case t.used >= t.uses:
 		return alarmReused(a, c, t)
 	case t.expires <= a.Now.UnixMilli() && !approved:
-		return nil, fault.New(fault.Refused, "token-expired", "this join token expired at %s", state.Time(t.expires).Format(time.RFC3339)).Do("%s", newToken)
+		return nil, fault.New(fault.Refused, "token-expired", "this join token expired at %s", state.Time(t.expires).Format(time.RFC3339)).
+			Do("%s", newToken)
 	case t.method != c.Method:
 		return nil, fault.New(fault.Refused, "token-method", "this join token is not for method %.32q", c.Method)
 	case c.Cluster != t.cluster && c.Cluster != resource.Last(t.cluster):
@@ -137,8 +141,9 @@ func joinedBefore(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1
 	if !ok || err != nil {
 		return nil, err
 	}
-	if agentState != fleet.Active {
-		return nil, fault.New(fault.Refused, "agent-"+agentState, "the identity that this token made for %s is %s", resource.Short(t.node), agentState).
+	if agentState != record.Active {
+		return nil, fault.New(fault.Refused, "agent-"+agentState, "the identity that this token made for %s is %s",
+			resource.Short(t.node), agentState).
 			Do("see `csm node get %s`", resource.Short(t.node))
 	}
 	return &clusterv1.JoinNodeReply{Node: t.node, Uid: uid, Incarnation: incarnation, Token: t.name, Repeated: true}, nil
@@ -148,9 +153,10 @@ func joinedBefore(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1
 // the host lost its key before it received its identity. The refusal is part of the reply, so that the alarm is
 // committed.
 func alarmReused(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNodeReply, error) {
-	err := fleet.RaiseAlarm(a, "token-reused", t.node, "a used join token came again with another key from "+c.Peer)
+	err := record.RaiseAlarm(a, "token-reused", t.node, "a used join token came again with another key from "+c.Peer)
 	refused := fault.New(fault.Refused, "token-used", "this join token was used before, by another key").
-		Do("if this host did not use it, somebody else did: check `csm node get %s`, revoke that agent, and make a new token", resource.Short(t.node))
+		Do("if this host did not use it, somebody else did: check `csm node get %s`, revoke that agent, and make a new token",
+			resource.Short(t.node))
 	return &clusterv1.JoinNodeReply{Refused: state.EncodeFault(refused)}, err
 }
 
@@ -199,7 +205,9 @@ func burn(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNod
 		return nil, err
 	}
 	a.Touch(state.Updated, t.name)
-	reply, err := fleet.Enrol(a, fleet.Enrolment{Node: t.node, UID: uid, Incarnation: incarnation, Key: c.KeySha256, Facts: &agent, Agent: c.Agent, Instance: c.Instance, Running: instance.Running, Replaces: t.replaces})
+	reply, err := fleet.Enrol(a,
+		fleet.Enrolment{Node: t.node, UID: uid, Incarnation: incarnation, Key: c.KeySha256, Facts: &agent, Agent: c.Agent,
+			Instance: c.Instance, Running: instance.Running, Replaces: t.replaces})
 	if err != nil {
 		return nil, err
 	}
@@ -208,7 +216,8 @@ func burn(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNod
 }
 
 func keyReused() error {
-	return fault.New(fault.Refused, "key-reused", "this key is already the identity of another agent").Do("let the agent make a new key: one state folder for each Cassandra")
+	return fault.New(fault.Refused, "key-reused", "this key is already the identity of another agent").
+		Do("let the agent make a new key: one state folder for each Cassandra")
 }
 
 // twinKey reports whether an agent already has this key.

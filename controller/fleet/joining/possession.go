@@ -10,7 +10,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -25,17 +28,17 @@ const challengeKept = 24 * time.Hour
 // PossessionSpec is a proof of possession whose signature and chain were checked.
 type PossessionSpec struct {
 	// Anchor is the external anchor that the chain was verified against. It determines the cluster.
-	Anchor fleet.Anchor
+	Anchor trust.Anchor
 	// Key and CassandraKey are the SHA-256 of the SubjectPublicKeyInfo of the new key and of Cassandra's current key.
 	Key, CassandraKey [sha256.Size]byte
 	// Challenge binds the signature to the connection.
 	Challenge [sha256.Size]byte
 	// NotAfter and Attested are the expiry and the names of Cassandra's current certificate.
 	NotAfter time.Time
-	Attested fleet.Names
+	Attested nodenames.Names
 	// Node and Names are what the agent asks for.
 	Node  string
-	Names fleet.Names
+	Names nodenames.Names
 	// Agent, Instance and Peer as in JoinSpec.
 	Agent    *agentv1.AgentFacts
 	Instance *agentv1.InstanceFacts
@@ -79,9 +82,10 @@ func (j *Joining) possessionCommand(s PossessionSpec) (*clusterv1.JoinByPossessi
 		return nil, err
 	}
 	if names.Empty() {
-		return nil, fault.New(fault.Invalid, "no-names", "the agent's request contains no name").Do("check listen_address in cassandra.yaml")
+		return nil, fault.New(fault.Invalid, "no-names", "the agent's request contains no name").
+			Do("check listen_address in cassandra.yaml")
 	}
-	agent, instance, err := fleet.EncodeFacts(s.Agent, s.Instance)
+	agent, instance, err := record.EncodeFacts(s.Agent, s.Instance)
 	if err != nil {
 		return nil, err
 	}
@@ -93,8 +97,10 @@ func (j *Joining) possessionCommand(s PossessionSpec) (*clusterv1.JoinByPossessi
 	if err != nil {
 		return nil, err
 	}
-	return &clusterv1.JoinByPossession{KeySha256: s.Key[:], Challenge: s.Challenge[:], Cluster: s.Anchor.Cluster, Anchor: s.Anchor.Name, CassandraKeySha256: s.CassandraKey[:],
-		NotAfterMs: s.NotAfter.UnixMilli(), Attested: s.Attested.Wire(), Node: s.Node, Names: names.Wire(), Agent: agent, Instance: instance, Peer: s.Peer, Id: id, NodeUid: uid}, nil
+	return &clusterv1.JoinByPossession{KeySha256: s.Key[:], Challenge: s.Challenge[:], Cluster: s.Anchor.Cluster,
+		Anchor: s.Anchor.Name, CassandraKeySha256: s.CassandraKey[:],
+		NotAfterMs: s.NotAfter.UnixMilli(), Attested: s.Attested.Wire(), Node: s.Node, Names: names.Wire(), Agent: agent,
+		Instance: instance, Peer: s.Peer, Id: id, NodeUid: uid}, nil
 }
 
 func applyJoinByPossession(a *state.Apply, c *clusterv1.JoinByPossession) (*clusterv1.JoinNodeReply, error) {
@@ -116,7 +122,8 @@ func applyJoinByPossession(a *state.Apply, c *clusterv1.JoinByPossession) (*clus
 		return nil, fault.Wrap(err, fault.Invalid, "bad-facts", "the instance's facts cannot be read")
 	}
 	if instance.ClusterName == "" {
-		return nil, fault.New(fault.Invalid, "no-cluster-name", "the agent does not know the cluster_name of its Cassandra").Do("let it read cassandra.yaml: `csm-agent inspect`")
+		return nil, fault.New(fault.Invalid, "no-cluster-name", "the agent does not know the cluster_name of its Cassandra").
+			Do("let it read cassandra.yaml: `csm-agent inspect`")
 	}
 	if err := fleet.SameRing(a, c.Cluster, &instance); err != nil {
 		return nil, err
@@ -156,10 +163,11 @@ func possessionWaits(ctx context.Context, q state.Querier, c *clusterv1.JoinByPo
 		return nil, err
 	}
 	var rule string
-	if ok, err := state.Found(q.QueryRowContext(ctx, `SELECT rule FROM external_anchors WHERE name = ?`, c.Anchor).Scan(&rule)); err != nil || !ok {
+	if ok, err := state.Found(q.QueryRowContext(ctx, `SELECT rule FROM external_anchors WHERE name = ?`, c.Anchor).
+		Scan(&rule)); err != nil || !ok {
 		return nil, err
 	}
-	parsed, err := fleet.RuleFromColumn(rule)
+	parsed, err := nodenames.RuleFromColumn(rule)
 	if err != nil {
 		return nil, err
 	}
@@ -167,28 +175,31 @@ func possessionWaits(ctx context.Context, q state.Querier, c *clusterv1.JoinByPo
 }
 
 // anchorInForce returns the anchor's rule. It refuses an anchor whose registration was removed or has expired.
-func anchorInForce(a *state.Apply, c *clusterv1.JoinByPossession) (fleet.Rule, error) {
+func anchorInForce(a *state.Apply, c *clusterv1.JoinByPossession) (nodenames.Rule, error) {
 	var rule string
 	var expires int64
-	ok, err := state.Found(a.QueryRow(`SELECT rule, expires_ms FROM external_anchors WHERE name = ? AND cluster = ?`, c.Anchor, c.Cluster).Scan(&rule, &expires))
+	ok, err := state.Found(a.QueryRow(`SELECT rule, expires_ms FROM external_anchors WHERE name = ? AND cluster = ?`, c.Anchor, c.Cluster).
+		Scan(&rule, &expires))
 	switch {
 	case err != nil:
-		return fleet.Rule{}, err
+		return nodenames.Rule{}, err
 	case !ok:
-		return fleet.Rule{}, fleet.NoAnchor(c.Anchor)
+		return nodenames.Rule{}, trust.NoAnchor(c.Anchor)
 	case expires <= a.Now.UnixMilli():
-		return fleet.Rule{}, anchorEnded(c.Anchor, state.Time(expires))
+		return nodenames.Rule{}, anchorEnded(c.Anchor, state.Time(expires))
 	}
-	return fleet.RuleFromColumn(rule)
+	return nodenames.RuleFromColumn(rule)
 }
 
 func anchorEnded(name string, end time.Time) error {
-	return fault.New(fault.Refused, "anchor-expired", "the registration of the anchor %.12s ended at %s", resource.Last(name), end.Format(time.RFC3339)).
+	return fault.New(fault.Refused, "anchor-expired", "the registration of the anchor %.12s ended at %s",
+		resource.Last(name), end.Format(time.RFC3339)).
 		Do("register it again with `csm trust anchor-add`, or join by a token")
 }
 
 func leafExpired(end time.Time) error {
-	return fault.New(fault.Refused, "leaf-expired", "the certificate that Cassandra uses expired at %s, so it proves nothing", end.Format(time.RFC3339)).
+	return fault.New(fault.Refused, "leaf-expired", "the certificate that Cassandra uses expired at %s, so it proves nothing",
+		end.Format(time.RFC3339)).
 		Do("join this node by a token: `csm cluster join-command`")
 }
 
@@ -204,8 +215,9 @@ func possessedBefore(a *state.Apply, c *clusterv1.JoinByPossession) (*clusterv1.
 		return nil, err
 	case !bytes.Equal(key, c.CassandraKeySha256):
 		return nil, keyReused()
-	case st != fleet.Active:
-		return nil, fault.New(fault.Refused, "agent-"+st, "the identity that this key got for %s is %s", resource.Short(node), st).Do("see `csm node get %s`", resource.Short(node))
+	case st != record.Active:
+		return nil, fault.New(fault.Refused, "agent-"+st, "the identity that this key got for %s is %s", resource.Short(node), st).
+			Do("see `csm node get %s`", resource.Short(node))
 	}
 	return &clusterv1.JoinNodeReply{Node: node, Uid: uid, Incarnation: incarnation, Repeated: true}, nil
 }
@@ -226,7 +238,8 @@ func useChallenge(a *state.Apply, c *clusterv1.JoinByPossession) (*clusterv1.Joi
 	case used:
 		refused := fault.New(fault.Refused, "evidence-replayed", "this proof of possession was used before, for another key").
 			Do("an agent makes a new one at each attempt; if it was not yours, look at who asked from %s", c.Peer)
-		return &clusterv1.JoinNodeReply{Refused: state.EncodeFault(refused)}, fleet.RaiseAlarm(a, "evidence-replayed", c.Cluster, "a proof of possession came again with another key from "+c.Peer)
+		return &clusterv1.JoinNodeReply{Refused: state.EncodeFault(refused)}, record.RaiseAlarm(a, "evidence-replayed",
+			c.Cluster, "a proof of possession came again with another key from "+c.Peer)
 	}
 	now := a.Now.UnixMilli()
 	if _, err := a.Exec(`DELETE FROM join_challenges WHERE challenge IN (SELECT challenge FROM join_challenges WHERE used_ms < ? ORDER BY used_ms, challenge LIMIT 10)`,
@@ -238,20 +251,23 @@ func useChallenge(a *state.Apply, c *clusterv1.JoinByPossession) (*clusterv1.Joi
 }
 
 // doubtsOf reads the facts that doubts needs and calls it.
-func doubtsOf(ctx context.Context, q state.Querier, c *clusterv1.JoinByPossession, rule fleet.Rule) ([]string, error) {
+func doubtsOf(ctx context.Context, q state.Querier, c *clusterv1.JoinByPossession, rule nodenames.Rule) ([]string, error) {
 	node := c.Cluster + "/nodes/" + c.Node
-	w := claimant{names: fleet.NamesFromWire(c.Names), attested: fleet.NamesFromWire(c.Attested), peer: c.Peer, taken: map[string]string{}}
+	w := claimant{names: nodenames.FromWire(c.Names), attested: nodenames.FromWire(c.Attested), peer: c.Peer, taken: map[string]string{}}
 	var recorded string
-	known, err := state.Found(q.QueryRowContext(ctx, `SELECT names, incarnation FROM nodes WHERE name = ?`, node).Scan(&recorded, &w.incarnation))
+	known, err := state.Found(q.QueryRowContext(ctx, `SELECT names, incarnation FROM nodes WHERE name = ?`, node).
+		Scan(&recorded, &w.incarnation))
 	if err != nil {
 		return nil, err
 	}
 	if known {
-		if w.recorded, err = fleet.NamesFromColumn(recorded); err != nil {
+		if w.recorded, err = nodenames.FromColumn(recorded); err != nil {
 			return nil, err
 		}
 	}
-	if _, err := state.Found(q.QueryRowContext(ctx, `SELECT node FROM possessions WHERE cassandra_key_sha256 = ? AND node <> ? ORDER BY node LIMIT 1`, c.CassandraKeySha256, node).Scan(&w.sharedWith)); err != nil {
+	if _, err := state.Found(q.QueryRowContext(ctx,
+		`SELECT node FROM possessions WHERE cassandra_key_sha256 = ? AND node <> ? ORDER BY node LIMIT 1`, c.CassandraKeySha256, node).
+		Scan(&w.sharedWith)); err != nil {
 		return nil, err
 	}
 	if err := takenNames(ctx, q, c.Cluster, node, w.taken); err != nil {
@@ -278,7 +294,7 @@ func takenNames(ctx context.Context, q state.Querier, cluster, node string, take
 		if err := rows.Scan(&name, &column); err != nil {
 			return err
 		}
-		n, err := fleet.NamesFromColumn(column)
+		n, err := nodenames.FromColumn(column)
 		if err != nil {
 			return err
 		}
@@ -296,7 +312,7 @@ func possess(a *state.Apply, c *clusterv1.JoinByPossession, instance *agentv1.In
 		return nil, fault.Wrap(err, fault.Invalid, "bad-facts", "the agent's facts cannot be read")
 	}
 	node, now := c.Cluster+"/nodes/"+c.Node, a.Now.UnixMilli()
-	column, err := fleet.NamesFromWire(c.Names).Column()
+	column, err := nodenames.FromWire(c.Names).Column()
 	if err != nil {
 		return nil, err
 	}
@@ -322,5 +338,6 @@ func possess(a *state.Apply, c *clusterv1.JoinByPossession, instance *agentv1.In
 	if err := closeRequest(a, c.KeySha256); err != nil {
 		return nil, err
 	}
-	return fleet.Enrol(a, fleet.Enrolment{Node: node, UID: uid, Incarnation: incarnation, Key: c.KeySha256, Facts: &agent, Agent: c.Agent, Instance: c.Instance, Running: instance.Running})
+	return fleet.Enrol(a, fleet.Enrolment{Node: node, UID: uid, Incarnation: incarnation, Key: c.KeySha256, Facts: &agent,
+		Agent: c.Agent, Instance: c.Instance, Running: instance.Running})
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -16,9 +18,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Replace gives a node's name to another host. It revokes the old identity now, sets the new host's names if any are
+// Replace returns a node's name to another host. It revokes the old identity now, sets the new host's names if any are
 // given, and creates a token for it. One command does all of this atomically.
-func (j *Joining) Replace(ctx context.Context, node string, names fleet.Names, ttl time.Duration, reason, actor string) (secret string, t Token, err error) {
+func (j *Joining) Replace(ctx context.Context, node string, names nodenames.Names, ttl time.Duration,
+	reason, actor string) (secret string, t Token, err error) {
 	if reason == "" {
 		return "", Token{}, fault.NoReason()
 	}
@@ -44,7 +47,8 @@ func (j *Joining) tokenCommand(cluster string, spec TokenSpec) (secret string, c
 		spec.TTL = DefaultTokenTTL
 	}
 	if spec.TTL < time.Minute || spec.TTL > MaxTokenTTL {
-		return "", nil, fault.New(fault.Invalid, "bad-ttl", "the lifetime of a join token is 1m to %d days, not %s", MaxTokenTTL/(24*time.Hour), spec.TTL)
+		return "", nil, fault.New(fault.Invalid, "bad-ttl", "the lifetime of a join token is 1m to %d days, not %s",
+			MaxTokenTTL/(24*time.Hour), spec.TTL)
 	}
 	if spec.Uses == 0 {
 		spec.Uses = 1
@@ -66,22 +70,24 @@ func (j *Joining) tokenCommand(cluster string, spec TokenSpec) (secret string, c
 	if err != nil {
 		return "", nil, err
 	}
-	return secret, &clusterv1.CreateNodeToken{Cluster: cluster, Id: id, Sha256: sum[:], Node: spec.Node, NodeUid: uid, Names: spec.Names.Wire(),
+	return secret, &clusterv1.CreateNodeToken{Cluster: cluster, Id: id, Sha256: sum[:], Node: spec.Node, NodeUid: uid,
+		Names: spec.Names.Wire(),
 		TtlMs: spec.TTL.Milliseconds(), Uses: uint32(spec.Uses), Method: MethodToken, Rejoin: spec.Rejoin}, nil
 }
 
 func applyReplaceNode(a *state.Apply, c *clusterv1.ReplaceNode) (*clusterv1.Empty, error) {
 	t := c.GetToken()
 	node := t.GetCluster() + "/nodes/" + t.GetNode()
-	incarnation, err := fleet.Incarnation(a, node)
+	incarnation, err := record.Incarnation(a, node)
 	if err != nil {
 		return nil, err
 	}
 	if incarnation == 0 {
-		return nil, fault.New(fault.NotFound, "no-agent", "no agent has ever joined for %s: there is nothing to replace", resource.Short(node)).
+		return nil, fault.New(fault.NotFound, "no-agent", "no agent has ever joined for %s: there is nothing to replace",
+			resource.Short(node)).
 			Do("let it join: `csm cluster join-command %s`", resource.Short(node))
 	}
-	if names := fleet.NamesFromWire(t.Names); !names.Empty() {
+	if names := nodenames.FromWire(t.Names); !names.Empty() {
 		column, err := names.Column()
 		if err != nil {
 			return nil, err
@@ -109,7 +115,8 @@ func sameHost(a *state.Apply, t tokenRow, hostID string) error {
 	}
 	switch {
 	case t.replaces && was == hostID:
-		return fault.New(fault.Refused, "same-host", "this Cassandra is the one with host id %s that %s was before", hostID, resource.Short(t.node)).
+		return fault.New(fault.Refused, "same-host", "this Cassandra is the one with host id %s that %s was before", hostID,
+			resource.Short(t.node)).
 			Do("it is rebuilt, not replaced: `csm node rejoin %s`", resource.Short(t.node))
 	case !t.replaces && was != hostID:
 		return fault.New(fault.Refused, "other-host", "this Cassandra has host id %s, %s had %s", hostID, resource.Short(t.node), was).

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
-
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -39,28 +39,28 @@ const (
 
 // JoinRequest is a join that needs an operator's decision.
 type JoinRequest struct {
-	Name         string      `json:"name"`
-	Cluster      string      `json:"cluster"`
-	Node         string      `json:"node" doc:"full name that the node would get"`
-	Method       string      `json:"method"`
-	State        string      `json:"state" enum:"pending,approved,denied,joined,expired"`
-	Doubts       []string    `json:"doubts" doc:"why the rule does not cover it"`
-	Names        fleet.Names `json:"names" doc:"names it asks for"`
-	Attested     fleet.Names `json:"attested" doc:"names that the certificate in use carries"`
-	Anchor       string      `json:"anchor,omitempty" doc:"external anchor that its certificate chains to; none for a token"`
-	Token        string      `json:"token,omitempty" doc:"join token that it came with"`
-	Key          string      `json:"keySha256" doc:"new key of the agent (SubjectPublicKeyInfo); csm-agent status shows it"`
-	CassandraKey string      `json:"cassandraKeySha256,omitempty" doc:"key that Cassandra uses today (SubjectPublicKeyInfo), where its possession is the evidence"`
-	Peer         string      `json:"peer" doc:"address that asked"`
-	Ring         string      `json:"ring" doc:"cluster_name of its cassandra.yaml"`
-	HostID       string      `json:"hostId,omitempty"`
-	Listen       string      `json:"listenAddress,omitempty"`
-	Decider      string      `json:"decider,omitempty"`
-	Reason       string      `json:"reason,omitempty"`
-	Created      time.Time   `json:"createTime"`
-	Seen         time.Time   `json:"seenTime" doc:"last attempt that was recorded"`
-	Decided      time.Time   `json:"decideTime,omitzero"`
-	Revision     uint64      `json:"revision"`
+	Name         string          `json:"name"`
+	Cluster      string          `json:"cluster"`
+	Node         string          `json:"node" doc:"full name that the node would get"`
+	Method       string          `json:"method"`
+	State        string          `json:"state" enum:"pending,approved,denied,joined,expired"`
+	Doubts       []string        `json:"doubts" doc:"why the rule does not cover it"`
+	Names        nodenames.Names `json:"names" doc:"names it asks for"`
+	Attested     nodenames.Names `json:"attested" doc:"names that the certificate in use carries"`
+	Anchor       string          `json:"anchor,omitempty" doc:"external anchor that its certificate chains to; none for a token"`
+	Token        string          `json:"token,omitempty" doc:"join token that it came with"`
+	Key          string          `json:"keySha256" doc:"new key of the agent (SubjectPublicKeyInfo); csm-agent status shows it"`
+	CassandraKey string          `json:"cassandraKeySha256,omitempty" doc:"key that Cassandra uses today (SubjectPublicKeyInfo), where its possession is the evidence"`
+	Peer         string          `json:"peer" doc:"address that asked"`
+	Ring         string          `json:"ring" doc:"cluster_name of its cassandra.yaml"`
+	HostID       string          `json:"hostId,omitempty"`
+	Listen       string          `json:"listenAddress,omitempty"`
+	Decider      string          `json:"decider,omitempty"`
+	Reason       string          `json:"reason,omitempty"`
+	Created      time.Time       `json:"createTime"`
+	Seen         time.Time       `json:"seenTime" doc:"last attempt that was recorded"`
+	Decided      time.Time       `json:"decideTime,omitzero"`
+	Revision     uint64          `json:"revision"`
 }
 
 // requestRow is a request as Apply reads it.
@@ -78,19 +78,21 @@ type petition struct {
 }
 
 func possessionAsking(c *clusterv1.JoinByPossession) (x petition, err error) {
-	x = petition{method: MethodPossession, cluster: c.Cluster, node: c.Cluster + "/nodes/" + c.Node, anchor: c.Anchor, key: c.KeySha256, cassandraKey: c.CassandraKeySha256,
+	x = petition{method: MethodPossession, cluster: c.Cluster, node: c.Cluster + "/nodes/" + c.Node, anchor: c.Anchor,
+		key: c.KeySha256, cassandraKey: c.CassandraKeySha256,
 		peer: c.Peer, instance: c.Instance, id: c.Id}
-	if x.names, err = fleet.NamesFromWire(c.Names).Column(); err != nil {
+	if x.names, err = nodenames.FromWire(c.Names).Column(); err != nil {
 		return x, err
 	}
-	x.attested, err = fleet.NamesFromWire(c.Attested).Column()
+	x.attested, err = nodenames.FromWire(c.Attested).Column()
 	return x, err
 }
 
 const requestColumns = `SELECT name, method, cluster, node, anchor, token, names, state, decider, reason, doubts, cassandra_key_sha256, decided_ms, seen_ms FROM join_requests`
 
 func scanRequest(r *sql.Row) (x requestRow, ok bool, err error) {
-	ok, err = state.Found(r.Scan(&x.name, &x.method, &x.cluster, &x.node, &x.anchor, &x.token, &x.names, &x.state, &x.decider, &x.reason, &x.doubts, &x.cassandraKey, &x.decided, &x.seen))
+	ok, err = state.Found(r.Scan(&x.name, &x.method, &x.cluster, &x.node, &x.anchor, &x.token, &x.names, &x.state,
+		&x.decider, &x.reason, &x.doubts, &x.cassandraKey, &x.decided, &x.seen))
 	return x, ok, err
 }
 
@@ -100,7 +102,8 @@ func requestOfKey(ctx context.Context, q state.Querier, key []byte) (requestRow,
 
 // same reports whether the agent still asks for what the request records.
 func (r requestRow) same(x petition) bool {
-	return r.method == x.method && r.cluster == x.cluster && r.node == x.node && r.anchor == x.anchor && r.token == x.token && r.names == x.names && bytes.Equal(r.cassandraKey, x.cassandraKey)
+	return r.method == x.method && r.cluster == x.cluster && r.node == x.node && r.anchor == x.anchor && r.token == x.token &&
+		r.names == x.names && bytes.Equal(r.cassandraKey, x.cassandraKey)
 }
 
 // approves reports whether an unexpired approval covers exactly this join.
@@ -109,13 +112,16 @@ func (r requestRow) approves(x petition, now time.Time) bool {
 }
 
 func (r requestRow) denied() error {
-	return fault.New(fault.Refused, "join-denied", "%s denied this join at %s: %s", r.decider, state.Time(r.decided).Format(time.RFC3339), r.reason).
+	return fault.New(fault.Refused, "join-denied", "%s denied this join at %s: %s", r.decider,
+		state.Time(r.decided).Format(time.RFC3339), r.reason).
 		Do("ask them; to ask anew, remove the agent's state folder, so that it makes a new key")
 }
 
 func (r requestRow) pending(why []string) error {
-	return fault.New(fault.Unavailable, "approval-pending", "a person must approve this join (request %s): %s", resource.Last(r.name), strings.Join(clipped(why, 4), "; ")).
-		Do("`csm request get %s`, then `csm node approve %s`; the agent asks again by itself", resource.Last(r.name), resource.Short(r.node))
+	return fault.New(fault.Unavailable, "approval-pending", "a person must approve this join (request %s): %s",
+		resource.Last(r.name), strings.Join(clipped(why, 4), "; ")).
+		Do("`csm request get %s`, then `csm node approve %s`; the agent asks again by itself", resource.Last(r.name),
+			resource.Short(r.node))
 }
 
 func clipped(all []string, n int) []string {
@@ -167,7 +173,8 @@ func queue(a *state.Apply, x petition, held requestRow, why []string) (*clusterv
 		VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?,?,'','',?,?,0,?) ON CONFLICT (name) DO UPDATE SET method = excluded.method, cluster = excluded.cluster, node = excluded.node, cassandra_key_sha256 = excluded.cassandra_key_sha256,
 		anchor = excluded.anchor, token = excluded.token, names = excluded.names, attested = excluded.attested, doubts = excluded.doubts, peer = excluded.peer, instance = excluded.instance,
 		state = excluded.state, decider = '', reason = '', seen_ms = excluded.seen_ms, decided_ms = 0, revision = excluded.revision`,
-		r.name, x.method, x.cluster, x.node, x.key, x.cassandraKey, x.anchor, x.token, x.names, x.attested, string(encoded), x.peer, x.instance, requestPending, now, now, a.Index); err != nil {
+		r.name, x.method, x.cluster, x.node, x.key, x.cassandraKey, x.anchor, x.token, x.names, x.attested, string(encoded),
+		x.peer, x.instance, requestPending, now, now, a.Index); err != nil {
 		return nil, err
 	}
 	a.Touch(state.Updated, r.name)
@@ -177,15 +184,17 @@ func queue(a *state.Apply, x petition, held requestRow, why []string) (*clusterv
 // roomFor deletes abandoned requests and limits the queue.
 func roomFor(a *state.Apply, cluster string, now int64) error {
 	if _, err := a.Exec(`DELETE FROM join_requests WHERE name IN (SELECT name FROM join_requests WHERE cluster = ? AND (state = ? AND seen_ms < ? OR state <> ? AND decided_ms < ?) ORDER BY seen_ms, name LIMIT 10)`,
-		cluster, requestPending, now-PendingTTL.Milliseconds(), requestPending, now-fleet.HistoryKept.Milliseconds()); err != nil {
+		cluster, requestPending, now-PendingTTL.Milliseconds(), requestPending, now-record.HistoryKept.Milliseconds()); err != nil {
 		return err
 	}
 	var n int
-	if err := a.QueryRow(`SELECT count(*) FROM join_requests WHERE cluster = ? AND state = ?`, cluster, requestPending).Scan(&n); err != nil {
+	if err := a.QueryRow(`SELECT count(*) FROM join_requests WHERE cluster = ? AND state = ?`, cluster, requestPending).
+		Scan(&n); err != nil {
 		return err
 	}
 	if n >= maxPending {
-		return fault.New(fault.Exhausted, "queue-full", "%d joins of %s wait for a decision", n, resource.Short(cluster)).Do("decide them: `csm request list`")
+		return fault.New(fault.Exhausted, "queue-full", "%d joins of %s wait for a decision", n, resource.Short(cluster)).
+			Do("decide them: `csm request list`")
 	}
 	return nil
 }
@@ -197,7 +206,8 @@ func closeRequest(a *state.Apply, key []byte) error {
 		return err
 	}
 	a.Touch(state.Updated, r.name)
-	_, err = a.Exec(`UPDATE join_requests SET state = ?, revision = ?, decided_ms = CASE WHEN decided_ms = 0 THEN ? ELSE decided_ms END WHERE name = ?`, requestJoined, a.Index, a.Now.UnixMilli(), r.name)
+	_, err = a.Exec(`UPDATE join_requests SET state = ?, revision = ?, decided_ms = CASE WHEN decided_ms = 0 THEN ? ELSE decided_ms END WHERE name = ?`,
+		requestJoined, a.Index, a.Now.UnixMilli(), r.name)
 	return err
 }
 
@@ -207,7 +217,8 @@ func (j *Joining) DecideJoin(ctx context.Context, name string, approve bool, rea
 	if !approve && reason == "" {
 		return JoinRequest{}, fault.New(fault.Invalid, "no-reason", "give a reason").Do("add --reason")
 	}
-	if _, err := j.propose(ctx, name, actor, reason, &clusterv1.DecideJoinRequest{Name: name, Approve: approve, Reason: reason}); err != nil {
+	if _, err := j.propose(ctx, name, actor, reason,
+		&clusterv1.DecideJoinRequest{Name: name, Approve: approve, Reason: reason}); err != nil {
 		return JoinRequest{}, err
 	}
 	return j.GetJoinRequest(ctx, name)
@@ -221,11 +232,14 @@ func applyDecideJoinRequest(a *state.Apply, c *clusterv1.DecideJoinRequest) (*cl
 	case !ok:
 		return nil, noRequest(c.Name)
 	case r.state != requestPending:
-		e := fault.New(fault.Conflict, "request-decided", "this join was %s by %s at %s", r.state, r.decider, state.Time(r.decided).Format(time.RFC3339))
+		e := fault.New(fault.Conflict, "request-decided", "this join was %s by %s at %s", r.state, r.decider,
+			state.Time(r.decided).Format(time.RFC3339))
 		if r.decider == "" {
-			e = fault.New(fault.Conflict, "request-decided", "this node has joined at %s: the rule covered it meanwhile", state.Time(r.decided).Format(time.RFC3339))
+			e = fault.New(fault.Conflict, "request-decided", "this node has joined at %s: the rule covered it meanwhile",
+				state.Time(r.decided).Format(time.RFC3339))
 		}
-		return nil, e.Do("see `csm request get %s`; to undo an approval, remove the node: `csm node remove %s`", resource.Last(r.name), resource.Short(r.node))
+		return nil, e.Do("see `csm request get %s`; to undo an approval, remove the node: `csm node remove %s`",
+			resource.Last(r.name), resource.Short(r.node))
 	}
 	to := requestDenied
 	if c.Approve {
@@ -271,7 +285,8 @@ func (j *Joining) joinRequests(ctx context.Context, where string, args ...any) (
 			var names, attested, why string
 			var key, cassandraKey, instance []byte
 			var created, seen, decided int64
-			if err := r.Scan(&j.Name, &j.Method, &j.Cluster, &j.Node, &key, &cassandraKey, &j.Anchor, &j.Token, &names, &attested, &why, &j.Peer, &instance, &j.State, &j.Decider, &j.Reason, &created, &seen, &decided, &j.Revision); err != nil {
+			if err := r.Scan(&j.Name, &j.Method, &j.Cluster, &j.Node, &key, &cassandraKey, &j.Anchor, &j.Token, &names,
+				&attested, &why, &j.Peer, &instance, &j.State, &j.Decider, &j.Reason, &created, &seen, &decided, &j.Revision); err != nil {
 				return j, err
 			}
 			j.Key, j.CassandraKey = hex.EncodeToString(key), hex.EncodeToString(cassandraKey)
@@ -279,10 +294,10 @@ func (j *Joining) joinRequests(ctx context.Context, where string, args ...any) (
 			if j.State == requestApproved && !now.Before(j.Decided.Add(ApprovalTTL)) {
 				j.State = "expired"
 			}
-			if j.Names, err = fleet.NamesFromColumn(names); err != nil {
+			if j.Names, err = nodenames.FromColumn(names); err != nil {
 				return j, err
 			}
-			if j.Attested, err = fleet.NamesFromColumn(attested); err != nil {
+			if j.Attested, err = nodenames.FromColumn(attested); err != nil {
 				return j, err
 			}
 			if err := json.Unmarshal([]byte(why), &j.Doubts); err != nil {

@@ -7,7 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -30,7 +31,7 @@ const tokenBytes = 32
 // recorded ones.
 type TokenSpec struct {
 	Node  string
-	Names fleet.Names
+	Names nodenames.Names
 	// TTL defaults to DefaultTokenTTL, and Uses to 1.
 	TTL  time.Duration
 	Uses int
@@ -41,14 +42,14 @@ type TokenSpec struct {
 
 // Token describes a join token. It never contains the secret.
 type Token struct {
-	Name   string      `json:"name"`
-	Node   string      `json:"node"`
-	Method string      `json:"method"`
-	Names  fleet.Names `json:"names"`
-	Uses   int         `json:"uses"`
-	Used   int         `json:"used"`
-	State  string      `json:"state" enum:"open,used,expired,revoked"`
-	Rejoin bool        `json:"rejoin,omitempty"`
+	Name   string          `json:"name"`
+	Node   string          `json:"node"`
+	Method string          `json:"method"`
+	Names  nodenames.Names `json:"names"`
+	Uses   int             `json:"uses"`
+	Used   int             `json:"used"`
+	State  string          `json:"state" enum:"open,used,expired,revoked"`
+	Rejoin bool            `json:"rejoin,omitempty"`
 	// Confirmed explains how the addresses of the token's latest join were confirmed.
 	Confirmed string    `json:"confirmed,omitempty" doc:"how the addresses of who joined by it were confirmed: by the gossip of peers, by a person, or by the token alone, and why"`
 	Creator   string    `json:"creator"`
@@ -90,7 +91,8 @@ func HashToken(secret string) ([sha256.Size]byte, error) {
 	raw, err := base64.RawURLEncoding.Strict().DecodeString(body)
 	if !ok || err != nil || len(raw) != tokenBytes {
 		return [sha256.Size]byte{}, fault.New(fault.Unauthenticated, "token-malformed", "this is not a join token").
-			Do("a join token begins with %s and has %d characters; make one with `csm cluster join-command`", tokenPrefix, len(tokenPrefix)+base64.RawURLEncoding.EncodedLen(tokenBytes))
+			Do("a join token begins with %s and has %d characters; make one with `csm cluster join-command`", tokenPrefix,
+				len(tokenPrefix)+base64.RawURLEncoding.EncodedLen(tokenBytes))
 	}
 	return sha256.Sum256([]byte(secret)), nil
 }
@@ -122,7 +124,8 @@ func (j *Joining) tokens(ctx context.Context, q state.Querier, where string, arg
 		var names string
 		var revoked, rejoin bool
 		var expires, created int64
-		if err := r.Scan(&t.Name, &t.Node, &t.Method, &names, &t.Uses, &t.Used, &rejoin, &revoked, &expires, &t.Creator, &created, &t.Confirmed); err != nil {
+		if err := r.Scan(&t.Name, &t.Node, &t.Method, &names, &t.Uses, &t.Used, &rejoin, &revoked, &expires, &t.Creator,
+			&created, &t.Confirmed); err != nil {
 			return t, err
 		}
 		t.Rejoin, t.Created, t.Expires, t.State = rejoin, state.Time(created), state.Time(expires), "open"
@@ -134,7 +137,7 @@ func (j *Joining) tokens(ctx context.Context, q state.Querier, where string, arg
 		case expires <= now:
 			t.State = "expired"
 		}
-		t.Names, err = fleet.NamesFromColumn(names)
+		t.Names, err = nodenames.FromColumn(names)
 		return t, err
 	}, `SELECT t.name, t.node, t.method, n.names, t.uses, t.used, t.rejoin, t.revoked, t.expires_ms, t.creator, t.created_ms,
 			coalesce((SELECT u.confirmed FROM node_token_uses u WHERE u.token = t.name ORDER BY u.used_ms DESC, u.key_sha256 LIMIT 1), '')
@@ -161,7 +164,7 @@ func applyCreateNodeToken(a *state.Apply, c *clusterv1.CreateNodeToken) (*cluste
 		return nil, err
 	}
 	if n == 0 {
-		return nil, fleet.NoCluster(c.Cluster)
+		return nil, record.NoCluster(c.Cluster)
 	}
 	node, now := c.Cluster+"/nodes/"+c.Node, a.Now.UnixMilli()
 	if err := tokenNode(a, c, node); err != nil {
@@ -169,14 +172,17 @@ func applyCreateNodeToken(a *state.Apply, c *clusterv1.CreateNodeToken) (*cluste
 	}
 	name := resource.JoinToken(c.Cluster, c.Id)
 	if _, err := a.Exec(`INSERT INTO node_tokens (name, cluster, node, sha256, method, uses, used, rejoin, revoked, expires_ms, creator, created_ms, revision)
-		VALUES (?,?,?,?,?,?,0,?,0,?,?,?,?)`, name, c.Cluster, node, c.Sha256, c.Method, c.Uses, state.Flag(c.Rejoin), now+c.TtlMs, a.Envelope.GetActor(), now, a.Index); err != nil {
+		VALUES (?,?,?,?,?,?,0,?,0,?,?,?,?)`, name, c.Cluster, node, c.Sha256, c.Method, c.Uses, state.Flag(c.Rejoin),
+		now+c.TtlMs, a.Envelope.GetActor(), now, a.Index); err != nil {
 		return nil, err
 	}
 	// Expired and used tokens are deleted, a few at a time.
-	if _, err := a.Exec(`DELETE FROM node_tokens WHERE name IN (SELECT name FROM node_tokens WHERE expires_ms < ? ORDER BY expires_ms, name LIMIT 10)`, now-fleet.HistoryKept.Milliseconds()); err != nil {
+	if _, err := a.Exec(`DELETE FROM node_tokens WHERE name IN (SELECT name FROM node_tokens WHERE expires_ms < ? ORDER BY expires_ms, name LIMIT 10)`,
+		now-record.HistoryKept.Milliseconds()); err != nil {
 		return nil, err
 	}
-	if _, err := a.Exec(`DELETE FROM node_token_uses WHERE token NOT IN (SELECT name FROM node_tokens) AND used_ms < ?`, now-fleet.HistoryKept.Milliseconds()); err != nil {
+	if _, err := a.Exec(`DELETE FROM node_token_uses WHERE token NOT IN (SELECT name FROM node_tokens) AND used_ms < ?`,
+		now-record.HistoryKept.Milliseconds()); err != nil {
 		return nil, err
 	}
 	a.Touch(state.Created, name)
@@ -185,7 +191,7 @@ func applyCreateNodeToken(a *state.Apply, c *clusterv1.CreateNodeToken) (*cluste
 
 // tokenNode creates the token's node, or checks that the existing node may get a token.
 func tokenNode(a *state.Apply, c *clusterv1.CreateNodeToken, node string) error {
-	names := fleet.NamesFromWire(c.Names)
+	names := nodenames.FromWire(c.Names)
 	column, err := names.Column()
 	if err != nil {
 		return err
@@ -197,7 +203,8 @@ func tokenNode(a *state.Apply, c *clusterv1.CreateNodeToken, node string) error 
 	case err != nil:
 		return err
 	case !known && names.Empty():
-		return fault.New(fault.Invalid, "no-names", "the new node %s needs the names that its certificates may carry", resource.Short(node)).
+		return fault.New(fault.Invalid, "no-names", "the new node %s needs the names that its certificates may carry",
+			resource.Short(node)).
 			Do("give its addresses and host names with --ip and --dns; `csm-agent inspect` on the node lists them")
 	case !known:
 		now := a.Now.UnixMilli()
@@ -210,7 +217,8 @@ func tokenNode(a *state.Apply, c *clusterv1.CreateNodeToken, node string) error 
 			Do("leave the names out, or change them first with `csm node set-names %s`", resource.Short(node))
 	case incarnation > 0 && !c.Rejoin:
 		return fault.New(fault.Conflict, "node-joined", "the node %s has joined already", resource.Short(node)).
-			Do("use `csm cluster join-command %s --rejoin` if its host was replaced or lost its state: the old identity is revoked when the new one joins", resource.Short(node))
+			Do("use `csm cluster join-command %s --rejoin` if its host was replaced or lost its state: the old identity is revoked when the new one joins",
+				resource.Short(node))
 	}
 	return nil
 }

@@ -58,13 +58,15 @@ func (s Sources) report(ctx context.Context, cluster, authority string, now time
 	nodes := make([]readiness.Node, len(all))
 	at := map[string]*readiness.Node{}
 	for i, n := range all {
-		nodes[i] = readiness.Node{Name: n.Name, State: n.State, StateReason: n.StateReason, Connected: n.Connected, Since: n.Transition, Agent: n.Agent, Instance: n.Instance, Stores: n.Stores}
+		nodes[i] = readiness.Node{Name: n.Name, State: n.State, StateReason: n.StateReason, Connected: n.Connected,
+			Since: n.Transition, Agent: n.Agent, Instance: n.Instance, Stores: n.Stores}
 		nodes[i].Names, nodes[i].AllowedKeys = &readiness.HostNames{DNS: n.Names.DNS, IPs: n.Names.IPs}, keys
 		at[n.Name] = &nodes[i]
 	}
 	parsed := map[string]*readiness.Parsed{}
 	for token := ""; ; {
-		page, next, err := s.Ledger.Found(ctx, ledger.FoundFilter{Tenant: resource.Segment(cluster, "tenants"), Cluster: cluster}, ledger.Page{Size: pageSize, Token: token})
+		page, next, err := s.Ledger.Found(ctx, ledger.FoundFilter{Tenant: resource.Segment(cluster, "tenants"), Cluster: cluster},
+			ledger.Page{Size: pageSize, Token: token})
 		if err != nil {
 			return readiness.Report{}, err
 		}
@@ -81,7 +83,8 @@ func (s Sources) report(ctx context.Context, cluster, authority string, now time
 				}
 				parsed[hex.EncodeToString(p.SHA256[:])] = p
 			}
-			n.Found = append(n.Found, readiness.Found{Parsed: p, Path: f.Path, Entry: f.Entry, HasPrivateKey: f.HasPrivateKey, Mode: f.Mode})
+			n.Found = append(n.Found,
+				readiness.Found{Parsed: p, Path: f.Path, Entry: f.Entry, HasPrivateKey: f.HasPrivateKey, Mode: f.Mode})
 		}
 		if token = next; token == "" {
 			break

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -55,7 +56,8 @@ func (i *inventory) Found(_ context.Context, f ledger.FoundFilter, p ledger.Page
 func TestAllPagesOfTheInventoryAreJudgedWithTheirNode(t *testing.T) {
 	now := time.Now()
 	key, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "all"}, NotAfter: now.Add(time.Hour)},
+	der, err := x509.CreateCertificate(rand.Reader,
+		&x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "all"}, NotAfter: now.Add(time.Hour)},
 		&x509.Certificate{Subject: pkix.Name{CommonName: "all"}}, &key.PublicKey, key)
 	if err != nil {
 		t.Fatal(err)
@@ -65,7 +67,7 @@ func TestAllPagesOfTheInventoryAreJudgedWithTheirNode(t *testing.T) {
 	inv := &inventory{}
 	for _, n := range []string{"a", "b", "c"} {
 		name := "tenants/t/clusters/c/nodes/" + n
-		f = append(f, fleet.NodeFacts{Name: name, State: fleet.Active, Connected: true, Instance: &agentv1.InstanceFacts{},
+		f = append(f, fleet.NodeFacts{Name: name, State: record.Active, Connected: true, Instance: &agentv1.InstanceFacts{},
 			Stores: []*agentv1.StoreFacts{{Store: "node", KeystorePath: "/k", LeafSha256: sum[:], Anchors: [][]byte{sum[:]}}}})
 		inv.all = append(inv.all, ledger.Found{Node: name, Path: "/k", SHA256: hex.EncodeToString(sum[:]), DER: der, HasPrivateKey: true})
 	}
@@ -87,10 +89,12 @@ func TestAllPagesOfTheInventoryAreJudgedWithTheirNode(t *testing.T) {
 		t.Errorf("%d nodes, %d pages", r.Total, inv.pages)
 	}
 	inv.fails = true
-	if _, err := (readiness.Sources{Fleet: f, Ledger: inv}).Cluster(context.Background(), "tenants/t/clusters/c", now); !fault.Is(err, fault.Unavailable) {
+	if _, err := (readiness.Sources{Fleet: f, Ledger: inv}).Cluster(context.Background(), "tenants/t/clusters/c",
+		now); !fault.Is(err, fault.Unavailable) {
 		t.Errorf("half an inventory is judged as a whole one: %v", err)
 	}
-	if _, err := (readiness.Sources{Fleet: facts(nil), Ledger: inv}).Cluster(context.Background(), "tenants/t/clusters/c", now); !fault.Is(err, fault.NotFound) {
+	if _, err := (readiness.Sources{Fleet: facts(nil), Ledger: inv}).Cluster(context.Background(), "tenants/t/clusters/c",
+		now); !fault.Is(err, fault.NotFound) {
 		t.Errorf("a cluster that is not there: %v", err)
 	}
 }

@@ -15,20 +15,24 @@ func large(n int) (views []View, known []enrolledNode, all map[string]told) {
 	all = map[string]told{}
 	for i := range n {
 		id := hostIDText([]byte(fmt.Sprintf("%016d", i)))
-		members = append(members, Peer{HostID: id, Address: netip.AddrFrom4([4]byte{10, 0, byte(i >> 8), byte(i)}), Up: true, state: agentv1.RingState_RING_STATE_NORMAL})
+		members = append(members,
+			Peer{HostID: id, Address: netip.AddrFrom4([4]byte{10, 0, byte(i >> 8), byte(i)}), Up: true,
+				state: agentv1.RingState_RING_STATE_NORMAL})
 	}
 	most, few := sightOf(members), sightOf(members[1:])
 	for i, m := range members {
 		name := fmt.Sprintf("tenants/default/clusters/c/nodes/n%05d", i)
-		v := View{Node: name, hostID: m.HostID, Counts: true, sight: most, Members: members}
+		v := View{Node: name, hostID: m.HostID, Counts: true, shared: most, Members: members}
 		if i == n-1 {
-			v.sight, v.Members = few, few.members
+			v.shared, v.Members = few, few.members
 		}
 		views = append(views, v)
 		known = append(known, enrolledNode{name: name, hostID: m.HostID, incarnation: 1, active: true, version: "5.0.8"})
 		f := &agentv1.HealthFacts{}
 		for k := range 5 {
-			f.Probes = append(f.Probes, &agentv1.RangeProbe{HostId: []byte(fmt.Sprintf("%016d", (i+k+1)%n)), Answers: []*agentv1.ProbeAnswer{{Consistency: "QUORUM", Ok: true}}})
+			f.Probes = append(f.Probes,
+				&agentv1.RangeProbe{HostId: []byte(fmt.Sprintf("%016d", (i+k+1)%n)),
+					Answers: []*agentv1.ProbeAnswer{{Consistency: "QUORUM", Ok: true}}})
 		}
 		all[name] = told{node: name, look: 7, seen: time.Unix(int64(i), 0), counts: true, facts: f}
 	}

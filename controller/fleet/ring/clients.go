@@ -110,7 +110,8 @@ func ReportClients(a *state.Apply, n Reporter, c *clusterv1.AgentReported) error
 		if _, err := a.Exec(`INSERT INTO clients_seen (cluster, node, address, user, driver, driver_version, tls, protocol, connections, first_ms, last_ms, fresh_leaf, fresh_ms) VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?)
 			ON CONFLICT DO UPDATE SET connections = excluded.connections, last_ms = excluded.last_ms,
 			fresh_leaf = iif(excluded.fresh_ms > 0, excluded.fresh_leaf, fresh_leaf), fresh_ms = max(excluded.fresh_ms, fresh_ms)`,
-			n.Cluster, n.Node, address.Unmap().String(), s.User, s.Driver, s.DriverVersion, s.Tls, s.Protocol, s.Connections, now, now, fresh, freshMs); err != nil {
+			n.Cluster, n.Node, address.Unmap().String(), s.User, s.Driver, s.DriverVersion, s.Tls, s.Protocol, s.Connections,
+			now, now, fresh, freshMs); err != nil {
 			return err
 		}
 	}
@@ -145,7 +146,9 @@ type clientRow struct {
 }
 
 // clientRows has one slice for each node: a driver connects to every node, so there are hundreds of times as many rows as nodes.
-var clientRows = state.Derived[[]clientRow]{Name: "clients", Read: readClientRows, Child: func(r *[]clientRow) string { return (*r)[0].Node },
+var clientRows = state.Derived[[]clientRow]{Name: "clients", Read: readClientRows, Child: func(r *[]clientRow) string {
+	return (*r)[0].Node
+},
 	From: map[string]string{"clients_seen": "node"}}
 
 func readClientRows(ctx context.Context, q state.Querier, first, last string) (out [][]clientRow, err error) {
@@ -161,7 +164,8 @@ func readClientRows(ctx context.Context, q state.Querier, first, last string) (o
 		out[len(out)-1] = append(out[len(out)-1], x)
 		return none, err
 	}, `SELECT node, address, user, driver, driver_version, tls, protocol, connections, first_ms, last_ms, fresh_leaf FROM clients_seen
-		WHERE cluster = ? AND node BETWEEN ? AND ? ORDER BY node, address, user, driver, driver_version, tls, protocol`, cluster, first, last)
+		WHERE cluster = ? AND node BETWEEN ? AND ? ORDER BY node, address, user, driver, driver_version, tls, protocol`,
+		cluster, first, last)
 	return out, err
 }
 
@@ -175,7 +179,8 @@ func readClientLooks(ctx context.Context, q state.Querier, first, last string) (
 		l.Time = state.Time(looked)
 		return l, err
 	}, `SELECT n.name, coalesce(l.looked_ms, 0), coalesce(l.reason, 'not-told'), coalesce(l.unseen, 'its agent has not told yet'), coalesce(l.truncated, 0), coalesce(l.fresh_unseen, '')
-		FROM nodes n LEFT JOIN clients_looked l ON l.node = n.name WHERE n.name BETWEEN ? AND ? AND n.incarnation > 0 ORDER BY n.name`, first, last)
+		FROM nodes n LEFT JOIN clients_looked l ON l.node = n.name WHERE n.name BETWEEN ? AND ? AND n.incarnation > 0 ORDER BY n.name`,
+		first, last)
 }
 
 // Clients returns the CQL clients seen in a cluster in the last 30 days: plaintext clients first, then newest first.
@@ -197,7 +202,8 @@ func joinClients(nodes [][]clientRow) (out []Client) {
 			if !ok {
 				i = len(out)
 				at[x.clientKey] = i
-				out = append(out, Client{Address: x.address, User: x.user, Driver: x.driver, DriverVersion: x.version, TLS: x.tls, Protocol: x.protocol, First: x.first})
+				out = append(out, Client{Address: x.address, User: x.user, Driver: x.driver, DriverVersion: x.version,
+					TLS: x.tls, Protocol: x.protocol, First: x.first})
 			}
 			c := &out[i]
 			c.Connections += x.connections
@@ -211,8 +217,10 @@ func joinClients(nodes [][]clientRow) (out []Client) {
 		}
 	}
 	slices.SortFunc(out, func(a, b Client) int {
-		return cmp.Or(cmp.Compare(state.Flag(a.TLS != ""), state.Flag(b.TLS != "")), b.Last.Compare(a.Last), cmp.Compare(a.Address, b.Address), cmp.Compare(a.User, b.User),
-			cmp.Compare(a.Driver, b.Driver), cmp.Compare(a.DriverVersion, b.DriverVersion), cmp.Compare(a.TLS, b.TLS), cmp.Compare(a.Protocol, b.Protocol))
+		return cmp.Or(cmp.Compare(state.Flag(a.TLS != ""), state.Flag(b.TLS != "")), b.Last.Compare(a.Last),
+			cmp.Compare(a.Address, b.Address), cmp.Compare(a.User, b.User),
+			cmp.Compare(a.Driver, b.Driver), cmp.Compare(a.DriverVersion, b.DriverVersion), cmp.Compare(a.TLS, b.TLS),
+			cmp.Compare(a.Protocol, b.Protocol))
 	})
 	return out
 }

@@ -25,7 +25,7 @@ func (v View) SeesAll(hosts map[string]string) bool {
 		return false
 	}
 	for _, id := range hosts {
-		if _, ok := v.sight.byID[id]; !ok {
+		if _, ok := v.shared.byID[id]; !ok {
 			return false
 		}
 	}

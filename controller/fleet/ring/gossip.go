@@ -9,8 +9,10 @@ import (
 
 // Gossip counts a cluster's active nodes other than besides and, for each address, how many of them see a member there.
 // If hostID is not empty, the member must also have that host ID.
-func Gossip(ctx context.Context, q state.Querier, cluster, besides, hostID string, addresses []string) (enrolled int, seenBy map[string]int, err error) {
-	if err := q.QueryRowContext(ctx, `SELECT count(*) FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE n.cluster = ? AND n.name <> ? AND g.state = 'active'`,
+func Gossip(ctx context.Context, q state.Querier, cluster, besides, hostID string,
+	addresses []string) (enrolled int, seenBy map[string]int, err error) {
+	if err := q.QueryRowContext(ctx,
+		`SELECT count(*) FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE n.cluster = ? AND n.name <> ? AND g.state = 'active'`,
 		cluster, besides).Scan(&enrolled); err != nil {
 		return 0, nil, err
 	}

@@ -86,7 +86,8 @@ type ProbeAnswer struct {
 func Health(ctx context.Context, q state.Querier, cluster string) (RingHealth, error) {
 	h := RingHealth{Cluster: cluster}
 	var asked int64
-	if _, err := state.Found(q.QueryRowContext(ctx, `SELECT look, asked_ms FROM ring_looks WHERE cluster = ?`, cluster).Scan(&h.Look, &asked)); err != nil {
+	if _, err := state.Found(q.QueryRowContext(ctx, `SELECT look, asked_ms FROM ring_looks WHERE cluster = ?`, cluster).
+		Scan(&h.Look, &asked)); err != nil {
 		return h, err
 	}
 	h.Asked = state.Time(asked)
@@ -155,7 +156,8 @@ func membersOf(views []View, enrolled []string) []MemberHealth {
 		members[i] = *m
 	}
 	slices.SortFunc(members, func(a, b MemberHealth) int {
-		return cmp.Or(cmp.Compare(state.Flag(a.Node == ""), state.Flag(b.Node == "")), cmp.Compare(a.Node, b.Node), cmp.Compare(a.HostID, b.HostID))
+		return cmp.Or(cmp.Compare(state.Flag(a.Node == ""), state.Flag(b.Node == "")), cmp.Compare(a.Node, b.Node),
+			cmp.Compare(a.HostID, b.HostID))
 	})
 	return members
 }
@@ -171,14 +173,15 @@ type tellers struct {
 	// sightOf maps each node to its index in sights.
 	sightOf map[string]int
 	all     map[string]told
-	// newest lists the nodes of each sight, most recent report first.
+	// newest lists the nodes of each view, most recent report first.
 	newest [][]string
 	// probed holds the range probes, by the member's host ID and then by the probing node.
 	probed map[string]map[string]*agentv1.RangeProbe
 }
 
 func tellersOf(views []View, all map[string]told) tellers {
-	t := tellers{sights: sightsOf(views), self: make(map[string]string, len(views)), sightOf: make(map[string]int, len(views)), all: all, probed: map[string]map[string]*agentv1.RangeProbe{}}
+	t := tellers{sights: sightsOf(views), self: make(map[string]string, len(views)), sightOf: make(map[string]int, len(views)),
+		all: all, probed: map[string]map[string]*agentv1.RangeProbe{}}
 	for _, v := range views {
 		t.self[v.Node] = v.hostID
 		x := t.told(v.Node)

@@ -36,22 +36,22 @@ const CycleFor = time.Hour
 type NodeLinks struct {
 	Node string `json:"-"`
 	// Unseen is empty if and only if Old comes from the kernel. Only then may a gate rely on Old.
-	Unseen     string    `json:"unseen,omitempty" doc:"why they are not known"`
-	Old        uint32    `json:"old" doc:"how many there are, in both directions"`
-	Peers      []string  `json:"peers,omitempty" doc:"addresses at the other end"`
-	Since      time.Time `json:"sinceTime,omitzero" doc:"end of the reload that the oldest has outlived, by the node's clock"`
-	Recorded   time.Time `json:"recordTime,omitzero" doc:"end of the newest reload at which they were noted, by the node's clock"`
-	Uncuttable string    `json:"uncuttable,omitempty" doc:"why the host cannot end a connection"`
-	Cycled     uint64    `json:"cycled,omitempty" doc:"generation of the newest wish that came to its end"`
-	Result     string    `json:"result,omitempty" doc:"how it ended; done: none was left"`
-	Detail     string    `json:"detail,omitempty"`
-	Waits      string    `json:"waits,omitempty" doc:"what a wish under way waits for"`
-	WaitsFor   string    `json:"waitsFor,omitempty"`
-	Wish       *LinkWish `json:"wish,omitempty" doc:"the newest wish to cycle them"`
+	Unseen     string       `json:"unseen,omitempty" doc:"why they are not known"`
+	Old        uint32       `json:"old" doc:"how many there are, in both directions"`
+	Peers      []string     `json:"peers,omitempty" doc:"addresses at the other end"`
+	Since      time.Time    `json:"sinceTime,omitzero" doc:"end of the reload that the oldest has outlived, by the node's clock"`
+	Recorded   time.Time    `json:"recordTime,omitzero" doc:"end of the newest reload at which they were noted, by the node's clock"`
+	Uncuttable string       `json:"uncuttable,omitempty" doc:"why the host cannot end a connection"`
+	Cycled     uint64       `json:"cycled,omitempty" doc:"generation of the newest finished request"`
+	Result     string       `json:"result,omitempty" doc:"how it ended; done: none was left"`
+	Detail     string       `json:"detail,omitempty"`
+	Waits      string       `json:"waits,omitempty" doc:"what an open request waits for"`
+	WaitsFor   string       `json:"waitsFor,omitempty"`
+	Request    *LinkRequest `json:"wish,omitempty" doc:"the newest request to cycle them"`
 }
 
-// LinkWish asks a node to close its old connections, one peer at a time.
-type LinkWish struct {
+// LinkRequest asks a node to close its old connections, one peer at a time.
+type LinkRequest struct {
 	Generation uint64    `json:"generation"`
 	Actor      string    `json:"actor"`
 	Reason     string    `json:"reason,omitempty"`
@@ -61,7 +61,7 @@ type LinkWish struct {
 
 // Open reports whether the request to close connections is still pending.
 func (l *NodeLinks) Open(now time.Time) bool {
-	return l.Wish != nil && l.Cycled < l.Wish.Generation && now.Before(l.Wish.Until)
+	return l.Request != nil && l.Cycled < l.Request.Generation && now.Before(l.Request.Until)
 }
 
 // LinksFrom converts an agent's report of its old connections. It returns nil if f is nil.
@@ -69,7 +69,8 @@ func LinksFrom(node string, f *agentv1.LinkFacts) *NodeLinks {
 	if f == nil {
 		return nil
 	}
-	l := &NodeLinks{Node: node, Unseen: f.Unseen, Old: f.Old, Uncuttable: f.Uncuttable, Cycled: f.Cycled, Result: f.Result, Detail: f.Detail, Waits: f.Waits, WaitsFor: f.WaitsFor}
+	l := &NodeLinks{Node: node, Unseen: f.Unseen, Old: f.Old, Uncuttable: f.Uncuttable, Cycled: f.Cycled, Result: f.Result,
+		Detail: f.Detail, Waits: f.Waits, WaitsFor: f.WaitsFor}
 	for _, p := range f.Peers {
 		if a, ok := netip.AddrFromSlice(p); ok {
 			l.Peers = append(l.Peers, a.Unmap().String())
@@ -124,7 +125,7 @@ func readLinks(ctx context.Context, q state.Querier, first, last string) ([]Node
 	}
 	var out []NodeLinks
 	for _, x := range rows {
-		if x.Wish, err = WishOf(ctx, q, x.Node, x.incarnation); err != nil {
+		if x.Request, err = RequestOf(ctx, q, x.Node, x.incarnation); err != nil {
 			return nil, err
 		}
 		out = append(out, x.NodeLinks)
@@ -132,22 +133,23 @@ func readLinks(ctx context.Context, q state.Querier, first, last string) ([]Node
 	return out, nil
 }
 
-// WishOf returns the newest request to close a node's old connections, or nil.
-func WishOf(ctx context.Context, q state.Querier, node string, incarnation uint64) (*LinkWish, error) {
-	var w LinkWish
-	var wished, until int64
-	ok, err := state.Found(q.QueryRowContext(ctx, `SELECT generation, actor, reason, wished_ms, until_ms FROM link_wishes WHERE node = ? AND incarnation = ?`, node, incarnation).
-		Scan(&w.Generation, &w.Actor, &w.Reason, &wished, &until))
+// RequestOf returns the newest request to close a node's old connections, or nil.
+func RequestOf(ctx context.Context, q state.Querier, node string, incarnation uint64) (*LinkRequest, error) {
+	var w LinkRequest
+	var requested, until int64
+	ok, err := state.Found(q.QueryRowContext(ctx,
+		`SELECT generation, actor, reason, wished_ms, until_ms FROM link_wishes WHERE node = ? AND incarnation = ?`, node, incarnation).
+		Scan(&w.Generation, &w.Actor, &w.Reason, &requested, &until))
 	if err != nil || !ok {
 		return nil, err
 	}
-	w.Time, w.Until = state.Time(wished), state.Time(until)
+	w.Time, w.Until = state.Time(requested), state.Time(until)
 	return &w, nil
 }
 
 // TellWish adds the request to the node's target until it expires. An agent that has completed it ignores it.
 func TellWish(ctx context.Context, q state.Querier, t *agentv1.Target, now time.Time) error {
-	w, err := WishOf(ctx, q, t.Node, t.Incarnation)
+	w, err := RequestOf(ctx, q, t.Node, t.Incarnation)
 	if err == nil && w != nil && now.Before(w.Until) {
 		t.Cycle, t.CycleUntil = w.Generation, timestamppb.New(w.Until)
 	}

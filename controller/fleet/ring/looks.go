@@ -88,7 +88,9 @@ func answerable(h *agentv1.HealthFacts) *agentv1.HealthFacts {
 	out := proto.CloneOf(h)
 	for _, p := range out.Probes {
 		if slices.ContainsFunc(p.Answers, func(a *agentv1.ProbeAnswer) bool { return a.Ok && a.Consistency == "ALL" }) {
-			p.Answers = slices.DeleteFunc(p.Answers, func(a *agentv1.ProbeAnswer) bool { return !a.Ok && strings.HasPrefix(a.Error, "unavailable") })
+			p.Answers = slices.DeleteFunc(p.Answers, func(a *agentv1.ProbeAnswer) bool {
+				return !a.Ok && strings.HasPrefix(a.Error, "unavailable")
+			})
 		}
 	}
 	return out
@@ -100,7 +102,8 @@ func ReportHealth(a *state.Apply, n Reporter, c *clusterv1.AgentReported) error 
 		return nil
 	}
 	var was []byte
-	ok, err := state.Found(a.QueryRow(`SELECT health FROM ring_health WHERE node = ? AND incarnation = ?`, n.Node, n.Incarnation).Scan(&was))
+	ok, err := state.Found(a.QueryRow(`SELECT health FROM ring_health WHERE node = ? AND incarnation = ?`, n.Node, n.Incarnation).
+		Scan(&was))
 	if err != nil || ok && bytes.Equal(was, c.Health) {
 		return err
 	}
@@ -143,7 +146,8 @@ func MayLookAgain(ctx context.Context, q state.Querier, cluster string, now time
 // no request or the duration is no longer known.
 func LookTook(ctx context.Context, q state.Querier, cluster string) (time.Duration, error) {
 	var ms int64
-	_, err := state.Found(q.QueryRowContext(ctx, `SELECT coalesce(max(h.seen_ms) - l.asked_ms, 0) FROM ring_looks l JOIN ring_health h ON h.cluster = l.cluster AND h.look = l.look WHERE l.cluster = ?
+	_, err := state.Found(q.QueryRowContext(ctx,
+		`SELECT coalesce(max(h.seen_ms) - l.asked_ms, 0) FROM ring_looks l JOIN ring_health h ON h.cluster = l.cluster AND h.look = l.look WHERE l.cluster = ?
 		GROUP BY l.cluster`, cluster).Scan(&ms))
 	if d := time.Duration(ms) * time.Millisecond; d > 0 && d < LookAgain {
 		return d, err
@@ -158,7 +162,8 @@ const LookSignal = "signals/looks"
 // number.
 func Ask(a *state.Apply, cluster string) (look uint64, err error) {
 	_, err = a.Exec(`INSERT INTO ring_looks (cluster, look, actor, asked_ms) VALUES (?,?,?,?) ON CONFLICT (cluster) DO UPDATE SET
-		look = excluded.look, actor = excluded.actor, asked_ms = excluded.asked_ms`, cluster, a.Index, a.Envelope.GetActor(), a.Now.UnixMilli())
+		look = excluded.look, actor = excluded.actor, asked_ms = excluded.asked_ms`, cluster, a.Index, a.Envelope.GetActor(),
+		a.Now.UnixMilli())
 	return a.Index, err
 }
 
@@ -189,7 +194,8 @@ func readTold(ctx context.Context, q state.Querier, first, last string) ([]told,
 		}
 		return t, nil
 	}, `SELECT h.node, h.look, h.health, h.seen_ms, h.incarnation = n.incarnation AND n.running = 1 AND g.state = 'active' AND g.connected = 1
-		FROM ring_health h JOIN nodes n ON n.name = h.node JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE h.node BETWEEN ? AND ? ORDER BY h.node`, first, last)
+		FROM ring_health h JOIN nodes n ON n.name = h.node JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE h.node BETWEEN ? AND ? ORDER BY h.node`,
+		first, last)
 }
 
 func toldOf(ctx context.Context, q state.Querier, cluster string) (map[string]told, error) {

@@ -84,8 +84,10 @@ var enrolledNodes = state.Derived[enrolledNode]{Name: "enrolled", Read: readEnro
 	From: map[string]string{"nodes": "name", "agents": "node", "ring_seen": "node"}}
 
 func readEnrolled(ctx context.Context, q state.Querier, first, last string) ([]enrolledNode, error) {
-	rows, err := q.QueryContext(ctx, `SELECT n.name, n.incarnation, g.state = 'active' AND g.mode = ?, s.host_id, n.instance FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
-		JOIN ring_seen s ON s.node = n.name AND s.incarnation = n.incarnation WHERE n.name BETWEEN ? AND ? ORDER BY n.name`, int(agentv1.Mode_MODE_MANAGE), first, last)
+	rows, err := q.QueryContext(ctx,
+		`SELECT n.name, n.incarnation, g.state = 'active' AND g.mode = ?, s.host_id, n.instance FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
+		JOIN ring_seen s ON s.node = n.name AND s.incarnation = n.incarnation WHERE n.name BETWEEN ? AND ? ORDER BY n.name`,
+		int(agentv1.Mode_MODE_MANAGE), first, last)
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +126,8 @@ func ringFrom(views []View, known []enrolledNode) Membership {
 		return r
 	}
 	if len(r.Witnesses) < min(2, len(seen)) {
-		r.Doubts = append(r.Doubts, Doubt{"few-views", fmt.Sprintf("only %s tells of this ring of %d: two are needed", shortAll(r.Witnesses), len(seen))})
+		r.Doubts = append(r.Doubts,
+			Doubt{"few-views", fmt.Sprintf("only %s tells of this ring of %d: two are needed", shortAll(r.Witnesses), len(seen))})
 	}
 	r.Members = slices.Grow(r.Members, len(seen))
 	byID := make(map[string][]enrolledNode, len(known))
@@ -161,7 +164,8 @@ func memberFrom(m Member, size int, sights ringSights, known []enrolledNode) (Me
 	}
 	see, lack := sights.witnesses(m.HostID, m.Node)
 	if len(lack) > 0 && len(see) > 0 {
-		doubts = append(doubts, Doubt{"views-differ", fmt.Sprintf("%s see the member %s at %s, %s do not", shortAll(see), m.HostID, m.Address, shortAll(lack))})
+		doubts = append(doubts,
+			Doubt{"views-differ", fmt.Sprintf("%s see the member %s at %s, %s do not", shortAll(see), m.HostID, m.Address, shortAll(lack))})
 	}
 	if size > 1 && len(see) == 0 {
 		doubts = append(doubts, Doubt{"few-views", fmt.Sprintf("nobody but itself tells of the member %s at %s", m.HostID, m.Address)})

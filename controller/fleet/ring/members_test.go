@@ -22,7 +22,8 @@ func down(m Peer) Peer { m.Up = false; return m }
 
 func knownAs(ids ...string) (out []enrolledNode) {
 	for _, id := range ids {
-		out = append(out, enrolledNode{name: "tenants/default/clusters/c/nodes/n" + id, hostID: id, incarnation: 1, active: true, version: "5.0.8"})
+		out = append(out, enrolledNode{name: "tenants/default/clusters/c/nodes/n" + id, hostID: id, incarnation: 1,
+			active: true, version: "5.0.8"})
 	}
 	return out
 }
@@ -38,21 +39,32 @@ func TestTheRingIsWhatItsPeersAgreeUpon(t *testing.T) {
 		up     []bool
 		nodes  []string
 	}{
-		{"all see all", []View{gossipOf(node("1"), "1", all...), gossipOf(node("2"), "2", all...), gossipOf(node("3"), "3", all...)}, knownAs("1", "2", "3"),
+		{"all see all", []View{gossipOf(node("1"), "1", all...), gossipOf(node("2"), "2", all...), gossipOf(node("3"), "3", all...)},
+			knownAs("1", "2", "3"),
 			nil, []bool{true, true, true}, []string{node("1"), node("2"), node("3")}},
-		{"one is down by the word of one peer", []View{gossipOf(node("1"), "1", all...), gossipOf(node("2"), "2", normal("1"), normal("2"), down(normal("3"))), gossipOf(node("3"), "3", all...)}, knownAs("1", "2", "3"),
+		{"one is down by the word of one peer",
+			[]View{gossipOf(node("1"), "1", all...), gossipOf(node("2"), "2", normal("1"), normal("2"), down(normal("3"))),
+				gossipOf(node("3"), "3", all...)}, knownAs("1", "2", "3"),
 			nil, []bool{true, true, false}, []string{node("1"), node("2"), node("3")}},
 		{"one is not enrolled", []View{gossipOf(node("1"), "1", all...), gossipOf(node("2"), "2", all...)}, knownAs("1", "2"),
 			nil, []bool{true, true, true}, []string{node("1"), node("2"), ""}},
-		{"one of three is down and the others tell", []View{gossipOf(node("1"), "1", normal("1"), normal("2"), down(normal("3"))), gossipOf(node("2"), "2", normal("1"), normal("2"), down(normal("3")))}, knownAs("1", "2", "3"),
+		{"one of three is down and the others tell",
+			[]View{gossipOf(node("1"), "1", normal("1"), normal("2"), down(normal("3"))),
+				gossipOf(node("2"), "2", normal("1"), normal("2"), down(normal("3")))}, knownAs("1", "2", "3"),
 			nil, []bool{true, true, false}, []string{node("1"), node("2"), node("3")}},
-		{"only one of three tells", []View{gossipOf(node("1"), "1", all...)}, knownAs("1", "2", "3"), []string{"few-views", "few-views"}, []bool{false, true, true}, nil},
-		{"a member that only one sees", []View{gossipOf(node("1"), "1", append(slices.Clone(all), normal("4"))...), gossipOf(node("2"), "2", all...), gossipOf(node("3"), "3", all...)}, knownAs("1", "2", "3"),
+		{"only one of three tells", []View{gossipOf(node("1"), "1", all...)}, knownAs("1", "2", "3"),
+			[]string{"few-views", "few-views"}, []bool{false, true, true}, nil},
+		{"a member that only one sees",
+			[]View{gossipOf(node("1"), "1", append(slices.Clone(all), normal("4"))...), gossipOf(node("2"), "2", all...),
+				gossipOf(node("3"), "3", all...)}, knownAs("1", "2", "3"),
 			[]string{"views-differ"}, []bool{true, true, true, true}, []string{node("1"), node("2"), node("3"), ""}},
-		{"nobody tells", nil, knownAs("1"), []string{"no-views"}, nil, nil},
-		{"a ring of one has only its own word", []View{gossipOf(node("1"), "1", normal("1"))}, knownAs("1"), nil, []bool{true}, []string{node("1")}},
-		{"a ring of two has one peer each", []View{gossipOf(node("1"), "1", all[:2]...), gossipOf(node("2"), "2", all[:2]...)}, knownAs("1", "2"), nil, []bool{true, true}, []string{node("1"), node("2")}},
-		{"two nodes are one member", []View{gossipOf(node("1"), "1", normal("1"))}, append(knownAs("1"), enrolledNode{name: "tenants/default/clusters/c/nodes/twin", hostID: "1"}),
+		{"no node reports", nil, knownAs("1"), []string{"no-views"}, nil, nil},
+		{"a ring of one has only its own word", []View{gossipOf(node("1"), "1", normal("1"))}, knownAs("1"), nil,
+			[]bool{true}, []string{node("1")}},
+		{"a ring of two has one peer each", []View{gossipOf(node("1"), "1", all[:2]...), gossipOf(node("2"), "2", all[:2]...)},
+			knownAs("1", "2"), nil, []bool{true, true}, []string{node("1"), node("2")}},
+		{"two nodes are one member", []View{gossipOf(node("1"), "1", normal("1"))},
+			append(knownAs("1"), enrolledNode{name: "tenants/default/clusters/c/nodes/twin", hostID: "1"}),
 			[]string{"two-of-one"}, []bool{true}, nil},
 	}
 	for _, tt := range tests {
@@ -86,7 +98,7 @@ func TestWhileOneSeesEverybodyNobodyIsGone(t *testing.T) {
 			for _, m := range rapid.SliceOfDistinct(rapid.SampledFrom(ids), rapid.ID[string]).Draw(t, "sees") {
 				v.Members = append(v.Members, normal(m))
 			}
-			v.Counts, v.sight = rapid.Bool().Draw(t, "counts"), sightOf(v.Members)
+			v.Counts, v.shared = rapid.Bool().Draw(t, "counts"), sightOf(v.Members)
 			views, calm = append(views, v), calm || v.SeesAll(hosts)
 		}
 		if g := Gone(views, hosts); calm && len(g) > 0 {
@@ -94,9 +106,9 @@ func TestWhileOneSeesEverybodyNobodyIsGone(t *testing.T) {
 		}
 	})
 	v := gossipOf("n1", "1", normal("1"), normal("2"))
-	v.sight = sightOf(v.Members)
+	v.shared = sightOf(v.Members)
 	if !v.SeesAll(knownHosts([]string{"1", "2"})) || v.SeesAll(knownHosts([]string{"1", "3"})) {
-		t.Error("who is seen is not")
+		t.Error("a visible member is not")
 	}
 	if v.Counts = false; v.SeesAll(nil) {
 		t.Error("a view that does not count calms")

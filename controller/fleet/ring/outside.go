@@ -28,7 +28,8 @@ func coordinators(views []View, known []enrolledNode) (out []Member) {
 	}
 	for _, e := range known {
 		if alone[e.name] {
-			out = append(out, Member{Node: e.name, Incarnation: e.incarnation, Active: e.active, Version: e.version, Datacenter: e.dc, Rack: e.rack})
+			out = append(out, Member{Node: e.name, Incarnation: e.incarnation, Active: e.active, Version: e.version,
+				Datacenter: e.dc, Rack: e.rack})
 		}
 	}
 	return out

@@ -57,18 +57,18 @@ type View struct {
 	Members []Peer
 	// failed is the node's error message if it could not list the ring.
 	failed string
-	// sight is shared by all nodes with the same view. It is nil if only Members was set.
-	sight *ringSight
+	// shared is the same for all nodes with the same view. It is nil if only Members was set.
+	shared *sharedView
 }
 
-// ringSight is a member list that several nodes share, indexed by host ID.
-type ringSight struct {
+// sharedView is a member list that several nodes share, indexed by host ID.
+type sharedView struct {
 	members []Peer
 	byID    map[string]Peer
 }
 
-func sightOf(members []Peer) *ringSight {
-	s := &ringSight{members, make(map[string]Peer, len(members))}
+func sightOf(members []Peer) *sharedView {
+	s := &sharedView{members, make(map[string]Peer, len(members))}
 	for _, m := range members {
 		s.byID[m.HostID] = m
 	}
@@ -80,22 +80,22 @@ func sightOf(members []Peer) *ringSight {
 type ringSights []*seenBy
 
 type seenBy struct {
-	*ringSight
+	*sharedView
 	nodes []string
 }
 
 func sightsOf(views []View) (out ringSights) {
-	at := map[*ringSight]*seenBy{}
+	at := map[*sharedView]*seenBy{}
 	for _, v := range views {
 		if !v.Counts {
 			continue
 		}
-		s := v.sight
+		s := v.shared
 		if s == nil {
 			s = sightOf(v.Members)
 		}
 		if at[s] == nil {
-			at[s] = &seenBy{ringSight: s}
+			at[s] = &seenBy{sharedView: s}
 			out = append(out, at[s])
 		}
 		at[s].nodes = append(at[s].nodes, v.Node)
@@ -200,13 +200,14 @@ func readViewRows(ctx context.Context, q state.Querier, first, last string) ([]v
 	return state.Collect(ctx, q, func(r state.Scanner) (x viewRow, err error) {
 		return x, r.Scan(&x.view.Node, &x.view.hostID, &x.view.Counts, &x.cluster, &x.sum)
 	}, `SELECT s.node, s.host_id, n.running = 1 AND s.incarnation = n.incarnation AND g.state = 'active' AND g.connected = 1, s.cluster, s.sha256
-		FROM ring_seen s JOIN nodes n ON n.name = s.node JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE s.node BETWEEN ? AND ? ORDER BY s.node`, first, last)
+		FROM ring_seen s JOIN nodes n ON n.name = s.node JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE s.node BETWEEN ? AND ? ORDER BY s.node`,
+		first, last)
 }
 
 // withMembers loads each distinct member list once. Loading it per node would repeat up to 1,000 members in each row.
 func withMembers(ctx context.Context, q state.Querier, rows []viewRow) ([]View, error) {
 	type decoded struct {
-		sight  *ringSight
+		shared *sharedView
 		whole  bool
 		failed string
 	}
@@ -216,7 +217,8 @@ func withMembers(ctx context.Context, q state.Querier, rows []viewRow) ([]View, 
 		d, ok := known[string(x.sum)]
 		if !ok {
 			var encoded []byte
-			switch ok, err := state.Found(q.QueryRowContext(ctx, `SELECT view FROM ring_views WHERE cluster = ? AND sha256 = ?`, x.cluster, x.sum).Scan(&encoded)); {
+			switch ok, err := state.Found(q.QueryRowContext(ctx, `SELECT view FROM ring_views WHERE cluster = ? AND sha256 = ?`,
+				x.cluster, x.sum).Scan(&encoded)); {
 			case err != nil:
 				return nil, err
 			case ok:
@@ -231,8 +233,8 @@ func withMembers(ctx context.Context, q state.Querier, rows []viewRow) ([]View, 
 		if d == nil {
 			continue
 		}
-		x.view.sight, x.view.Members, x.view.failed = d.sight, d.sight.members, d.failed
-		_, itself := d.sight.byID[x.view.hostID]
+		x.view.shared, x.view.Members, x.view.failed = d.shared, d.shared.members, d.failed
+		_, itself := d.shared.byID[x.view.hostID]
 		x.view.Counts = x.view.Counts && d.whole && x.view.hostID != "" && itself
 		out = append(out, x.view)
 	}
@@ -274,7 +276,8 @@ func TakeView(c *clusterv1.AgentReported, i *agentv1.InstanceFacts) error {
 // Held reports whether the state already has the report's view. The nodes of a ring usually share one view, so only one
 // of them needs to send it.
 func Held(ctx context.Context, q state.Querier, c *clusterv1.AgentReported) (held bool, err error) {
-	err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM ring_views v JOIN agents g ON g.uid = ? AND g.incarnation = ? JOIN nodes n ON n.name = g.node AND n.cluster = v.cluster WHERE v.sha256 = ?)`,
+	err = q.QueryRowContext(ctx,
+		`SELECT EXISTS (SELECT 1 FROM ring_views v JOIN agents g ON g.uid = ? AND g.incarnation = ? JOIN nodes n ON n.name = g.node AND n.cluster = v.cluster WHERE v.sha256 = ?)`,
 		c.Uid, c.Incarnation, c.RingSha256).Scan(&held)
 	return held, err
 }
@@ -290,7 +293,8 @@ type Reporter struct {
 func ReportView(a *state.Apply, n Reporter, c *clusterv1.AgentReported, hostID string) (wanted, moved bool, err error) {
 	var was []byte
 	var wasID string
-	if _, err := state.Found(a.QueryRow(`SELECT sha256, host_id FROM ring_seen WHERE node = ? AND incarnation = ?`, n.Node, n.Incarnation).Scan(&was, &wasID)); err != nil {
+	if _, err := state.Found(a.QueryRow(`SELECT sha256, host_id FROM ring_seen WHERE node = ? AND incarnation = ?`, n.Node, n.Incarnation).
+		Scan(&was, &wasID)); err != nil {
 		return false, false, err
 	}
 	if hostID == "" {
@@ -303,12 +307,14 @@ func ReportView(a *state.Apply, n Reporter, c *clusterv1.AgentReported, hostID s
 		if sum := sha256.Sum256(c.Ring); string(sum[:]) != string(c.RingSha256) {
 			return false, false, fault.New(fault.Invalid, "bad-facts", "the ring that was told is not the one that was named")
 		}
-		if _, err := a.Exec(`INSERT INTO ring_views (cluster, sha256, view) VALUES (?,?,?) ON CONFLICT DO NOTHING`, n.Cluster, c.RingSha256, c.Ring); err != nil {
+		if _, err := a.Exec(`INSERT INTO ring_views (cluster, sha256, view) VALUES (?,?,?) ON CONFLICT DO NOTHING`,
+			n.Cluster, c.RingSha256, c.Ring); err != nil {
 			return false, false, err
 		}
 	}
 	var held int
-	if err := a.QueryRow(`SELECT count(*) FROM ring_views WHERE cluster = ? AND sha256 = ?`, n.Cluster, c.RingSha256).Scan(&held); err != nil || held == 0 {
+	if err := a.QueryRow(`SELECT count(*) FROM ring_views WHERE cluster = ? AND sha256 = ?`, n.Cluster, c.RingSha256).
+		Scan(&held); err != nil || held == 0 {
 		return err == nil, false, err
 	}
 	if _, err := a.Exec(`INSERT INTO ring_seen (node, cluster, incarnation, sha256, host_id, seen_ms) VALUES (?,?,?,?,?,?) ON CONFLICT (node) DO UPDATE SET
@@ -323,6 +329,8 @@ func ReportView(a *state.Apply, n Reporter, c *clusterv1.AgentReported, hostID s
 
 // HostIDOf is the host id that a node last said it has; empty when it never did in this incarnation.
 func HostIDOf(ctx context.Context, q state.Querier, node string) (id string, err error) {
-	_, err = state.Found(q.QueryRowContext(ctx, `SELECT s.host_id FROM ring_seen s JOIN nodes n ON n.name = s.node AND n.incarnation = s.incarnation WHERE s.node = ?`, node).Scan(&id))
+	_, err = state.Found(q.QueryRowContext(ctx,
+		`SELECT s.host_id FROM ring_seen s JOIN nodes n ON n.name = s.node AND n.incarnation = s.incarnation WHERE s.node = ?`, node).
+		Scan(&id))
 	return id, err
 }

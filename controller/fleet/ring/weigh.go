@@ -94,7 +94,8 @@ func (w Weighed) Holds(node string) (out []HealthReason) {
 		}
 	}
 	if need.Probe && probed < wanted && !self.Outside {
-		say("health-unprobed", "%d of %d other nodes could read a range that %s owns%s", probed, wanted, resource.Short(node), because(fresh))
+		say("health-unprobed", "%d of %d other nodes could read a range that %s owns%s", probed, wanted,
+			resource.Short(node), because(fresh))
 	}
 	if need.any() && (self.Look < need.Look || self.Seen.Before(need.After) || self.Seen.IsZero()) {
 		say("health-unknown", "%s has not told yet what it is at work on", resource.Short(node))

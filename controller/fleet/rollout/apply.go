@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -23,14 +25,16 @@ func applyStart(a *state.Apply, c *clusterv1.StartRollout) (*clusterv1.RolloutRe
 	case s.Owner != "":
 		return nil, fault.New(fault.Refused, "owned", "a rollout of %s is begun by it alone", s.Owner).Do("use `csm rotation`")
 	case s.Kind != Renew:
-		return nil, fault.New(fault.Refused, "step-of-rotation", "a rollout of kind %s is a step of a rotation, which proves what must be proved before", s.Kind).Do("use `csm rotation plan`")
+		return nil, fault.New(fault.Refused, "step-of-rotation",
+			"a rollout of kind %s is a step of a rotation, which proves what must be proved before", s.Kind).Do("use `csm rotation plan`")
 	}
 	p, err := planOf(a, s)
 	if err != nil {
 		return nil, err
 	}
 	if p.Hash != hex.EncodeToString(c.PlanHash) {
-		return nil, fault.New(fault.Stale, "plan-stale", "the plan is no longer what would be done: nodes, stores or their generations are others by now").
+		return nil, fault.New(fault.Stale, "plan-stale",
+			"the plan is no longer what would be done: nodes, stores or their generations are others by now").
 			Do("make it again with `csm rollout plan`, look at it, then start that")
 	}
 	name, err := begin(a, p)
@@ -51,16 +55,17 @@ func Begin(a *state.Apply, s Spec) (name string, err error) {
 }
 
 func planOf(a *state.Apply, s Spec) (Plan, error) {
-	if err := fleet.ClusterExists(a, s.Cluster); err != nil {
+	if err := record.ScopeExists(a, s.Cluster); err != nil {
 		return Plan{}, err
 	}
 	if r, err := liveRow(a.Context(), a.Querier(), s.Cluster); err != nil {
 		return Plan{}, err
 	} else if r != nil {
-		return Plan{}, fault.New(fault.Conflict, "rollout-runs", "%s is %s on this ring, and there is one rollout at a time", short(r.name), r.state).
+		return Plan{}, fault.New(fault.Conflict, "rollout-runs", "%s is %s on this ring, and there is one rollout at a time",
+			short(r.name), r.state).
 			Do("wait for its end, or `csm rollout abort %s`", short(r.name))
 	}
-	nodes, err := fleet.Standings(a.Context(), a.Querier(), s.Cluster, a.Now)
+	nodes, err := move.Standings(a.Context(), a.Querier(), s.Cluster, a.Now)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -79,10 +84,11 @@ func begin(a *state.Apply, p Plan) (string, error) {
 	}
 	now := a.Now.UnixMilli()
 	if _, err := a.Exec(`INSERT INTO rollouts (name, cluster, kind, owner, state, back, spec, plan_hash, reason, note, creator, failures, awaits, awaits_ms, created_ms, state_ms, end_ms, revision)
-		VALUES (?,?,?,?,?,0,?,?,?,'',?,0,'',?,?,?,0,?)`, name, p.Cluster, p.Kind, p.Owner, Running, spec, hash, a.Envelope.GetReason(), a.Envelope.GetActor(), now, now, now, a.Index); err != nil {
+		VALUES (?,?,?,?,?,0,?,?,?,'',?,0,'',?,?,?,0,?)`, name, p.Cluster, p.Kind, p.Owner, Running, spec, hash,
+		a.Envelope.GetReason(), a.Envelope.GetActor(), now, now, now, a.Index); err != nil {
 		return "", err
 	}
-	nodes, err := fleet.Standings(a.Context(), a.Querier(), p.Cluster, a.Now)
+	nodes, err := move.Standings(a.Context(), a.Querier(), p.Cluster, a.Now)
 	if err != nil {
 		return "", err
 	}
@@ -95,7 +101,8 @@ func begin(a *state.Apply, p Plan) (string, error) {
 			for k, st := range m.Stores {
 				s := signs[resource.Store(m.Node, st)]
 				if _, err := a.Exec(`INSERT INTO rollout_stores (rollout, wave, node, store, incarnation, datacenter, rack, state, generation, before_generation, before_authority, named_before, refusals, since_ms, told_ms, detail)
-					VALUES (?,?,?,?,?,?,?,?,0,?,?,?,0,?,0,'')`, name, i, m.Node, st, m.Incarnation, m.Datacenter, m.Rack, storePending, m.generations[k], s.Authority, s.Named, now); err != nil {
+					VALUES (?,?,?,?,?,?,?,?,0,?,?,?,0,?,0,'')`, name, i, m.Node, st, m.Incarnation, m.Datacenter, m.Rack,
+					storePending, m.generations[k], s.Authority, s.Named, now); err != nil {
 					return "", err
 				}
 			}
@@ -110,8 +117,8 @@ func begin(a *state.Apply, p Plan) (string, error) {
 }
 
 // standing indexes the status of a cluster's stores by full name.
-func standing(nodes []fleet.Standing) map[string]fleet.StoreStanding {
-	out := map[string]fleet.StoreStanding{}
+func standing(nodes []move.Standing) map[string]move.StoreStanding {
+	out := map[string]move.StoreStanding{}
 	for _, n := range nodes {
 		for _, s := range n.Stores {
 			out[resource.Store(n.Node, s.Store)] = s
@@ -167,7 +174,8 @@ func advance(a *state.Apply, r *row) error {
 		return setState(a, r, Aborted, r.note)
 	}
 	if k := key(reasons); k != r.awaits {
-		_, err := a.Exec(`UPDATE rollouts SET awaits = ?, awaits_ms = ?, revision = ? WHERE name = ?`, k, a.Now.UnixMilli(), a.Index, r.name)
+		_, err := a.Exec(`UPDATE rollouts SET awaits = ?, awaits_ms = ?, revision = ? WHERE name = ?`, k, a.Now.UnixMilli(),
+			a.Index, r.name)
 		a.Touch(state.Updated, r.name)
 		return err
 	}
@@ -208,7 +216,7 @@ func summary(f Facts) string {
 func forgetGone(a *state.Apply, r *row, from sources) error {
 	for _, g := range gone(*r, from.stores, from.nodes) {
 		if g.idle {
-			if _, err := fleet.Withdraw(a, g.node, g.store, g.generation, g.before, g.named); err != nil {
+			if _, err := move.Withdraw(a, g.node, g.store, g.generation, g.before, g.named); err != nil {
 				return err
 			}
 		}
@@ -225,7 +233,7 @@ func forgetFailed(a *state.Apply, stores []storeRow) error {
 		if x.state != storeFailed && x.state != storeBroken {
 			continue
 		}
-		if _, err := fleet.Withdraw(a, x.node, x.store, x.generation, x.before, x.named); err != nil {
+		if _, err := move.Withdraw(a, x.node, x.store, x.generation, x.before, x.named); err != nil {
 			return err
 		}
 	}
@@ -241,7 +249,7 @@ type goneStore struct {
 
 // gone returns the stores to drop from the rollout. Either their node no longer matches the plan, or their move was
 // cancelled and any claim ended without a change. It is pure.
-func gone(r row, stores []storeRow, nodes []fleet.Standing) (out []goneStore) {
+func gone(r row, stores []storeRow, nodes []move.Standing) (out []goneStore) {
 	byName := standingOf(nodes)
 	for _, x := range stores {
 		if x.state != storePending && x.state != storeOpen {
@@ -250,7 +258,7 @@ func gone(r row, stores []storeRow, nodes []fleet.Standing) (out []goneStore) {
 		switch n := byName.of(x.node); {
 		case n.Incarnation != x.incarnation:
 			out = append(out, goneStore{x, fmt.Sprintf("joined anew as incarnation %d", n.Incarnation), false})
-		case n.Agent == fleet.Revoked:
+		case n.Agent == record.Revoked:
 			out = append(out, goneStore{x, "its agent was revoked", false})
 		case !has(n, x.store):
 			out = append(out, goneStore{x, "its cassandra.yaml no longer names store " + x.store, false})
@@ -265,23 +273,23 @@ func gone(r row, stores []storeRow, nodes []fleet.Standing) (out []goneStore) {
 	return out
 }
 
-func moving(x storeRow, n fleet.Standing) bool { return n.Claim != nil && n.Claim.Store == x.store }
+func moving(x storeRow, n move.Standing) bool { return n.Claim != nil && n.Claim.Store == x.store }
 
 // waits reports whether a node has neither started nor finished its requested move. It is pure.
-func waits(x storeRow, n fleet.Standing) bool {
+func waits(x storeRow, n move.Standing) bool {
 	x.state = storeOpen
 	phase, _ := phaseOf(x, n)
 	return phase == Told
 }
 
 // asked reports whether this rollout's last request for the store is still current and not yet installed. It is pure.
-func asked(n fleet.Standing, x storeRow) bool {
-	return slices.ContainsFunc(n.Stores, func(s fleet.StoreStanding) bool {
+func asked(n move.Standing, x storeRow) bool {
+	return slices.ContainsFunc(n.Stores, func(s move.StoreStanding) bool {
 		return s.Store == x.store && s.Generation == x.generation && s.Installed < x.generation
 	})
 }
 
-func has(n fleet.Standing, store string) bool {
+func has(n move.Standing, store string) bool {
 	for _, s := range n.Stores {
 		if s.Store == store {
 			return true
@@ -292,8 +300,9 @@ func has(n fleet.Standing, store string) bool {
 
 // moves maps each kind of rollout to the kind of move that its stores make.
 var moves = map[string]agentv1.MoveKind{
-	Renew: agentv1.MoveKind_MOVE_KIND_RENEW, Leaf: agentv1.MoveKind_MOVE_KIND_RENEW, Trust: agentv1.MoveKind_MOVE_KIND_TRUST, Shrink: agentv1.MoveKind_MOVE_KIND_SHRINK,
-	Back: agentv1.MoveKind_MOVE_KIND_GIVE_BACK,
+	Renew: agentv1.MoveKind_MOVE_KIND_RENEW, Leaf: agentv1.MoveKind_MOVE_KIND_RENEW, Trust: agentv1.MoveKind_MOVE_KIND_TRUST,
+	Shrink: agentv1.MoveKind_MOVE_KIND_SHRINK,
+	Back:   agentv1.MoveKind_MOVE_KIND_GIVE_BACK,
 }
 
 // open lets nodes begin by raising their stores' generations.
@@ -310,12 +319,13 @@ func open(a *state.Apply, r *row, from sources, nodes []string) error {
 			}
 			continue
 		}
-		w := fleet.MoveRequest{Node: x.node, Store: x.store, Move: moves[r.spec.Kind], Authority: r.spec.Authority, PlanHash: r.hash, Reason: r.spec.Kind + " by rollout " + resource.Last(r.name),
+		w := move.Request{Node: x.node, Store: x.store, Move: moves[r.spec.Kind], Authority: r.spec.Authority,
+			PlanHash: r.hash, Reason: r.spec.Kind + " by rollout " + resource.Last(r.name),
 			TakeOver: r.spec.Kind == Leaf && r.spec.Owner != ""} // only a rotation replaces the leaf of another CA
 		if r.back {
 			w.Move, w.Authority, w.Reason = agentv1.MoveKind_MOVE_KIND_RENEW, x.authority, "rollback of "+resource.Last(r.name)
 		}
-		g, err := fleet.RaiseStore(a, w)
+		g, err := move.RaiseStore(a, w)
 		if err != nil {
 			return err
 		}
@@ -343,7 +353,8 @@ func applySet(a *state.Apply, c *clusterv1.SetRollout) (*clusterv1.RolloutReply,
 		return nil, err
 	}
 	if r.spec.Owner != "" && (c.Verb == AbortIt || c.Verb == Rollback) {
-		return nil, fault.New(fault.Refused, "owned", "%s is a step of %s, which alone ends it", short(r.name), resource.Last(r.spec.Owner)).Do("use `csm rotation rollback`")
+		return nil, fault.New(fault.Refused, "owned", "%s is a step of %s, which alone ends it", short(r.name),
+			resource.Last(r.spec.Owner)).Do("use `csm rotation rollback`")
 	}
 	return &clusterv1.RolloutReply{Rollout: r.name}, set(a, &r, c.Verb, c.Reason)
 }
@@ -360,13 +371,15 @@ func SetState(a *state.Apply, name, verb, reason string) error {
 // set applies a verb if the rollout's state allows it.
 func set(a *state.Apply, r *row, verb, reason string) error {
 	note := fmt.Sprintf("%s (%s)", reason, actorOf(a))
-	allowed := map[string][]string{Pause: {Running, RollingBack}, Resume: {Paused, Halted}, AbortIt: {Running, Paused, Halted, RollingBack}, Rollback: {Running, Paused, Halted, Aborting, Aborted, Done}}
+	allowed := map[string][]string{Pause: {Running, RollingBack}, Resume: {Paused, Halted},
+		AbortIt: {Running, Paused, Halted, RollingBack}, Rollback: {Running, Paused, Halted, Aborting, Aborted, Done}}
 	from, known := allowed[verb]
 	if !known {
 		return fault.New(fault.Invalid, "bad-verb", "a rollout cannot be told to %.20q", verb).Do("use pause, resume, abort or rollback")
 	}
 	if !contains(from, r.state) {
-		return fault.New(fault.Refused, "bad-state", "%s is %s: it cannot %s now", short(r.name), r.state, verb).Do("see `csm rollout explain %s`", short(r.name))
+		return fault.New(fault.Refused, "bad-state", "%s is %s: it cannot %s now", short(r.name), r.state, verb).
+			Do("see `csm rollout explain %s`", short(r.name))
 	}
 	switch verb {
 	case Pause:
@@ -411,7 +424,7 @@ func resume(a *state.Apply, r *row) error {
 	if err := setState(a, r, st, ""); err != nil {
 		return err
 	}
-	fleet.SignalWave(a, r.spec.Cluster)
+	record.SignalWave(a, r.spec.Cluster)
 	return advance(a, r)
 }
 
@@ -448,7 +461,7 @@ func withdraw(a *state.Apply, r *row) error {
 	if err != nil {
 		return err
 	}
-	nodes, err := fleet.Standings(a.Context(), a.Querier(), r.spec.Cluster, a.Now)
+	nodes, err := move.Standings(a.Context(), a.Querier(), r.spec.Cluster, a.Now)
 	if err != nil {
 		return err
 	}
@@ -457,7 +470,7 @@ func withdraw(a *state.Apply, r *row) error {
 		if x.state == storeDone || x.state == storeGone {
 			continue
 		}
-		back, err := fleet.Withdraw(a, x.node, x.store, x.generation, x.before, x.named)
+		back, err := move.Withdraw(a, x.node, x.store, x.generation, x.before, x.named)
 		switch {
 		case err != nil:
 			return err
@@ -477,15 +490,18 @@ func withdraw(a *state.Apply, r *row) error {
 // from their previous authority. Previous keys are not reused.
 func rollback(a *state.Apply, r *row, note string) error {
 	if r.spec.Kind == Trust || r.spec.Kind == Shrink || r.spec.Kind == Back {
-		return fault.New(fault.Refused, "no-rollback", "a rollout of kind %s goes back by the rotation that it is a step of", r.spec.Kind).Do("use `csm rotation rollback`")
+		return fault.New(fault.Refused, "no-rollback", "a rollout of kind %s goes back by the rotation that it is a step of", r.spec.Kind).
+			Do("use `csm rotation rollback`")
 	}
 	if r.back {
-		return fault.New(fault.Refused, "bad-state", "%s goes back already", short(r.name)).Do("see `csm rollout explain %s`", short(r.name))
+		return fault.New(fault.Refused, "bad-state", "%s goes back already", short(r.name)).
+			Do("see `csm rollout explain %s`", short(r.name))
 	}
 	if other, err := liveRow(a.Context(), a.Querier(), r.spec.Cluster); err != nil {
 		return err
 	} else if other != nil && other.name != r.name {
-		return fault.New(fault.Conflict, "rollout-runs", "%s is %s on this ring", short(other.name), other.state).Do("wait for its end, or abort it")
+		return fault.New(fault.Conflict, "rollout-runs", "%s is %s on this ring", short(other.name), other.state).
+			Do("wait for its end, or abort it")
 	}
 	if err := withdraw(a, r); err != nil {
 		return err
@@ -495,7 +511,8 @@ func rollback(a *state.Apply, r *row, note string) error {
 		return err
 	}
 	// Unproved stores roll back too. Failed stores have already rolled back, or need an operator.
-	if _, err := a.Exec(`UPDATE rollout_stores SET state = ?, since_ms = ? WHERE rollout = ? AND state IN (?,?)`, storePending, a.Now.UnixMilli(), r.name, storeDone, storeOpen); err != nil {
+	if _, err := a.Exec(`UPDATE rollout_stores SET state = ?, since_ms = ? WHERE rollout = ? AND state IN (?,?)`,
+		storePending, a.Now.UnixMilli(), r.name, storeDone, storeOpen); err != nil {
 		return err
 	}
 	for _, t := range []string{"rollout_stores", "rollout_waves"} {

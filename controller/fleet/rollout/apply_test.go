@@ -105,9 +105,11 @@ func TestUnsafeCommandsAreRefusedHoweverTheyAreAsked(t *testing.T) {
 		"owned":            {Spec: &clusterv1.RolloutSpec{Cluster: cluster, Kind: "renew", Width: 1, Owner: "me"}, PlanHash: hash},
 		"step-of-rotation": {Spec: &clusterv1.RolloutSpec{Cluster: cluster, Kind: "shrink", Width: 1}, PlanHash: hash},
 		"bad-width":        {Spec: &clusterv1.RolloutSpec{Cluster: cluster, Kind: "renew", Width: 1000}, PlanHash: hash},
-		"bad-window":       {Spec: &clusterv1.RolloutSpec{Cluster: cluster, Kind: "renew", Width: 1, Windows: []string{"never"}}, PlanHash: hash},
-		"no-cluster":       {Spec: &clusterv1.RolloutSpec{Cluster: cluster + "x", Kind: "renew", Width: 1}, PlanHash: hash},
-		"no-node":          {Spec: &clusterv1.RolloutSpec{Cluster: cluster, Kind: "renew", Width: 1, Nodes: []string{"n9"}}, PlanHash: hash},
+		"bad-window": {Spec: &clusterv1.RolloutSpec{Cluster: cluster, Kind: "renew", Width: 1, Windows: []string{"never"}},
+			PlanHash: hash},
+		"no-cluster": {Spec: &clusterv1.RolloutSpec{Cluster: cluster + "x", Kind: "renew", Width: 1}, PlanHash: hash},
+		"no-node": {Spec: &clusterv1.RolloutSpec{Cluster: cluster, Kind: "renew", Width: 1, Nodes: []string{"n9"}},
+			PlanHash: hash},
 	} {
 		wantReason(t, raw(c), reason)
 	}
@@ -123,7 +125,8 @@ func TestUnsafeCommandsAreRefusedHoweverTheyAreAsked(t *testing.T) {
 	_, err = w.fleet.RequestRenewal(ctx, w.nodes[1].name, "", "now", ann)
 	wantReason(t, err, "in-rollout")
 	// A node whose wave is not open may not change its trust, even with the plan's hash.
-	r := &agentv1.ClaimMoveRequest{Node: w.nodes[1].name, Incarnation: 1, Store: "node", Generation: w.nodes[1].target().Generation, Kind: agentv1.MoveKind_MOVE_KIND_TRUST,
+	r := &agentv1.ClaimMoveRequest{Node: w.nodes[1].name, Incarnation: 1, Store: "node",
+		Generation: w.nodes[1].target().Generation, Kind: agentv1.MoveKind_MOVE_KIND_TRUST,
 		KeystoreSha256: w.nodes[1].store.KeystoreSha256, TruststoreSha256: w.nodes[1].store.TruststoreSha256, RequestId: "early"}
 	_, _, err = w.fleet.Claim(ctx, w.nodes[1].uid, r)
 	wantReason(t, err, "wave-busy")
@@ -153,7 +156,7 @@ func TestWhoWaitsForTheRingHasItLookedAtAgain(t *testing.T) {
 	w.tick()
 	first := look()
 	if first == 0 {
-		t.Fatal("nobody was asked")
+		t.Fatal("no prober was asked")
 	}
 	if w.tick(); look() != first {
 		t.Error("asked again at once")
@@ -207,7 +210,7 @@ func TestTheRingHoldsTheWave(t *testing.T) {
 		}
 		w.want(name, rollout.Aborted, "gone", "gone", "gone")
 		if w.nodes[0].wants() {
-			t.Fatal("an aborted rollout left its wish behind")
+			t.Fatal("an aborted rollout left its request behind")
 		}
 	}
 }
@@ -239,7 +242,7 @@ func TestAgentsAwayAndCassandraDownHoldTheWaveToo(t *testing.T) {
 	before := health().Look
 	w.log.Clock.Advance(ring.LookAgain)
 	if w.tick(); health().Look == before {
-		t.Error("an agent is away, perhaps its host, and nobody is asked whether the member is up")
+		t.Error("an agent is away, perhaps its host, and no prober is asked whether the member is up")
 	}
 	first.must(first.connect())
 	w.nodes[2].move()
@@ -420,12 +423,13 @@ func TestNothingWaitsForWhoIsSetAsideWhileItIsDown(t *testing.T) {
 	w.want(name, rollout.Running, "pending", "pending", "pending")
 	h, err := w.fleet.Health(ctx, cluster)
 	away.must(err)
-	_, err = w.log.Propose(ctx, state.Proposal{Command: &clusterv1.SetAsideMember{Name: name, Member: h.Members[2].HostID + " " + away.name}, Actor: ann})
+	_, err = w.log.Propose(ctx,
+		state.Proposal{Command: &clusterv1.SetAsideMember{Name: name, Member: h.Members[2].HostID + " " + away.name}, Actor: ann})
 	away.must(err)
 	w.tick()
 	w.want(name, rollout.Running, "told", "pending", "gone")
 	if away.wants() {
-		t.Error("who was set aside is told to move by the waves")
+		t.Error("a member that was set aside is told to move by the waves")
 	}
 	w.nodes[0].move()
 	w.log.Clock.Advance(2 * time.Minute)

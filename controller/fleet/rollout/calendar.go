@@ -40,7 +40,8 @@ func calendarOf(s Spec) (calendar, error) {
 		from, err1 := time.Parse(time.RFC3339, a)
 		to, err2 := time.Parse(time.RFC3339, b)
 		if err1 != nil || err2 != nil || !to.After(from) {
-			return c, fault.New(fault.Invalid, "bad-blackout", "%.80q is no time in which nothing begins", t).Do("write 2026-12-24T00:00:00Z/2026-12-27T00:00:00Z")
+			return c, fault.New(fault.Invalid, "bad-blackout", "%.80q is no time in which nothing begins", t).
+				Do("write 2026-12-24T00:00:00Z/2026-12-27T00:00:00Z")
 		}
 		c.blackouts = append(c.blackouts, blackout{from.UTC(), to.UTC()})
 	}
@@ -94,7 +95,8 @@ func clockOf(s string) (time.Duration, bool) {
 	h, m, ok := strings.Cut(s, ":")
 	hh, err1 := strconv.Atoi(h)
 	mm, err2 := strconv.Atoi(m)
-	return time.Duration(hh)*time.Hour + time.Duration(mm)*time.Minute, ok && len(h) == 2 && len(m) == 2 && err1 == nil && err2 == nil && hh >= 0 && hh <= 24 && mm >= 0 && mm < 60 && hh*60+mm <= 24*60
+	return time.Duration(hh)*time.Hour + time.Duration(mm)*time.Minute, ok && len(h) == 2 && len(m) == 2 && err1 == nil &&
+		err2 == nil && hh >= 0 && hh <= 24 && mm >= 0 && mm < 60 && hh*60+mm <= 24*60
 }
 
 // on reports whether t is inside the window.
@@ -111,11 +113,13 @@ func (w window) on(t time.Time) bool {
 // closed returns why no node may begin at t, and until when. It returns nil if nodes may begin.
 func (c calendar) closed(t time.Time) *Reason {
 	if t.Before(c.start) {
-		return &Reason{Code: "scheduled", Message: "it begins at " + stamp(c.start), Until: c.start, Remedy: "wait, or abort it and start it without --at"}
+		return &Reason{Code: "scheduled", Message: "it begins at " + stamp(c.start), Until: c.start,
+			Remedy: "wait, or abort it and start it without --at"}
 	}
 	for _, b := range c.blackouts {
 		if !t.Before(b.from) && t.Before(b.to) {
-			return &Reason{Code: "blackout", Message: "nothing begins until " + stamp(b.to) + " (blackout)", Until: b.to, Remedy: "wait: it goes on by itself"}
+			return &Reason{Code: "blackout", Message: "nothing begins until " + stamp(b.to) + " (blackout)", Until: b.to,
+				Remedy: "wait: it goes on by itself"}
 		}
 	}
 	if len(c.windows) == 0 {
@@ -128,7 +132,8 @@ func (c calendar) closed(t time.Time) *Reason {
 		}
 		texts = append(texts, w.text)
 	}
-	r := &Reason{Code: "window", Message: "outside of its windows (" + strings.Join(texts, "; ") + " UTC)", Remedy: "wait: it goes on by itself"}
+	r := &Reason{Code: "window", Message: "outside of its windows (" + strings.Join(texts, "; ") + " UTC)",
+		Remedy: "wait: it goes on by itself"}
 	if next, ok := c.opens(t); ok {
 		r.Until = next
 		r.Message += ", the next opens at " + stamp(next)

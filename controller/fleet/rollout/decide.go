@@ -28,7 +28,9 @@ type Reason struct {
 
 // OfRing reports whether the reason comes from the members' reports, which are only as recent as the last health check.
 func (r Reason) OfRing() bool {
-	return strings.HasPrefix(r.Code, "ring-") || slices.Contains([]string{"member-down", "agent-away", "member-unseen", "up", "settled", "replica-down", "quorum-failed", "busy", "health-unknown", "health-unprobed"}, r.Code)
+	return strings.HasPrefix(r.Code, "ring-") ||
+		slices.Contains([]string{"member-down", "agent-away", "member-unseen", "up", "settled", "replica-down",
+			"quorum-failed", "busy", "health-unknown", "health-unprobed"}, r.Code)
 }
 
 // Phases of a node in a rollout.
@@ -198,7 +200,8 @@ func (f Facts) mustHalt() string {
 		}
 	}
 	if f.Failures > f.Spec.FailureBudget {
-		return fmt.Sprintf("%s failed, and the plan bears %s%s", count(f.Failures, "node"), count(f.Spec.FailureBudget, "failure"), f.lastFailure())
+		return fmt.Sprintf("%s failed, and the plan bears %s%s", count(f.Failures, "node"),
+			count(f.Spec.FailureBudget, "failure"), f.lastFailure())
 	}
 	return ""
 }
@@ -310,17 +313,20 @@ func (f Facts) baking(wave int) []Reason {
 		return nil
 	}
 	end := last.Add(f.Spec.Bake)
-	return []Reason{{Code: "baking", Message: "the wave before rests until " + end.UTC().Format("15:04:05 UTC"), Since: last, Until: end, Remedy: "wait: it goes on by itself"}}
+	return []Reason{{Code: "baking", Message: "the wave before rests until " + end.UTC().Format("15:04:05 UTC"), Since: last,
+		Until: end, Remedy: "wait: it goes on by itself"}}
 }
 
 // held returns why a node cannot begin although it is its turn.
 func (n Node) held() []Reason {
 	switch {
 	case n.Frozen != "":
-		return []Reason{{Code: "frozen", Node: n.Name, Message: n.Frozen, Remedy: fmt.Sprintf("`csm node unfreeze %s` when it is no longer needed", resource.Short(n.Name))}}
+		return []Reason{{Code: "frozen", Node: n.Name, Message: n.Frozen,
+			Remedy: fmt.Sprintf("`csm node unfreeze %s` when it is no longer needed", resource.Short(n.Name))}}
 	case n.Unable != "":
 		return []Reason{{Code: "agent", Node: n.Name, Message: fmt.Sprintf("%s cannot move: %s", resource.Short(n.Name), n.Unable),
-			Remedy: fmt.Sprintf("see `csm node get %s`; if it does not come back: `csm node remove %s`", resource.Short(n.Name), resource.Short(n.Name))}}
+			Remedy: fmt.Sprintf("see `csm node get %s`; if it does not come back: `csm node remove %s`",
+				resource.Short(n.Name), resource.Short(n.Name))}}
 	}
 	return n.Ring
 }
@@ -353,8 +359,10 @@ var gates = []gate{
 	func(f Facts) (out []Reason) {
 		for _, n := range f.Nodes {
 			if n.Fallen && n.Phase == Proved {
-				out = append(out, Reason{Code: "fell-back", Node: n.Name, Message: fmt.Sprintf("%s was proved in this rollout, and what it has now was not", resource.Short(n.Name)),
-					Remedy: fmt.Sprintf("see what changed its files: `csm node get %s`; a restored machine proves itself again or is renewed", resource.Short(n.Name))})
+				out = append(out, Reason{Code: "fell-back", Node: n.Name,
+					Message: fmt.Sprintf("%s was proved in this rollout, and what it has now was not", resource.Short(n.Name)),
+					Remedy: fmt.Sprintf("see what changed its files: `csm node get %s`; a restored machine proves itself again or is renewed",
+						resource.Short(n.Name))})
 			}
 		}
 		return out
@@ -374,7 +382,8 @@ func unavailable(f Facts) []Reason {
 	out := slices.Clone(f.Down)
 	for _, n := range f.Nodes {
 		if n.Phase == Unproved && !slices.ContainsFunc(out, func(r Reason) bool { return r.Node == n.Name }) {
-			out = append(out, Reason{Code: "unproved", Node: n.Name, Since: n.Since, Message: resource.Short(n.Name) + " has moved and is not proved yet"})
+			out = append(out, Reason{Code: "unproved", Node: n.Name, Since: n.Since,
+				Message: resource.Short(n.Name) + " has moved and is not proved yet"})
 		}
 	}
 	if len(out) <= f.Spec.MaxUnavailable {

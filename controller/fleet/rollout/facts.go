@@ -6,7 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -16,7 +18,7 @@ import (
 // sources are the rows from which Facts were built.
 type sources struct {
 	stores []storeRow
-	nodes  []fleet.Standing
+	nodes  []move.Standing
 }
 
 // factsOf reads all that the next decision of a rollout depends on.
@@ -26,13 +28,13 @@ func factsOf(ctx context.Context, q state.Querier, r row, now time.Time) (Facts,
 	if err != nil {
 		return f, sources{}, err
 	}
-	nodes, err := fleet.Standings(ctx, q, r.spec.Cluster, now)
+	nodes, err := move.Standings(ctx, q, r.spec.Cluster, now)
 	if err != nil {
 		return f, sources{}, err
 	}
 	f.gone = len(gone(r, stores, nodes)) > 0
 	f.Nodes = nodesOf(stores, nodes, r.spec.Canary > 0 && !r.back)
-	freezes, err := fleet.FreezesAt(ctx, q, now)
+	freezes, err := freeze.ListAt(ctx, q, now)
 	if err != nil {
 		return f, sources{}, err
 	}
@@ -129,12 +131,13 @@ func tells(h ring.RingHealth) bool {
 }
 
 // nodesOf joins a rollout's stores with their status. A node has the phase of its least advanced store. It is pure.
-func nodesOf(stores []storeRow, nodes []fleet.Standing, canary bool) (out []Node) {
+func nodesOf(stores []storeRow, nodes []move.Standing, canary bool) (out []Node) {
 	byName := standingOf(nodes)
 	out = slices.Grow(out, len(stores))
 	for _, x := range stores {
 		p, fallen := phaseOf(x, byName.of(x.node))
-		n := Node{Name: x.node, Wave: x.wave, Phase: p, Since: state.Time(x.sinceMs), Detail: x.detail, Broken: x.state == storeBroken, Fallen: fallen, Canary: canary && x.wave == 0}
+		n := Node{Name: x.node, Wave: x.wave, Phase: p, Since: state.Time(x.sinceMs), Detail: x.detail,
+			Broken: x.state == storeBroken, Fallen: fallen, Canary: canary && x.wave == 0}
 		if s, ok := byName[x.node]; ok {
 			n.Unable = unable(*s)
 			if p == Moving {
@@ -151,9 +154,9 @@ func nodesOf(stores []storeRow, nodes []fleet.Standing, canary bool) (out []Node
 }
 
 // standings finds nodes by name.
-type standings map[string]*fleet.Standing
+type standings map[string]*move.Standing
 
-func standingOf(nodes []fleet.Standing) standings {
+func standingOf(nodes []move.Standing) standings {
 	out := make(standings, len(nodes))
 	for i := range nodes {
 		out[nodes[i].Node] = &nodes[i]
@@ -162,16 +165,16 @@ func standingOf(nodes []fleet.Standing) standings {
 }
 
 // of returns a node's status, or the zero value if the node no longer exists.
-func (s standings) of(node string) fleet.Standing {
+func (s standings) of(node string) move.Standing {
 	if n := s[node]; n != nil {
 		return *n
 	}
-	return fleet.Standing{}
+	return move.Standing{}
 }
 
 // phaseOf derives a store's phase from its status.
-func phaseOf(x storeRow, n fleet.Standing) (phase string, fallen bool) {
-	var s fleet.StoreStanding
+func phaseOf(x storeRow, n move.Standing) (phase string, fallen bool) {
+	var s move.StoreStanding
 	for _, st := range n.Stores {
 		if st.Store == x.store {
 			s = st
@@ -212,8 +215,8 @@ func worse(a, b Node) Node {
 }
 
 // surroundings reads the facts from outside the rollout: the ring, freezes and other moves.
-func (f *Facts) surroundings(ctx context.Context, q state.Querier, nodes []fleet.Standing) error {
-	z, err := fleet.FrozenAt(ctx, q, f.Spec.Cluster, f.Now)
+func (f *Facts) surroundings(ctx context.Context, q state.Querier, nodes []move.Standing) error {
+	z, err := freeze.At(ctx, q, f.Spec.Cluster, f.Now)
 	if err != nil {
 		return err
 	}
@@ -230,7 +233,7 @@ func (f *Facts) surroundings(ctx context.Context, q state.Querier, nodes []fleet
 }
 
 // ring turns the ring's membership and the agents' own status into reasons. It is pure.
-func (f *Facts) ring(r ring.Membership, nodes []fleet.Standing) {
+func (f *Facts) ring(r ring.Membership, nodes []move.Standing) {
 	for _, d := range r.Doubts {
 		f.Unknown = append(f.Unknown, Reason{Code: "ring-" + d.Code, Message: d.Message, Remedy: remedies["ring-"+d.Code]})
 	}
@@ -248,20 +251,27 @@ func (f *Facts) ring(r ring.Membership, nodes []fleet.Standing) {
 		switch {
 		case !m.Up && slices.Contains(f.Spec.Aside, m.HostID):
 		case m.State != "normal" && m.State != "unknown":
-			f.Unsettled = append(f.Unsettled, Reason{Code: "ring-" + m.State, Node: name, Message: fmt.Sprintf("%s is %s", who, m.State), Remedy: "wait until it is done: `nodetool status` on any node"})
+			f.Unsettled = append(f.Unsettled,
+				Reason{Code: "ring-" + m.State, Node: name, Message: fmt.Sprintf("%s is %s", who, m.State),
+					Remedy: "wait until it is done: `nodetool status` on any node"})
 		case !m.Up:
 			f.Down = append(f.Down, Reason{Code: "member-down", Node: name, Message: fmt.Sprintf("%s is down as its peers see it", who),
 				Remedy: "start it. Gone for good: `nodetool removenode`. Or bear it: a plan with `--max-unavailable 1`"})
 		case known && !n.Running:
-			f.Down = append(f.Down, Reason{Code: "member-down", Node: name, Message: fmt.Sprintf("Cassandra on %s does not run, its agent says", who), Remedy: "start it"})
+			f.Down = append(f.Down,
+				Reason{Code: "member-down", Node: name, Message: fmt.Sprintf("Cassandra on %s does not run, its agent says", who),
+					Remedy: "start it"})
 		case known && !n.Connected:
-			f.Down = append(f.Down, Reason{Code: "agent-away", Node: name, Message: fmt.Sprintf("the agent of %s is not connected, so nobody tells whether it is up", who), Remedy: "start the agent, or see why it cannot reach a controller"})
+			f.Down = append(f.Down,
+				Reason{Code: "agent-away", Node: name,
+					Message: fmt.Sprintf("the agent of %s is not connected, so nobody tells whether it is up", who),
+					Remedy:  "start the agent, or see why it cannot reach a controller"})
 		}
 	}
 }
 
 // others finds the nodes that are moving or unproved outside this rollout. It is pure.
-func (f *Facts) others(nodes []fleet.Standing) {
+func (f *Facts) others(nodes []move.Standing) {
 	mine := map[string]bool{}
 	for _, n := range f.Nodes {
 		if n.flying() {
@@ -269,7 +279,7 @@ func (f *Facts) others(nodes []fleet.Standing) {
 		}
 	}
 	for _, n := range nodes {
-		if mine[n.Node] || n.Agent == fleet.Revoked {
+		if mine[n.Node] || n.Agent == record.Revoked {
 			continue
 		}
 		unproved := false
@@ -281,14 +291,16 @@ func (f *Facts) others(nodes []fleet.Standing) {
 			f.Outside = append(f.Outside, Reason{Code: "other-moves", Node: n.Node, Since: n.Claim.Since, Until: n.Claim.Until,
 				Message: resource.Short(n.Node) + " is on the move, and not by this rollout", Remedy: "wait: one by one"})
 		case unproved && !slices.Contains(f.Spec.Aside, n.Node):
-			f.Outside = append(f.Outside, Reason{Code: "other-unproved", Node: n.Node, Message: resource.Short(n.Node) + " has moved, not by this rollout, and is not proved",
-				Remedy: fmt.Sprintf("see why with `csm node get %s`", resource.Short(n.Node))})
+			f.Outside = append(f.Outside,
+				Reason{Code: "other-unproved", Node: n.Node,
+					Message: resource.Short(n.Node) + " has moved, not by this rollout, and is not proved",
+					Remedy:  fmt.Sprintf("see why with `csm node get %s`", resource.Short(n.Node))})
 		}
 	}
 }
 
 // first reports whether a node is installing before Cassandra's first start, which cannot harm the ring.
-func first(n fleet.Standing) bool {
+func first(n move.Standing) bool {
 	for _, s := range n.Stores {
 		if s.State != agentv1.InstallState_INSTALL_STATE_ABSENT && s.State != agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN {
 			return false

@@ -12,6 +12,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
@@ -44,7 +47,7 @@ var (
 func recorder() state.Module {
 	return state.Module{Name: "recorder", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, c *clusterv1.RecordCertificate) (*clusterv1.RecordedCertificate, error) {
-			return &clusterv1.RecordedCertificate{Der: c.Der}, fleet.Guard(a, c)
+			return &clusterv1.RecordedCertificate{Der: c.Der}, move.Guard(a, c)
 		})
 	}}
 }
@@ -80,6 +83,10 @@ func owner() state.Module {
 			name, err := rollout.Begin(a, s)
 			return &clusterv1.StartRotationReply{Name: name}, err
 		})
+		state.Handle(r, func(a *state.Apply, c *clusterv1.PruneHistory) (*clusterv1.PrunedHistory, error) {
+			n, err := rollout.PruneOne(a, strings.Fields(a.Envelope.Reason))
+			return &clusterv1.PrunedHistory{Rows: uint32(n)}, err
+		})
 		state.Handle(r, func(a *state.Apply, c *clusterv1.SetAsideMember) (*clusterv1.Empty, error) {
 			return &clusterv1.Empty{}, rollout.Excuse(a, c.Name, strings.Fields(c.Member))
 		})
@@ -91,7 +98,9 @@ func newWorld(t testing.TB, racks ...string) *world {
 	t.Helper()
 	w := &world{t: t, log: statetest.New(t, fleet.Module(rollout.Gate{}), joining.Module(), rollout.Module(), recorder(), owner())}
 	w.joining = joining.New(w.log.Store, w.log, w.log.Clock)
-	w.fleet = fleet.New(w.log.Store, w.log, w.log.Clock, func(context.Context, string) ([][]byte, error) { return [][]byte{[]byte("anchor")}, nil })
+	w.fleet = fleet.New(w.log.Store, w.log, w.log.Clock, func(context.Context, string) ([][]byte, error) {
+		return [][]byte{[]byte("anchor")}, nil
+	})
 	w.rollouts = rollout.New(w.log.Store, w.log, w.log.Clock)
 	if _, err := w.fleet.CreateCluster(ctx, fleet.ClusterSpec{Name: cluster, Authority: old}, ann); err != nil {
 		t.Fatal(err)
@@ -122,16 +131,21 @@ func newWorld(t testing.TB, racks ...string) *world {
 
 func (w *world) join(node, rack string, id int) *member {
 	w.t.Helper()
-	names := fleet.Names{DNS: []string{node + ".example"}, IPs: []string{"10.0.0.1"}}
+	names := nodenames.Names{DNS: []string{node + ".example"}, IPs: []string{"10.0.0.1"}}
 	token, _, err := w.joining.CreateToken(ctx, cluster, joining.TokenSpec{Node: node, Names: names}, ann)
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	m := &member{w: w, id: bytes.Repeat([]byte{byte(id >> 8), byte(id)}, 8), agent: &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1, Machine: []byte(node)}}
+	m := &member{w: w, id: bytes.Repeat([]byte{byte(id >> 8), byte(id)}, 8),
+		agent: &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1, Machine: []byte(node)}}
 	h := hex.EncodeToString(m.id)
-	m.instance = &agentv1.InstanceFacts{ClusterName: "ring", Datacenter: "dc1", Rack: rack, HostId: h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]}
-	m.store = &agentv1.StoreFacts{Store: "node", State: agentv1.InstallState_INSTALL_STATE_ABSENT, Ports: []*agentv1.Port{{Kind: agentv1.PortKind_PORT_KIND_INTERNODE, Address: "10.0.0.1", Port: 7000}}}
-	j, err := w.joining.Join(ctx, joining.JoinSpec{Token: token, Key: sha256.Sum256([]byte(node)), Cluster: "prod", Peer: "10.0.0.1", Agent: m.agent, Instance: m.instance})
+	m.instance = &agentv1.InstanceFacts{ClusterName: "ring", Datacenter: "dc1", Rack: rack,
+		HostId: h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]}
+	m.store = &agentv1.StoreFacts{Store: "node", State: agentv1.InstallState_INSTALL_STATE_ABSENT,
+		Ports: []*agentv1.Port{{Kind: agentv1.PortKind_PORT_KIND_INTERNODE, Address: "10.0.0.1", Port: 7000}}}
+	j, err := w.joining.Join(ctx,
+		joining.JoinSpec{Token: token, Key: sha256.Sum256([]byte(node)), Cluster: "prod", Peer: "10.0.0.1", Agent: m.agent,
+			Instance: m.instance})
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -146,7 +160,8 @@ func (w *world) gossip(change func(id []byte, m *agentv1.RingMember)) {
 	var v agentv1.RingView
 	v.Source = "nodetool"
 	for i, m := range w.nodes {
-		x := &agentv1.RingMember{HostId: m.id, Address: []byte{10, 0, byte((i + 1) >> 8), byte(i + 1)}, Up: true, State: agentv1.RingState_RING_STATE_NORMAL}
+		x := &agentv1.RingMember{HostId: m.id, Address: []byte{10, 0, byte((i + 1) >> 8), byte(i + 1)}, Up: true,
+			State: agentv1.RingState_RING_STATE_NORMAL}
 		change(m.id, x)
 		v.Members = append(v.Members, x)
 	}
@@ -164,7 +179,8 @@ func (m *member) must(err error) {
 }
 
 func (m *member) connect() error {
-	r, err := fleet.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance, Stores: []*agentv1.StoreFacts{m.store}}.Encode()
+	r, err := fleet.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance,
+		Stores: []*agentv1.StoreFacts{m.store}}.Encode()
 	m.must(err)
 	m.streams++
 	return m.w.fleet.Connected(ctx, r, "c1", fmt.Sprint(m.streams))
@@ -190,17 +206,21 @@ func (m *member) claim(kind agentv1.MoveKind) (string, error) {
 	if t.Move != 0 && m.wants() {
 		kind = t.Move
 	}
-	c, _, err := m.w.fleet.Claim(ctx, m.uid, &agentv1.ClaimMoveRequest{Node: m.name, Incarnation: m.incarnation, Store: "node", Generation: t.Generation, Kind: kind, PlanHash: t.PlanHash,
-		KeystoreSha256: m.store.KeystoreSha256, TruststoreSha256: m.store.TruststoreSha256, RequestId: fmt.Sprint("r", m.w.serial)})
+	c, _, err := m.w.fleet.Claim(ctx, m.uid,
+		&agentv1.ClaimMoveRequest{Node: m.name, Incarnation: m.incarnation, Store: "node", Generation: t.Generation,
+			Kind: kind, PlanHash: t.PlanHash,
+			KeystoreSha256: m.store.KeystoreSha256, TruststoreSha256: m.store.TruststoreSha256, RequestId: fmt.Sprint("r", m.w.serial)})
 	return c, err
 }
 
 func sum(s string) []byte { b := sha256.Sum256([]byte(s)); return b[:] }
 
 func (m *member) record(claim, authority, der string) error {
-	_, err := m.w.log.Propose(ctx, state.Proposal{Actor: "issuance", Command: &clusterv1.RecordCertificate{Node: m.name, Incarnation: m.incarnation, Store: "node", Claim: claim, Der: []byte(der),
-		Issuer: resource.Issuer(authority, "eu"), RenewAtMs: m.w.log.Clock.Now().Add(60 * 24 * time.Hour).UnixMilli(),
-		Names: []*clusterv1.CertificateName{{Kind: "dns", Value: resource.Last(m.name) + ".example"}}}})
+	_, err := m.w.log.Propose(ctx,
+		state.Proposal{Actor: "issuance",
+			Command: &clusterv1.RecordCertificate{Node: m.name, Incarnation: m.incarnation, Store: "node", Claim: claim, Der: []byte(der),
+				Issuer: resource.Issuer(authority, "eu"), RenewAtMs: m.w.log.Clock.Now().Add(60 * 24 * time.Hour).UnixMilli(),
+				Names: []*clusterv1.CertificateName{{Kind: "dns", Value: resource.Last(m.name) + ".example"}}}})
 	return err
 }
 
@@ -223,7 +243,8 @@ func (m *member) reportBecause(claim string, outcome agentv1.MoveOutcome, detail
 	r := &agentv1.ReportMoveRequest{Claim: claim, Outcome: outcome, Store: m.store, AfterSha256: m.store.LeafSha256, Detail: detail}
 	if outcome == proven { // the only node of a ring needs its own handshakes too
 		for _, p := range m.store.Ports {
-			r.Proofs = append(r.Proofs, &agentv1.Proof{Port: p, Verdict: agentv1.Verdict_VERDICT_ACCEPTED, ServedSha256: m.store.LeafSha256})
+			r.Proofs = append(r.Proofs,
+				&agentv1.Proof{Port: p, Verdict: agentv1.Verdict_VERDICT_ACCEPTED, ServedSha256: m.store.LeafSha256})
 		}
 	}
 	return m.w.fleet.Complete(ctx, m.uid, m.incarnation, r)
@@ -231,13 +252,15 @@ func (m *member) reportBecause(claim string, outcome agentv1.MoveOutcome, detail
 
 func (m *member) prove(claim string) {
 	m.w.t.Helper()
-	tasks, prober, err := m.w.fleet.RequestProofs(ctx, fleet.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
+	tasks, prober, err := m.w.fleet.RequestProofs(ctx,
+		record.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
 		&agentv1.RequestProofsRequest{Claim: claim, Store: "node", Ports: m.store.Ports, LeafSha256: m.store.LeafSha256}, everywhere)
 	m.must(err)
 	for _, by := range m.w.nodes {
 		for i, t := range tasks {
 			if by.name == prober {
-				m.must(m.w.fleet.RecordProof(ctx, by.uid, by.incarnation, t, &agentv1.Proof{Port: m.store.Ports[i], Verdict: agentv1.Verdict_VERDICT_ACCEPTED, ServedSha256: m.store.LeafSha256}))
+				m.must(m.w.fleet.RecordProof(ctx, by.uid, by.incarnation, t,
+					&agentv1.Proof{Port: m.store.Ports[i], Verdict: agentv1.Verdict_VERDICT_ACCEPTED, ServedSha256: m.store.LeafSha256}))
 			}
 		}
 	}

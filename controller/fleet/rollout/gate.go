@@ -7,7 +7,7 @@ import (
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -25,7 +25,7 @@ var notYet = []string{"signer-busy: ", "reload-budget: "}
 
 // MayMove lets a store of a rollout move if its wave is open, and checks every gate again at that moment. A scheduled
 // renewal needs no wave.
-func (Gate) MayMove(a *state.Apply, m fleet.Moving) (owned bool, err error) {
+func (Gate) MayMove(a *state.Apply, m move.Moving) (owned bool, err error) {
 	r, err := liveRow(a.Context(), a.Querier(), m.Cluster)
 	if err != nil || r == nil {
 		return false, err
@@ -36,13 +36,16 @@ func (Gate) MayMove(a *state.Apply, m fleet.Moving) (owned bool, err error) {
 	}
 	switch x.state {
 	case storeFailed, storeBroken:
-		return false, fault.New(fault.Refused, "wave-busy", "store %s of %s failed in rollout %s: %s", m.Store, resource.Short(m.Node), short(r.name), x.detail).
+		return false, fault.New(fault.Refused, "wave-busy", "store %s of %s failed in rollout %s: %s", m.Store,
+			resource.Short(m.Node), short(r.name), x.detail).
 			Do("put it right, then `csm rollout resume %s`", short(r.name))
 	case storePending, storeGone:
-		if len(m.PlanHash) == 0 && (m.Kind == agentv1.MoveKind_MOVE_KIND_RENEW || m.Kind == agentv1.MoveKind_MOVE_KIND_FIRST) || x.state == storeGone {
+		if len(m.PlanHash) == 0 && (m.Kind == agentv1.MoveKind_MOVE_KIND_RENEW || m.Kind == agentv1.MoveKind_MOVE_KIND_FIRST) ||
+			x.state == storeGone {
 			return false, nil
 		}
-		return false, fault.New(fault.Refused, "wave-busy", "the wave of %s in rollout %s is not open", resource.Short(m.Node), short(r.name)).
+		return false, fault.New(fault.Refused, "wave-busy", "the wave of %s in rollout %s is not open",
+			resource.Short(m.Node), short(r.name)).
 			Do("wait: `csm rollout explain %s` says what for", short(r.name))
 	case storeDone:
 		return false, nil
@@ -52,7 +55,8 @@ func (Gate) MayMove(a *state.Apply, m fleet.Moving) (owned bool, err error) {
 		return false, err
 	}
 	if reasons := mayBegin(f, m.Node); len(reasons) > 0 {
-		return false, fault.New(fault.Refused, "wave-busy", "rollout %s: %s", short(r.name), sentences(reasons)).Do("wait: `csm rollout explain %s` says what for", short(r.name))
+		return false, fault.New(fault.Refused, "wave-busy", "rollout %s: %s", short(r.name), sentences(reasons)).
+			Do("wait: `csm rollout explain %s` says what for", short(r.name))
 	}
 	return true, nil
 }
@@ -100,7 +104,7 @@ func sentences(reasons []Reason) string {
 }
 
 // Moved records the outcome and advances the rollout in the same transaction.
-func (Gate) Moved(a *state.Apply, m fleet.Moving) error {
+func (Gate) Moved(a *state.Apply, m move.Moving) error {
 	r, err := liveRow(a.Context(), a.Querier(), m.Cluster)
 	if err != nil || r == nil {
 		return err
@@ -118,7 +122,7 @@ func (Gate) Moved(a *state.Apply, m fleet.Moving) error {
 }
 
 // settle records the outcome of one store's move.
-func settle(a *state.Apply, r *row, x storeRow, m fleet.Moving) error {
+func settle(a *state.Apply, r *row, x storeRow, m move.Moving) error {
 	to := ""
 	switch m.Outcome {
 	case agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN:
@@ -129,11 +133,13 @@ func settle(a *state.Apply, r *row, x storeRow, m fleet.Moving) error {
 		to = storeBroken
 	case agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED:
 		if slices.ContainsFunc(notYet, func(p string) bool { return strings.HasPrefix(m.Detail, p) }) {
-			_, err := a.Exec(`UPDATE rollout_stores SET detail = ? WHERE rollout = ? AND node = ? AND store = ?`, m.Detail, r.name, x.node, x.store)
+			_, err := a.Exec(`UPDATE rollout_stores SET detail = ? WHERE rollout = ? AND node = ? AND store = ?`, m.Detail,
+				r.name, x.node, x.store)
 			return err
 		}
 		if x.refusals+1 < refusalsBorne {
-			_, err := a.Exec(`UPDATE rollout_stores SET refusals = refusals + 1, detail = ? WHERE rollout = ? AND node = ? AND store = ?`, m.Detail, r.name, x.node, x.store)
+			_, err := a.Exec(`UPDATE rollout_stores SET refusals = refusals + 1, detail = ? WHERE rollout = ? AND node = ? AND store = ?`,
+				m.Detail, r.name, x.node, x.store)
 			return err
 		}
 		to = storeFailed

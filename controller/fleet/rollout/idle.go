@@ -16,5 +16,6 @@ func Idle(ctx context.Context, q state.Querier, _ time.Time) error {
 	if !found {
 		return err
 	}
-	return fault.New(fault.Refused, "rollout-runs", "the rollout %s of %s has not ended", resource.Last(name), resource.Short(name)).Do("wait until it has ended, or abort it: `csm rollout status`")
+	return fault.New(fault.Refused, "rollout-runs", "the rollout %s of %s has not ended", resource.Last(name), resource.Short(name)).
+		Do("wait until it has ended, or abort it: `csm rollout status`")
 }

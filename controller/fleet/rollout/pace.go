@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -25,14 +25,15 @@ func moveTook(ctx context.Context, q state.Querier, s Spec) (one, slowest time.D
 		err = r.Scan(&ms)
 		return time.Duration(ms) * time.Millisecond, err
 	}, `SELECT max(s.since_ms) - min(s.told_ms) FROM rollout_stores s JOIN rollouts r ON r.name = s.rollout WHERE r.cluster = ?
-		GROUP BY s.rollout, s.node HAVING min(s.state = ? AND s.told_ms > 0) = 1 ORDER BY r.kind <> ?, max(s.since_ms) DESC LIMIT ?`, s.Cluster, storeDone, s.Kind, recent)
+		GROUP BY s.rollout, s.node HAVING min(s.state = ? AND s.told_ms > 0) = 1 ORDER BY r.kind <> ?, max(s.since_ms) DESC LIMIT ?`,
+		s.Cluster, storeDone, s.Kind, recent)
 	if err != nil {
 		return 0, 0, err
 	}
 	if one, slowest = typical(took); one > 0 {
 		return one, slowest, nil
 	}
-	one, err = fleet.Took(ctx, q, s.Cluster)
+	one, err = move.Took(ctx, q, s.Cluster)
 	return one, one, err
 }
 

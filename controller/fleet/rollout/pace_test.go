@@ -16,7 +16,7 @@ func TestTheSlowestNodesSayNothingOfTheOthers(t *testing.T) {
 		want time.Duration
 		last time.Duration
 	}{
-		"nobody moved":         {nil, 0, 0},
+		"no node moved":        {nil, 0, 0},
 		"a few all count":      {[]time.Duration{time.Second, 3 * time.Second}, 2 * time.Second, 3 * time.Second},
 		"two of twenty do not": {twenty, 10 * time.Second, 10 * time.Second},
 		"one of ten does not":  {twenty[1:11], 10 * time.Second, 10 * time.Second},

@@ -10,7 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -67,7 +68,7 @@ type Left struct {
 
 // planned builds a plan from the current state.
 func planned(ctx context.Context, q state.Querier, s Spec, now time.Time) (Plan, error) {
-	nodes, err := fleet.Standings(ctx, q, s.Cluster, now)
+	nodes, err := move.Standings(ctx, q, s.Cluster, now)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -105,12 +106,12 @@ func paceOf(ctx context.Context, q state.Querier, s Spec) (p Pace, err error) {
 	if p.Look, err = ring.LookTook(ctx, q, s.Cluster); err != nil {
 		return p, err
 	}
-	p.Settles, err = fleet.ReloadDelays(ctx, q, s.Cluster)
+	p.Settles, err = move.ReloadDelays(ctx, q, s.Cluster)
 	return p, err
 }
 
 // Make builds a plan from the nodes' status. It is pure.
-func Make(s Spec, nodes []fleet.Standing, now time.Time, pace Pace) (Plan, error) {
+func Make(s Spec, nodes []move.Standing, now time.Time, pace Pace) (Plan, error) {
 	if err := s.check(); err != nil {
 		return Plan{}, err
 	}
@@ -140,10 +141,12 @@ func Make(s Spec, nodes []fleet.Standing, now time.Time, pace Pace) (Plan, error
 		in = append(in, m)
 	}
 	for n := range wanted {
-		return Plan{}, fault.New(fault.NotFound, "no-node", "%s has no node %.63q", resource.Short(s.Cluster), n).Do("see `csm node list -c %s`", resource.Last(s.Cluster))
+		return Plan{}, fault.New(fault.NotFound, "no-node", "%s has no node %.63q", resource.Short(s.Cluster), n).
+			Do("see `csm node list -c %s`", resource.Last(s.Cluster))
 	}
 	if len(in) == 0 {
-		return p, fault.New(fault.Refused, "nothing-to-do", "no node of %s can take part%s", resource.Short(s.Cluster), firstLeft(p.Left)).Do("see `csm node list -c %s`", resource.Last(s.Cluster))
+		return p, fault.New(fault.Refused, "nothing-to-do", "no node of %s can take part%s", resource.Short(s.Cluster), firstLeft(p.Left)).
+			Do("see `csm node list -c %s`", resource.Last(s.Cluster))
 	}
 	p.Waves = waves(s, in)
 	p.times(now, pace)
@@ -160,15 +163,15 @@ func firstLeft(l []Left) string {
 
 // leftOut returns why a node is excluded, or "". A renewal skips nodes that cannot move now. A rotation step includes
 // them, so that they block the step instead of being forgotten.
-func leftOut(s Spec, n fleet.Standing) string {
+func leftOut(s Spec, n move.Standing) string {
 	switch {
-	case n.Agent == fleet.Pending || n.Incarnation == 0:
+	case n.Agent == record.Pending || n.Incarnation == 0:
 		return "no agent has joined"
-	case n.Agent == fleet.Revoked:
+	case n.Agent == record.Revoked:
 		return "its agent was revoked"
 	case len(n.Stores) == 0:
 		return "its agent has reported no TLS store"
-	case s.Kind == Back && !slices.ContainsFunc(n.Stores, func(st fleet.StoreStanding) bool { return st.Kept }):
+	case s.Kind == Back && !slices.ContainsFunc(n.Stores, func(st move.StoreStanding) bool { return st.Kept }):
 		return "no certificate of another CA is to come back to it"
 	case s.Owner != "":
 		return ""
@@ -182,9 +185,9 @@ func leftOut(s Spec, n fleet.Standing) string {
 }
 
 // unable returns why a node's agent cannot move now, or "" if it can.
-func unable(n fleet.Standing) string {
+func unable(n move.Standing) string {
 	switch {
-	case n.Agent != fleet.Active:
+	case n.Agent != record.Active:
 		return "its agent is " + n.Agent
 	case n.Mode != "manage":
 		return "its agent is in mode " + n.Mode
@@ -204,7 +207,8 @@ func waves(s Spec, in []Member) []Wave {
 	})
 	var out []Wave
 	if c := min(s.Canary, len(in)-1); c > 0 {
-		out = append(out, Wave{Title: "canary", Why: fmt.Sprintf("%d of %d first: a failure here halts before it is many", c, len(in)), Nodes: in[:c:c]})
+		out = append(out, Wave{Title: "canary",
+			Why: fmt.Sprintf("%d of %d first: a failure here halts before it is many", c, len(in)), Nodes: in[:c:c]})
 		in = in[c:]
 	}
 	for _, m := range in {

@@ -3,6 +3,7 @@ package rollout
 import (
 	"context"
 	"encoding/hex"
+	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -68,8 +69,10 @@ func Get(ctx context.Context, q state.Querier, name string, now time.Time) (Roll
 }
 
 func viewOf(ctx context.Context, q state.Querier, r row, now time.Time) (Rollout, error) {
-	v := Rollout{Name: r.name, Spec: r.spec, BakeSeconds: r.spec.Bake.Seconds(), State: r.state, Note: r.note, PlanHash: hex.EncodeToString(r.hash), Reason: r.reason, Creator: r.creator,
-		Back: r.back, Failures: r.failures, CreateTime: state.Time(r.createdMs), StateTime: state.Time(r.stateMs), EndTime: state.Time(r.endMs), Revision: r.revision}
+	v := Rollout{Name: r.name, Spec: r.spec, BakeSeconds: r.spec.Bake.Seconds(), State: r.state, Note: r.note,
+		PlanHash: hex.EncodeToString(r.hash), Reason: r.reason, Creator: r.creator,
+		Back: r.back, Failures: r.failures, CreateTime: state.Time(r.createdMs), StateTime: state.Time(r.stateMs),
+		EndTime: state.Time(r.endMs), Revision: r.revision}
 	f, from, err := factsOf(ctx, q, r, now)
 	if err != nil {
 		return v, err
@@ -85,7 +88,8 @@ func viewOf(ctx context.Context, q state.Querier, r row, now time.Time) (Rollout
 	} else {
 		settled(&f, stores)
 	}
-	titles, err := state.Collect(ctx, q, func(s state.Scanner) (w WaveView, err error) { return w, s.Scan(&w.Title, &w.Why) }, `SELECT title, why FROM rollout_waves WHERE rollout = ? ORDER BY wave`, r.name)
+	titles, err := state.Collect(ctx, q, func(s state.Scanner) (w WaveView, err error) { return w, s.Scan(&w.Title, &w.Why) },
+		`SELECT title, why FROM rollout_waves WHERE rollout = ? ORDER BY wave`, r.name)
 	v.Waves = titles
 	places := map[string]storeRow{}
 	for _, x := range stores {
@@ -94,7 +98,8 @@ func viewOf(ctx context.Context, q state.Querier, r row, now time.Time) (Rollout
 	for _, n := range f.Nodes {
 		x := places[n.Name]
 		w := &v.Waves[n.Wave]
-		w.Nodes = append(w.Nodes, NodeView{Node: n.Name, Datacenter: x.datacenter, Rack: x.rack, Phase: n.Phase, Since: n.Since, Detail: n.Detail})
+		w.Nodes = append(w.Nodes,
+			NodeView{Node: n.Name, Datacenter: x.datacenter, Rack: x.rack, Phase: n.Phase, Since: n.Since, Detail: n.Detail})
 	}
 	for i := range v.Waves {
 		v.Waves[i].State = waveState(v.Waves[i].Nodes)
@@ -104,7 +109,8 @@ func viewOf(ctx context.Context, q state.Querier, r row, now time.Time) (Rollout
 
 // settled resets each node's phase to what it was when the rollout ended, ignoring later moves.
 func settled(f *Facts, stores []storeRow) {
-	words := map[string]string{storePending: Pending, storeOpen: Unproved, storeDone: Proved, storeFailed: Failed, storeBroken: Failed, storeGone: Gone}
+	words := map[string]string{storePending: Pending, storeOpen: Unproved, storeDone: Proved, storeFailed: Failed,
+		storeBroken: Failed, storeGone: Gone}
 	of := map[string]string{}
 	for _, x := range stores {
 		if of[x.node] == "" || x.state != storeDone {
@@ -218,7 +224,7 @@ func (r *Rollouts) List(ctx context.Context, cluster string, limit int) (out []R
 	err = r.read.View(ctx, func(ctx context.Context, q state.Querier) error {
 		where, arg := `WHERE cluster = ?`, cluster
 		if short(cluster) == "-" {
-			where, arg = `WHERE substr(cluster, 1, length(?1)) = ?1`, cluster[:len(cluster)-1]
+			where, arg = `WHERE substr(cluster, 1, length(?1)) = ?1`, strings.TrimSuffix(cluster[:len(cluster)-1], "-/clusters/")
 		}
 		rows, err := state.Collect(ctx, q, scanRow, rowColumns+where+` ORDER BY created_ms DESC, name DESC LIMIT ?2`, arg, limit)
 		for _, x := range rows {

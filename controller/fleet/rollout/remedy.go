@@ -7,7 +7,7 @@ var remedies = map[string]string{
 		"If the table says nothing of your data, name another one: `cql.table` in agent.yaml",
 	"member-unseen":   "wait a minute until gossip has settled. If it has left the ring for good: `csm node remove`; if it runs: `nodetool disablegossip` and `enablegossip` there",
 	"health-unknown":  "see that the agents of two other members run and are connected (`csm node list`). A member without an agent cannot tell: `csm cluster join-command`",
-	"health-unprobed": "let the agents read the ring: `cql` in agent.yaml (docs/agent.md)",
+	"health-unprobed": "let the agents read the ring: `cql` in agent.yaml (docs/guides/agent.md)",
 
 	"ring-no-views":     "let the agents of two members run beside a running Cassandra; `csm node get` says why one cannot list the ring",
 	"ring-few-views":    "let the agents of two members run beside a running Cassandra; a ring with one agent: `csm node renew` moves that node without a rollout",

@@ -110,7 +110,8 @@ const (
 func (s Spec) check() error {
 	switch {
 	case s.Kind != Renew && s.Kind != Trust && s.Kind != Leaf && s.Kind != Shrink && s.Kind != Back:
-		return fault.New(fault.Invalid, "bad-kind", "there is no rollout of kind %.40q", s.Kind).Do("use renew; trust, leaf, shrink and back are steps of a rotation")
+		return fault.New(fault.Invalid, "bad-kind", "there is no rollout of kind %.40q", s.Kind).
+			Do("use renew; trust, leaf, shrink and back are steps of a rotation")
 	case s.Width < 1 || s.Width > maxWidth:
 		return fault.New(fault.Invalid, "bad-width", "%d nodes at once cannot be", s.Width).Do("use 1 to %d", maxWidth)
 	case s.MaxUnavailable < 0 || s.Canary < 0 || s.FailureBudget < 0:
@@ -125,8 +126,10 @@ func (s Spec) check() error {
 }
 
 func (s Spec) wire() *clusterv1.RolloutSpec {
-	w := &clusterv1.RolloutSpec{Cluster: s.Cluster, Kind: s.Kind, Nodes: s.Nodes, Width: uint32(s.Width), MaxUnavailable: uint32(s.MaxUnavailable), Canary: uint32(s.Canary),
-		BakeMs: s.Bake.Milliseconds(), FailureBudget: uint32(s.FailureBudget), Windows: s.Windows, Blackouts: s.Blackouts, Authority: s.Authority, Owner: s.Owner, Undo: s.Undo, Aside: s.Aside,
+	w := &clusterv1.RolloutSpec{Cluster: s.Cluster, Kind: s.Kind, Nodes: s.Nodes, Width: uint32(s.Width),
+		MaxUnavailable: uint32(s.MaxUnavailable), Canary: uint32(s.Canary),
+		BakeMs: s.Bake.Milliseconds(), FailureBudget: uint32(s.FailureBudget), Windows: s.Windows, Blackouts: s.Blackouts,
+		Authority: s.Authority, Owner: s.Owner, Undo: s.Undo, Aside: s.Aside,
 		Gradual: s.Gradual}
 	if !s.Start.IsZero() {
 		w.StartMs = s.Start.UnixMilli()
@@ -143,8 +146,10 @@ func (s Spec) encoded() ([]byte, error) {
 }
 
 func specOf(w *clusterv1.RolloutSpec) Spec {
-	s := Spec{Cluster: w.GetCluster(), Kind: w.GetKind(), Nodes: w.GetNodes(), Width: int(w.GetWidth()), MaxUnavailable: int(w.GetMaxUnavailable()), Canary: int(w.GetCanary()),
-		Bake: time.Duration(w.GetBakeMs()) * time.Millisecond, FailureBudget: int(w.GetFailureBudget()), Windows: w.GetWindows(), Blackouts: w.GetBlackouts(),
+	s := Spec{Cluster: w.GetCluster(), Kind: w.GetKind(), Nodes: w.GetNodes(), Width: int(w.GetWidth()),
+		MaxUnavailable: int(w.GetMaxUnavailable()), Canary: int(w.GetCanary()),
+		Bake: time.Duration(w.GetBakeMs()) * time.Millisecond, FailureBudget: int(w.GetFailureBudget()),
+		Windows: w.GetWindows(), Blackouts: w.GetBlackouts(),
 		Authority: w.GetAuthority(), Owner: w.GetOwner(), Undo: w.GetUndo(), Aside: w.GetAside(), Gradual: w.GetGradual()}
 	if w.GetStartMs() != 0 {
 		s.Start = time.UnixMilli(w.StartMs).UTC()
@@ -168,7 +173,8 @@ func New(read Reader, log state.Log, clock clockwork.Clock) *Rollouts {
 }
 
 func (r *Rollouts) propose(ctx context.Context, cluster, actor, reason string, c proto.Message) (*clusterv1.RolloutReply, error) {
-	return state.Reply[*clusterv1.RolloutReply](ctx, r.log, state.Proposal{Command: c, Actor: actor, Tenant: resource.Segment(cluster, "tenants"), Reason: reason})
+	return state.Reply[*clusterv1.RolloutReply](ctx, r.log,
+		state.Proposal{Command: c, Actor: actor, Tenant: resource.Segment(cluster, "tenants"), Reason: reason})
 }
 
 // Plan builds a plan from this controller's state. It changes nothing.
@@ -215,7 +221,8 @@ func (r *Rollouts) Watch(ctx context.Context) error {
 	})
 	for _, c := range due.clusters {
 		if err == nil {
-			_, err = state.Reply[*clusterv1.AskedHealth](ctx, r.log, state.Proposal{Command: &clusterv1.AskHealth{Cluster: c}, Actor: "rollout watch", Tenant: resource.Segment(c, "tenants")})
+			_, err = state.Reply[*clusterv1.AskedHealth](ctx, r.log,
+				state.Proposal{Command: &clusterv1.AskHealth{Cluster: c}, Actor: "rollout watch", Tenant: resource.Segment(c, "tenants")})
 		}
 	}
 	for _, name := range due.rollouts {
@@ -231,5 +238,6 @@ func (r *Rollouts) Watch(ctx context.Context) error {
 func nameOf(cluster, id string) string { return cluster + "/rollouts/" + id }
 
 func noRollout(name string) error {
-	return fault.New(fault.NotFound, "no-rollout", "there is no rollout %.200q", strings.TrimPrefix(name, "tenants/")).Do("see `csm rollout list`")
+	return fault.New(fault.NotFound, "no-rollout", "there is no rollout %.200q", strings.TrimPrefix(name, "tenants/")).
+		Do("see `csm rollout list`")
 }

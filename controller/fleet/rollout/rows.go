@@ -44,7 +44,8 @@ const rowColumns = `SELECT name, state, back, spec, plan_hash, reason, note, cre
 
 func scanRow(s state.Scanner) (r row, err error) {
 	var b []byte
-	if err := s.Scan(&r.name, &r.state, &r.back, &b, &r.hash, &r.reason, &r.note, &r.creator, &r.failures, &r.awaits, &r.awaitsMs, &r.createdMs, &r.stateMs, &r.endMs, &r.revision, &r.look, &r.lookWave); err != nil {
+	if err := s.Scan(&r.name, &r.state, &r.back, &b, &r.hash, &r.reason, &r.note, &r.creator, &r.failures, &r.awaits,
+		&r.awaitsMs, &r.createdMs, &r.stateMs, &r.endMs, &r.revision, &r.look, &r.lookWave); err != nil {
 		return r, err
 	}
 	var w clusterv1.RolloutSpec
@@ -90,15 +91,18 @@ const storeColumns = `SELECT wave, node, store, incarnation, datacenter, rack, s
 
 func scanStore(s state.Scanner) (*storeRow, error) {
 	x := &storeRow{}
-	err := s.Scan(&x.wave, &x.node, &x.store, &x.incarnation, &x.datacenter, &x.rack, &x.state, &x.detail, &x.generation, &x.before, &x.authority, &x.named, &x.refusals, &x.sinceMs)
+	err := s.Scan(&x.wave, &x.node, &x.store, &x.incarnation, &x.datacenter, &x.rack, &x.state, &x.detail, &x.generation,
+		&x.before, &x.authority, &x.named, &x.refusals, &x.sinceMs)
 	return x, err
 }
 
 // storesOf reads the stores of a rollout, by wave, node and store.
 func storesOf(ctx context.Context, q state.Querier, rollout string) ([]storeRow, error) {
-	byNode, err := state.Derived[*storeRow]{Name: rollout, From: map[string]string{"rollout_stores": "node"}, Child: func(x **storeRow) string { return (*x).node },
+	byNode, err := state.Derived[*storeRow]{Name: rollout, From: map[string]string{"rollout_stores": "node"},
+		Child: func(x **storeRow) string { return (*x).node },
 		Read: func(ctx context.Context, q state.Querier, first, last string) ([]*storeRow, error) {
-			return state.Collect(ctx, q, scanStore, storeColumns+`WHERE rollout = ? AND node BETWEEN ? AND ? ORDER BY node, store`, rollout, first, last)
+			return state.Collect(ctx, q, scanStore, storeColumns+`WHERE rollout = ? AND node BETWEEN ? AND ? ORDER BY node, store`,
+				rollout, first, last)
 		}}.Of(ctx, q, resource.Parent(rollout))
 	slices.SortStableFunc(byNode, func(a, b *storeRow) int { return cmp.Compare(a.wave, b.wave) })
 	out := make([]storeRow, len(byNode))
@@ -118,7 +122,8 @@ func storeOf(ctx context.Context, q state.Querier, rollout, node, store string) 
 }
 
 func setStore(a *state.Apply, rollout string, x storeRow, st, detail string) error {
-	_, err := a.Exec(`UPDATE rollout_stores SET state = ?, detail = ?, since_ms = ? WHERE rollout = ? AND node = ? AND store = ?`, st, detail, a.Now.UnixMilli(), rollout, x.node, x.store)
+	_, err := a.Exec(`UPDATE rollout_stores SET state = ?, detail = ?, since_ms = ? WHERE rollout = ? AND node = ? AND store = ?`,
+		st, detail, a.Now.UnixMilli(), rollout, x.node, x.store)
 	return err
 }
 

@@ -111,7 +111,8 @@ func (k *walk) finish(t *rapid.T) {
 }
 
 func (k *walk) people(t *rapid.T) {
-	switch what := rapid.SampledFrom([]string{"pause", "resume", "resume", "abort", "rollback", "freeze", "unfreeze", "renew"}).Draw(t, "what"); what {
+	switch what := rapid.SampledFrom([]string{"pause", "resume", "resume", "abort", "rollback", "freeze", "unfreeze", "renew"}).Draw(t,
+		"what"); what {
 	case "freeze":
 		k.frozen = k.sane(t, k.fleet.Freeze(ctx, cluster, "stop", time.Time{}, ann)) || k.frozen
 	case "unfreeze":
@@ -181,8 +182,9 @@ func (k *walk) check(t *rapid.T) {
 		if s.Installed > s.Generation {
 			t.Fatalf("%s has installed generation %d of %d", m.name, s.Installed, s.Generation)
 		}
-		if r.State == rollout.Aborted && s.Installed < s.Generation && s.Reason != "asked" && !k.renewals[s.Generation] && n.Claim == nil && s.State != "failed" && !s.Unproved {
-			t.Fatalf("an aborted rollout left the wish of %s behind: %+v", m.name, s)
+		if r.State == rollout.Aborted && s.Installed < s.Generation && s.Reason != "asked" && !k.renewals[s.Generation] &&
+			n.Claim == nil && s.State != "failed" && !s.Unproved {
+			t.Fatalf("an aborted rollout left the request of %s behind: %+v", m.name, s)
 		}
 	}
 }
@@ -195,7 +197,8 @@ func TestNoOrderOfEventsOpensAWaveTooEarlyOrTooWide(t *testing.T) {
 		k := &walk{world: newWorld(t, racks...), claims: map[*member]string{}, renewals: map[uint64]bool{}}
 		defer k.log.Close()
 		r.Repeat(map[string]func(*rapid.T){
-			"start": k.start, "claim": k.claim, "claim more": k.claim, "finish": k.finish, "finish more": k.finish, "people": k.people, "neighbours": k.neighbours, "advance": k.advance,
+			"start": k.start, "claim": k.claim, "claim more": k.claim, "finish": k.finish, "finish more": k.finish,
+			"people": k.people, "neighbours": k.neighbours, "advance": k.advance,
 			"time": func(t *rapid.T) {
 				k.log.Clock.Advance(time.Duration(rapid.IntRange(1, 20).Draw(t, "minutes")) * time.Minute)
 			},

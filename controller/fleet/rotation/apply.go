@@ -7,15 +7,16 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// applyStart makes the plan again from the state, compares it with the one that a person has read, and begins.
+// applyStart recomputes the plan, compares it with the one that the operator confirmed, and starts the rotation.
 func (m machine) applyStart(a *state.Apply, c *clusterv1.StartRotation) (*clusterv1.StartRotationReply, error) {
 	if c.Reason == "" {
 		return nil, fault.NoReason()
@@ -36,7 +37,7 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartRotation) (*cluste
 	if err := insert(a, r); err != nil {
 		return nil, err
 	}
-	if err := m.pin(a, r, r.before); err != nil {
+	if err := m.pinAuthority(a, r, r.before); err != nil {
 		return nil, err
 	}
 	next, err := authority.InState(a.Context(), a.Querier(), r.after)
@@ -44,7 +45,7 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartRotation) (*cluste
 		return nil, err
 	}
 	if r.kind != Rekey {
-		if _, err := fleet.AddAnchors(a, r.cluster, next.Roots(a.Now)); err != nil {
+		if _, err := trust.AddAnchors(a, r.cluster, next.Roots(a.Now)); err != nil {
 			return nil, err
 		}
 	}
@@ -55,18 +56,19 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartRotation) (*cluste
 	if err != nil {
 		return nil, err
 	}
-	return &clusterv1.StartRotationReply{Name: r.name}, event(a, r, fmt.Sprintf("started (%s, %s to %s%s): %s", r.kind, short(r.before), short(r.after), r.urgency(), c.Reason))
+	return &clusterv1.StartRotationReply{Name: r.name}, event(a, r,
+		fmt.Sprintf("started (%s, %s to %s%s): %s", r.kind, short(r.before), short(r.after), r.urgency(), c.Reason))
 }
 
-// pin says for each store that there is who signs its next leaf, so that the cluster's own choice holds for those that join.
-func (m machine) pin(a *state.Apply, r row, authority string) error {
-	standings, err := fleet.Standings(a.Context(), a.Querier(), r.cluster, a.Now)
+// pinAuthority sets the authority of each existing store, so that the cluster's own authority applies only to nodes that join.
+func (m machine) pinAuthority(a *state.Apply, r row, authority string) error {
+	standings, err := move.Standings(a.Context(), a.Querier(), r.cluster, a.Now)
 	if err != nil {
 		return err
 	}
 	for _, n := range standings {
 		for _, s := range n.Stores {
-			if err := fleet.SetAuthority(a, n.Node, s.Store, authority); err != nil {
+			if err := move.SetAuthority(a, n.Node, s.Store, authority); err != nil {
 				return err
 			}
 		}
@@ -74,7 +76,7 @@ func (m machine) pin(a *state.Apply, r row, authority string) error {
 	return nil
 }
 
-// applyAdvance does what Decide says. It can be asked by anybody at any time: it does nothing that is not due.
+// applyAdvance carries out the result of Decide. It is safe to propose at any time, because it does only what is due.
 func (m machine) applyAdvance(a *state.Apply, c *clusterv1.AdvanceRotation) (*clusterv1.AdvanceRotationReply, error) {
 	r, err := get(a.Context(), a.Querier(), c.Name)
 	if err != nil {
@@ -88,10 +90,10 @@ func (m machine) applyAdvance(a *state.Apply, c *clusterv1.AdvanceRotation) (*cl
 	if r.phase.Ended() {
 		return &clusterv1.AdvanceRotationReply{Action: string(Rest)}, m.finish(a, r, v)
 	}
-	if err := m.welcome(a, r, &v); err != nil {
+	if err := m.includeReturned(a, r, &v); err != nil {
 		return nil, err
 	}
-	if err := m.tend(a, r, v); err != nil {
+	if err := m.raiseLateMembers(a, r, v); err != nil {
 		return nil, err
 	}
 	d := m.gates.Decide(v)
@@ -106,8 +108,8 @@ func (m machine) applyAdvance(a *state.Apply, c *clusterv1.AdvanceRotation) (*cl
 	return &clusterv1.AdvanceRotationReply{Action: string(d.Action)}, err
 }
 
-// begin opens waves for all that lack what the phase asks for.
-func (m machine) begin(a *state.Apply, r row, v View, nodes []fleet.Standing) error {
+// begin starts waves for the members that lack what the phase requires.
+func (m machine) begin(a *state.Apply, r row, v View, nodes []move.Standing) error {
 	w := Wave{Cluster: r.cluster, Owner: r.name, PlanHash: r.planHash, Bake: r.bake, Reason: fmt.Sprintf("%s: %s", short(r.name), r.phase)}
 	switch r.phase {
 	case phases.Distribute:
@@ -143,19 +145,22 @@ func (m machine) begin(a *state.Apply, r row, v View, nodes []fleet.Standing) er
 			return err
 		}
 	}
-	if _, err := a.Exec(`UPDATE rotations SET rollout = ?, canary = iif(? <> '', ?, canary), rounds = rounds + 1, updated_ms = ?, revision = ? WHERE name = ?`, name, first, first, a.Now.UnixMilli(), a.Index, r.name); err != nil {
+	if _, err := a.Exec(`UPDATE rotations SET rollout = ?, canary = iif(? <> '', ?, canary), rounds = rounds + 1, updated_ms = ?, revision = ? WHERE name = ?`,
+		name, first, first, a.Now.UnixMilli(), a.Index, r.name); err != nil {
 		return err
 	}
 	if first != "" {
-		return event(a, r, fmt.Sprintf("%s goes first (%s); the others follow when its clients have connected anew", short(first), short(name)))
+		return event(a, r, fmt.Sprintf("%s goes first (%s); the others follow when its clients have connected anew",
+			short(first), short(name)))
 	}
 	return event(a, r, fmt.Sprintf("waves begin: %s for %d nodes (%s)", w.Kind, len(w.Members), short(name)))
 }
 
-// nothing stands for waves that had nobody to move.
+// nothing is the rollout name of a phase that had no member to move.
 const nothing = "none"
 
-// onlyMarkers says that every truststore is as it should be, and what is not proved needs a newer leaf of the CA before.
+// onlyMarkers reports whether all truststores are complete, and the remaining proofs only need a newer leaf of the old
+// CA.
 func onlyMarkers(v View) bool {
 	for _, m := range v.Members {
 		for _, s := range m.Stores {
@@ -170,7 +175,7 @@ func onlyMarkers(v View) bool {
 	return true
 }
 
-// lacks says whether waves of this phase would give a member something.
+// lacks reports whether the waves of this phase would change a member.
 func lacks(v View, m Member) bool {
 	for _, s := range m.Stores {
 		if lacking(v, s) {
@@ -180,11 +185,11 @@ func lacks(v View, m Member) bool {
 	return false
 }
 
-// enter does what belongs to the beginning of a phase, then enters it.
+// enter prepares a phase and then enters it.
 func (m machine) enter(a *state.Apply, r row, to phases.Phase) error {
 	switch to {
-	case phases.Reissue: // who joins from now on gets its first leaf of the CA that comes; those that are there by waves
-		if err := fleet.SetClusterAuthority(a, r.cluster, r.after); err != nil {
+	case phases.Reissue: // From now on, a node that joins gets its first leaf from the new CA. Existing nodes follow in waves.
+		if err := trust.SetClusterAuthority(a, r.cluster, r.after); err != nil {
 			return err
 		}
 	case phases.Withdrawing:
@@ -196,11 +201,11 @@ func (m machine) enter(a *state.Apply, r row, to phases.Phase) error {
 			return err
 		}
 	case phases.Done, phases.RolledBack:
-		if err := m.pin(a, r, ""); err != nil {
+		if err := m.pinAuthority(a, r, ""); err != nil {
 			return err
 		}
 		if r.kind == Takeover {
-			if err := fleet.ForgetPreviousLeaves(a, r.cluster); err != nil {
+			if err := move.ForgetPreviousLeaves(a, r.cluster); err != nil {
 				return err
 			}
 		}
@@ -208,7 +213,7 @@ func (m machine) enter(a *state.Apply, r row, to phases.Phase) error {
 	return enter(a, r, to, fmt.Sprintf("every gate of %s holds: %s begins", r.phase, to))
 }
 
-// applyControl pauses, resumes, or turns round.
+// applyControl pauses, resumes or rolls back a rotation.
 func (m machine) applyControl(a *state.Apply, c *clusterv1.ControlRotation) (*clusterv1.Empty, error) {
 	r, err := get(a.Context(), a.Querier(), c.Name)
 	switch {
@@ -218,7 +223,8 @@ func (m machine) applyControl(a *state.Apply, c *clusterv1.ControlRotation) (*cl
 		return nil, ended(r)
 	}
 	if len(c.Exceptions) > 0 && c.Verb == "pause" {
-		return nil, fault.New(fault.Invalid, "bad-exceptions", "nothing is waited for while it is paused, so nothing is named").Do("`csm rotation resume --except ID --reason ...`")
+		return nil, fault.New(fault.Invalid, "bad-exceptions", "nothing is waited for while it is paused, so nothing is named").
+			Do("`csm rotation resume --except ID --reason ...`")
 	}
 	switch c.Verb {
 	case "pause":
@@ -236,7 +242,8 @@ func (m machine) pause(a *state.Apply, r row, on bool, message string) error {
 	if on {
 		paused = 1
 	}
-	if _, err := a.Exec(`UPDATE rotations SET paused = ?, updated_ms = ?, revision = ? WHERE name = ?`, paused, a.Now.UnixMilli(), a.Index, r.name); err != nil {
+	if _, err := a.Exec(`UPDATE rotations SET paused = ?, updated_ms = ?, revision = ? WHERE name = ?`, paused,
+		a.Now.UnixMilli(), a.Index, r.name); err != nil {
 		return err
 	}
 	if on {
@@ -247,7 +254,7 @@ func (m machine) pause(a *state.Apply, r row, on bool, message string) error {
 	return event(a, r, message)
 }
 
-// set tells the waves of the phase, if there are any.
+// set pauses, resumes or aborts the waves of the phase, if there are any.
 func (m machine) set(a *state.Apply, r row, verb, reason string) error {
 	if r.rollout == "" || r.rollout == nothing {
 		return nil
@@ -255,8 +262,8 @@ func (m machine) set(a *state.Apply, r row, verb, reason string) error {
 	return m.waves.Set(a, r.rollout, verb, reason)
 }
 
-// resume goes on. Waves that were stopped, or halted, begin again for those that still lack something.
-// Clients that it names are not waited for from now on.
+// resume restarts stopped or halted waves for the members that are not done. The rotation stops waiting for the clients
+// that the command names.
 func (m machine) resume(a *state.Apply, r row, c *clusterv1.ControlRotation) error {
 	v, err := look(a.Context(), a.Querier(), a.Now, r).view(m.waves)
 	if err != nil {
@@ -274,12 +281,12 @@ func (m machine) resume(a *state.Apply, r row, c *clusterv1.ControlRotation) err
 	case "paused", "halted":
 		return m.set(a, r, "resume", "the rotation goes on")
 	}
-	_, err = a.Exec(`UPDATE rotations SET rollout = '' WHERE name = ?`, r.name) // it ended early: new waves for those that lack something
+	_, err = a.Exec(`UPDATE rotations SET rollout = '' WHERE name = ?`, r.name) // The waves ended early. Start new ones for the members that are not done.
 	return err
 }
 
-// rollback turns round: leaves of the CA before again, then the new anchors go. After the retire began there is no way back:
-// somebody may trust the CA before no more.
+// rollback reissues leaves from the old CA and then withdraws the new anchors. It is refused once the retire has begun,
+// because a node may no longer trust the old CA.
 func (m machine) rollback(a *state.Apply, r row, c *clusterv1.ControlRotation) error {
 	reason := c.Reason
 	switch {
@@ -301,16 +308,16 @@ func (m machine) rollback(a *state.Apply, r row, c *clusterv1.ControlRotation) e
 	}
 	if named, err := nameExceptions(v, c.Exceptions); err != nil {
 		return err
-	} else if reasons := m.gates.wayBack(named); len(reasons) > 0 {
+	} else if reasons := m.gates.rollbackReasons(named); len(reasons) > 0 {
 		return refusal(reasons)
 	}
 	if err := m.set(a, r, "abort", "the rotation turns round: "+reason); err != nil {
 		return err
 	}
-	if err := fleet.SetClusterAuthority(a, r.cluster, r.before); err != nil {
+	if err := trust.SetClusterAuthority(a, r.cluster, r.before); err != nil {
 		return err
 	}
-	if err := m.pin(a, r, r.before); err != nil {
+	if err := m.pinAuthority(a, r, r.before); err != nil {
 		return err
 	}
 	if _, err := a.Exec(`UPDATE rotations SET paused = 0 WHERE name = ?`, r.name); err != nil {
@@ -322,7 +329,7 @@ func (m machine) rollback(a *state.Apply, r row, c *clusterv1.ControlRotation) e
 	return enter(a, r, phases.Undoing, "turned round: "+reason)
 }
 
-// applyRetire withdraws the anchors of the CA before: by a person, with the hash of what that person has read.
+// applyRetire withdraws the old CA's anchors. An operator must confirm it with the hash of the plan.
 func (m machine) applyRetire(a *state.Apply, c *clusterv1.RetireRotation) (*clusterv1.Empty, error) {
 	r, err := get(a.Context(), a.Querier(), c.Name)
 	switch {
@@ -331,7 +338,9 @@ func (m machine) applyRetire(a *state.Apply, c *clusterv1.RetireRotation) (*clus
 	case r.phase.Ended():
 		return nil, ended(r)
 	case r.phase != phases.Reissued:
-		return nil, fault.New(fault.Refused, "rotation-phase", "the rotation is in phase %s: the CA before goes only when every member is proved without it", r.phase).Do("see `csm rotation explain`")
+		return nil, fault.New(fault.Refused, "rotation-phase",
+			"the rotation is in phase %s: the CA before goes only when every member is proved without it", r.phase).
+			Do("see `csm rotation explain`")
 	case c.Reason == "":
 		return nil, fault.NoReason()
 	}
@@ -359,23 +368,23 @@ func (m machine) applyRetire(a *state.Apply, c *clusterv1.RetireRotation) (*clus
 	return &clusterv1.Empty{}, enter(a, r, phases.Retire, "retired by hand: "+c.Reason)
 }
 
-// retire leaves the CA before to nobody: whoever joins is of the new one, and the anchors go. Every gate of StepRetire was asked.
+// retire makes the new CA the cluster's authority and withdraws the old anchors. The gates of StepRetire have passed.
 func (m machine) retire(a *state.Apply, r row) error {
-	if err := m.pin(a, r, ""); err != nil {
+	if err := m.pinAuthority(a, r, ""); err != nil {
 		return err
 	}
 	return withdraw(a, r, phases.Retire)
 }
 
-// withdraw takes the anchors that go in a phase out of what nodes are told to trust.
+// withdraw removes the anchors that a phase drops from the nodes' targets.
 func withdraw(a *state.Apply, r row, phase phases.Phase) error {
-	if sums := r.goes(phase); len(sums) > 0 {
-		return fleet.WithdrawAnchors(a, r.trust, sums)
+	if sums := r.withdrawnAnchors(phase); len(sums) > 0 {
+		return trust.WithdrawAnchors(a, r.trust, sums)
 	}
 	return nil
 }
 
-// except writes down who may break, by the names that the plan or the reasons give.
+// except records the clients that may lose access, by the names that the plan or the reasons show.
 func except(a *state.Apply, r row, v View, names []string, reason string) error {
 	if len(names) == 0 {
 		return nil
@@ -387,7 +396,8 @@ func except(a *state.Apply, r row, v View, names []string, reason string) error 
 		return err
 	}
 	for _, x := range names {
-		if _, err := a.Exec(`INSERT INTO rotation_exceptions (rotation, client, reason, actor) VALUES (?,?,?,?) ON CONFLICT DO NOTHING`, r.name, x, reason, a.Envelope.GetActor()); err != nil {
+		if _, err := a.Exec(`INSERT INTO rotation_exceptions (rotation, client, reason, actor) VALUES (?,?,?,?) ON CONFLICT DO NOTHING`,
+			r.name, x, reason, a.Envelope.GetActor()); err != nil {
 			return err
 		}
 		if err := event(a, r, "not waited for any more: "+x+": "+reason); err != nil {
@@ -404,7 +414,7 @@ func nameExceptions(v View, names []string) (View, error) {
 		found := n == exceptLinks || n == exceptSeen || n == exceptUnseen
 		for i := range members {
 			if v.Kind == Takeover && members[i].Node != "" && keepsOurs(members[i]) == n {
-				members[i].Stores, found = staying(members[i].Stores), true
+				members[i].Stores, found = markKeepOurs(members[i].Stores), true
 			}
 		}
 		for i := range clients {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Aside is a member that a person took out of the count while it is down.
+// Aside is a member that is down and that an operator has excluded from the gates.
 type Aside struct {
 	HostID      string    `json:"hostId"`
 	Node        string    `json:"node,omitempty"`
@@ -28,7 +28,9 @@ func asidesOf(ctx context.Context, q state.Querier, rotation string) ([]Aside, e
 }
 
 func asidesWhere(ctx context.Context, q state.Querier, where string, args ...any) ([]Aside, error) {
-	rows, err := q.QueryContext(ctx, `SELECT host_id, node, incarnation, reason, actor, time_ms FROM rotation_asides WHERE `+where+` ORDER BY host_id, rotation`, args...)
+	rows, err := q.QueryContext(ctx,
+		`SELECT host_id, node, incarnation, reason, actor, time_ms FROM rotation_asides WHERE `+where+
+			` ORDER BY host_id, rotation`, args...)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +65,8 @@ func exceptionsOf(ctx context.Context, q state.Querier, rotation string) (map[st
 	return out, rows.Err()
 }
 
-// applySetAside takes a member out of the count. Only one that is down may be: a live one that trusts too little would be cut off.
+// applySetAside excludes a member from the gates. It must be down, because a live member without the new anchors would
+// be cut off.
 func (m machine) applySetAside(a *state.Apply, c *clusterv1.SetAsideMember) (*clusterv1.Empty, error) {
 	r, err := get(a.Context(), a.Querier(), c.Name)
 	switch {
@@ -83,9 +86,11 @@ func (m machine) applySetAside(a *state.Apply, c *clusterv1.SetAsideMember) (*cl
 		case x.HostID != c.Member && (x.Node == "" || x.Node != c.Member):
 			continue
 		case x.Incarnation != c.Incarnation:
-			return nil, fault.New(fault.Stale, "other-incarnation", "%.200q is at incarnation %d, not %d", c.Member, x.Incarnation, c.Incarnation).Do("look again: `csm rotation explain`")
+			return nil, fault.New(fault.Stale, "other-incarnation", "%.200q is at incarnation %d, not %d", c.Member,
+				x.Incarnation, c.Incarnation).Do("look again: `csm rotation explain`")
 		case x.Up:
-			return nil, fault.New(fault.Refused, "member-up", "%.200q is up: a member that serves cannot be left out, it would lose its peers", c.Member).
+			return nil, fault.New(fault.Refused, "member-up",
+				"%.200q is up: a member that serves cannot be left out, it would lose its peers", c.Member).
 				Do("let it take the new trust: `csm why NODE`; or stop its Cassandra first")
 		}
 		if _, err := a.Exec(`INSERT INTO rotation_asides (rotation, host_id, node, incarnation, reason, actor, time_ms) VALUES (?,?,?,?,?,?,?)
@@ -103,15 +108,15 @@ func (m machine) applySetAside(a *state.Apply, c *clusterv1.SetAsideMember) (*cl
 		if err := m.excuse(a, r, v); err != nil {
 			return nil, err
 		}
-		return &clusterv1.Empty{}, m.tend(a, r, v)
+		return &clusterv1.Empty{}, m.raiseLateMembers(a, r, v)
 	}
 	return nil, fault.New(fault.NotFound, "no-member", "the ring has no member %.200q", c.Member).Do("see `csm rotation explain`")
 }
 
-// back says whether a member that was set aside is up again.
+// back reports whether a member that was set aside is up again.
 func (m Member) back() bool { return m.Aside != "" && m.Up }
 
-// leftOut are the members that nothing waits for now, by host id and by full name of the node.
+// leftOut returns the host IDs and full node names of the members that are currently excluded.
 func leftOut(v View) (out []string) {
 	for _, m := range v.Members {
 		if !m.left() {
@@ -124,7 +129,7 @@ func leftOut(v View) (out []string) {
 	return out
 }
 
-// excuse tells the waves that are under way who is left out.
+// excuse passes the excluded members to the running waves.
 func (m machine) excuse(a *state.Apply, r row, v View) error {
 	if r.rollout == "" || r.rollout == nothing {
 		return nil
@@ -132,8 +137,8 @@ func (m machine) excuse(a *state.Apply, r row, v View) error {
 	return m.waves.Excuse(a, r.rollout, leftOut(v))
 }
 
-// welcome ends the setting aside of members that are up again: who goes down once more after that is waited for, as before.
-func (m machine) welcome(a *state.Apply, r row, v *View) error {
+// includeReturned includes members again that are up. If such a member goes down later, the rotation waits for it.
+func (m machine) includeReturned(a *state.Apply, r row, v *View) error {
 	came := false
 	for i := range v.Members {
 		x := &v.Members[i]
@@ -154,22 +159,22 @@ func (m machine) welcome(a *state.Apply, r row, v *View) error {
 	return m.excuse(a, r, *v)
 }
 
-// tend raises the stores of members that no wave takes along, so that their agents bring them up to date when they come back.
-func (m machine) tend(a *state.Apply, r row, v View) error {
-	wishes, err := r.untold(a.Context(), a.Querier(), m.waves, v)
+// raiseLateMembers raises the stores of members outside the waves, so that their agents catch up when they return.
+func (m machine) raiseLateMembers(a *state.Apply, r row, v View) error {
+	wishes, err := r.pendingRequests(a.Context(), a.Querier(), m.waves, v)
 	for _, w := range wishes {
 		if err == nil {
-			_, err = fleet.RaiseStore(a, w)
+			_, err = move.RaiseStore(a, w)
 		}
 	}
 	return err
 }
 
-// untold are the wishes of members that no wave takes along, as far as they have not been told.
-func (r row) untold(ctx context.Context, q state.Querier, waves Waves, v View) (out []fleet.MoveRequest, err error) {
+// pendingRequests returns the moves that members outside the waves need and have not been asked for yet.
+func (r row) pendingRequests(ctx context.Context, q state.Querier, waves Waves, v View) (out []move.Request, err error) {
 	for _, m := range v.Members {
 		for _, s := range m.Stores {
-			w := r.wish(m, s)
+			w := r.moveRequest(m, s)
 			if w.Move == agentv1.MoveKind_MOVE_KIND_UNSPECIFIED || w.Move == s.Move && (w.Authority == "" || w.Authority == s.Signer) {
 				continue
 			}
@@ -186,17 +191,18 @@ func (r row) untold(ctx context.Context, q state.Querier, waves Waves, v View) (
 	return out, nil
 }
 
-// wish is what a store must do next, alone, to be up to date, from the phase on in which that matters to others: one move after the
-// other, trust before the leaf and the leaf before what goes, as its agent demands. It is for members that were set aside, until the
-// end and after it, and while the rotation runs for those that came up with files of before. Pure.
-func (r row) wish(m Member, s Store) fleet.MoveRequest {
-	trust, shrink := fleet.MoveRequest{Move: agentv1.MoveKind_MOVE_KIND_TRUST}, fleet.MoveRequest{Move: agentv1.MoveKind_MOVE_KIND_SHRINK}
-	leaf := func(authority string) fleet.MoveRequest {
-		return fleet.MoveRequest{Move: agentv1.MoveKind_MOVE_KIND_RENEW, Authority: authority, TakeOver: r.kind == Takeover}
+// moveRequest returns the next move that a store needs to catch up. Agents require the order trust, leaf, withdrawal.
+// It applies to members that were set aside, also after the rotation has ended, and to members that started with
+// outdated files during the rotation.
+func (r row) moveRequest(m Member, s Store) move.Request {
+	trust, shrink := move.Request{Move: agentv1.MoveKind_MOVE_KIND_TRUST}, move.Request{Move: agentv1.MoveKind_MOVE_KIND_SHRINK}
+	leaf := func(authority string) move.Request {
+		return move.Request{Move: agentv1.MoveKind_MOVE_KIND_RENEW, Authority: authority, TakeOver: r.kind == Takeover}
 	}
 	old := func(side phases.Side) bool { return s.Behind && s.Leaf != side && s.Files != side }
 	alone := m.left() || m.Aside != "" && r.phase.Ended()
-	leaves := r.phase == phases.Reissue || r.phase == phases.Reissued || (r.phase == phases.Retire || r.phase == phases.Done) && r.kind != Takeover
+	leaves := r.phase == phases.Reissue || r.phase == phases.Reissued ||
+		(r.phase == phases.Retire || r.phase == phases.Done) && r.kind != Takeover
 	switch {
 	case m.Node == "" || !m.Active:
 	case s.Owed == trust.Move:
@@ -213,26 +219,26 @@ func (r row) wish(m Member, s Store) fleet.MoveRequest {
 	case leaves && old(phases.After):
 		return leaf(r.after)
 	case r.phase.Undo() && r.kind == Takeover && s.Kept && !s.Stays && s.Gone == "" && s.Leaf != phases.Before:
-		return fleet.MoveRequest{Move: agentv1.MoveKind_MOVE_KIND_GIVE_BACK}
+		return move.Request{Move: agentv1.MoveKind_MOVE_KIND_GIVE_BACK}
 	case r.phase.Undo() && r.kind != Takeover && old(phases.Before):
 		return leaf(r.before)
 	case (r.phase == phases.Retire || r.phase == phases.Withdrawing) && s.Behind || s.Stale:
 		return shrink
 	}
-	return fleet.MoveRequest{}
+	return move.Request{}
 }
 
-// late are the last rotations of the rings that have none under way, and a member that is still set aside.
-func late(ctx context.Context, q state.Querier) ([]row, error) {
+// endedWithAsides returns the last rotation of each ring that has no running one but still has a member set aside.
+func endedWithAsides(ctx context.Context, q state.Querier) ([]row, error) {
 	return many(ctx, q, `r WHERE ended_ms > 0 AND cluster IN (SELECT x.cluster FROM rotation_asides a JOIN rotations x ON x.name = a.rotation)
 		AND NOT EXISTS (SELECT 1 FROM rotations n WHERE n.cluster = r.cluster AND (n.ended_ms = 0 OR n.ended_ms > r.ended_ms)) ORDER BY name`)
 }
 
-// heard says whether the agent of a member that was set aside is connected: until then nothing is to be done for any.
-func (r row) heard(ctx context.Context, q state.Querier) (bool, error) {
+// asideAgentConnected reports whether the agent of any member that was set aside is connected. Otherwise there is nothing to do.
+func (r row) asideAgentConnected(ctx context.Context, q state.Querier) (bool, error) {
 	asides, err := r.asides(ctx, q)
 	for _, x := range asides {
-		here, err := fleet.Connected(ctx, q, x.Node, x.Incarnation)
+		here, err := move.Connected(ctx, q, x.Node, x.Incarnation)
 		if err != nil || here {
 			return here, err
 		}
@@ -240,8 +246,8 @@ func (r row) heard(ctx context.Context, q state.Querier) (bool, error) {
 	return false, err
 }
 
-// arrived are the members that a rotation ended without and that have all of it by now. Pure.
-func (r row) arrived(v View) (out []Member) {
+// caughtUp returns the members that missed the end of a rotation and have caught up since.
+func (r row) caughtUp(v View) (out []Member) {
 	const none = agentv1.MoveKind_MOVE_KIND_UNSPECIFIED
 	if !r.phase.Ended() {
 		return nil
@@ -249,7 +255,7 @@ func (r row) arrived(v View) (out []Member) {
 	for _, m := range v.Members {
 		here := m.back()
 		for _, s := range m.Stores {
-			here = here && !s.Moving && s.Move == none && s.Leaf != phases.Unknown && r.wish(m, s).Move == none
+			here = here && !s.Moving && s.Move == none && s.Leaf != phases.Unknown && r.moveRequest(m, s).Move == none
 		}
 		if here {
 			out = append(out, m)
@@ -258,12 +264,12 @@ func (r row) arrived(v View) (out []Member) {
 	return out
 }
 
-// finish takes care of those that come back after the end.
+// finish brings members up to date that return after the rotation has ended.
 func (m machine) finish(a *state.Apply, r row, v View) error {
-	if err := m.tend(a, r, v); err != nil {
+	if err := m.raiseLateMembers(a, r, v); err != nil {
 		return err
 	}
-	for _, x := range r.arrived(v) {
+	for _, x := range r.caughtUp(v) {
 		if _, err := a.Exec(`DELETE FROM rotation_asides WHERE rotation = ? AND host_id = ?`, r.name, x.HostID); err != nil {
 			return err
 		}
@@ -278,5 +284,6 @@ func (m machine) finish(a *state.Apply, r row, v View) error {
 }
 
 func ended(r row) error {
-	return fault.New(fault.Conflict, "rotation-ended", "the rotation %s has ended: %s", short(r.name), r.phase).Do("see `csm rotation list`")
+	return fault.New(fault.Conflict, "rotation-ended", "the rotation %s has ended: %s", short(r.name), r.phase).
+		Do("see `csm rotation list`")
 }

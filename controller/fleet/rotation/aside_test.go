@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 
-// until lets the leader and the agents work until a phase is reached.
+// until runs the leader and the agents until a phase is reached.
 func (w *world) until(name string, phase phases.Phase) {
 	w.t.Helper()
 	for range 30 {
@@ -26,7 +26,7 @@ func (w *world) until(name string, phase phases.Phase) {
 	phaseIs(w.t, w.get(name), phase)
 }
 
-// work is one look of the leader, after which every agent that may do so moves.
+// work runs the leader once, and then lets every agent move that may.
 func (w *world) work() {
 	w.tick()
 	for _, m := range w.nodes {
@@ -36,7 +36,7 @@ func (w *world) work() {
 	}
 }
 
-// catchUp lets the agent of a member whose Cassandra is down do what it is told, one move after the other.
+// catchUp lets the agent of a member whose Cassandra is down make its pending moves.
 func (w *world) catchUp(m *member) {
 	w.t.Helper()
 	for range 6 {
@@ -46,7 +46,7 @@ func (w *world) catchUp(m *member) {
 	}
 }
 
-// ends waits for the end, and for who comes after it: every member serves a leaf of one CA and trusts no other.
+// ends waits for the end and for late members, and checks that every member serves and trusts only one CA.
 func (w *world) ends(name string, phase phases.Phase, is, gone string) {
 	w.t.Helper()
 	w.until(name, phase)
@@ -64,7 +64,7 @@ func (w *world) ends(name string, phase phases.Phase, is, gone string) {
 	}
 }
 
-// setAside names a member as whoever reads the rotation sees it.
+// setAside sets a member aside by the name that the rotation shows.
 func (w *world) setAside(name string, m *member) {
 	w.t.Helper()
 	for _, x := range w.get(name).Members {
@@ -107,8 +107,9 @@ func TestARotationGoesOnWithoutWhoWasSetAsideWhichCatchesUpWhenItComes(t *testin
 }
 
 func TestAWayBackGoesOnWithoutWhoWasSetAside(t *testing.T) {
-	for _, leaves := range []phases.Phase{phases.Reissue, phases.Reissued} { // with the leaf of before, and with the new one
-		for i, comes := range []phases.Phase{phases.Undoing, phases.Withdrawing, phases.RolledBack, phases.Undoing, phases.Withdrawing, phases.RolledBack} {
+	for _, leaves := range []phases.Phase{phases.Reissue, phases.Reissued} { // with the old leaf, and with the new one
+		for i, comes := range []phases.Phase{phases.Undoing, phases.Withdrawing, phases.RolledBack, phases.Undoing,
+			phases.Withdrawing, phases.RolledBack} {
 			cassandraFirst := i > 2
 			t.Run(fmt.Sprintf("%s to %s, its Cassandra first %v", leaves, comes, cassandraFirst), func(t *testing.T) {
 				w := newWorld(t, 4)

@@ -5,15 +5,15 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 
-// keepsOurs is the name under which a person lets a member keep the leaf of ours on the way back of a take-over.
+// keepsOurs returns the name of the exception that lets a member keep our leaf when a take-over is rolled back.
 func keepsOurs(m Member) string { return "leaf-" + m.Name }
 
-// staying marks stores that keep the leaf of ours.
-func staying(stores []Store) []Store {
+// markKeepOurs marks the stores that keep our leaf.
+func markKeepOurs(stores []Store) []Store {
 	out := slices.Clone(stores)
 	for i := range out {
 		out[i].Stays = true
@@ -21,8 +21,8 @@ func staying(stores []Store) []Store {
 	return out
 }
 
-// returns fills in whether the leaf that a store had before it was taken over can come back.
-func (s *sight) returns(x *Store, st fleet.StoreStanding, p fleet.Proven) {
+// returns records whether the leaf that a store had before the take-over can be restored.
+func (s *viewLoader) returns(x *Store, st move.StoreStanding, p move.Proven) {
 	x.Kept = st.Kept
 	x.Stays = !st.Kept && !st.Theirs
 	if st.Kept && p.Kept != nil {
@@ -30,8 +30,8 @@ func (s *sight) returns(x *Store, st fleet.StoreStanding, p fleet.Proven) {
 	}
 }
 
-// untrusted says which of the anchors that leaves of before lead to a store lacks; empty when it holds them all.
-func untrusted(p fleet.Proven, anchors [][]byte) string {
+// untrusted names an anchor of the previous leaves that a store lacks. It is empty if the store has all of them.
+func untrusted(p move.Proven, anchors [][]byte) string {
 	for _, a := range anchors {
 		if !p.Holds(a) {
 			return fmt.Sprintf("its truststore lacks the anchor %.12x, which certificates of before lead to", a)
@@ -40,7 +40,7 @@ func untrusted(p fleet.Proven, anchors [][]byte) string {
 	return ""
 }
 
-// keptGate asks whether every agent still keeps the leaf that is to come back, good for long enough.
+// keptGate checks that every agent still has the leaf to restore, with enough lifetime left.
 func keptGate(v View, who string) (out []Reason) {
 	if v.Kind != Takeover {
 		return nil
@@ -51,14 +51,15 @@ func keptGate(v View, who string) (out []Reason) {
 				continue
 			}
 			out = append(out, Reason{Node: m.Name, Message: "store " + s.Name + ": " + s.Gone,
-				Remedy: "let it keep the certificate of ours, which all trust: add --except " + keepsOurs(m) + " and --reason to `csm rotation rollback` or `resume`; or go on to the end"})
+				Remedy: "let it keep the certificate of ours, which all trust: add --except " + keepsOurs(m) +
+					" and --reason to `csm rotation rollback` or `resume`; or go on to the end"})
 		}
 	}
 	return out
 }
 
-// trustedBefore asks whether every member would accept the leaves that come back: one that joined since the take-over may have never
-// known the CA before. What the one that claims serves itself is not asked: it is about to serve something else.
+// trustedBefore checks that every member would accept the restored leaves. A member that joined after the take-over may
+// never have trusted the old CA. The claiming node's own leaf is not checked, because it is about to be replaced.
 func trustedBefore(v View, who string) []Reason {
 	if v.Kind != Takeover {
 		return nil
@@ -67,34 +68,39 @@ func trustedBefore(v View, who string) []Reason {
 		for _, s := range m.Stores {
 			switch {
 			case s.LacksBefore != "":
-				return &Reason{Message: "store " + s.Name + ": " + s.LacksBefore, Remedy: "put that anchor into its truststore, or take the node out of the ring; else go on to the end"}
-			case s.Leaf == phases.Unknown && !s.Moving && m.Up && m.Node != who: // one that is cut off may be what is to be healed
-				return &Reason{Message: "store " + s.Name + ": no neighbour has proved what it serves, so it is not known which truststore it has loaded", Remedy: "see `csm why NODE`"}
+				return &Reason{Message: "store " + s.Name + ": " + s.LacksBefore,
+					Remedy: "put that anchor into its truststore, or take the node out of the ring; else go on to the end"}
+			case s.Leaf == phases.Unknown && !s.Moving && m.Up && m.Node != who: // the rollback may be the repair for a node that is cut off
+				return &Reason{Message: "store " + s.Name +
+					": no neighbour has proved what it serves, so it is not known which truststore it has loaded",
+					Remedy: "see `csm why NODE`"}
 			}
 		}
 		return nil
 	})(v, who)
 }
 
-// wayBack says what would refuse to turn a rotation round now. Only a take-over that has given out leaves needs anything: the CA
-// before of any other can sign.
-func (g Gates) wayBack(v View) []Reason {
+// rollbackReasons returns the reasons that would refuse a rollback now. Only a take-over that has issued leaves can have any,
+// because in other rotations the old CA can sign.
+func (g Gates) rollbackReasons(v View) []Reason {
 	if v.Kind != Takeover || v.Phase.Undo() || !anyLeaf(v, phases.After) {
 		return nil
 	}
 	return g.Ask(StepTurn, v, "")
 }
 
-// usualReturn is what agents leave of a kept leaf's life: within that long before its end it does not come back.
-const usualReturn = 7 * 24 * time.Hour
+// minRestoreLifetime is the least remaining lifetime with which agents restore a kept leaf.
+const minRestoreLifetime = 7 * 24 * time.Hour
 
-// returnNotes say before a take-over what its way back will need. Pure.
-func returnNotes(nodes []fleet.Standing) []string {
-	out := []string{fmt.Sprintf("the way back: each agent keeps certificate and key of before in its state folder until the retire, and puts them back by a rollback, up to %d days before the certificate's end", int(usualReturn.Hours()/24))}
+// returnNotes explains before a take-over what its rollback would need.
+func returnNotes(nodes []move.Standing) []string {
+	out := []string{fmt.Sprintf("the way back: each agent keeps certificate and key of before in its state folder until the retire, and puts them back by a rollback, up to %d days before the certificate's end",
+		int(minRestoreLifetime.Hours()/24))}
 	for _, n := range nodes {
 		for _, s := range n.Stores {
 			if s.Theirs && !s.NotAfter.IsZero() {
-				out = append(out, fmt.Sprintf("%s: the certificate of store %s ends on %s", short(n.Node), s.Store, s.NotAfter.UTC().Format(time.DateOnly)))
+				out = append(out, fmt.Sprintf("%s: the certificate of store %s ends on %s", short(n.Node), s.Store,
+					s.NotAfter.UTC().Format(time.DateOnly)))
 			}
 		}
 	}

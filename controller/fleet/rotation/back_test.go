@@ -15,30 +15,30 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// theirs stands for the CA of somebody else.
+// theirs names a CA that CSM does not run.
 const theirs = "theirs"
 
 var theirAnchor = sha256.Sum256([]byte("the root of theirs"))
 
-// theirLeaf is the leaf of somebody else's CA that a member came with.
+// theirLeaf returns the other CA's leaf that a member joined with.
 func (m *member) theirLeaf() []byte {
 	s := sha256.Sum256([]byte("their leaf of " + m.name))
 	return s[:]
 }
 
-// putBack lets Cassandra serve the leaf of before again.
+// putBack lets Cassandra serve its previous leaf again.
 func (m *member) putBack() {
 	m.leaf, m.served = theirs, m.theirLeaf()
 	m.store.LeafSha256, m.store.KeystoreSha256 = m.served, m.served
 }
 
-// keep is what an agent tells of the leaf that it keeps.
+// keep makes the agent report the leaf that it has saved.
 func (m *member) keep() {
 	m.store.KeptSha256, m.store.KeptAnchorSha256 = m.theirLeaf(), theirAnchor[:]
 	m.store.KeptUntil = timestamppb.New(m.w.log.Clock.Now().Add(30 * 24 * time.Hour))
 }
 
-// theirMember joins with another CA's leaf and takes our anchors beside it.
+// theirMember joins with another CA's leaf and adds our anchors.
 func (w *world) theirMember(node string, id int) *member {
 	w.t.Helper()
 	m := w.join(node, id)
@@ -51,7 +51,7 @@ func (w *world) theirMember(node string, id int) *member {
 	return m
 }
 
-// adopted is a ring that lives by another CA and trusts ours beside it.
+// adopted returns a ring that uses another CA and also trusts ours.
 func adopted(t *testing.T, size int, without string) *world {
 	t.Helper()
 	return adoptedWith(t, size, without, eager{})
@@ -74,7 +74,7 @@ func adoptedWith(t *testing.T, size int, without string, waves rotation.Waves) *
 	return w
 }
 
-// forget lets the agents remove what the target says is wanted no more.
+// forget lets the agents delete the saved leaves that their targets release.
 func (w *world) forget() {
 	for _, m := range w.nodes {
 		if t := m.target().Stores[0]; t.KeptDone && bytes.Equal(t.KeptSha256, m.store.KeptSha256) {
@@ -91,7 +91,7 @@ func (w *world) leaves() (out []string) {
 	return out
 }
 
-// takenTo takes over until so many members serve a leaf of ours.
+// takenTo runs a take-over until the given number of members serve our leaves.
 func (w *world) takenTo(members int) rotation.Rotation {
 	w.t.Helper()
 	r := w.start(old)
@@ -121,7 +121,7 @@ func (w *world) turn(name string, except ...string) error {
 	return err
 }
 
-// States of the stores of a world, as the fleet sees them.
+// States returns the state of each store as the fleet sees it.
 func (w *world) foreign() (out []bool) {
 	for _, m := range w.nodes {
 		n, err := w.fleet.GetNode(ctx, m.name)
@@ -206,7 +206,7 @@ func TestAWayBackThatIsNotThereIsSaidBeforeAndRefused(t *testing.T) {
 			if now := w.get(r.Name); now.Phase.Undo() {
 				t.Fatalf("phase %s", now.Phase)
 			}
-			// A person lets that node keep our leaf, which all trust.
+			// The operator lets that node keep our leaf, which all members trust.
 			wantReason(t, w.turn(r.Name, "leaf-n9"), "no-client")
 			w.must(w.turn(r.Name, "leaf-n2"))
 			if end := w.finishRotation(r.Name); end.Phase != phases.RolledBack {
@@ -231,7 +231,8 @@ func TestALeafThatIsLostOnTheWayBackHoldsItUntilAPersonSaysSo(t *testing.T) {
 	wantReason(t, err, "gate-kept")
 	w.run(10)
 	now := w.get(r.Name)
-	if now.Phase != phases.Undoing || !slices.ContainsFunc(now.Reasons, func(x rotation.Reason) bool { return x.Code == "kept" && x.Node == "n3" }) {
+	if now.Phase != phases.Undoing ||
+		!slices.ContainsFunc(now.Reasons, func(x rotation.Reason) bool { return x.Code == "kept" && x.Node == "n3" }) {
 		t.Fatalf("phase %s: %v", now.Phase, now.Reasons)
 	}
 	_, err = w.rotations.Control(ctx, r.Name, "resume", "n3 keeps ours", ann, "leaf-n3")
@@ -244,7 +245,7 @@ func TestALeafThatIsLostOnTheWayBackHoldsItUntilAPersonSaysSo(t *testing.T) {
 	}
 }
 
-// A node that joined when all had leaves of ours never knew the CA before: leaves of it would cut it off.
+// A node that joined after the take-over never trusted the old CA, so restored leaves would cut it off.
 func TestANodeThatNeverKnewTheCABeforeHoldsTheWayBack(t *testing.T) {
 	w := adopted(t, 3, "")
 	r := w.takenTo(3)

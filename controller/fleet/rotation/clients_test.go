@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// application gives an application a certificate of an authority.
+// application returns an application a certificate of an authority.
 func (w *world) application(name, authority string) {
 	w.t.Helper()
 	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
@@ -26,7 +26,9 @@ func (w *world) application(name, authority string) {
 	w.must(err)
 	csr, err := certificate.NewRequest(key, names)
 	w.must(err)
-	_, err = w.issuance.Issue(ctx, issuance.Request{RequestID: rand.Text(), Actor: ann, Tenant: "default", Authority: authority, Region: "eu", Template: "application", CSR: csr, Names: names})
+	_, err = w.issuance.Issue(ctx,
+		issuance.Request{RequestID: rand.Text(), Actor: ann, Tenant: "default", Authority: authority, Region: "eu",
+			Template: "application", CSR: csr, Names: names})
 	w.must(err)
 }
 
@@ -41,7 +43,7 @@ func except(t *testing.T, r rotation.Rotation, gate string) (names []string) {
 		for _, e := range r.Timeline {
 			t.Logf("%s  %-10s %s", e.Time.Format("15:04:05"), e.Phase, e.Message)
 		}
-		t.Fatalf("nobody is waited for by the gate %s: %+v", gate, r.Reasons)
+		t.Fatalf("no client is awaited by the gate %s: %+v", gate, r.Reasons)
 	}
 	return names
 }
@@ -107,12 +109,15 @@ func TestANodeThatNeverStartedHoldsEachPhase(t *testing.T) {
 	phaseIs(t, w.get(r.Name), phases.Reissued)
 }
 
-// sees lets a node report the clients that it sees: each address with how many of its connections are newer than the node's leaf.
+// sees makes a node report its clients: for each address, the number of connections that are newer than the node's
+// leaf.
 func (m *member) sees(fresh map[byte]uint32) {
 	m.w.t.Helper()
 	f := &agentv1.ClientFacts{Time: timestamppb.New(m.w.log.Clock.Now()), LeafSha256: m.store.LeafSha256}
 	for _, last := range slices.Sorted(maps.Keys(fresh)) {
-		f.Seen = append(f.Seen, &agentv1.SeenClient{Address: []byte{10, 9, 0, last}, User: "app", Driver: "java-driver", Tls: "TLSv1.3", Protocol: 5, Connections: 2, Fresh: fresh[last]})
+		f.Seen = append(f.Seen,
+			&agentv1.SeenClient{Address: []byte{10, 9, 0, last}, User: "app", Driver: "java-driver", Tls: "TLSv1.3",
+				Protocol: 5, Connections: 2, Fresh: fresh[last]})
 	}
 	f.Seen = append(f.Seen, &agentv1.SeenClient{Address: []byte{10, 9, 0, 99}, User: "legacy", Protocol: 5, Connections: 1}) // plaintext: no certificate of ours
 	m.instance.Clients = f
@@ -136,7 +141,8 @@ func TestTheOthersWaitUntilTheClientsOfTheFirstHaveComeBack(t *testing.T) {
 	w.nodes[2].sees(nil)
 	p, err := w.rotations.Plan(ctx, w.wanted(young))
 	w.must(err)
-	if len(p.Clients) != 2 || !p.Clients[0].Seen || !strings.Contains(p.Clients[0].Detail, "10.9.0.") || strings.Contains(p.Clients[0].Detail, "legacy") {
+	if len(p.Clients) != 2 || !p.Clients[0].Seen || !strings.Contains(p.Clients[0].Detail, "10.9.0.") ||
+		strings.Contains(p.Clients[0].Detail, "legacy") {
 		t.Fatalf("the plan names %+v", p.Clients)
 	}
 	r := w.start(young)
@@ -153,12 +159,12 @@ func TestTheOthersWaitUntilTheClientsOfTheFirstHaveComeBack(t *testing.T) {
 	if got := len(w.served(young)); got != 1 {
 		t.Fatalf("%d nodes serve a leaf of the new CA while a client is missing", got)
 	}
-	new[0].sees(map[byte]uint32{1: 0, 2: 1}) // the first was seen before, and is not forgotten
+	new[0].sees(map[byte]uint32{1: 0, 2: 1}) // the first client was seen earlier and still counts
 	w.run(20)
 	r = w.get(r.Name)
 	phaseIs(t, r, phases.Reissued)
 	if waitsFor(r, "seen") {
-		t.Errorf("who has come back is waited for: %+v", r.Reasons)
+		t.Errorf("a client that reconnected is waited for: %+v", r.Reasons)
 	}
 	w.must(w.retire(r.Name))
 }
@@ -188,7 +194,7 @@ func TestRetireWaitsForClientsThatWereOnlySeen(t *testing.T) {
 	w.nodes[2].sees(map[byte]uint32{2: 2})
 	r := w.start(young)
 	w.run(20)
-	w.nodes[0].sees(map[byte]uint32{1: 1}) // the client of the canary has come back, that of n3 has not
+	w.nodes[0].sees(map[byte]uint32{1: 1}) // the canary's client has reconnected, and n3's has not
 	w.run(20)
 	r = w.get(r.Name)
 	phaseIs(t, r, phases.Reissued)
@@ -211,7 +217,8 @@ func TestAPlanSaysWhereNothingCanBeProved(t *testing.T) {
 	p, err := w.rotations.Plan(ctx, w.wanted(young))
 	w.must(err)
 	text := func(i int) string { return strings.Join(p.Members[i].Unprovable, "; ") }
-	if !strings.Contains(text(0), "is none") || !strings.Contains(text(1), "within a data centre") || strings.Contains(text(2), "internode_encryption") {
+	if !strings.Contains(text(0), "is none") || !strings.Contains(text(1), "within a data centre") ||
+		strings.Contains(text(2), "internode_encryption") {
 		t.Errorf("%q, %q, %q", text(0), text(1), text(2))
 	}
 	if !strings.Contains(strings.Join(p.Notes, ";"), "one replica: scratch") {

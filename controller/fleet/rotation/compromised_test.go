@@ -12,7 +12,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// urgent is a ring whose CA may be in other hands.
+// urgent returns a ring whose CA may be compromised.
 func urgent(t *testing.T, waves rotation.Waves, cql ...bool) *world {
 	w := newWorldWith(t, 3, "", waves, cql...)
 	w.emergency = true
@@ -21,7 +21,7 @@ func urgent(t *testing.T, waves rotation.Waves, cql ...bool) *world {
 
 func TestAnEmergencyEndsWithoutTheOldAnchorAndWithoutAPerson(t *testing.T) {
 	w := urgent(t, rotation.Rollouts{}, true)
-	w.nodes[0].sees(map[byte]uint32{1: 2}) // a client that never connects anew
+	w.nodes[0].sees(map[byte]uint32{1: 2}) // a client that never reconnects
 	w.nodes[1].sees(nil)
 	w.nodes[2].sees(nil)
 	_, err := w.fleet.CreateCluster(ctx, fleet.ClusterSpec{Name: bob, Authority: old, Region: "eu"}, ann)
@@ -53,7 +53,8 @@ func TestAnEmergencyEndsWithoutTheOldAnchorAndWithoutAPerson(t *testing.T) {
 			t.Errorf("%s trusts the old CA: %v; serves %s", m.name, m.trusted[old], m.leaf)
 		}
 	}
-	if !r.Emergency || !strings.Contains(r.Timeline[0].Message+r.Timeline[1].Message, "an emergency that gives up width, canary, seen, by-hand") {
+	if !r.Emergency || !strings.Contains(r.Timeline[0].Message+r.Timeline[1].Message,
+		"an emergency that gives up width, canary, seen, by-hand") {
 		t.Errorf("the timeline does not say what was given up: %+v", r.Timeline[:2])
 	}
 }
@@ -69,7 +70,7 @@ func TestAnEmergencyStillWaitsForRegisteredApplicationsAndForLinks(t *testing.T)
 	_, err := w.rotations.Control(ctx, r.Name, "resume", "the shop is closed tonight", ann, names...)
 	w.must(err)
 	w.run(5)
-	phaseIs(t, w.get(r.Name), phases.Reissued) // nobody can tell of links here
+	phaseIs(t, w.get(r.Name), phases.Reissued) // these agents cannot report links
 	_, err = w.rotations.Control(ctx, r.Name, "resume", "restarted one by one", ann, "links")
 	w.must(err)
 	w.run(12)
@@ -109,7 +110,7 @@ func TestAnEmergencyThatTakesNoTrustAwayIsRefused(t *testing.T) {
 	wantReason(t, err, "gate-nothing-withdrawn")
 }
 
-// Whatever a raw command asks for, only what is on the list is given up, and only after a plan that said so.
+// Even a hand-made command can relax only the listed gates, and only after a plan that named them.
 func TestARawEmergencyGivesUpNoMoreThanTheListSays(t *testing.T) {
 	w := newWorld(t, 3)
 	p, err := w.rotations.Plan(ctx, w.wanted(young)) // of peace

@@ -9,7 +9,7 @@ import (
 // Action is what is to be done next.
 type Action string
 
-// The actions. Halt waits for a person: resume begins the phase's waves again, rollback turns round.
+// The actions. Halt waits for an operator to resume or roll back.
 const (
 	Wait  Action = "wait"
 	Begin Action = "begin"
@@ -19,14 +19,14 @@ const (
 	Cycle Action = "cycle"
 )
 
-// Decision is what the state machine does next, and why not more.
+// Decision is the state machine's next action, with the reasons if it has to wait.
 type Decision struct {
 	Action Action
 	// Next is the phase to enter.
 	Next phases.Phase
-	// Node is the one whose links are to be cycled, by full name.
+	// Node is the full name of the node whose old connections must be closed.
 	Node string
-	// Reasons for waiting, in the words of explain.
+	// Reasons say why the rotation waits.
 	Reasons []Reason
 }
 
@@ -36,7 +36,7 @@ const (
 	rolloutDone    = "done"
 )
 
-// Decide says what follows. Pure: the same view gives the same decision on every controller.
+// Decide returns the next action. It is pure, so every controller decides the same.
 func (g Gates) Decide(v View) Decision {
 	if v.Phase.Ended() {
 		return Decision{Action: Rest}
@@ -55,7 +55,10 @@ func (g Gates) Decide(v View) Decision {
 			}
 			return Decision{Action: Wait, Reasons: reasons}
 		}
-		return Decision{Action: Wait, Reasons: append(reasons, Reason{Code: "by-hand", Message: "every member is proved; the CA before is withdrawn by a person only", Remedy: "`csm rotation retire --plan HASH`"})}
+		return Decision{Action: Wait,
+			Reasons: append(reasons,
+				Reason{Code: "by-hand", Message: "every member is proved; the CA before is withdrawn by a person only",
+					Remedy: "`csm rotation retire --plan HASH`"})}
 	}
 	step, next := leaving(v)
 	reasons := g.Ask(step, v, "")
@@ -78,13 +81,17 @@ func (g Gates) Decide(v View) Decision {
 		}
 		return Decision{Action: Wait, Reasons: reasons}
 	case rolloutRunning:
-		return Decision{Action: Wait, Reasons: append([]Reason{{Code: "waves", Message: "the waves of this phase are under way: " + v.Rollout.Detail, Remedy: "see `csm rollout explain`"}}, reasons...)}
+		return Decision{Action: Wait,
+			Reasons: append([]Reason{{Code: "waves", Message: "the waves of this phase are under way: " + v.Rollout.Detail,
+				Remedy: "see `csm rollout explain`"}}, reasons...)}
 	}
-	return Decision{Action: Halt, Reasons: append([]Reason{{Code: "waves", Message: "the waves of this phase are " + v.Rollout.State + ": " + v.Rollout.Detail,
-		Remedy: "see `csm rollout explain`, put it right, then `csm rotation resume`, or turn round: `csm rotation rollback`"}}, reasons...)}
+	return Decision{Action: Halt,
+		Reasons: append([]Reason{{Code: "waves", Message: "the waves of this phase are " + v.Rollout.State + ": " + v.Rollout.Detail,
+			Remedy: "see `csm rollout explain`, put it right, then `csm rotation resume`, or turn round: `csm rotation rollback`"}},
+			reasons...)}
 }
 
-// leaving gives the step that ends a phase, and the phase after it.
+// leaving returns the step that ends a phase, and the next phase.
 func leaving(v View) (Step, phases.Phase) {
 	switch v.Phase {
 	case phases.Distribute:
@@ -99,16 +106,16 @@ func leaving(v View) (Step, phases.Phase) {
 	return StepUndone, phases.RolledBack
 }
 
-// behind says whether a member that counts lacks what the phase asks for, so that more waves would help: nodes that joined in
-// the middle, or fell back after they were proved.
+// behind reports whether more waves are needed, because a member joined during the phase or lost its proof.
 func behind(v View) bool {
 	return slices.ContainsFunc(v.Members, func(m Member) bool { return m.counts() && m.Up && moves(v, m) })
 }
 
-// moves says whether a wave of the phase would take a member in: its agent may act, it was not set aside, and it lacks something.
+// moves reports whether a wave of this phase would include a member.
 func moves(v View, m Member) bool { return m.Node != "" && m.Active && !m.left() && lacks(v, m) }
 
-// lacking says whether a store would gain by the waves of this phase. One that is on the move, or catches up, is waited for.
+// lacking reports whether the waves of this phase must change a store. The rotation waits for a store that is moving or
+// catching up.
 func lacking(v View, s Store) bool {
 	switch {
 	case s.Moving, s.catchesUp():
@@ -122,7 +129,8 @@ func lacking(v View, s Store) bool {
 	case v.Phase == phases.Distribute:
 		return s.Behind || trustProved(v, s) != ""
 	}
-	if v.Phase == phases.Retire && s.Leaf == phases.Before || v.Phase == phases.Withdrawing && v.Kind != Takeover && s.Leaf == phases.After {
+	if v.Phase == phases.Retire && s.Leaf == phases.Before ||
+		v.Phase == phases.Withdrawing && v.Kind != Takeover && s.Leaf == phases.After {
 		return false // it came late: its leaf comes first
 	}
 	return s.Behind

@@ -4,12 +4,13 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// What an emergency gives up unless a person keeps it. Everything else holds as in any rotation: what is between live members of the
-// ring is never given up, nor an application that is registered and not named.
+// The gates that an emergency relaxes unless the operator keeps them. It never relaxes trust between live members, or
+// the wait for a registered application that the operator has not named.
 const (
 	relaxWidth  = "width"   // no two nodes that hold the same data at once
 	relaxCanary = "canary"  // the others wait for the clients of the first node
@@ -22,44 +23,46 @@ var relaxable = []string{relaxWidth, relaxCanary, relaxSeen, relaxByHand}
 // Wanted is what a rotation is asked to do.
 type Wanted struct {
 	Cluster, Authority string
-	// Emergency: the key of the CA before may be in other hands, so that time costs more than what is named in Relaxation.
+	// Emergency means that the old CA's key may be compromised, so speed matters more than the risks in Relaxation.
 	Emergency bool
-	// Keep names what is not given up all the same.
+	// Keep names the gates that must not be relaxed.
 	Keep []string
 }
 
-// relaxed gives the codes of what is given up, in their order.
+// relaxed returns the codes of the relaxed gates, in order.
 func (w Wanted) relaxed() ([]string, error) {
 	if !w.Emergency {
 		if len(w.Keep) > 0 {
-			return nil, fault.New(fault.Invalid, "not-an-emergency", "only an emergency gives anything up").Do("leave --keep out, or add --emergency")
+			return nil, fault.New(fault.Invalid, "not-an-emergency", "only an emergency gives anything up").
+				Do("leave --keep out, or add --emergency")
 		}
 		return nil, nil
 	}
 	for _, k := range w.Keep {
 		if !slices.Contains(relaxable, k) {
-			return nil, fault.New(fault.Invalid, "bad-keep", "an emergency does not give up %.40q", k).Do("use one of %v; all else is kept always", relaxable)
+			return nil, fault.New(fault.Invalid, "bad-keep", "an emergency does not give up %.40q", k).
+				Do("use one of %v; all else is kept always", relaxable)
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(relaxable), func(x string) bool { return slices.Contains(w.Keep, x) }), nil
 }
 
-// relaxes says whether this rotation gives that up. What is not on the list is never given up, whatever the state says.
+// relaxes reports whether this rotation relaxes a gate. Only listed gates can be relaxed, whatever the state holds.
 func (v View) relaxes(code string) bool {
 	return v.Emergency && slices.Contains(relaxable, code) && slices.Contains(v.Relaxed, code)
 }
 
-// Relaxation is one thing that an emergency gives up, and what may come of it.
+// Relaxation is one check that an emergency skips, with its risk.
 type Relaxation struct {
 	Code string `json:"code" doc:"as --keep takes it"`
-	// GivesUp is what is not waited for; Risk is what may break by it.
+	// GivesUp is what the rotation does not wait for. Risk is what may break as a result.
 	GivesUp string `json:"givesUp"`
 	Risk    string `json:"risk"`
-	// Who may break, as far as it is known. They come and go, so they are no part of the plan's hash.
+	// Who lists the known clients at risk. They change often, so they are not part of the plan's hash.
 	Who []string `json:"who,omitempty"`
 }
 
-// relaxations tells people what an emergency gives up. Pure.
+// relaxations describes the checks that an emergency skips.
 func (v View) relaxations() (out []Relaxation) {
 	var seen []string
 	for _, x := range v.awaited("") {
@@ -94,19 +97,19 @@ func (v View) relaxations() (out []Relaxation) {
 	return out
 }
 
-// wideTrust is how many nodes take anchors at once in an emergency: more trust takes nothing from anybody.
+// wideTrust is how many nodes get anchors at once in an emergency. Added trust cannot break a connection.
 const wideTrust = 64
 
-// wide is how many nodes of a rack may take a leaf at once in an emergency, whoever holds replicas there: one, unless the racks of every
-// data centre are enough. Pure.
-func wide(nodes []fleet.Standing) int {
+// wide returns how many nodes of a rack may get a leaf at once in an emergency, regardless of replicas. It is one
+// unless every data centre has enough racks.
+func wide(nodes []move.Standing) int {
 	if fewest, _, _ := racks(nodes); fewest < fewestRacks {
 		return 1
 	}
 	return wideLeaf
 }
 
-// width is how many nodes the waves of a kind move at once; 0: as usual.
+// width returns how many nodes the waves of a kind move at once, or 0 for the default.
 func (v View) width(kind string) int {
 	switch {
 	case !v.relaxes(relaxWidth):
@@ -117,8 +120,8 @@ func (v View) width(kind string) int {
 	return v.Wide
 }
 
-// takesNothing refuses an emergency that would leave the CA before trusted.
-func takesNothing(r row) []Reason {
+// refuseUselessEmergency refuses an emergency that would leave the old CA trusted.
+func refuseUselessEmergency(r row) []Reason {
 	if !r.emergency || len(r.sumsBefore) > 0 {
 		return nil
 	}
@@ -130,8 +133,8 @@ func takesNothing(r row) []Reason {
 		Remedy: "make an authority with a root of its own (`csm ca create`) and go to that; anchors of others: `csm trust anchor-remove`"}}
 }
 
-// compromised are notes for whoever believes that a CA key is in other hands.
-func (s *sight) compromised() ([]string, error) {
+// compromised returns notes for an operator who suspects that a CA key is compromised.
+func (s *viewLoader) compromised() ([]string, error) {
 	if !s.r.emergency || len(s.r.sumsBefore) == 0 {
 		return nil, nil
 	}
@@ -140,10 +143,11 @@ func (s *sight) compromised() ([]string, error) {
 		"connections outlive certificates: those between nodes are ended before the withdrawal; one of a client or an intruder on a CQL port lives on until it ends (`nodetool disablebinary` and `enablebinary`, node by node)",
 		"clients trust the old CA until they take it out of their own truststores: whoever has its key can pose as a node to them until then",
 	}
-	all, err := fleet.ClustersTrusting(s.ctx, s.q, s.r.sumsBefore)
+	all, err := trust.ClustersTrusting(s.ctx, s.q, s.r.sumsBefore)
 	for _, c := range all {
 		if c != s.r.cluster {
-			out = append(out, fmt.Sprintf("%s has the same CA and goes on trusting it: it needs an emergency rotation of its own", short(c)))
+			out = append(out, fmt.Sprintf("%s has the same CA and goes on trusting it: it needs an emergency rotation of its own",
+				short(c)))
 		}
 	}
 	return out, err

@@ -4,12 +4,12 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 
-// emergency is a good ring in an emergency that gives up all that may be given up, and is told to give up more.
+// emergency returns a healthy ring in an emergency that relaxes every listed gate and claims to relax more.
 func emergency(p phases.Phase) View {
 	v := good(p)
 	v.Emergency, v.Wide = true, 1
@@ -20,7 +20,7 @@ func emergency(p phases.Phase) View {
 	return v
 }
 
-// Every other gate sees in an emergency what it sees in peace, even if the state says that it is given up.
+// The other gates decide the same in an emergency, even if the state claims that they are relaxed.
 func TestAnEmergencyGivesUpTwoGatesAndNoOther(t *testing.T) {
 	for _, f := range faults {
 		for _, g := range All() {
@@ -58,15 +58,24 @@ func TestDecisionsOfAnEmergency(t *testing.T) {
 	}{
 		{"every leaf is proved: it retires by itself", emergency(phases.Reissued), Enter, phases.Retire, ""},
 		{"by hand was kept", kept(emergency(phases.Reissued), relaxByHand), Wait, "", "by-hand"},
-		{"a client was only seen", with(emergency(phases.Reissued), func(v *View) { v.Seen = awaits(v.Members[0].Node) }), Enter, phases.Retire, ""},
-		{"a client was only seen, and that is kept", kept(with(emergency(phases.Reissued), func(v *View) { v.Seen = awaits(v.Members[0].Node) }), relaxSeen), Wait, "", "seen"},
-		{"the canary's client has not come", with(emergency(phases.Reissue), func(v *View) { v.Members[1].Stores[0].Leaf, v.Seen = phases.Before, awaits(v.Members[0].Node) }), Begin, "", ""},
-		{"an application would break", with(emergency(phases.Reissued), func(v *View) { v.Clients = []Client{{Name: "shop"}} }), Wait, "", "clients"},
+		{"a client was only seen", with(emergency(phases.Reissued), func(v *View) { v.Seen = awaits(v.Members[0].Node) }),
+			Enter, phases.Retire, ""},
+		{"a client was only seen, and that is kept",
+			kept(with(emergency(phases.Reissued), func(v *View) { v.Seen = awaits(v.Members[0].Node) }), relaxSeen), Wait, "", "seen"},
+		{"the canary's client has not come",
+			with(emergency(phases.Reissue), func(v *View) {
+				v.Members[1].Stores[0].Leaf, v.Seen = phases.Before, awaits(v.Members[0].Node)
+			}), Begin, "", ""},
+		{"an application would break", with(emergency(phases.Reissued), func(v *View) { v.Clients = []Client{{Name: "shop"}} }),
+			Wait, "", "clients"},
 		{"old links", with(emergency(phases.Reissued), func(v *View) { v.Members[0].OldLinks = 1 }), Cycle, "", "links"},
-		{"links of which nobody can tell", with(emergency(phases.Reissued), func(v *View) { v.Members[0].OldLinks = -1 }), Wait, "", "links"},
+		{"links of which nothing is known", with(emergency(phases.Reissued), func(v *View) { v.Members[0].OldLinks = -1 }),
+			Wait, "", "links"},
 		{"a member is down", with(emergency(phases.Reissued), func(v *View) { v.Members[0].Up = false }), Wait, "", "up"},
-		{"a leaf is not proved", with(emergency(phases.Reissued), func(v *View) { v.Members[0].Stores[0].Leaf = phases.Unknown }), Wait, "", "leaf-proved"},
-		{"trust is not proved", with(emergency(phases.Distribute), func(v *View) { v.Members[0].Stores[0].Ports[0].Trusts = false }), Begin, "", "trust-proved"},
+		{"a leaf is not proved", with(emergency(phases.Reissued), func(v *View) { v.Members[0].Stores[0].Leaf = phases.Unknown }),
+			Wait, "", "leaf-proved"},
+		{"trust is not proved", with(emergency(phases.Distribute), func(v *View) { v.Members[0].Stores[0].Ports[0].Trusts = false }),
+			Begin, "", "trust-proved"},
 		{"frozen", with(emergency(phases.Reissued), func(v *View) { v.Frozen = "x" }), Wait, "", "frozen"},
 		{"paused", with(emergency(phases.Reissued), func(v *View) { v.Paused = true }), Wait, "", "paused"},
 	}
@@ -84,23 +93,23 @@ func TestDecisionsOfAnEmergency(t *testing.T) {
 }
 
 func TestLeavesGoWideWithinARackOnlyWhereOthersAreAQuorum(t *testing.T) {
-	at := func(places ...string) (out []fleet.Standing) {
+	at := func(places ...string) (out []move.Standing) {
 		for _, p := range places {
 			dc, rack := p[:1], p[1:]
-			out = append(out, fleet.Standing{Incarnation: 1, Datacenter: dc, Rack: rack})
+			out = append(out, move.Standing{Incarnation: 1, Datacenter: dc, Rack: rack})
 		}
 		return out
 	}
 	tests := []struct {
 		name  string
-		nodes []fleet.Standing
+		nodes []move.Standing
 		want  int
 	}{
 		{"three racks in each data centre", at("a1", "a2", "a3", "b1", "b2", "b3", "b3"), wideLeaf},
 		{"one rack", at("a1", "a1", "a1"), 1},
 		{"one data centre has two racks", at("a1", "a2", "a3", "b1", "b2"), 1},
 		{"a rack is not known", at("a1", "a2", "a3", "a"), 1},
-		{"a node that never joined says nothing", append(at("a1", "a2", "a3"), fleet.Standing{}), wideLeaf},
+		{"a node that never joined says nothing", append(at("a1", "a2", "a3"), move.Standing{}), wideLeaf},
 	}
 	for _, tt := range tests {
 		if got := wide(tt.nodes); got != tt.want {
@@ -109,7 +118,8 @@ func TestLeavesGoWideWithinARackOnlyWhereOthersAreAQuorum(t *testing.T) {
 	}
 	v := emergency(phases.Reissue)
 	v.Wide = wideLeaf
-	if v.width(waveTrust) != wideTrust || v.width(waveLeaf) != wideLeaf || v.width(waveShrink) != wideLeaf || v.width(waveRenew) != wideLeaf {
+	if v.width(waveTrust) != wideTrust || v.width(waveLeaf) != wideLeaf || v.width(waveShrink) != wideLeaf ||
+		v.width(waveRenew) != wideLeaf {
 		t.Errorf("widths %d %d %d", v.width(waveTrust), v.width(waveLeaf), v.width(waveShrink))
 	}
 	if v.Emergency = false; v.width(waveTrust) != 0 {
@@ -118,27 +128,30 @@ func TestLeavesGoWideWithinARackOnlyWhereOthersAreAQuorum(t *testing.T) {
 }
 
 func TestWithoutAnEmergencyReplicasDecideHowManyOfARackGoAtOnce(t *testing.T) {
-	var nodes []fleet.Standing
+	var nodes []move.Standing
 	for _, rack := range []string{"1", "2", "3", "3"} {
-		nodes = append(nodes, fleet.Standing{Node: "n" + rack, Incarnation: 1, Datacenter: "a", Rack: rack})
+		nodes = append(nodes, move.Standing{Node: "n" + rack, Incarnation: 1, Datacenter: "a", Rack: rack})
 	}
 	tests := []struct {
 		name  string
-		nodes []fleet.Standing
+		nodes []move.Standing
 		p     ring.Placement
 		want  int
 		why   string
 	}{
 		{"a replica in each rack", nodes, ring.Placement{Replicas: 3}, wideLeaf, ""},
 		{"one replica of all", nodes, ring.Placement{Replicas: 1}, wideLeaf, ""},
-		{"more replicas than racks", nodes, ring.Placement{Replicas: 4}, 1, "a has 3 racks, and 4 are needed so that each holds one replica"},
-		{"replicas that stand anywhere", nodes, ring.Placement{Replicas: 3, Scattered: []string{"shop"}}, 1, "replicas are placed without regard to racks in shop"},
-		{"nobody has told", nodes, ring.Placement{}, 1, "no agent has read over CQL how replicas are placed"},
+		{"more replicas than racks", nodes, ring.Placement{Replicas: 4}, 1,
+			"a has 3 racks, and 4 are needed so that each holds one replica"},
+		{"replicas that stand anywhere", nodes, ring.Placement{Replicas: 3, Scattered: []string{"shop"}}, 1,
+			"replicas are placed without regard to racks in shop"},
+		{"no node has reported", nodes, ring.Placement{}, 1, "no agent has read over CQL how replicas are placed"},
 		{"two racks", nodes[:2], ring.Placement{Replicas: 2}, 1, "a has 2 racks, and 3 are needed so that each holds one replica"},
-		{"a rack that is not known", append(nodes[:4:4], fleet.Standing{Node: "n5", Incarnation: 1}), ring.Placement{Replicas: 3}, 1, "the rack of n5 is not known"},
+		{"a rack that is not known", append(nodes[:4:4], move.Standing{Node: "n5", Incarnation: 1}),
+			ring.Placement{Replicas: 3}, 1, "the rack of n5 is not known"},
 	}
 	for _, tt := range tests {
-		if got, why := abreast(tt.nodes, tt.p); got != tt.want || why != tt.why {
+		if got, why := maxParallelNodes(tt.nodes, tt.p); got != tt.want || why != tt.why {
 			t.Errorf("%s: %d %q, want %d %q", tt.name, got, why, tt.want, tt.why)
 		}
 	}

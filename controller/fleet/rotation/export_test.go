@@ -16,17 +16,17 @@ func NewWithout(gate string, read fleet.Reader, log state.Log, clock clockwork.C
 	return r
 }
 
-// ModuleWithout is the state machine with one gate taken out: for tests that show what that gate prevents.
+// ModuleWithout returns the state machine without one gate, so that a test can show what the gate prevents.
 func ModuleWithout(gate string, w Waves) state.Module {
 	return machine{All().Without(gate), w}.module()
 }
 
-// NameAtMost bounds how many clients are named, until the end of a test.
+// NameAtMost limits the number of named clients until the test ends.
 func NameAtMost(t testing.TB, n int) {
 	was := maxClients
 	maxClients = n
 	t.Cleanup(func() { maxClients = was })
 }
 
-// GuardWithout is what fleet asks, with one gate taken out.
-func GuardWithout(gate string) Asked { return Asked{All().Without(gate)} }
+// GuardWithout returns the guard without one gate.
+func GuardWithout(gate string) MoveGuard { return MoveGuard{All().Without(gate)} }

@@ -13,10 +13,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// stages are the moments of a rotation in which something may go wrong, and what leads from one to the next.
+// stages lists the phases in which a test injects a fault.
 var stages = []phases.Phase{phases.Distribute, phases.Reissue, phases.Reissued, phases.Retire, phases.Undoing, phases.Withdrawing}
 
-// at brings a new rotation of three nodes to a phase, with everything in it still to do.
+// at brings a new rotation of three nodes to the start of a phase.
 func at(t *testing.T, phase phases.Phase) (*world, string) {
 	t.Helper()
 	w := newWorldWith(t, 3, "", eager{})
@@ -29,7 +29,7 @@ func at(t *testing.T, phase phases.Phase) (*world, string) {
 			w.must(w.retire(r.Name))
 			continue
 		case now == phases.Reissue && (phase == phases.Undoing || phase == phases.Withdrawing):
-			w.act(1, w.nodes[0]) // one leaf of the new CA is there to be taken back
+			w.act(1, w.nodes[0]) // so that the rollback has a new leaf to replace
 			_, err := w.rotations.Control(ctx, r.Name, "rollback", "a test", ann)
 			w.must(err)
 			continue
@@ -41,7 +41,7 @@ func at(t *testing.T, phase phases.Phase) (*world, string) {
 	return nil, ""
 }
 
-// finishRotation brings it to its end, by hand where that is needed.
+// finishRotation completes a rotation, including the operator's steps.
 func (w *world) finishRotation(name string) rotation.Rotation {
 	w.t.Helper()
 	for range 6 {
@@ -121,7 +121,7 @@ func TestAQuorumLostInAnyPhaseStopsItThereAndNothingElse(t *testing.T) {
 	}
 }
 
-// Two rings of one cluster_name and one CA: what one is rotated to is no business of the other.
+// Rotating one ring does not affect another ring with the same cluster_name and CA.
 func TestARingThatSharesTheCAKeepsIt(t *testing.T) {
 	w := newWorld(t, 3)
 	_, err := w.fleet.CreateCluster(ctx, fleet.ClusterSpec{Name: bob, CassandraName: "ring", Authority: old, Region: "eu"}, ann)
@@ -138,15 +138,17 @@ func TestARingThatSharesTheCAKeepsIt(t *testing.T) {
 	w.must(err)
 	c, err := w.fleet.GetCluster(ctx, bob)
 	w.must(err)
-	if c.Authority != old || after.Version != before.Version || len(after.Anchors) != 1 || after.Anchors[0].SHA256 != before.Anchors[0].SHA256 {
+	if c.Authority != old || after.Version != before.Version || len(after.Anchors) != 1 ||
+		after.Anchors[0].SHA256 != before.Anchors[0].SHA256 {
 		t.Errorf("the other ring: %+v, trusts %+v, before %+v", c, after, before)
 	}
-	if mine, err := w.fleet.GetTrustDomain(ctx, trust); err != nil || len(mine.Anchors) != 1 || mine.Anchors[0].SHA256 == before.Anchors[0].SHA256 {
+	if mine, err := w.fleet.GetTrustDomain(ctx, trust); err != nil || len(mine.Anchors) != 1 ||
+		mine.Anchors[0].SHA256 == before.Anchors[0].SHA256 {
 		t.Errorf("this ring: %+v %v", mine, err)
 	}
 }
 
-// Nobody can look at the only node of a ring but itself. What it says must still be of the CA that comes.
+// The only node of a ring proves itself, but it must still report a leaf of the new CA.
 func TestARingOfOneProvesItself(t *testing.T) {
 	w := newWorld(t, 1)
 	m := w.nodes[0]

@@ -14,6 +14,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
@@ -47,7 +49,7 @@ const (
 
 var ctx = context.Background()
 
-// world is a ring whose agents do what a test says, over the real state machine with two real CAs.
+// world is a ring of scripted agents on the real state machine, with two real CAs.
 type world struct {
 	t           testing.TB
 	log         *statetest.Log
@@ -59,7 +61,7 @@ type world struct {
 	nodes       []*member
 	serial      int
 	down        map[string]bool
-	tokenless   map[string]bool // nodes that only coordinate: nobody lists them
+	tokenless   map[string]bool // coordinator-only nodes, which gossip does not list
 	cql         bool            // nodes serve applications over TLS
 	emergency   bool            // rotations are emergencies, but for what keep names
 	keep        []string
@@ -77,7 +79,7 @@ type member struct {
 	instance    *agentv1.InstanceFacts
 	store       *agentv1.StoreFacts
 	streams     int
-	// truth is what Cassandra serves and trusts, whatever anybody says: authorities.
+	// The authorities that Cassandra really serves and trusts, regardless of reports.
 	leaf    string
 	trusted map[string]bool
 	served  []byte // fingerprint of that leaf
@@ -88,8 +90,8 @@ type member struct {
 // newWorld is a ring of proved nodes under the CA old, with every gate and the waves of package rollout.
 func newWorld(t testing.TB, size int) *world { return newWorldWith(t, size, "", rotation.Rollouts{}) }
 
-// eager are waves that care for nothing: they raise every store at once and say that it is done. What is safe under them is
-// safe by the gates of this package alone.
+// eager is a Waves that raises every store at once and reports success. Under it, only this package's gates protect the
+// ring.
 type eager struct{}
 
 func (eager) Excuse(*state.Apply, string, []string) error { return nil }
@@ -99,10 +101,13 @@ func (eager) Holds(context.Context, state.Querier, string, string, string) (bool
 }
 
 func (eager) Begin(a *state.Apply, x rotation.Wave) (string, error) {
-	kinds := map[string]agentv1.MoveKind{"trust": agentv1.MoveKind_MOVE_KIND_TRUST, "leaf": renew, "renew": renew, "shrink": agentv1.MoveKind_MOVE_KIND_SHRINK,
-		"back": agentv1.MoveKind_MOVE_KIND_GIVE_BACK}
+	kinds := map[string]agentv1.MoveKind{"trust": agentv1.MoveKind_MOVE_KIND_TRUST, "leaf": renew, "renew": renew,
+		"shrink": agentv1.MoveKind_MOVE_KIND_SHRINK,
+		"back":   agentv1.MoveKind_MOVE_KIND_GIVE_BACK}
 	for _, n := range x.Members {
-		if _, err := fleet.RaiseStore(a, fleet.MoveRequest{Node: n, Store: "node", Move: kinds[x.Kind], Authority: x.Authority, Reason: x.Reason, TakeOver: x.Kind == "leaf"}); err != nil {
+		if _, err := move.RaiseStore(a,
+			move.Request{Node: n, Store: "node", Move: kinds[x.Kind], Authority: x.Authority, Reason: x.Reason,
+				TakeOver: x.Kind == "leaf"}); err != nil {
 			return "", err
 		}
 	}
@@ -113,13 +118,13 @@ func (eager) Stand(context.Context, state.Querier, string, time.Time) (rotation.
 	return rotation.Rollout{Name: "eager", State: "done"}, nil
 }
 
-// newWorldWith names a gate that is taken out, and other waves. cql: applications connect to the nodes.
+// newWorldWith takes a gate to leave out and other waves. With cql, applications connect to the nodes.
 func newWorldWith(t testing.TB, size int, without string, waves rotation.Waves, cql ...bool) *world {
 	t.Helper()
 	return newWorldOf(t, size, without, waves, algorithm.P384, cql...)
 }
 
-// newWorldOf names the algorithm of the CA young too.
+// newWorldOf also takes the algorithm of the CA young.
 func newWorldOf(t testing.TB, size int, without string, waves rotation.Waves, ofYoung algorithm.Key, cql ...bool) *world {
 	t.Helper()
 	w := emptyWorld(t, statetest.New, without, waves, ofYoung)
@@ -133,11 +138,11 @@ func emptyWorld(t testing.TB, open func(testing.TB, ...state.Module) *statetest.
 	ofYoung algorithm.Key) *world {
 	t.Helper()
 	w := &world{t: t, down: map[string]bool{}}
-	gates := []fleet.Gates{rotation.GuardWithout(without)}
+	gates := []move.Gates{rotation.GuardWithout(without)}
 	if waves == (rotation.Rollouts{}) {
 		gates = append(gates, rollout.Gate{})
 	}
-	w.log = open(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, fleet.Guard),
+	w.log = open(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
 		fleet.Module(gates...), joining.Module(), rollout.Module(), rotation.ModuleWithout(without, waves))
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
 	w.must(err)
@@ -149,7 +154,8 @@ func emptyWorld(t testing.TB, open func(testing.TB, ...state.Module) *statetest.
 	_, err = w.authorities.Genesis(ctx, "0123456789abcdef", "test")
 	w.must(err)
 	for i, id := range []string{"old", "young"} {
-		a, err := w.authorities.CreateRoot(ctx, "default", id, authority.CreateOptions{Algorithm: []algorithm.Key{algorithm.P384, ofYoung}[i], Actor: "test"})
+		a, err := w.authorities.CreateRoot(ctx, "default", id,
+			authority.CreateOptions{Algorithm: []algorithm.Key{algorithm.P384, ofYoung}[i], Actor: "test"})
 		w.must(err)
 		_, err = w.authorities.CreateIssuer(ctx, a.Name, "eu", "test")
 		w.must(err)
@@ -193,27 +199,32 @@ func (w *world) must(err error) {
 func (w *world) join(node string, number int) *member {
 	w.t.Helper()
 	address := fmt.Sprintf("10.0.%d.%d", number>>8, byte(number))
-	names := fleet.Names{DNS: []string{node + ".example"}, IPs: []string{address}}
+	names := nodenames.Names{DNS: []string{node + ".example"}, IPs: []string{address}}
 	token, _, err := w.joining.CreateToken(ctx, cluster, joining.TokenSpec{Node: node, Names: names}, ann)
 	w.must(err)
-	m := &member{w: w, id: bytes.Repeat([]byte{byte(number)}, 16), trusted: map[string]bool{}, agent: &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1, Machine: []byte(node)}}
+	m := &member{w: w, id: bytes.Repeat([]byte{byte(number)}, 16), trusted: map[string]bool{},
+		agent: &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1, Machine: []byte(node)}}
 	m.id[0] ^= byte(number >> 8)
 	h := hex.EncodeToString(m.id)
 	required := &agentv1.TLSSection{Enabled: true, Mode: "all", ClientAuth: "true"}
-	m.instance = &agentv1.InstanceFacts{ClusterName: "ring", Datacenter: "dc1", Rack: w.rack(node, number), CassandraVersion: "5.0.8", Internode: required, Client: required, ListenAddress: address,
+	m.instance = &agentv1.InstanceFacts{ClusterName: "ring", Datacenter: "dc1", Rack: w.rack(node, number),
+		CassandraVersion: "5.0.8", Internode: required, Client: required, ListenAddress: address,
 		HostId: h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]}
-	m.store = &agentv1.StoreFacts{Store: "node", State: agentv1.InstallState_INSTALL_STATE_ABSENT, Ports: []*agentv1.Port{{Kind: agentv1.PortKind_PORT_KIND_INTERNODE, Address: address, Port: 7000}}}
+	m.store = &agentv1.StoreFacts{Store: "node", State: agentv1.InstallState_INSTALL_STATE_ABSENT,
+		Ports: []*agentv1.Port{{Kind: agentv1.PortKind_PORT_KIND_INTERNODE, Address: address, Port: 7000}}}
 	if w.cql {
 		m.store.Ports = append(m.store.Ports, &agentv1.Port{Kind: agentv1.PortKind_PORT_KIND_CQL, Address: address, Port: 9042})
 	}
-	j, err := w.joining.Join(ctx, joining.JoinSpec{Token: token, Key: sha256.Sum256([]byte(node)), Cluster: "prod", Peer: address, Agent: m.agent, Instance: m.instance})
+	j, err := w.joining.Join(ctx,
+		joining.JoinSpec{Token: token, Key: sha256.Sum256([]byte(node)), Cluster: "prod", Peer: address, Agent: m.agent,
+			Instance: m.instance})
 	w.must(err)
 	m.name, m.uid, m.incarnation = j.Node, j.UID, j.Incarnation
 	w.must(m.report())
 	return m
 }
 
-// rack of a node: its own, unless the ring has a number of them.
+// rack returns a node's rack. Each node has its own unless the ring has a fixed number of racks.
 func (w *world) rack(node string, number int) string {
 	if w.racks == 0 {
 		return node
@@ -230,7 +241,9 @@ func (w *world) gossip() {
 			m.instance.HostId = ""
 			continue
 		}
-		v.Members = append(v.Members, &agentv1.RingMember{HostId: m.id, Address: []byte{10, 0, byte((i + 1) >> 8), byte(i + 1)}, Up: !w.down[m.name], State: agentv1.RingState_RING_STATE_NORMAL})
+		v.Members = append(v.Members,
+			&agentv1.RingMember{HostId: m.id, Address: []byte{10, 0, byte((i + 1) >> 8), byte(i + 1)}, Up: !w.down[m.name],
+				State: agentv1.RingState_RING_STATE_NORMAL})
 	}
 	for _, m := range w.nodes {
 		if m.instance.Running = !w.down[m.name]; m.instance.Running {
@@ -244,7 +257,8 @@ func (w *world) gossip() {
 }
 
 func (m *member) report() error {
-	r, err := fleet.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance, Stores: []*agentv1.StoreFacts{m.store}}.Encode()
+	r, err := fleet.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance,
+		Stores: []*agentv1.StoreFacts{m.store}}.Encode()
 	m.w.must(err)
 	m.streams++
 	return m.w.fleet.Connected(ctx, r, "c1", fmt.Sprint(m.streams))
@@ -257,7 +271,7 @@ func (m *member) target() *agentv1.Target {
 	return t
 }
 
-// behind says whether its newest generation is not installed; pending: or not proved.
+// behind reports whether the newest generation is not installed yet.
 func (m *member) behind() bool {
 	n, err := m.w.fleet.GetNode(ctx, m.name)
 	m.w.must(err)
@@ -273,12 +287,14 @@ func (m *member) pending() bool {
 func (m *member) claim(kind agentv1.MoveKind) (string, error) {
 	m.w.serial++
 	t := m.target().Stores[0]
-	c, _, err := m.w.fleet.Claim(ctx, m.uid, &agentv1.ClaimMoveRequest{Node: m.name, Incarnation: m.incarnation, Store: "node", Generation: t.Generation, Kind: kind, PlanHash: t.PlanHash,
-		KeystoreSha256: m.store.KeystoreSha256, TruststoreSha256: m.store.TruststoreSha256, RequestId: fmt.Sprint("r", m.w.serial)})
+	c, _, err := m.w.fleet.Claim(ctx, m.uid,
+		&agentv1.ClaimMoveRequest{Node: m.name, Incarnation: m.incarnation, Store: "node", Generation: t.Generation,
+			Kind: kind, PlanHash: t.PlanHash,
+			KeystoreSha256: m.store.KeystoreSha256, TruststoreSha256: m.store.TruststoreSha256, RequestId: fmt.Sprint("r", m.w.serial)})
 	return c, err
 }
 
-// issue takes a certificate of whoever is to sign and gives who that was.
+// issue gets a certificate for a claim and returns the authority that signed it.
 func (m *member) issue(claim string) string {
 	m.w.t.Helper()
 	o, err := m.w.fleet.OpenClaim(ctx, claim)
@@ -297,8 +313,10 @@ func (m *member) tryIssue(claim string) error {
 	m.w.must(err)
 	csr, err := certificate.NewRequest(key, names)
 	m.w.must(err)
-	got, err := m.w.issuance.Issue(ctx, issuance.Request{RequestID: rand.Text(), Actor: "agent", Tenant: "default", Authority: o.Authority, Region: "eu", Template: "node", CSR: csr, Names: names,
-		Node: m.name, Incarnation: m.incarnation, Store: "node", Claim: claim})
+	got, err := m.w.issuance.Issue(ctx,
+		issuance.Request{RequestID: rand.Text(), Actor: "agent", Tenant: "default", Authority: o.Authority, Region: "eu",
+			Template: "node", CSR: csr, Names: names,
+			Node: m.name, Incarnation: m.incarnation, Store: "node", Claim: claim})
 	if err != nil {
 		return err
 	}
@@ -307,7 +325,7 @@ func (m *member) tryIssue(claim string) error {
 	return nil
 }
 
-// trusts lets Cassandra load the anchors of the target: all that are in the bundle, and with shrink only those.
+// trusts makes Cassandra load the target's anchors. With shrink, it drops all others.
 func (m *member) trusts(shrink bool) {
 	m.w.t.Helper()
 	t := m.target()
@@ -357,14 +375,15 @@ func (m *member) firstInstall() {
 }
 
 func (m *member) done(claim string, outcome agentv1.MoveOutcome) error {
-	r := &agentv1.ReportMoveRequest{Claim: claim, Outcome: outcome, Store: m.store, AfterSha256: m.store.LeafSha256, Detail: outcome.String()}
+	r := &agentv1.ReportMoveRequest{Claim: claim, Outcome: outcome, Store: m.store, AfterSha256: m.store.LeafSha256,
+		Detail: outcome.String()}
 	for _, p := range m.store.Ports { // its own look
 		r.Proofs = append(r.Proofs, &agentv1.Proof{Port: p, Verdict: agentv1.Verdict_VERDICT_ACCEPTED, ServedSha256: m.served, Asked: true})
 	}
 	return m.w.fleet.Complete(ctx, m.uid, m.incarnation, r)
 }
 
-// finish has the neighbours look, and reports what came of it. It gives why it is not proved.
+// finish lets the neighbours probe and reports the outcome. It returns an error if the move is not proved.
 func (m *member) finish(claim string) error {
 	m.w.t.Helper()
 	m.prove(claim)
@@ -380,7 +399,7 @@ func (m *member) finish(claim string) error {
 	return err
 }
 
-// move does what the target asks for, as an agent would. It gives the refusal of the claim, nil when it moved.
+// move follows the target as an agent would. It returns the claim's refusal, or nil.
 func (m *member) move() error {
 	m.w.t.Helper()
 	kind := m.target().Stores[0].Move
@@ -424,7 +443,7 @@ func (m *member) move() error {
 	return m.finish(c)
 }
 
-// run lets the leader and every agent that is up do what is due, until nothing changes or so many rounds are over.
+// run lets the leader and all running agents work until nothing changes or the rounds are used up.
 func (w *world) run(rounds int) {
 	w.t.Helper()
 	for range rounds {
@@ -446,12 +465,13 @@ func (w *world) tick() {
 	w.must(w.rotations.Watch(ctx))
 }
 
-// broken finds a pair of live members without a path of trust both ways.
+// broken returns a pair of live members that do not trust each other in both directions.
 func (w *world) broken() string {
 	for _, a := range w.nodes {
 		for _, b := range w.nodes {
 			if !w.down[a.name] && !w.down[b.name] && a.leaf != "" && b.leaf != "" && !b.trusted[a.leaf] {
-				return fmt.Sprintf("%s does not trust %s, which serves a leaf of %s", resource.Last(b.name), resource.Last(a.name), resource.Last(a.leaf))
+				return fmt.Sprintf("%s does not trust %s, which serves a leaf of %s", resource.Last(b.name),
+					resource.Last(a.name), resource.Last(a.leaf))
 			}
 		}
 	}
@@ -490,7 +510,7 @@ func (w *world) retire(name string, except ...string) error {
 	w.t.Helper()
 	p, err := w.rotations.PlanRetire(ctx, name)
 	w.must(err)
-	_, err = w.rotations.Retire(ctx, name, p.Hash, append(except, "links"), "a test", ann) // nobody tells of links here
+	_, err = w.rotations.Retire(ctx, name, p.Hash, append(except, "links"), "a test", ann) // these agents do not report links
 	return err
 }
 

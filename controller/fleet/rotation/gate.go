@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/release"
 )
 
-// Step is something that could cut the ring if it came too early.
+// Step is a change that could split the ring if it came too early.
 type Step string
 
 // The steps.
@@ -22,23 +22,23 @@ const (
 	StepDone     Step = "done"     // nothing is left to do
 	StepTurn     Step = "turn"     // turn a take-over round after the first leaf
 	StepBack     Step = "back"     // one store claims a leaf of the CA before again
-	StepWithdraw Step = "withdraw" // take the new anchors out after the leaves are back
+	StepWithdraw Step = "withdraw" // remove the new anchors after the old leaves are back
 	StepUnshrink Step = "unshrink" // one store takes the new anchors out again
 	StepUndone   Step = "undone"   // the way back is over
 )
 
-// Gate is one condition of safety. Each has a test that fails without it, and docs/rotation.md says what taught it.
+// Gate is one safety condition. Each has a test that fails without it, and docs/guides/rotation.md explains it.
 type Gate struct {
 	Code  string
 	steps []Step
-	// asks gives a reason for each thing that is in the way. who is the full name of the node that a claim is of, else empty.
+	// asks returns a reason for each obstacle. A claim passes its node's full name as who.
 	asks func(v View, who string) []Reason
 }
 
 // Gates are asked together.
 type Gates []Gate
 
-// Ask gives every reason against a step; none: it is safe as far as the state knows.
+// Ask returns every reason against a step. With none, the step is safe as far as the state knows.
 func (g Gates) Ask(s Step, v View, who string) []Reason {
 	var out []Reason
 	for _, x := range g {
@@ -53,7 +53,7 @@ func (g Gates) Ask(s Step, v View, who string) []Reason {
 	return out
 }
 
-// Without leaves one gate out: for tests that show what it prevents.
+// Without leaves one gate out, so that a test can show what it prevents.
 func (g Gates) Without(code string) Gates {
 	return slices.DeleteFunc(slices.Clone(g), func(x Gate) bool { return x.Code == code })
 }
@@ -64,11 +64,12 @@ var (
 	transition = []Step{StepReissue, StepReissued, StepRetire, StepDone, StepWithdraw, StepUndone}
 )
 
-// All are the gates, in the order in which people are told of them.
+// All returns the gates in the order in which users see them.
 func All() Gates {
 	return Gates{
 		{"frozen", transition, frozenGate},
-		{"paused", []Step{StepReissue, StepLeaf, StepReissued, StepRetire, StepShrink, StepDone, StepWithdraw, StepUnshrink, StepUndone}, pausedGate},
+		{"paused", []Step{StepReissue, StepLeaf, StepReissued, StepRetire, StepShrink, StepDone, StepWithdraw, StepUnshrink, StepUndone},
+			pausedGate},
 		{"ring-known", without(everywhere, StepBack), ringKnown},
 		{"enrolled", without(everywhere, StepBack), members(enrolledGate)},
 		{"up", without(everywhere, StepBack), members(upGate)},
@@ -94,8 +95,8 @@ func without(all []Step, one Step) []Step {
 	return slices.DeleteFunc(slices.Clone(all), func(s Step) bool { return s == one })
 }
 
-// members asks about each member that counts. Who claims is not asked about itself while it is down: what it takes before its
-// Cassandra starts comes in one piece.
+// members checks each member that counts. A claiming node that is down is not checked itself, because it gets trust and
+// leaf together before Cassandra starts.
 func members(ask func(v View, m Member) *Reason) func(View, string) []Reason {
 	return func(v View, who string) (out []Reason) {
 		for _, m := range v.Members {
@@ -111,7 +112,7 @@ func members(ask func(v View, m Member) *Reason) func(View, string) []Reason {
 	}
 }
 
-// stores asks about each store of each member that counts. A member without a store is one of which nothing is known.
+// stores checks each store of each member that counts. A member without a store is unknown, which closes the gate.
 func stores(ask func(v View, s Store) string) func(View, string) []Reason {
 	return members(func(v View, m Member) *Reason {
 		if len(m.Stores) == 0 {
@@ -142,7 +143,8 @@ func pausedGate(v View, _ string) []Reason {
 
 func ringKnown(v View, _ string) (out []Reason) {
 	for _, d := range v.Doubts {
-		out = append(out, Reason{Message: d, Remedy: "let the agents of two nodes at least run beside a running Cassandra; a member that is gone for good: `nodetool removenode`"})
+		out = append(out, Reason{Message: d,
+			Remedy: "let the agents of two nodes at least run beside a running Cassandra; a member that is gone for good: `nodetool removenode`"})
 	}
 	if len(v.Doubts) == 0 && len(v.Members) == 0 {
 		out = append(out, Reason{Message: "no member of the ring is known", Remedy: "let its nodes join: `csm cluster join-command`"})
@@ -153,7 +155,8 @@ func ringKnown(v View, _ string) (out []Reason) {
 func enrolledGate(_ View, m Member) *Reason {
 	switch {
 	case m.Node == "":
-		return &Reason{Message: "is a member of the ring and has no agent: nothing is known of what it trusts", Remedy: "let it join: `csm cluster join-command`, or remove it from the ring"}
+		return &Reason{Message: "is a member of the ring and has no agent: nothing is known of what it trusts",
+			Remedy: "let it join: `csm cluster join-command`, or remove it from the ring"}
 	case !m.Active:
 		return &Reason{Message: "its agent may not act (identity not active, or not in mode manage)", Remedy: "see `csm node get`"}
 	}
@@ -164,7 +167,8 @@ func upGate(_ View, m Member) *Reason {
 	if m.Up {
 		return nil
 	}
-	return &Reason{Message: "is down: what it will trust when it starts is not known", Remedy: "start it, or set it aside by name: `csm rotation set-aside`"}
+	return &Reason{Message: "is down: what it will trust when it starts is not known",
+		Remedy: "start it, or set it aside by name: `csm rotation set-aside`"}
 }
 
 func settledGate(_ View, m Member) *Reason {
@@ -174,19 +178,20 @@ func settledGate(_ View, m Member) *Reason {
 	return &Reason{Message: "is " + m.State + " in the ring", Remedy: "wait until it is done"}
 }
 
-// startedGate asks for nodes that have stores of ours and whose Cassandra has never started: it may do so two phases later, with
-// what lies there now.
+// startedGate waits for managed nodes whose Cassandra has never started. Such a node could start two phases later with
+// today's files.
 func startedGate(v View, _ string) (out []Reason) {
 	for _, m := range v.Members {
 		if m.Waiting && m.Aside == "" {
-			out = append(out, Reason{Node: m.Name, Message: "is enrolled and has stores of ours, and its Cassandra has never started: when it does, it trusts what lies there",
-				Remedy: "start it when `csm-agent ensure` exits with 0; or `csm node remove` if it is not to come"})
+			out = append(out, Reason{Node: m.Name,
+				Message: "is enrolled and has stores of ours, and its Cassandra has never started: when it does, it trusts what lies there",
+				Remedy:  "start it when `csm-agent ensure` exits with 0; or `csm node remove` if it is not to come"})
 		}
 	}
 	return out
 }
 
-// oneVersion refuses a ring whose releases read their stores again at different moments (CASSANDRA-18681).
+// oneVersion refuses a ring whose Cassandra versions reload their stores at different moments (CASSANDRA-18681).
 func oneVersion(v View, _ string) []Reason {
 	versions := map[string]string{}
 	for _, m := range v.Members {
@@ -215,9 +220,9 @@ func installedGate(_ View, s Store) string {
 	return ""
 }
 
-// trustProved asks for an accepted certificate of the CA that comes on each port, with the files that are there now.
+// trustProved requires that each port has accepted a certificate of the new CA with the current files.
 func trustProved(v View, s Store) string {
-	if v.Kind == Rekey { // the same root: who trusts the old issuer trusts the new one
+	if v.Kind == Rekey { // the root is the same, so the new issuer is already trusted
 		return ""
 	}
 	if s.Lacks {
@@ -267,16 +272,19 @@ func stillGate(_ View, s Store) string {
 	return ""
 }
 
-// linksGate asks for links that were made after the swap: one that comes back proves that its client side trusts the new CA, and
-// one that lives on from before hides that it does not.
+// linksGate requires connections that were opened after the new leaves. A new connection proves that its client side
+// trusts the new CA. An old one hides a lack of trust.
 func linksGate(v View, m Member) *Reason {
 	switch {
 	case v.LinksAccepted:
 		return nil
 	case m.OldLinks < 0:
-		return &Reason{Message: "it is not known whether connections between nodes from before the swap live on" + why(m.Links), Remedy: "restart its Cassandra when its turn comes, or accept it by name: `csm rotation retire --except links --reason ...`"}
+		return &Reason{Message: "it is not known whether connections between nodes from before the swap live on" + why(m.Links),
+			Remedy: "restart its Cassandra when its turn comes, or accept it by name: `csm rotation retire --except links --reason ...`"}
 	case m.OldLinks > 0:
-		return &Reason{Message: fmt.Sprintf("%d connections to other nodes live on with certificates from before the swap%s", m.OldLinks, why(m.Links)), Remedy: "they are cycled one node after the other. When one could not, it stays so: put the cause right, then `csm node cycle-links`; where the host cannot, restart its Cassandra"}
+		return &Reason{Message: fmt.Sprintf("%d connections to other nodes live on with certificates from before the swap%s",
+			m.OldLinks, why(m.Links)),
+			Remedy: "they are cycled one node after the other. When one could not, it stays so: put the cause right, then `csm node cycle-links`; where the host cannot, restart its Cassandra"}
 	}
 	return nil
 }
@@ -298,7 +306,8 @@ func clientsGate(v View, _ string) (out []Reason) {
 }
 
 func (c Client) reason(p phases.Phase) Reason {
-	r := Reason{Node: c.Name, Message: "would break: " + c.Detail, Remedy: "give it a certificate of the new CA, or name it: `csm rotation retire --except " + c.Name + " --reason ...`"}
+	r := Reason{Node: c.Name, Message: "would break: " + c.Detail,
+		Remedy: "give it a certificate of the new CA, or name it: `csm rotation retire --except " + c.Name + " --reason ...`"}
 	if p.Undo() {
 		r.Remedy = "give it a certificate of the CA before, or name it: `csm rotation resume --except " + c.Name + " --reason ...`"
 	}

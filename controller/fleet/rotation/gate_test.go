@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 
-// good is a ring of three in which every gate of the phase holds.
+// good returns a ring of three that passes every gate of the phase.
 func good(p phases.Phase) View {
 	v := View{Phase: p, Kind: Root, Rollout: Rollout{State: rolloutDone}}
 	leaf := phases.Before
@@ -17,17 +17,22 @@ func good(p phases.Phase) View {
 		leaf = phases.After
 	}
 	for _, n := range []string{"n1", "n2", "n3"} {
-		v.Members = append(v.Members, Member{Name: n, Node: "tenants/default/clusters/c/nodes/" + n, HostID: "h" + n, Incarnation: 1, Active: true, Up: true, State: "normal", Version: "5.0.8",
-			Stores: []Store{{Name: "node", Leaf: leaf, Ports: []Port{{Name: "internode 10.0.0.1:7000", Trusts: true}, {Name: "CQL 10.0.0.1:9042", Trusts: true}}}}})
+		v.Members = append(v.Members,
+			Member{Name: n, Node: "tenants/default/clusters/c/nodes/" + n, HostID: "h" + n, Incarnation: 1, Active: true,
+				Up: true, State: "normal", Version: "5.0.8",
+				Stores: []Store{{Name: "node", Leaf: leaf,
+					Ports: []Port{{Name: "internode 10.0.0.1:7000", Trusts: true}, {Name: "CQL 10.0.0.1:9042", Trusts: true}}}}})
 	}
 	return v
 }
 
-// phaseOf is the phase in which a step is asked for.
-var phaseOf = map[Step]phases.Phase{StepReissue: phases.Distribute, StepLeaf: phases.Reissue, StepReissued: phases.Reissue, StepRetire: phases.Reissued, StepShrink: phases.Retire, StepDone: phases.Retire,
-	StepTurn: phases.Reissued, StepBack: phases.Undoing, StepWithdraw: phases.Undoing, StepUnshrink: phases.Withdrawing, StepUndone: phases.Withdrawing}
+// phaseOf maps each step to the phase that asks for it.
+var phaseOf = map[Step]phases.Phase{StepReissue: phases.Distribute, StepLeaf: phases.Reissue, StepReissued: phases.Reissue,
+	StepRetire: phases.Reissued, StepShrink: phases.Retire, StepDone: phases.Retire,
+	StepTurn: phases.Reissued, StepBack: phases.Undoing, StepWithdraw: phases.Undoing, StepUnshrink: phases.Withdrawing,
+	StepUndone: phases.Withdrawing}
 
-// faults break one thing each. gate is the one that must notice, on every step that it is for.
+// Each fault breaks one thing. Its gate must notice on every step that the gate applies to.
 var faults = []struct {
 	gate, name string
 	breakIt    func(v *View)
@@ -40,8 +45,10 @@ var faults = []struct {
 	{"enrolled", "an agent may not act", func(v *View) { v.Members[1].Active = false }},
 	{"up", "a member is down", func(v *View) { v.Members[2].Up = false }},
 	{"started", "an enrolled node has stores and never started", func(v *View) {
-		v.Members = append(v.Members, Member{Name: "n4", Node: "tenants/default/clusters/c/nodes/n4", HostID: "n4", Incarnation: 1, Active: true, State: "not-started", OldLinks: -1, Waiting: true,
-			Stores: []Store{{Name: "node", Leaf: phases.Unknown, Moving: true}}})
+		v.Members = append(v.Members,
+			Member{Name: "n4", Node: "tenants/default/clusters/c/nodes/n4", HostID: "n4", Incarnation: 1, Active: true,
+				State: "not-started", OldLinks: -1, Waiting: true,
+				Stores: []Store{{Name: "node", Leaf: phases.Unknown, Moving: true}}})
 	}},
 	{"settled", "a member joins", func(v *View) { v.Members[2].State = "joining" }},
 	{"settled", "a member leaves", func(v *View) { v.Members[2].State = "leaving" }},
@@ -52,27 +59,33 @@ var faults = []struct {
 	{"trust-proved", "a port is not proved to trust the new CA", func(v *View) { v.Members[1].Stores[0].Ports[0].Trusts = false }},
 	{"trust-proved", "no store of a member is known", func(v *View) { v.Members[1].Stores = nil }},
 	{"leaf-proved", "a node serves the leaf from before", func(v *View) { v.Members[1].Stores[0].Leaf = phases.Before }},
-	{"leaf-proved", "nobody knows what a node serves", func(v *View) { v.Members[1].Stores[0].Leaf = phases.Unknown }},
+	{"leaf-proved", "it is unknown what a node serves", func(v *View) { v.Members[1].Stores[0].Leaf = phases.Unknown }},
 	{"leaf-proved", "a node serves the leaf of a third CA", func(v *View) { v.Members[1].Stores[0].Leaf = phases.Neither }},
 	{"leaf-proved", "no store of a member is known", func(v *View) { v.Members[1].Stores = nil }},
-	{"kept", "an agent no longer keeps the leaf of before", func(v *View) {
+	{"kept", "an agent no longer keeps the leaf from before", func(v *View) {
 		s := &v.Members[1].Stores[0]
 		v.Kind, s.Kept, s.Gone, s.Leaf = Takeover, true, "it is gone", phases.After
 	}},
 	{"trusted-before", "a node never knew the CA before", func(v *View) {
 		v.Kind, v.Members[1].Stores[0].LacksBefore = Takeover, "an anchor lacks"
 	}},
-	{"trusted-before", "nobody knows what a node has loaded", func(v *View) { v.Kind, v.Members[1].Stores[0].Leaf = Takeover, phases.Unknown }},
+	{"trusted-before", "it is unknown what a node has loaded", func(v *View) {
+		v.Kind, v.Members[1].Stores[0].Leaf = Takeover, phases.Unknown
+	}},
 	{"leaf-back", "a node still serves the new leaf", func(v *View) { v.Members[1].Stores[0].Leaf = phases.After }},
-	{"leaf-back", "nobody knows what a node serves", func(v *View) { v.Members[1].Stores[0].Leaf = phases.Unknown }},
+	{"leaf-back", "it is unknown what a node serves", func(v *View) { v.Members[1].Stores[0].Leaf = phases.Unknown }},
 	{"leaf-back", "no store of a member is known", func(v *View) { v.Members[1].Stores = nil }},
 	{"still", "a store is on the move", func(v *View) { v.Members[0].Stores[0].Moving = true }},
 	{"links", "old links live on", func(v *View) { v.Members[0].OldLinks = 2 }},
 	{"links", "links are not known", func(v *View) { v.Members[0].OldLinks = -1 }},
 	{"clients", "an application would break", func(v *View) { v.Clients = []Client{{Name: "shop", Detail: "x", Until: time.Now()}} }},
-	{"canary", "a client of the first node has not come back", func(v *View) { v.Canary, v.Seen = v.Members[0].Node, awaits(v.Members[0].Node) }},
+	{"canary", "a client of the first node has not come back", func(v *View) {
+		v.Canary, v.Seen = v.Members[0].Node, awaits(v.Members[0].Node)
+	}},
 	{"canary", "clients are waited for and no node is the first", func(v *View) { v.Seen = awaits(v.Members[0].Node) }},
-	{"canary", "the first node is down", func(v *View) { v.Canary, v.Seen, v.Members[0].Up = v.Members[0].Node, awaits(v.Members[1].Node), false }},
+	{"canary", "the first node is down", func(v *View) {
+		v.Canary, v.Seen, v.Members[0].Up = v.Members[0].Node, awaits(v.Members[1].Node), false
+	}},
 	{"canary", "who speaks to the first node cannot be seen", func(v *View) {
 		v.Canary, v.Seen = v.Members[0].Node, []Seen{{Client{Name: exceptUnseen, Detail: "x"}, []string{v.Members[0].Node}}}
 	}},
@@ -155,7 +168,7 @@ func TestEachFaultIsNoticedByItsGateOnEachOfItsSteps(t *testing.T) {
 	}
 }
 
-// A gate that is taken out must be missed by this table: some fault passes on some step.
+// For each gate, the table must have a fault that passes without it.
 func TestEachGateThatIsTakenOutIsMissed(t *testing.T) {
 	for _, g := range All() {
 		missed := false
@@ -229,7 +242,7 @@ func TestPortsOfWhichNothingCanBeProvedDoNotHold(t *testing.T) {
 	}
 }
 
-// lagging is a reissue whose canary is the first member, in which one still serves the leaf from before.
+// lagging returns a reissue whose canary is the first member, and in which one member still serves its old leaf.
 func lagging(who int) View {
 	v := good(phases.Reissue)
 	v.Canary, v.Members[who].Stores[0].Leaf = v.Members[0].Node, phases.Before
@@ -250,25 +263,38 @@ func TestDecisions(t *testing.T) {
 		{"waves halted", with(good(phases.Distribute), func(v *View) { v.Rollout.State = "halted" }), Halt, "", "waves"},
 		{"all proved", good(phases.Distribute), Enter, phases.Reissue, ""},
 		{"waves over, one down", with(good(phases.Distribute), func(v *View) { v.Members[0].Up = false }), Wait, "", "up"},
-		{"waves over, one joined later", with(good(phases.Distribute), func(v *View) { v.Members[0].Stores[0].Behind = true }), Begin, "", ""},
-		{"waves over, a truststore changed by hand", with(good(phases.Distribute), func(v *View) { v.Members[0].Stores[0].Ports[0].Trusts = false }), Begin, "", ""},
-		{"waves over, one that lacks trust only observes", with(good(phases.Distribute), func(v *View) { v.Members[0].Active, v.Members[0].Stores[0].Behind = false, true }), Wait, "", "enrolled"},
+		{"waves over, one joined later", with(good(phases.Distribute), func(v *View) { v.Members[0].Stores[0].Behind = true }),
+			Begin, "", ""},
+		{"waves over, a truststore changed by hand",
+			with(good(phases.Distribute), func(v *View) { v.Members[0].Stores[0].Ports[0].Trusts = false }), Begin, "", ""},
+		{"waves over, one that lacks trust only observes",
+			with(good(phases.Distribute), func(v *View) { v.Members[0].Active, v.Members[0].Stores[0].Behind = false, true }),
+			Wait, "", "enrolled"},
 		{"leaves proved", good(phases.Reissue), Enter, phases.Reissued, ""},
-		{"the first has its leaf, its client has not come", with(lagging(1), func(v *View) { v.Seen = awaits(v.Canary) }), Wait, "", "canary"},
+		{"the first has its leaf, its client has not come", with(lagging(1), func(v *View) { v.Seen = awaits(v.Canary) }),
+			Wait, "", "canary"},
 		{"the client of the first has come", lagging(1), Begin, "", ""},
 		{"the first has to move again", with(lagging(0), func(v *View) { v.Seen = awaits(v.Canary) }), Begin, "", ""},
-		{"one lies about its leaf", with(good(phases.Reissue), func(v *View) { v.Members[0].Stores[0].Leaf = phases.Before }), Begin, "", ""},
+		{"one lies about its leaf", with(good(phases.Reissue), func(v *View) { v.Members[0].Stores[0].Leaf = phases.Before }),
+			Begin, "", ""},
 		{"links that can be cycled", with(good(phases.Reissued), func(v *View) { v.Members[1].OldLinks = 1 }), Cycle, "", ""},
-		{"one cycles already", with(good(phases.Reissued), func(v *View) { v.Members[1].OldLinks, v.Members[0].Cycling = 1, true }), Wait, "", "links"},
-		{"a host that cannot cut", with(good(phases.Reissued), func(v *View) { v.Members[1].OldLinks, v.Members[1].Links = 1, "no CAP_NET_ADMIN" }), Wait, "", "links"},
+		{"one cycles already", with(good(phases.Reissued), func(v *View) { v.Members[1].OldLinks, v.Members[0].Cycling = 1, true }),
+			Wait, "", "links"},
+		{"a host that cannot cut",
+			with(good(phases.Reissued), func(v *View) { v.Members[1].OldLinks, v.Members[1].Links = 1, "no CAP_NET_ADMIN" }),
+			Wait, "", "links"},
 		{"a person must retire", good(phases.Reissued), Wait, "", "by-hand"},
 		{"paused", with(good(phases.Reissue), func(v *View) { v.Paused = true }), Wait, "", "paused"},
-		{"paused before its waves", with(good(phases.Distribute), func(v *View) { v.Rollout.State, v.Paused = "", true }), Wait, "", "paused"},
-		{"paused, one has to move again", with(good(phases.Distribute), func(v *View) { v.Members[0].Stores[0].Behind, v.Paused = true, true }), Wait, "", "paused"},
-		{"paused with links that can be cycled", with(good(phases.Reissued), func(v *View) { v.Members[1].OldLinks, v.Paused = 1, true }), Wait, "", "paused"},
+		{"paused before its waves", with(good(phases.Distribute), func(v *View) { v.Rollout.State, v.Paused = "", true }),
+			Wait, "", "paused"},
+		{"paused, one has to move again",
+			with(good(phases.Distribute), func(v *View) { v.Members[0].Stores[0].Behind, v.Paused = true, true }), Wait, "", "paused"},
+		{"paused with links that can be cycled",
+			with(good(phases.Reissued), func(v *View) { v.Members[1].OldLinks, v.Paused = 1, true }), Wait, "", "paused"},
 		{"frozen", with(good(phases.Distribute), func(v *View) { v.Frozen = "x" }), Wait, "", "frozen"},
 		{"shrunk", good(phases.Retire), Enter, phases.Done, ""},
-		{"anchors of another CA stay", with(good(phases.Retire), func(v *View) { v.Idle, v.Rollout.State = true, "" }), Enter, phases.Done, ""},
+		{"anchors of another CA stay", with(good(phases.Retire), func(v *View) { v.Idle, v.Rollout.State = true, "" }),
+			Enter, phases.Done, ""},
 		{"leaves are back", good(phases.Undoing), Enter, phases.Withdrawing, ""},
 		{"a leaf is not back", with(good(phases.Undoing), func(v *View) { v.Members[1].Stores[0].Leaf = phases.After }), Begin, "", ""},
 		{"undone", good(phases.Withdrawing), Enter, phases.RolledBack, ""},

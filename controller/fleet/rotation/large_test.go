@@ -10,7 +10,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// What a rotation of a large ring reads: it is asked in Apply at each claim, and at each look of the leader.
+// Apply reads this view for each claim, and the leader at each pass.
 func BenchmarkTheViewOfARingOf250(b *testing.B) {
 	w := newWorld(b, 250)
 	r := w.start(young)
@@ -19,7 +19,7 @@ func BenchmarkTheViewOfARingOf250(b *testing.B) {
 	}
 }
 
-// A whole rotation, moves and controllers' looks alike: what a move costs must not grow faster than the ring.
+// The cost of a move must not grow faster than the ring.
 func BenchmarkARotation(b *testing.B) {
 	for _, size := range []int{60, 240, 1000} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {
@@ -33,7 +33,7 @@ func BenchmarkARotation(b *testing.B) {
 	}
 }
 
-// rotate leads a ring through a rotation, one node after the other, and gives how long it took.
+// rotate moves a ring through a rotation, node by node, and returns the time taken.
 func (w *world) rotate(r rotation.Rotation) time.Duration {
 	for _, m := range w.nodes {
 		m.installed = m.target().Stores[0].Generation

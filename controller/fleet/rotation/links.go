@@ -9,11 +9,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// exceptLinks is the name under which a person accepts that connections between nodes from before the swap live on.
+// exceptLinks names the exception that accepts internode connections from before the new leaves.
 const exceptLinks = "links"
 
-// links are the connections of each node to other nodes from before the swap, by full name of the node.
-func (s *sight) links() (map[string]ring.NodeLinks, error) {
+// links returns each node's internode connections from before the new leaves, by full node name.
+func (s *viewLoader) links() (map[string]ring.NodeLinks, error) {
 	list, err := ring.Links(s.ctx, s.q, s.r.cluster)
 	out := map[string]ring.NodeLinks{}
 	for _, l := range list {
@@ -22,7 +22,7 @@ func (s *sight) links() (map[string]ring.NodeLinks, error) {
 	return out, err
 }
 
-// linked fills in what is known of a member's links.
+// linked fills in a member's old connections.
 func (m *Member) linked(all map[string]ring.NodeLinks, now time.Time) {
 	l, ok := all[m.Node]
 	switch {
@@ -33,16 +33,17 @@ func (m *Member) linked(all map[string]ring.NodeLinks, now time.Time) {
 	case l.Old > 0:
 		m.OldLinks, m.Links = int(l.Old), l.Uncuttable
 		switch {
-		case l.Wish == nil:
-		case l.Cycled < l.Wish.Generation:
-			m.Cycling, m.Links = now.Before(l.Wish.Until), l.WaitsFor
+		case l.Request == nil:
+		case l.Cycled < l.Request.Generation:
+			m.Cycling, m.Links = now.Before(l.Request.Until), l.WaitsFor
 		case l.Result != "done":
 			m.Links = l.Detail // it was asked and could not: a person looks
 		}
 	}
 }
 
-// toCycle is the node whose links are to be cycled next: one at a time, when every leaf is proved and a person is about to retire. Pure.
+// toCycle returns the next node whose old connections must be closed. Nodes go one at a time, once every leaf is
+// proved.
 func toCycle(v View) string {
 	next := ""
 	for _, m := range v.Members {
@@ -56,7 +57,7 @@ func toCycle(v View) string {
 	return next
 }
 
-// cycle asks that node. One that cannot is a reason for people, not an error.
+// cycle asks a node to close its old connections. If it cannot, that is a reason to show, not an error.
 func (m machine) cycle(a *state.Apply, r row, node string) error {
 	if _, err := fleet.WishCycle(a, node, short(r.name)); err != nil {
 		return err

@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 
-// missedOne is a ring that went from the CA old to young without one member, which is still down.
+// missedOne returns a ring that moved from the CA old to young while one member was down. That member is still down.
 func missedOne(t *testing.T) (w *world, m *member, first string) {
 	w = newWorld(t, 4)
 	return w, w.nodes[3], w.rotateWithout(w.nodes[3])
@@ -34,7 +34,8 @@ func (w *world) returns(m *member) {
 }
 
 func TestAMemberThatMissedARotationCatchesUpInEveryPhaseOfTheNext(t *testing.T) {
-	for _, comes := range []phases.Phase{phases.Distribute, phases.Reissue, phases.Reissued, phases.Retire, phases.Done, phases.Undoing, phases.Withdrawing, phases.RolledBack} {
+	for _, comes := range []phases.Phase{phases.Distribute, phases.Reissue, phases.Reissued, phases.Retire, phases.Done,
+		phases.Undoing, phases.Withdrawing, phases.RolledBack} {
 		for _, agentFirst := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s, its agent first %v", comes, agentFirst), func(t *testing.T) {
 				w, m, first := missedOne(t)

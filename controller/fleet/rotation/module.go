@@ -7,15 +7,15 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Waves move the stores of a ring: package rollout is one. What they move, in which order and how many at once is theirs.
+// Waves moves the stores of a ring, and decides their order and number. Package rollout implements it.
 type Waves interface {
-	// Begin raises the stores wave by wave. It gives the name of what began.
+	// Begin starts the waves and returns their name.
 	Begin(a *state.Apply, w Wave) (string, error)
-	// Set pauses, resumes or aborts what has not ended: verb is pause, resume or abort. What has ended stays as it is.
+	// Set applies a verb: pause, resume or abort. It does not change waves that have ended.
 	Set(a *state.Apply, name, verb, reason string) error
-	// Excuse names the members that are set aside, by host id and by full name of the node. What has ended stays as it is.
+	// Excuse excludes members, by host ID and full node name. It does not change waves that have ended.
 	Excuse(a *state.Apply, name string, members []string) error
-	// Holds says whether waves of a cluster move a store, or are about to.
+	// Holds reports whether waves are moving a store or will move it.
 	Holds(ctx context.Context, q state.Querier, cluster, node, store string) (bool, error)
 	// Stand says where it stands.
 	Stand(ctx context.Context, q state.Querier, name string, now time.Time) (Rollout, error)
@@ -24,23 +24,24 @@ type Waves interface {
 // Wave asks for all that a phase moves.
 type Wave struct {
 	Cluster, Owner string
-	// Kind is trust, leaf or shrink; renew where a newer leaf of the CA before is the proof; back where agents kept the leaves of before.
+	// Kind is trust, leaf or shrink. It is renew if a newer leaf of the old CA serves as proof, and back to restore
+	// saved leaves.
 	Kind string
 	// Authority signs, for leaves.
 	Authority string
-	// Members are the nodes that are to move, by full name.
+	// Members holds the full names of the nodes to move.
 	Members []string
 	// PlanHash is that of the rotation's plan.
 	PlanHash []byte
 	Reason   string
 	// Bake is the rest between two waves.
 	Bake time.Duration
-	// Width is how many nodes move at once; 0: as usual for the kind. Gradual: no more than have been proved.
+	// Width is how many nodes move at once, or 0 for the default. Gradual limits it to the number already proved.
 	Width   int
 	Gradual bool
 	// Undo: members that are down do not hold it.
 	Undo bool
-	// Aside are the members that are set aside, by host id and by full name of the node.
+	// Aside holds the host IDs and full node names of the excluded members.
 	Aside []string
 }
 
@@ -59,19 +60,19 @@ type machine struct {
 	waves Waves
 }
 
-// Module brings the tables and commands of this package (migrations 570 to 579).
+// Module returns the tables and commands of this package (schema numbers 570 to 579).
 func Module(w Waves) state.Module { return machine{All(), w}.module() }
 
-// Guard is what fleet asks about moves: fleet.Module(rotation.Guard()).
-func Guard() Asked { return Asked{All()} }
+// Guard returns the checks that fleet runs on each move: fleet.Module(rotation.Guard()).
+func Guard() MoveGuard { return MoveGuard{All()} }
 
 func (m machine) module() state.Module {
 	return state.Module{
 		Name:       "rotation",
 		Migrations: []state.Migration{{Number: 570, SQL: schema}},
 		Alterations: []state.Alteration{
-			{Number: rackWide, Opens: "rotations that change several nodes of a rack at once"},
-			{Number: catchingUp, Opens: "rotations that renew a node which missed an earlier one"},
+			{Number: schemaRackWide, Opens: "rotations that change several nodes of a rack at once"},
+			{Number: schemaCatchUp, Opens: "rotations that renew a node which missed an earlier one"},
 			{Number: schemaTrustByReload, Opens: "take-overs of rings whose internode port asks for no certificate"},
 		},
 		Commands: func(r *state.Registry) {
@@ -84,9 +85,9 @@ func (m machine) module() state.Module {
 	}
 }
 
-// Times are unix milliseconds; ended_ms is 0 while it runs, and one at most runs for each cluster. Sums are JSON arrays of
-// SHA-256 in hex. generation is the index since which the present phase asks for files. relaxed is a JSON array of
-// what an emergency gives up.
+// Times are Unix milliseconds. ended_ms is 0 while a rotation runs, and each cluster has at most one such row. Sums are
+// JSON arrays of hex SHA-256. generation is the index at which the current phase began. relaxed is a JSON array of
+// relaxed gates.
 const schema = `
 CREATE TABLE rotations (
 	name TEXT PRIMARY KEY,

@@ -35,8 +35,9 @@ func TestAWishIsToldOnceAndNotWhileAWaveHoldsTheStore(t *testing.T) {
 		"a wave is about to move it":      {unspecified, "old", true, false},
 		"told to take anchors, has taken": {agentv1.MoveKind_MOVE_KIND_TRUST, "young", false, true},
 	} {
-		v := View{Members: []Member{{Name: "n1", Node: "n1", Active: true, Aside: "broken", Stores: []Store{{Name: "node", Behind: true, Leaf: phases.Before, Files: phases.Before, Move: c.move, Signer: c.signer}}}}}
-		wishes, err := r.untold(t.Context(), nil, wavesThat{hold: c.held}, v)
+		v := View{Members: []Member{{Name: "n1", Node: "n1", Active: true, Aside: "broken",
+			Stores: []Store{{Name: "node", Behind: true, Leaf: phases.Before, Files: phases.Before, Move: c.move, Signer: c.signer}}}}}
+		wishes, err := r.pendingRequests(t.Context(), nil, wavesThat{hold: c.held}, v)
 		if err != nil || len(wishes) > 0 != c.tell {
 			t.Errorf("%s: %+v, %v", what, wishes, err)
 		}
@@ -54,10 +55,10 @@ func TestWhoIsPutIntoAWave(t *testing.T) {
 		want   bool
 	}{
 		"it lacks what the phase asks for":                     {phases.Retire, Member{Up: true}, phases.After, true},
-		"it is down and nobody has set it aside":               {phases.Retire, Member{}, phases.After, true},
+		"it is down and it is not set aside":                   {phases.Retire, Member{}, phases.After, true},
 		"it was set aside":                                     {phases.Retire, Member{Aside: "broken"}, phases.After, false},
 		"it was set aside and is up":                           {phases.Retire, Member{Up: true, Aside: "broken"}, phases.After, true},
-		"it came with the leaf of before, which comes first":   {phases.Retire, Member{Up: true}, phases.Before, false},
+		"it came with the leaf from before, which comes first": {phases.Retire, Member{Up: true}, phases.Before, false},
 		"on the way back":                                      {phases.Withdrawing, Member{Up: true}, phases.Before, true},
 		"it came back with the new leaf, and the old is first": {phases.Withdrawing, Member{Up: true}, phases.After, false},
 	} {

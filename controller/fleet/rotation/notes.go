@@ -10,22 +10,24 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// unprovable says why nothing can be proved between a node and its peers; empty when it can, or when nothing is known. Pure.
+// unprovable explains why a node's internode port cannot be proved. It is empty if it can, or if the settings are
+// unknown.
 func unprovable(internode *agentv1.TLSSection) string {
 	switch mode := internode.GetMode(); mode {
 	case "none":
 		return "internode: internode_encryption is none: nodes show each other no certificate, so there is no trust between them to prove or to lose"
 	case "dc", "rack":
-		return fmt.Sprintf("internode: internode_encryption is %s: within a %s nodes speak plaintext, so a neighbour there proves nothing of the links that are encrypted", mode, place[mode])
+		return fmt.Sprintf("internode: internode_encryption is %s: within a %s nodes speak plaintext, so a neighbour there proves nothing of the links that are encrypted",
+			mode, place[mode])
 	}
 	return ""
 }
 
 var place = map[string]string{"dc": "data centre", "rack": "rack"}
 
-// notes are what a person should know before a rotation begins and no gate says. They come and go by themselves, so no plan is
-// stale by them.
-func (s *sight) notes(v View) ([]string, error) {
+// notes returns what an operator should know before starting, apart from the gates. Notes change often, so they do not
+// outdate a plan.
+func (s *viewLoader) notes(v View) ([]string, error) {
 	h, err := ring.Health(s.ctx, s.q, s.r.cluster)
 	if err != nil {
 		return nil, err
@@ -41,7 +43,7 @@ func (s *sight) notes(v View) ([]string, error) {
 		out = append(out, fmt.Sprintf("keyspaces of one replica: %s: their data cannot be read while its node restarts; a rotation restarts none by itself, but a host that cannot end old connections needs it",
 			strings.Join(firstOf(h.SingleReplica, 5), ", ")))
 	} else if !slices.ContainsFunc(h.Members, func(m ring.MemberHealth) bool { return m.Look > 0 || !m.Seen.IsZero() }) {
-		out = append(out, "whether a keyspace has one replica only is not known: no agent has read it over CQL (docs/agent.md)")
+		out = append(out, "whether a keyspace has one replica only is not known: no agent has read it over CQL (docs/guides/agent.md)")
 	}
 	if s.r.kind == Takeover {
 		out = append(out, returnNotes(s.standings)...)
@@ -56,14 +58,14 @@ func (s *sight) notes(v View) ([]string, error) {
 	return out, nil
 }
 
-// stillAside warns of members that have not finished the rotation before.
-func (s *sight) stillAside(v View) (out []string, err error) {
-	ended, err := late(s.ctx, s.q)
+// stillAside warns of members that have not finished the previous rotation.
+func (s *viewLoader) stillAside(v View) (out []string, err error) {
+	ended, err := endedWithAsides(s.ctx, s.q)
 	i := slices.IndexFunc(ended, func(r row) bool { return r.cluster == s.r.cluster })
 	if err != nil || i < 0 {
 		return nil, err
 	}
-	renews, err := state.InForce(s.ctx, s.q, catchingUp)
+	renews, err := state.InForce(s.ctx, s.q, schemaCatchUp)
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +76,8 @@ func (s *sight) stillAside(v View) (out []string, err error) {
 	asides, err := ended[i].asides(s.ctx, s.q)
 	for _, m := range v.Members {
 		if slices.ContainsFunc(asides, func(x Aside) bool { return x.HostID == m.HostID }) {
-			out = append(out, fmt.Sprintf("%s was set aside in %s and has not caught up, so its peers may refuse its certificate: %s", m.Name, short(ended[i].name), advice))
+			out = append(out, fmt.Sprintf("%s was set aside in %s and has not caught up, so its peers may refuse its certificate: %s",
+				m.Name, short(ended[i].name), advice))
 		}
 	}
 	return out, err

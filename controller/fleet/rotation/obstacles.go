@@ -23,7 +23,7 @@ func planObstacles(ctx context.Context, q state.Querier, now time.Time, p Rotati
 		for _, o := range obstacles[node] {
 			r := Reason{Code: o.Code, Obstacle: o.Code, Node: short(node), Message: "cannot move: " + o.Message, Remedy: o.Remedy}
 			switch {
-			case o.Code == fleet.NotTakenOver, o.Code == fleet.NamesRequired: // the rotation ends the one, and its risks list the other
+			case o.Code == fleet.NotTakenOver, o.Code == fleet.NamesRequired: // the rotation fixes the first, and its risks list the second
 				continue
 			case slices.ContainsFunc(p.Holds, func(h Reason) bool { return h.Code == o.Code }): // a freeze of the cluster
 				continue

@@ -7,13 +7,13 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// stop lets a node's Cassandra end; start lets it come up with the files that are there. An agent that comes first has
-// brought them up to date before (csm-agent ensure --before-start); one that comes too late has not.
+// stop stops a node's Cassandra, and start starts it with its current files. An agent that starts first updates them
+// (csm-agent ensure --before-start). A late agent does not.
 func (w *world) stop(m *member) { w.down[m.name] = true; w.gossip() }
 
 func (w *world) startCassandra(m *member) { delete(w.down, m.name); w.gossip() }
 
-// act lets the leader and some agents do what is due, so many times.
+// act lets the leader and some agents work for a number of rounds.
 func (w *world) act(rounds int, agents ...*member) {
 	for range rounds {
 		w.tick()
@@ -25,7 +25,7 @@ func (w *world) act(rounds int, agents ...*member) {
 	}
 }
 
-// stranger is a member of the ring without an agent: it trusts the CA old, and nobody ever changes its files.
+// stranger returns a member without an agent. It trusts the CA old, and its files never change.
 func (w *world) stranger(node string) *member {
 	m := w.join(node, len(w.nodes)+1)
 	m.firstInstall()
@@ -38,8 +38,7 @@ func (w *world) stranger(node string) *member {
 	return m
 }
 
-// outages are lives of a ring that end in an outage unless one gate holds. Each leaves the others open.
-// alone: nothing but this gate prevents it.
+// Each history ends in an outage unless one gate stops it. With alone, no other gate does.
 var outages = []struct {
 	gate, name string
 	alone      bool
@@ -80,7 +79,7 @@ var outages = []struct {
 	{"ring-known", "only one node tells of a member that the others have not met", false, func(w *world) {
 		m := w.stranger("n4")
 		w.nodes = w.nodes[:3]
-		w.gossip() // nobody tells of it any more but the first
+		w.gossip() // only the first node still reports it
 		v := w.nodes[0].instance.Ring
 		w.nodes[0].instance.Ring = &agentv1.RingView{Source: "nodetool", Members: append(append([]*agentv1.RingMember{}, v.Members...),
 			&agentv1.RingMember{HostId: m.id, Address: []byte{10, 0, 0, 4}, Up: true, State: agentv1.RingState_RING_STATE_NORMAL})}
@@ -111,11 +110,11 @@ func TestNoLifeEndsInAnOutage(t *testing.T) {
 	}
 }
 
-// Without its gate the same life must end in an outage: else the gate would not be needed, or this test would see nothing.
+// Without its gate the history must end in an outage. Otherwise the gate is unnecessary, or this test is blind.
 func TestWithoutItsGateTheSameLifeEndsInAnOutage(t *testing.T) {
 	for _, o := range outages {
 		if !o.alone {
-			continue // other gates prevent it too; the table of faults shows that the removal of this one is missed
+			continue // other gates prevent it too; the table of faults covers this one
 		}
 		t.Run(o.gate, func(t *testing.T) {
 			w := newWorldWith(t, 3, o.gate, eager{})

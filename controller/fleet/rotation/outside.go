@@ -3,13 +3,15 @@ package rotation
 import (
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 )
 
-// outside are the enrolled nodes that no gossip lists and that nevertheless need the trust of the ring: those whose Cassandra has never
-// started, and those that serve clients without owning a token.
-func (s *sight) outside(members []Member, coordinators []ring.Member, asides []Aside, stores map[string][]Store, links map[string]ring.NodeLinks) (out []Member, err error) {
+// outside returns enrolled nodes that gossip does not list but that need the ring's trust. Their Cassandra has never
+// started, or serves clients without owning a token.
+func (s *viewLoader) outside(members []Member, coordinators []ring.Member, asides []Aside, stores map[string][]Store,
+	links map[string]ring.NodeLinks) (out []Member, err error) {
 	minds, err := ring.MindsLeavers(s.ctx, s.q)
 	if err != nil {
 		return nil, err
@@ -19,7 +21,7 @@ func (s *sight) outside(members []Member, coordinators []ring.Member, asides []A
 		listed[m.Node] = true
 	}
 	for _, n := range s.standings {
-		if n.Incarnation == 0 || minds && n.Agent == fleet.Revoked || listed[n.Node] {
+		if n.Incarnation == 0 || minds && n.Agent == record.Revoked || listed[n.Node] {
 			continue
 		}
 		x := Member{Name: short(n.Node), Node: n.Node, HostID: n.Node, Incarnation: n.Incarnation, Stores: stores[n.Node]}
@@ -30,10 +32,10 @@ func (s *sight) outside(members []Member, coordinators []ring.Member, asides []A
 			x.Active, x.Version, x.Datacenter, x.Rack, x.Unprovable = c.Active, c.Version, c.Datacenter, c.Rack, unprovable(n.Internode)
 			x.Up, x.State = n.Running && n.Connected, "normal" // its agent's word: peers do not list it
 			x.linked(links, s.now)
-		case !n.Met && slices.ContainsFunc(n.Stores, func(x fleet.StoreStanding) bool { return x.Installed > 0 }):
+		case !n.Met && slices.ContainsFunc(n.Stores, func(x move.StoreStanding) bool { return x.Installed > 0 }):
 			x.State, x.OldLinks, x.Waiting = "not-started", -1, true
 		default:
-			continue // it was a member once and is none now: it has left the ring
+			continue // it has left the ring
 		}
 		for _, a := range asides {
 			if a.HostID == n.Node && a.Incarnation == n.Incarnation {

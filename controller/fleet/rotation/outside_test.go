@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 
-// coordinator joins a node that owns no token (join_ring: false): it speaks with all members, and no gossip lists it.
+// coordinator joins a node without a token (join_ring: false). It connects to all members, but gossip does not list it.
 func (w *world) coordinator(node string) *member {
 	m := w.join(node, len(w.nodes)+1)
 	m.firstInstall()
@@ -25,7 +25,7 @@ func TestANodeWithoutTokensIsRotatedWithTheRing(t *testing.T) {
 	m := w.coordinator("n4")
 	r := w.start(young)
 	for range 40 {
-		w.run(10) // looks after each move that nobody is cut off
+		w.run(10) // checks after each move that no member is cut off
 		if w.get(r.Name).Phase == phases.Reissued {
 			break
 		}

@@ -48,10 +48,10 @@ func TestAWholeRotation(t *testing.T) {
 	}
 }
 
-// A new issuer under the same root takes no anchor away: nobody has anything to do in the retire, and it ends.
+// A new issuer under the same root removes no anchor, so the retire ends without any move.
 func TestARetireThatTakesNothingAwayEndsWithoutAMove(t *testing.T) {
 	w := newWorld(t, 3)
-	w.tick() // of two issuers of one moment neither is the newer
+	w.tick() // issuers created at the same moment have no order
 	_, err := w.authorities.CreateIssuer(ctx, old, "eu", "test")
 	w.must(err)
 	r := w.start(old)
@@ -72,8 +72,7 @@ func TestARetireThatTakesNothingAwayEndsWithoutAMove(t *testing.T) {
 	}
 }
 
-// Anchors that the ring trusts besides are not part of a change that leaves the root, or that replaces leaves of another CA: who
-// put them there takes them away.
+// A rotation that keeps the root, or takes over from another CA, leaves the ring's other anchors alone.
 func TestWhereTheRootStaysNoOtherAnchorGoes(t *testing.T) {
 	for kind, w := range map[rotation.Kind]*world{rotation.Rekey: newWorld(t, 3), rotation.Takeover: adopted(t, 3, "")} {
 		var all [][]byte

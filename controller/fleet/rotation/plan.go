@@ -7,13 +7,14 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// RotationPlan says what a rotation would do, before anything is done. Its hash is what start takes.
+// RotationPlan describes what a rotation would do. Starting it needs the plan's hash.
 type RotationPlan struct {
 	Cluster     string `json:"cluster"`
 	TrustDomain string `json:"trustDomain"`
@@ -21,7 +22,7 @@ type RotationPlan struct {
 	// Before and After are authorities by full name.
 	Before string `json:"authorityBefore"`
 	After  string `json:"authorityAfter"`
-	// Add and Withdraw are the SHA-256 of anchors that come at the start, and go at the retire.
+	// Add and Withdraw hold the SHA-256 of the anchors that are added at the start and removed at the retire.
 	Add      []string `json:"addSha256,omitempty"`
 	Withdraw []string `json:"withdrawSha256,omitempty"`
 	// Emergency, and what is given up by it.
@@ -30,7 +31,7 @@ type RotationPlan struct {
 	Phases    []string     `json:"phases" doc:"what happens in each phase, in order"`
 	Members   []PlanMember `json:"members"`
 	Clients   []PlanClient `json:"clients,omitempty" doc:"who would break at the retire if nothing changes"`
-	// Notes are what cannot be proved, and why, and what else is to be known before.
+	// Notes say what cannot be proved and why, and what else to know first.
 	Notes []string `json:"notes,omitempty"`
 	// Holds would make the first phase wait; Blockers refuse the start.
 	Holds    []Reason `json:"holds,omitempty"`
@@ -46,7 +47,7 @@ type PlanMember struct {
 	Incarnation uint64 `json:"incarnation,omitempty"`
 	Up          bool   `json:"up"`
 	State       string `json:"state"`
-	// Unprovable are ports of which nothing can be proved, with the reason.
+	// Unprovable lists the ports that cannot be proved, with the reason.
 	Unprovable []string `json:"unprovable,omitempty"`
 }
 
@@ -55,8 +56,8 @@ type PlanClient struct {
 	Name   string `json:"name" doc:"as --except takes it"`
 	Detail string `json:"detail"`
 	Named  bool   `json:"named,omitempty" doc:"a person accepted that it may break"`
-	// Seen clients come and go: they are no part of the hash.
-	Seen bool `json:"seen,omitempty" doc:"nobody registered it: it was seen, or cannot be seen"`
+	// Seen clients change often, so they are not part of the hash.
+	Seen bool `json:"seen,omitempty" doc:"not registered: it was seen, or cannot be seen"`
 }
 
 // setting is a cluster as a plan needs it.
@@ -66,16 +67,16 @@ type setting struct {
 	Released               bool
 }
 
-func (s *sight) setting() (c setting, err error) {
-	t, err := fleet.TrustOf(s.ctx, s.q, s.r.cluster)
+func (s *viewLoader) setting() (c setting, err error) {
+	t, err := trust.TrustOf(s.ctx, s.q, s.r.cluster)
 	if err != nil {
 		return c, err
 	}
 	return setting{Name: s.r.cluster, Trust: t.TrustDomain, Authority: t.Authority, Anchors: t.Anchors, Released: t.Released}, nil
 }
 
-// plan reads the state and plans a rotation. draft is the row that start would insert.
-func (s *sight) plan(w Wanted, gates Gates) (p RotationPlan, draft row, err error) {
+// plan computes the plan from the state. draft is the row that starting it would insert.
+func (s *viewLoader) plan(w Wanted, gates Gates) (p RotationPlan, draft row, err error) {
 	relaxed, err := w.relaxed()
 	if err != nil {
 		return p, draft, err
@@ -92,7 +93,8 @@ func (s *sight) plan(w Wanted, gates Gates) (p RotationPlan, draft row, err erro
 	if err != nil {
 		return p, draft, err
 	}
-	draft = row{cluster: c.Name, trust: c.Trust, before: c.Authority, after: w.Authority, phase: phases.Distribute, sumsAfter: sums(next.Roots(s.now)), emergency: w.Emergency, relaxed: relaxed}
+	draft = row{cluster: c.Name, trust: c.Trust, before: c.Authority, after: w.Authority, phase: phases.Distribute,
+		sumsAfter: sums(next.Roots(s.now)), emergency: w.Emergency, relaxed: relaxed}
 	foreign, err := s.foreign()
 	if err != nil {
 		return p, draft, err
@@ -120,7 +122,7 @@ func (s *sight) plan(w Wanted, gates Gates) (p RotationPlan, draft row, err erro
 	}
 	p.Notes = append(p.Notes, spread...)
 	if prev.Algorithm != next.Algorithm {
-		p.Notes = append(p.Notes, signedOtherwise(prev.Algorithm, next.Algorithm))
+		p.Notes = append(p.Notes, keyTypeNote(prev.Algorithm, next.Algorithm))
 	}
 	p.Holds = gates.Ask(StepReissue, v, "")
 	p.Holds = slices.DeleteFunc(p.Holds, func(r Reason) bool {
@@ -128,15 +130,15 @@ func (s *sight) plan(w Wanted, gates Gates) (p RotationPlan, draft row, err erro
 	})
 	p.Blockers, err = s.blockers(c, v, gates)
 	if prev.Algorithm != next.Algorithm {
-		p.Blockers = append(p.Blockers, takes(next.Algorithm, s.standings)...)
+		p.Blockers = append(p.Blockers, keyTypeReasons(next.Algorithm, s.standings)...)
 	}
 	p.Hash = hex.EncodeToString(p.sum())
 	return p, draft, err
 }
 
-// foreign counts the stores whose leaves are another CA's.
-func (s *sight) foreign() (n int, err error) {
-	standings, err := fleet.Standings(s.ctx, s.q, s.r.cluster, s.now)
+// foreign counts the stores with another CA's leaves.
+func (s *viewLoader) foreign() (n int, err error) {
+	standings, err := move.Standings(s.ctx, s.q, s.r.cluster, s.now)
 	for _, x := range standings {
 		for _, st := range x.Stores {
 			if st.Theirs {
@@ -147,7 +149,7 @@ func (s *sight) foreign() (n int, err error) {
 	return n, err
 }
 
-// kindOf says what changes, from what is there. Pure.
+// kindOf returns the kind of rotation that leads from the current state to the new authority.
 func kindOf(c setting, prev, next *authority.Authority, foreign int, sumsAfter [][]byte) Kind {
 	known := true
 	for _, x := range sumsAfter {
@@ -164,9 +166,10 @@ func kindOf(c setting, prev, next *authority.Authority, foreign int, sumsAfter [
 	return Root
 }
 
-// describe is the plan without what speaks against it. Pure.
+// describe returns the plan without its obstacles.
 func describe(c setting, r row, v View) RotationPlan {
-	p := RotationPlan{Cluster: c.Name, TrustDomain: c.Trust, Kind: r.kind, Before: r.before, After: r.after, Emergency: r.emergency, Relaxed: v.relaxations(), Phases: phasesOf(r)}
+	p := RotationPlan{Cluster: c.Name, TrustDomain: c.Trust, Kind: r.kind, Before: r.before, After: r.after,
+		Emergency: r.emergency, Relaxed: v.relaxations(), Phases: phasesOf(r)}
 	for _, x := range r.sumsAfter {
 		if !contains(c.Anchors, x) {
 			p.Add = append(p.Add, hex.EncodeToString(x))
@@ -204,7 +207,8 @@ func describe(c setting, r row, v View) RotationPlan {
 func phasesOf(r row) []string {
 	switch r.kind {
 	case Rekey:
-		return []string{"distribute: the root stays; every truststore is brought up to date", "reissue: leaves of the new issuer, rack by rack", "retire: by hand; no anchor goes"}
+		return []string{"distribute: the root stays; every truststore is brought up to date",
+			"reissue: leaves of the new issuer, rack by rack", "retire: by hand; no anchor goes"}
 	case Takeover:
 		return []string{"distribute: every truststore takes our anchors beside those that are there, proved port by port",
 			"reissue: leaves of our CA, rack by rack", "retire: by hand; anchors of others stay where they are"}
@@ -217,18 +221,20 @@ func phasesOf(r row) []string {
 		"reissue: leaves of the new CA, rack by rack, each proved by a neighbour", retire}
 }
 
-// maxBundle is how many anchors of ours a truststore may hold while two CAs are trusted.
+// maxBundle is the most anchors of ours that a truststore may hold during a rotation.
 const maxBundle = 16
 
 // blockers say why start would be refused.
-func (s *sight) blockers(c setting, v View, gates Gates) ([]Reason, error) {
-	out := takesNothing(s.r)
+func (s *viewLoader) blockers(c setting, v View, gates Gates) ([]Reason, error) {
+	out := refuseUselessEmergency(s.r)
 	other, ok, err := running(s.ctx, s.q, c.Name)
 	if err != nil {
 		return nil, err
 	}
 	if ok {
-		out = append(out, Reason{Code: "one-at-a-time", Message: fmt.Sprintf("%s is under way in phase %s", short(other.name), other.phase), Remedy: "wait for its end, or turn it round: `csm rotation rollback`"})
+		out = append(out, Reason{Code: "one-at-a-time",
+			Message: fmt.Sprintf("%s is under way in phase %s", short(other.name), other.phase),
+			Remedy:  "wait for its end, or turn it round: `csm rotation rollback`"})
 	}
 	if c.Released {
 		out = append(out, Reason{Code: "released", Message: "the cluster was let go: nothing on its nodes is changed any more"})
@@ -239,10 +245,12 @@ func (s *sight) blockers(c setting, v View, gates Gates) ([]Reason, error) {
 		}
 	}
 	if len(c.Anchors)+len(s.r.sumsAfter) > maxBundle {
-		out = append(out, Reason{Code: "bundle", Message: fmt.Sprintf("the bundle would hold more than %d anchors", maxBundle), Remedy: "retire what is no longer used first"})
+		out = append(out, Reason{Code: "bundle", Message: fmt.Sprintf("the bundle would hold more than %d anchors", maxBundle),
+			Remedy: "retire what is no longer used first"})
 	}
 	if s.r.kind == Rekey && !anyLeaf(v, phases.Before) {
-		out = append(out, Reason{Code: "nothing-to-do", Message: "every leaf is of the newest issuer of this authority already", Remedy: "make a new issuer or authority first: `csm ca create`"})
+		out = append(out, Reason{Code: "nothing-to-do", Message: "every leaf is of the newest issuer of this authority already",
+			Remedy: "make a new issuer or authority first: `csm ca create`"})
 	}
 	return out, nil
 }
@@ -253,8 +261,8 @@ func anyLeaf(v View, side phases.Side) bool {
 	})
 }
 
-// sum is the hash of what a person agrees to: who, from what to what, and who would break. What comes and goes by itself (a
-// member that is down, a note) is no part of it.
+// sum hashes what the operator confirms: the members, both CAs, and the clients that would break. It leaves out what
+// changes by itself, such as notes and members that are down.
 func (p RotationPlan) sum() []byte {
 	q := p
 	q.Hash, q.Holds, q.Blockers, q.Phases, q.Notes = "", nil, nil, nil, nil
@@ -273,7 +281,8 @@ func (p RotationPlan) sum() []byte {
 }
 
 func stale(what string) error {
-	return fault.New(fault.Stale, "plan-stale", "the plan is not what it was: %s", what).Do("look at it again, then give its new hash: `csm rotation plan`")
+	return fault.New(fault.Stale, "plan-stale", "the plan is not what it was: %s", what).
+		Do("look at it again, then give its new hash: `csm rotation plan`")
 }
 
 // RetirePlan says what a retire would do.
@@ -289,7 +298,7 @@ type RetirePlan struct {
 func retirePlan(r row, v View, gates Gates) RetirePlan {
 	d := describe(setting{Name: r.cluster, Trust: r.trust}, r, v)
 	p := RetirePlan{Rotation: r.name, Withdraw: d.Withdraw, Members: d.Members, Clients: d.Clients, Reasons: gates.Ask(StepRetire, v, "")}
-	d.Cluster = r.name // the hash of a retire is never that of a start
+	d.Cluster = r.name // so that a retire's hash never equals a start's
 	p.Hash = hex.EncodeToString(d.sum())
 	return p
 }

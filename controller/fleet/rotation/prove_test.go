@@ -3,17 +3,18 @@ package rotation_test
 import (
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// prove has a neighbour look at each port: what it sees is what Cassandra has loaded. Like an agent, the node needs the
-// result of each task that it was promised.
+// prove lets a neighbour probe each port and see what Cassandra has loaded. Like an agent, the node needs the result of
+// each task.
 func (m *member) prove(claim string) {
 	m.w.t.Helper()
 	cursor, err := m.w.fleet.ProofCursor(ctx, m.name)
 	m.w.must(err)
-	tasks, prober, err := m.w.fleet.RequestProofs(ctx, fleet.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
+	tasks, prober, err := m.w.fleet.RequestProofs(ctx,
+		record.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
 		&agentv1.RequestProofsRequest{Claim: claim, Store: "node", Ports: m.store.Ports, LeafSha256: m.store.LeafSha256}, m.w.present)
 	m.w.must(err)
 	i := slices.IndexFunc(m.w.nodes, func(n *member) bool { return n.name == prober })
@@ -32,7 +33,7 @@ func (m *member) prove(claim string) {
 
 func (w *world) present(node, _ string) bool { return !w.down[node] }
 
-// answer does what a prober is asked for. Which CA's certificate is accepted is the truth of the one that is probed.
+// answer runs a prober's task against what the probed node really trusts.
 func (m *member) answer() {
 	m.w.t.Helper()
 	tasks, err := m.w.fleet.OpenTasks(ctx, m.name)

@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// raw sends a command as nobody's client would.
+// raw sends a command that no real client would send.
 func (w *world) raw(c proto.Message) error {
 	_, err := w.log.Propose(ctx, state.Proposal{Command: c, Actor: ann})
 	return err
@@ -53,7 +53,7 @@ func TestARetireBeforeItsTimeIsRefusedHoweverItIsAsked(t *testing.T) {
 	wantReason(t, w.retire(r.Name), "gate-up")
 }
 
-// What cannot be taken back, and who may break, is written down with a reason or not done.
+// Irreversible steps and exceptions need a reason.
 func TestNothingIsWithdrawnTurnedRoundOrGivenUpWithoutAReason(t *testing.T) {
 	w := newWorld(t, 3)
 	r := w.start(young)
@@ -140,7 +140,8 @@ func TestRollbackTurnsRoundUntilTheRetire(t *testing.T) {
 	wantReason(t, err, "retired")
 }
 
-// What is taken back may be what took a member out: a member that is down does not hold it. The new anchors stay until it is back.
+// A member that is down does not block a rollback, because the rotation may be the cause. The new anchors stay until it
+// returns.
 func TestLeavesGoBackWhileAMemberIsDown(t *testing.T) {
 	w := newWorld(t, 3)
 	r := w.start(young)

@@ -11,14 +11,16 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// rejoin is an agent that has lost its state folder, and with it every record of what it wrote and kept: Cassandra goes on with the files.
+// rejoin simulates an agent that has lost its state folder while Cassandra keeps running on its files.
 func (m *member) rejoin() {
 	w := m.w
 	w.t.Helper()
 	node := resource.Last(m.name)
 	token, _, err := w.joining.CreateToken(ctx, cluster, joining.TokenSpec{Node: node, Rejoin: true}, ann)
 	w.must(err)
-	j, err := w.joining.Join(ctx, joining.JoinSpec{Token: token, Key: sha256.Sum256(fmt.Append(nil, node, m.incarnation)), Cluster: "prod", Peer: m.instance.ListenAddress, Agent: m.agent, Instance: m.instance})
+	j, err := w.joining.Join(ctx,
+		joining.JoinSpec{Token: token, Key: sha256.Sum256(fmt.Append(nil, node, m.incarnation)), Cluster: "prod",
+			Peer: m.instance.ListenAddress, Agent: m.agent, Instance: m.instance})
 	w.must(err)
 	m.uid, m.incarnation = j.UID, j.Incarnation
 	m.store.State, m.store.KeptSha256, m.store.KeptUntil, m.store.KeptAnchorSha256 = agentv1.InstallState_INSTALL_STATE_FOREIGN, nil, nil, nil

@@ -10,12 +10,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// schemaTrustByReload is the alteration since which a take-over needs no marker. It changes no table.
+// From schemaTrustByReload on, a take-over needs no marker. It changes no table.
 const schemaTrustByReload = 800
 
 // trustsByReload reports whether a verified reload counts in place of a marker on internode ports that ask for no certificate.
 // A marker is a new certificate of the previous CA, which CSM cannot issue in a take-over. README.md has the argument.
-func (s *sight) trustsByReload() (bool, error) {
+func (s *viewLoader) trustsByReload() (bool, error) {
 	if s.r.kind != Takeover {
 		return false, nil
 	}

@@ -20,19 +20,18 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// replay lives a trace of test/model/rotation.pml through on the real state machine: what the model calls a step of a machine
-// happens, what it calls a step of the control plane is asked for. The files of a node and what its Cassandra has loaded
-// are two things here, as there.
+// replay runs a trace of test/model/rotation.pml on the real state machine. A node's step just happens, and a step of
+// the control plane is requested. As in the model, a node's files and what Cassandra has loaded are separate.
 type replay struct {
 	*world
 	rotation string
 	claims   map[*member]string
 	moves    map[*member]agentv1.MoveKind
-	written  map[*member]loaded // on disk and not loaded; absent: what is loaded
-	// late are steps of a node that wait for another's move: the model lets all move at once. On the way to a goal a node that
-	// is refused waits too, and asks again; on the way to an outage a refusal is the end.
-	late map[*member][]string
-	goal bool
+	written  map[*member]loaded // written but not yet loaded
+	// endedWithAsides holds the steps that wait for another node's move, because the model lets all nodes move at once. In a trace
+	// to a goal, a refused node waits and asks again. In a trace to an outage, a refusal ends the trace.
+	endedWithAsides map[*member][]string
+	goal            bool
 }
 
 // loaded is what a Cassandra serves and trusts once it has read its files.
@@ -48,7 +47,7 @@ func (m *member) load(l loaded) {
 	m.leaf, m.trusted, m.served = l.leaf, maps.Clone(l.trusted), l.served
 }
 
-// errRefused is what the control plane says to a step that it does not allow.
+// errRefused means that the control plane refused a step.
 var errRefused = errors.New("refused")
 
 func refused(err error) error {
@@ -58,7 +57,8 @@ func refused(err error) error {
 	return fmt.Errorf("%w: %w", errRefused, err)
 }
 
-var modelPhases = []phases.Phase{0: "", 1: phases.Distribute, 2: phases.Reissue, 3: phases.Retire, 4: phases.Done, 5: phases.Undoing, 6: phases.Withdrawing, 7: phases.RolledBack}
+var modelPhases = []phases.Phase{0: "", 1: phases.Distribute, 2: phases.Reissue, 3: phases.Retire, 4: phases.Done,
+	5: phases.Undoing, 6: phases.Withdrawing, 7: phases.RolledBack}
 
 // step does what one line of a trace says.
 func (r *replay) step(event, who string) error {
@@ -80,7 +80,7 @@ func (r *replay) step(event, who string) error {
 		return fmt.Errorf("node %s is not in this replay", who)
 	}
 	m := r.nodes[i]
-	r.late[m] = append(r.late[m], event)
+	r.endedWithAsides[m] = append(r.endedWithAsides[m], event)
 	for range r.nodes {
 		for _, m := range r.nodes {
 			if err := r.catchUp(m); err != nil {
@@ -91,14 +91,14 @@ func (r *replay) step(event, who string) error {
 	return nil
 }
 
-// catchUp lets a node do what it was to do, until it has to wait for another.
+// catchUp runs a node's delayed steps until it has to wait for another node.
 func (r *replay) catchUp(m *member) error {
-	for len(r.late[m]) > 0 {
-		err := r.node(r.late[m][0], m)
+	for len(r.endedWithAsides[m]) > 0 {
+		err := r.node(r.endedWithAsides[m][0], m)
 		if fault.HasReason(err, "wave-busy") || r.goal && errors.Is(err, errRefused) {
 			return nil
 		}
-		r.late[m] = r.late[m][1:]
+		r.endedWithAsides[m] = r.endedWithAsides[m][1:]
 		if err != nil {
 			return err
 		}
@@ -112,7 +112,7 @@ func (r *replay) number(s string) int {
 	return n
 }
 
-// node is a step of one node. What its machine does cannot be refused.
+// node runs a step of one node. Steps of its host cannot be refused.
 func (r *replay) node(event string, m *member) error {
 	switch event {
 	case "crash":
@@ -122,7 +122,7 @@ func (r *replay) node(event string, m *member) error {
 		r.startCassandra(m)
 	case "reload":
 		r.loadFiles(m)
-	case "cycle": // links that a node has dialled are not told here
+	case "cycle": // outgoing connections are not reported here
 	case "claim":
 		return r.claim(m)
 	case "install", "resume":
@@ -162,7 +162,7 @@ func (r *replay) loadFiles(m *member) {
 	}
 }
 
-// claim asks for the move of the target, as soon as the leader has raised it.
+// claim claims the target's move as soon as the leader has raised it.
 func (r *replay) claim(m *member) error {
 	r.tick()
 	kind := m.target().Stores[0].Move
@@ -179,7 +179,7 @@ func (r *replay) claim(m *member) error {
 	return refused(err)
 }
 
-// install writes the files. Cassandra has loaded what it had.
+// install writes the files. Cassandra does not reload yet.
 func (r *replay) install(m *member) {
 	before := m.inForce()
 	m.trusts(r.moves[m] == agentv1.MoveKind_MOVE_KIND_SHRINK)
@@ -191,7 +191,7 @@ func (r *replay) install(m *member) {
 	m.store.State = agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN
 }
 
-// end reports the move: written and not proved yet, or nothing.
+// end reports the move as unproved, or as not made.
 func (r *replay) end(m *member) error {
 	outcome := agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED
 	if m.store.State == agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN {
@@ -202,7 +202,7 @@ func (r *replay) end(m *member) error {
 	return refused(err)
 }
 
-// prove has the neighbours look at a move that was reported as unproved.
+// prove lets the neighbours probe a move that was reported as unproved.
 func (r *replay) prove(m *member) error {
 	if !m.pending() {
 		return nil
@@ -214,7 +214,7 @@ func (r *replay) prove(m *member) error {
 	return refused(m.finish(c))
 }
 
-// enter lets the leader go on, or a person, where it takes one.
+// enter advances the rotation, acting as the operator where one is needed.
 func (r *replay) enter(to phases.Phase) error {
 	if r.rotation == "" {
 		r.rotation = r.start(young).Name
@@ -230,7 +230,7 @@ func (r *replay) enter(to phases.Phase) error {
 		if r.get(r.rotation).Phase == to {
 			return nil
 		}
-		if r.tick(); back { // each node answers for its files on the way back, also one that never got what is taken back
+		if r.tick(); back { // a rollback involves every node, also one that never got the new files
 			r.run(2)
 		}
 	}
@@ -247,7 +247,7 @@ func codes(r rotation.Rotation) (out []string) {
 	return out
 }
 
-// late applies a proposal of a former leader, who saw the gate open.
+// late applies a former leader's proposal, made while the gate was open.
 func (r *replay) applyLate() error {
 	was := r.get(r.rotation).Phase
 	_, err := r.log.Propose(ctx, state.Proposal{Command: &clusterv1.AdvanceRotation{Name: r.rotation}, Actor: "a former leader"})
@@ -257,9 +257,9 @@ func (r *replay) applyLate() error {
 	return refused(err)
 }
 
-// The traces are those that the checker finds (test/model keeps them fresh): the shortest way to each phase, and for each gate
-// the shortest way to an outage without it. The real machine goes the first whole; it refuses a step of each of the second,
-// and at no step are two live members cut off from each other.
+// The model checker finds these traces, and test/model keeps them current. They are the shortest path to each phase,
+// and for each gate the shortest path to an outage without it. The real state machine must complete the former and
+// refuse a step of the latter. Two live members must never be cut off from each other.
 func TestTracesOfTheModelOnTheRealMachine(t *testing.T) {
 	files, err := filepath.Glob("testdata/traces/*.trace")
 	if err != nil || len(files) < 15 {
@@ -272,8 +272,9 @@ func TestTracesOfTheModelOnTheRealMachine(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r := &replay{world: newWorldWith(t, 3, "", eager{}), claims: map[*member]string{}, moves: map[*member]agentv1.MoveKind{}, written: map[*member]loaded{},
-				late: map[*member][]string{}, goal: strings.HasPrefix(name, "to-")}
+			r := &replay{world: newWorldWith(t, 3, "", eager{}), claims: map[*member]string{},
+				moves: map[*member]agentv1.MoveKind{}, written: map[*member]loaded{},
+				endedWithAsides: map[*member][]string{}, goal: strings.HasPrefix(name, "to-")}
 			steps := strings.Split(strings.TrimSpace(string(text)), "\n")
 			for i, line := range steps {
 				head, words, _ := strings.Cut(line, " | ")

@@ -1,9 +1,9 @@
-// Package rotation owns the change of the CA under a living ring: distribute -> proven -> reissue -> proven -> retire, for
-// the trust domain of one cluster, with the way back open until the retire.
+// Package rotation replaces the CA of a running ring: distribute, prove, reissue, prove, retire. A rollback is possible
+// until the retire.
 //
-// It keeps one invariant: no two live members of a ring ever lack a path of trust both ways. Each transition, each claim of a
-// leaf and each claim that shrinks trust asks the gates in Apply again, whoever asks for it; a gate that cannot know says no.
-// Waves are the business of package rollout, files that of the agents; this package says when and why.
+// It keeps one invariant: any two live members of a ring trust each other in both directions. Apply checks the gates at
+// each transition, and at each claim for a leaf or for less trust. A gate without enough information stays closed.
+// Package rollout runs the waves and the agents write the files. This package decides when.
 package rotation
 
 import (
@@ -18,8 +18,8 @@ import (
 // Kind says what changes.
 type Kind string
 
-// The kinds. Rekey keeps the root, so there is nothing to distribute or retire from truststores. Takeover replaces leaves of
-// a CA that is not ours, whose anchors stay.
+// The kinds. Rekey keeps the root, so truststores do not change. Takeover replaces the leaves of another CA, whose
+// anchors stay.
 const (
 	Root      Kind = "root"
 	Rekey     Kind = "rekey"
@@ -27,75 +27,75 @@ const (
 	Algorithm Kind = "algorithm"
 )
 
-// Reason is why something waits or is refused, in the same words for explain, why and the API. Its code is that of a gate; its node the
-// short name of one, or the address of a member that CSM does not know.
+// Reason explains why a step waits or is refused. Its code names a gate. Its node is a short name, or the address of a
+// member that CSM does not know.
 type Reason = rollout.Reason
 
-// View is all that decisions are made from. It is read from the state in Apply and by readers alike.
+// View is the input of all decisions. Apply and readers build it the same way.
 type View struct {
 	Phase  phases.Phase
 	Kind   Kind
 	Paused bool
-	// Frozen is why no effect may begin; empty when nothing is frozen.
+	// Frozen describes the freeze that stops the rotation, if there is one.
 	Frozen string
-	// Doubts say why the members are not known for certain.
+	// Doubts say why the list of members is uncertain.
 	Doubts []string
-	// Members are those of the ring by two peers' gossip, enrolled or not, alive or not.
+	// Members holds every member that two peers report, whether or not it is enrolled or up.
 	Members []Member
-	// Signer says why the CA that signs next cannot; empty when it can.
+	// Signer says why the next CA cannot sign. It is empty if it can.
 	Signer string
-	// Clients who would break when the old CA goes.
+	// Clients would break if the old CA were retired.
 	Clients []Client
-	// Seen are clients of which nobody knows whether they trust the CA that comes.
+	// Seen holds the clients that are not known to trust the new CA.
 	Seen []Seen
-	// Canary is the full name of the node that got the first leaf of the CA that comes, while clients are waited for.
+	// Canary is the full name of the node that got the first new leaf, while the rotation waits for clients.
 	Canary  string
 	Rollout Rollout
-	// Idle: this phase has nothing for any node to do.
+	// Idle is true if no node has to move in this phase.
 	Idle bool
-	// Emergency: what Relaxed names is given up, as far as an emergency may; Wide is how many nodes take a leaf at once then.
+	// In an Emergency, the gates in Relaxed are skipped, and Wide nodes get a leaf at once.
 	Emergency bool
 	Relaxed   []string
 	Wide      int
-	// LinksAccepted: a person said that connections from before the swap may live on, with a reason.
+	// LinksAccepted is true if an operator has accepted old internode connections.
 	LinksAccepted bool
 }
 
 // Member is one member of the ring.
 type Member struct {
-	// Name is the short one of the node; the address of a member that CSM does not know.
+	// Name is the node's short name, or the address of a member that CSM does not know.
 	Name string
-	// Node is the full name, empty when CSM does not know it.
+	// Node is the full name. It is empty if CSM does not know the member.
 	Node        string
 	HostID      string
 	Incarnation uint64
-	// Active: its agent's identity is good and may act.
+	// Active is true if the agent's identity is valid and may act.
 	Active  bool
 	Up      bool
 	State   string
 	Version string
 	// Datacenter and Rack are where it says it is.
 	Datacenter, Rack string
-	// Aside is the reason for which a person set this incarnation aside; empty: nobody did.
+	// Aside is the operator's reason for setting this incarnation aside, if any.
 	Aside  string
 	Stores []Store
-	// OldLinks are its connections to other nodes that are older than the swap; -1 when nobody can tell. Links says why, or what
-	// is in the way of cycling them.
+	// OldLinks counts internode connections from before the new leaves, or is -1 if unknown. Links says why, or what
+	// prevents closing them.
 	OldLinks int
 	Links    string
-	// Cycling: it was asked to end them and has not answered.
+	// Cycling is true while a request to close them is open.
 	Cycling bool
-	// Unprovable is why nothing can be proved between it and its peers; empty when something can.
+	// Unprovable says why its internode port cannot be proved. It is empty if it can.
 	Unprovable string
-	// Waiting: it is enrolled and has stores of ours, and its Cassandra has never started: no gossip knows it yet.
+	// Waiting is true if the node has our stores but its Cassandra has never started, so gossip does not list it.
 	Waiting bool
 }
 
-// counts says whether the gates of members ask for this one: one that was set aside is excused while it is down, not when it is
-// back; of one that never started there is nothing to ask, so it has a gate of its own.
+// counts reports whether the member gates check this member. A member that was set aside is skipped while it is down.
+// One that never started has a gate of its own.
 func (m Member) counts() bool { return !m.Waiting && (m.Aside == "" || m.Up) }
 
-// left says whether it is left out: it was set aside, and is down.
+// left reports whether the member was set aside and is down.
 func (m Member) left() bool { return m.Aside != "" && !m.Up }
 
 // Store is one pair of keystore and truststore of a member.
@@ -103,25 +103,26 @@ type Store struct {
 	Name string
 	// Signer is the authority of its next leaf.
 	Signer string
-	// Move is what it was told to do and has not done; unspecified: nothing, or its agent decides.
+	// Move is the requested move that is still open. It is unspecified if there is none, or if the agent decides.
 	Move agentv1.MoveKind
-	// Owed is its next move to finish an earlier rotation that it missed; unspecified: none.
+	// Owed is the next move of an earlier rotation that the store missed, if any.
 	Owed agentv1.MoveKind
-	// Behind: the files are older than what this phase asks for.
+	// Behind is true if the files are older than this phase requires.
 	Behind bool
-	// Files is the side of the leaf in the files, proved or not.
+	// Files says which CA signed the leaf in the files, proved or not.
 	Files phases.Side
-	// Lacks: an anchor of the CA that comes is not in the truststore.
+	// Lacks is true if the truststore lacks an anchor of the new CA.
 	Lacks bool
-	// Stale: its truststore holds an anchor that was withdrawn, and no move has taken any away since.
+	// Stale is true if the truststore still holds a withdrawn anchor.
 	Stale bool
-	// Moving: on the move, or moved and not proved since.
+	// Moving is true from a claim until its proof.
 	Moving bool
-	// Leaf is the side of the leaf that a neighbour saw served; Unknown when nobody proved what is served now.
+	// Leaf says which CA signed the leaf that a neighbour saw. It is Unknown without a current proof.
 	Leaf  phases.Side
 	Ports []Port
-	// Of a take-over. Kept: another CA's leaf was here before ours. Stays: on the way back it keeps ours, because no other was here, or
-	// a person said so. Gone is why the leaf of before cannot be put back; LacksBefore, why leaves of before would not be trusted here.
+	// These fields describe a take-over. Kept is true if ours replaced another CA's leaf. Stays is true if the store
+	// keeps ours in a rollback, because it had no other or by the operator's choice. Gone says why the previous leaf
+	// cannot be restored. LacksBefore says why this store would not trust the previous leaves.
 	Kept, Stays bool
 	Gone        string
 	LacksBefore string
@@ -130,31 +131,32 @@ type Store struct {
 // Port is a TLS port of a store.
 type Port struct {
 	Name string
-	// Trusts says that a neighbour's certificate of the CA that comes was accepted there with the files that are in place now.
+	// Trusts is true if the port accepted a neighbour's certificate of the new CA with the current files.
 	Trusts bool
-	// Marker: it asks for no certificate, so a leaf that is newer than the truststore must be seen on it instead.
+	// Marker is true if the port asks for no certificate. It must then serve a leaf that is newer than the truststore.
 	Marker bool
-	// ByReload: it asks for no certificate and cannot get a marker, so Trusts rests on a verified reload.
+	// ByReload is true if the port asks for no certificate and cannot get a marker, so Trusts rests on a verified
+	// reload.
 	ByReload bool
-	// Exempt is why nothing can be proved here; empty when something can.
+	// Exempt says why the port cannot be proved. It is empty if it can.
 	Exempt string
 	// CQL: applications connect to it.
 	CQL bool
 }
 
-// Client is an application that uses a certificate of the CA that goes, or was seen without being known.
+// Client is an application with a certificate of the outgoing CA, or an unregistered client that was seen.
 type Client struct {
 	Name, Detail string
-	// Until is when its certificate ends; zero when it is not known.
+	// Until is when its certificate expires, or zero if unknown.
 	Until time.Time
-	// Named: a person said that it may break, with a reason.
+	// Named is true if an operator has accepted that it may break.
 	Named bool
 }
 
-// Rollout is the wave-wise move that serves the phase.
+// Rollout describes the waves of the current phase.
 type Rollout struct {
 	Name string
-	// State is empty before it begins, then that of package rollout.
+	// State is the rollout's state, or empty before it starts.
 	State  string
 	Detail string
 }

@@ -42,7 +42,8 @@ const columns = `SELECT name, cluster, trust_domain, kind, phase, paused, author
 func scan(s interface{ Scan(...any) error }) (r row, err error) {
 	var before, after, relaxed string
 	var created, since, upd, ended, bake int64
-	if err := s.Scan(&r.name, &r.cluster, &r.trust, &r.kind, &r.phase, &r.paused, &r.before, &r.after, &before, &after, &r.planHash, &r.rollout, &r.canary, &r.rounds, &r.generation, &bake, &r.emergency, &relaxed,
+	if err := s.Scan(&r.name, &r.cluster, &r.trust, &r.kind, &r.phase, &r.paused, &r.before, &r.after, &before, &after,
+		&r.planHash, &r.rollout, &r.canary, &r.rounds, &r.generation, &bake, &r.emergency, &relaxed,
 		&r.reason, &r.actor, &created, &since, &upd, &ended, &r.revision); err != nil {
 		return r, err
 	}
@@ -90,7 +91,7 @@ func get(ctx context.Context, q state.Querier, name string) (row, error) {
 	return r, err
 }
 
-// running reads the rotation of a cluster that has not ended; ok is false without one.
+// running returns a cluster's unfinished rotation. It returns false if there is none.
 func running(ctx context.Context, q state.Querier, cluster string) (r row, ok bool, err error) {
 	r, err = scan(q.QueryRowContext(ctx, columns+`WHERE cluster = ? AND ended_ms = 0`, cluster))
 	if errors.Is(err, sql.ErrNoRows) {
@@ -107,7 +108,8 @@ func insert(a *state.Apply, r row) error {
 	}
 	_, err = a.Exec(`INSERT INTO rotations (name, cluster, trust_domain, kind, phase, paused, authority_before, authority_after, sums_before, sums_after, plan_hash, rollout, canary, rounds, generation, bake_ms, emergency, relaxed,
 		reason, actor, created_ms, phase_ms, updated_ms, ended_ms, revision) VALUES (?,?,?,?,?,0,?,?,?,?,?,'','',0,?,?,?,?,?,?,?,?,?,0,?)`,
-		r.name, r.cluster, r.trust, string(r.kind), string(r.phase), r.before, r.after, sumsText(r.sumsBefore), sumsText(r.sumsAfter), r.planHash, a.Index, r.bake.Milliseconds(), r.emergency, string(relaxed),
+		r.name, r.cluster, r.trust, string(r.kind), string(r.phase), r.before, r.after, sumsText(r.sumsBefore),
+		sumsText(r.sumsAfter), r.planHash, a.Index, r.bake.Milliseconds(), r.emergency, string(relaxed),
 		r.reason, a.Envelope.GetActor(), now, now, now, a.Index)
 	a.Touch(state.Created, r.name)
 	a.Touch(state.Updated, r.cluster)
@@ -128,7 +130,7 @@ func enter(a *state.Apply, r row, to phases.Phase, message string) error {
 	return event(a, r, message)
 }
 
-// maxEvents bounds the timeline that is kept of one rotation.
+// maxEvents limits the timeline of one rotation.
 const maxEvents = 1000
 
 // event adds a line to the timeline.
@@ -147,9 +149,9 @@ func event(a *state.Apply, r row, message string) error {
 	return nil
 }
 
-// goes are the anchors that a phase takes away, by their SHA-256. None where none are to go at the end, forward or back: the root
-// stays, or the anchors of before are not ours to take.
-func (r row) goes(phase phases.Phase) [][]byte {
+// withdrawnAnchors returns the SHA-256 of the anchors that a phase removes. There are none if the root stays, or if the old anchors
+// belong to another CA.
+func (r row) withdrawnAnchors(phase phases.Phase) [][]byte {
 	switch {
 	case phase == phases.Retire:
 		return r.sumsBefore
@@ -159,14 +161,14 @@ func (r row) goes(phase phases.Phase) [][]byte {
 	return nil
 }
 
-// idle says whether the phase would take anchors away and there are none to take: nobody has anything to do in it.
+// idle reports whether the phase removes anchors but has none to remove.
 func (r row) idle() bool {
-	return (r.phase == phases.Retire || r.phase == phases.Withdrawing) && len(r.goes(r.phase)) == 0
+	return (r.phase == phases.Retire || r.phase == phases.Withdrawing) && len(r.withdrawnAnchors(r.phase)) == 0
 }
 
 func short(name string) string { return resource.Last(name) }
 
-// urgency says for the timeline what an emergency gives up; empty in peace.
+// urgency describes the relaxed gates for the timeline. It is empty outside an emergency.
 func (r row) urgency() string {
 	switch {
 	case !r.emergency:

@@ -11,25 +11,25 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 
-// Names under which a person stops waiting for all clients that were only seen, and for those that nobody can see.
+// The exceptions that cover all clients that were only seen, and all that no agent can see.
 const (
 	exceptSeen   = "seen"
 	exceptUnseen = "unseen"
 )
 
-// seenSince is how long before a rotation a client must have been seen to be waited for. One that comes once a week is in
-// `csm app clients`.
+// seenSince is how recently a client must have been seen for a rotation to wait for it. `csm app clients` shows rarer
+// ones.
 const seenSince = 24 * time.Hour
 
-// Seen is a client of the ring that speaks TLS and was not seen to connect since a node that it spoke to serves a leaf of the CA
-// that comes: a connection from before says nothing of what it trusts.
+// Seen is a TLS client that has not reconnected since its node began to serve a leaf of the new CA. An older connection
+// does not show what the client trusts.
 type Seen struct {
 	Client
 	// Nodes saw it, by full name.
 	Nodes []string
 }
 
-// awaited are those that no person has named; of one node, or of all where none is given.
+// awaited returns the seen clients without an exception: those of one node, or all if node is empty.
 func (v View) awaited(node string) (out []Seen) {
 	for _, x := range v.Seen {
 		if !x.Named && (node == "" || slices.Contains(x.Nodes, node)) {
@@ -39,12 +39,13 @@ func (v View) awaited(node string) (out []Seen) {
 	return out
 }
 
-// seen reads them. Of a new issuer under the same root everybody knows the root already; on the way back leaves are of a CA that all
-// have trusted before.
-func (s *sight) seen(members []Member) ([]Seen, error) {
+// seen reads the seen clients. There are none in a rekey or a rollback, because clients already trust the root.
+func (s *viewLoader) seen(members []Member) ([]Seen, error) {
 	speak := make(map[string]bool, len(members))
 	for _, m := range members {
-		if m.Node != "" && slices.ContainsFunc(m.Stores, func(x Store) bool { return slices.ContainsFunc(x.Ports, func(p Port) bool { return p.CQL }) }) {
+		if m.Node != "" && slices.ContainsFunc(m.Stores, func(x Store) bool {
+			return slices.ContainsFunc(x.Ports, func(p Port) bool { return p.CQL })
+		}) {
 			speak[m.Node] = true
 		}
 	}
@@ -60,21 +61,21 @@ func (s *sight) seen(members []Member) ([]Seen, error) {
 		return nil, err
 	}
 	out, err := s.seenOf(all.Clients, named)
-	if x := blind(all.Looks, speak); x != nil {
+	if x := unseenClients(all.Looks, speak); x != nil {
 		x.Named = named[exceptUnseen]
 		out = append(out, *x)
 	}
 	return out, err
 }
 
-// seenOf joins what the nodes tell of one client, whatever the version of TLS, and leaves out who has come back.
-func (s *sight) seenOf(clients []ring.Client, named map[string]bool) ([]Seen, error) {
+// seenOf merges the nodes' reports of each client across TLS versions, and drops clients that have reconnected.
+func (s *viewLoader) seenOf(clients []ring.Client, named map[string]bool) ([]Seen, error) {
 	since := s.now
 	if !s.r.created.IsZero() {
 		since = s.r.created
 	}
 	since = since.Add(-seenSince)
-	back, err := s.cameBack(clients)
+	back, err := s.reconnected(clients)
 	if err != nil {
 		return nil, err
 	}
@@ -107,8 +108,8 @@ func (s *sight) seenOf(clients []ring.Client, named map[string]bool) ([]Seen, er
 
 func identify(c ring.Client) string { return c.Address + "\x00" + c.User + "\x00" + c.Driver }
 
-// cameBack are the clients that have connected to a node since it serves a leaf of the new CA.
-func (s *sight) cameBack(clients []ring.Client) (map[string]bool, error) {
+// reconnected returns the clients that have connected to a node since it began to serve a leaf of the new CA.
+func (s *viewLoader) reconnected(clients []ring.Client) (map[string]bool, error) {
 	back := map[string]bool{}
 	for _, c := range clients {
 		for _, x := range c.Sights {
@@ -125,7 +126,7 @@ func (s *sight) cameBack(clients []ring.Client) (map[string]bool, error) {
 	return back, nil
 }
 
-func (s *sight) words(x Seen) string {
+func (s *viewLoader) words(x Seen) string {
 	part := strings.Split(x.Detail, "\x00")
 	who := part[0]
 	if part[1] != "" {
@@ -149,8 +150,9 @@ func shorts(nodes []string) string {
 	return strings.Join(firstOf(names, 3), ", ")
 }
 
-// blind stands for the clients of nodes that cannot tell who speaks to them, or which connections are new; nil when all can. Pure.
-func blind(looks []ring.Look, speak map[string]bool) *Seen {
+// unseenClients returns one entry for the clients of all nodes that cannot list their clients or date their connections, or
+// nil.
+func unseenClients(looks []ring.Look, speak map[string]bool) *Seen {
 	x := Seen{Client: Client{Name: exceptUnseen}}
 	reason := ""
 	for _, l := range looks {
@@ -177,42 +179,49 @@ func blind(looks []ring.Look, speak map[string]bool) *Seen {
 	return &x
 }
 
-// canaryGate holds the leaves of all nodes but one until every client of that one was seen to connect to it since.
+// canaryGate lets only one node get a new leaf until all its clients have reconnected to it.
 func canaryGate(v View, who string) (out []Reason) {
 	if v.Phase != phases.Reissue || v.relaxes(relaxCanary) || len(v.awaited("")) == 0 || who != "" && who == v.Canary {
 		return nil
 	}
 	if !slices.ContainsFunc(v.Members, func(m Member) bool { return m.Node == v.Canary && m.Node != "" && m.counts() && m.Up }) {
-		return []Reason{{Message: "clients of the ring may not trust the new CA: one node gets a leaf of it first, and none is chosen or it is down", Remedy: "wait, or start that node"}}
+		return []Reason{{Message: "clients of the ring may not trust the new CA: one node gets a leaf of it first, and none is chosen or it is down",
+			Remedy: "wait, or start that node"}}
 	}
 	for _, x := range v.awaited(v.Canary) {
-		out = append(out, Reason{Node: short(v.Canary), Message: "is the first with a leaf of the new CA, and the others wait for a client of it: " + x.Detail,
-			Remedy: "let the client connect anew (its pool keeps old connections), and look at it if it cannot; or do not wait for it: `csm rotation resume --except " + x.Name + " --reason ...`"})
+		out = append(out, Reason{Node: short(v.Canary),
+			Message: "is the first with a leaf of the new CA, and the others wait for a client of it: " + x.Detail,
+			Remedy: "let the client connect anew (its pool keeps old connections), and look at it if it cannot; or do not wait for it: `csm rotation resume --except " +
+				x.Name + " --reason ...`"})
 	}
 	return out
 }
 
-// seenGate asks for clients that were only seen, before the way back ends.
+// seenGate waits for seen clients before the retire makes the rotation irreversible.
 func seenGate(v View, _ string) (out []Reason) {
 	if v.relaxes(relaxSeen) {
 		return nil
 	}
 	for _, x := range v.awaited("") {
-		out = append(out, Reason{Node: x.Name, Message: "may break: " + x.Detail, Remedy: "let it connect anew, or name it: `csm rotation retire --except " + x.Name + " --reason ...`"})
+		out = append(out, Reason{Node: x.Name, Message: "may break: " + x.Detail,
+			Remedy: "let it connect anew, or name it: `csm rotation retire --except " + x.Name + " --reason ...`"})
 	}
 	return out
 }
 
-// waitsForCanary says why the waves of the others do not begin yet.
+// waitsForCanary explains why the other nodes' waves have not started.
 func (g Gates) waitsForCanary(v View) (out []Reason) {
-	if v.Phase != phases.Reissue || !slices.ContainsFunc(v.Members, func(m Member) bool { return m.Node == v.Canary && m.Node != "" && m.counts() && m.Up && !lacks(v, m) }) {
-		return nil // it has not been chosen, or has to move again itself
+	if v.Phase != phases.Reissue ||
+		!slices.ContainsFunc(v.Members, func(m Member) bool {
+			return m.Node == v.Canary && m.Node != "" && m.counts() && m.Up && !lacks(v, m)
+		}) {
+		return nil // no canary is chosen yet, or it must move again
 	}
 	return slices.DeleteFunc(g.Ask(StepLeaf, v, ""), func(r Reason) bool { return r.Code != "canary" })
 }
 
-// canary picks who goes first among those that lack a leaf: the one that was chosen before, else the one with most clients. Empty:
-// all may go, for no client is waited for. Pure.
+// canary chooses the first node to get a leaf: the previous choice, or else the node with the most clients. It returns
+// "" if there is no client to wait for.
 func canary(v View, lacking []string) string {
 	if v.Phase != phases.Reissue || len(canaryGate(v, "")) == 0 {
 		return ""

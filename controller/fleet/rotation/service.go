@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Rotations forms commands and reads. It holds no state.
+// Rotations proposes commands and reads the state. It holds no state of its own.
 type Rotations struct {
 	read  fleet.Reader
 	log   state.Log
@@ -26,12 +26,12 @@ type Rotations struct {
 	machine
 }
 
-// New makes Rotations over the waves that Module was given.
+// New returns Rotations. Pass it the same Waves as Module.
 func New(read fleet.Reader, log state.Log, clock clockwork.Clock, w Waves) *Rotations {
 	return &Rotations{read: read, log: log, clock: clock, machine: machine{All(), w}}
 }
 
-// Rotation is one change of the CA of a ring, with why it waits.
+// Rotation is one change of a ring's CA, with the reasons why it waits.
 type Rotation struct {
 	Name        string       `json:"name"`
 	Cluster     string       `json:"cluster"`
@@ -52,7 +52,7 @@ type Rotation struct {
 	PhaseTime  time.Time `json:"phaseTime" doc:"since when it is in this phase"`
 	EndTime    time.Time `json:"endTime,omitzero"`
 	Revision   uint64    `json:"revision"`
-	// Reasons are what it waits for, as the gates say it; Next is what happens when they hold.
+	// Reasons lists the closed gates. Next is what happens when they open.
 	Reasons []Reason `json:"reasons,omitempty"`
 	Next    string   `json:"next,omitempty"`
 	// WayBack is what would refuse a rollback now.
@@ -66,7 +66,7 @@ type Rotation struct {
 type MemberState struct {
 	Name string `json:"name"`
 	Node string `json:"node,omitempty"`
-	// HostID and Incarnation are what `:setAside` asks for; a node that never started has no host id of its own.
+	// HostID and Incarnation are the arguments of `:setAside`. A node that never started has no host ID.
 	HostID      string `json:"hostId,omitempty"`
 	Incarnation uint64 `json:"incarnation,omitempty"`
 	Up          bool   `json:"up"`
@@ -77,11 +77,11 @@ type MemberState struct {
 	Aside      string       `json:"setAside,omitempty"`
 	Stores     []StoreState `json:"stores,omitempty"`
 	// OldLinks and Links are about its connections to other nodes.
-	OldLinks int    `json:"oldLinks" doc:"connections to other nodes from before the swap; -1: nobody can tell"`
-	Links    string `json:"links,omitempty" doc:"why nobody can tell, or what is in the way of cycling them"`
+	OldLinks int    `json:"oldLinks" doc:"connections to other nodes from before the swap; -1 if unknown"`
+	Links    string `json:"links,omitempty" doc:"why the number is unknown, or what is in the way of cycling them"`
 }
 
-// StoreState is how one store stands: which CA its served leaf is of, and which ports are proved to trust the new one.
+// StoreState says which CA signed a store's served leaf, and which ports are proved to trust the new CA.
 type StoreState struct {
 	Name     string      `json:"name"`
 	Leaf     phases.Side `json:"leaf" enum:"before,after,neither,unknown"`
@@ -123,9 +123,10 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 	})
 }
 
-// Start begins the rotation of a plan that a person has read; bake is the rest between two waves. Stale when the plan would be another one now.
-// except names clients that may break.
-func (r *Rotations) Start(ctx context.Context, w Wanted, planHash string, bake time.Duration, reason, actor string, except ...string) (Rotation, error) {
+// Start starts the rotation of a confirmed plan. bake is the pause between two waves, and except names clients that may
+// break. It returns fault.Stale if the plan has changed.
+func (r *Rotations) Start(ctx context.Context, w Wanted, planHash string, bake time.Duration, reason, actor string,
+	except ...string) (Rotation, error) {
 	if err := fleet.CheckSameTenant(w.Cluster, w.Authority); err != nil {
 		return Rotation{}, err
 	}
@@ -137,7 +138,8 @@ func (r *Rotations) Start(ctx context.Context, w Wanted, planHash string, bake t
 		return Rotation{}, err
 	}
 	out, err := state.Reply[*clusterv1.StartRotationReply](ctx, r.log, proposal(w.Cluster, actor, reason,
-		&clusterv1.StartRotation{Cluster: w.Cluster, Authority: w.Authority, PlanHash: hash, BakeMs: bake.Milliseconds(), Reason: reason, Exceptions: except,
+		&clusterv1.StartRotation{Cluster: w.Cluster, Authority: w.Authority, PlanHash: hash, BakeMs: bake.Milliseconds(),
+			Reason: reason, Exceptions: except,
 			Emergency: w.Emergency, Keep: w.Keep}))
 	if err != nil {
 		return Rotation{}, err
@@ -148,7 +150,8 @@ func (r *Rotations) Start(ctx context.Context, w Wanted, planHash string, bake t
 func hashFrom(text string) ([]byte, error) {
 	b, err := hex.DecodeString(text)
 	if err != nil || len(b) != 32 {
-		return nil, fault.New(fault.Invalid, "bad-plan-hash", "%.80q is not the hash of a plan", text).Do("take it from `csm rotation plan`")
+		return nil, fault.New(fault.Invalid, "bad-plan-hash", "%.80q is not the hash of a plan", text).
+			Do("take it from `csm rotation plan`")
 	}
 	return b, nil
 }
@@ -162,24 +165,25 @@ func (r *Rotations) propose(ctx context.Context, name, actor, reason string, c p
 	return err
 }
 
-// Control pauses, resumes or turns a rotation round: verb is pause, resume or rollback. except names clients that a resume does not
-// wait for any more.
+// Control applies a verb: pause, resume or rollback. A resume stops waiting for the clients in except.
 func (r *Rotations) Control(ctx context.Context, name, verb, reason, actor string, except ...string) (Rotation, error) {
-	if err := r.propose(ctx, name, actor, reason, &clusterv1.ControlRotation{Name: name, Verb: verb, Reason: reason, Exceptions: except}); err != nil {
+	if err := r.propose(ctx, name, actor, reason,
+		&clusterv1.ControlRotation{Name: name, Verb: verb, Reason: reason, Exceptions: except}); err != nil {
 		return Rotation{}, err
 	}
 	return r.Get(ctx, name)
 }
 
-// SetAside takes a member that is down out of the count. member is the full name of its node, or a host id.
+// SetAside excludes a member that is down. member is its full node name or host ID.
 func (r *Rotations) SetAside(ctx context.Context, name, member string, incarnation uint64, reason, actor string) (Rotation, error) {
-	if err := r.propose(ctx, name, actor, reason, &clusterv1.SetAsideMember{Name: name, Member: member, Incarnation: incarnation, Reason: reason}); err != nil {
+	if err := r.propose(ctx, name, actor, reason,
+		&clusterv1.SetAsideMember{Name: name, Member: member, Incarnation: incarnation, Reason: reason}); err != nil {
 		return Rotation{}, err
 	}
 	return r.Get(ctx, name)
 }
 
-// PlanRetire says what a retire would do and who would break.
+// PlanRetire returns what a retire would do, and the clients that would break.
 func (r *Rotations) PlanRetire(ctx context.Context, name string) (RetirePlan, error) {
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (RetirePlan, error) {
 		x, err := get(ctx, q, name)
@@ -191,20 +195,20 @@ func (r *Rotations) PlanRetire(ctx context.Context, name string) (RetirePlan, er
 	})
 }
 
-// Retire withdraws the anchors of the CA before. except names clients that may break.
+// Retire withdraws the old CA's anchors. except names clients that may break.
 func (r *Rotations) Retire(ctx context.Context, name, planHash string, except []string, reason, actor string) (Rotation, error) {
 	hash, err := hashFrom(planHash)
 	if err != nil {
 		return Rotation{}, err
 	}
-	if err := r.propose(ctx, name, actor, reason, &clusterv1.RetireRotation{Name: name, PlanHash: hash, Reason: reason, Exceptions: except}); err != nil {
+	if err := r.propose(ctx, name, actor, reason,
+		&clusterv1.RetireRotation{Name: name, PlanHash: hash, Reason: reason, Exceptions: except}); err != nil {
 		return Rotation{}, err
 	}
 	return r.Get(ctx, name)
 }
 
-// Watch lets each rotation that has something to do decide anew. The leader calls it now and then; what is decided, Apply
-// decides again.
+// Watch advances each rotation that has something to do. The leader calls it regularly, and Apply repeats the decision.
 func (r *Rotations) Watch(ctx context.Context) error {
 	due, err := state.Read(ctx, r.read, r.due)
 	for _, c := range due {
@@ -215,14 +219,14 @@ func (r *Rotations) Watch(ctx context.Context) error {
 	return err
 }
 
-// comers are what is to be asked for members that come back after the end of the rotation in which they were set aside.
-func (r *Rotations) comers(ctx context.Context, q state.Querier) (out []due, err error) {
-	ended, err := late(ctx, q)
+// lateMemberCommands returns the commands for members that were set aside and have returned after their rotation ended.
+func (r *Rotations) lateMemberCommands(ctx context.Context, q state.Querier) (out []due, err error) {
+	ended, err := endedWithAsides(ctx, q)
 	if err != nil {
 		return nil, err
 	}
 	for _, x := range ended {
-		switch here, err := x.heard(ctx, q); {
+		switch here, err := x.asideAgentConnected(ctx, q); {
 		case err != nil:
 			return nil, err
 		case !here:
@@ -232,18 +236,18 @@ func (r *Rotations) comers(ctx context.Context, q state.Querier) (out []due, err
 		if err != nil {
 			return nil, err
 		}
-		untold, err := x.untold(ctx, q, r.waves, v)
+		pendingRequests, err := x.pendingRequests(ctx, q, r.waves, v)
 		if err != nil {
 			return nil, err
 		}
-		if len(untold)+len(x.arrived(v)) > 0 {
+		if len(pendingRequests)+len(x.caughtUp(v)) > 0 {
 			out = append(out, due{x.name, &clusterv1.AdvanceRotation{Name: x.name}})
 		}
 	}
 	return out, nil
 }
 
-// due is what is to be asked for now. of names what it is about.
+// due is a command to propose now, about the resource of.
 type due struct {
 	of      string
 	command proto.Message
@@ -254,7 +258,7 @@ func (r *Rotations) due(ctx context.Context, q state.Querier) (out []due, err er
 	if err != nil {
 		return nil, err
 	}
-	if out, err = r.comers(ctx, q); err != nil {
+	if out, err = r.lateMemberCommands(ctx, q); err != nil {
 		return nil, err
 	}
 	for _, x := range rows {
@@ -263,11 +267,12 @@ func (r *Rotations) due(ctx context.Context, q state.Querier) (out []due, err er
 			return nil, err
 		}
 		d := r.gates.Decide(v)
-		untold, err := x.untold(ctx, q, r.waves, v)
+		pendingRequests, err := x.pendingRequests(ctx, q, r.waves, v)
 		if err != nil {
 			return nil, err
 		}
-		if d.Action == Begin || d.Action == Enter || d.Action == Cycle || slices.ContainsFunc(v.Members, Member.back) || len(untold) > 0 {
+		if d.Action == Begin || d.Action == Enter || d.Action == Cycle || slices.ContainsFunc(v.Members, Member.back) ||
+			len(pendingRequests) > 0 {
 			out = append(out, due{x.name, &clusterv1.AdvanceRotation{Name: x.name}})
 			continue
 		}
@@ -284,18 +289,18 @@ func (r *Rotations) due(ctx context.Context, q state.Querier) (out []due, err er
 	return out, err
 }
 
-// Get reads a rotation with why it waits and its timeline.
+// Get returns a rotation with its reasons and timeline.
 func (r *Rotations) Get(ctx context.Context, name string) (Rotation, error) {
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (Rotation, error) {
 		x, err := get(ctx, q, name)
 		if err != nil {
 			return Rotation{}, err
 		}
-		return r.whole(ctx, q, x)
+		return r.withDetails(ctx, q, x)
 	})
 }
 
-// RotationPart is what a rotation that is under way says of one node.
+// RotationPart is one node's part in a running rotation.
 type RotationPart struct {
 	Rotation string       `json:"rotation"`
 	Phase    phases.Phase `json:"phase"`
@@ -303,14 +308,14 @@ type RotationPart struct {
 	Reasons  []Reason     `json:"reasons,omitempty" doc:"of this node, or of none in particular"`
 }
 
-// PartOf finds the rotation that a node's ring is in now, with what is waited for at the node; nil when there is none.
+// PartOf returns the running rotation of a node's ring and what it awaits from that node, or nil.
 func (r *Rotations) PartOf(ctx context.Context, cluster, node string) (*RotationPart, error) {
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (*RotationPart, error) {
 		rows, err := many(ctx, q, `WHERE cluster = ? AND ended_ms = 0`, cluster)
 		if err != nil || len(rows) == 0 {
 			return nil, err
 		}
-		x, err := r.whole(ctx, q, rows[0])
+		x, err := r.withDetails(ctx, q, rows[0])
 		if err != nil {
 			return nil, err
 		}
@@ -336,7 +341,7 @@ func (r *Rotations) List(ctx context.Context, trustDomain string) ([]Rotation, e
 	})
 }
 
-// Phases give the number of the phase of each rotation that runs, by trust domain: for the metric csm_rotation_phase.
+// Phases returns the phase number of each running rotation by trust domain, for csm_rotation_phase.
 func (r *Rotations) Phases(ctx context.Context) (map[string]int, error) {
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (map[string]int, error) {
 		rows, err := many(ctx, q, `WHERE ended_ms = 0 ORDER BY name`)
@@ -348,7 +353,8 @@ func (r *Rotations) Phases(ctx context.Context) (map[string]int, error) {
 	})
 }
 
-// Emergency says whether an emergency rotation of a cluster is under way: what it replaces must not be relied on, however long it lasts.
+// Emergency reports whether a cluster has a running emergency rotation. Its old certificates then count as expiring
+// now.
 func (r *Rotations) Emergency(ctx context.Context, cluster string) (bool, error) {
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (bool, error) {
 		rows, err := many(ctx, q, `WHERE cluster = ? AND ended_ms = 0 AND emergency = 1`, cluster)
@@ -374,7 +380,8 @@ func many(ctx context.Context, q state.Querier, where string, args ...any) ([]ro
 }
 
 func plain(x row) Rotation {
-	out := Rotation{Name: x.name, Cluster: x.cluster, TrustDomain: x.trust, Kind: x.kind, Phase: x.phase, State: "running", Before: x.before, After: x.after, Reason: x.reason, Emergency: x.emergency, Relaxed: x.relaxed,
+	out := Rotation{Name: x.name, Cluster: x.cluster, TrustDomain: x.trust, Kind: x.kind, Phase: x.phase, State: "running",
+		Before: x.before, After: x.after, Reason: x.reason, Emergency: x.emergency, Relaxed: x.relaxed,
 		Creator: x.actor, CreateTime: x.created, PhaseTime: x.since, EndTime: x.ended, Revision: x.revision}
 	if x.rollout != nothing {
 		out.Rollout = x.rollout
@@ -390,8 +397,8 @@ func plain(x row) Rotation {
 	return out
 }
 
-// whole adds what the gates say now, the members, and the timeline.
-func (r *Rotations) whole(ctx context.Context, q state.Querier, x row) (Rotation, error) {
+// withDetails adds the gates' current reasons, the members and the timeline.
+func (r *Rotations) withDetails(ctx context.Context, q state.Querier, x row) (Rotation, error) {
 	out := plain(x)
 	var err error
 	if out.Asides, err = asidesOf(ctx, q, x.name); err != nil {
@@ -405,7 +412,7 @@ func (r *Rotations) whole(ctx context.Context, q state.Querier, x row) (Rotation
 		return out, err
 	}
 	d := r.gates.Decide(v)
-	out.Reasons, out.Next, out.WayBack = d.Reasons, next(v, d), r.gates.wayBack(v)
+	out.Reasons, out.Next, out.WayBack = d.Reasons, next(v, d), r.gates.rollbackReasons(v)
 	switch d.Action {
 	case Halt:
 		out.State, out.Reasons = "halted", append(out.Reasons, doubtfulTrust(v)...)
@@ -422,7 +429,8 @@ func (r *Rotations) whole(ctx context.Context, q state.Querier, x row) (Rotation
 }
 
 func (m Member) shown() MemberState {
-	out := MemberState{Name: m.Name, Node: m.Node, HostID: m.HostID, Incarnation: m.Incarnation, Up: m.Up, State: m.State, Datacenter: m.Datacenter, Rack: m.Rack, Aside: m.Aside, OldLinks: m.OldLinks, Links: m.Links}
+	out := MemberState{Name: m.Name, Node: m.Node, HostID: m.HostID, Incarnation: m.Incarnation, Up: m.Up, State: m.State,
+		Datacenter: m.Datacenter, Rack: m.Rack, Aside: m.Aside, OldLinks: m.OldLinks, Links: m.Links}
 	if m.Waiting {
 		out.HostID = "" // it stands under its name until it has one
 	}
@@ -442,7 +450,7 @@ func (m Member) shown() MemberState {
 	return out
 }
 
-// next says what happens when nothing is in the way any more.
+// next describes what happens once the gates are open.
 func next(v View, d Decision) string {
 	switch {
 	case d.Action == Halt:
@@ -459,7 +467,8 @@ func next(v View, d Decision) string {
 }
 
 func timeline(ctx context.Context, q state.Querier, name string) ([]TimelineEntry, error) {
-	rows, err := q.QueryContext(ctx, `SELECT time_ms, phase, message, actor FROM rotation_events WHERE rotation = ? ORDER BY idx, part`, name)
+	rows, err := q.QueryContext(ctx,
+		`SELECT time_ms, phase, message, actor FROM rotation_events WHERE rotation = ? ORDER BY idx, part`, name)
 	if err != nil {
 		return nil, err
 	}

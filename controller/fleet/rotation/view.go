@@ -10,34 +10,36 @@ import (
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// sight reads what decisions are made from. It is used in Apply and by readers alike, so that explain says what Apply would do.
-type sight struct {
+// viewLoader reads a View. Apply and readers share it, so that an explanation matches what Apply would do.
+type viewLoader struct {
 	ctx context.Context
 	q   state.Querier
 	now time.Time
 	r   row
 	// issuers remembers who signed which leaf.
 	issuers map[string]string
-	// standings are what stores has read of the cluster's nodes, stored what it made of them.
-	standings []fleet.Standing
+	// standings holds the nodes that stores has read, and stored its result.
+	standings []move.Standing
 	stored    map[string][]Store
 }
 
-func look(ctx context.Context, q state.Querier, now time.Time, r row) *sight {
-	return &sight{ctx: ctx, q: q, now: now, r: r, issuers: map[string]string{}}
+func look(ctx context.Context, q state.Querier, now time.Time, r row) *viewLoader {
+	return &viewLoader{ctx: ctx, q: q, now: now, r: r, issuers: map[string]string{}}
 }
 
 // view reads all of it.
-func (s *sight) view(waves Waves) (View, error) {
+func (s *viewLoader) view(waves Waves) (View, error) {
 	v, err := s.ringView(waves)
 	if err == nil {
 		v.Clients, err = s.clients()
@@ -45,18 +47,20 @@ func (s *sight) view(waves Waves) (View, error) {
 	return v, err
 }
 
-// phaseView reads what Decide needs: the certificates of applications count only in the phases after which anchors are withdrawn.
-func (s *sight) phaseView(waves Waves) (View, error) {
+// phaseView reads what Decide needs. Application certificates matter only in phases that precede a withdrawal.
+func (s *viewLoader) phaseView(waves Waves) (View, error) {
 	if s.r.phase == phases.Reissued || s.r.phase == phases.Undoing {
 		return s.view(waves)
 	}
 	return s.ringView(waves)
 }
 
-// ringView reads all but View.Clients, for which every valid certificate of both CAs is read. No gate of a claim asks for them.
-func (s *sight) ringView(waves Waves) (View, error) {
-	v := View{Phase: s.r.phase, Kind: s.r.kind, Paused: s.r.paused, Canary: s.r.canary, Idle: s.r.idle(), Emergency: s.r.emergency, Relaxed: s.r.relaxed}
-	z, err := fleet.FrozenAt(s.ctx, s.q, s.r.cluster, s.now)
+// ringView reads everything except View.Clients, which needs all valid certificates of both CAs. No gate of a claim
+// uses it.
+func (s *viewLoader) ringView(waves Waves) (View, error) {
+	v := View{Phase: s.r.phase, Kind: s.r.kind, Paused: s.r.paused, Canary: s.r.canary, Idle: s.r.idle(),
+		Emergency: s.r.emergency, Relaxed: s.r.relaxed}
+	z, err := freeze.At(s.ctx, s.q, s.r.cluster, s.now)
 	if err != nil {
 		return v, err
 	}
@@ -80,16 +84,16 @@ func (s *sight) ringView(waves Waves) (View, error) {
 	v.LinksAccepted = named[exceptLinks]
 	for i := range v.Members {
 		if m := &v.Members[i]; s.r.kind == Takeover && m.Node != "" && named[keepsOurs(*m)] {
-			m.Stores = staying(m.Stores)
+			m.Stores = markKeepOurs(m.Stores)
 		}
 	}
 	v.Rollout, err = s.rollout(waves)
 	return v, err
 }
 
-func (s *sight) rollout(waves Waves) (Rollout, error) {
-	if s.r.kind == Rekey && s.r.phase == phases.Distribute { // the first release began these waves and did not follow them
-		if on, err := state.InForce(s.ctx, s.q, catchingUp); err != nil || !on {
+func (s *viewLoader) rollout(waves Waves) (Rollout, error) {
+	if s.r.kind == Rekey && s.r.phase == phases.Distribute { // the first release started these waves but did not wait for them
+		if on, err := state.InForce(s.ctx, s.q, schemaCatchUp); err != nil || !on {
 			return Rollout{State: rolloutDone}, err
 		}
 	}
@@ -104,8 +108,8 @@ func (s *sight) rollout(waves Waves) (Rollout, error) {
 	return waves.Stand(s.ctx, s.q, s.r.rollout, s.now)
 }
 
-// members are those of the ring, with what is known of their stores.
-func (s *sight) members() ([]Member, []string, error) {
+// members returns the ring's members with their stores.
+func (s *viewLoader) members() ([]Member, []string, error) {
 	ring, err := ring.Of(s.ctx, s.q, s.r.cluster)
 	if err != nil {
 		return nil, nil, err
@@ -128,12 +132,13 @@ func (s *sight) members() ([]Member, []string, error) {
 	}
 	out := slices.Grow([]Member(nil), len(ring.Members))
 	for _, m := range ring.Members {
-		x := Member{Name: m.Address, Node: m.Node, HostID: m.HostID, Incarnation: m.Incarnation, Active: m.Active, Up: m.Up, State: m.State, Version: m.Version,
+		x := Member{Name: m.Address, Node: m.Node, HostID: m.HostID, Incarnation: m.Incarnation, Active: m.Active, Up: m.Up,
+			State: m.State, Version: m.Version,
 			Datacenter: m.Datacenter, Rack: m.Rack, Stores: stores[m.Node]}
 		if m.Node != "" {
 			x.Name = short(m.Node)
 		}
-		if n := fleet.StandingOf(s.standings, m.Node); n != nil {
+		if n := move.StandingOf(s.standings, m.Node); n != nil {
 			x.Unprovable = unprovable(n.Internode)
 		}
 		x.linked(links, s.now)
@@ -148,16 +153,16 @@ func (s *sight) members() ([]Member, []string, error) {
 	return append(out, outside...), doubts, err
 }
 
-func (s *sight) stores() (map[string][]Store, error) {
+func (s *viewLoader) stores() (map[string][]Store, error) {
 	if s.stored != nil {
 		return s.stored, nil
 	}
-	standings, err := fleet.Standings(s.ctx, s.q, s.r.cluster, s.now)
+	standings, err := move.Standings(s.ctx, s.q, s.r.cluster, s.now)
 	if err != nil {
 		return nil, err
 	}
 	s.standings = standings
-	all, err := fleet.ProvenIn(s.ctx, s.q, s.r.cluster)
+	all, err := move.ProvenIn(s.ctx, s.q, s.r.cluster)
 	if err != nil {
 		return nil, err
 	}
@@ -173,17 +178,19 @@ func (s *sight) stores() (map[string][]Store, error) {
 		return nil, err
 	}
 	out := map[string][]Store{}
-	var back [][]byte // anchors that the leaves of before lead to
-	proven := map[string]fleet.Proven{}
+	var back [][]byte // anchors of the previous leaves
+	proven := map[string]move.Proven{}
 	var gone [][]byte // anchors that were withdrawn
 	if s.r.phase == phases.Retire || s.r.phase == phases.Withdrawing || s.r.phase.Ended() {
-		if gone, err = fleet.Withdrawn(s.ctx, s.q, s.r.trust); err != nil {
+		if gone, err = trust.Withdrawn(s.ctx, s.q, s.r.trust); err != nil {
 			return nil, err
 		}
 	}
 	for _, n := range standings {
 		for _, st := range n.Stores {
-			x := Store{Name: st.Store, Signer: st.Authority, Move: st.Move, Behind: !s.r.idle() && (st.Installed < st.Generation || st.Installed < s.r.generation), Moving: st.Unproved || n.Claim != nil && n.Claim.Store == st.Store}
+			x := Store{Name: st.Store, Signer: st.Authority, Move: st.Move,
+				Behind: !s.r.idle() && (st.Installed < st.Generation || st.Installed < s.r.generation), Moving: st.Unproved ||
+					n.Claim != nil && n.Claim.Store == st.Store}
 			p := all[resource.Store(n.Node, st.Store)]
 			if x.Leaf, err = s.side(p.Leaf); err != nil {
 				return nil, err
@@ -193,8 +200,8 @@ func (s *sight) stores() (map[string][]Store, error) {
 			}
 			x.Ports, x.Lacks = s.ports(p, byReload)
 			x.Files = s.written(p.Authority)
-			if (s.r.phase.Ended() || !x.Behind) && slices.ContainsFunc(gone, p.Holds) { // who is behind is told by its wave
-				done, err := fleet.Shrunk(s.ctx, s.q, n.Node, st.Store, s.r.generation)
+			if (s.r.phase.Ended() || !x.Behind) && slices.ContainsFunc(gone, p.Holds) { // a store that is behind gets its request from its wave
+				done, err := trust.Shrunk(s.ctx, s.q, n.Node, st.Store, s.r.generation)
 				if err != nil {
 					return nil, err
 				}
@@ -219,8 +226,8 @@ func (s *sight) stores() (map[string][]Store, error) {
 	return out, nil
 }
 
-// signed remembers who signed the leaves that were proved.
-func (s *sight) signed(all map[string]fleet.Proven) (err error) {
+// signed records the signer of each proved leaf.
+func (s *viewLoader) signed(all map[string]move.Proven) (err error) {
 	var leaves [][]byte
 	for _, p := range all {
 		if len(p.Leaf) > 0 {
@@ -231,8 +238,8 @@ func (s *sight) signed(all map[string]fleet.Proven) (err error) {
 	return err
 }
 
-// written is the side of a leaf that is in the files, whether anybody has proved it or not.
-func (s *sight) written(signer string) phases.Side {
+// written returns which CA signed the leaf in the files, proved or not.
+func (s *viewLoader) written(signer string) phases.Side {
 	switch {
 	case s.r.before == s.r.after && s.r.kind != Takeover:
 		return phases.Unknown
@@ -244,8 +251,9 @@ func (s *sight) written(signer string) phases.Side {
 	return phases.Unknown
 }
 
-// ports are those of a store with what is proved of their trust in the CA that comes. lacks: its anchors are not in the files.
-func (s *sight) ports(p fleet.Proven, byReload bool) (out []Port, lacks bool) {
+// ports returns, for each port, whether a neighbour verified that it trusts the new CA. lacks is true if the truststore
+// lacks the new anchors.
+func (s *viewLoader) ports(p move.Proven, byReload bool) (out []Port, lacks bool) {
 	for _, g := range p.Untrusting(s.r.after, s.r.sumsAfter) {
 		lacks = lacks || g.Code == "anchor-missing"
 	}
@@ -266,7 +274,7 @@ func (s *sight) ports(p fleet.Proven, byReload bool) (out []Port, lacks bool) {
 	return out, lacks
 }
 
-func portName(p fleet.PortProven) string {
+func portName(p move.PortProven) string {
 	kind := "CQL"
 	if p.Kind == agentv1.PortKind_PORT_KIND_INTERNODE {
 		kind = "internode"
@@ -275,7 +283,7 @@ func portName(p fleet.PortProven) string {
 }
 
 // side finds the CA of a leaf that was proved.
-func (s *sight) side(leaf []byte) (phases.Side, error) {
+func (s *viewLoader) side(leaf []byte) (phases.Side, error) {
 	if len(leaf) == 0 {
 		return phases.Unknown, nil
 	}
@@ -301,8 +309,8 @@ func (s *sight) side(leaf []byte) (phases.Side, error) {
 	return phases.Neither, nil
 }
 
-// rekeyed tells a leaf of the newest issuers from one of those before, within one authority.
-func (s *sight) rekeyed(issuer string) (phases.Side, error) {
+// rekeyed tells leaves of an authority's newest issuers from those of its older ones.
+func (s *viewLoader) rekeyed(issuer string) (phases.Side, error) {
 	if s.r.kind == Takeover {
 		return phases.After, nil
 	}
@@ -321,8 +329,8 @@ func (s *sight) rekeyed(issuer string) (phases.Side, error) {
 	return phases.Before, nil
 }
 
-// signer says why the CA that signs next cannot.
-func (s *sight) signer() (string, error) {
+// signer explains why the next CA cannot sign. It is empty if it can.
+func (s *viewLoader) signer() (string, error) {
 	name := s.r.after
 	if s.r.phase.Undo() {
 		name = s.r.before
@@ -342,19 +350,19 @@ func (s *sight) signer() (string, error) {
 	return "", nil
 }
 
-// maxClients bounds how many are named; exceptMore stands for those beyond.
+// maxClients limits the number of named clients. exceptMore covers the rest.
 var maxClients = 1000
 
 const exceptMore = "more"
 
-// clients are those that use a living certificate of the CA that goes and have none of the CA that stays under the same subject:
-// on the way back the CA that goes is the new one.
-func (s *sight) clients() ([]Client, error) {
-	goes, stays, which, other := s.r.before, s.r.after, "the CA before", "the new one"
+// clients returns the subjects with a valid certificate from the outgoing CA and none from the other one. In a
+// rollback, the new CA is the outgoing one.
+func (s *viewLoader) clients() ([]Client, error) {
+	withdrawnAnchors, stays, which, other := s.r.before, s.r.after, "the CA before", "the new one"
 	if s.r.phase.Undo() {
-		goes, stays, which, other = stays, goes, "the new CA", "the CA before"
+		withdrawnAnchors, stays, which, other = stays, withdrawnAnchors, "the new CA", "the CA before"
 	}
-	if goes == stays {
+	if withdrawnAnchors == stays {
 		return nil, nil
 	}
 	named, err := exceptionsOf(s.ctx, s.q, s.r.name)
@@ -362,25 +370,27 @@ func (s *sight) clients() ([]Client, error) {
 		return nil, err
 	}
 	have := map[string]bool{}
-	if _, err := s.living(stays, func(l ledger.Living) { have[l.Subject] = true }); err != nil {
+	if _, err := s.validCertificates(stays, func(l ledger.Living) { have[l.Subject] = true }); err != nil {
 		return nil, err
 	}
 	var out []Client
-	more, err := s.living(goes, func(l ledger.Living) {
+	more, err := s.validCertificates(withdrawnAnchors, func(l ledger.Living) {
 		if !have[l.Subject] {
 			id := fmt.Sprintf("%.16x", l.SHA256)
 			out = append(out, Client{Name: id, Until: l.NotAfter, Named: named[id],
-				Detail: fmt.Sprintf("%s uses a certificate of %s until %s, and has none of %s", l.Subject, which, l.NotAfter.Format(time.DateOnly), other)})
+				Detail: fmt.Sprintf("%s uses a certificate of %s until %s, and has none of %s", l.Subject, which,
+					l.NotAfter.Format(time.DateOnly), other)})
 		}
 	})
 	if more {
-		out = append(out, Client{Name: exceptMore, Named: named[exceptMore], Detail: fmt.Sprintf("more than %d certificates of %s live: the rest was not looked at", maxClients, which)})
+		out = append(out, Client{Name: exceptMore, Named: named[exceptMore],
+			Detail: fmt.Sprintf("more than %d certificates of %s live: the rest was not looked at", maxClients, which)})
 	}
 	return out, err
 }
 
-// living gives the living certificates of applications under an authority. more: there are so many that some were not looked at.
-func (s *sight) living(name string, each func(ledger.Living)) (more bool, err error) {
+// validCertificates visits the valid application certificates of an authority. more is true if there were too many to visit.
+func (s *viewLoader) validCertificates(name string, each func(ledger.Living)) (more bool, err error) {
 	ca, err := authority.InState(s.ctx, s.q, name)
 	if err != nil {
 		return false, err

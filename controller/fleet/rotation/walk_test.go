@@ -12,12 +12,11 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// walk is a random life of a ring whose CA changes: whatever the leader, agents, machines and people do in whatever order, no
-// two live members lack a path of trust both ways.
+// walk is a random history of a ring during a rotation. In any order of events, all live members must trust each other.
 type walk struct {
 	*world
 	rotation string
-	behind   map[*member]bool // was set aside, in this rotation or one before, and was not up since
+	behind   map[*member]bool // set aside in this or an earlier rotation, and down since
 }
 
 func (k *walk) pick(t *rapid.T) *member { return rapid.SampledFrom(k.nodes).Draw(t, "node") }
@@ -29,7 +28,7 @@ func (k *walk) act(t *rapid.T) {
 	}
 }
 
-// round lets the leader look and then every agent that is up, in a drawn order, so that walks come to the later phases.
+// round runs the leader and then every running agent in random order, so that walks reach the later phases.
 func (k *walk) round(t *rapid.T) {
 	k.tick()
 	for _, m := range rapid.Permutation(k.nodes).Draw(t, "order") {
@@ -42,14 +41,14 @@ func (k *walk) round(t *rapid.T) {
 	}
 }
 
-// power stops a Cassandra, or starts it: with the files that are there, or, where its agent comes first, with those of now.
+// power stops or starts a Cassandra. It starts with updated files only if its agent starts first.
 func (k *walk) power(t *rapid.T) {
 	m := k.pick(t)
 	if !k.down[m.name] {
 		k.stop(m)
 		return
 	}
-	// A member that was set aside is not let up before its agent has brought its files up to date, in the next rotation neither.
+	// A member that was set aside starts only after its agent has updated its files, also in the next rotation.
 	aside := k.behind[m]
 	if k.rotation != "" {
 		for _, a := range k.get(k.rotation).Asides {
@@ -57,7 +56,7 @@ func (k *walk) power(t *rapid.T) {
 		}
 	}
 	if aside || rapid.Bool().Draw(t, "ensure") {
-		for range 4 { // trust, then the leaf: the leader tells one after the other
+		for range 4 { // the leader requests trust first, then the leaf
 			if k.tick(); !m.pending() {
 				break
 			}
@@ -100,13 +99,13 @@ func (k *walk) people(t *rapid.T) {
 		if _, err := k.rotations.SetAside(ctx, k.rotation, m.name, m.incarnation, "walk", ann); err == nil {
 			k.behind[m] = true
 		}
-	case "advance": // anybody may ask
+	case "advance": // safe to propose at any time
 		_, _ = k.log.Propose(ctx, state.Proposal{Command: &clusterv1.AdvanceRotation{Name: k.rotation}, Actor: "mallory"})
 	}
 }
 
 func TestNoOrderOfEventsCutsTwoLiveMembers(t *testing.T) {
-	// Each walk has a state machine and two CAs of its own. Short ones do not come to the retire.
+	// Each walk has its own state machine and CAs. Short walks do not reach the retire.
 	statetest.Walks(t, 12, 60)
 	phases, urgent := map[phases.Phase]int{}, map[phases.Phase]int{}
 	rapid.Check(t, func(r *rapid.T) {
@@ -121,7 +120,8 @@ func TestNoOrderOfEventsCutsTwoLiveMembers(t *testing.T) {
 			k.rotation, k.behind[k.nodes[2]] = k.rotateWithout(k.nodes[2]), true
 		}
 		r.Repeat(map[string]func(*rapid.T){
-			"act": k.act, "act more": k.act, "act again": k.act, "tick": func(*rapid.T) { k.tick() }, "tick more": func(*rapid.T) { k.tick() }, "power": k.power, "people": k.people,
+			"act": k.act, "act more": k.act, "act again": k.act, "tick": func(*rapid.T) { k.tick() },
+			"tick more": func(*rapid.T) { k.tick() }, "power": k.power, "people": k.people,
 			"round": k.round, "round more": k.round,
 			"": func(t *rapid.T) {
 				if b := k.broken(); b != "" {

@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Rollouts are the waves of package rollout, with its usual figures for each kind.
+// Rollouts implements Waves with package rollout and its defaults for each kind.
 type Rollouts struct{}
 
 var _ Waves = Rollouts{}
@@ -41,7 +41,7 @@ func (Rollouts) Excuse(a *state.Apply, name string, members []string) error {
 	return rollout.Excuse(a, name, members)
 }
 
-// Holds says whether a rollout moves a store, or is about to.
+// Holds reports whether a rollout is moving a store or will move it.
 func (Rollouts) Holds(ctx context.Context, q state.Querier, cluster, node, store string) (bool, error) {
 	return rollout.Holds(ctx, q, cluster, node, store)
 }

@@ -5,24 +5,24 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// rackWide is the alteration since which leaves and the withdrawal go to several nodes of a rack at once where no two of them hold the same
-// data. It changes no table.
-const rackWide = 571
+// From schema rackWide on, several nodes of a rack may move at once if they share no replicas. It changes no table.
+const schemaRackWide = 571
 
-// wideLeaf is how many nodes of one rack may be on the move at once, fewestRacks how many racks a data centre has then at least: the replicas
-// of the others are a quorum.
+// wideLeaf is how many nodes of one rack may move at once. That needs fewestRacks racks in each data centre, so that
+// the other racks hold a quorum.
 const (
 	wideLeaf    = 16
 	fewestRacks = 3
 )
 
-// racks are the fewest that any data centre has. odd is the node whose place is not known, if there is one. Pure.
-func racks(nodes []fleet.Standing) (fewest int, datacenter, odd string) {
+// racks returns the smallest number of racks in any data centre. odd names a node whose rack is unknown, if there is
+// one.
+func racks(nodes []move.Standing) (fewest int, datacenter, odd string) {
 	all := map[string]map[string]bool{}
 	for _, n := range nodes {
 		if n.Incarnation == 0 {
@@ -44,9 +44,9 @@ func racks(nodes []fleet.Standing) (fewest int, datacenter, odd string) {
 	return fewest, datacenter, ""
 }
 
-// abreast is how many nodes of a rack may take a leaf, or lose an anchor, at once without an emergency: as many of any range as when they
-// go one after the other, which is one. why says what keeps it at one. Pure.
-func abreast(nodes []fleet.Standing, p ring.Placement) (width int, why string) {
+// maxParallelNodes returns how many nodes of a rack may get a leaf or lose an anchor at once, so that at most one
+// replica of any range moves. If the answer is one, why explains it.
+func maxParallelNodes(nodes []move.Standing, p ring.Placement) (width int, why string) {
 	fewest, datacenter, odd := racks(nodes)
 	switch need := max(fewestRacks, p.Replicas); {
 	case odd != "":
@@ -62,25 +62,25 @@ func abreast(nodes []fleet.Standing, p ring.Placement) (width int, why string) {
 }
 
 // pace tells people how fast leaves go.
-func pace(nodes []fleet.Standing, p ring.Placement) string {
-	width, why := abreast(nodes, p)
+func pace(nodes []move.Standing, p ring.Placement) string {
+	width, why := maxParallelNodes(nodes, p)
 	if width == 1 {
 		return "new certificates go to one node after the other: " + why
 	}
 	return fmt.Sprintf("new certificates go to at most %d nodes of one rack at once, never to more than have been proved: no two of them hold the same data", width)
 }
 
-// widen lets the nodes of a rack move together where that touches no more replicas of a range than one node does. It begins with one node.
-// On the way back members may be down, so another replica may be missing: there one node follows the other.
-func (w *Wave) widen(a *state.Apply, nodes []fleet.Standing) error {
-	if w.Width > 0 || w.Kind == waveTrust || w.Undo || !a.InForce(rackWide) {
+// widen moves a rack's nodes together if that affects at most one replica of each range, starting with one node. A
+// rollback stays at one node, because other replicas may be down.
+func (w *Wave) widen(a *state.Apply, nodes []move.Standing) error {
+	if w.Width > 0 || w.Kind == waveTrust || w.Undo || !a.InForce(schemaRackWide) {
 		return nil
 	}
 	p, err := ring.PlacementOf(a.Context(), a.Querier(), w.Cluster)
 	if err != nil {
 		return err
 	}
-	w.Width, _ = abreast(nodes, p)
+	w.Width, _ = maxParallelNodes(nodes, p)
 	w.Gradual = true
 	return nil
 }

@@ -8,8 +8,8 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// together rotates a ring whose agents all claim before any of them is done, and gives the most that were on the move at once in each phase.
-// All of them are of one rack, and no more than were proved before.
+// together runs a rotation in which all agents claim before any finishes. It returns the most concurrent moves in each
+// phase, and checks that they share a rack and never exceed the number already proved.
 func (w *world) together(r rotation.Rotation) map[phases.Phase]int {
 	w.t.Helper()
 	most, proved, was := map[phases.Phase]int{}, 0, r.Phase

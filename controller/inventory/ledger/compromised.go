@@ -50,8 +50,10 @@ func (r Reason) Compromises(template string) bool {
 
 // settle completes a revocation: it blocks the key if it is compromised, and notifies watchers.
 func (r revocable) settle(a *state.Apply, name string, why Reason) error {
+	a.KeepTime() // revocation lists are dated by it
 	if a.InForce(BlockedKeys) && why.Compromises(r.template) && len(r.key) > 0 {
-		if _, err := a.Exec(`INSERT INTO compromised_keys (key_sha256, time) VALUES (?, ?) ON CONFLICT DO NOTHING`, r.key, a.Now.UnixMilli()); err != nil {
+		if _, err := a.Exec(`INSERT INTO compromised_keys (key_sha256, time) VALUES (?, ?) ON CONFLICT DO NOTHING`, r.key,
+			a.Now.UnixMilli()); err != nil {
 			return err
 		}
 	}
@@ -77,6 +79,7 @@ func checkKey(a *state.Apply, key []byte) error {
 	if err != nil {
 		return err
 	}
-	return fault.New(fault.Refused, "key-compromised", "this key was revoked as compromised at %s and gets no new certificate", state.Time(at).Format(time.RFC3339)).
+	return fault.New(fault.Refused, "key-compromised", "this key was revoked as compromised at %s and gets no new certificate",
+		state.Time(at).Format(time.RFC3339)).
 		Do("make a new key pair and request the certificate with it")
 }

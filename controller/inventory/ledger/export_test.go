@@ -18,7 +18,8 @@ func (l *Replicated) Plan(ctx context.Context, f Filter) (string, error) {
 	}
 	plan := ""
 	err = l.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		rows, err := q.QueryContext(ctx, `EXPLAIN QUERY PLAN SELECT `+columns+` FROM certificates c`+w.String()+` ORDER BY `+o.by+` LIMIT 101`, w.args...)
+		rows, err := q.QueryContext(ctx,
+			`EXPLAIN QUERY PLAN SELECT `+columns+` FROM certificates c`+w.String()+` ORDER BY `+o.by+` LIMIT 101`, w.args...)
 		if err != nil {
 			return err
 		}

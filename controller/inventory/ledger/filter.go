@@ -52,6 +52,7 @@ func (l *Replicated) where(f Filter) (*where, error) {
 	if f.System {
 		w.add("c.tenant = ''")
 	}
+	w.scopes("c", f.Scopes)
 	w.indexed("c.cluster", f.Cluster)
 	w.indexed("c.node", f.Node)
 	w.indexed("c.identity", f.Identity)
@@ -62,7 +63,8 @@ func (l *Replicated) where(f Filter) (*where, error) {
 	if f.Key != "" {
 		key, err := hex.DecodeString(f.Key)
 		if err != nil || len(key) != 32 {
-			return nil, fault.New(fault.Invalid, "bad-key", "%.80q is not the SHA-256 of a public key", f.Key).Do("write 64 hex digits, as keySha256 of a certificate has them")
+			return nil, fault.New(fault.Invalid, "bad-key", "%.80q is not the SHA-256 of a public key", f.Key).
+				Do("write 64 hex digits, as keySha256 of a certificate has them")
 		}
 		w.add("c.key_sha256 = ?", key)
 	}
@@ -71,6 +73,9 @@ func (l *Replicated) where(f Filter) (*where, error) {
 	}
 	if f.Leaves {
 		w.add("c.template NOT IN ('root', 'issuer')")
+	}
+	if f.OfApplications {
+		w.add("c.node = '' AND c.tenant <> ''")
 	}
 	if f.OfNodes {
 		w.add("c.node <> ''")
@@ -141,20 +146,44 @@ func usesOf(cond string) string {
 	return "c.seq IN (SELECT u.seq FROM certificate_name_uses u WHERE u.name IN (SELECT n.id FROM certificate_names n WHERE " + cond + "))"
 }
 
-// text looks for part of a name, the beginning of a fingerprint or serial (8 or more hex digits; a serial may be written
-// without its leading zero), or a whole serial in decimal.
-func (w *where) text(t string) {
-	cond, args := usesOf("instr(n.value, ?) > 0"), []any{strings.ToLower(t)}
-	h, marked := plainHex(t)
-	for _, x := range []struct{ column, prefix string }{{"c.sha256", h}, {"c.serial", h}, {"c.serial", "0" + h}} {
+// textQuery holds the readings of Filter.Text: part of a name, the beginning of a fingerprint or serial (8 or more hex
+// digits; a serial may be written without its leading zero), or a whole serial in decimal.
+type textQuery struct {
+	name     string
+	prefixes []byteRange
+	serial   []byte
+}
+
+// byteRange selects from <= column < to.
+type byteRange struct {
+	column   string
+	from, to []byte
+}
+
+func parseText(text string) textQuery {
+	t := textQuery{name: strings.ToLower(text)}
+	h, marked := plainHex(text)
+	for _, x := range []struct{ column, prefix string }{{"sha256", h}, {"serial", h}, {"serial", "0" + h}} {
 		if from, to, ok := hexRange(x.prefix); ok {
-			cond += " OR (" + x.column + " >= ? AND " + x.column + " < ?)"
-			args = append(args, from, to)
+			t.prefixes = append(t.prefixes, byteRange{x.column, from, to})
 		}
 	}
 	if d := decimalSerial(h); len(d) > 0 && !marked {
+		t.serial = d
+	}
+	return t
+}
+
+func (w *where) text(text string) {
+	t := parseText(text)
+	cond, args := usesOf("instr(n.value, ?) > 0"), []any{t.name}
+	for _, r := range t.prefixes {
+		cond += " OR (c." + r.column + " >= ? AND c." + r.column + " < ?)"
+		args = append(args, r.from, r.to)
+	}
+	if t.serial != nil {
 		cond += " OR c.serial = ?"
-		args = append(args, d)
+		args = append(args, t.serial)
 	}
 	w.add("("+cond+")", args...)
 }

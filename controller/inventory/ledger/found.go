@@ -83,7 +83,8 @@ func ReportPart(ctx context.Context, r Reader, l state.Log, node, actor string, 
 	return proposeFound(ctx, l, node, actor, scan[:], foundRecords(seen), p.Last)
 }
 
-func proposeFound(ctx context.Context, l state.Log, node, actor string, scan []byte, records []*clusterv1.FoundRecord, last bool) (int, error) {
+func proposeFound(ctx context.Context, l state.Log, node, actor string, scan []byte, records []*clusterv1.FoundRecord,
+	last bool) (int, error) {
 	for part := range parts(records) {
 		_, err := l.Propose(ctx, state.Proposal{Actor: actor, Tenant: resource.Segment(node, "tenants"), Command: &clusterv1.UpsertFound{
 			Node: node, Tenant: resource.Segment(node, "tenants"), Scan: scan, Found: part.records, Last: last && part.last}})
@@ -102,9 +103,12 @@ func foundRecords(seen []Seen) []*clusterv1.FoundRecord {
 		if err != nil || len(s.DER) > maxPart/2 || len(s.Path) > 1024 || len(s.Entry) > 256 {
 			continue
 		}
-		out = append(out, &clusterv1.FoundRecord{Der: s.DER, Path: s.Path, Entry: s.Entry, Format: clip(s.Format, 16), Owner: clip(s.Owner, 128),
-			HasPrivateKey: s.HasPrivateKey, Mode: s.Mode, Subject: clip(c.Subject.String(), 1024), IssuerSubject: clip(c.Issuer.String(), 1024),
-			Serial: clipBytes(c.SerialNumber.Bytes(), 64), NotAfterMs: c.NotAfter.UnixMilli(), Algorithm: clip(algorithm.Name(certificate.KeyOf(c)), 32)})
+		out = append(out, &clusterv1.FoundRecord{Der: s.DER, Path: s.Path, Entry: s.Entry, Format: clip(s.Format, 16),
+			Owner:         clip(s.Owner, 128),
+			HasPrivateKey: s.HasPrivateKey, Mode: s.Mode, Subject: clip(c.Subject.String(), 1024),
+			IssuerSubject: clip(c.Issuer.String(), 1024),
+			Serial:        clipBytes(c.SerialNumber.Bytes(), 64), NotAfterMs: c.NotAfter.UnixMilli(),
+			Algorithm: clip(algorithm.Name(certificate.KeyOf(c)), 32)})
 	}
 	sort.SliceStable(out, func(i, j int) bool {
 		if out[i].Path != out[j].Path {
@@ -169,18 +173,36 @@ func parts(records []*clusterv1.FoundRecord) func(func(part) bool) {
 	}
 }
 
+// sharedBodies is the alteration since which a found certificate that CSM issued uses the ledger's copy of its bytes.
+// That copy stays in the state for as long as the certificate is found.
+const sharedBodies = 953
+
+const dropSharedBodies = `DELETE FROM found_bodies WHERE EXISTS (SELECT 1 FROM certificates c WHERE c.sha256 = found_bodies.sha256)`
+
+// ForgetFound deletes what was found on a node. Call it only in Apply.
+func ForgetFound(a *state.Apply, node string) error {
+	if err := dropOtherScans(a, node, []byte{}); err != nil {
+		return err
+	}
+	_, err := a.Exec(`DELETE FROM found_scans WHERE node = ?`, node)
+	return err
+}
+
 // upsertFound handles UpsertFound.
 func upsertFound(a *state.Apply, c *clusterv1.UpsertFound) (*clusterv1.Empty, error) {
 	now := a.Now.UnixMilli()
 	for _, f := range c.Found {
 		sum := sha256.Sum256(f.Der)
-		if _, err := a.Exec(`INSERT INTO found_bodies (sha256, der) VALUES (?, ?) ON CONFLICT DO NOTHING`, sum[:], f.Der); err != nil {
+		if _, err := a.Exec(`INSERT INTO found_bodies (sha256, der) SELECT ?1, ?2
+			WHERE NOT (?3 AND EXISTS (SELECT 1 FROM certificates WHERE sha256 = ?1)) ON CONFLICT DO NOTHING`,
+			sum[:], f.Der, a.InForce(sharedBodies)); err != nil {
 			return nil, err
 		}
 		if _, err := a.Exec(`INSERT OR REPLACE INTO found_certificates (node, path, entry, sha256, tenant, cluster, format, subject,
 			issuer_subject, serial, algorithm, not_after, has_private_key, mode, owner, scan, seen_time, revision)
 			VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)`, c.Node, f.Path, f.Entry, sum[:], c.Tenant, resource.Parent(c.Node), f.Format,
-			f.Subject, f.IssuerSubject, bytesOf(f.Serial), f.Algorithm, f.NotAfterMs, f.HasPrivateKey, f.Mode, f.Owner, c.Scan, now, int64(a.Index)); err != nil {
+			f.Subject, f.IssuerSubject, bytesOf(f.Serial), f.Algorithm, f.NotAfterMs, f.HasPrivateKey, f.Mode, f.Owner,
+			c.Scan, now, int64(a.Index)); err != nil {
 			return nil, err
 		}
 	}
@@ -225,5 +247,5 @@ func dropOtherScans(a *state.Apply, node string, scan []byte) error {
 			return err
 		}
 	}
-	return nil
+	return updateFoundSince(a, node)
 }

@@ -29,10 +29,12 @@ func (l *Replicated) Found(ctx context.Context, f FoundFilter, p Page) ([]Found,
 	var out []Found
 	next := ""
 	err = l.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		rows, err := q.QueryContext(ctx, `SELECT f.node, f.path, f.entry, f.sha256, f.format, f.subject, f.issuer_subject, f.serial, f.algorithm,
-			f.not_after, f.has_private_key, f.mode, f.owner, f.seen_time, c.tenant, b.der
-			FROM found_certificates f LEFT JOIN certificates c ON c.sha256 = f.sha256 JOIN found_bodies b ON b.sha256 = f.sha256`+
-			w.String()+` ORDER BY f.node, f.path, f.entry, f.sha256 LIMIT `+strconv.Itoa(size+1), w.args...)
+		rows, err := q.QueryContext(ctx,
+			`SELECT f.node, f.path, f.entry, f.sha256, f.format, f.subject, f.issuer_subject, f.serial, f.algorithm,
+			f.not_after, f.has_private_key, f.mode, f.owner, f.seen_time, c.tenant, coalesce(b.der, c.der)
+			FROM found_certificates f LEFT JOIN certificates c ON c.sha256 = f.sha256
+			LEFT JOIN found_bodies b ON b.sha256 = f.sha256`+
+				w.String()+` ORDER BY f.node, f.path, f.entry, f.sha256 LIMIT `+strconv.Itoa(size+1), w.args...)
 		if err != nil {
 			return err
 		}
@@ -69,6 +71,7 @@ func (l *Replicated) Found(ctx context.Context, f FoundFilter, p Page) ([]Found,
 func (f FoundFilter) where() *where {
 	w := &where{}
 	w.equal("f.tenant", f.Tenant)
+	w.scopes("f", f.Scopes)
 	w.equal("f.cluster", f.Cluster)
 	w.equal("f.node", f.Node)
 	if f.Unknown {
@@ -82,7 +85,8 @@ func (f FoundFilter) where() *where {
 	}
 	if f.Text != "" {
 		t := strings.ToLower(f.Text)
-		w.add("(instr(lower(f.path), ?) > 0 OR instr(lower(f.subject), ?) > 0 OR instr(lower(hex(f.sha256)), ?) = 1)", t, t, strings.ReplaceAll(t, ":", ""))
+		w.add("(instr(lower(f.path), ?) > 0 OR instr(lower(f.subject), ?) > 0 OR instr(lower(hex(f.sha256)), ?) = 1)", t, t,
+			strings.ReplaceAll(t, ":", ""))
 	}
 	return w
 }

@@ -43,7 +43,9 @@ func IdentityLeaf(ctx context.Context, q state.Querier, identity, sha256Hex stri
 // LastOf returns, for each identity, the newest unexpired certificate from an issuer.
 func LastOf(ctx context.Context, q state.Querier, issuer string, now time.Time) (map[string]Leaf, error) {
 	// not_after is that of the row with the highest seq: https://sqlite.org/lang_select.html#bareagg
-	rows, err := q.QueryContext(ctx, `SELECT identity, max(seq), not_after FROM certificates WHERE issuer = ? AND identity <> '' AND not_after > ? GROUP BY identity`, issuer, now.UnixMilli())
+	rows, err := q.QueryContext(ctx,
+		`SELECT identity, max(seq), not_after FROM certificates WHERE issuer = ? AND identity <> '' AND not_after > ? GROUP BY identity`,
+		issuer, now.UnixMilli())
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,8 @@ const Inheritance = 335
 // inherit handles InheritRevocations.
 func inherit(a *state.Apply, c *clusterv1.InheritRevocations) (*clusterv1.Empty, error) {
 	if len(c.Revocations) > MaxRevocations {
-		return nil, fault.New(fault.Invalid, "too-many", "%d revocations cannot be taken over at once", len(c.Revocations)).Do("take over at most %d at once", MaxRevocations)
+		return nil, fault.New(fault.Invalid, "too-many", "%d revocations cannot be taken over at once", len(c.Revocations)).
+			Do("take over at most %d at once", MaxRevocations)
 	}
 	for _, r := range c.Revocations {
 		if err := Reason(r.Reason).Check(); err != nil {
@@ -30,6 +31,7 @@ func inherit(a *state.Apply, c *clusterv1.InheritRevocations) (*clusterv1.Empty,
 			return nil, err
 		}
 	}
+	a.KeepTime() // revocation lists are dated by it
 	a.Touch(state.Signalled, c.Issuer+"/crls")
 	return &clusterv1.Empty{}, nil
 }
@@ -45,7 +47,8 @@ func Inherit(ctx context.Context, log state.Log, issuer string, ca *x509.Certifi
 		if why.Check() != nil { // a hold, or the reason of an attribute certificate: revoked without a reason
 			why = Unspecified
 		}
-		all = append(all, &clusterv1.InheritedRevocation{Serial: e.SerialNumber.Bytes(), TimeMs: e.RevocationTime.UnixMilli(), Reason: uint32(why)})
+		all = append(all, &clusterv1.InheritedRevocation{Serial: e.SerialNumber.Bytes(), TimeMs: e.RevocationTime.UnixMilli(),
+			Reason: uint32(why)})
 	}
 	for some := range slices.Chunk(all, MaxRevocations) {
 		p.Command = &clusterv1.InheritRevocations{Issuer: issuer, Revocations: some, NotAfterMs: ca.NotAfter.UnixMilli()}

@@ -2,8 +2,8 @@
 // It refuses a reused serial, and a request ID that is reused with another key. Every certificate that was handed out
 // is in the ledger, because a certificate counts as issued only once it is recorded.
 //
-// Apply decides each RecordCertificate, and callers add their own checks as Guards. Reads use the Ledger interface, so
-// that an implementation that stores the bodies elsewhere (Cassandra) can replace Replicated.
+// Apply decides each RecordCertificate, and callers add their own checks as Guards. Reads use the Ledger interface, which
+// also finds the expired certificates that have moved to the archive.
 package ledger
 
 import (
@@ -88,6 +88,8 @@ type Certificate struct {
 	// Revision is the Raft index of the latest change, and Recorded the index at which the certificate was recorded.
 	Revision, Recorded uint64
 	DER                []byte
+	// Archived means that the certificate has left the state. It can no longer be revoked.
+	Archived bool
 }
 
 // Parsed parses the certificate's DER.
@@ -120,6 +122,8 @@ type Filter struct {
 	Key string
 	// Leaves excludes CA certificates. OfNodes selects only node certificates.
 	Leaves, OfNodes bool
+	// OfApplications selects the certificates that belong to neither a node nor the system.
+	OfApplications bool
 	// Revocable selects the certificates that a revocation for Reason would change: those not yet revoked, or revoked
 	// for a milder reason.
 	Revocable bool
@@ -130,8 +134,10 @@ type Filter struct {
 	// NamePrefix and NameContains look at every DNS name, address, URI and common name, without regard to case.
 	NamePrefix, NameContains string
 	// Text is a free-text search: part of a name, or a prefix of a serial or fingerprint.
-	Text  string
-	Order Order
+	Text string
+	// Scopes, if not nil, selects only certificates in them.
+	Scopes *Scopes
+	Order  Order
 }
 
 // Page selects part of a list. Size defaults to 100 and is at most 1000. Token comes from the previous page.
@@ -164,6 +170,8 @@ type Found struct {
 // FoundFilter chooses found certificates.
 type FoundFilter struct {
 	Tenant, Cluster, Node string
+	// Scopes, if not nil, selects only certificates that were found in them. Its Names must be empty.
+	Scopes *Scopes
 	// Unknown selects only certificates that CSM did not issue, and Known only those that it did.
 	Unknown, Known bool
 	ExpiresBefore  time.Time

@@ -19,7 +19,8 @@ import (
 func TestTheReplicatedKindKeepsTheContract(t *testing.T) {
 	ledgertest.Run(t, func(t *testing.T) *ledgertest.Fixture {
 		l := statetest.New(t, ledger.Module(ledgertest.AnyIssuer{}))
-		return &ledgertest.Fixture{Ledger: ledger.NewReplicated(l.Store, l.Clock), Log: l, Reader: l.Store, Now: l.Clock.Now, Advance: l.Clock.Advance}
+		return &ledgertest.Fixture{Ledger: ledger.NewReplicated(l.Store, l.Clock), Log: l, Reader: l.Store, Now: l.Clock.Now,
+			Advance: l.Clock.Advance}
 	})
 }
 
@@ -31,7 +32,8 @@ func row(i int, scope string) *clusterv1.RecordCertificate {
 	end := statetest.Start.Add(time.Duration(i%2160) * time.Hour).UnixMilli()
 	return &clusterv1.RecordCertificate{RequestId: fmt.Sprint(i), Scope: scope, Tenant: "default", Der: der, Serial: serial,
 		Issuer: "tenants/default/authorities/a/issuers/eu-1", Node: scope, KeySha256: serial, NotAfterMs: end,
-		Names: []*clusterv1.CertificateName{{Kind: "dns", Value: fmt.Sprintf("n%d.example", i%1000)}, {Kind: "ip", Value: fmt.Sprintf("10.0.%d.%d", i/256%4, i%256)}}}
+		Names: []*clusterv1.CertificateName{{Kind: "dns", Value: fmt.Sprintf("n%d.example", i%1000)},
+			{Kind: "ip", Value: fmt.Sprintf("10.0.%d.%d", i/256%4, i%256)}}}
 }
 
 func TestAGuardsRefusalLeavesNoTrace(t *testing.T) {
@@ -68,7 +70,8 @@ func BenchmarkRecord(b *testing.B) {
 func fill(b testing.TB, l *statetest.Log, from, to int) {
 	b.Helper()
 	for i := from; i < to; i++ {
-		if _, err := l.Propose(context.Background(), state.Proposal{Command: row(i, fmt.Sprintf("tenants/default/clusters/c%d/nodes/n%d", i%7, i%1000)), Actor: "t"}); err != nil {
+		if _, err := l.Propose(context.Background(),
+			state.Proposal{Command: row(i, fmt.Sprintf("tenants/default/clusters/c%d/nodes/n%d", i%7, i%1000)), Actor: "t"}); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -80,8 +83,10 @@ func BenchmarkPage(b *testing.B) {
 	fill(b, l, 0, 50_000)
 	r := ledger.NewReplicated(l.Store, l.Clock)
 	for name, f := range map[string]ledger.Filter{"all": {}, "expiring": {Order: ledger.ByExpiry, State: ledger.Active},
-		"cluster": {Cluster: "tenants/default/clusters/c3"}, "cluster-expiring": {Cluster: "tenants/default/clusters/c3", Order: ledger.ByExpiry},
-		"name": {NameContains: "n777"}, "issuer": {Issuer: "tenants/default/authorities/a/issuers/eu-1", Order: ledger.ByExpiry}} {
+		"cluster":          {Cluster: "tenants/default/clusters/c3"},
+		"cluster-expiring": {Cluster: "tenants/default/clusters/c3", Order: ledger.ByExpiry},
+		"name":             {NameContains: "n777"},
+		"issuer":           {Issuer: "tenants/default/authorities/a/issuers/eu-1", Order: ledger.ByExpiry}} {
 		p := ledger.Page{Size: 100}
 		b.Run(name, func(b *testing.B) {
 			for range b.N {
@@ -103,14 +108,16 @@ func TestListsFollowAnIndexAndSortNothing(t *testing.T) {
 	for _, f := range []ledger.Filter{
 		{}, {Order: ledger.ByOldest}, {Order: ledger.ByExpiry}, {Order: ledger.ByExpiryLast}, {Tenant: "default"},
 		{Order: ledger.ByExpiry, State: ledger.Active}, {Order: ledger.ByExpiry, ExpiresBefore: statetest.Start},
-		{Cluster: cluster}, {Cluster: cluster, Order: ledger.ByExpiry}, {Node: cluster + "/nodes/n1"}, {Issuer: issuer, Order: ledger.ByExpiry},
+		{Cluster: cluster}, {Cluster: cluster, Order: ledger.ByExpiry}, {Node: cluster + "/nodes/n1"},
+		{Issuer: issuer, Order: ledger.ByExpiry},
 		{Identity: "spiffe://x.csm/agent/u/1"}, {State: ledger.Revoked}, {Serial: "0x0102"}, {Key: strings.Repeat("01", 32)},
 	} {
 		plan, err := r.Plan(context.Background(), f)
 		if err != nil {
 			t.Fatal(err)
 		}
-		narrow := f.Cluster != "" || f.Node != "" || f.Issuer != "" || f.Identity != "" || f.Serial != "" || f.Key != "" || f.State == ledger.Revoked
+		narrow := f.Cluster != "" || f.Node != "" || f.Issuer != "" || f.Identity != "" || f.Serial != "" || f.Key != "" ||
+			f.State == ledger.Revoked
 		sorts := strings.Contains(plan, "TEMP B-TREE") && f.Serial == "" // at most one certificate per issuer
 		if sorts || narrow && !strings.Contains(plan, "SEARCH c USING") {
 			t.Errorf("%+v: %s", f, plan)

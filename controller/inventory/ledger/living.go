@@ -29,7 +29,8 @@ func IsRevoked(ctx context.Context, q state.Querier, sha256 []byte) (revoked boo
 
 // HasLiving says whether an issuer signed a certificate that is neither revoked nor expired.
 func HasLiving(ctx context.Context, q state.Querier, issuer string, now time.Time) (living bool, err error) {
-	err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM certificates WHERE issuer = ? AND not_after > ? AND state = 'active')`, issuer, now.UnixMilli()).Scan(&living)
+	err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM certificates WHERE issuer = ? AND not_after > ? AND state = 'active')`,
+		issuer, now.UnixMilli()).Scan(&living)
 	return living, err
 }
 
@@ -42,7 +43,8 @@ type CompromisedLeaf struct {
 // CompromisedLeaves returns the unexpired node certificates that were revoked for key compromise, oldest first.
 func CompromisedLeaves(ctx context.Context, q state.Querier, now time.Time) (out []CompromisedLeaf, err error) {
 	rows, err := q.QueryContext(ctx, `SELECT node, store, sha256 FROM certificates
-		WHERE state = 'revoked' AND state <> 'active' AND reason = ? AND node <> '' AND not_after > ? ORDER BY seq`, uint32(KeyCompromise), now.UnixMilli())
+		WHERE state = 'revoked' AND state <> 'active' AND reason = ? AND node <> '' AND not_after > ? ORDER BY seq`,
+		uint32(KeyCompromise), now.UnixMilli())
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +71,8 @@ func IssuersOf(ctx context.Context, q state.Querier, sums [][]byte) (map[string]
 		for i, s := range some {
 			args[i], out[string(s)] = s, ""
 		}
-		rows, err := q.QueryContext(ctx, `SELECT sha256, issuer FROM certificates WHERE sha256 IN (?`+strings.Repeat(",?", len(some)-1)+`)`, args...)
+		rows, err := q.QueryContext(ctx,
+			`SELECT sha256, issuer FROM certificates WHERE sha256 IN (?`+strings.Repeat(",?", len(some)-1)+`)`, args...)
 		if err != nil {
 			return nil, err
 		}
@@ -102,8 +105,10 @@ type Living struct {
 // LivingOf lists up to limit certificates of an issuer, sorted by subject. It includes those that are neither revoked
 // nor expired, belong to no node or system identity, and belong to the given cluster or to none.
 func LivingOf(ctx context.Context, q state.Querier, issuer, cluster string, now time.Time, limit int) ([]Living, error) {
-	rows, err := q.QueryContext(ctx, `SELECT sha256, subject, cluster, not_after FROM certificates WHERE issuer = ? AND not_after > ? AND state = 'active'
-		AND node = '' AND identity = '' AND template NOT IN ('root', 'issuer') AND cluster IN ('', ?) ORDER BY subject, sha256 LIMIT ?`, issuer, now.UnixMilli(), cluster, limit)
+	rows, err := q.QueryContext(ctx,
+		`SELECT sha256, subject, cluster, not_after FROM certificates WHERE issuer = ? AND not_after > ? AND state = 'active'
+		AND node = '' AND identity = '' AND template NOT IN ('root', 'issuer') AND cluster IN ('', ?) ORDER BY subject, sha256 LIMIT ?`,
+		issuer, now.UnixMilli(), cluster, limit)
 	if err != nil {
 		return nil, err
 	}

@@ -9,11 +9,14 @@ import (
 func Module(issuers Issuers, guards ...Guard) state.Module {
 	guards = append([]Guard{issuers.CheckIssuer}, guards...)
 	return state.Module{
-		Name:       "ledger",
-		Migrations: []state.Migration{{Number: 400, SQL: schema}, {Number: 410, SQL: compromisedSchema}},
+		Name: "ledger",
+		Migrations: []state.Migration{{Number: 400, SQL: schema}, {Number: 410, SQL: compromisedSchema},
+			{Number: foundSince, SQL: foundSinceSchema, Opens: "the inventory shows since when a certificate is in a file"}},
 		Alterations: []state.Alteration{
-			{Number: SerialsPerIssuer, Rebuild: "certificates", SQL: serialsPerIssuer, Opens: "certificates of other CAs whose serial numbers another issuer uses too"},
+			{Number: SerialsPerIssuer, Rebuild: "certificates", SQL: serialsPerIssuer,
+				Opens: "certificates of other CAs whose serial numbers another issuer uses too"},
 			{Number: BlockedKeys, SQL: blockKeys, Opens: "bulk revocation, and no new certificates for compromised keys"},
+			{Number: sharedBodies, SQL: dropSharedBodies, Opens: "certificates that agents find are not stored a second time"},
 			{Number: Inheritance, Opens: "import of a CA with its revocation list"},
 		},
 		Commands: func(r *state.Registry) {

@@ -68,6 +68,7 @@ func TestNoSearchReadsTheWholeLedger(t *testing.T) {
 	ledgertest.Run(t, func(t *testing.T) *ledgertest.Fixture {
 		l := statetest.New(t, ledger.Module(ledgertest.AnyIssuer{}))
 		reader := planned{l.Store, t}
-		return &ledgertest.Fixture{Ledger: ledger.NewReplicated(reader, l.Clock), Log: l, Reader: reader, Now: l.Clock.Now, Advance: l.Clock.Advance}
+		return &ledgertest.Fixture{Ledger: ledger.NewReplicated(reader, l.Clock), Log: l, Reader: reader, Now: l.Clock.Now,
+			Advance: l.Clock.Advance}
 	})
 }

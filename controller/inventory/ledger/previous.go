@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"context"
+	"encoding/hex"
 	"math"
 	"strings"
 
@@ -33,30 +34,61 @@ func (e Earlier) bounds() []any {
 
 const earlier = `c.tenant = ? AND c.seq < ? AND c.request IS NOT ? AND c.template NOT IN ('root', 'issuer', 'probe')`
 
+// inArchive returns a search for the earlier certificates that f selects, newest first.
+func (e Earlier) inArchive(l *Replicated, f Filter, also func(*archived) bool) archiveSearch {
+	f.Tenant, f.System = e.Tenant, e.Tenant == ""
+	return archiveSearch{ledger: l, filter: f, limit: 1, also: func(c *archived) bool {
+		return (e.Before == 0 || c.record.Key < e.Before) && c.Template != "probe" && (also == nil || also(c))
+	}}
+}
+
 // KeyUses counts the certificates that were issued for the key.
-func (l *Replicated) KeyUses(ctx context.Context, e Earlier) (int64, error) {
-	return state.Read(ctx, l.store, func(ctx context.Context, q state.Querier) (n int64, err error) {
-		err = q.QueryRowContext(ctx, `SELECT count(*) FROM certificates c WHERE c.key_sha256 = ? AND `+earlier, append([]any{e.Key}, e.bounds()...)...).Scan(&n)
-		return n, err
+func (l *Replicated) KeyUses(ctx context.Context, e Earlier) (n int64, err error) {
+	search := e.inArchive(l, Filter{Key: hex.EncodeToString(e.Key)}, nil)
+	err = l.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		query := `SELECT count(*) FROM certificates c WHERE c.key_sha256 = ? AND ` + earlier
+		if err := q.QueryRowContext(ctx, query, append([]any{e.Key}, e.bounds()...)...).Scan(&n); err != nil {
+			return err
+		}
+		return search.selectSegments(ctx, q, nil)
 	})
+	if err != nil {
+		return 0, err
+	}
+	archived, err := search.count(ctx)
+	return n + archived, err
 }
 
 // Newest returns the latest certificate for the same node and store, or with the same common name. It returns nil if
 // there is none.
 func (l *Replicated) Newest(ctx context.Context, e Earlier) (*Certificate, error) {
-	query, args := `SELECT `+columns+` FROM certificates c WHERE c.node = ? AND c.node <> '' AND c.store = ? AND `+earlier+` ORDER BY c.seq DESC LIMIT 1`, []any{e.Node, e.Store}
+	query, args := `SELECT `+columns+` FROM certificates c WHERE c.node = ? AND c.node <> '' AND c.store = ? AND `+earlier+
+		` ORDER BY c.seq DESC LIMIT 1`, []any{e.Node, e.Store}
+	search := e.inArchive(l, Filter{Node: e.Node, Store: e.Store}, nil)
 	if e.Node == "" {
 		if e.CommonName == "" {
 			return nil, nil
 		}
-		query, args = `SELECT `+columns+` FROM certificate_names n JOIN certificate_name_uses u ON u.name = n.id JOIN certificates c ON c.seq = u.seq
-			WHERE n.value = ? AND n.kind = 'cn' AND c.node = '' AND c.identity = '' AND `+earlier+` ORDER BY u.seq DESC LIMIT 1`, []any{strings.ToLower(e.CommonName)}
+		query, args = `SELECT `+columns+
+			` FROM certificate_names n JOIN certificate_name_uses u ON u.name = n.id JOIN certificates c ON c.seq = u.seq
+			WHERE n.value = ? AND n.kind = 'cn' AND c.node = '' AND c.identity = '' AND `+earlier+
+			` ORDER BY u.seq DESC LIMIT 1`, []any{strings.ToLower(e.CommonName)}
+		search = e.inArchive(l, Filter{NamePrefix: e.CommonName}, func(c *archived) bool {
+			return c.Node == "" && c.Identity == "" && c.CommonName == strings.ToLower(e.CommonName)
+		})
 	}
-	return state.Read(ctx, l.store, func(ctx context.Context, q state.Querier) (*Certificate, error) {
-		c, _, err := l.scan(q.QueryRowContext(ctx, query, append(args, e.bounds()...)...))
-		if found, err := state.Found(err); !found {
-			return nil, err
+	var found []*Certificate
+	err := l.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
+		if found, err = state.Collect(ctx, q, l.scan, query, append(args, e.bounds()...)...); err != nil {
+			return err
 		}
-		return c, nil
+		return search.selectSegments(ctx, q, found)
 	})
+	if err == nil {
+		found, err = search.merge(ctx, found)
+	}
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	return found[0], nil
 }

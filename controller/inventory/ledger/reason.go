@@ -30,7 +30,8 @@ func (r Reason) String() string { return reasons[r] }
 
 // gravity ranks reasons by their severity for relying parties. A compromise ranks highest, because others may hold the
 // key.
-var gravity = map[Reason]int{AffiliationChanged: 1, Superseded: 1, CessationOfOperation: 1, PrivilegeWithdrawn: 2, CACompromise: 3, KeyCompromise: 3}
+var gravity = map[Reason]int{AffiliationChanged: 1, Superseded: 1, CessationOfOperation: 1, PrivilegeWithdrawn: 2,
+	CACompromise: 3, KeyCompromise: 3}
 
 // Graver reports whether r is more severe than the other reason, and so replaces it in the revocation list.
 func (r Reason) Graver(than Reason) bool { return gravity[r] > gravity[than] }

@@ -91,7 +91,8 @@ func checkClock(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	if skew.Abs() < maxSkew {
 		return nil
 	}
-	return fault.New(fault.Unavailable, "clock-skew", "the clock of the controller that signed is %s away from the leader's", skew.Abs().Round(time.Second)).
+	return fault.New(fault.Unavailable, "clock-skew", "the clock of the controller that signed is %s away from the leader's",
+		skew.Abs().Round(time.Second)).
 		Do("set the clocks right (chrony, ntpd); `csm status` shows the offset of each controller")
 }
 
@@ -110,7 +111,8 @@ func count(a *state.Apply, c *clusterv1.RecordCertificate) error {
 		return err
 	}
 	if n > c.HourlyCap {
-		return fault.New(fault.Exhausted, "hourly-cap", "%s was issued %d certificates within this hour, which is the cap", c.Scope, c.HourlyCap).
+		return fault.New(fault.Exhausted, "hourly-cap", "%s was issued %d certificates within this hour, which is the cap",
+			c.Scope, c.HourlyCap).
 			Do("find out why it asks so often; the cap opens again at the next full hour")
 	}
 	return nil
@@ -120,10 +122,14 @@ func count(a *state.Apply, c *clusterv1.RecordCertificate) error {
 // caller must fill in Names.
 func Recorded(c *clusterv1.RecordCertificate, actor string, index uint64, at time.Time) *Certificate {
 	sum := sha256.Sum256(c.Der)
-	return &Certificate{Name: Name(c.Tenant, sum[:]), Tenant: c.Tenant, Zone: c.Zone, Serial: hex.EncodeToString(c.Serial), Subject: c.Subject,
-		Issuer: c.Issuer, Node: c.Node, Cluster: clusterOf(c.Node), Store: c.Store, Incarnation: c.Incarnation, Identity: c.Identity, Template: c.Template,
-		TemplateVersion: c.TemplateVersion, Algorithm: c.Algorithm, KeySHA256: hex.EncodeToString(c.KeySha256), RequestID: c.RequestId, Actor: actor, NotBefore: state.Time(c.NotBeforeMs),
-		NotAfter: state.Time(c.NotAfterMs), RenewAt: state.Time(c.RenewAtMs), CreateTime: state.Time(at.UnixMilli()), State: Active, Revision: index, Recorded: index, DER: c.Der}
+	return &Certificate{Name: Name(c.Tenant, sum[:]), Tenant: c.Tenant, Zone: c.Zone, Serial: hex.EncodeToString(c.Serial),
+		Subject: c.Subject,
+		Issuer:  c.Issuer, Node: c.Node, Cluster: clusterOf(c.Node), Store: c.Store, Incarnation: c.Incarnation,
+		Identity: c.Identity, Template: c.Template,
+		TemplateVersion: c.TemplateVersion, Algorithm: c.Algorithm, KeySHA256: hex.EncodeToString(c.KeySha256),
+		RequestID: c.RequestId, Actor: actor, NotBefore: state.Time(c.NotBeforeMs),
+		NotAfter: state.Time(c.NotAfterMs), RenewAt: state.Time(c.RenewAtMs), CreateTime: state.Time(at.UnixMilli()),
+		State: Active, Revision: index, Recorded: index, DER: c.Der}
 }
 
 func clusterOf(node string) string {
@@ -165,7 +171,8 @@ func insert(a *state.Apply, c *clusterv1.RecordCertificate) (string, error) {
 	if n, err := res.RowsAffected(); err != nil {
 		return "", err
 	} else if n == 0 {
-		return "", fault.New(fault.Conflict, "serial-used", "a certificate with this serial number is recorded already").Do("ask again: a new serial is drawn")
+		return "", fault.New(fault.Conflict, "serial-used", "a certificate with this serial number is recorded already").
+			Do("ask again: a new serial is drawn")
 	}
 	if err := insertNames(a, c.Names); err != nil {
 		return "", err

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"encoding/base64"
@@ -13,15 +14,19 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Replicated is the Ledger that stores everything in the state machine.
+// Replicated is the Ledger of the state machine, and of the archive that old certificates move to.
 type Replicated struct {
 	store Reader
 	clock clockwork.Clock
+	// archive is nil if only the state is read.
+	archive *archive.Archive
 }
 
 var _ Ledger = (*Replicated)(nil)
@@ -31,8 +36,14 @@ func NewReplicated(store Reader, clock clockwork.Clock) *Replicated {
 	return &Replicated{store: store, clock: clock}
 }
 
+// WithArchive returns a ledger that also reads archived certificates.
+func (l *Replicated) WithArchive(a *archive.Archive) *Replicated {
+	return &Replicated{store: l.store, clock: l.clock, archive: a}
+}
+
 func notFound(name string) error {
-	return fault.New(fault.NotFound, "no-certificate", "there is no certificate %.200q", name).Do("list what there is with `csm certificate list`")
+	return fault.New(fault.NotFound, "no-certificate", "there is no certificate %.200q", name).
+		Do("list what there is with `csm certificate list`")
 }
 
 // fingerprint is the SHA-256 at the end of a certificate's name.
@@ -54,42 +65,53 @@ func (l *Replicated) Get(ctx context.Context, name string) (*Certificate, error)
 	if err != nil {
 		return nil, err
 	}
-	var out *Certificate
-	err = l.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		c, _, err := l.scan(q.QueryRowContext(ctx, `SELECT `+columns+` FROM certificates c WHERE c.sha256 = ?`, sum))
-		out = c
-		return err
+	c, err := state.Read(ctx, l.store, func(ctx context.Context, q state.Querier) (*Certificate, error) {
+		return l.scan(q.QueryRowContext(ctx, `SELECT `+columns+` FROM certificates c WHERE c.sha256 = ?`, sum))
 	})
-	if errors.Is(err, sql.ErrNoRows) || (err == nil && out.Name != name) {
+	if errors.Is(err, sql.ErrNoRows) {
+		c, err = l.getArchived(ctx, resource.Segment(name, "tenants"), sum)
+	}
+	if err == nil && (c == nil || c.Name != name) {
 		return nil, notFound(name)
 	}
-	return out, err
+	return c, err
 }
 
-type row interface{ Scan(...any) error }
-
-func (l *Replicated) scan(r row) (*Certificate, int64, error) {
-	var (
-		c                                    Certificate
-		seq, nb, na, ra, ct, rt, incarnation int64
-		sum, serial, key                     []byte
-	)
-	err := r.Scan(&seq, &sum, &serial, &c.Tenant, &c.Zone, &c.Issuer, &c.Cluster, &c.Node, &c.Store, &incarnation, &c.Identity, &c.Template, &c.TemplateVersion,
-		&c.Algorithm, &key, &c.Subject, &c.Actor, &nb, &na, &ra, &ct, &c.State, &rt, &c.Reason, &c.Revision, &c.RequestID, &c.DER)
-	if err != nil {
-		return nil, 0, err
+func (l *Replicated) scan(row state.Scanner) (*Certificate, error) {
+	c, err := scanCertificate(row)
+	if err == nil {
+		l.complete(c)
 	}
-	c.Name, c.Serial, c.KeySHA256 = Name(c.Tenant, sum), hex.EncodeToString(serial), hex.EncodeToString(key)
-	c.Incarnation, c.Recorded = uint64(incarnation), uint64(seq)
-	c.NotBefore, c.NotAfter, c.RenewAt = state.Time(nb), state.Time(na), state.Time(ra)
-	c.CreateTime, c.RevokeTime = state.Time(ct), state.Time(rt)
+	return c, err
+}
+
+// complete sets the fields that are not stored.
+func (l *Replicated) complete(c *Certificate) {
 	if c.State == Active && l.clock.Now().After(c.NotAfter) {
 		c.State = Expired
 	}
 	if p, err := c.Parsed(); err == nil {
 		c.Names = certificate.OfCertificate(p)
 	}
-	return &c, seq, nil
+}
+
+func scanCertificate(row state.Scanner) (*Certificate, error) {
+	var (
+		c                                    Certificate
+		seq, nb, na, ra, ct, rt, incarnation int64
+		sum, serial, key                     []byte
+	)
+	err := row.Scan(&seq, &sum, &serial, &c.Tenant, &c.Zone, &c.Issuer, &c.Cluster, &c.Node, &c.Store, &incarnation,
+		&c.Identity, &c.Template, &c.TemplateVersion, &c.Algorithm, &key, &c.Subject, &c.Actor, &nb, &na, &ra, &ct, &c.State,
+		&rt, &c.Reason, &c.Revision, &c.RequestID, &c.DER)
+	if err != nil {
+		return nil, err
+	}
+	c.Name, c.Serial, c.KeySHA256 = Name(c.Tenant, sum), hex.EncodeToString(serial), hex.EncodeToString(key)
+	c.Incarnation, c.Recorded = uint64(incarnation), uint64(seq)
+	c.NotBefore, c.NotAfter, c.RenewAt = state.Time(nb), state.Time(na), state.Time(ra)
+	c.CreateTime, c.RevokeTime = state.Time(ct), state.Time(rt)
+	return &c, nil
 }
 
 // List returns one page.
@@ -107,46 +129,51 @@ func (l *Replicated) List(ctx context.Context, f Filter, p Page) ([]Certificate,
 		return nil, "", err
 	}
 	id := queryID(w.String(), w.args, order.by)
+	search := archiveSearch{ledger: l, filter: f, limit: size + 1}
 	if p.Token != "" {
 		key, seq, err := openToken(p.Token, id)
 		if err != nil {
 			return nil, "", err
 		}
+		search.after = &position{expiry: key, seq: uint64(seq)}
 		if order.key == "" {
 			w.add(order.after, seq)
 		} else {
 			w.add(order.after, key, seq)
 		}
 	}
-	var out []Certificate
-	next := ""
-	err = l.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+	var found []*Certificate
+	err = l.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
+		if found, err = l.searchRecent(ctx, q, f, search.after, size+1); err != nil || found != nil {
+			return cmp.Or(err, search.selectSegments(ctx, q, found))
+		}
 		if order.key == "" || f.Authority != "" {
 			if err := l.inOrder(ctx, q, f, w); err != nil {
 				return err
 			}
 		}
-		rows, err := q.QueryContext(ctx, `SELECT `+columns+` FROM certificates c`+w.String()+` ORDER BY `+order.by+` LIMIT `+strconv.Itoa(size+1), w.args...)
-		if err != nil {
+		query := `SELECT ` + columns + ` FROM certificates c` + w.String() + ` ORDER BY ` + order.by + ` LIMIT ` + strconv.Itoa(size+1)
+		if found, err = state.Collect(ctx, q, l.scan, query, w.args...); err != nil {
 			return err
 		}
-		defer rows.Close()
-		var lastKey, lastSeq int64
-		for rows.Next() {
-			c, seq, err := l.scan(rows)
-			if err != nil {
-				return err
-			}
-			if len(out) == size {
-				next = makeToken(lastKey, lastSeq, id)
-				break
-			}
-			lastKey, lastSeq = c.NotAfter.UnixMilli(), seq
-			out = append(out, *c)
-		}
-		return rows.Err()
+		return search.selectSegments(ctx, q, found)
 	})
-	return out, next, err
+	if err != nil {
+		return nil, "", err
+	}
+	if found, err = search.merge(ctx, found); err != nil {
+		return nil, "", err
+	}
+	next := ""
+	if len(found) > size {
+		found = found[:size]
+		next = makeToken(found[size-1].NotAfter.UnixMilli(), int64(found[size-1].Recorded), id)
+	}
+	var out []Certificate
+	for _, c := range found {
+		out = append(out, *c)
+	}
+	return out, next, nil
 }
 
 // sortedAtMost is the largest number of a CA's certificates that SQLite may sort to produce one page.
@@ -160,7 +187,9 @@ func (l *Replicated) inOrder(ctx context.Context, q state.Querier, f Filter, w *
 		return err
 	}
 	var n int
-	if err := q.QueryRowContext(ctx, `SELECT count(*) FROM (SELECT 1 FROM certificates c`+ca.String()+` LIMIT `+strconv.Itoa(sortedAtMost+1)+`)`, ca.args...).Scan(&n); err != nil {
+	if err := q.QueryRowContext(ctx,
+		`SELECT count(*) FROM (SELECT 1 FROM certificates c`+ca.String()+` LIMIT `+strconv.Itoa(sortedAtMost+1)+`)`, ca.args...).
+		Scan(&n); err != nil {
 		return err
 	}
 	if n > sortedAtMost {
@@ -176,10 +205,18 @@ func (l *Replicated) Count(ctx context.Context, f Filter) (int64, error) {
 		return 0, err
 	}
 	var n int64
+	search := archiveSearch{ledger: l, filter: f}
 	err = l.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		return q.QueryRowContext(ctx, `SELECT count(*) FROM certificates c`+w.String(), w.args...).Scan(&n)
+		if err := q.QueryRowContext(ctx, `SELECT count(*) FROM certificates c`+w.String(), w.args...).Scan(&n); err != nil {
+			return err
+		}
+		return search.selectSegments(ctx, q, nil)
 	})
-	return n, err
+	if err != nil {
+		return 0, err
+	}
+	archived, err := search.count(ctx)
+	return n + archived, err
 }
 
 type ordering struct{ key, by, after string }

@@ -125,7 +125,8 @@ func StandingOf(ctx context.Context, q state.Querier, issuers []string, serial *
 	}
 	for _, issuer := range issuers {
 		r, at := Revocation{Serial: serial}, int64(0)
-		err := q.QueryRowContext(ctx, `SELECT revoke_time, reason FROM revocations WHERE issuer = ? AND serial = ?`, issuer, serial.Bytes()).Scan(&at, &r.Reason)
+		err := q.QueryRowContext(ctx, `SELECT revoke_time, reason FROM revocations WHERE issuer = ? AND serial = ?`, issuer,
+			serial.Bytes()).Scan(&at, &r.Reason)
 		if err == nil {
 			r.Time = state.Time(at)
 			if s.Revoked != nil {
@@ -138,7 +139,8 @@ func StandingOf(ctx context.Context, q state.Querier, issuers []string, serial *
 			return s, err
 		}
 		var held bool
-		if err := q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM certificates WHERE issuer = ? AND serial = ?)`, issuer, serial.Bytes()).Scan(&held); err != nil {
+		if err := q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM certificates WHERE issuer = ? AND serial = ?)`,
+			issuer, serial.Bytes()).Scan(&held); err != nil {
 			return s, err
 		}
 		s.Issued = s.Issued || held

@@ -68,7 +68,8 @@ func revokeBatch(a *state.Apply, c *clusterv1.RevokeCertificates) (*clusterv1.Re
 		return nil, err
 	}
 	if len(c.Sha256) > MaxRevocations {
-		return nil, fault.New(fault.Invalid, "too-many", "%d certificates cannot be revoked at once", len(c.Sha256)).Do("revoke at most %d at once", MaxRevocations)
+		return nil, fault.New(fault.Invalid, "too-many", "%d certificates cannot be revoked at once", len(c.Sha256)).
+			Do("revoke at most %d at once", MaxRevocations)
 	}
 	sums := slices.Clone(c.Sha256)
 	slices.SortFunc(sums, bytes.Compare)
@@ -123,7 +124,8 @@ func (r revocable) regrade(a *state.Apply, name string, why Reason) error {
 	if _, err := a.Exec(`UPDATE certificates SET reason = ?, revision = ? WHERE seq = ?`, uint32(why), int64(a.Index), r.seq); err != nil {
 		return err
 	}
-	if _, err := a.Exec(`UPDATE revocations SET reason = ?, revision = ? WHERE issuer = ? AND serial = ?`, uint32(why), int64(a.Index), r.issuer, r.serial); err != nil {
+	if _, err := a.Exec(`UPDATE revocations SET reason = ?, revision = ? WHERE issuer = ? AND serial = ?`, uint32(why),
+		int64(a.Index), r.issuer, r.serial); err != nil {
 		return err
 	}
 	return r.settle(a, name, why)

@@ -28,7 +28,8 @@ func plainHex(s string) (digits string, marked bool) {
 // parseSerial returns the serials that s can mean, as bytes without leading zeros. A string of decimal digits yields
 // both its hex and its decimal reading.
 func parseSerial(s string) ([][]byte, error) {
-	bad := fault.New(fault.Invalid, "bad-serial", "%.80q is not a serial number", s).Do("write it in hex, as `openssl x509 -noout -serial` prints it, or in decimal")
+	bad := fault.New(fault.Invalid, "bad-serial", "%.80q is not a serial number", s).
+		Do("write it in hex, as `openssl x509 -noout -serial` prints it, or in decimal")
 	if len(s) > maxSerialText {
 		return nil, bad
 	}

@@ -133,7 +133,8 @@ func TestACAIsImportedByTheURIOfItsKey(t *testing.T) {
 			root := foreignCA(t, token, s.log.Clock.Now(), names...)
 			key, err := s.find(prod, uri, root)
 			must(t, err)
-			_, err = s.authorities.Import(t.Context(), prod, authority.Import{Key: key, Chain: []*x509.Certificate{root}, Region: "eu", Actor: "ada"})
+			_, err = s.authorities.Import(t.Context(), prod,
+				authority.Import{Key: key, Chain: []*x509.Certificate{root}, Region: "eu", Actor: "ada"})
 			must(t, err)
 			leaf, err := s.issue(prod, "ada")
 			must(t, err)

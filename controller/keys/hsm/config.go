@@ -34,15 +34,16 @@ type TokenConfig struct {
 	Serial string `yaml:"serial"`
 	// PIN of the user that owns the keys: `file:/path` with mode 0600, `env:NAME` or `credential:NAME`. AWS CloudHSM takes `user:password`.
 	PIN config.Reference `yaml:"pin"`
-	// `true`: no PIN is configured, several custodians give it after each start (`csm hsm activate`).
+	// `true`: no PIN is configured. Custodians provide it after each start (`csm hsm activate`).
 	Custodians bool `yaml:"custodians"`
 	// Kind of HSM: `softhsm`, `luna`, `nshield`, `cloudhsm`, or the path of a profile of your own.
 	Profile string `yaml:"profile"`
 	// Environment of the vendor's library, `NAME=value`.
 	Environment []string `yaml:"environment"`
-	// Calls that the token gets at once. Default: what the profile says.
+	// Most concurrent calls to the token. Default: from the profile.
 	Sessions int `yaml:"sessions"`
-	// Time after which a call counts as lost. The token is then opened anew, and another token does the work. Default: what the profile says.
+	// Time after which a call counts as failed. The token is then reopened, and another token does the work. Default:
+	// from the profile.
 	Timeout time.Duration `yaml:"timeout"`
 }
 
@@ -52,7 +53,8 @@ func (c Config) Check(p *config.Problems) {
 	for i, t := range c.Tokens {
 		key := func(k string) string { return fmt.Sprintf("hsm.tokens[%d].%s", i, k) }
 		if resource.CheckID("token", t.Name) != nil || names[t.Name] {
-			p.Add(key("name"), fmt.Sprintf("%.80q is not a valid name, or is used twice", t.Name), "use lower-case letters, digits, '.', '-' and '_'")
+			p.Add(key("name"), fmt.Sprintf("%.80q is not a valid name, or is used twice", t.Name),
+				"use lower-case letters, digits, '.', '-' and '_'")
 		}
 		names[t.Name] = true
 		if !filepath.IsAbs(t.Module) {
@@ -62,7 +64,8 @@ func (c Config) Check(p *config.Problems) {
 			p.Add(key("label"), "is needed", "give the label of the token; `pkcs11-tool --module MODULE -L` lists tokens")
 		}
 		if (t.PIN == "") != t.Custodians {
-			p.Add(key("pin"), "or custodians is needed, and not both", "name a file of mode 0600 that holds the PIN: file:/etc/csm/token.pin")
+			p.Add(key("pin"), "or custodians is needed, and not both",
+				"name a file of mode 0600 that holds the PIN: file:/etc/csm/token.pin")
 		}
 		for _, e := range t.Environment {
 			if name, _, ok := strings.Cut(e, "="); !ok || name == "" {
@@ -70,7 +73,8 @@ func (c Config) Check(p *config.Problems) {
 			}
 		}
 		if t.Sessions < 0 || t.Sessions > profile.MaxSessions {
-			p.Add(key("sessions"), fmt.Sprintf("%d is no number of sessions", t.Sessions), fmt.Sprintf("use 1 to %d, or leave it out", profile.MaxSessions))
+			p.Add(key("sessions"), fmt.Sprintf("%d is no number of sessions", t.Sessions),
+				fmt.Sprintf("use 1 to %d, or leave it out", profile.MaxSessions))
 		}
 		if t.Timeout != 0 && (t.Timeout < 100*time.Millisecond || t.Timeout > time.Minute) {
 			p.Add(key("timeout"), fmt.Sprintf("%s is out of range", t.Timeout), "use 100ms to 1m, or leave it out")
@@ -81,7 +85,7 @@ func (c Config) Check(p *config.Problems) {
 	}
 }
 
-// pin reads the PIN. What an editor puts around it is cut off, because a token locks itself after a few wrong ones.
+// pin reads the PIN. It trims what an editor adds, because a token locks after a few wrong PINs.
 func (t TokenConfig) pin() ([]byte, error) {
 	if t.Custodians {
 		return nil, &wire.Problem{Class: wire.Locked, Text: "waits for its custodians: csm hsm activate"}
@@ -89,10 +93,12 @@ func (t TokenConfig) pin() ([]byte, error) {
 	if path, ok := strings.CutPrefix(string(t.PIN), "file:"); ok {
 		info, err := os.Stat(path)
 		if errors.Is(err, os.ErrNotExist) {
-			return nil, fault.New(fault.Unavailable, "no-pin", "the file of the PIN, %s, does not exist", path).Do("write it with mode 0600")
+			return nil, fault.New(fault.Unavailable, "no-pin", "the file of the PIN, %s, does not exist", path).
+				Do("write it with mode 0600")
 		}
 		if err == nil && info.Mode().Perm()&0o077 != 0 {
-			return nil, fault.New(fault.Refused, "pin-file-open", "%s has mode %04o: others may read the PIN", path, info.Mode().Perm()).Do("chmod 600 %s", path)
+			return nil, fault.New(fault.Refused, "pin-file-open", "%s has mode %04o: others may read the PIN", path, info.Mode().Perm()).
+				Do("chmod 600 %s", path)
 		}
 	}
 	b, err := t.PIN.Resolve()

@@ -10,7 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// HandIn accepts one custodian's share of the PIN; actor is the identity of the custodian. When enough shares are there, the token opens.
+// HandIn accepts one custodian's share of the PIN. actor identifies the custodian. The token opens once there are
+// enough shares.
 func (s *Tokens) HandIn(_ context.Context, name, actor, line string) (have, need int, err error) {
 	t, h, err := s.one(name)
 	switch {
@@ -19,7 +20,8 @@ func (s *Tokens) HandIn(_ context.Context, name, actor, line string) (have, need
 	case h != nil:
 		return 0, 0, fault.New(fault.Conflict, "token-ready", "the token %s is open", name)
 	case !t.cfg.Custodians:
-		return 0, 0, fault.New(fault.Refused, "no-custodians", "the token %s takes its PIN from the configuration", name).Do("set custodians: true in place of its pin")
+		return 0, 0, fault.New(fault.Refused, "no-custodians", "the token %s takes its PIN from the configuration", name).
+			Do("set custodians: true in place of its pin")
 	}
 	share, err := shamir.Parse(line)
 	if err != nil {

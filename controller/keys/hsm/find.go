@@ -77,7 +77,8 @@ func (s *Tokens) FindHere(ctx context.Context, text string, publics [][]byte) (w
 			failed = fault.Wrap(err, fault.Invalid, "key-mismatch", "the key in token %s cannot sign for this CA", t.cfg.Name).
 				Do("name the private key of the CA, which must be allowed to sign, and give the CA's own certificate")
 		case !isClass(err, wire.Missing):
-			failed = fault.Wrap(err, fault.Unavailable, "hsm-failed", "token %s failed to find the key", t.cfg.Name).Do("see `csm hsm list`")
+			failed = fault.Wrap(err, fault.Unavailable, "hsm-failed", "token %s failed to find the key", t.cfg.Name).
+				Do("see `csm hsm list`")
 		}
 	}
 	return wire.Key{}, failed

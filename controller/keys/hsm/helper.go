@@ -17,23 +17,23 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// helper is a running csm-pkcs11 with one open token. It is never repaired: what is in doubt is ended, and a new one is started.
+// helper is a running csm-pkcs11 with one open token. After any doubtful result it is killed and replaced.
 type helper struct {
 	info wire.Opened
 	cmd  *exec.Cmd
 	// lines to the process. The first opens the token; each of the others takes one call at a time.
 	lines []*wire.Line
-	// room holds the idle lines, one for each call that the token gets at once. Calls wait here, where waiting can end.
-	room chan *wire.Line
-	// gone is closed when the helper must not be used any more; why says the reason.
+	// idle holds the idle lines, one for each concurrent call. Calls wait here, where they can still be cancelled.
+	idle chan *wire.Line
+	// gone is closed when the helper must no longer be used, and why holds the reason.
 	gone chan struct{}
 	once sync.Once
 	why  error
-	// held are the public keys, as strings, that this process has made or signed with.
+	// held lists the public keys that this process has generated or signed with.
 	held sync.Map
 }
 
-// helperProgram is csm-pkcs11 beside this program, where packages put it, or on the path.
+// helperProgram finds csm-pkcs11 beside this program, where packages install it, or on the path.
 func helperProgram() (string, error) {
 	const name = "csm-pkcs11"
 	if self, err := os.Executable(); err == nil {
@@ -44,7 +44,8 @@ func helperProgram() (string, error) {
 	}
 	path, err := exec.LookPath(name)
 	if err != nil {
-		return "", fault.New(fault.Unavailable, "no-hsm-helper", "the program csm-pkcs11 is missing").Do("install it beside csm-controller: `make build` and the packages have it")
+		return "", fault.New(fault.Unavailable, "no-hsm-helper", "the program csm-pkcs11 is missing").
+			Do("install it beside csm-controller: `make build` and the packages have it")
 	}
 	return path, nil
 }
@@ -74,7 +75,8 @@ func start(cfg TokenConfig, pin []byte, p profile.Profile, log *slog.Logger) (*h
 	}
 	if err != nil {
 		h.hangUp()
-		return nil, fault.Wrap(err, fault.Unavailable, "hsm-helper", "%s cannot be started", program).Do("check that it is installed and may be executed")
+		return nil, fault.Wrap(err, fault.Unavailable, "hsm-helper", "%s cannot be started", program).
+			Do("check that it is installed and may be executed")
 	}
 	go func() {
 		for lines := bufio.NewScanner(said); lines.Scan(); {
@@ -92,9 +94,9 @@ func start(cfg TokenConfig, pin []byte, p profile.Profile, log *slog.Logger) (*h
 		h.end(h.info.Problem)
 		return nil, h.info.Problem
 	}
-	h.room = make(chan *wire.Line, h.info.Sessions)
+	h.idle = make(chan *wire.Line, h.info.Sessions)
 	for _, l := range h.lines[1:][:h.info.Sessions] {
-		h.room <- l
+		h.idle <- l
 	}
 	return h, nil
 }
@@ -125,7 +127,8 @@ func (h *helper) hangUp() {
 // openTimeout bounds loading the library and the login: clients of network HSMs connect meanwhile.
 const openTimeout = 30 * time.Second
 
-// environment is what the library gets: no secret of the controller, then the profile, then the configuration.
+// environment returns the library's environment: the profile's values, then the configuration's. It has no secret of
+// the controller.
 func environment(own []string, over ...[]string) []string {
 	out := slices.DeleteFunc(slices.Clone(own), func(e string) bool {
 		return strings.HasPrefix(e, "CSM_") || strings.HasPrefix(e, "CREDENTIALS_DIRECTORY=") || strings.HasPrefix(e, "NOTIFY_SOCKET=")
@@ -136,7 +139,7 @@ func environment(own []string, over ...[]string) []string {
 	return out
 }
 
-// end kills the process: a call that hangs in the library can be ended in no other way. The first reason stays.
+// end kills the process, which is the only way to end a call that hangs in the library. It keeps the first reason.
 func (h *helper) end(why error) {
 	h.once.Do(func() {
 		h.why = why
@@ -146,7 +149,8 @@ func (h *helper) end(why error) {
 	})
 }
 
-// ask makes one call and waits for its answer, at most for timeout. It cannot be left earlier: the token would go on working on it.
+// ask makes one call and waits for the answer until timeout. It cannot be cancelled earlier, because the token would
+// keep working.
 func (h *helper) ask(l *wire.Line, method string, in, out any, timeout time.Duration) error {
 	err := l.Call(method, in, out, timeout)
 	if err == nil {

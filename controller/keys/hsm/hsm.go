@@ -1,8 +1,8 @@
-// Package hsm signs with keys that never leave an HSM. It keeps the tokens of this controller open, spreads signatures over those that hold the
-// key, and asks other controllers when none does.
+// Package hsm signs with keys that never leave an HSM. It keeps this controller's tokens open, spreads signatures over
+// those that hold the key, and asks other controllers if none does.
 //
-// It refuses to give out a key, and a PIN is tried once. Its invariant: a signature that it returns was made by the private key of the public
-// key that was asked for, and was verified.
+// It never exports a key, and it tries a PIN only once. Every signature that it returns has been verified against the
+// requested public key.
 package hsm
 
 import (
@@ -22,29 +22,30 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/ownkey"
+	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Tokens are the tokens of one controller, and the way to those of the others.
+// Tokens holds this controller's tokens and reaches those of other controllers.
 type Tokens struct {
 	tokens []*token
 	log    *slog.Logger
 	peers  Peers
-	// lost says whether a token is to be taken for lost in a drill.
+	// lost reports whether a drill simulates the loss of a token.
 	lost func(token string) bool
 	// ownKeys lists the keys that CSM has in tokens.
 	ownKeys func(context.Context) ([]keyring.HeldKey, error)
 	// observers hear of each operation.
 	observers []func(Use)
-	// encoded has what encode made of ECDSA keys, by their pointers: the keyring keeps one for each key.
+	// encoded caches the results of encode by key pointer. The keyring keeps one pointer for each key.
 	encoded sync.Map
 
 	mu sync.Mutex
-	// change is closed and made anew when a token enters or leaves the rotation.
+	// change is closed and replaced when a token becomes usable or unusable.
 	change chan struct{}
-	// unreached are public keys that no token and no controller could use a moment ago.
+	// unreached holds the public keys that no token or controller could use recently.
 	unreached map[string]time.Time
 }
 
@@ -52,14 +53,14 @@ type Tokens struct {
 type Peers interface {
 	// Sign has another controller sign with one of its own tokens.
 	Sign(ctx context.Context, r wire.SignRequest) ([]byte, error)
-	// Generate has another controller make a key in one of its tokens, one of a region unless that is empty. It fails with reason "no-token" when
-	// there is none.
+	// Generate asks another controller, in the given region if it is not empty, to generate a key. It fails with reason
+	// "no-token" if none has a token.
 	Generate(ctx context.Context, region string, r wire.GenerateRequest) (wire.Generated, error)
 	// Find has other controllers look for a key in their own tokens. It fails with reason "no-such-key" when none has it.
 	Find(ctx context.Context, uri string, publics [][]byte) (wire.Key, error)
 }
 
-// New makes the tokens of a configuration that was checked. They open when Run runs.
+// New returns the tokens of a checked configuration. Run opens them.
 func New(c Config, log *slog.Logger) (*Tokens, error) {
 	s := &Tokens{log: log, lost: func(string) bool { return false }, change: make(chan struct{}), unreached: map[string]time.Time{}}
 	for _, cfg := range c.Tokens {
@@ -72,20 +73,20 @@ func New(c Config, log *slog.Logger) (*Tokens, error) {
 	return s, nil
 }
 
-// Reach sets the way to the other controllers, before the tokens are used.
+// Reach sets the connection to the other controllers. Call it before the tokens are used.
 func (s *Tokens) Reach(p Peers) { s.peers = p }
 
-// RememberPINs names the folder in which a refused PIN is remembered across restarts, before the tokens are used.
+// RememberPINs sets the folder that records a refused PIN across restarts. Call it before the tokens are used.
 func (s *Tokens) RememberPINs(dir string) {
 	for _, t := range s.tokens {
 		t.pins = newPINGuard(dir, t.cfg)
 	}
 }
 
-// KnowKeys says where Test learns which keys are CSM's, before the tokens are used.
+// KnowKeys sets the function that lists CSM's keys for Test. Call it before the tokens are used.
 func (s *Tokens) KnowKeys(list func(context.Context) ([]keyring.HeldKey, error)) { s.ownKeys = list }
 
-// Drill lets a drill take tokens for lost (controller/ops/drill/simulate), before they are used.
+// Drill sets the function by which a drill simulates lost tokens. Call it before the tokens are used.
 func (s *Tokens) Drill(lost func(token string) bool) { s.lost = lost }
 
 // Run keeps the tokens open until the context ends.
@@ -109,9 +110,9 @@ func (s *Tokens) changed() {
 // patience is how long a signature waits for a token to come back. Requests to controllers last at most 30 s.
 const patience = 8 * time.Second
 
-// Sign signs a digest by a key in tokens: by a token of this controller, by another controller, or by the first token that comes back within some
-// seconds. Several tokens may hold the key: its public half says that it is the same one. The reference is the CKA_ID that it was made with, and the
-// key itself where the tokens only seal it. A post-quantum key signs a whole message.
+// Sign signs a digest with a key in a token. It uses a local token, then another controller, then the first token that
+// recovers within a few seconds. Several tokens may hold the key, which its public half identifies. The reference is
+// the key's CKA_ID, followed by the encrypted key if the token only seals it. A post-quantum key signs a whole message.
 func (s *Tokens) Sign(ctx context.Context, public crypto.PublicKey, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -138,7 +139,7 @@ func (s *Tokens) SignNow(ctx context.Context, public crypto.PublicKey, reference
 	r := wire.SignRequest{Key: wire.Key{Public: spki, ID: id, Sealed: sealed}, Digest: digest, Hash: uint(opts.HashFunc()), PSS: isPSS}
 	sig, err := s.signHere(ctx, public, r)
 	if err != nil && s.peers != nil {
-		other, elsewhere := s.peers.Sign(ctx, r)
+		other, elsewhere := s.peers.Sign(tracing.Outgoing(ctx), r)
 		switch {
 		case elsewhere == nil && verify(public, r, other):
 			sig, err = other, nil
@@ -150,7 +151,7 @@ func (s *Tokens) SignNow(ctx context.Context, public crypto.PublicKey, reference
 	return sig, err
 }
 
-// encode gives the SubjectPublicKeyInfo of a key.
+// encode returns the SubjectPublicKeyInfo of a key.
 func (s *Tokens) encode(public crypto.PublicKey) ([]byte, error) {
 	ec, ok := public.(*ecdsa.PublicKey)
 	if !ok {
@@ -172,7 +173,7 @@ func (s *Tokens) nextChange() <-chan struct{} {
 	return s.change
 }
 
-// wait returns at a change, or after a pause for what changes elsewhere. It is false when the context ended.
+// wait returns after a local change, or after a pause for changes elsewhere. It returns false if ctx has ended.
 func wait(ctx context.Context, change <-chan struct{}) bool {
 	select {
 	case <-change:
@@ -183,12 +184,12 @@ func wait(ctx context.Context, change <-chan struct{}) bool {
 	return true
 }
 
-// mayHeal says whether waiting is of use: a token failed just now, or is opened anew, here or elsewhere.
+// mayHeal reports whether waiting can help, because a token has just failed or is being reopened.
 func mayHeal(err error) bool {
 	return !fault.HasReason(err, "no-token") && !fault.HasReason(err, "hsm-refused")
 }
 
-// SignHere signs by tokens of this controller alone, each tried once, the one with the least work first.
+// SignHere signs with local tokens only. It tries each once, the least busy first.
 func (s *Tokens) SignHere(ctx context.Context, r wire.SignRequest) ([]byte, error) {
 	public, err := certificate.ParsePublicKey(r.Key.Public)
 	if err != nil {
@@ -208,6 +209,7 @@ func (s *Tokens) signHere(ctx context.Context, public crypto.PublicKey, r wire.S
 			break
 		}
 		tried = append(tried, t)
+		tracing.Current(ctx).Set("csm.hsm.token", t.cfg.Name)
 		began := time.Now()
 		signature, err := t.sign(ctx, h, public, r)
 		s.use(Use{Token: t.cfg.Name, Operation: "sign", Purpose: purpose, Public: r.Key.Public, Sealed: len(r.Key.Sealed) > 0,
@@ -253,7 +255,7 @@ func (s *Tokens) states() (text string) {
 	return text
 }
 
-// healing says whether a token of this controller is opened anew.
+// healing reports whether a local token is being reopened.
 func (s *Tokens) healing() bool {
 	return slices.ContainsFunc(s.tokens, func(t *token) bool {
 		t.mu.Lock()
@@ -262,7 +264,7 @@ func (s *Tokens) healing() bool {
 	})
 }
 
-// choose gives the usable token with the least work that was not tried yet.
+// choose returns the usable token with the least work that was not tried yet.
 func (s *Tokens) choose(public []byte, tried []*token) (best *token, h *helper) {
 	for _, t := range s.tokens {
 		if slices.Contains(tried, t) || s.lost(t.cfg.Name) || best != nil && t.load.Load() >= best.load.Load() {
@@ -275,7 +277,7 @@ func (s *Tokens) choose(public []byte, tried []*token) (best *token, h *helper) 
 	return best, h
 }
 
-// verify says whether a signature is that of a public key over the digest of a request.
+// verify reports whether a signature is that of a public key over the digest of a request.
 func verify(public crypto.PublicKey, r wire.SignRequest, sig []byte) bool {
 	var opts crypto.SignerOpts = crypto.Hash(r.Hash)
 	if r.PSS {
@@ -284,7 +286,7 @@ func verify(public crypto.PublicKey, r wire.SignRequest, sig []byte) bool {
 	return ownkey.Verify(public, r.Digest, sig, opts)
 }
 
-// unreachedFor is how long another issuer is preferred to one whose key could not be used.
+// unreachedFor is how long other issuers are preferred after a key could not be used.
 const unreachedFor = 2 * time.Second
 
 func (s *Tokens) remember(spki string, reached bool) {
@@ -311,9 +313,10 @@ func (s *Tokens) Reached(public crypto.PublicKey) bool {
 // generateTimeout bounds making a key: some HSMs take half a minute for RSA-4096.
 const generateTimeout = 2 * time.Minute
 
-// Generate makes a key in a token near a region: of a controller there, else of this controller, else of any. A post-quantum key that the token does
-// not know comes back sealed by it.
-func (s *Tokens) Generate(ctx context.Context, region string, k algorithm.Key, id []byte, label string) (public crypto.PublicKey, sealed []byte, err error) {
+// Generate generates a key, preferably in a token of the region, then in a local one, then in any. A post-quantum key
+// that the token does not support is returned encrypted by the token.
+func (s *Tokens) Generate(ctx context.Context, region string, k algorithm.Key, id []byte,
+	label string) (public crypto.PublicKey, sealed []byte, err error) {
 	r := wire.GenerateRequest{ID: id, Label: label, Algorithm: string(k)}
 	var made wire.Generated
 	err = fault.New(fault.Unavailable, "no-token", "no token was asked")
@@ -338,7 +341,7 @@ func (s *Tokens) Generate(ctx context.Context, region string, k algorithm.Key, i
 	return public, made.Sealed, nil
 }
 
-// GenerateHere makes a key in a token of this controller. Nothing tries another token after one was asked: the first may have made it.
+// GenerateHere generates a key in a local token. It never tries a second token, because the first may have succeeded.
 func (s *Tokens) GenerateHere(ctx context.Context, r wire.GenerateRequest) (out wire.Generated, err error) {
 	soon, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -347,16 +350,19 @@ func (s *Tokens) GenerateHere(ctx context.Context, r wire.GenerateRequest) (out 
 		t, h = s.choose(nil, nil)
 	}
 	if t == nil {
-		return out, fault.New(fault.Unavailable, "no-token", "this controller has no token that works").Do("see `csm hsm list`; tokens are named in hsm.tokens of controller.yaml")
+		return out, fault.New(fault.Unavailable, "no-token", "this controller has no token that works").
+			Do("see `csm hsm list`; tokens are named in hsm.tokens of controller.yaml")
 	}
 	began := time.Now()
 	err = t.call(ctx, h, "Generate", r, &out, generateTimeout)
 	if err == nil {
 		err = t.judge(h, out.Public, out.Problem)
 	}
-	s.use(Use{Token: t.cfg.Name, Operation: "generate", Purpose: keyring.PurposeOf(ctx), Public: out.Public, Sealed: len(out.Sealed) > 0, Took: time.Since(began), Err: err})
+	s.use(Use{Token: t.cfg.Name, Operation: "generate", Purpose: keyring.PurposeOf(ctx), Public: out.Public,
+		Sealed: len(out.Sealed) > 0, Took: time.Since(began), Err: err})
 	if err != nil {
-		return out, fault.Wrap(err, fault.Unavailable, "hsm-generate", "token %s made no key", t.cfg.Name).Do("see the error; an orphan it may have left has the label %s", r.Label)
+		return out, fault.Wrap(err, fault.Unavailable, "hsm-generate", "token %s made no key", t.cfg.Name).
+			Do("see the error; an orphan it may have left has the label %s", r.Label)
 	}
 	return out, nil
 }
@@ -366,7 +372,7 @@ type Use struct {
 	Token, Operation string
 	keyring.Purpose
 	Public []byte
-	// Sealed: the token had only encrypted the key, which signed beside it.
+	// Sealed is true if the token only decrypted the key, which then signed in software.
 	Sealed bool
 	Took   time.Duration
 	Err    error

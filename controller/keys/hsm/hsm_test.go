@@ -60,12 +60,14 @@ func TestNoSignatureIsLostWhileATokenMisbehaves(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, rules := range [][]string{
-		{"C_Sign return SESSION_HANDLE_INVALID every=3"}, {"C_SignInit return USER_NOT_LOGGED_IN every=5"}, {"C_SignInit logout every=7"}, {"C_SignInit return KEY_HANDLE_INVALID every=3"},
-		{"C_Sign return DEVICE_ERROR times=1"}, {"C_Sign return DEVICE_REMOVED times=1"}, {"C_Sign garble times=1"}, {"C_Sign crash times=1"}, {"C_Sign hang times=1"}, {"idle 50"}, {"C_Sign delay 20"},
+		{"C_Sign return SESSION_HANDLE_INVALID every=3"}, {"C_SignInit return USER_NOT_LOGGED_IN every=5"},
+		{"C_SignInit logout every=7"}, {"C_SignInit return KEY_HANDLE_INVALID every=3"},
+		{"C_Sign return DEVICE_ERROR times=1"}, {"C_Sign return DEVICE_REMOVED times=1"}, {"C_Sign garble times=1"},
+		{"C_Sign crash times=1"}, {"C_Sign hang times=1"}, {"idle 50"}, {"C_Sign delay 20"},
 	} {
 		t.Run(strings.Fields(rules[0])[1]+" "+rules[0], func(t *testing.T) {
 			token.Rules.Set(rules...)
-			if strings.Contains(rules[0], "times=1") { // a new process would meet the rule anew
+			if strings.Contains(rules[0], "times=1") { // a new process would meet the rule again
 				time.AfterFunc(300*time.Millisecond, func() { token.Rules.Set() })
 			}
 			var failed atomic.Int32
@@ -107,7 +109,8 @@ func TestAnotherTokenWithTheKeyTakesOver(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(copied, "softhsm2.conf"), []byte(strings.ReplaceAll(string(conf), first.Dir, copied)), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(copied, "softhsm2.conf"), []byte(strings.ReplaceAll(string(conf), first.Dir, copied)),
+		0o600); err != nil {
 		t.Fatal(err)
 	}
 	b := a
@@ -199,7 +202,8 @@ func configOf(t *testing.T, name string, token *rudehsm.Token) hsm.TokenConfig {
 	t.Helper()
 	pin := filepath.Join(t.TempDir(), "pin")
 	write(t, pin, "\ufeff"+token.PIN+"\r\n") // as Notepad saves it
-	return hsm.TokenConfig{Name: name, Module: rudehsm.Build(t), Label: token.Label, PIN: config.Reference("file:" + pin), Environment: token.Env}
+	return hsm.TokenConfig{Name: name, Module: rudehsm.Build(t), Label: token.Label, PIN: config.Reference("file:" + pin),
+		Environment: token.Env}
 }
 
 func write(t *testing.T, path, text string) {

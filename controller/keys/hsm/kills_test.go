@@ -25,9 +25,9 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
 )
 
-// TestKilledHelpersLoseNoSignature kills csm-pkcs11 at random moments, also while it opens its token, but always one token lives; now and then both
-// are killed at once, and then nothing until one is back. Each signature that is asked for meanwhile is made, and is right. The tokens stand behind
-// servers, which own their files and live on.
+// TestKilledHelpersLoseNoSignature kills csm-pkcs11 at random moments, also while it opens its token, but always one
+// token lives; now and then both are killed at once, and then nothing until one is back. Each signature that is asked
+// for meanwhile is made, and is right. The tokens stand behind servers, which own their files and live on.
 func TestKilledHelpersLoseNoSignature(t *testing.T) {
 	kills := 30
 	if os.Getenv("CSM_TEST_FULL") != "" {
@@ -86,7 +86,7 @@ func (v *victim) status(s *hsm.Tokens) hsm.Status {
 	return all[slices.IndexFunc(all, func(t hsm.Status) bool { return t.Name == v.name })]
 }
 
-// lives says whether the token is ready since its helper was killed last.
+// lives reports whether the token is ready since its helper was killed last.
 func (v *victim) lives(s *hsm.Tokens) bool {
 	now := v.status(s)
 	return now.State == hsm.Ready && now.Opened > v.opened
@@ -120,7 +120,7 @@ func reach(t *testing.T, name string, n *rudehsm.Network) hsm.TokenConfig {
 	return cfg
 }
 
-// restore gives a token the keys of another one, as from its backup.
+// restore returns a token the keys of another one, as from its backup.
 func restore(t *testing.T, from, to *rudehsm.Network) {
 	t.Helper()
 	to.Kill()
@@ -150,7 +150,8 @@ func helpers(t *testing.T, variable string) (pids []int) {
 		}
 		// The name in parentheses, the state, and the parent (proc(5)).
 		name, rest, _ := bytes.Cut(stat, []byte(") "))
-		if f := strings.Fields(string(rest)); !bytes.HasSuffix(name, []byte("(csm-pkcs11")) || len(f) < 2 || f[1] != strconv.Itoa(os.Getpid()) {
+		if f := strings.Fields(string(rest)); !bytes.HasSuffix(name, []byte("(csm-pkcs11")) || len(f) < 2 ||
+			f[1] != strconv.Itoa(os.Getpid()) {
 			continue
 		}
 		env, err := os.ReadFile(filepath.Join(filepath.Dir(file), "environ"))

@@ -26,8 +26,8 @@ type Measured struct {
 	Err error
 }
 
-// Test has a token sign with a key of CSM: once, or by workers side by side for a time. Each signature is verified.
-// Keys of other programs in the token are never used.
+// Test signs with one of CSM's keys, once or concurrently for a time, and verifies each signature. It never uses other
+// programs' keys.
 func (s *Tokens) Test(ctx context.Context, name string, workers int, last time.Duration) (Measured, error) {
 	t, h, err := s.one(name)
 	if err != nil {

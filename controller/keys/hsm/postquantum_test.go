@@ -53,7 +53,7 @@ func TestATokenSealsAPostQuantumKeyThatItDoesNotKnow(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := sign(s, reference); err != nil {
-		t.Errorf("after the token was opened anew: %v", err)
+		t.Errorf("after the token was opened again: %v", err)
 	}
 	changed := slices.Clone(reference)
 	changed[len(changed)-1] ^= 1
@@ -64,7 +64,8 @@ func TestATokenSealsAPostQuantumKeyThatItDoesNotKnow(t *testing.T) {
 		t.Error("a token without the AES key signed")
 	}
 	keys, _, err := s.Keys(t.Context(), "a")
-	if err != nil || len(keys) != 1 || !keys[0].Secret || keys[0].Extractable || keys[0].Label != "csm root (seals ML-DSA-65)" || !bytes.Equal(keys[0].ID, keyID) {
+	if err != nil || len(keys) != 1 || !keys[0].Secret || keys[0].Extractable ||
+		keys[0].Label != "csm root (seals ML-DSA-65)" || !bytes.Equal(keys[0].ID, keyID) {
 		t.Errorf("%+v, %v", keys, err)
 	}
 }
@@ -86,7 +87,8 @@ func TestEachControllerSignsByASealedKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(rings["c1"].Initialise(t.Context(), "test", recovery), rings["c1"].WrapFor(t.Context(), "c2", rings["c2"].Public(), "test"), rings["c2"].Unseal(t.Context())); err != nil {
+	if err := errors.Join(rings["c1"].Initialise(t.Context(), "test", recovery),
+		rings["c1"].WrapFor(t.Context(), "c2", rings["c2"].Public(), "test"), rings["c2"].Unseal(t.Context())); err != nil {
 		t.Fatal(err)
 	}
 	made, err := rings["c1"].CreateHeldKey(t.Context(), keyring.HSM, "k", algorithm.MLDSA65, "", "test")
@@ -117,7 +119,8 @@ func modern(t *testing.T) hsm.TokenConfig {
 	token := kryoptic.NewToken(t, "ca", "123456")
 	pin := filepath.Join(t.TempDir(), "pin")
 	write(t, pin, token.PIN)
-	return hsm.TokenConfig{Name: "a", Module: token.Module, Label: token.Label, PIN: config.Reference("file:" + pin), Environment: token.Env}
+	return hsm.TokenConfig{Name: "a", Module: token.Module, Label: token.Label, PIN: config.Reference("file:" + pin),
+		Environment: token.Env}
 }
 
 // Some HSMs have no AES-GCM of PKCS#11. CSM makes no keys of SLH-DSA in tokens.

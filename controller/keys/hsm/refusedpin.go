@@ -28,7 +28,7 @@ type pinGuard struct {
 
 func newPINGuard(dir string, cfg TokenConfig) *pinGuard {
 	g := &pinGuard{token: fmt.Sprintf("%q %q", cfg.Label, cfg.Serial)}
-	// Custodians repeat nothing by a restart, and no trace of their PIN belongs on a disk.
+	// A restart does not resend the custodians' PIN, and no trace of it belongs on disk.
 	if dir != "" && !cfg.Custodians {
 		g.path = filepath.Join(dir, "refused-pin."+cfg.Name)
 	}

@@ -84,7 +84,8 @@ func (s Sealer) call(pin []byte, p profile.Profile, method string, r wire.SealRe
 func (s Sealer) explain(method string, err error, pins *pinGuard) error {
 	switch p := problemOf(err); {
 	case p == nil || p.Class == wire.Failover || p.Class == wire.Busy:
-		return fault.Wrap(err, fault.Unavailable, "seal-token", "the token %s that seals the key-encryption key cannot be used", s.Token.Name).
+		return fault.Wrap(err, fault.Unavailable, "seal-token", "the token %s that seals the key-encryption key cannot be used",
+			s.Token.Name).
 			Do("bring it back; the controller waits for it")
 	case p.Class == wire.Locked:
 		remedy := "correct the PIN in " + string(s.Token.PIN) + ", then start again"

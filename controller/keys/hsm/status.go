@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Status is what this controller knows of one of its tokens.
+// Status describes one of this controller's tokens.
 type Status struct {
 	Name    string
 	State   State
@@ -28,7 +28,8 @@ type Status struct {
 func (s *Tokens) Status() (out []Status) {
 	for _, t := range s.tokens {
 		t.mu.Lock()
-		v := Status{Name: t.cfg.Name, State: t.state, Since: t.since, Problem: t.problem, Profile: cmp.Or(t.cfg.Profile, "softhsm"), Info: t.info, Load: int(t.load.Load()),
+		v := Status{Name: t.cfg.Name, State: t.state, Since: t.since, Problem: t.problem,
+			Profile: cmp.Or(t.cfg.Profile, "softhsm"), Info: t.info, Load: int(t.load.Load()),
 			Done: t.counts.done, Failed: t.counts.failed, Opened: t.counts.reopened}
 		t.mu.Unlock()
 		out = append(out, v)
@@ -46,7 +47,8 @@ func (s *Tokens) one(name string) (*token, *helper, error) {
 		h, state, problem := t.helper, t.state, t.problem
 		t.mu.Unlock()
 		if h == nil {
-			return t, nil, fault.New(fault.Unavailable, "token-"+string(state), "token %s is %s: %s", name, state, problem).Do("see `csm hsm list`")
+			return t, nil, fault.New(fault.Unavailable, "token-"+string(state), "token %s is %s: %s", name, state, problem).
+				Do("see `csm hsm list`")
 		}
 		return t, h, nil
 	}
@@ -69,14 +71,14 @@ func (s *Tokens) Keys(ctx context.Context, name string) ([]wire.Described, bool,
 	return out.Keys, out.More, t.judge(h, nil, out.Problem)
 }
 
-// Activate opens a token anew. If it refused its PIN, that is tried once more, as it is configured now.
+// Activate reopens a token. If the token refused its PIN, the currently configured PIN gets one more try.
 func (s *Tokens) Activate(name string) error {
 	t, h, err := s.one(name)
 	if t == nil {
 		return err
 	}
-	if h != nil { // it is opened anew, and sees what was restored into it
-		h.end(fault.New(fault.Unavailable, "reopened", "an administrator has it opened anew"))
+	if h != nil { // reopen it, so that it sees restored keys
+		h.end(fault.New(fault.Unavailable, "reopened", "an administrator asked to reopen it"))
 		return nil
 	}
 	select {

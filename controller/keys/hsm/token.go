@@ -32,7 +32,7 @@ type token struct {
 	cfg     TokenConfig
 	profile profile.Profile
 	log     *slog.Logger
-	// changed is called when the token leaves or enters the rotation.
+	// changed is called when the token becomes usable or unusable.
 	changed func()
 	// load counts calls that run or wait.
 	load atomic.Int64
@@ -40,7 +40,7 @@ type token struct {
 	pins *pinGuard
 	// activate wakes a locked token, with a PIN or without.
 	activate chan []byte
-	// given is the PIN that custodians gave, for as long as the controller runs, and used the one that opened the token last.
+	// given is the custodians' PIN, kept while the controller runs. used is the PIN that last opened the token.
 	given, used []byte
 	shares      shamir.Gathering
 
@@ -67,16 +67,16 @@ func newToken(cfg TokenConfig, p profile.Profile, log *slog.Logger, changed func
 }
 
 const (
-	// firstPause before a token that failed is opened anew; it doubles up to longestPause.
+	// firstPause is the wait before a failed token is reopened. It doubles up to longestPause.
 	firstPause   = 100 * time.Millisecond
 	longestPause = 10 * time.Second
-	// checkEvery is how often a token proves that it works, and the configuration is asked for another PIN.
+	// checkEvery is the interval for testing the token and for rereading the configured PIN.
 	checkEvery = 5 * time.Second
 	// missingFor is how long a token is not asked for a key that it did not hold.
 	missingFor = 15 * time.Second
 )
 
-// run keeps the token open until the context ends. A token is in the rotation only after it was opened and checked.
+// run keeps the token open until ctx ends. A token is used only after it was opened and checked.
 func (t *token) run(ctx context.Context) {
 	var given []byte
 	for pause := firstPause; ctx.Err() == nil; {
@@ -168,7 +168,7 @@ func (t *token) wait(ctx context.Context) []byte {
 	}
 }
 
-// watch checks the token now and then, and returns why it must be opened anew.
+// watch checks the token now and then, and returns why it must be opened again.
 func (t *token) watch(ctx context.Context, h *helper) error {
 	for {
 		select {
@@ -223,19 +223,19 @@ func (t *token) set(s State, why error, h *helper) {
 	t.changed()
 }
 
-// call waits for a place in the token and makes one call. Without an answer in time the helper is ended, and with it every call that hangs.
+// call waits for a free session and makes one call. After a timeout it kills the helper, which ends all hanging calls.
 func (t *token) call(ctx context.Context, h *helper, method string, in, out any, timeout time.Duration) error {
 	t.load.Add(1)
 	defer t.load.Add(-1)
 	var line *wire.Line
 	select {
-	case line = <-h.room:
+	case line = <-h.idle:
 	case <-h.gone:
 		return h.why
 	case <-ctx.Done():
 		return fault.From(ctx.Err())
 	}
-	defer func() { h.room <- line }()
+	defer func() { h.idle <- line }()
 	err := h.ask(line, method, in, out, timeout)
 	if err != nil {
 		h.end(err)
@@ -243,7 +243,7 @@ func (t *token) call(ctx context.Context, h *helper, method string, in, out any,
 	return err
 }
 
-// usable gives the helper when the token may have a key.
+// usable returns the helper when the token may have a key.
 func (t *token) usable(public []byte) *helper {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -253,7 +253,7 @@ func (t *token) usable(public []byte) *helper {
 	return t.helper
 }
 
-// judge draws the consequences of an answer for the token, and gives it as an error. public is the key that the call was about.
+// judge updates the token's state after an answer, and returns the answer's error. public is the key of the call.
 func (t *token) judge(h *helper, public []byte, p *wire.Problem) error {
 	if p != nil && p.Class == wire.Missing {
 		// A library that lost its token for a moment may not see the keys again before it is loaded again.

@@ -41,7 +41,8 @@ func wantError(t *testing.T, err error, reason string, words ...string) {
 // tool runs pkcs11-tool on a token, as another program would.
 func tool(t *testing.T, token *rudehsm.Token, args ...string) string {
 	t.Helper()
-	c := exec.Command("pkcs11-tool", append([]string{"--module", rudehsm.SoftHSM, "--token-label", token.Label, "--login", "--pin", token.PIN}, args...)...)
+	c := exec.Command("pkcs11-tool",
+		append([]string{"--module", rudehsm.SoftHSM, "--token-label", token.Label, "--login", "--pin", token.PIN}, args...)...)
 	c.Env = append(os.Environ(), token.Env...)
 	out, err := c.CombinedOutput()
 	if err != nil {

@@ -10,10 +10,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Custodians are the people who together hold the private half of a key pair. What is known of them is public: a controller seals its key
-// encryption key to them at any time, and needs them only to open it.
+// Custodians are the people who share the private half of a key pair. The public half is enough for a controller to
+// seal its key encryption key to them. It needs the custodians only to open that key.
 type Custodians struct {
-	// Set is that of their shares (custody.Share.Set).
+	// Set identifies their shares (shamir.Share.Set).
 	Set string `json:"set"`
 	// Need of Of shares give the private half.
 	Need   int    `json:"need"`
@@ -24,7 +24,7 @@ type Custodians struct {
 // KindCustodians is the seal that they open.
 const KindCustodians = "custodians"
 
-// CustodianSealer seals by the public half of the custodians' pair. It cannot seal before it knows some.
+// CustodianSealer seals with the custodians' public key. It cannot seal until custodians are named.
 type CustodianSealer struct {
 	mu  sync.Mutex
 	now *Custodians
@@ -65,7 +65,8 @@ func (s *CustodianSealer) Open(sealed, aad []byte) (Secret, error) {
 		return Secret{}, wrongSeal("the key encryption key")
 	}
 	if s.secret == nil {
-		return Secret{}, fault.New(fault.Unavailable, "needs-custodians", "%d of %d custodians must open the key encryption key", c.Need, c.Of).
+		return Secret{}, fault.New(fault.Unavailable, "needs-custodians", "%d of %d custodians must open the key encryption key",
+			c.Need, c.Of).
 			Do("each hands in his share: `csm system unseal --share FILE`")
 	}
 	plain, err := s.secret.Decrypt(c.Sealed, custodianContext(aad))
@@ -88,7 +89,7 @@ func (s *CustodianSealer) current(sealed []byte) bool {
 	return json.Unmarshal(sealed, &c) == nil && s.now != nil && c.Set == s.now.Set && bytes.Equal(c.Public, s.now.Public)
 }
 
-// learn takes the custodians out of a file that is sealed to them.
+// learn reads the custodians from a file that is sealed to them.
 func (s *CustodianSealer) learn(f kekFile) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -118,7 +119,7 @@ func (k *KEK) custodial() *CustodianSealer {
 	return nil
 }
 
-// Custodians are those who can open the key now, if the configuration names that seal and the key is sealed to them.
+// Custodians returns the custodians who can open the key now, if that seal is configured and in use.
 func (k *KEK) Custodians() (c Custodians, ok bool) {
 	s := k.custodial()
 	if s == nil {
@@ -146,7 +147,7 @@ func (k *KEK) Set() string {
 	return NoSet
 }
 
-// Entrust is Reseal with custodians who may be others than before. They matter only where the configuration names that seal.
+// Entrust is like Reseal, with new custodians. They matter only if their seal is configured.
 func (k *KEK) Entrust(c Custodians) error {
 	s := k.custodial()
 	if s == nil {
@@ -172,7 +173,8 @@ func (k *KEK) OpenTogether(secret Secret) error {
 	c, ok := k.Custodians()
 	p, err := pair.Parse(secret.b())
 	if !ok || err != nil || !bytes.Equal(p.Public(), c.Public) {
-		return fault.New(fault.Refused, "other-share", "the shares do not open the key encryption key").Do("make new ones with `csm key custodians replace` on a controller that is open")
+		return fault.New(fault.Refused, "other-share", "the shares do not open the key encryption key").
+			Do("make new ones with `csm key custodians replace` on a controller that is open")
 	}
 	s := k.custodial()
 	s.use(p)
@@ -180,7 +182,7 @@ func (k *KEK) OpenTogether(secret Secret) error {
 	return k.OpenBy(KindCustodians)
 }
 
-// OpenByShares opens the key by shares that are at hand all at once.
+// OpenByShares opens the key with all required shares at once.
 func (k *KEK) OpenByShares(lines []string) error {
 	c, ok := k.Custodians()
 	if !ok {
@@ -207,13 +209,15 @@ func (k *KEK) OpenByShares(lines []string) error {
 }
 
 func noCustodians() error {
-	return fault.New(fault.Refused, "no-custodians", "the key encryption key of this controller is not sealed to custodians").Do("`csm key kek list` shows what opens each controller")
+	return fault.New(fault.Refused, "no-custodians", "the key encryption key of this controller is not sealed to custodians").
+		Do("`csm key kek list` shows what opens each controller")
 }
 
 // CheckShare refuses a share that is not of the custodians who open this key.
 func (c Custodians) CheckShare(s shamir.Share) error {
 	if s.Set() != c.Set {
-		return fault.New(fault.Refused, "other-share", "this share is of the set %.8s, and shares of the set %.8s are needed", s.Set(), c.Set).
+		return fault.New(fault.Refused, "other-share", "this share is of the set %.8s, and shares of the set %.8s are needed",
+			s.Set(), c.Set).
 			Do("look for your share of that set; `csm key kek list` shows which set each controller needs")
 	}
 	return nil

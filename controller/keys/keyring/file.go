@@ -16,7 +16,8 @@ const maxSecretFile = 4096
 func readPrivate(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fault.New(fault.Unavailable, "no-seal-file", "%s does not exist", path).Do("restore it from your safe copy; seal.path in the configuration names the file")
+		return nil, fault.New(fault.Unavailable, "no-seal-file", "%s does not exist", path).
+			Do("restore it from your safe copy; seal.path in the configuration names the file")
 	}
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Unavailable, "no-seal-file", "%s cannot be read", path)
@@ -25,7 +26,8 @@ func readPrivate(path string) ([]byte, error) {
 		return nil, fault.New(fault.Invalid, "bad-seal-file", "%s is not a small regular file", path)
 	}
 	if info.Mode().Perm()&0o077 != 0 {
-		return nil, fault.New(fault.Refused, "seal-file-open", "%s has mode %04o: others may read it", path, info.Mode().Perm()).Do("chmod 600 %s", path)
+		return nil, fault.New(fault.Refused, "seal-file-open", "%s has mode %04o: others may read it", path, info.Mode().Perm()).
+			Do("chmod 600 %s", path)
 	}
 	b, err := os.ReadFile(path)
 	if err != nil {

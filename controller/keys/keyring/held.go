@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -29,13 +30,18 @@ const (
 // kinds of keys, by the protection that asks for them.
 var kinds = map[Protection]string{HSM: "pkcs11", Vault: "vault"}
 
-// Holder makes keys that never leave it, and signs with them: HSMs (package hsm) or Vault. What it signs is verified already.
+// Holder generates keys that never leave it, and signs with them. HSMs and Vault are holders. Its signatures are
+// already verified.
 //
-// A post-quantum key is new to most of them. The holder then encrypts a software key by one that never leaves it, and gives it back sealed.
+// Most holders do not support post-quantum keys. They then encrypt a software key with a key of their own and return it
+// sealed.
 type Holder interface {
-	// Generate makes a key near a region. Again with the same id it gives the same key, unless it is sealed.
-	Generate(ctx context.Context, region string, k algorithm.Key, id []byte, label string) (public crypto.PublicKey, sealed []byte, err error)
-	// Sign waits some seconds for a key that is out of reach. SignNow does not. A reference is the id, and behind it the sealed key if there is one.
+	// Generate generates a key, preferably in a region. A repeat with the same id returns the same key, unless it is
+	// sealed.
+	Generate(ctx context.Context, region string, k algorithm.Key, id []byte,
+		label string) (public crypto.PublicKey, sealed []byte, err error)
+	// Sign waits a few seconds for an unreachable key, and SignNow does not. A reference is the ID, followed by the
+	// sealed key if there is one.
 	Sign(ctx context.Context, public crypto.PublicKey, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error)
 	SignNow(ctx context.Context, public crypto.PublicKey, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error)
 	// Reached is false when the key could not be used a moment ago.
@@ -76,7 +82,7 @@ type Remote interface {
 	Reached() bool
 }
 
-// Prompt gives a signer that fails at once when its key is out of reach: for what is asked for again anyway.
+// Prompt returns a signer that fails at once if its key is unreachable. Use it for work that is retried anyway.
 func Prompt(ctx context.Context, s Signer) crypto.Signer {
 	if r, ok := s.(Remote); ok {
 		return prompt{r, ctx}
@@ -119,11 +125,15 @@ func (h *held) Sign(_ io.Reader, digest []byte, opts crypto.SignerOpts) ([]byte,
 }
 
 func (h *held) SignNow(ctx context.Context, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
-	return h.Holder.SignNow(h.describe(ctx), h.public, h.reference, digest, opts)
+	ctx, span := tracing.Start(ctx, "key store sign")
+	span.Set("csm.key_store", h.kind)
+	signature, err := h.Holder.SignNow(h.describe(ctx), h.public, h.reference, digest, opts)
+	span.End(err)
+	return signature, err
 }
 
-// CreateHeldKey makes a key that never leaves an HSM or Vault, near a region, under a name that was never used. A post-quantum key that the holder
-// does not know is sealed by it instead (Holder).
+// CreateHeldKey makes a key that never leaves an HSM or Vault, near a region, under a name that was never used. A
+// post-quantum key that the holder does not know is sealed by it instead (Holder).
 func (k *Keyring) CreateHeldKey(ctx context.Context, p Protection, name string, alg algorithm.Key, region, actor string) (KeyInfo, error) {
 	kind, known := kinds[p]
 	if !known {
@@ -141,19 +151,21 @@ func (k *Keyring) CreateHeldKey(ctx context.Context, p Protection, name string, 
 	}
 	id := make([]byte, idSize)
 	_, _ = rand.Read(id) // never fails (crypto/rand, Go 1.24)
-	public, sealed, err := holder.Generate(WithPurpose(ctx, Purpose{Actor: actor, Key: name}), region, alg, id, "csm "+strings.TrimPrefix(name, "tenants/"))
+	public, sealed, err := holder.Generate(WithPurpose(ctx, Purpose{Actor: actor, Key: name}), region, alg, id,
+		"csm "+strings.TrimPrefix(name, "tenants/"))
 	if err != nil {
 		return KeyInfo{}, err
 	}
 	return k.hold(ctx, k.newHeld(name, kind, public, append(id, sealed...)), actor, "new signing key, held by "+kind)
 }
 
-// protecting refuses while a controller of a release runs that knows no HSM.
+// protecting returns an error while a controller runs a release without HSM support.
 func (k *Keyring) protecting(ctx context.Context) error {
 	return k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		known, err := state.InForce(ctx, q, Protections)
+		known, err := state.InForce(ctx, q, schemaProtections)
 		if err == nil && !known {
-			err = fault.New(fault.Unavailable, "upgrade-unfinished", "keys in HSMs can be used when the upgrade is finalized").Do(state.NotFinalized)
+			err = fault.New(fault.Unavailable, "upgrade-unfinished", "keys in HSMs can be used when the upgrade is finalized").
+				Do(state.NotFinalized)
 		}
 		return err
 	})
@@ -174,7 +186,8 @@ func (k *Keyring) hold(ctx context.Context, h *held, actor, reason string) (KeyI
 	}
 	tenant := resource.Segment(h.name, "tenants")
 	if err := k.propose(ctx, state.Proposal{Actor: actor, Tenant: tenant, Reason: reason,
-		Command: &clusterv1.HoldKey{Name: h.name, Kind: h.kind, Algorithm: string(alg), Public: public, Reference: h.reference, Tenant: tenant}}); err != nil {
+		Command: &clusterv1.HoldKey{Name: h.name, Kind: h.kind, Algorithm: string(alg), Public: public,
+			Reference: h.reference, Tenant: tenant}}); err != nil {
 		return KeyInfo{}, err
 	}
 	k.mu.Lock()
@@ -194,10 +207,10 @@ func (k *Keyring) openHeld(name, kind string, reference, public []byte) (Signer,
 	return k.newHeld(name, kind, pub, reference), nil
 }
 
-// Protections is the migration since which keys may be in HSMs, and an authority may insist on it.
-const Protections = 210
+// From schema Protections on, keys can be in HSMs, and an authority can require that.
+const schemaProtections = 210
 
-// protectionSchema: what stands under scope, the name of an authority, uses keys of this protection only.
+// Each row requires a protection for all keys under scope, which names an authority.
 const protectionSchema = `
 CREATE TABLE key_protections (
   scope TEXT PRIMARY KEY,
@@ -210,7 +223,7 @@ type KeyPlace struct {
 	Algorithm algorithm.Key
 	// Holder is empty for a key that is sealed in the state.
 	Holder Protection
-	// Sealed: the holder has only the key by which this one is encrypted.
+	// Sealed is true if the holder has only the key that encrypts this one.
 	Sealed bool
 	// Shredded: the key was sealed in the state, and its tenant was shredded.
 	Shredded bool
@@ -241,7 +254,7 @@ func badProtection(p Protection) error {
 	return fault.New(fault.Invalid, "bad-protection", "%.40q is no protection of keys", string(p)).Do("use hsm or vault, or leave it out")
 }
 
-// Protect has an authority use only keys of a protection from now on. For package authority, in Apply.
+// Protect requires a protection for all future keys of an authority. Package authority calls it in Apply.
 func Protect(a *state.Apply, scope string, p Protection) error {
 	if kinds[p] == "" {
 		return badProtection(p)
@@ -259,7 +272,8 @@ func ProtectionOf(ctx context.Context, q state.Querier, scope string) (p Protect
 	return p, err
 }
 
-// CheckProtection refuses a key that an authority may not use. For package authority, in Apply: there is no way to a signature around it.
+// CheckProtection refuses a key that an authority may not use. Package authority calls it in Apply, so no issuer can
+// bypass it.
 func CheckProtection(a *state.Apply, scope, key string) error {
 	want, err := ProtectionOf(a.Context(), a.Querier(), scope)
 	if err != nil || want == "" {
@@ -271,7 +285,8 @@ func CheckProtection(a *state.Apply, scope, key string) error {
 		return err
 	}
 	if kind != kinds[want] {
-		return fault.New(fault.Refused, "key-protection", "%s uses only keys with the protection %s, and %.200s has another", scope, string(want), key).Do("make the key with that protection")
+		return fault.New(fault.Refused, "key-protection", "%s uses only keys with the protection %s, and %.200s has another",
+			scope, string(want), key).Do("make the key with that protection")
 	}
 	return nil
 }
@@ -280,5 +295,6 @@ func holdKey(a *state.Apply, c *clusterv1.HoldKey) (*clusterv1.Empty, error) {
 	if (c.Kind != kinds[HSM] && c.Kind != kinds[Vault]) || c.Name == "" || len(c.Public) == 0 {
 		return nil, fault.New(fault.Invalid, "bad-key", "a key that something else holds needs a name, a known kind and its public half")
 	}
-	return insertKey(a, keyRow{name: c.Name, tenant: c.Tenant, zone: c.Zone, kind: c.Kind, algorithm: c.Algorithm, public: c.Public, sealed: c.Reference})
+	return insertKey(a, keyRow{name: c.Name, tenant: c.Tenant, zone: c.Zone, kind: c.Kind, algorithm: c.Algorithm,
+		public: c.Public, sealed: c.Reference})
 }

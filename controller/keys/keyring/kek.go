@@ -8,11 +8,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// KEK is the key encryption key of one controller, or the recovery share: an HPKE key pair (package pair). While a controller's pair is
-// replaced there are two, and either opens what is encrypted to it.
+// KEK is the key encryption key of one controller, or the recovery share. It is an HPKE key pair (package pair). During
+// a rotation it holds two pairs, and each opens what was encrypted to it.
 type KEK struct {
 	mu sync.RWMutex
-	// public is the half of the first pair. It is known while the key is sealed, and there are no pairs then.
+	// public is the first pair's public half. It is also known while the key is sealed and pairs is empty.
 	public []byte
 	pairs  []*pair.Pair
 	// file is nil for the recovery share.
@@ -26,7 +26,7 @@ func (k *KEK) Public() []byte {
 	return bytes.Clone(k.public)
 }
 
-// Sealed says whether the key has not been opened yet.
+// Sealed reports whether the key has not been opened yet.
 func (k *KEK) Sealed() bool {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
@@ -41,7 +41,8 @@ func (k *KEK) decrypt(ciphertext, context []byte) (plain []byte, err error) {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
 	if len(k.pairs) == 0 {
-		return nil, fault.New(fault.Unavailable, "kek-sealed", "the key encryption key of this controller is sealed").Do("see `csm key kek list`")
+		return nil, fault.New(fault.Unavailable, "kek-sealed", "the key encryption key of this controller is sealed").
+			Do("see `csm key kek list`")
 	}
 	for _, p := range k.pairs {
 		if plain, err = p.Decrypt(ciphertext, context); err == nil {
@@ -62,14 +63,15 @@ func (k *KEK) unwrap(id, recipient string, wrapped []byte) (Secret, error) {
 	case fault.HasReason(err, "kek-sealed"):
 		return Secret{}, err
 	case err != nil:
-		return Secret{}, fault.New(fault.Refused, "wrong-kek", "the data encryption key %s is not wrapped to the key encryption key of this machine", id).
+		return Secret{}, fault.New(fault.Refused, "wrong-kek",
+			"the data encryption key %s is not wrapped to the key encryption key of this machine", id).
 			Do("if its kek folder was restored or made anew, remove this controller and join again")
 	}
 	return NewSecret(raw), nil
 }
 
-// NewRecovery makes the offline recovery key. public goes to Initialise; share is one line of text to be written down and
-// kept away from every controller: with a copy of the state it opens everything.
+// NewRecovery generates the offline recovery key. Pass public to Initialise. share is one line to write down and keep
+// away from all controllers, because it opens everything in a copy of the state.
 func NewRecovery() (public []byte, share Secret, err error) {
 	p, err := pair.New()
 	if err != nil {
@@ -94,7 +96,8 @@ func purposeContext(purpose string) []byte { return []byte("csm wrap v1\x00" + p
 func WrapFor(public []byte, purpose string, secret []byte) ([]byte, error) {
 	out, err := pair.Encrypt(public, secret, purposeContext(purpose))
 	if fault.HasReason(err, "bad-kek") {
-		return nil, fault.New(fault.Invalid, "bad-kek", "a public key of the keyring cannot be read").Do("compare the state of all controllers with `csm status --verify`")
+		return nil, fault.New(fault.Invalid, "bad-kek", "a public key of the keyring cannot be read").
+			Do("compare the state of all controllers with `csm status --verify`")
 	}
 	return out, err
 }
@@ -104,7 +107,7 @@ func (k *KEK) Unwrap(purpose string, wrapped []byte) ([]byte, error) {
 	return k.decrypt(wrapped, purposeContext(purpose))
 }
 
-// Opens says whether the key has the pair of this fingerprint.
+// Opens reports whether the key has the pair of this fingerprint.
 func (k *KEK) Opens(fingerprint string) bool {
 	k.mu.RLock()
 	defer k.mu.RUnlock()

@@ -26,8 +26,8 @@ type sealedFile struct {
 	content kekFile
 }
 
-// kekFile holds the private key set sealed by the Sealer, the public one beside it. Also has the same key sealed by others, any of which opens
-// it; programs of the first release do not read that. Next is there while the pair is replaced.
+// kekFile holds the sealed private key set and the public one. Also holds copies under other seals, which the first
+// release ignores. Next exists during a rotation.
 type kekFile struct {
 	Format int       `json:"format"`
 	Sealer string    `json:"sealer"`
@@ -57,7 +57,7 @@ func (f kekFile) all() []kekPair {
 	return out
 }
 
-// later is a Sealer that cannot seal from the first start on, and whose copies grow old.
+// later is a Sealer that is not available from the first start, and whose copies can become outdated.
 type later interface {
 	canSeal() bool
 	current(sealed []byte) bool
@@ -73,7 +73,7 @@ func sealing(sealers []Sealer) (out []Sealer) {
 	return out
 }
 
-// sealPairs gives the content of a file that each of the sealers opens.
+// sealPairs returns the content of a file that each of the sealers opens.
 func sealPairs(pairs []*pair.Pair, sealers []Sealer) (f kekFile, err error) {
 	able := sealing(sealers)
 	if len(able) == 0 {
@@ -172,7 +172,8 @@ func ReadKEK(dir string, s Sealer, also ...Sealer) (*KEK, error) {
 		return nil, fault.Wrap(err, fault.Internal, "kek-read", "the key encryption key cannot be read")
 	}
 	if err := json.Unmarshal(data, &f.content); err != nil || f.content.Format != 1 {
-		return nil, fault.New(fault.Internal, "kek-broken", "%s is not a key encryption key of this version", f.path).Do("restore the file, or remove this controller and join again")
+		return nil, fault.New(fault.Internal, "kek-broken", "%s is not a key encryption key of this version", f.path).
+			Do("restore the file, or remove this controller and join again")
 	}
 	k := &KEK{public: f.content.Public, file: f}
 	if c := k.custodial(); c != nil {
@@ -181,9 +182,9 @@ func ReadKEK(dir string, s Sealer, also ...Sealer) (*KEK, error) {
 	return k, nil
 }
 
-// Open opens the key by the first of its sealers that can. Then it has all of them seal the key, and no others, so a seal is replaced by
-// naming both for one start. Reasons: "wrong-sealer", "needs-custodians", "wrong-kek-seal" (a wrong passphrase or master key, or a changed file;
-// these cannot be told apart), "reseal" (one of them cannot seal it now; it stays sealed).
+// Open opens the key with the first sealer that can. It then seals the key with exactly the configured sealers, so
+// naming two for one start replaces a seal. Reasons: "wrong-sealer", "needs-custodians", "wrong-kek-seal" (a wrong
+// secret or a changed file, which look the same), "reseal" (a sealer is unavailable; the key stays sealed).
 func (k *KEK) Open() error {
 	if err := k.open(k.file.sealers); err != nil {
 		return err
@@ -202,7 +203,7 @@ func (k *KEK) OpenBy(kinds ...string) error {
 	return k.open(slices.DeleteFunc(slices.Clone(k.file.sealers), func(s Sealer) bool { return !slices.Contains(kinds, s.Kind()) }))
 }
 
-// Reseal has every sealer seal the open key, if one does not yet or another one did before.
+// Reseal seals the open key with every sealer, if the set of sealers has changed.
 func (k *KEK) Reseal() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -238,18 +239,20 @@ func (k *KEK) open(by []Sealer) error {
 	return nil
 }
 
-// reseal writes the file anew if its copies are not those of the sealers.
+// reseal rewrites the file unless its copies match the sealers.
 func (k *KEK) reseal() error {
 	if k.file.fresh() {
 		return nil
 	}
 	if err := k.write(k.pairs); err != nil {
-		return fault.Wrap(err, fault.Unavailable, "reseal", "the key encryption key opens, but not every seal of the configuration can seal it").Do("bring the seal back, or take it out of seal.also")
+		return fault.Wrap(err, fault.Unavailable, "reseal",
+			"the key encryption key opens, but not every seal of the configuration can seal it").
+			Do("bring the seal back, or take it out of seal.also")
 	}
 	return nil
 }
 
-// write replaces the file. Only then the key is the new pairs.
+// write replaces the file, and only then switches to the new pairs.
 func (k *KEK) write(pairs []*pair.Pair) error {
 	f, err := sealPairs(pairs, k.file.sealers)
 	if err != nil {
@@ -286,7 +289,8 @@ func (f *sealedFile) openPair(sealed kekPair, by []Sealer) (*pair.Pair, error) {
 		if len(by) > 0 {
 			want = by[0].Kind()
 		}
-		first = fault.New(fault.Invalid, "wrong-sealer", "%s is sealed by %q, the configuration says %q", f.path, sealed.Copies[0].Sealer, want).
+		first = fault.New(fault.Invalid, "wrong-sealer", "%s is sealed by %q, the configuration says %q", f.path,
+			sealed.Copies[0].Sealer, want).
 			Do("set seal.type to %s; to change the seal, name the new one in seal.also for one start", sealed.Copies[0].Sealer)
 	}
 	return nil, first
@@ -305,7 +309,7 @@ func (f *sealedFile) openBy(s Sealer, sealed, public []byte) (*pair.Pair, error)
 	return p, nil
 }
 
-// fresh says whether the file has a copy for each sealer that can seal, in their order, and no other.
+// fresh reports whether the file has a copy for each sealer that can seal, in their order, and no other.
 func (f *sealedFile) fresh() bool {
 	able := sealing(f.sealers)
 	return !slices.ContainsFunc(f.content.all(), func(p kekPair) bool {
@@ -339,7 +343,7 @@ func (k *KEK) Next() []byte {
 	return k.pairs[1].Public()
 }
 
-// Renew makes the next pair and gives its public half. What a renewal that broke off has made is used.
+// Renew generates the next pair and returns its public half. It reuses the pair of an interrupted renewal.
 func (k *KEK) Renew() ([]byte, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -355,7 +359,7 @@ func (k *KEK) Renew() ([]byte, error) {
 	return k.pairs[1].Public(), nil
 }
 
-// Promote forgets the present pair and goes on with the next. Nothing may be encrypted to the present one any more.
+// Promote replaces the current pair by the next. Nothing may still be encrypted to the current one.
 func (k *KEK) Promote() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -16,11 +16,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Renewals is the migration since which key encryption keys can be replaced, and custodians can open them.
+// From schema Renewals on, key encryption keys can be replaced, and custodians can open them.
 const Renewals = 220
 
-// renewalSchema: a row of keks is what a controller last said of its key, and what it was asked to do. The key itself is nowhere. next is the
-// coming public half of the recovery share; controllers keep theirs.
+// A row of keks holds a controller's last report about its key, and any open request. It never holds the key. next is
+// the recovery share's next public half; controllers store their own.
 const renewalSchema = `
 CREATE TABLE keks (
   recipient TEXT PRIMARY KEY,
@@ -46,7 +46,7 @@ CREATE TABLE custodians (
 ) STRICT;
 `
 
-// KEKs is the collection of key encryption keys, and CustodiansName the resource of who opens them.
+// KEKs is the collection of key encryption keys. CustodiansName is the resource that names the custodians.
 const (
 	KEKs           = "system/keks/"
 	DEKs           = "system/deks/"
@@ -55,7 +55,8 @@ const (
 
 func setCustodians(a *state.Apply, c *clusterv1.SetCustodians) (*clusterv1.Empty, error) {
 	if c.Set == "" || c.Need < 2 || c.Of < c.Need || c.Of > shamir.MaxShares || len(c.Public) == 0 || len(c.Public) > pair.MaxPublic {
-		return nil, fault.New(fault.Invalid, "bad-custodians", "custodians need a set of shares, at least 2 of at most %d, and a public key", shamir.MaxShares)
+		return nil, fault.New(fault.Invalid, "bad-custodians",
+			"custodians need a set of shares, at least 2 of at most %d, and a public key", shamir.MaxShares)
 	}
 	_, err := a.Exec(`INSERT OR REPLACE INTO custodians (id, share_set, need, total, public, create_ms) VALUES (1, ?, ?, ?, ?, ?)`,
 		c.Set, c.Need, c.Of, c.Public, a.Now.UnixMilli())
@@ -63,7 +64,7 @@ func setCustodians(a *state.Apply, c *clusterv1.SetCustodians) (*clusterv1.Empty
 	return &clusterv1.Empty{}, err
 }
 
-// giveShare only records. A share that the controller did not take is a command that is refused: the audit log says so.
+// giveShare only creates an audit entry. A rejected share is recorded as a refused command.
 func giveShare(a *state.Apply, c *clusterv1.GiveCustodianShare) (*clusterv1.Empty, error) {
 	if c.RefusedReason != "" {
 		return nil, fault.New(fault.Refused, c.RefusedReason, "%s", c.RefusedMessage)
@@ -102,7 +103,8 @@ func askRotation(a *state.Apply, c *clusterv1.AskKekRotation) (*clusterv1.Empty,
 			return nil, err
 		}
 		if n == 0 || name == RecoveryRecipient {
-			return nil, fault.New(fault.NotFound, "no-kek", "there is no controller %.63q that can open the data encryption keys", name).Do("see `csm key kek list`")
+			return nil, fault.New(fault.NotFound, "no-kek", "there is no controller %.63q that can open the data encryption keys", name).
+				Do("see `csm key kek list`")
 		}
 	}
 	for _, name := range c.Controllers {
@@ -130,13 +132,14 @@ func replaceRecovery(a *state.Apply, c *clusterv1.ReplaceRecoveryKey) (*clusterv
 		return nil, err
 	}
 	if bytes.Equal(now, c.Public) {
-		return nil, fault.New(fault.Conflict, "same-share", "this is the present recovery share").Do("make a new one: `csm key recovery replace --out FILE`")
+		return nil, fault.New(fault.Conflict, "same-share", "this is the present recovery share").
+			Do("make a new one: `csm key recovery replace --out FILE`")
 	}
 	return &clusterv1.Empty{}, ask(a, RecoveryRecipient, c.Public)
 }
 
-// rewrapDeks replaces the wraps of one recipient. The last one ends the rotation. A wrap to another key than the previous one is never touched:
-// a command that was on its way for long cannot bring back a key that is forgotten.
+// rewrapDeks replaces one recipient's wraps, and the last one completes the rotation. It changes only wraps to the
+// previous key, so a delayed command cannot bring back a discarded key.
 func rewrapDeks(a *state.Apply, c *clusterv1.RewrapDeks) (*clusterv1.RewrapDeksReply, error) {
 	var asked int64
 	var next []byte
@@ -161,7 +164,8 @@ func rewrapDeks(a *state.Apply, c *clusterv1.RewrapDeks) (*clusterv1.RewrapDeksR
 		if err != nil {
 			return nil, err
 		}
-		if w.Recipient != c.Recipient || !bytes.Equal(w.RecipientPublic, public) || !recovery && !bytes.Equal(now, c.Previous) && !bytes.Equal(now, public) {
+		if w.Recipient != c.Recipient || !bytes.Equal(w.RecipientPublic, public) ||
+			!recovery && !bytes.Equal(now, c.Previous) && !bytes.Equal(now, public) {
 			return nil, fault.New(fault.Refused, "kek-changed", "%s has another key encryption key", c.Recipient)
 		}
 	}
@@ -184,11 +188,13 @@ func endRotation(a *state.Apply, recipient string, public []byte) (*clusterv1.Re
 		}
 	}
 	out := &clusterv1.RewrapDeksReply{}
-	if err := a.QueryRow(`SELECT count(*) FROM dek_wraps WHERE recipient = ? AND recipient_public <> ?`, recipient, public).Scan(&out.Left); err != nil {
+	if err := a.QueryRow(`SELECT count(*) FROM dek_wraps WHERE recipient = ? AND recipient_public <> ?`, recipient, public).
+		Scan(&out.Left); err != nil {
 		return nil, err
 	}
 	if out.Left == 0 {
-		if _, err := a.Exec(`UPDATE keks SET next = NULL, asked_ms = 0, renewed_ms = ? WHERE recipient = ?`, a.Now.UnixMilli(), recipient); err != nil {
+		if _, err := a.Exec(`UPDATE keks SET next = NULL, asked_ms = 0, renewed_ms = ? WHERE recipient = ?`,
+			a.Now.UnixMilli(), recipient); err != nil {
 			return nil, err
 		}
 	}
@@ -196,30 +202,33 @@ func endRotation(a *state.Apply, recipient string, public []byte) (*clusterv1.Re
 	return out, nil
 }
 
-// wrappedTo is the public key of a recipient to which the system's data encryption key is encrypted now; nil without one. It is the one that
-// counts: the others follow it.
+// wrappedTo returns the recipient's public key that wraps the system's data encryption key, or nil. The other wraps
+// follow that one.
 func wrappedTo(a *state.Apply, recipient string) (public []byte, err error) {
-	err = a.QueryRow(`SELECT w.recipient_public FROM dek_wraps w JOIN deks d ON d.id = w.dek WHERE w.recipient = ? AND d.zone = '' AND d.state = 'active'`, recipient).Scan(&public)
+	err = a.QueryRow(`SELECT w.recipient_public FROM dek_wraps w JOIN deks d ON d.id = w.dek WHERE w.recipient = ? AND d.zone = '' AND d.state = 'active'`,
+		recipient).
+		Scan(&public)
 	if errors.Is(err, sql.ErrNoRows) {
 		return nil, nil
 	}
 	return public, err
 }
 
-// KEKStatus is how the key encryption key of a controller stands, or that of the recovery share.
+// KEKStatus describes the key encryption key of a controller, or the recovery share.
 type KEKStatus struct {
 	// Name of the controller, or RecoveryRecipient.
 	Name string
 	// Public key to which the system's data encryption key is encrypted.
 	Public []byte
-	// Seals are the kinds of what opens it, and Custodians the set of shares. Both are empty until the controller has said so.
+	// Seals lists the kinds of seal, and Custodians the set of shares. Both are empty until the controller reports
+	// them.
 	Seals      []string
 	Custodians string
 	// SealedSince is zero while the controller can use it. Have of Need custodians have given their shares.
 	SealedSince time.Time
 	Have, Need  int
 	Problem     string
-	// Asked is when another key pair was requested; zero when it has that.
+	// Asked is when a new key pair was requested, or zero if no request is open.
 	Asked                time.Time
 	AskedBy, AskedReason string
 	// Renewed is when it was last replaced.
@@ -229,7 +238,8 @@ type KEKStatus struct {
 // KEKStatuses are those of all controllers that can open the data encryption keys, and of the recovery share, by name.
 func (k *Keyring) KEKStatuses(ctx context.Context) (out []KEKStatus, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		out, err = state.Collect(ctx, q, scanKEK, `SELECT w.recipient, w.recipient_public, coalesce(k.seals, ''), coalesce(k.custodians, ''), coalesce(k.sealed_ms, 0), coalesce(k.have, 0), coalesce(k.need, 0),
+		out, err = state.Collect(ctx, q, scanKEK,
+			`SELECT w.recipient, w.recipient_public, coalesce(k.seals, ''), coalesce(k.custodians, ''), coalesce(k.sealed_ms, 0), coalesce(k.have, 0), coalesce(k.need, 0),
 			coalesce(k.problem, ''), coalesce(k.asked_ms, 0), coalesce(k.asked_by, ''), coalesce(k.asked_reason, ''), coalesce(k.renewed_ms, 0)
 			FROM dek_wraps w JOIN deks d ON d.id = w.dek LEFT JOIN keks k ON k.recipient = w.recipient WHERE d.zone = '' AND d.state = 'active' ORDER BY w.recipient`)
 		return err
@@ -240,7 +250,8 @@ func (k *Keyring) KEKStatuses(ctx context.Context) (out []KEKStatus, err error) 
 func scanKEK(row state.Scanner) (s KEKStatus, err error) {
 	var seals string
 	var sealed, asked, renewed int64
-	err = row.Scan(&s.Name, &s.Public, &seals, &s.Custodians, &sealed, &s.Have, &s.Need, &s.Problem, &asked, &s.AskedBy, &s.AskedReason, &renewed)
+	err = row.Scan(&s.Name, &s.Public, &seals, &s.Custodians, &sealed, &s.Have, &s.Need, &s.Problem, &asked, &s.AskedBy,
+		&s.AskedReason, &renewed)
 	s.Seals, s.SealedSince, s.Asked, s.Renewed = strings.Fields(seals), state.Time(sealed), state.Time(asked), state.Time(renewed)
 	return s, err
 }
@@ -249,7 +260,8 @@ func scanKEK(row state.Scanner) (s KEKStatus, err error) {
 func (k *Keyring) NamedCustodians(ctx context.Context) (c Custodians, since time.Time, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		var ms int64
-		err := q.QueryRowContext(ctx, `SELECT share_set, need, total, public, create_ms FROM custodians`).Scan(&c.Set, &c.Need, &c.Of, &c.Public, &ms)
+		err := q.QueryRowContext(ctx, `SELECT share_set, need, total, public, create_ms FROM custodians`).
+			Scan(&c.Set, &c.Need, &c.Of, &c.Public, &ms)
 		since = state.Time(ms)
 		if errors.Is(err, sql.ErrNoRows) {
 			return nil

@@ -1,10 +1,9 @@
-// Package keyring owns where private keys live. A software key is sealed under a data encryption key (DEK, AES-256-GCM);
-// the DEK is wrapped (HPKE) to a key encryption key (KEK) that was born on each controller and never leaves it, and to
-// one offline recovery recipient. Only sealed bytes and public keys reach the log.
+// Package keyring stores private keys. A software key is sealed under a data encryption key (DEK, AES-256-GCM). The DEK
+// is wrapped (HPKE) to each controller's key encryption key (KEK), which never leaves that controller, and to one
+// offline recovery key. Only sealed bytes and public keys reach the log.
 //
-// It refuses to seal or sign before it has opened a canary with each DEK, and it never returns a private key: callers
-// get a Signer. Its invariant: whatever stands in the replicated state opens only on a machine that holds a KEK to
-// which an administrator had the DEK wrapped.
+// It neither seals nor signs until it has opened a canary with each DEK. It never returns a private key: callers get a
+// Signer. The replicated state can be decrypted only with a KEK for which an administrator had the DEK wrapped.
 package keyring
 
 import (
@@ -35,7 +34,7 @@ type Store interface {
 	View(ctx context.Context, fn func(ctx context.Context, q state.Querier) error) error
 }
 
-// Signer signs with a key of the ring. The software kind holds the opened key in memory; a token or a vault is asked at
+// Signer signs with a key of the keyring. A software signer holds the key in memory. A token or Vault is called for
 // each signature and may fail.
 type Signer interface {
 	crypto.Signer
@@ -61,7 +60,7 @@ type Keyring struct {
 	holders map[string]Holder
 	// uses is nil where nothing can be recorded: offline, and in a trial restore.
 	uses UseLog
-	// unsealing keeps an older look at the state from replacing a newer one.
+	// unsealing prevents an older read of the state from replacing a newer one.
 	unsealing sync.Mutex
 
 	mu      sync.RWMutex
@@ -77,7 +76,8 @@ type dek struct {
 // New makes the keyring of a controller, sealed. recipient is the controller's name, or RecoveryRecipient for a ring that
 // is opened with the recovery share.
 func New(store Store, log state.Log, kek *KEK, recipient string) *Keyring {
-	return &Keyring{store: store, log: log, kek: kek, recipient: recipient, deks: map[string]dek{}, signers: map[string]Signer{}, holders: map[string]Holder{}}
+	return &Keyring{store: store, log: log, kek: kek, recipient: recipient, deks: map[string]dek{},
+		signers: map[string]Signer{}, holders: map[string]Holder{}}
 }
 
 // Public is this controller's KEK, public part: what WrapFor takes on an unsealed controller.
@@ -86,7 +86,7 @@ func (k *Keyring) Public() []byte { return k.kek.Public() }
 func (k *Keyring) propose(ctx context.Context, p state.Proposal) error {
 	switch p.Command.(type) {
 	case *clusterv1.CreateKey, *clusterv1.HoldKey:
-		p.ID = rand.Text() // a repeated request has made another key: the outcome of the first one must not answer for it
+		p.ID = rand.Text() // a repeated request has generated a different key, so it must not get the first outcome
 	}
 	_, err := k.log.Propose(ctx, p)
 	return err
@@ -118,7 +118,7 @@ func (k *Keyring) Initialise(ctx context.Context, actor string, recoveryPublic [
 	return k.Unseal(ctx)
 }
 
-// Unsealed says whether keys can be used now.
+// Unsealed reports whether keys can be used now.
 func (k *Keyring) Unsealed() bool {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
@@ -126,7 +126,8 @@ func (k *Keyring) Unsealed() bool {
 }
 
 func sealed() error {
-	return fault.New(fault.Unavailable, "sealed", "this controller is sealed: no data encryption key is wrapped to it or its key encryption key does not open").
+	return fault.New(fault.Unavailable, "sealed",
+		"this controller is sealed: no data encryption key is wrapped to it or its key encryption key does not open").
 		Do("on an unsealed controller approve this one with `csm system controllers`, then `csm-controller unseal` here")
 }
 
@@ -141,7 +142,9 @@ func (k *Keyring) Unseal(ctx context.Context) error {
 	}
 	var rows []row
 	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		rs, err := q.QueryContext(ctx, `SELECT d.id, w.wrapped, d.canary FROM dek_wraps w JOIN deks d ON d.id = w.dek WHERE w.recipient = ? ORDER BY d.id`, k.recipient)
+		rs, err := q.QueryContext(ctx,
+			`SELECT d.id, w.wrapped, d.canary FROM dek_wraps w JOIN deks d ON d.id = w.dek WHERE w.recipient = ? ORDER BY d.id`,
+			k.recipient)
 		if err != nil {
 			return err
 		}
@@ -177,7 +180,7 @@ func (k *Keyring) Unseal(ctx context.Context) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for id := range k.deks {
-		if _, stays := opened[id]; !stays { // shredded: nothing that it opened stays in use
+		if _, stays := opened[id]; !stays { // shredded, so drop everything that it decrypted
 			clear(k.signers)
 			k.deks[id].raw.Zero()
 		}
@@ -212,7 +215,7 @@ func (k *Keyring) Open(ctx context.Context, aad string, blob []byte) (Secret, er
 	return NewSecret(plain), nil
 }
 
-// Current says whether a blob is sealed under the active data encryption key, which is replaced when a controller is removed.
+// Current reports whether a blob is sealed under the active data encryption key, which is replaced when a controller is removed.
 func (k *Keyring) Current(ctx context.Context, blob []byte) (bool, error) {
 	id, _, err := split(blob)
 	if err != nil {
@@ -223,7 +226,8 @@ func (k *Keyring) Current(ctx context.Context, blob []byte) (bool, error) {
 }
 
 func unsealable(what string) error {
-	return fault.New(fault.Internal, "unsealable", "what is sealed as %.200q does not open: it was changed, moved, or sealed under another key", what).
+	return fault.New(fault.Internal, "unsealable",
+		"what is sealed as %.200q does not open: it was changed, moved, or sealed under another key", what).
 		Do("compare the state of all controllers with `csm status --verify`")
 }
 
@@ -358,7 +362,7 @@ func (k *Keyring) keep(ctx context.Context, name string, key crypto.Signer, acto
 	return KeyInfo{Name: name, Kind: kindSoftware, Algorithm: alg, Public: key.Public()}, nil
 }
 
-// Signer gives the signer of a key. The first call opens the key; later ones take a read lock only.
+// Signer returns the signer of a key. The first call opens the key; later ones take a read lock only.
 func (k *Keyring) Signer(ctx context.Context, name string) (Signer, error) {
 	k.mu.RLock()
 	s, ok := k.signers[name]

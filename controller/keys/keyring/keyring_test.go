@@ -169,8 +169,9 @@ func TestASealedKeyMovedToAnotherNameDoesNotOpen(t *testing.T) {
 	must(t, l.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		return q.QueryRowContext(ctx, `SELECT dek, sealed FROM keys`).Scan(&dek, &blob)
 	}))
-	_, err = l.Propose(ctx, state.Proposal{Actor: "thief", Command: &clusterv1.CreateKey{Kind: "software", Algorithm: "P-384", Public: []byte{1},
-		Key: &clusterv1.SealedKey{Name: "mine", Dek: dek, Sealed: blob}}})
+	_, err = l.Propose(ctx,
+		state.Proposal{Actor: "thief", Command: &clusterv1.CreateKey{Kind: "software", Algorithm: "P-384", Public: []byte{1},
+			Key: &clusterv1.SealedKey{Name: "mine", Dek: dek, Sealed: blob}}})
 	must(t, err)
 	_, err = one.Signer(ctx, "mine")
 	wantReason(t, err, "unsealable")
@@ -220,9 +221,11 @@ func TestARotationThatWouldForgetAMemberIsRefused(t *testing.T) {
 		return q.QueryRowContext(ctx, `SELECT id FROM deks`).Scan(&dek)
 	}))
 	w := []*clusterv1.DekWrap{{Dek: "new", Recipient: "c1", RecipientPublic: one.Public(), Wrapped: []byte{1}}}
-	_, err := l.Propose(ctx, state.Proposal{Actor: "t", Command: &clusterv1.RotateDek{Dek: "new", Previous: dek, Canary: []byte{1}, Wraps: w}})
+	_, err := l.Propose(ctx,
+		state.Proposal{Actor: "t", Command: &clusterv1.RotateDek{Dek: "new", Previous: dek, Canary: []byte{1}, Wraps: w}})
 	wantReason(t, err, "dek-rotated") // the recovery recipient is missing
-	_, err = l.Propose(ctx, state.Proposal{Actor: "t", Command: &clusterv1.RotateDek{Dek: "new", Previous: "older", Canary: []byte{1}, Wraps: w}})
+	_, err = l.Propose(ctx,
+		state.Proposal{Actor: "t", Command: &clusterv1.RotateDek{Dek: "new", Previous: "older", Canary: []byte{1}, Wraps: w}})
 	wantReason(t, err, "dek-rotated")
 	_, err = one.CreateKey(ctx, "k", algorithm.P384, "test")
 	must(t, err)
@@ -240,8 +243,10 @@ func TestTheKEKFileOpensOnlyWithItsOwnSecret(t *testing.T) {
 	must(t, os.WriteFile(filepath.Join(creds, "short"), []byte("k"), 0o600))
 	t.Setenv("CREDENTIALS_DIRECTORY", creds)
 	for name, c := range map[string]struct{ right, wrong keyring.Sealer }{
-		"file":       {keyring.FileSealer{Path: filepath.Join(t.TempDir(), "new", "master")}, keyring.FileSealer{Path: secret(strings.Repeat("w", 32))}},
-		"passphrase": {keyring.PassphraseSealer{Path: secret("a long passphrase\n")}, keyring.PassphraseSealer{Path: secret("a long passphrasf\n")}},
+		"file": {keyring.FileSealer{Path: filepath.Join(t.TempDir(), "new", "master")},
+			keyring.FileSealer{Path: secret(strings.Repeat("w", 32))}},
+		"passphrase": {keyring.PassphraseSealer{Path: secret("a long passphrase\n")},
+			keyring.PassphraseSealer{Path: secret("a long passphrasf\n")}},
 		"credential": {keyring.CredentialSealer{Name: "csm-kek"}, keyring.CredentialSealer{Name: "other"}},
 	} {
 		dir := filepath.Join(t.TempDir(), "kek")
@@ -303,14 +308,16 @@ func TestASecretFileThatOthersMayReadIsRefused(t *testing.T) {
 }
 
 func TestTheConfigurationNamesASealerOrIsRefused(t *testing.T) {
-	for _, c := range []keyring.SealConfig{{Type: "file", Path: "/x"}, {Type: "systemd-credential", Name: "n"}, {Type: "passphrase", Path: "/x"}} {
+	for _, c := range []keyring.SealConfig{{Type: "file", Path: "/x"}, {Type: "systemd-credential", Name: "n"},
+		{Type: "passphrase", Path: "/x"}} {
 		s, err := keyring.NewSealer(c)
 		must(t, err)
 		if s.Kind() != c.Type {
 			t.Errorf("%v became %s", c, s.Kind())
 		}
 	}
-	for _, c := range []keyring.SealConfig{{}, {Type: "file"}, {Type: "systemd-credential", Name: "../x"}, {Type: "passphrase"}, {Type: "plain", Path: "/x"}} {
+	for _, c := range []keyring.SealConfig{{}, {Type: "file"}, {Type: "systemd-credential", Name: "../x"},
+		{Type: "passphrase"}, {Type: "plain", Path: "/x"}} {
 		_, err := keyring.NewSealer(c)
 		wantReason(t, err, "bad-seal")
 	}
@@ -327,8 +334,10 @@ func TestASecretIsNeverPrinted(t *testing.T) {
 	must(t, err)
 	signer, err := r.Signer(ctx, "k")
 	must(t, err)
-	all := fmt.Sprintf("%v %s %q %x %d %+v %#v %v %+v", s, s, s, s, s, s, s, struct{ S keyring.Secret }{s}, signer) + string(j) + log.String()
-	if strings.Contains(all, "hunter2") || strings.Contains(all, fmt.Sprintf("%x", "hunter2")) || !strings.Contains(all, "[redacted]") || strings.Contains(all, "D:") {
+	all := fmt.Sprintf("%v %s %q %x %d %+v %#v %v %+v", s, s, s, s, s, s, s, struct{ S keyring.Secret }{s}, signer) +
+		string(j) + log.String()
+	if strings.Contains(all, "hunter2") || strings.Contains(all, fmt.Sprintf("%x", "hunter2")) ||
+		!strings.Contains(all, "[redacted]") || strings.Contains(all, "D:") {
 		t.Error(all)
 	}
 	copied := s

@@ -1,10 +1,8 @@
 package keyring
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"sort"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -13,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// WrapFor gives another controller every DEK: an audited act of its own, after an administrator compared Fingerprint of
-// kekPublic. Only an unsealed controller can do it. Again with the same key is harmless; another key for a name that has
-// wraps is refused with reason "kek-changed".
+// WrapFor wraps every DEK for another controller, after an administrator has compared the Fingerprint of kekPublic. It
+// is audited, and needs an unsealed controller. A repeat with the same key is harmless. A different key for the same
+// name is refused with reason "kek-changed".
 func (k *Keyring) WrapFor(ctx context.Context, controllerName string, kekPublic []byte, actor string) error {
 	if !k.Unsealed() {
 		return sealed()
@@ -23,7 +21,7 @@ func (k *Keyring) WrapFor(ctx context.Context, controllerName string, kekPublic 
 	return again(func() error { return k.wrapAll(ctx, controllerName, kekPublic, actor) })
 }
 
-// again repeats what met a data encryption key that was made meanwhile.
+// again retries an operation that lost a race with a new data encryption key.
 func again(do func() error) (err error) {
 	for range 4 {
 		if err = do(); !fault.HasReason(err, "dek-rotated") {
@@ -66,14 +64,14 @@ type Rotation struct {
 	DEK string
 	// Resealed counts the keys put under it.
 	Resealed int
-	// Exposed names the keys that the removed controller could open while it was a member. A new DEK does not take that
-	// knowledge away: their issuers are to be re-keyed if the controller was not trusted to forget.
+	// Exposed names the keys that the removed controller could open. A new DEK does not undo that, so rekey their
+	// issuers if the controller may be compromised.
 	Exposed []string
 }
 
-// Rotate replaces the active DEKs of the system and of each tenant, and encrypts every signing key anew. The recipient removed gets no new DEK and
-// loses its old ones; an empty name removes nobody. The others keep the old DEKs, because older blobs need them.
-// It is safe to call again after a failure.
+// Rotate replaces the active DEKs of the system and of each tenant, and re-encrypts every signing key. The recipient
+// removed, if not empty, gets no new DEK and loses its old ones. The others keep the old DEKs for older blobs. It is
+// safe to call again after a failure.
 func (k *Keyring) Rotate(ctx context.Context, removed, actor, reason string) (Rotation, error) {
 	if removed == k.recipient || removed == RecoveryRecipient {
 		return Rotation{}, fault.New(fault.Invalid, "bad-recipient", "%q cannot be removed from here", removed).Do("ask another controller")
@@ -81,17 +79,12 @@ func (k *Keyring) Rotate(ctx context.Context, removed, actor, reason string) (Ro
 	if err := k.Unseal(ctx); err != nil {
 		return Rotation{}, err
 	}
-	all, err := k.DataKeys(ctx)
+	all, err := k.ActiveDataKeys(ctx)
 	if err != nil {
 		return Rotation{}, err
 	}
 	var out Rotation
-	// The system's goes last: as long as it is wrapped to the one that leaves, the removal is not finished.
-	slices.SortFunc(all, func(a, b DataKey) int { return cmp.Compare(b.Scope, a.Scope) })
 	for _, d := range all {
-		if d.State != "active" {
-			continue
-		}
 		if err = again(func() error { out.DEK, err = k.rotateOne(ctx, d, removed, actor, reason); return err }); err != nil {
 			return out, err
 		}
@@ -137,7 +130,8 @@ func (k *Keyring) rotateOne(ctx context.Context, old DataKey, removed, actor, re
 		}
 		cmd.Wraps = append(cmd.Wraps, w)
 	}
-	if err := k.propose(ctx, state.Proposal{Command: cmd, Actor: actor, Tenant: resource.Segment(old.Scope, "tenants"), Reason: reason}); err != nil {
+	if err := k.propose(ctx,
+		state.Proposal{Command: cmd, Actor: actor, Tenant: resource.Segment(old.Scope, "tenants"), Reason: reason}); err != nil {
 		return "", err
 	}
 	return id, k.Unseal(ctx)
@@ -162,7 +156,7 @@ func (k *Keyring) recipients(ctx context.Context, dek string) (out []*clusterv1.
 	return out, err
 }
 
-// Recipient is who can open the data encryption key, and with it all that is sealed.
+// Recipient can open the data encryption key, and with it everything that is sealed.
 type Recipient struct {
 	// Name of a controller, or RecoveryRecipient.
 	Name string
@@ -170,7 +164,7 @@ type Recipient struct {
 	Public []byte
 }
 
-// Recipients are all who can open the newest data encryption key, by name.
+// Recipients returns the recipients of the newest data encryption key, sorted by name.
 func (k *Keyring) Recipients(ctx context.Context) ([]Recipient, error) {
 	var id string
 	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
@@ -191,7 +185,9 @@ func (k *Keyring) Recipients(ctx context.Context) ([]Recipient, error) {
 func (k *Keyring) reseal(ctx context.Context, out Rotation, removed, actor, reason string) (Rotation, error) {
 	var old []*clusterv1.SealedKey
 	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		rows, err := q.QueryContext(ctx, `SELECT name, dek, sealed FROM keys WHERE kind = ? AND dek NOT IN (SELECT id FROM deks WHERE state = 'shredded') ORDER BY name`, kindSoftware)
+		rows, err := q.QueryContext(ctx,
+			`SELECT name, dek, sealed FROM keys WHERE kind = ? AND dek NOT IN (SELECT id FROM deks WHERE state = 'shredded') ORDER BY name`,
+			kindSoftware)
 		if err != nil {
 			return err
 		}
@@ -240,7 +236,7 @@ func (k *Keyring) reseal(ctx context.Context, out Rotation, removed, actor, reas
 	return out, nil
 }
 
-// Holds says whether a data encryption key is wrapped to a recipient.
+// Holds reports whether a data encryption key is wrapped to a recipient.
 func (k *Keyring) Holds(ctx context.Context, recipient string) (held bool, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		return q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM dek_wraps WHERE recipient = ?)`, recipient).Scan(&held)

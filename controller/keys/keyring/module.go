@@ -12,13 +12,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Module registers the tables and commands.
-func Module() state.Module {
+// Module registers the tables and commands. Apply asks the guards before it shreds a key.
+func Module(guards ...ShredGuard) state.Module {
 	return state.Module{
 		Name: "keyring",
 		Migrations: []state.Migration{
 			{Number: 200, SQL: schema},
-			{Number: Protections, SQL: protectionSchema, Opens: "CA keys in HSMs and in Vault"},
+			{Number: schemaProtections, SQL: protectionSchema, Opens: "CA keys in HSMs and in Vault"},
 			{Number: Renewals, SQL: renewalSchema, Opens: "custodians, and replacement of key encryption keys and of the recovery share"},
 		},
 		Alterations: []state.Alteration{{Number: Rewraps, Opens: "`csm vault rewrap` for post-quantum keys"}},
@@ -28,9 +28,9 @@ func Module() state.Module {
 			state.Handle(r, rotate)
 			state.Handle(r, resealKeys)
 			state.Handle(r, createKey)
-			state.HandleSince(r, Protections, holdKey)
-			state.HandleSince(r, Protections, addDEK)
-			state.HandleSince(r, Protections, shredScope)
+			state.HandleSince(r, schemaProtections, holdKey)
+			state.HandleSince(r, schemaProtections, addDEK)
+			state.HandleSince(r, schemaProtections, guardedShred(guards))
 			state.HandleSince(r, Renewals, setCustodians)
 			state.HandleSince(r, Renewals, giveShare)
 			state.HandleSince(r, Renewals, reportKEK)
@@ -73,7 +73,7 @@ CREATE TABLE keys (
 ) WITHOUT ROWID;
 `
 
-// activeDEK is the key that encrypts what is new in a scope. The column zone holds the scope.
+// activeDEK returns the key that encrypts new data in a scope. The column zone holds the scope.
 func activeDEK(a *state.Apply, scope string) (string, error) {
 	var id string
 	err := a.QueryRow(`SELECT id FROM deks WHERE state = 'active' AND zone = ?`, scope).Scan(&id)
@@ -88,7 +88,8 @@ func insertDEK(a *state.Apply, id, zone string, canary []byte, wraps []*clusterv
 		return fault.New(fault.Invalid, "bad-dek", "a data encryption key needs an id, a canary and a recipient")
 	}
 	now := a.Now.UnixMilli()
-	if _, err := a.Exec(`INSERT INTO deks (id, zone, state, canary, create_time) VALUES (?, ?, 'active', ?, ?)`, id, zone, canary, now); err != nil {
+	if _, err := a.Exec(`INSERT INTO deks (id, zone, state, canary, create_time) VALUES (?, ?, 'active', ?, ?)`, id, zone,
+		canary, now); err != nil {
 		return err
 	}
 	for _, w := range wraps {
@@ -117,7 +118,8 @@ func initialise(a *state.Apply, c *clusterv1.InitialiseKeyring) (*clusterv1.Empt
 		return nil, err
 	}
 	if id != "" {
-		return nil, fault.New(fault.Conflict, "keyring-initialised", "the keyring has a data encryption key").Do("join this controller to the system instead of making a new one")
+		return nil, fault.New(fault.Conflict, "keyring-initialised", "the keyring has a data encryption key").
+			Do("join this controller to the system instead of making a new one")
 	}
 	return &clusterv1.Empty{}, insertDEK(a, c.Dek, c.Zone, c.Canary, c.Wraps)
 }
@@ -144,10 +146,10 @@ func wrapDeks(a *state.Apply, c *clusterv1.WrapDeks) (*clusterv1.Empty, error) {
 		}
 		a.Touch(state.Signalled, resource.Controller(w.Recipient))
 	}
-	if !a.InForce(Protections) {
+	if !a.InForce(schemaProtections) {
 		return &clusterv1.Empty{}, nil
 	}
-	return &clusterv1.Empty{}, completelyServed(a, c.Wraps)
+	return &clusterv1.Empty{}, checkAllKeysWrapped(a, c.Wraps)
 }
 
 // knownPublic is the public key that a recipient has; nil for a new one.
@@ -162,8 +164,8 @@ func knownPublic(a *state.Apply, recipient string) (public []byte, err error) {
 	return public, err
 }
 
-// completelyServed refuses wraps that leave out an active key: it was made after the proposer looked.
-func completelyServed(a *state.Apply, wraps []*clusterv1.DekWrap) error {
+// checkAllKeysWrapped refuses wraps that omit an active key, which was created after the proposer's read.
+func checkAllKeysWrapped(a *state.Apply, wraps []*clusterv1.DekWrap) error {
 	active, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT id FROM deks WHERE state = 'active' ORDER BY id`)
 	if err != nil {
 		return err
@@ -190,8 +192,9 @@ func rotate(a *state.Apply, c *clusterv1.RotateDek) (*clusterv1.Empty, error) {
 		}
 	}
 	if c.RemoveRecipient != "" {
-		// The key of the system goes last: a removal that breaks off before is noticed by the wraps that are left.
-		if _, err := a.Exec(`DELETE FROM dek_wraps WHERE recipient = ? AND (? = '' OR dek IN (SELECT id FROM deks WHERE zone = ?))`, c.RemoveRecipient, c.Zone, c.Zone); err != nil {
+		// The system's key goes last, so that the remaining wraps reveal an interrupted removal.
+		if _, err := a.Exec(`DELETE FROM dek_wraps WHERE recipient = ? AND (? = '' OR dek IN (SELECT id FROM deks WHERE zone = ?))`,
+			c.RemoveRecipient, c.Zone, c.Zone); err != nil {
 			return nil, err
 		}
 		if a.InForce(Renewals) {
@@ -200,7 +203,7 @@ func rotate(a *state.Apply, c *clusterv1.RotateDek) (*clusterv1.Empty, error) {
 			}
 		}
 	}
-	if err := everyoneServed(a, id, c.Wraps); err != nil {
+	if err := checkAllRecipients(a, id, c.Wraps); err != nil {
 		return nil, err
 	}
 	if _, err := a.Exec(`UPDATE deks SET state = 'retired' WHERE id = ?`, id); err != nil {
@@ -210,9 +213,8 @@ func rotate(a *state.Apply, c *clusterv1.RotateDek) (*clusterv1.Empty, error) {
 	return &clusterv1.Empty{}, insertDEK(a, c.Dek, c.Zone, c.Canary, c.Wraps)
 }
 
-// everyoneServed refuses a rotation that would leave a present recipient without the new key: it was admitted, or its own key was replaced,
-// between the proposer's look and this entry.
-func everyoneServed(a *state.Apply, previous string, wraps []*clusterv1.DekWrap) error {
+// checkAllRecipients refuses a rotation that omits a recipient, which joined or changed its key after the proposer's read.
+func checkAllRecipients(a *state.Apply, previous string, wraps []*clusterv1.DekWrap) error {
 	rows, err := a.Query(`SELECT recipient, recipient_public FROM dek_wraps WHERE dek = ? ORDER BY recipient`, previous)
 	if err != nil {
 		return err
@@ -242,7 +244,8 @@ func resealKeys(a *state.Apply, c *clusterv1.ResealKeys) (*clusterv1.Empty, erro
 		} else if !fits {
 			return nil, fault.New(fault.Stale, "dek-rotated", "keys are put under the active data encryption key only").Do("try again")
 		}
-		res, err := a.Exec(`UPDATE keys SET dek = ?, sealed = ?, revision = ? WHERE name = ? AND kind = 'software'`, k.Dek, k.Sealed, int64(a.Index), k.Name)
+		res, err := a.Exec(`UPDATE keys SET dek = ?, sealed = ?, revision = ? WHERE name = ? AND kind = 'software'`, k.Dek,
+			k.Sealed, int64(a.Index), k.Name)
 		if err != nil {
 			return nil, err
 		}
@@ -256,7 +259,7 @@ func resealKeys(a *state.Apply, c *clusterv1.ResealKeys) (*clusterv1.Empty, erro
 	return &clusterv1.Empty{}, nil
 }
 
-// sealsFor says whether a key is sealed under a key that is active for it: that of its tenant, or of the system.
+// sealsFor reports whether a key is sealed under a key that is active for it: that of its tenant, or of the system.
 func sealsFor(a *state.Apply, k *clusterv1.SealedKey) (bool, error) {
 	for _, scope := range []string{scopeOf(k.Name), ""} {
 		id, err := activeDEK(a, scope)
@@ -277,10 +280,11 @@ func createKey(a *state.Apply, c *clusterv1.CreateKey) (*clusterv1.Empty, error)
 	} else if !fits {
 		return nil, fault.New(fault.Stale, "dek-rotated", "a key is sealed under the active data encryption key only").Do("try again")
 	}
-	return insertKey(a, keyRow{name: k.Name, tenant: c.Tenant, zone: c.Zone, kind: c.Kind, algorithm: c.Algorithm, public: c.Public, dek: k.Dek, sealed: k.Sealed})
+	return insertKey(a, keyRow{name: k.Name, tenant: c.Tenant, zone: c.Zone, kind: c.Kind, algorithm: c.Algorithm,
+		public: c.Public, dek: k.Dek, sealed: k.Sealed})
 }
 
-// keyRow is a row of keys. sealed holds the key, or of a key that something else holds where to look for it.
+// keyRow is a row of keys. sealed holds the key, or the reference of a key in an HSM or Vault.
 type keyRow struct {
 	name, tenant, zone, kind, algorithm string
 	public                              []byte
@@ -290,7 +294,8 @@ type keyRow struct {
 
 func insertKey(a *state.Apply, k keyRow) (*clusterv1.Empty, error) {
 	res, err := a.Exec(`INSERT INTO keys (name, tenant, zone, kind, algorithm, public, dek, sealed, create_time, revision)
-		VALUES (?,?,?,?,?,?,?,?,?,?) ON CONFLICT DO NOTHING`, k.name, k.tenant, k.zone, k.kind, k.algorithm, k.public, k.dek, k.sealed, a.Now.UnixMilli(), int64(a.Index))
+		VALUES (?,?,?,?,?,?,?,?,?,?) ON CONFLICT DO NOTHING`, k.name, k.tenant, k.zone, k.kind, k.algorithm, k.public,
+		k.dek, k.sealed, a.Now.UnixMilli(), int64(a.Index))
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 // Purpose says for whom and for what a key in an HSM or in Vault is used. A Holder reads it from the context, and puts
 // it into the record of the use.
 type Purpose struct {
-	// Actor asked for it. Empty: CSM acts by itself.
+	// Actor requested the use. It is empty if CSM acts by itself.
 	Actor string
 	// Key is the name of the key. The keyring sets it.
 	Key string
@@ -42,7 +42,7 @@ func CertificatePurpose(actor string, template *x509.Certificate) Purpose {
 
 type purposeKey struct{}
 
-// WithPurpose gives a context that carries a purpose to a Holder.
+// WithPurpose returns a context that carries a purpose to a Holder.
 func WithPurpose(ctx context.Context, p Purpose) context.Context {
 	return context.WithValue(ctx, purposeKey{}, p)
 }
@@ -54,7 +54,7 @@ func PurposeOf(ctx context.Context) Purpose {
 	return p
 }
 
-// For gives a signer whose uses are recorded with a purpose. A software key, or nil, comes back as it is.
+// For returns a signer whose uses are recorded with a purpose. A software key, or nil, comes back as it is.
 func For(s Signer, p Purpose) Signer {
 	h, ok := s.(*held)
 	if !ok {
@@ -65,7 +65,7 @@ func For(s Signer, p Purpose) Signer {
 	return &bound
 }
 
-// describe gives the context for one use of the key.
+// describe returns the context for one use of the key.
 func (h *held) describe(ctx context.Context) context.Context {
 	p := h.purpose
 	p.Key = h.name
@@ -90,7 +90,7 @@ func AwaitRecord(ctx context.Context, s Signer) error {
 	return nil
 }
 
-// Recorded gives a signer that calls AwaitRecord after each signature.
+// Recorded returns a signer that calls AwaitRecord after each signature.
 func Recorded(ctx context.Context, s Signer) crypto.Signer {
 	if _, ok := s.(*held); ok {
 		return recorded{s, ctx}

@@ -34,10 +34,11 @@ func (k *Keyring) SetCustodians(ctx context.Context, c Custodians, actor, reason
 	if err := pair.CheckPublic(c.Public); err != nil {
 		return err
 	}
-	return k.propose(ctx, state.Proposal{Command: &clusterv1.SetCustodians{Set: c.Set, Need: uint32(c.Need), Of: uint32(c.Of), Public: c.Public}, Actor: actor, Reason: reason})
+	return k.propose(ctx, state.Proposal{Command: &clusterv1.SetCustodians{Set: c.Set, Need: uint32(c.Need),
+		Of: uint32(c.Of), Public: c.Public}, Actor: actor, Reason: reason})
 }
 
-// ReplaceRecovery gives the recovery share another key. The old share opens nothing of this state afterwards.
+// ReplaceRecovery returns the recovery share another key. The old share opens nothing of this state afterwards.
 func (k *Keyring) ReplaceRecovery(ctx context.Context, public []byte, actor, reason string) error {
 	if !k.Unsealed() {
 		return sealed()
@@ -45,25 +46,27 @@ func (k *Keyring) ReplaceRecovery(ctx context.Context, public []byte, actor, rea
 	if err := pair.CheckPublic(public); err != nil {
 		return err
 	}
-	if err := k.propose(ctx, state.Proposal{Command: &clusterv1.ReplaceRecoveryKey{Public: public}, Actor: actor, Reason: reason}); err != nil {
+	if err := k.propose(ctx,
+		state.Proposal{Command: &clusterv1.ReplaceRecoveryKey{Public: public}, Actor: actor, Reason: reason}); err != nil {
 		return err
 	}
 	return k.FinishRecovery(ctx, time.Time{})
 }
 
-// wish is what a recipient's key is to become.
-type wish struct {
+// kekRotation describes a requested change of a recipient's key.
+type kekRotation struct {
 	asked         time.Time
 	next          []byte
 	actor, reason string
-	// publics are the keys to which data encryption keys are encrypted for it now.
+	// publics holds the recipient's keys that currently wrap data encryption keys.
 	publics [][]byte
 }
 
-func (k *Keyring) wishOf(ctx context.Context, recipient string) (w wish, err error) {
+func (k *Keyring) wishOf(ctx context.Context, recipient string) (w kekRotation, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		var asked int64
-		err := q.QueryRowContext(ctx, `SELECT asked_ms, next, asked_by, asked_reason FROM keks WHERE recipient = ?`, recipient).Scan(&asked, &w.next, &w.actor, &w.reason)
+		err := q.QueryRowContext(ctx, `SELECT asked_ms, next, asked_by, asked_reason FROM keks WHERE recipient = ?`, recipient).
+			Scan(&asked, &w.next, &w.actor, &w.reason)
 		if err != nil && !errors.Is(err, sql.ErrNoRows) {
 			return err
 		}
@@ -75,7 +78,8 @@ func (k *Keyring) wishOf(ctx context.Context, recipient string) (w wish, err err
 	return w, err
 }
 
-// FinishRecovery encrypts what is left to a recovery share that was replaced before a time; zero: whenever.
+// FinishRecovery completes a replacement of the recovery share that began before the given time, or at any time if it
+// is zero.
 func (k *Keyring) FinishRecovery(ctx context.Context, before time.Time) error {
 	w, err := k.wishOf(ctx, RecoveryRecipient)
 	if err != nil || w.asked.IsZero() || !before.IsZero() && w.asked.After(before) {
@@ -87,10 +91,12 @@ func (k *Keyring) FinishRecovery(ctx context.Context, before time.Time) error {
 	return nil
 }
 
-// RenewKEK replaces the key pair of this controller if that was requested. Killed at any point, it goes on at the next call.
+// RenewKEK replaces this controller's key pair if that was requested. After a crash at any point, the next call
+// continues.
 //
-// The old pair stays until the state of this very controller has nothing that is encrypted to it: should all others be lost at that moment, it
-// still opens its keys. A new pair is never thrown away, because a command that encrypts to it may still be on its way.
+// The old pair stays until this controller's own state has nothing encrypted to it, so that the controller can still
+// open its keys if all others are lost. A new pair is never discarded, because a command that encrypts to it may still
+// be in flight.
 func (k *Keyring) RenewKEK(ctx context.Context) error {
 	if !k.Unsealed() {
 		return nil
@@ -117,15 +123,15 @@ func (k *Keyring) RenewKEK(ctx context.Context) error {
 	return nil
 }
 
-// only says whether every data encryption key is encrypted to this key.
-func (w wish) only(public []byte) bool {
+// only reports whether every data encryption key is encrypted to this key.
+func (w kekRotation) only(public []byte) bool {
 	return len(w.publics) == 1 && bytes.Equal(w.publics[0], public)
 }
 
 // rewrapAtOnce bounds the data encryption keys of one command.
 const rewrapAtOnce = 100
 
-func (k *Keyring) rewrap(ctx context.Context, recipient string, previous, next []byte, w wish) error {
+func (k *Keyring) rewrap(ctx context.Context, recipient string, previous, next []byte, w kekRotation) error {
 	for {
 		if err := k.Unseal(ctx); err != nil { // data encryption keys that others made since
 			return err
@@ -133,7 +139,8 @@ func (k *Keyring) rewrap(ctx context.Context, recipient string, previous, next [
 		var ids []string
 		err := k.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 			// The system's goes first: it says which key the recipient has.
-			ids, err = state.Collect(ctx, q, state.Text, `SELECT w.dek FROM dek_wraps w JOIN deks d ON d.id = w.dek WHERE w.recipient = ? AND w.recipient_public <> ?
+			ids, err = state.Collect(ctx, q, state.Text,
+				`SELECT w.dek FROM dek_wraps w JOIN deks d ON d.id = w.dek WHERE w.recipient = ? AND w.recipient_public <> ?
 				ORDER BY d.zone = '' AND d.state = 'active' DESC, w.dek LIMIT ?`, recipient, next, rewrapAtOnce)
 			return err
 		})

@@ -27,7 +27,8 @@ type disk struct {
 
 func newDisk(t *testing.T) (disk, *keyring.Keyring) {
 	t.Helper()
-	d := disk{t, statetest.New(t, keyring.Module(), members.Module()), filepath.Join(t.TempDir(), "kek"), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")}}
+	d := disk{t, statetest.New(t, keyring.Module(), members.Module()), filepath.Join(t.TempDir(), "kek"),
+		keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")}}
 	k, err := keyring.CreateKEK(d.dir, d.sealer)
 	must(t, err)
 	r := keyring.New(d.log.Store, d.log, k, "c1")
@@ -63,7 +64,7 @@ func TestAKeyPairIsReplacedWhereverItsControllerIsKilled(t *testing.T) {
 	before, err := os.ReadFile(filepath.Join(d.dir, "kek.json"))
 	must(t, err)
 	old := r.Public()
-	must(t, r.RenewKEK(ctx)) // nobody has asked
+	must(t, r.RenewKEK(ctx)) // no rotation was requested
 	if string(r.Public()) != string(old) {
 		t.Fatal("the pair was replaced unasked")
 	}
@@ -122,12 +123,14 @@ func TestNothingComesBackToAForgottenPair(t *testing.T) {
 		}
 	}
 	for _, to := range recipients {
-		rotation.Wraps = append(rotation.Wraps, &clusterv1.DekWrap{Dek: "new", Recipient: to.Name, RecipientPublic: to.Public, Wrapped: []byte("x")})
+		rotation.Wraps = append(rotation.Wraps,
+			&clusterv1.DekWrap{Dek: "new", Recipient: to.Name, RecipientPublic: to.Public, Wrapped: []byte("x")})
 	}
 	must(t, r.RotateKEKs(ctx, []string{"c1"}, "ada", ""))
 	must(t, r.RenewKEK(ctx))
 	late(rotation, "dek-rotated")
-	back := &clusterv1.RewrapDeks{Recipient: "c1", Previous: []byte("an older one"), Wraps: []*clusterv1.DekWrap{{Dek: rotation.Previous, Recipient: "c1", RecipientPublic: old, Wrapped: []byte("x")}}}
+	back := &clusterv1.RewrapDeks{Recipient: "c1", Previous: []byte("an older one"),
+		Wraps: []*clusterv1.DekWrap{{Dek: rotation.Previous, Recipient: "c1", RecipientPublic: old, Wrapped: []byte("x")}}}
 	late(back, "no-rotation")
 	must(t, r.RotateKEKs(ctx, []string{"c1"}, "ada", ""))
 	late(back, "kek-changed")

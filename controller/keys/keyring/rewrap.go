@@ -47,7 +47,7 @@ func (k *Keyring) VaultKeys(ctx context.Context) (keys []VaultKey, err error) {
 	return keys, err
 }
 
-// storedReference reads the reference of a held key from the state. That of a cached signer may be from before a rewrap.
+// storedReference reads a held key's reference from the state. A cached signer's reference may predate a rewrap.
 func (k *Keyring) storedReference(ctx context.Context, name string) (reference []byte, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		return q.QueryRowContext(ctx, `SELECT sealed FROM keys WHERE name = ?`, name).Scan(&reference)
@@ -60,7 +60,8 @@ func (k *Keyring) ReplaceCiphertext(ctx context.Context, name string, ciphertext
 	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		known, err := state.InForce(ctx, q, Rewraps)
 		if err == nil && !known {
-			err = fault.New(fault.Unavailable, "upgrade-unfinished", "keys can be rewrapped when the upgrade is finalized").Do(state.NotFinalized)
+			err = fault.New(fault.Unavailable, "upgrade-unfinished", "keys can be rewrapped when the upgrade is finalized").
+				Do(state.NotFinalized)
 		}
 		return err
 	})

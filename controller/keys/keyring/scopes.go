@@ -57,7 +57,8 @@ type DataKey struct {
 // DataKeys lists the data encryption keys, the newest first.
 func (k *Keyring) DataKeys(ctx context.Context) (out []DataKey, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		rows, err := q.QueryContext(ctx, `SELECT id, zone, state, create_time, (SELECT count(*) FROM dek_wraps w WHERE w.dek = d.id), (SELECT count(*) FROM keys k WHERE k.dek = d.id)
+		rows, err := q.QueryContext(ctx,
+			`SELECT id, zone, state, create_time, (SELECT count(*) FROM dek_wraps w WHERE w.dek = d.id), (SELECT count(*) FROM keys k WHERE k.dek = d.id)
 			FROM deks d ORDER BY create_time DESC, id`)
 		if err != nil {
 			return err
@@ -77,8 +78,8 @@ func (k *Keyring) DataKeys(ctx context.Context) (out []DataKey, err error) {
 	return out, err
 }
 
-// activeFor gives the data encryption key for what is new in a scope. A tenant gets one of its own at its first key, once every controller
-// runs a release that knows such keys; until then the system's serves.
+// activeFor returns the data encryption key for new data in a scope. A tenant gets its own with its first key, once all
+// controllers support that. Until then it uses the system's.
 func (k *Keyring) activeFor(ctx context.Context, scope string) (string, dek, error) {
 	if scope == "" {
 		return k.active(ctx, "")
@@ -86,7 +87,7 @@ func (k *Keyring) activeFor(ctx context.Context, scope string) (string, dek, err
 	var last string
 	var known bool
 	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		if known, err = state.InForce(ctx, q, Protections); err != nil {
+		if known, err = state.InForce(ctx, q, schemaProtections); err != nil {
 			return err
 		}
 		err = q.QueryRowContext(ctx, `SELECT state FROM deks WHERE zone = ? ORDER BY state`, scope).Scan(&last)
@@ -146,15 +147,16 @@ func (k *Keyring) addScope(ctx context.Context, scope string) error {
 		}
 		cmd.Wraps = append(cmd.Wraps, w)
 	}
-	err = k.propose(ctx, state.Proposal{Command: cmd, Actor: "system", Tenant: resource.Segment(scope, "tenants"), Reason: "first key of this tenant"})
+	err = k.propose(ctx, state.Proposal{Command: cmd, Actor: "system", Tenant: resource.Segment(scope, "tenants"),
+		Reason: "first key of this tenant"})
 	if err != nil && !fault.HasReason(err, "dek-exists") { // another controller was faster
 		return err
 	}
 	return k.Unseal(ctx)
 }
 
-// Shred makes everything unreadable that the data encryption key of a tenant encrypts, on every controller and for the recovery share. It
-// cannot be undone. Copies of the state that were made before, backups above all, still hold the way to the key.
+// Shred destroys a tenant's data encryption keys for every controller and for the recovery share. It cannot be undone.
+// Earlier copies of the state, such as backups, still hold the keys.
 func (k *Keyring) Shred(ctx context.Context, tenant, actor, reason string) error {
 	if _, _, err := k.activeFor(ctx, resource.Tenant(tenant)); err != nil {
 		return err
@@ -163,7 +165,9 @@ func (k *Keyring) Shred(ctx context.Context, tenant, actor, reason string) error
 	if _, err := k.reseal(ctx, Rotation{}, "", actor, reason); err != nil {
 		return err
 	}
-	if err := k.propose(ctx, state.Proposal{Command: &clusterv1.ShredScope{Scope: resource.Tenant(tenant)}, Actor: actor, Tenant: tenant, Reason: reason}); err != nil {
+	if err := k.propose(ctx,
+		state.Proposal{Command: &clusterv1.ShredScope{Scope: resource.Tenant(tenant)}, Actor: actor, Tenant: tenant,
+			Reason: reason}); err != nil {
 		return err
 	}
 	return k.Unseal(ctx)
@@ -184,14 +188,15 @@ func addDEK(a *state.Apply, c *clusterv1.AddDek) (*clusterv1.Empty, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := everyoneServed(a, system, c.Wraps); err != nil {
+	if err := checkAllRecipients(a, system, c.Wraps); err != nil {
 		return nil, err
 	}
 	return &clusterv1.Empty{}, insertDEK(a, c.Dek, c.Scope, c.Canary, c.Wraps)
 }
 
 func shredScope(a *state.Apply, c *clusterv1.ShredScope) (*clusterv1.Empty, error) {
-	ids, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT id FROM deks WHERE zone = ? AND state != 'shredded' ORDER BY id`, c.Scope)
+	ids, err := state.Collect(a.Context(), a.Querier(), state.Text,
+		`SELECT id FROM deks WHERE zone = ? AND state != 'shredded' ORDER BY id`, c.Scope)
 	if err != nil {
 		return nil, err
 	}
@@ -199,12 +204,15 @@ func shredScope(a *state.Apply, c *clusterv1.ShredScope) (*clusterv1.Empty, erro
 		return nil, fault.New(fault.NotFound, "no-dek", "%.80q has no data encryption key", c.Scope).Do("see `csm key list`")
 	}
 	var elsewhere int
-	err = a.QueryRow(`SELECT count(*) FROM keys WHERE kind = 'software' AND tenant = ? AND dek NOT IN (SELECT id FROM deks WHERE zone = ?)`, resource.Segment(c.Scope, "tenants"), c.Scope).Scan(&elsewhere)
+	err = a.QueryRow(`SELECT count(*) FROM keys WHERE kind = 'software' AND tenant = ? AND dek NOT IN (SELECT id FROM deks WHERE zone = ?)`,
+		resource.Segment(c.Scope, "tenants"), c.Scope).
+		Scan(&elsewhere)
 	if err != nil {
 		return nil, err
 	}
 	if elsewhere > 0 {
-		return nil, fault.New(fault.Stale, "not-resealed", "%d keys of %s are encrypted by another data encryption key", elsewhere, c.Scope).Do("try again")
+		return nil, fault.New(fault.Stale, "not-resealed", "%d keys of %s are encrypted by another data encryption key",
+			elsewhere, c.Scope).Do("try again")
 	}
 	for _, id := range ids {
 		if _, err := a.Exec(`DELETE FROM dek_wraps WHERE dek = ?`, id); err != nil {
@@ -221,7 +229,9 @@ func shredScope(a *state.Apply, c *clusterv1.ShredScope) (*clusterv1.Empty, erro
 // KeysOf counts the signing keys of a tenant that are sealed in the state and can be opened.
 func (k *Keyring) KeysOf(ctx context.Context, tenant string) (n int, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		return q.QueryRowContext(ctx, `SELECT count(*) FROM keys WHERE kind = ? AND tenant = ? AND dek NOT IN (SELECT id FROM deks WHERE state = 'shredded')`, kindSoftware, tenant).Scan(&n)
+		return q.QueryRowContext(ctx,
+			`SELECT count(*) FROM keys WHERE kind = ? AND tenant = ? AND dek NOT IN (SELECT id FROM deks WHERE state = 'shredded')`,
+			kindSoftware, tenant).Scan(&n)
 	})
 	return n, err
 }

@@ -25,7 +25,8 @@ func TestShreddingATenantTakesItsKeysAndNoOthers(t *testing.T) {
 	must(t, err)
 	offline := keyring.New(l.Store, l, recovery, keyring.RecoveryRecipient)
 	must(t, offline.Unseal(ctx))
-	for who, r := range map[string]*keyring.Keyring{"the one that shredded": one, "another controller": two, "the recovery share": offline} {
+	for who, r := range map[string]*keyring.Keyring{"the one that shredded": one, "another controller": two,
+		"the recovery share": offline} {
 		if _, err := r.Signer(ctx, bluesKey); err == nil {
 			t.Errorf("%s still opens the key", who)
 		}
@@ -44,7 +45,7 @@ func TestATenantsDataKeyIsReplacedWhileItsKeysSign(t *testing.T) {
 	r, err := one.RotateTenant(ctx, "blue", "test", "yearly")
 	must(t, err)
 	if r.Resealed != 1 {
-		t.Errorf("%d keys were encrypted anew", r.Resealed)
+		t.Errorf("%d keys were encrypted again", r.Resealed)
 	}
 	signs(t, one, bluesKey)
 	all, err := one.DataKeys(ctx)
@@ -56,7 +57,8 @@ func TestATenantsDataKeyIsReplacedWhileItsKeysSign(t *testing.T) {
 			t.Errorf("%+v", d)
 		}
 	}
-	if count["tenants/blue active"] != 1 || count["tenants/blue retired"] != 1 || count["tenants/red active"] != 1 || count[" active"] != 1 {
+	if count["tenants/blue active"] != 1 || count["tenants/blue retired"] != 1 || count["tenants/red active"] != 1 ||
+		count[" active"] != 1 {
 		t.Error(count)
 	}
 }

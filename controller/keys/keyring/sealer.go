@@ -46,12 +46,14 @@ func NewSealer(c SealConfig) (Sealer, error) {
 		if c.Path != "" {
 			return FileSealer{Path: c.Path}, nil
 		}
-		return nil, fault.New(fault.Invalid, "bad-seal", "seal.type file needs seal.path").Do("set seal.path to a file outside of data_dir; it is made if it does not exist")
+		return nil, fault.New(fault.Invalid, "bad-seal", "seal.type file needs seal.path").
+			Do("set seal.path to a file outside of data_dir; it is made if it does not exist")
 	case "systemd-credential":
 		if c.Name != "" && c.Name == filepath.Base(c.Name) {
 			return CredentialSealer{Name: c.Name}, nil
 		}
-		return nil, fault.New(fault.Invalid, "bad-seal", "seal.type systemd-credential needs seal.name").Do("set seal.name to the name in LoadCredentialEncrypted= of the unit")
+		return nil, fault.New(fault.Invalid, "bad-seal", "seal.type systemd-credential needs seal.name").
+			Do("set seal.name to the name in LoadCredentialEncrypted= of the unit")
 	case "passphrase":
 		if err := algorithm.CheckFIPS("argon2id, which seal.type passphrase needs,",
 			"set seal.type to file or systemd-credential; a controller that has its key under a passphrase is removed and joins again"); err != nil {
@@ -60,9 +62,11 @@ func NewSealer(c SealConfig) (Sealer, error) {
 		if c.Path != "" {
 			return PassphraseSealer{Path: c.Path}, nil
 		}
-		return nil, fault.New(fault.Invalid, "bad-seal", "seal.type passphrase needs seal.path").Do("set seal.path to a file with mode 0600 that holds the passphrase")
+		return nil, fault.New(fault.Invalid, "bad-seal", "seal.type passphrase needs seal.path").
+			Do("set seal.path to a file with mode 0600 that holds the passphrase")
 	}
-	return nil, fault.New(fault.Invalid, "bad-seal", "seal.type %.40q is not known", c.Type).Do("use file, systemd-credential or passphrase")
+	return nil, fault.New(fault.Invalid, "bad-seal", "seal.type %.40q is not known", c.Type).
+		Do("use file, systemd-credential or passphrase")
 }
 
 // FileSealer seals by 32 random bytes in a file of mode 0600, made at the first Seal. It protects a stolen backup of the
@@ -109,7 +113,8 @@ func (s FileSealer) key() (Secret, error) {
 		return Secret{}, err
 	}
 	if len(b) != 32 {
-		return Secret{}, fault.New(fault.Invalid, "bad-master-key", "%s does not hold 32 bytes", s.Path).Do("restore the master key file; it cannot be made again")
+		return Secret{}, fault.New(fault.Invalid, "bad-master-key", "%s does not hold 32 bytes", s.Path).
+			Do("restore the master key file; it cannot be made again")
 	}
 	return NewSecret(b), nil
 }
@@ -149,7 +154,8 @@ func (s CredentialSealer) key() (Secret, error) {
 	}
 	b, err := os.ReadFile(filepath.Join(dir, s.Name))
 	if err != nil {
-		return Secret{}, fault.Wrap(err, fault.Unavailable, "no-credential", "the credential %s cannot be read", s.Name).Do("name it in the unit: LoadCredentialEncrypted=%s:…", s.Name)
+		return Secret{}, fault.Wrap(err, fault.Unavailable, "no-credential", "the credential %s cannot be read", s.Name).
+			Do("name it in the unit: LoadCredentialEncrypted=%s:…", s.Name)
 	}
 	defer clear(b)
 	if len(b) < 32 {
@@ -220,10 +226,12 @@ func (s PassphraseSealer) key(head []byte) (Secret, error) {
 	defer clear(b)
 	phrase := bytes.TrimRight(b, "\r\n")
 	if len(phrase) < minPhrase {
-		return Secret{}, fault.New(fault.Invalid, "weak-passphrase", "the passphrase in %s has %d characters, %d are needed", s.Path, len(phrase), minPhrase).
+		return Secret{}, fault.New(fault.Invalid, "weak-passphrase", "the passphrase in %s has %d characters, %d are needed",
+			s.Path, len(phrase), minPhrase).
 			Do("use a longer one before the first start")
 	}
-	return NewSecret(argon2.IDKey(phrase, head[9:9+saltLen], binary.BigEndian.Uint32(head), binary.BigEndian.Uint32(head[4:]), head[8], 32)), nil
+	return NewSecret(argon2.IDKey(phrase, head[9:9+saltLen], binary.BigEndian.Uint32(head), binary.BigEndian.Uint32(head[4:]),
+		head[8], 32)), nil
 }
 
 func gcm(key []byte) (cipher.AEAD, error) {

@@ -21,13 +21,13 @@ func (s Secret) b() []byte {
 	return *s.p
 }
 
-// Reveal is the one way out: for the hand that writes the recovery share down, and for a file that must hold it.
+// Reveal returns the bytes. Use it only to show the recovery share, or to write a file that must hold the secret.
 func (s Secret) Reveal() []byte { return s.b() }
 
 // Len is the number of bytes.
 func (s Secret) Len() int { return len(s.b()) }
 
-// Zero overwrites the bytes. The garbage collector may have moved copies before; this shortens the exposure, no more.
+// Zero overwrites the bytes. The garbage collector may have left copies, so this only shortens the exposure.
 func (s Secret) Zero() {
 	if s.p != nil {
 		clear(*s.p)

@@ -10,7 +10,7 @@ import (
 // GatherFor is how long shares are kept, from the first one on.
 const GatherFor = 15 * time.Minute
 
-// Gathering keeps the shares that custodians have handed in until there are enough, or GatherFor is over. Each person hands in one. The zero
+// Gathering keeps the custodians' shares, one for each person, until there are enough or GatherFor has passed. The zero
 // value is ready to use.
 type Gathering struct {
 	mu    sync.Mutex
@@ -38,7 +38,7 @@ func (g *Gathering) Have(now time.Time) int {
 	return len(g.given)
 }
 
-// Check says whether Add would take a share.
+// Check reports whether Add would take a share.
 func (g *Gathering) Check(now time.Time, actor string, one Share) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -49,19 +49,23 @@ func (g *Gathering) check(now time.Time, actor string, one Share) error {
 	g.expire(now)
 	for _, other := range g.given {
 		if other.share.Set() != one.Set() {
-			return fault.New(fault.Conflict, "other-share", "this share belongs to another secret than the %d that were handed in", len(g.given)).
+			return fault.New(fault.Conflict, "other-share",
+				"this share belongs to another secret than the %d that were handed in", len(g.given)).
 				Do("use shares that were made together, or wait %s", GatherFor)
 		}
 		if other.share.Number == one.Number && other.actor == actor {
-			return fault.New(fault.Conflict, "share-used", "you have handed in share %d already, and it counts", one.Number).Do("another custodian must log in and hand in his own")
+			return fault.New(fault.Conflict, "share-used", "you have handed in share %d already, and it counts", one.Number).
+				Do("another custodian must log in and hand in his own")
 		}
 		if other.share.Number == one.Number {
-			return fault.New(fault.Conflict, "share-used", "share %d was handed in already", one.Number).Do("each custodian hands in his own share")
+			return fault.New(fault.Conflict, "share-used", "share %d was handed in already", one.Number).
+				Do("each custodian hands in his own share")
 		}
 	}
 	for _, other := range g.given {
 		if other.actor == actor {
-			return fault.New(fault.Refused, "one-custodian", "you have handed in a share already").Do("another custodian must log in and hand in his own")
+			return fault.New(fault.Refused, "one-custodian", "you have handed in a share already").
+				Do("another custodian must log in and hand in his own")
 		}
 	}
 	return nil

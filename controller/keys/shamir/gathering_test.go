@@ -37,7 +37,8 @@ func TestSharesOfDifferentPeopleAreGatheredForAWhile(t *testing.T) {
 	} {
 		at = at.Add(step.after)
 		have, secret, err := g.Add(at, step.actor, step.share)
-		if step.reason != "" && !fault.HasReason(err, step.reason) || step.reason == "" && err != nil || have != step.have || string(secret) != step.secret {
+		if step.reason != "" && !fault.HasReason(err, step.reason) || step.reason == "" && err != nil || have != step.have ||
+			string(secret) != step.secret {
 			t.Errorf("%s: %d %q %v", step.what, have, secret, err)
 		}
 	}

@@ -1,8 +1,9 @@
-// Package tlstickets owns the keys of TLS session tickets that all controllers share, so that an agent's session with one of them is
-// resumed at any other, and after a restart of all: a tenth of a full handshake, when thousands of agents come back at once.
+// Package tlstickets holds the TLS session ticket keys that all controllers share. An agent can thus resume its session
+// at any controller, also after all have restarted. That costs a tenth of a full handshake when thousands of agents
+// reconnect.
 //
-// It refuses a key that replaces one younger than Fresh, unless it is to be the only one. It keeps these invariants: a key lies in the
-// state only sealed; a controller that is removed can open no ticket made after that; a key is gone after three turns.
+// It refuses to replace a key younger than Fresh, unless the new key is to be the only one. Keys are stored sealed. A
+// removed controller cannot open later tickets, and a key is deleted after three rotations.
 package tlstickets
 
 import (
@@ -22,9 +23,9 @@ import (
 )
 
 const (
-	// Turn is how old a key becomes before another takes its place.
+	// Turn is the age at which a key is replaced.
 	Turn = 12 * time.Hour
-	// Fresh is how old a key must be before another may: of two leaders that turn it at a time one is refused.
+	// Fresh is the least age of a key that may be replaced. It stops two leaders from both rotating.
 	Fresh = Turn / 2
 	// keySize is what crypto/tls takes.
 	keySize = 32
@@ -43,7 +44,7 @@ type Keyring interface {
 	Unsealed() bool
 	Seal(ctx context.Context, aad string, plaintext keyring.Secret) ([]byte, error)
 	Open(ctx context.Context, aad string, blob []byte) (keyring.Secret, error)
-	// Current says whether a blob is sealed under the active data encryption key.
+	// Current reports whether a blob is sealed under the active data encryption key.
 	Current(ctx context.Context, blob []byte) (bool, error)
 }
 
@@ -67,8 +68,8 @@ func New(read Reader, log state.Log, ring Keyring, clock clockwork.Clock) *Ticke
 	return t
 }
 
-// Config seals and opens tickets with the keys of now: its EncryptTicket and DecryptTicket are for a tls.Config's WrapSession and
-// UnwrapSession. It serves nothing else.
+// Config returns a tls.Config whose EncryptTicket and DecryptTicket use the current keys. Use them as another Config's
+// WrapSession and UnwrapSession.
 func (t *Tickets) Config() *tls.Config { return t.conf.Load() }
 
 // row is a key, newest first.
@@ -98,10 +99,11 @@ func (t *Tickets) rows(ctx context.Context) (out []row, err error) {
 	return out, err
 }
 
-// Asked says whether Load has been called. Agents that come before it cannot resume: a controller that has just started lets them wait.
+// Asked reports whether Load has been called. Until then agents could not resume, so a starting controller lets them
+// wait.
 func (t *Tickets) Asked() bool { return t.asked.Load() }
 
-// Shared says whether Load has found a key. Until then no other controller takes the tickets of this one, nor does it after a restart.
+// Shared reports whether Load has found a key. Until then, tickets work only with this process.
 func (t *Tickets) Shared() bool { return t.shared.Load() }
 
 // Load takes the keys of the state into use.
@@ -119,7 +121,8 @@ func (t *Tickets) Load(ctx context.Context) error {
 			return err
 		}
 		if plain.Len() != keySize {
-			return fault.New(fault.Internal, "bad-ticket-key", "a session ticket key has %d bytes, not %d", plain.Len(), keySize).Do("compare the state of all controllers with `csm status --verify`")
+			return fault.New(fault.Internal, "bad-ticket-key", "a session ticket key has %d bytes, not %d", plain.Len(), keySize).
+				Do("compare the state of all controllers with `csm status --verify`")
 		}
 		keys = append(keys, [keySize]byte(plain.Reveal()))
 		plain.Zero()
@@ -131,8 +134,8 @@ func (t *Tickets) Load(ctx context.Context) error {
 	return nil
 }
 
-// Turn adds a key when it is time. Any controller may call it; the leader does. After the data encryption key was replaced, because a
-// controller was removed, the new key is the only one.
+// Turn adds a key if one is due. The leader calls it. After a controller's removal has replaced the data encryption
+// key, the new key replaces all others.
 func (t *Tickets) Turn(ctx context.Context) error {
 	if !t.ring.Unsealed() {
 		return nil
@@ -160,7 +163,8 @@ func (t *Tickets) Turn(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = t.log.Propose(ctx, state.Proposal{Actor: "system", Reason: "a new session ticket key", Command: &clusterv1.AddTicketKey{Sealed: sealed, Alone: alone}})
+	_, err = t.log.Propose(ctx,
+		state.Proposal{Actor: "system", Reason: "a new session ticket key", Command: &clusterv1.AddTicketKey{Sealed: sealed, Alone: alone}})
 	if fault.HasReason(err, "ticket-key-fresh") {
 		return nil
 	}

@@ -35,7 +35,8 @@ func (w *world) must(err error) {
 
 // newWorld is two controllers over one state.
 func newWorld(t *testing.T) *world {
-	w := &world{T: t, log: statetest.New(t, keyring.Module(), tlstickets.Module()), keys: map[string]*keyring.Keyring{}, ticket: map[string]*tlstickets.Tickets{}}
+	w := &world{T: t, log: statetest.New(t, keyring.Module(), tlstickets.Module()), keys: map[string]*keyring.Keyring{},
+		ticket: map[string]*tlstickets.Tickets{}}
 	public, _, err := keyring.NewRecovery()
 	w.must(err)
 	for _, name := range []string{"c1", "c2"} {
@@ -64,7 +65,8 @@ func (w *world) meet(at string, by *ticket) bool {
 	w.Helper()
 	key, now := identitytest.Key(w), w.log.Clock.Now()
 	leaf := identitytest.New(w, now).SignFor(identity.ControllerID("csm.example", at), key.Public(), now, now.AddDate(1, 0, 0))
-	c := &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{{Certificate: [][]byte{leaf.Raw}, PrivateKey: key}}, Time: w.log.Clock.Now}
+	c := &tls.Config{MinVersion: tls.VersionTLS13,
+		Certificates: []tls.Certificate{{Certificate: [][]byte{leaf.Raw}, PrivateKey: key}}, Time: w.log.Clock.Now}
 	c.WrapSession = func(cs tls.ConnectionState, s *tls.SessionState) ([]byte, error) {
 		return w.ticket[at].Config().EncryptTicket(cs, s)
 	}
@@ -77,7 +79,8 @@ func (w *world) meet(at string, by *ticket) bool {
 		defer theirs.Close()
 		_, _ = tls.Server(theirs, c).Write([]byte("x"))
 	}()
-	client := tls.Client(mine, &tls.Config{InsecureSkipVerify: true, ServerName: "controllers", ClientSessionCache: by, Time: w.log.Clock.Now})
+	client := tls.Client(mine,
+		&tls.Config{InsecureSkipVerify: true, ServerName: "controllers", ClientSessionCache: by, Time: w.log.Clock.Now})
 	_, err := client.Read(make([]byte, 1))
 	w.must(err)
 	return client.ConnectionState().DidResume

@@ -23,7 +23,7 @@ type breaker struct {
 	trying   bool
 }
 
-// allow gives nil when a call may go out, which then must end with done. Otherwise it gives the last failure at once.
+// allow returns nil when a call may go out, which then must end with done. Otherwise it gives the last failure at once.
 func (b *breaker) allow(now time.Time) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -32,7 +32,7 @@ func (c *cache) put(r Reference, value string, now time.Time) {
 	c.secrets[r] = kept{[]byte(value), now}
 }
 
-// get gives a copy of a secret that is not older than age.
+// get returns a copy of a secret that is not older than age.
 func (c *cache) get(r Reference, now time.Time, age time.Duration) (keyring.Secret, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

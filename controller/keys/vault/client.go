@@ -34,7 +34,7 @@ type Client struct {
 	// logins are the roles that give clusters their logins, by the cluster's full name.
 	logins map[string]loginRole
 
-	// gate lets one login or renewal happen at a time; session changes only by whoever holds it.
+	// gate serialises logins and renewals. Only its holder changes session.
 	gate    chan struct{}
 	session atomic.Pointer[session]
 	// changed has a value after each login, for Run.
@@ -101,7 +101,7 @@ func (c *Client) run(caller context.Context, r call) (*api.Secret, error) {
 	return c.guarded(caller, r, func(ctx context.Context) (*api.Secret, error) { return c.asSelf(ctx, r) })
 }
 
-// guarded gives an attempt its time limit, the breaker and retries.
+// guarded returns an attempt its time limit, the breaker and retries.
 func (c *Client) guarded(caller context.Context, r call, attempt func(context.Context) (*api.Secret, error)) (*api.Secret, error) {
 	ctx, cancel := context.WithTimeout(caller, max(c.cfg.Timeout, r.atLeast))
 	defer cancel()
@@ -119,7 +119,8 @@ func (c *Client) guarded(caller context.Context, r call, attempt func(context.Co
 		}
 		if !worthRetrying(f, try) || r.once && !undone(err, f) {
 			if r.once && f.Code == fault.Unavailable && !undone(err, f) {
-				f = fault.New(fault.Unknown, f.Reason, "Vault may have acted on a call that failed: %s", f.Message).Do("look in Vault before you repeat this")
+				f = fault.New(fault.Unknown, f.Reason, "Vault may have acted on a call that failed: %s", f.Message).
+					Do("look in Vault before you repeat this")
 			}
 			return nil, f
 		}
@@ -131,7 +132,7 @@ func (c *Client) guarded(caller context.Context, r call, attempt func(context.Co
 	}
 }
 
-// worthRetrying says whether to repeat a call at once. A standby that is behind catches up, so it gets the whole time limit.
+// worthRetrying reports whether to repeat a call at once. A standby that is behind catches up, so it gets the whole time limit.
 func worthRetrying(f *fault.Error, try int) bool {
 	return f.Reason == Behind || down(f) && f.Reason != RateLimited && f.Reason != RoleLocked && try < retries
 }
@@ -146,7 +147,7 @@ func verdict(caller context.Context, f *fault.Error) outcome {
 	return failed
 }
 
-// asSelf logs in where needed. When the token turns out to be dead, it logs in anew and tries once more.
+// asSelf logs in if necessary. If the token turns out to be invalid, it logs in again and retries once.
 func (c *Client) asSelf(ctx context.Context, r call) (*api.Secret, error) {
 	for fresh := false; ; fresh = true {
 		s, err := c.login(ctx)
@@ -165,8 +166,8 @@ func (c *Client) asSelf(ctx context.Context, r call) (*api.Secret, error) {
 	}
 }
 
-// dead says whether a call was refused because of its token. OpenBao answers the same to a dead token as to one without permission,
-// so the token is asked about itself.
+// dead reports whether a call failed because its token is invalid. OpenBao gives the same answer for a missing
+// permission, so dead looks the token up.
 func (c *Client) dead(ctx context.Context, s *session, f *fault.Error) bool {
 	if f.Reason != Denied || c.noLookup.Load() {
 		return f.Reason == TokenExpired

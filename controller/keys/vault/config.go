@@ -17,7 +17,8 @@ type Config struct {
 	Address string `yaml:"address"`
 	// PEM file with the CA certificates that verify Vault's certificate. Default: those of the operating system.
 	CA string `yaml:"ca"`
-	// Namespace that holds everything below. The controller refuses a server that has no namespaces, because such a server would answer from its root.
+	// Namespace that holds everything below. The controller refuses a server that has no namespaces, because such a
+	// server would answer from its root.
 	Namespace string `yaml:"namespace"`
 	// How the controller logs in.
 	Login Login `yaml:"login"`
@@ -27,7 +28,8 @@ type Config struct {
 	CacheFor time.Duration `yaml:"cache_for"`
 	// Path under which the transit engine is mounted.
 	Transit string `yaml:"transit"`
-	// Folder of a key/value engine where issued certificates are stored for applications, as `FOLDER/TENANT/NAME`, for example `secret/csm/certificates`. Default: nowhere.
+	// Folder of a key/value engine where issued certificates are stored for applications, as `FOLDER/TENANT/NAME`, for
+	// example `secret/csm/certificates`. Default: nowhere.
 	Certificates string `yaml:"certificates"`
 	// Roles of the database engine from which agents get the logins by which they read Cassandra (`cql: {login: vault}` in agent.yaml).
 	CassandraLogins []CassandraLogin `yaml:"cassandra_logins"`
@@ -41,11 +43,14 @@ type Login struct {
 	Mount string `yaml:"mount"`
 	// Role to log in with. For `approle` its role ID. `cert` does not need it.
 	Role string `yaml:"role"`
-	// Where the secret is. `token`: the token. `approle`: the secret ID. `jwt` and `kubernetes`: the signed token; for `kubernetes` it defaults to that of the pod. `cert`: the private key, unless `key` names it. It is read again at each login.
+	// Where the secret is. `token`: the token. `approle`: the secret ID. `jwt` and `kubernetes`: the signed token; for
+	// `kubernetes` it defaults to that of the pod. `cert`: the private key, unless `key` names it. It is read again at
+	// each login.
 	Secret config.Reference `yaml:"secret"`
 	// `true`: the secret ID is response-wrapped. The controller unwraps it once and keeps it in memory, so each start needs a new one.
 	Wrapped bool `yaml:"wrapped"`
-	// PEM file of a TLS client certificate. `cert` logs in with it. With any other method it is for a Vault that requires client certificates.
+	// PEM file of a TLS client certificate. `cert` logs in with it. With any other method it is for a Vault that
+	// requires client certificates.
 	Certificate string `yaml:"certificate"`
 	// Where the private key of `certificate` is. Default: `secret` for `cert`, else the file of the certificate.
 	Key config.Reference `yaml:"key"`
@@ -76,8 +81,10 @@ func (c *Config) Check(p *config.Problems) {
 		}
 		return
 	}
-	if u, err := url.Parse(c.Address); err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" {
-		p.Add("vault.address", "is not the address of a server over TLS", "write https://, a host name and a port, for example https://vault.example.net:8200")
+	if u, err := url.Parse(c.Address); err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil ||
+		strings.Trim(u.Path, "/") != "" || u.RawQuery != "" {
+		p.Add("vault.address", "is not the address of a server over TLS",
+			"write https://, a host name and a port, for example https://vault.example.net:8200")
 	}
 	if c.CA != "" && !filepath.IsAbs(c.CA) {
 		p.Add("vault.ca", fmt.Sprintf("%.80q is not an absolute path", c.CA), "for example ca: /etc/csm/vault-ca.pem")
@@ -125,6 +132,7 @@ func (l *Login) check(p *config.Problems) {
 		p.Add("vault.login.wrapped", "only secret IDs of approle can be wrapped", "leave it out")
 	}
 	if l.Certificate == "" && (l.Method == "cert" || l.Key != "") {
-		p.Add("vault.login.certificate", "is needed for the method cert and for vault.login.key", "name the PEM file of the client certificate")
+		p.Add("vault.login.certificate", "is needed for the method cert and for vault.login.key",
+			"name the PEM file of the client certificate")
 	}
 }

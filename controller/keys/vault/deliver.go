@@ -7,8 +7,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Deliver stores a certificate for an application that reads it in Vault, and gives its reference. Each tenant has a folder of its own, so that none
-// writes over another's.
+// Deliver stores a certificate for an application that reads it in Vault, and gives its reference. Each tenant has a
+// folder of its own, so that none writes over another's.
 func (c *Client) Deliver(ctx context.Context, tenant, name string, fields map[string]string) (string, error) {
 	if err := c.CanDeliver(tenant, name); err != nil {
 		return "", err
@@ -20,7 +20,8 @@ func (c *Client) Deliver(ctx context.Context, tenant, name string, fields map[st
 // CanDeliver says what Deliver would refuse before it asks Vault.
 func (c *Client) CanDeliver(tenant, name string) error {
 	if c.cfg.Certificates == "" {
-		return fault.New(fault.Unavailable, "no-vault-folder", "no folder in Vault is configured for certificates").Do("set vault.certificates in controller.yaml")
+		return fault.New(fault.Unavailable, "no-vault-folder", "no folder in Vault is configured for certificates").
+			Do("set vault.certificates in controller.yaml")
 	}
 	if err := resource.CheckID("tenant", tenant); err != nil {
 		return err

@@ -60,7 +60,8 @@ func explain(err error, what string) *fault.Error {
 		return fault.Wrap(err, fault.Unavailable, Untrusted, "Vault requires a client certificate that it trusts").
 			Do("set vault.login.certificate and vault.login.key to a valid certificate from the tls_client_ca_file of Vault's listener")
 	}
-	return fault.Wrap(err, fault.Unavailable, Unreachable, "failed to reach Vault").Do("check that Vault runs and that vault.address is right")
+	return fault.Wrap(err, fault.Unavailable, Unreachable, "failed to reach Vault").
+		Do("check that Vault runs and that vault.address is right")
 }
 
 func explainAnswer(a *api.ResponseError, what string) *fault.Error {
@@ -84,17 +85,21 @@ func explainAnswer(a *api.ResponseError, what string) *fault.Error {
 		if !strings.HasSuffix(said, "permission denied") {
 			why = ": " + said
 		}
-		return fault.New(fault.Refused, Denied, "Vault does not permit this controller to %s%s", what, why).Do("add this path to the policy of the role that vault.login names")
+		return fault.New(fault.Refused, Denied, "Vault does not permit this controller to %s%s", what, why).
+			Do("add this path to the policy of the role that vault.login names")
 	case a.StatusCode == http.StatusNotFound && strings.Contains(said, "namespace"):
 		return fault.New(fault.NotFound, NotFound, "Vault has no such namespace").Do("correct vault.namespace")
 	case a.StatusCode == http.StatusNotFound:
-		return fault.New(fault.NotFound, NotFound, "Vault has nothing at this path: %s", what).Do("check the path and that the engine is mounted")
+		return fault.New(fault.NotFound, NotFound, "Vault has nothing at this path: %s", what).
+			Do("check the path and that the engine is mounted")
 	case a.StatusCode == http.StatusInternalServerError:
 		return fault.New(fault.Unavailable, Failing, "Vault failed to %s: %s", what, said).Do("see the log of Vault")
 	case a.StatusCode != http.StatusBadRequest: // not an answer of an engine, so it says nothing about the request
-		return fault.New(fault.Unavailable, Unreachable, "Vault, or a proxy before it, answered with status %d: %s", a.StatusCode, said).Do("check the load of Vault and the log of the proxy")
+		return fault.New(fault.Unavailable, Unreachable, "Vault, or a proxy before it, answered with status %d: %s", a.StatusCode, said).
+			Do("check the load of Vault and the log of the proxy")
 	}
-	return fault.New(fault.Invalid, Rejected, "Vault refused to %s: %s", what, said).Do("correct the configuration of vault, or of the engine in Vault")
+	return fault.New(fault.Invalid, Rejected, "Vault refused to %s: %s", what, said).
+		Do("correct the configuration of vault, or of the engine in Vault")
 }
 
 func expired() *fault.Error {
@@ -117,22 +122,22 @@ func words(messages []string) string {
 	return strings.ToValidUTF8(s[:min(len(s), 500)], "")
 }
 
-// down says whether a fault means that Vault serves nothing now.
+// down reports whether a fault means that Vault serves nothing now.
 func down(f *fault.Error) bool {
 	return f.Code == fault.Unavailable || f.Code == fault.Exhausted || f.Code == fault.Unknown
 }
 
-// elsewhere says whether a fault leaves other calls a chance: a limit or an engine failed, not the server.
+// elsewhere reports whether other calls may still work, because a limit or an engine failed and not the server.
 func elsewhere(f *fault.Error) bool {
 	return !down(f) || slices.Contains([]string{RateLimited, Failing, Behind, RoleLocked}, f.Reason)
 }
 
-// undone says whether the server cannot have acted on a call that ended so.
+// undone reports whether the server certainly did not act on the failed call.
 func undone(err error, f *fault.Error) bool {
 	var dial *net.OpError
 	return errors.As(err, &dial) && dial.Op == "dial" ||
 		slices.Contains([]string{Sealed, Standby, RateLimited, Untrusted, Behind, RoleLocked}, f.Reason)
 }
 
-// gaveUp says whether the caller ended a call, and not its time limit here.
+// gaveUp reports whether the caller cancelled the call before its time limit.
 func gaveUp(caller context.Context) bool { return errors.Is(caller.Err(), context.Canceled) }

@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// State says whether a controller can use Vault.
+// State reports whether a controller can use Vault.
 type State string
 
 // The states.
@@ -140,8 +140,8 @@ func (c *Client) Ready(ctx context.Context) error {
 	return err
 }
 
-// Test is Ready for an operator who has just repaired something: it does not wait for the breaker, and it reports a login that
-// will fail when the current token expires. With retryLogin it sends a refused secret ID once more.
+// Test is like Ready, for use after a repair: it does not wait for the breaker, and it reports a login that will fail
+// when the current token expires. With retryLogin it sends a refused secret ID once more.
 func (c *Client) Test(ctx context.Context, retryLogin bool) error {
 	c.breaker.done(c.clock.Now(), answered, nil, 0)
 	if retryLogin {

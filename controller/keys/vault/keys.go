@@ -43,7 +43,8 @@ var transitTypes = map[algorithm.Key]string{algorithm.P384: "ecdsa-p384", algori
 func (c *Client) CreateKey(ctx context.Context, name string, alg algorithm.Key) (Key, error) {
 	kind, ok := transitTypes[alg]
 	if !ok {
-		return Key{}, fault.New(fault.Invalid, "unknown-algorithm", "Vault makes no keys of the kind %.40q", alg).Do("use one of %v", algorithm.All())
+		return Key{}, fault.New(fault.Invalid, "unknown-algorithm", "Vault makes no keys of the kind %.40q", alg).
+			Do("use one of %v", algorithm.All())
 	}
 	in := transitName(name)
 	path := c.cfg.Transit + "/keys/" + in

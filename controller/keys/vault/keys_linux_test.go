@@ -36,7 +36,8 @@ func TestKeysInVaultSignCertificates(t *testing.T) {
 	for _, c := range []struct {
 		key algorithm.Key
 		sig x509.SignatureAlgorithm
-	}{{algorithm.P384, x509.ECDSAWithSHA384}, {algorithm.P521, x509.ECDSAWithSHA512}, {algorithm.RSA4096, x509.SHA384WithRSA}, {algorithm.RSA4096, x509.SHA384WithRSAPSS}} {
+	}{{algorithm.P384, x509.ECDSAWithSHA384}, {algorithm.P521, x509.ECDSAWithSHA512}, {algorithm.RSA4096, x509.SHA384WithRSA},
+		{algorithm.RSA4096, x509.SHA384WithRSAPSS}} {
 		t.Run(c.sig.String(), func(t *testing.T) {
 			name := "tenants/default/cas/root/keys/" + c.sig.String()
 			k, err := maker.CreateKey(t.Context(), name, c.key)
@@ -48,8 +49,9 @@ func TestKeysInVaultSignCertificates(t *testing.T) {
 			}
 			_, err = other.CreateKey(t.Context(), name, c.key)
 			refused(t, err, "key-exists")
-			template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "ca"}, NotAfter: time.Now().Add(time.Hour),
-				IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, SignatureAlgorithm: c.sig}
+			template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "ca"},
+				NotAfter: time.Now().Add(time.Hour),
+				IsCA:     true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, SignatureAlgorithm: c.sig}
 			der, err := x509.CreateCertificate(rand.Reader, template, template, k.Public, remote{t.Context(), other, k}) // verifies the signature
 			if err != nil {
 				t.Fatal(err)

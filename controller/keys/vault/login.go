@@ -63,7 +63,7 @@ func (c *Client) sendLogin(ctx context.Context, body map[string]any) (*api.Secre
 	return s, nil
 }
 
-// refused says of a login what a person can correct.
+// refused explains a refused login, and what the operator can correct.
 func refused(f *fault.Error, l Login) *fault.Error {
 	if down(f) || f.Reason == badCertificate {
 		return f
@@ -99,14 +99,14 @@ func (c *Client) credential(ctx context.Context) (map[string]any, error) {
 	return map[string]any{"role_id": l.Role, "secret_id": secret}, nil
 }
 
-// unwrapped is a secret ID and the wrapping token that it came in. Whoever holds the gate may use it.
+// unwrapped is a secret ID with its wrapping token. The gate guards it.
 type unwrapped struct {
 	from     [sha256.Size]byte
 	secretID string
 }
 
-// unwrap opens a wrapped secret ID, once. It refuses one that was wrapped by another endpoint than the role's: whoever took the original
-// could have wrapped a copy.
+// unwrap opens a wrapped secret ID once. It refuses one that another endpoint has wrapped, because an attacker could
+// have read the original and wrapped a copy.
 func (c *Client) unwrap(ctx context.Context, token string) (string, error) {
 	from := sha256.Sum256([]byte(token))
 	if c.unwrapped.from == from && c.unwrapped.secretID != "" {
@@ -118,7 +118,8 @@ func (c *Client) unwrap(ctx context.Context, token string) (string, error) {
 	}
 	made := text(info, "creation_path")
 	if !strings.Contains(made, "auth/"+c.cfg.Login.Mount+"/role/") || !strings.HasSuffix(made, "/secret-id") {
-		return "", fault.New(fault.Refused, "vault-wrap-origin", "the wrapped secret ID was wrapped by %.100q and not by a role of auth/%s", made, c.cfg.Login.Mount).
+		return "", fault.New(fault.Refused, "vault-wrap-origin",
+			"the wrapped secret ID was wrapped by %.100q and not by a role of auth/%s", made, c.cfg.Login.Mount).
 			Do("destroy the secret ID in Vault, because a stranger may know it, and deliver a new one")
 	}
 	s, err := c.holding(token).write(ctx, "sys/wrapping/unwrap", nil)
@@ -127,7 +128,8 @@ func (c *Client) unwrap(ctx context.Context, token string) (string, error) {
 	}
 	id := text(s, "secret_id")
 	if id == "" {
-		return "", fault.New(fault.Invalid, "vault-wrap-origin", "the wrapped answer holds no secret ID").Do("wrap the answer of auth/%s/role/NAME/secret-id", c.cfg.Login.Mount)
+		return "", fault.New(fault.Invalid, "vault-wrap-origin", "the wrapped answer holds no secret ID").
+			Do("wrap the answer of auth/%s/role/NAME/secret-id", c.cfg.Login.Mount)
 	}
 	c.unwrapped = unwrapped{from, id}
 	return id, nil

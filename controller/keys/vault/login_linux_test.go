@@ -46,10 +46,11 @@ func TestEveryLoginMethod(t *testing.T) {
 			first := c.Status().TokenExpires
 			w.clock.Advance(45 * time.Minute)
 			logins := len(w.tokens())
-			if err := c.Test(t.Context(), false); err != nil || len(w.tokens()) != logins || c.Status().TokenExpires.Sub(first) < 44*time.Minute {
+			if err := c.Test(t.Context(), false); err != nil || len(w.tokens()) != logins ||
+				c.Status().TokenExpires.Sub(first) < 44*time.Minute {
 				t.Errorf("the token was not renewed: %v", err)
 			}
-			w.clock.Advance(2 * time.Hour) // the token has expired for the client, which logs in anew; a wrapped secret ID is opened only once
+			w.clock.Advance(2 * time.Hour) // the client's token has expired, so it logs in again; a wrapped secret ID is opened only once
 			reads(t, c, password, "s3cret")
 		})
 	}
@@ -85,8 +86,9 @@ func (w *world) jwt() vault.Login {
 	key, public := signer(w.t)
 	w.Write("sys/auth/jwt", map[string]any{"type": "jwt"})
 	w.Write("auth/jwt/config", map[string]any{"jwt_validation_pubkeys": []string{public}})
-	w.Write("auth/jwt/role/csm", map[string]any{"role_type": "jwt", "user_claim": "sub", "bound_audiences": "vault", "token_policies": "csm", "token_ttl": "1h",
-		"token_no_default_policy": true})
+	w.Write("auth/jwt/role/csm",
+		map[string]any{"role_type": "jwt", "user_claim": "sub", "bound_audiences": "vault", "token_policies": "csm", "token_ttl": "1h",
+			"token_no_default_policy": true})
 	return vault.Login{Method: "jwt", Role: "csm", Secret: w.file(signed(w.t, key, map[string]any{"sub": "csm1", "aud": "vault",
 		"iat": time.Now().Add(-time.Minute).Unix(), "exp": time.Now().Add(time.Hour).Unix()}))}
 }
@@ -98,8 +100,9 @@ func (w *world) cert() vault.Login {
 		w.t.Fatal(err)
 	}
 	w.Write("sys/auth/cert", map[string]any{"type": "cert"})
-	w.Write("auth/cert/certs/csm", map[string]any{"certificate": string(ca), "allowed_common_names": "csm1", "token_policies": "csm", "token_ttl": "1h",
-		"token_no_default_policy": true})
+	w.Write("auth/cert/certs/csm",
+		map[string]any{"certificate": string(ca), "allowed_common_names": "csm1", "token_policies": "csm", "token_ttl": "1h",
+			"token_no_default_policy": true})
 	cert, key := w.CA.Files("csm1")
 	return vault.Login{Method: "cert", Certificate: cert, Secret: config.Reference("file:" + key)}
 }
@@ -108,21 +111,29 @@ func (w *world) cert() vault.Login {
 func (w *world) kubernetes() vault.Login {
 	key, _ := signer(w.t)
 	account := map[string]any{"name": "csm", "uid": "7"}
-	token := signed(w.t, key, map[string]any{"iss": "kubernetes/serviceaccount", "iat": time.Now().Add(-time.Minute).Unix(), "exp": time.Now().Add(time.Hour).Unix(),
-		"kubernetes.io": map[string]any{"namespace": "security", "serviceaccount": account}})
+	token := signed(w.t, key,
+		map[string]any{"iss": "kubernetes/serviceaccount", "iat": time.Now().Add(-time.Minute).Unix(),
+			"exp":           time.Now().Add(time.Hour).Unix(),
+			"kubernetes.io": map[string]any{"namespace": "security", "serviceaccount": account}})
 	cluster := httptest.NewTLSServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		var review struct{ Spec struct{ Token string } }
 		_ = json.NewDecoder(r.Body).Decode(&review)
 		rw.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(rw).Encode(map[string]any{"apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview", "status": map[string]any{
-			"authenticated": review.Spec.Token == token, "user": map[string]any{"username": "system:serviceaccount:security:csm", "uid": "7"}}})
+		_ = json.NewEncoder(rw).Encode(map[string]any{"apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview",
+			"status": map[string]any{
+				"authenticated": review.Spec.Token == token,
+				"user":          map[string]any{"username": "system:serviceaccount:security:csm", "uid": "7"}}})
 	}))
 	w.t.Cleanup(cluster.Close)
 	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cluster.Certificate().Raw})
 	w.Write("sys/auth/kubernetes", map[string]any{"type": "kubernetes"})
-	w.Write("auth/kubernetes/config", map[string]any{"kubernetes_host": cluster.URL, "kubernetes_ca_cert": string(ca), "token_reviewer_jwt": token, "disable_local_ca_jwt": true})
-	w.Write("auth/kubernetes/role/csm", map[string]any{"bound_service_account_names": "csm", "bound_service_account_namespaces": "security", "token_policies": "csm", "token_ttl": "1h",
-		"token_no_default_policy": true})
+	w.Write("auth/kubernetes/config",
+		map[string]any{"kubernetes_host": cluster.URL, "kubernetes_ca_cert": string(ca), "token_reviewer_jwt": token,
+			"disable_local_ca_jwt": true})
+	w.Write("auth/kubernetes/role/csm",
+		map[string]any{"bound_service_account_names": "csm", "bound_service_account_namespaces": "security",
+			"token_policies": "csm", "token_ttl": "1h",
+			"token_no_default_policy": true})
 	return vault.Login{Method: "kubernetes", Role: "csm", Secret: w.file(token)}
 }
 

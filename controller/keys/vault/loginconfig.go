@@ -25,14 +25,17 @@ func (c *Config) checkLogins(p *config.Problems) {
 		}
 		tenant, cluster := resource.Segment(l.Cluster, "tenants"), resource.Segment(l.Cluster, "clusters")
 		switch {
-		case resource.CheckID("tenant", tenant) != nil || resource.CheckID("cluster", cluster) != nil || l.Cluster != resource.Cluster(tenant, cluster):
-			p.Add(key+".cluster", fmt.Sprintf("%.200q is not a cluster", l.Cluster), "write a name like prod-eu, or tenants/TENANT/clusters/CLUSTER")
+		case resource.CheckID("tenant", tenant) != nil || resource.CheckID("cluster", cluster) != nil ||
+			l.Cluster != resource.Cluster(tenant, cluster):
+			p.Add(key+".cluster", fmt.Sprintf("%.200q is not a cluster", l.Cluster),
+				"write a name like prod-eu, or tenants/TENANT/clusters/CLUSTER")
 		case seen[l.Cluster]:
 			p.Add(key+".cluster", "the cluster has a role already", "remove one of the two entries")
 		}
 		seen[l.Cluster] = true
 		if l.Role = strings.Trim(l.Role, "/"); !isLoginRole(l.Role) {
-			p.Add(key+".role", fmt.Sprintf("%.200q is not a role of the database engine", l.Role), "write the path that `vault read` takes, for example database/creds/csm-prod-eu")
+			p.Add(key+".role", fmt.Sprintf("%.200q is not a role of the database engine", l.Role),
+				"write the path that `vault read` takes, for example database/creds/csm-prod-eu")
 		}
 	}
 }

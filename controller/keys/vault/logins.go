@@ -27,8 +27,8 @@ type Lease struct {
 }
 
 const (
-	// loginsAtOnce is how many logins of one role this controller has Vault make at a time. Vault's plugin makes one after the other for all
-	// controllers, and each must be made within the time limit of its call.
+	// loginsAtOnce limits this controller's concurrent requests for logins of one role. Vault's plugin creates them one
+	// by one for all controllers, and each must finish within its time limit.
 	loginsAtOnce = 1
 	// loginWait is how long a caller waits for its turn.
 	loginWait = 10 * time.Second
@@ -50,13 +50,14 @@ func loginRoles(all []CassandraLogin) map[string]loginRole {
 	return out
 }
 
-// gave says whether a lease is of this role. A caller can so neither extend nor end what belongs to another cluster.
+// gave reports whether a lease belongs to this role, so that a caller cannot extend or end another cluster's lease.
 func (r loginRole) gave(lease string) bool {
 	id, ok := strings.CutPrefix(lease, r.path+"/")
 	return ok && id != "" && !strings.Contains(id, "/") && !unclean(id)
 }
 
-// LeaseLogin gives a login of a cluster, named in full. The lease that is held is extended where Vault extends it; otherwise there is a new login.
+// LeaseLogin returns a login for a cluster, given by its full name. It extends the current lease if Vault allows that,
+// and creates a new login otherwise.
 func (c *Client) LeaseLogin(ctx context.Context, cluster, held string) (Lease, error) {
 	r, err := c.loginRole(cluster)
 	if err != nil {
@@ -82,7 +83,8 @@ func (c *Client) ReturnLogin(ctx context.Context, cluster, lease string) error {
 		return err
 	}
 	if !r.gave(lease) {
-		return fault.New(fault.Refused, "not-your-lease", "this lease is not of the role that gives cluster %s its logins", resource.Short(cluster)).
+		return fault.New(fault.Refused, "not-your-lease", "this lease is not of the role that gives cluster %s its logins",
+			resource.Short(cluster)).
 			Do("nothing: Vault ends the lease when its time is over")
 	}
 	_, err = c.run(ctx, write("sys/leases/revoke/"+lease, nil))
@@ -99,11 +101,13 @@ func (c *Client) loginRole(cluster string) (loginRole, error) {
 
 // NoLoginRole is the fault of a controller that has no logins for a cluster.
 func NoLoginRole(cluster string) error {
-	return fault.New(fault.NotFound, "no-login-role", "this controller has no role in Vault that gives logins to cluster %s", resource.Short(cluster)).
+	return fault.New(fault.NotFound, "no-login-role", "this controller has no role in Vault that gives logins to cluster %s",
+		resource.Short(cluster)).
 		Do("add the cluster to vault.cassandra_logins in controller.yaml of each controller, and restart the controller")
 }
 
-// newLogin has Vault make a user. It goes on when the caller gives up, because only the answer names the lease by which the user can be removed.
+// newLogin has Vault make a user. It goes on when the caller gives up, because only the answer names the lease by which
+// the user can be removed.
 func (c *Client) newLogin(caller context.Context, r loginRole) (Lease, error) {
 	t := c.clock.NewTimer(loginWait)
 	defer t.Stop()
@@ -111,12 +115,13 @@ func (c *Client) newLogin(caller context.Context, r loginRole) (Lease, error) {
 	case r.turns <- struct{}{}:
 		defer func() { <-r.turns }()
 	case <-t.Chan():
-		return Lease{}, fault.New(fault.Exhausted, "too-many-logins", "too many agents ask Vault for a login at once").Do("nothing: the agent asks again").After(loginPause)
+		return Lease{}, fault.New(fault.Exhausted, "too-many-logins", "too many agents ask Vault for a login at once").
+			Do("nothing: the agent asks again").After(loginPause)
 	case <-caller.Done():
 		return Lease{}, explain(caller.Err(), "read "+r.path)
 	}
 	ctx := context.WithoutCancel(caller)
-	s, err := c.run(ctx, r.ask()) // a repeat may leave a login that nobody has; it ends by its time
+	s, err := c.run(ctx, r.ask()) // a retry may leave an unused login, which expires by itself
 	if err != nil {
 		return Lease{}, err
 	}
@@ -133,8 +138,8 @@ func (c *Client) newLogin(caller context.Context, r loginRole) (Lease, error) {
 	return l, nil
 }
 
-// ask reads new credentials. Vault answers when Cassandra has: no answer in time is told as a failure of the engine, because a slow cluster must not
-// open the breaker for all that needs Vault.
+// ask requests new credentials. Vault answers only after Cassandra has. A timeout counts as a failure of the engine,
+// because a slow cluster must not open the breaker for all uses of Vault.
 func (r loginRole) ask() call {
 	c := read(r.path)
 	do := c.do
@@ -155,7 +160,8 @@ func loginOf(s *api.Secret, path string) (Lease, error) {
 	if s == nil {
 		return Lease{}, nothing(path)
 	}
-	l := Lease{ID: s.LeaseID, Username: text(s, "username"), Password: keyring.NewSecret([]byte(text(s, "password"))), Lasts: seconds(s.LeaseDuration)}
+	l := Lease{ID: s.LeaseID, Username: text(s, "username"), Password: keyring.NewSecret([]byte(text(s, "password"))),
+		Lasts: seconds(s.LeaseDuration)}
 	if l.ID == "" {
 		ttl, _ := strconv.Atoi(text(s, "ttl"))
 		l.Lasts = seconds(max(ttl, 0))

@@ -49,7 +49,8 @@ func TestOnlyLeasesOfTheClustersOwnRoleAreTouched(t *testing.T) {
 			t.Errorf("%q is returned: %v", lease, err)
 		}
 	}
-	if _, err := c.LeaseLogin(t.Context(), "tenants/default/clusters/other", ""); !fault.HasReason(err, "no-login-role") || fault.From(err).Remedy == "" {
+	if _, err := c.LeaseLogin(t.Context(), "tenants/default/clusters/other", ""); !fault.HasReason(err, "no-login-role") ||
+		fault.From(err).Remedy == "" {
 		t.Errorf("a cluster without a role: %v", err)
 	}
 }

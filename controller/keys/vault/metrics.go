@@ -36,7 +36,7 @@ func (c *Client) Collectors() []prometheus.Collector {
 	return []prometheus.Collector{c.metrics.total, c.metrics.duration}
 }
 
-// operationOf gives the label of a path: login, sign, encrypt, decrypt, keys, sign-intermediate or secret.
+// operationOf returns the label of a path: login, sign, encrypt, decrypt, keys, sign-intermediate or secret.
 func operationOf(path, transit string) string {
 	if rest, ok := strings.CutPrefix(path, transit+"/"); ok {
 		operation, _, _ := strings.Cut(rest, "/")

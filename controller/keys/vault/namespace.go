@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// mounts lists what a stranger may see. Every server answers it for a namespace that exists.
+// mounts is a path that needs no login. Every server answers it for an existing namespace.
 const mounts = "sys/internal/ui/mounts"
 
 // proveNamespaces refuses a server without namespaces where one is configured. Such a server ignores the namespace of a request and
@@ -23,13 +23,15 @@ func (c *Client) proveNamespaces(ctx context.Context) error {
 		return err
 	}
 	if invented {
-		return fault.New(fault.Refused, NoNamespaces, "this Vault has no namespaces and would answer for %.100q from its root", c.cfg.Namespace).
+		return fault.New(fault.Refused, NoNamespaces, "this Vault has no namespaces and would answer for %.100q from its root",
+			c.cfg.Namespace).
 			Do("leave out vault.namespace, or use OpenBao 2.3, Vault Enterprise or a newer version of them")
 	}
 	if ours, err := c.hasNamespace(ctx, c.cfg.Namespace); ours || err != nil {
 		return err
 	}
-	return fault.New(fault.NotFound, NotFound, "Vault has no namespace %.100q", c.cfg.Namespace).Do("correct vault.namespace, or create the namespace")
+	return fault.New(fault.NotFound, NotFound, "Vault has no namespace %.100q", c.cfg.Namespace).
+		Do("correct vault.namespace, or create the namespace")
 }
 
 func (c *Client) hasNamespace(ctx context.Context, name string) (bool, error) {

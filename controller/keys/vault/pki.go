@@ -148,7 +148,8 @@ func noPath(r IntermediateRequest, signed *x509.Certificate) error {
 	}
 	return fault.New(fault.Refused, "another-root", "Vault signed with %s, which has no path to %s, the root of this authority",
 		signed.Issuer, r.Root.Subject).
-		Do("name an issuer under that root with --parent vault:%s/issuer/NAME, or create another authority and rotate to it", r.Parent.Mount)
+		Do("name an issuer under that root with --parent vault:%s/issuer/NAME, or create another authority and rotate to it",
+			r.Parent.Mount)
 }
 
 // explainLifetime names the cause if the new certificate is valid for less time than was asked for.
@@ -168,5 +169,6 @@ func explainLifetime(r IntermediateRequest, chain []*x509.Certificate) string {
 }
 
 func unusable(path, why string) error {
-	return fault.New(fault.Unavailable, Failing, "Vault's answer at %s cannot be used: %s", path, why).Do("check the issuer of the PKI engine in Vault")
+	return fault.New(fault.Unavailable, Failing, "Vault's answer at %s cannot be used: %s", path, why).
+		Do("check the issuer of the PKI engine in Vault")
 }

@@ -65,7 +65,8 @@ func TestACAInVaultSignsAnIssuingCAAndItsCertificateIsStored(t *testing.T) {
 	r, c := w.withRoot(), w.connect(w.approle())
 	r.KeyID = []byte("key id of the first")
 	signed := signs(t, c, r, "eu", "old")
-	if ca := signed.Chain[0]; ca.Subject.String() != r.CSR.Subject.String() || !ca.MaxPathLenZero || !bytes.Equal(ca.SubjectKeyId, r.KeyID) ||
+	if ca := signed.Chain[0]; ca.Subject.String() != r.CSR.Subject.String() || !ca.MaxPathLenZero ||
+		!bytes.Equal(ca.SubjectKeyId, r.KeyID) ||
 		time.Until(ca.NotAfter) < year-24*time.Hour || signed.Shortened != "" {
 		t.Errorf("for %s until %s, key ID %q; %s", ca.Subject, ca.NotAfter, ca.SubjectKeyId, signed.Shortened)
 	}

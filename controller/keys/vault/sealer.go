@@ -39,7 +39,7 @@ func (c *Client) MakeKeySealer(ctx context.Context) (Sealer, error) {
 // Kind is "vault".
 func (Sealer) Kind() string { return "vault" }
 
-// Seal gives the ciphertext in Vault's form, "vault:v1:…". aad is authenticated with it.
+// Seal returns the ciphertext in Vault's form, "vault:v1:…". aad is authenticated with it.
 func (s Sealer) Seal(plain keyring.Secret, aad []byte) ([]byte, error) {
 	path := s.client.cfg.Transit + "/encrypt/" + s.key
 	out, err := s.client.run(context.Background(), write(path, map[string]any{

@@ -38,7 +38,7 @@ func unclean(path string) bool {
 // String is the reference as it is written.
 func (r Reference) String() string { return Scheme + r.Path + "#" + r.Field }
 
-// Read gives the secret that a reference names, from a key/value engine of version 1 or 2. While Vault does not answer it gives what it
+// Read returns the secret that a reference names, from a key/value engine of version 1 or 2. While Vault does not answer it gives what it
 // read last, up to cache_for after that. The caller zeroes the secret.
 func (c *Client) Read(ctx context.Context, reference string) (keyring.Secret, error) {
 	r, err := ParseReference(reference)
@@ -102,9 +102,11 @@ func (c *Client) fetch(ctx context.Context, r Reference) (string, error) {
 	case string:
 		return v, nil
 	case nil:
-		return "", fault.New(fault.NotFound, NotFound, "the secret %s in Vault has no field %.60q", r.Path, r.Field).Do("check the reference, and that the newest version of the secret is not deleted")
+		return "", fault.New(fault.NotFound, NotFound, "the secret %s in Vault has no field %.60q", r.Path, r.Field).
+			Do("check the reference, and that the newest version of the secret is not deleted")
 	}
-	return "", fault.New(fault.Invalid, Rejected, "the field %.60q of the secret %s in Vault is not text", r.Field, r.Path).Do("store it as a string")
+	return "", fault.New(fault.Invalid, Rejected, "the field %.60q of the secret %s in Vault is not text", r.Field, r.Path).
+		Do("store it as a string")
 }
 
 func nothing(path string) error {
@@ -118,7 +120,7 @@ type engine struct {
 	versioned bool
 }
 
-// data is the path in the API of what people call path.
+// data returns the API path of a secret's path.
 func (e engine) data(path string) string {
 	if e.versioned {
 		return e.mount + "data/" + strings.TrimPrefix(path, e.mount)
@@ -142,7 +144,8 @@ func (c *Client) engine(ctx context.Context, path string) (engine, error) {
 		return engine{}, nothing(path)
 	}
 	if kind := text(s, "type"); kind != "kv" && kind != "generic" {
-		return engine{}, fault.New(fault.Invalid, Rejected, "%s in Vault is an engine of type %s, not key/value", e.mount, kind).Do("name a secret of a kv engine")
+		return engine{}, fault.New(fault.Invalid, Rejected, "%s in Vault is an engine of type %s, not key/value", e.mount, kind).
+			Do("name a secret of a kv engine")
 	}
 	options, _ := s.Data["options"].(map[string]any)
 	e.versioned = options["version"] == "2"

@@ -13,7 +13,7 @@ type session struct {
 	conn conn
 	// ends is when the token expires; zero: never.
 	ends time.Time
-	// due is when to act: renew, or log in anew. It is drawn once, so that controllers do not act together.
+	// due is when to renew or log in again. It has jitter, so that controllers do not act together.
 	due time.Time
 	// renew says which of the two.
 	renew bool
@@ -21,8 +21,8 @@ type session struct {
 	full time.Duration
 }
 
-// newSession plans a token that lives for ttl from now (0: for ever). A renewal that gives less than half of the full lifetime meets the
-// token's maximum, so the next act is a login. jitter is from 0 to 1.
+// newSession plans the renewal of a token with the given lifetime, or none if ttl is 0. If a renewal grants less than
+// half of the full lifetime, the token is near its maximum, so the next step is a login. jitter is from 0 to 1.
 func newSession(v conn, now time.Time, ttl, full time.Duration, renewable bool, jitter float64) *session {
 	s := &session{conn: v, full: full, renew: renewable && ttl > full/2}
 	if ttl <= 0 {
@@ -53,7 +53,7 @@ func (c *Client) hold(ctx context.Context) (release func(), err error) {
 	}
 }
 
-// login gives the session, made now if there is none.
+// login returns the session, made now if there is none.
 func (c *Client) login(ctx context.Context) (*session, error) {
 	if s := c.session.Load(); s.valid(c.clock.Now()) {
 		return s, nil
@@ -103,7 +103,7 @@ func (c *Client) Run(ctx context.Context) {
 	}
 }
 
-// rest waits, or until a call has logged in anew.
+// rest waits for a pause to pass, or for a call to log in.
 func (c *Client) rest(ctx context.Context, pause time.Duration) {
 	t := c.clock.NewTimer(pause)
 	defer t.Stop()
@@ -151,5 +151,6 @@ func (c *Client) extend(ctx context.Context, s *session) (*session, error) {
 		return c.enter(ctx)
 	}
 	c.log.Debug("renewed the Vault login", "seconds", r.Auth.LeaseDuration)
-	return c.keep(newSession(s.conn, c.clock.Now(), time.Duration(r.Auth.LeaseDuration)*time.Second, s.full, r.Auth.Renewable, rand.Float64())), nil
+	return c.keep(newSession(s.conn, c.clock.Now(), time.Duration(r.Auth.LeaseDuration)*time.Second, s.full,
+		r.Auth.Renewable, rand.Float64())), nil
 }

@@ -25,7 +25,8 @@ func (c *Client) Sign(ctx context.Context, id [sha256.Size]byte, digest []byte, 
 	if err != nil {
 		return nil, err
 	}
-	body := map[string]any{"input": base64.StdEncoding.EncodeToString(digest), "prehashed": true, "hash_algorithm": hash, "key_version": k.Version}
+	body := map[string]any{"input": base64.StdEncoding.EncodeToString(digest), "prehashed": true, "hash_algorithm": hash,
+		"key_version": k.Version}
 	switch k.Public.(type) {
 	case *rsa.PublicKey:
 		body["signature_algorithm"] = "pkcs1v15"

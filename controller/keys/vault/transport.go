@@ -20,7 +20,8 @@ func transport(cfg Config) (*http.Client, error) {
 		}
 		t.TLSClientConfig.RootCAs = x509.NewCertPool()
 		if !t.TLSClientConfig.RootCAs.AppendCertsFromPEM(b) {
-			return nil, fault.New(fault.Invalid, "vault-ca", "%s holds no certificate", cfg.CA).Do("write the CA certificate of Vault into it, in PEM")
+			return nil, fault.New(fault.Invalid, "vault-ca", "%s holds no certificate", cfg.CA).
+				Do("write the CA certificate of Vault into it, in PEM")
 		}
 	}
 	if cfg.Login.Certificate != "" {

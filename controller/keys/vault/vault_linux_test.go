@@ -19,7 +19,7 @@ import (
 
 const password = "vault://secret/csm/cassandra#password"
 
-// world is a Vault that an operator prepared as docs/vault.md says, and a clock for the clients.
+// world is a Vault that an operator prepared as docs/guides/vault.md says, and a clock for the clients.
 type world struct {
 	*vaulttest.Server
 	t     testing.TB
@@ -42,14 +42,14 @@ func start(t testing.TB) *world {
 // documented is the policy that operators are told to write.
 func documented(t testing.TB) string {
 	t.Helper()
-	b, err := os.ReadFile("../../../docs/vault.md")
+	b, err := os.ReadFile("../../../docs/guides/vault.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, after, _ := strings.Cut(string(b), "```hcl\n")
 	policy, _, ok := strings.Cut(after, "```")
 	if !ok {
-		t.Fatal("docs/vault.md shows no policy")
+		t.Fatal("docs/guides/vault.md shows no policy")
 	}
 	return policy
 }

@@ -14,10 +14,13 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
+
+var modules = []state.Module{backup.Module(), jobs.Module()}
 
 type fixture struct {
 	t          *testing.T
@@ -31,7 +34,7 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	f := &fixture{t: t, log: statetest.New(t, backup.Module()), folder: t.TempDir()}
+	f := &fixture{t: t, log: statetest.New(t, modules...), folder: t.TempDir()}
 	var err error
 	f.kek, err = keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
 	f.must(err)
@@ -40,7 +43,7 @@ func newFixture(t *testing.T) *fixture {
 	f.recovery, err = keyring.OpenRecovery(share)
 	f.must(err)
 	f.holders = []keyring.Recipient{{Name: "csm1", Public: f.kek.Public()}, {Name: keyring.RecoveryRecipient, Public: public}}
-	f.migrations, err = state.Numbers([]state.Module{backup.Module()})
+	f.migrations, err = state.Numbers(modules)
 	f.must(err)
 	return f
 }
@@ -53,7 +56,8 @@ func (f *fixture) must(err error) {
 }
 
 func (f *fixture) order() backup.Order {
-	return backup.Order{ID: "20260301t120000z-7", Folder: f.folder, Controller: "csm1", Version: "v1", Holders: f.holders, Now: f.log.Clock.Now()}
+	return backup.Order{ID: "20260301t120000z-7", Folder: f.folder, Controller: "csm1", Version: "v1", Holders: f.holders,
+		Now: f.log.Clock.Now()}
 }
 
 func (f *fixture) write(o backup.Order) backup.Written {
@@ -79,7 +83,8 @@ func TestABackupOpensForEachHolderAndForNobodyElse(t *testing.T) {
 	o.Further, err = backup.ParseRecipients([]string{further.Recipient().String()})
 	f.must(err)
 	w := f.write(o)
-	for name, key := range map[string]age.Identity{"controller": backup.Key(f.kek), "recovery": backup.Key(f.recovery), "further": further} {
+	for name, key := range map[string]age.Identity{"controller": backup.Key(f.kek), "recovery": backup.Key(f.recovery),
+		"further": further} {
 		if err := f.verify(w.Path, key); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -88,7 +93,8 @@ func TestABackupOpensForEachHolderAndForNobodyElse(t *testing.T) {
 	f.must(err)
 	kek, err := keyring.OpenRecovery(other)
 	f.must(err)
-	if err := f.verify(w.Path, backup.Key(kek)); !fault.HasReason(err, "wrong-key") || !strings.Contains(fault.From(err).Remedy, "csm1, recovery, age1") {
+	if err := f.verify(w.Path, backup.Key(kek)); !fault.HasReason(err, "wrong-key") ||
+		!strings.Contains(fault.From(err).Remedy, "csm1, recovery, age1") {
 		t.Errorf("another system's share: %v", err)
 	}
 	b, err := os.ReadFile(w.Path)
@@ -183,10 +189,12 @@ func TestABackupOfAnOlderProgramIsRestored(t *testing.T) {
 	dir := t.TempDir()
 	_, err = r.Restore(context.Background(), dir, append(f.migrations, 1<<20))
 	f.must(err)
-	newer := state.Module{Name: "newer", Migrations: []state.Migration{{Number: 1 << 20, SQL: "CREATE TABLE newer (id INTEGER PRIMARY KEY) STRICT"}}}
+	newer := state.Module{Name: "newer",
+		Migrations: []state.Migration{{Number: 1 << 20, SQL: "CREATE TABLE newer (id INTEGER PRIMARY KEY) STRICT"}}}
 	info, err := state.Inspect(dir)
 	f.must(err)
-	s, err := state.Open(context.Background(), state.Options{Dir: dir, ClusterID: info.ClusterID, NodeID: "n1", Modules: []state.Module{backup.Module(), newer}})
+	s, err := state.Open(context.Background(),
+		state.Options{Dir: dir, ClusterID: info.ClusterID, NodeID: "n1", Modules: append(modules, newer)})
 	f.must(err)
 	f.must(s.Close())
 }

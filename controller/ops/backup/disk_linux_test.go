@@ -2,7 +2,6 @@ package backup_test
 
 import (
 	"context"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -12,7 +11,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -49,11 +47,9 @@ func (f *fixture) fullDisk() (fill func()) {
 func TestAFullDiskLeavesEarlierBackupsAsTheyWere(t *testing.T) {
 	f := newFixture(t)
 	fill := f.fullDisk()
-	scratch := t.TempDir()
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()
-	b := backup.New(f.log.Store, f.log, f.kek, func(context.Context) ([]keyring.Recipient, error) { return f.holders, nil }, func() bool { return true },
-		f.log.Clock, slog.New(slog.DiscardHandler), backup.Options{Folder: f.folder, Every: time.Hour, Keep: 3, Scratch: scratch, Controller: "csm1", SystemID: "testcluster00000", Version: "v1", Migrations: f.migrations})
+	b := f.controller("csm1", f.log, backup.Options{Folder: f.folder, Every: time.Hour, Keep: 3})
 	ended := make(chan error, 1)
 	run, halt := context.WithCancel(ctx)
 	go func() { ended <- b.Run(run) }()
@@ -114,7 +110,8 @@ func (f *fixture) create(ctx context.Context, b *backup.Backups) backup.Backup {
 // full checks that a backup failed for lack of disk space.
 func (f *fixture) full(k backup.Backup, scheduled bool) {
 	f.t.Helper()
-	if k.State != backup.Failed || k.Scheduled != scheduled || !strings.Contains(k.Problem, "does not fit into "+f.folder) || !strings.Contains(k.Problem, "free some space there") {
+	if k.State != backup.Failed || k.Scheduled != scheduled || !strings.Contains(k.Problem, "does not fit into "+f.folder) ||
+		!strings.Contains(k.Problem, "free some space there") {
 		f.t.Errorf("on the full disk: %+v", k)
 	}
 }

@@ -17,9 +17,11 @@ import (
 
 // A backup file consists of the magic, the header length (uint32, big endian), the header (unencrypted JSON), an age
 // file, and the SHA-256 of all that. The age file holds the header again, with its length, and then a snapshot of the
-// state.
+// state. Format 2 has the segments of the archive before the snapshot; see writeSegments. A system without an archive
+// writes format 1.
 const (
 	magic     = "CSM-BACKUP-1\n"
+	magic2    = "CSM-BACKUP-2\n"
 	maxHeader = 64 << 10
 	// Extension is the suffix of a backup file. partial is appended while the file is being written.
 	Extension = ".csmbackup"
@@ -41,6 +43,15 @@ type Header struct {
 	Controller  string    `json:"controller"`
 	// Opens names the keys that can open the backup: controllers, the recovery share and further recipients.
 	Opens []string `json:"opens"`
+	// Segments is the number of archive segments in the state's catalog.
+	Segments int `json:"segments,omitempty"`
+}
+
+func (h Header) magic() string {
+	if h.Segments > 0 {
+		return magic2
+	}
+	return magic
 }
 
 func encodeHeader(h Header) ([]byte, error) {
@@ -52,7 +63,8 @@ func encodeHeader(h Header) ([]byte, error) {
 }
 
 func foreign(path string) error {
-	return fault.New(fault.Invalid, "backup-foreign", "%s is no backup of CSM", path).Do("name a file that ends in %s; `csm backup list` shows where they are", Extension)
+	return fault.New(fault.Invalid, "backup-foreign", "%s is no backup of CSM", path).
+		Do("name a file that ends in %s; `csm backup list` shows where they are", Extension)
 }
 
 func broken(path string, err error) error {
@@ -63,7 +75,8 @@ func broken(path string, err error) error {
 // readHeader reads magic and header; raw is the header with its length.
 func readHeader(path string, r io.Reader) (h Header, raw []byte, err error) {
 	lead := make([]byte, len(magic)+4)
-	if _, err := io.ReadFull(r, lead); err != nil || !bytes.HasPrefix(lead, []byte(magic)) {
+	_, err = io.ReadFull(r, lead)
+	if found := string(lead[:len(magic)]); err != nil || found != magic && found != magic2 {
 		return h, nil, foreign(path)
 	}
 	size := binary.BigEndian.Uint32(lead[len(magic):])
@@ -77,6 +90,9 @@ func readHeader(path string, r io.Reader) (h Header, raw []byte, err error) {
 	}
 	if err := json.Unmarshal(raw[4:], &h); err != nil {
 		return h, nil, broken(path, err)
+	}
+	if string(lead[:len(magic)]) != h.magic() {
+		return h, nil, broken(path, errors.New("its header does not fit its format"))
 	}
 	return h, raw, nil
 }
@@ -113,9 +129,11 @@ func Inspect(path string, whole bool) (h Header, size int64, err error) {
 
 func unreadable(path string, err error) error {
 	if errors.Is(err, os.ErrNotExist) {
-		return fault.New(fault.NotFound, "no-backup", "there is no file %s", path).Do("`csm backup list` shows which controller holds which backup")
+		return fault.New(fault.NotFound, "no-backup", "there is no file %s", path).
+			Do("`csm backup list` shows which controller holds which backup")
 	}
-	return fault.Wrap(err, fault.Unavailable, "backup-unreadable", "%s cannot be read", path).Do("check the owner and the disk of the folder")
+	return fault.Wrap(err, fault.Unavailable, "backup-unreadable", "%s cannot be read", path).
+		Do("check the owner and the disk of the folder")
 }
 
 // summed reads all of a backup but its last 32 bytes, which are the sum of the rest.

@@ -70,6 +70,12 @@ type Backup struct {
 	Revision          uint64
 }
 
+// command returns the command that records the backup as it is.
+func (b Backup) command() *clusterv1.RecordBackup {
+	return &clusterv1.RecordBackup{Id: b.ID, State: b.State, Controller: b.Controller, Location: b.Location, Index: b.Index,
+		Term: b.Term, Size: b.Size, Sha256: b.SHA256, Scheduled: b.Scheduled, Version: b.Version}
+}
+
 func record(a *state.Apply, c *clusterv1.RecordBackup) (*clusterv1.Empty, error) {
 	if err := resource.CheckID("backup", c.GetId()); err != nil {
 		return nil, err
@@ -96,12 +102,14 @@ func record(a *state.Apply, c *clusterv1.RecordBackup) (*clusterv1.Empty, error)
 		sum = []byte{}
 	}
 	if _, err := a.Exec(`INSERT OR REPLACE INTO backups (id, state, controller, location, idx, term, size, sha256, problem, scheduled, version, created_ms, verified_ms, revision)
-		VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?,?)`, c.GetId(), c.GetState(), c.GetController(), c.GetLocation(), int64(c.GetIndex()), int64(c.GetTerm()), c.GetSize(), sum,
+		VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?,?)`, c.GetId(), c.GetState(), c.GetController(), c.GetLocation(),
+		int64(c.GetIndex()), int64(c.GetTerm()), c.GetSize(), sum,
 		c.GetProblem(), c.GetScheduled(), c.GetVersion(), created, verified, int64(a.Index)); err != nil {
 		return nil, err
 	}
 	a.Touch(verb, resource.Backup(c.GetId()))
-	_, err = a.Exec(`DELETE FROM backups WHERE state = ? AND id NOT IN (SELECT id FROM backups WHERE state = ? ORDER BY created_ms DESC, id DESC LIMIT ?)`, Failed, Failed, keepFailed)
+	_, err = a.Exec(`DELETE FROM backups WHERE state = ? AND id NOT IN (SELECT id FROM backups WHERE state = ? ORDER BY created_ms DESC, id DESC LIMIT ?)`,
+		Failed, Failed, keepFailed)
 	return &clusterv1.Empty{}, err
 }
 
@@ -121,7 +129,8 @@ const columns = `id, state, controller, location, idx, term, size, sha256, probl
 
 func scan(row interface{ Scan(...any) error }) (b Backup, err error) {
 	var created, verified int64
-	err = row.Scan(&b.ID, &b.State, &b.Controller, &b.Location, &b.Index, &b.Term, &b.Size, &b.SHA256, &b.Problem, &b.Scheduled, &b.Version, &created, &verified, &b.Revision)
+	err = row.Scan(&b.ID, &b.State, &b.Controller, &b.Location, &b.Index, &b.Term, &b.Size, &b.SHA256, &b.Problem,
+		&b.Scheduled, &b.Version, &created, &verified, &b.Revision)
 	b.Created = time.UnixMilli(created).UTC()
 	if verified != 0 {
 		b.Verified = time.UnixMilli(verified).UTC()
@@ -173,7 +182,8 @@ func Settle(ctx context.Context, store Store, log state.Log, from *File, actor s
 		if k.State != Running {
 			continue
 		}
-		cmd := &clusterv1.RecordBackup{Id: k.ID, State: Failed, Controller: k.Controller, Location: k.Location, Scheduled: k.Scheduled, Version: k.Version,
+		cmd := &clusterv1.RecordBackup{Id: k.ID, State: Failed, Controller: k.Controller, Location: k.Location,
+			Scheduled: k.Scheduled, Version: k.Version,
 			Problem: "its controller was lost"}
 		if from != nil && from.Header.ID == k.ID {
 			cmd.State, cmd.Problem, cmd.Index, cmd.Term, cmd.Size = Ready, "", from.Header.Index, from.Header.Term, from.Size

@@ -12,6 +12,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -20,7 +21,12 @@ import (
 type Reader struct {
 	Header Header
 	// Size of the file in bytes.
-	Size  int64
+	Size int64
+	// Archive receives the segments during Restore. If it is nil, they are only checked.
+	Archive archive.Store
+	// Lacks lists, after Restore, the segments that were already lost when the backup was made.
+	Lacks []string
+
 	state io.Reader
 	body  *summed
 	file  *os.File
@@ -55,7 +61,8 @@ func Open(path string, keys ...age.Identity) (r *Reader, err error) {
 	switch {
 	case errors.As(err, &noMatch):
 		return nil, fault.New(fault.Refused, "wrong-key", "%s was not made for the key that was given", path).
-			Do("it opens for: %s. Of a recovery share take the one that was written down when this system was made", strings.Join(h.Opens, ", "))
+			Do("it opens for: %s. Of a recovery share take the one that was written down when this system was made",
+				strings.Join(h.Opens, ", "))
 	case err != nil:
 		return nil, broken(path, err)
 	}
@@ -74,6 +81,9 @@ func Open(path string, keys ...age.Identity) (r *Reader, err error) {
 // state.Open.
 func (r *Reader) Restore(ctx context.Context, dir string, migrations []int) (state.FileInfo, error) {
 	if err := r.Header.readable(migrations); err != nil {
+		return state.FileInfo{}, err
+	}
+	if err := r.restoreSegments(ctx); err != nil {
 		return state.FileInfo{}, err
 	}
 	info, err := state.RestoreFile(ctx, dir, r.state)
@@ -100,7 +110,8 @@ func (r *Reader) wrap(err error) error {
 	if f := fault.From(err); f.Reason == "snapshot-broken" || errors.Is(err, io.ErrUnexpectedEOF) {
 		return broken(r.path, err)
 	}
-	return fault.Wrap(err, fault.Unavailable, "backup-not-restored", "%s cannot be restored", r.path).Do("check space and owner of the folder that it is restored to; the backup is unchanged")
+	return fault.Wrap(err, fault.Unavailable, "backup-not-restored", "%s cannot be restored", r.path).
+		Do("check space and owner of the folder that it is restored to; the backup is unchanged")
 }
 
 // Close closes the file.
@@ -113,7 +124,8 @@ func (h Header) readable(migrations []int) error {
 		newer = newer || !slices.Contains(migrations, n)
 	}
 	if newer {
-		return fault.New(fault.Refused, "backup-newer", "the backup was made by csm-controller %s, which is newer than this one", h.Version).
+		return fault.New(fault.Refused, "backup-newer", "the backup was made by csm-controller %s, which is newer than this one",
+			h.Version).
 			Do("install csm-controller %s or later here and run the command again; nothing was changed", h.Version)
 	}
 	return nil
@@ -124,6 +136,8 @@ type Report struct {
 	Header Header
 	Size   int64
 	State  state.FileInfo
+	// Lacks is Reader.Lacks.
+	Lacks []string
 }
 
 // Verify restores a backup into a temporary folder inside scratch, reads every page of it, and removes the folder.
@@ -136,7 +150,8 @@ func Verify(ctx context.Context, path, scratch string, migrations []int, keys ..
 	rep.Header, rep.Size = r.Header, r.Size
 	dir, err := os.MkdirTemp(scratch, "verify-")
 	if err != nil {
-		return rep, fault.Wrap(err, fault.Unavailable, "no-scratch", "there is no place to restore a backup for a trial").Do("check space and owner of %s", scratch)
+		return rep, fault.Wrap(err, fault.Unavailable, "no-scratch", "there is no place to restore a backup for a trial").
+			Do("check space and owner of %s", scratch)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if _, err := r.Restore(ctx, dir, migrations); err != nil {
@@ -149,7 +164,7 @@ func Verify(ctx context.Context, path, scratch string, migrations []int, keys ..
 	if !slices.Equal(have, r.Header.Migrations) {
 		return rep, broken(path, errors.New("its description does not fit its content"))
 	}
-	rep.State = info
+	rep.State, rep.Lacks = info, r.Lacks
 	return rep, nil
 }
 

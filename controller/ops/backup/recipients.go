@@ -34,7 +34,8 @@ type opener struct{ kek *keyring.KEK }
 // Unwrap implements age.Identity.
 func (o opener) Unwrap(stanzas []*age.Stanza) ([]byte, error) {
 	if o.kek.Sealed() {
-		return nil, fault.New(fault.Unavailable, "kek-sealed", "the keys of this controller are sealed").Do("open them first: `csm key kek list`")
+		return nil, fault.New(fault.Unavailable, "kek-sealed", "the keys of this controller are sealed").
+			Do("open them first: `csm key kek list`")
 	}
 	for _, s := range stanzas {
 		if s.Type != stanza || len(s.Args) != 2 || !o.kek.Opens(s.Args[1]) {
@@ -57,16 +58,19 @@ func Key(kek *keyring.KEK) age.Identity { return opener{kek} }
 func ParseRecipients(list []string) ([]age.Recipient, error) {
 	var out []age.Recipient
 	for _, s := range list {
-		if err := algorithm.CheckFIPS("X25519, to which this recipient of backups belongs,", "remove it: the controllers and the recovery share open every backup"); err != nil {
+		if err := algorithm.CheckFIPS("X25519, to which this recipient of backups belongs,",
+			"remove it: the controllers and the recovery share open every backup"); err != nil {
 			return nil, err
 		}
 		if strings.HasPrefix(s, "age1pq1") {
-			return nil, fault.New(fault.Invalid, "bad-recipient", "%.40q… is a post-quantum recipient and cannot be combined with the P-384 keys of the controllers", s).
+			return nil, fault.New(fault.Invalid, "bad-recipient",
+				"%.40q… is a post-quantum recipient and cannot be combined with the P-384 keys of the controllers", s).
 				Do("use an age1… recipient, or encrypt the copies that leave the house once more with age")
 		}
 		r, err := age.ParseX25519Recipient(s)
 		if err != nil {
-			return nil, fault.New(fault.Invalid, "bad-recipient", "%.80q is no recipient of age", s).Do("make a pair with `age-keygen` and give the line that begins with age1")
+			return nil, fault.New(fault.Invalid, "bad-recipient", "%.80q is no recipient of age", s).
+				Do("make a pair with `age-keygen` and give the line that begins with age1")
 		}
 		out = append(out, r)
 	}

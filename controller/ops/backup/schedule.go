@@ -21,10 +21,8 @@ const (
 	scheduler = "backup-schedule"
 )
 
-// Run makes scheduled backups while this controller is the leader. When ctx is done, it waits for the running backup
-// and returns.
+// Run makes scheduled backups while this controller is the leader. It returns when ctx is done.
 func (b *Backups) Run(ctx context.Context) error {
-	defer b.work.Wait()
 	defer b.stop()
 	tick := b.clock.NewTicker(look)
 	defer tick.Stop()
@@ -69,10 +67,10 @@ func due(all []Backup, every time.Duration, now time.Time) bool {
 
 // settle marks as failed the backups that were running on this controller when it stopped.
 func (b *Backups) settle(ctx context.Context) {
-	if !b.busy.TryLock() {
+	if !b.tryAcquire() {
 		return
 	}
-	defer b.busy.Unlock()
+	defer b.release()
 	var all []Backup
 	if err := b.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		all, err = list(ctx, q)
@@ -82,14 +80,21 @@ func (b *Backups) settle(ctx context.Context) {
 	}
 	for _, k := range all {
 		if k.State == Running && k.Controller == b.Controller {
-			os.Remove(filepath.Join(filepath.Dir(k.Location), "."+k.ID+Extension+partial))
-			cmd := &clusterv1.RecordBackup{Id: k.ID, State: Failed, Controller: k.Controller, Location: k.Location, Index: k.Index, Term: k.Term,
-				Scheduled: k.Scheduled, Version: k.Version, Problem: "the controller stopped while it was written"}
-			if err := b.propose(ctx, cmd, scheduler, "interrupted"); err != nil {
+			if err := b.abandon(ctx, k, scheduler, "the controller stopped while it was written"); err != nil {
 				b.logger.Debug("failed to record an interrupted backup; trying again", "backup", k.ID, "error", err)
 			}
 		}
 	}
+}
+
+// abandon records a running backup as failed, and removes its partial file if that is in this controller's folder.
+func (b *Backups) abandon(ctx context.Context, k Backup, actor, problem string) error {
+	if b.Folder != "" {
+		os.Remove(partialPath(b.Folder, k.ID))
+	}
+	cmd := k.command()
+	cmd.State, cmd.Problem = Failed, problem
+	return b.propose(ctx, cmd, actor, "interrupted")
 }
 
 // surplus returns the files to delete, oldest first: all but the newest keep files and the newest verified one.
@@ -132,7 +137,9 @@ func (b *Backups) prune(ctx context.Context, actor string) {
 			b.logger.Warn("failed to remove an old backup", "file", f.Path, "error", err)
 			continue
 		}
-		if _, err := b.log.Propose(ctx, state.Proposal{Command: &clusterv1.ForgetBackup{Id: f.Header.ID}, Actor: actor, Reason: "older than those to keep"}); err != nil {
+		if _, err := b.log.Propose(ctx,
+			state.Proposal{Command: &clusterv1.ForgetBackup{Id: f.Header.ID}, Actor: actor,
+				Reason: "older than those to keep"}); err != nil {
 			b.logger.Warn("removed an old backup, but failed to record that", "backup", f.Header.ID, "error", err)
 		}
 	}

@@ -45,7 +45,8 @@ func TestTheNewestVerifiedBackupAlwaysStays(t *testing.T) {
 		want     string
 	}{
 		{0, nil, ""}, {4, nil, ""}, {2, nil, "ab"}, {2, map[string]bool{"a": true}, "b"},
-		{2, map[string]bool{"a": true, "b": true}, "a"}, {2, map[string]bool{"a": true, "d": true}, "ab"}, {1, map[string]bool{"b": true}, "ac"},
+		{2, map[string]bool{"a": true, "b": true}, "a"}, {2, map[string]bool{"a": true, "d": true}, "ab"},
+		{1, map[string]bool{"b": true}, "ac"},
 	} {
 		if got := ids(surplus(files, c.keep, c.verified)); got != c.want {
 			t.Errorf("keep %d, verified %v: %q goes, want %q", c.keep, c.verified, got, c.want)

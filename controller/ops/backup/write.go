@@ -15,6 +15,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
@@ -39,6 +40,11 @@ type Order struct {
 	Holders []keyring.Recipient
 	Further []age.Recipient
 	Now     time.Time
+	// Segments is the catalog of the state, and ReadSegment returns the file of one.
+	Segments    []archive.Segment
+	ReadSegment func(id string) ([]byte, error)
+	// Progress gets the number of bytes written so far. An error from it stops the backup. It may be nil.
+	Progress func(written int64) error
 }
 
 // Written is a complete backup on disk.
@@ -54,7 +60,9 @@ type Written struct {
 func Write(src Source, o Order) (w Written, err error) {
 	info := src.Info()
 	w.Header = Header{ID: o.ID, SystemID: info.ClusterID, Index: info.Applied, Term: info.AppliedTerm,
-		StateFormat: info.Format, Migrations: src.Migrations(), Version: o.Version, Created: o.Now.UTC().Truncate(time.Second), Controller: o.Controller}
+		StateFormat: info.Format, Migrations: src.Migrations(), Version: o.Version, Created: o.Now.UTC().Truncate(time.Second),
+		Controller: o.Controller}
+	w.Header.Segments = len(o.Segments)
 	recipients := slices.Clone(o.Further)
 	for _, h := range o.Holders {
 		recipients = append(recipients, holder(h))
@@ -64,7 +72,7 @@ func Write(src Source, o Order) (w Written, err error) {
 		w.Header.Opens = append(w.Header.Opens, fmt.Sprint(r))
 	}
 	w.Path = filepath.Join(o.Folder, w.Header.ID+Extension)
-	beside := filepath.Join(o.Folder, "."+w.Header.ID+Extension+partial)
+	beside := partialPath(o.Folder, o.ID)
 	if _, err := os.Lstat(w.Path); err == nil {
 		return w, cannotWrite(o.Folder, os.ErrExist)
 	}
@@ -79,7 +87,11 @@ func Write(src Source, o Order) (w Written, err error) {
 	}()
 	sum := sha256.New()
 	out := bufio.NewWriterSize(f, 1<<20)
-	err = fill(io.MultiWriter(out, sum), src, w.Header, recipients)
+	content := io.MultiWriter(out, sum)
+	if o.Progress != nil {
+		content = &progressWriter{to: content, report: o.Progress}
+	}
+	err = fill(content, src, o, w.Header, recipients)
 	if err == nil {
 		_, err = out.Write(sum.Sum(nil))
 	}
@@ -95,17 +107,19 @@ func Write(src Source, o Order) (w Written, err error) {
 	return w, nil
 }
 
+func partialPath(folder, id string) string { return filepath.Join(folder, "."+id+Extension+partial) }
+
 // name returns a backup ID that sorts by time. The index distinguishes backups of different systems or controllers.
 func name(now time.Time, index uint64) string {
 	return fmt.Sprintf("%s-%d", strings.ToLower(now.UTC().Format("20060102t150405z")), index)
 }
 
-func fill(out io.Writer, src Source, h Header, recipients []age.Recipient) error {
+func fill(out io.Writer, src Source, o Order, h Header, recipients []age.Recipient) error {
 	head, err := encodeHeader(h)
 	if err != nil {
 		return err
 	}
-	if _, err := out.Write(append([]byte(magic), head...)); err != nil {
+	if _, err := out.Write(append([]byte(h.magic()), head...)); err != nil {
 		return err
 	}
 	sealed, err := age.Encrypt(out, recipients...)
@@ -113,6 +127,9 @@ func fill(out io.Writer, src Source, h Header, recipients []age.Recipient) error
 		return fmt.Errorf("backup: %w", err)
 	}
 	if _, err := sealed.Write(head); err != nil {
+		return err
+	}
+	if err := writeSegments(sealed, o); err != nil {
 		return err
 	}
 	if _, err := src.Write(sealed); err != nil {
@@ -151,14 +168,18 @@ func cannotWrite(folder string, err error) error {
 	var f *fault.Error
 	switch {
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		return fault.Wrap(err, fault.Unavailable, "backup-disk-full", "the backup does not fit into %s; earlier ones are untouched", folder).
+		return fault.Wrap(err, fault.Unavailable, "backup-disk-full",
+			"the backup does not fit into %s; earlier ones are untouched", folder).
 			Do("free some space there or lower backup.keep, then run `csm backup create`")
 	case errors.As(err, &f):
 		return err
 	case errors.Is(err, os.ErrNotExist):
-		return fault.New(fault.Unavailable, "no-backup-folder", "the folder %s does not exist", folder).Do("mount it or make it: install -d -m 700 -o csm %s", folder)
+		return fault.New(fault.Unavailable, "no-backup-folder", "the folder %s does not exist", folder).
+			Do("mount it or make it: install -d -m 700 -o csm %s", folder)
 	case errors.Is(err, os.ErrExist):
-		return fault.New(fault.Conflict, "backup-exists", "a backup of this second and index exists already in %s", folder).Do("nothing was written since; use that one")
+		return fault.New(fault.Conflict, "backup-exists", "a backup of this second and index exists already in %s", folder).
+			Do("nothing was written since; use that one")
 	}
-	return fault.Wrap(err, fault.Unavailable, "backup-not-written", "the backup cannot be written into %s; earlier ones are untouched", folder).Do("check the owner and the disk of that folder")
+	return fault.Wrap(err, fault.Unavailable, "backup-not-written",
+		"the backup cannot be written into %s; earlier ones are untouched", folder).Do("check the owner and the disk of that folder")
 }

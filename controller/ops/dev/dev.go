@@ -101,6 +101,8 @@ type trial struct {
 	Server  string `json:"server"`
 	Pin     string `json:"pin"`
 	Context string `json:"context"`
+	// LoginLink works once. Each run of the command replaces it.
+	LoginLink string `json:"loginLink,omitempty"`
 	// Join has a new token only until the node has joined.
 	Join  string `json:"joinCommand"`
 	Adopt string `json:"adoptCommand"`
@@ -130,6 +132,9 @@ func announce(cmd *cobra.Command, f folder, cfg server.Config) error {
 		return err
 	}
 	t := trial{Folder: string(f), Server: s.Target.Servers[0], Pin: s.Target.CAPin, Context: name}
+	if t.LoginLink, err = loginLink(s); err != nil { // the trial of an earlier release has no users until it is finalized
+		s.Say("no login link for the web interface: %v; %s", err, fault.From(err).Remedy)
+	}
 	join := cli.AgentJoin{Program: sibling("csm-agent"), Controllers: []string{cfg.Listen.Agents}, Pin: t.Pin, Cluster: clusterName,
 		Node: nodeName, Mode: "manage", Token: token}
 	if t.Join = join.String(); token == "" {
@@ -186,7 +191,11 @@ func invite(s *cli.Session) (token string, err error) {
 
 func (t trial) text(first bool) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Trial controller at %s, not for production.\n  state:    %s\n  context:  %s\n\n", t.Server, t.Folder, t.Context)
+	fmt.Fprintf(&b, "Trial controller at %s, not for production.\n  state:    %s\n  context:  %s\n", t.Server, t.Folder, t.Context)
+	if t.LoginLink != "" {
+		fmt.Fprintf(&b, "  browser:  %s\n            (logs you in once; `csm user link %s` prints a new link)\n", t.LoginLink, adminName)
+	}
+	b.WriteString("\n")
 	if first {
 		b.WriteString("Next, in a second terminal, as the user of Cassandra or with sudo.\n" +
 			"--mode manage lets the agent write stores. It leaves existing ones alone until you confirm the plan.\n")

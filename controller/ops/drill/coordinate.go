@@ -46,7 +46,8 @@ func (c *coordinator) happened(format string, args ...any) {
 }
 
 // each calls ask for all controllers concurrently, over connections that simulated faults do not affect.
-func each[T any](ctx context.Context, lines map[string]*grpc.ClientConn, within time.Duration, ask func(ctx context.Context, name string, c clusterv1.DrillServiceClient) (T, error)) (map[string]T, map[string]error) {
+func each[T any](ctx context.Context, lines map[string]*grpc.ClientConn, within time.Duration,
+	ask func(ctx context.Context, name string, c clusterv1.DrillServiceClient) (T, error)) (map[string]T, map[string]error) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	var mu sync.Mutex
@@ -72,9 +73,10 @@ func each[T any](ctx context.Context, lines map[string]*grpc.ClientConn, within 
 func (c *coordinator) drive(ctx context.Context) string {
 	c.happened("%s begins on %d controllers", c.run.Scenario.Drill, len(c.run.Duties))
 	defer c.end(ctx)
-	_, errs := each(ctx, c.lines, knows+askFor, func(ctx context.Context, _ string, s clusterv1.DrillServiceClient) (*clusterv1.DrillTakeResponse, error) {
-		return s.DrillTake(ctx, &clusterv1.DrillTakeRequest{Id: c.run.ID}, grpc.WaitForReady(true))
-	})
+	_, errs := each(ctx, c.lines, knows+askFor,
+		func(ctx context.Context, _ string, s clusterv1.DrillServiceClient) (*clusterv1.DrillTakeResponse, error) {
+			return s.DrillTake(ctx, &clusterv1.DrillTakeRequest{Id: c.run.ID}, grpc.WaitForReady(true))
+		})
 	if len(errs) > 0 {
 		c.report.Problems = []string{"not every controller could begin its part: " + joined(errs)}
 		return Interrupted
@@ -99,9 +101,10 @@ func (c *coordinator) drive(ctx context.Context) string {
 
 // look polls the controllers and records changes. It reports whether the fault is over and every region writes again.
 func (c *coordinator) look(ctx context.Context, began time.Time) (map[string]*clusterv1.DrillLookResponse, bool) {
-	looks, errs := each(ctx, c.lines, askFor, func(ctx context.Context, _ string, s clusterv1.DrillServiceClient) (*clusterv1.DrillLookResponse, error) {
-		return s.DrillLook(ctx, &clusterv1.DrillLookRequest{Id: c.run.ID})
-	})
+	looks, errs := each(ctx, c.lines, askFor,
+		func(ctx context.Context, _ string, s clusterv1.DrillServiceClient) (*clusterv1.DrillLookResponse, error) {
+			return s.DrillLook(ctx, &clusterv1.DrillLookRequest{Id: c.run.ID})
+		})
 	well := len(errs) == 0 && time.Since(began) > c.run.Scenario.fails()+calm
 	votes := map[string]int{}
 	var failing []string
@@ -143,21 +146,23 @@ func (c *coordinator) look(ctx context.Context, began time.Time) (map[string]*cl
 func (c *coordinator) sum(ctx context.Context, began time.Time, aborted bool) string {
 	looks, _ := c.look(ctx, began)
 	c.end(ctx)
-	held, errs := each(ctx, c.lines, settle, func(ctx context.Context, _ string, s clusterv1.DrillServiceClient) (map[string]map[uint32]bool, error) {
-		r, err := s.DrillMarks(ctx, &clusterv1.DrillMarksRequest{Id: c.run.ID})
-		out := map[string]map[uint32]bool{}
-		for _, m := range r.GetMarks() {
-			out[m.Writer] = map[uint32]bool{}
-			for _, n := range m.Numbers {
-				out[m.Writer][n] = true
+	held, errs := each(ctx, c.lines, settle,
+		func(ctx context.Context, _ string, s clusterv1.DrillServiceClient) (map[string]map[uint32]bool, error) {
+			r, err := s.DrillMarks(ctx, &clusterv1.DrillMarksRequest{Id: c.run.ID})
+			out := map[string]map[uint32]bool{}
+			for _, m := range r.GetMarks() {
+				out[m.Writer] = map[uint32]bool{}
+				for _, n := range m.Numbers {
+					out[m.Writer][n] = true
+				}
 			}
-		}
-		return out, err
-	})
+			return out, err
+		})
 	var all []tally
 	for _, p := range c.run.Duties {
 		if l := looks[p.Controller]; p.Writes && l != nil {
-			all = append(all, tally{duty: p, sent: int(l.Sent), acknowledged: l.Acknowledged, gap: time.Duration(l.GapMs) * time.Millisecond, after: time.Duration(l.GapAfterMs) * time.Millisecond})
+			all = append(all, tally{duty: p, sent: int(l.Sent), acknowledged: l.Acknowledged,
+				gap: time.Duration(l.GapMs) * time.Millisecond, after: time.Duration(l.GapAfterMs) * time.Millisecond})
 		}
 	}
 	timeline := c.report.Timeline
@@ -182,9 +187,10 @@ func (c *coordinator) end(ctx context.Context) { endParts(ctx, c.lines, c.run.ID
 
 // endParts ends the run on each controller, and reports whether a coordinator will finish it.
 func endParts(ctx context.Context, lines map[string]*grpc.ClientConn, id, actor, reason string) (finishing bool) {
-	answers, _ := each(context.WithoutCancel(ctx), lines, askFor, func(ctx context.Context, _ string, s clusterv1.DrillServiceClient) (*clusterv1.DrillEndResponse, error) {
-		return s.DrillEnd(ctx, &clusterv1.DrillEndRequest{Id: id, Actor: actor, Reason: reason})
-	})
+	answers, _ := each(context.WithoutCancel(ctx), lines, askFor,
+		func(ctx context.Context, _ string, s clusterv1.DrillServiceClient) (*clusterv1.DrillEndResponse, error) {
+			return s.DrillEnd(ctx, &clusterv1.DrillEndRequest{Id: id, Actor: actor, Reason: reason})
+		})
 	for _, a := range answers {
 		finishing = finishing || a.GetFinishing()
 	}
@@ -206,6 +212,8 @@ func finishRun(ctx context.Context, log state.Log, id, result string, r DrillRep
 	if err != nil {
 		return err
 	}
-	_, err = log.Propose(ctx, state.Proposal{Actor: actor, Reason: "the drill has ended", Timeout: finishFor, Command: &clusterv1.FinishDrill{Id: id, State: result, Report: b}})
+	_, err = log.Propose(ctx,
+		state.Proposal{Actor: actor, Reason: "the drill has ended", Timeout: finishFor,
+			Command: &clusterv1.FinishDrill{Id: id, State: result, Report: b}})
 	return err
 }

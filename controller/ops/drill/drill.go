@@ -51,7 +51,8 @@ type Kind struct {
 var Kinds = []Kind{
 	{LeaderLost, "The leader falls silent, for controllers and for clients", aController, 15 * time.Second, true},
 	{RegionLost, "All controllers of a region fall silent, for controllers and for clients", aRegion, 30 * time.Second, true},
-	{RegionCutOff, "Controllers of a region and those of the others do not reach each other; agents and clients reach both", aRegion, 30 * time.Second, true},
+	{RegionCutOff, "Controllers of a region and those of the others do not reach each other; agents and clients reach both",
+		aRegion, 30 * time.Second, true},
 	{OneWay, "The other regions do not hear the controllers of a region, which hear them", aRegion, 30 * time.Second, true},
 	{SlowLink, "Messages between the controllers of a region and of the others come late", aRegion, 30 * time.Second, false},
 	{FullDisk, "A controller takes its disk for full: leadership moves", aController, 15 * time.Second, false},
@@ -95,11 +96,13 @@ type Scenario struct {
 func (s Scenario) lasts() time.Duration { return time.Duration(s.FaultMs) * time.Millisecond }
 
 func (s Scenario) proto() *clusterv1.DrillScenario {
-	return &clusterv1.DrillScenario{Drill: s.Drill, Controller: s.Controller, Region: s.Region, Token: s.Token, FaultMs: uint32(s.FaultMs), DelayMs: uint32(s.DelayMs), HandOver: s.HandOver}
+	return &clusterv1.DrillScenario{Drill: s.Drill, Controller: s.Controller, Region: s.Region, Token: s.Token,
+		FaultMs: uint32(s.FaultMs), DelayMs: uint32(s.DelayMs), HandOver: s.HandOver}
 }
 
 func scenarioOf(p *clusterv1.DrillScenario) Scenario {
-	return Scenario{Drill: p.GetDrill(), Controller: p.GetController(), Region: p.GetRegion(), Token: p.GetToken(), FaultMs: int64(p.GetFaultMs()), DelayMs: int64(p.GetDelayMs()), HandOver: p.GetHandOver()}
+	return Scenario{Drill: p.GetDrill(), Controller: p.GetController(), Region: p.GetRegion(), Token: p.GetToken(),
+		FaultMs: int64(p.GetFaultMs()), DelayMs: int64(p.GetDelayMs()), HandOver: p.GetHandOver()}
 }
 
 // check validates the scenario. It is pure.
@@ -114,13 +117,17 @@ func (s Scenario) check() error {
 	}
 	switch {
 	case s.lasts() < time.Second || s.lasts() > longest:
-		return fault.New(fault.Invalid, "bad-fault-time", "%s cannot last for %s", s.Drill, s.lasts()).Do("let it last from 1s to %s", longest)
-	case (k.Target == aRegion) != (s.Region != "") || (k.Target == aToken) != (s.Token != "") || (k.Target != aRegion) != (s.Controller != ""):
-		return fault.New(fault.Invalid, "bad-target", "the drill %s needs a %s", s.Drill, k.Target).Do("add --%s NAME, and no other target", k.Target)
+		return fault.New(fault.Invalid, "bad-fault-time", "%s cannot last for %s", s.Drill, s.lasts()).
+			Do("let it last from 1s to %s", longest)
+	case (k.Target == aRegion) != (s.Region != "") || (k.Target == aToken) != (s.Token != "") ||
+		(k.Target != aRegion) != (s.Controller != ""):
+		return fault.New(fault.Invalid, "bad-target", "the drill %s needs a %s", s.Drill, k.Target).
+			Do("add --%s NAME, and no other target", k.Target)
 	case s.HandOver && s.Drill != LeaderLost:
 		return fault.New(fault.Invalid, "no-hand-over", "%s has no hand-over", s.Drill).Do("leave --hand-over out")
 	case (s.Drill == SlowLink) != (delay > 0) || delay > longestDelay:
-		return fault.New(fault.Invalid, "bad-delay", "%s cannot delay messages by %s", s.Drill, delay).Do("delays of up to %s belong to slow-link", longestDelay)
+		return fault.New(fault.Invalid, "bad-delay", "%s cannot delay messages by %s", s.Drill, delay).
+			Do("delays of up to %s belong to slow-link", longestDelay)
 	}
 	return nil
 }

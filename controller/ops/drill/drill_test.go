@@ -62,37 +62,47 @@ func TestWhatFailsWhere(t *testing.T) {
 		does    Scenario
 		want    string // or the reason of the refusal
 	}{
-		"the leader of three": {"eu1 us1 ap1", Scenario{Drill: LeaderLost, Controller: "us1", FaultMs: ms}, "eu1 !us1 writes; us1 !eu1 !ap1 clients away; ap1 !us1 writes"},
+		"the leader of three": {"eu1 us1 ap1", Scenario{Drill: LeaderLost, Controller: "us1", FaultMs: ms},
+			"eu1 !us1 writes; us1 !eu1 !ap1 clients away; ap1 !us1 writes"},
 		"the leader of a region with two": {"eu1 eu2 us1 us2 ap1", Scenario{Drill: LeaderLost, Controller: "eu1", FaultMs: ms},
 			"eu1 !eu2 !us1 !us2 !ap1 clients; eu2 !eu1 writes; us1 !eu1 writes; us2 !eu1; ap1 !eu1 writes"},
-		"a hand-over":                        {"eu1 us1 ap1", Scenario{Drill: LeaderLost, Controller: "us1", FaultMs: ms, HandOver: true}, "eu1 writes; us1 hands-over writes; ap1 writes"},
-		"a hand-over between two":            {"eu1 us1", Scenario{Drill: LeaderLost, Controller: "us1", FaultMs: ms, HandOver: true}, "eu1 writes; us1 hands-over writes"},
-		"a region whose controllers hear on": {"eu1 eu2 us1 us2 ap1", Scenario{Drill: RegionCutOff, Region: "eu", FaultMs: ms}, "eu1 !us1 !us2 !ap1 away; eu2 !us1 !us2 !ap1; us1 !eu1 !eu2 writes; us2 !eu1 !eu2; ap1 !eu1 !eu2 writes"},
+		"a hand-over": {"eu1 us1 ap1",
+			Scenario{Drill: LeaderLost, Controller: "us1", FaultMs: ms, HandOver: true}, "eu1 writes; us1 hands-over writes; ap1 writes"},
+		"a hand-over between two": {"eu1 us1",
+			Scenario{Drill: LeaderLost, Controller: "us1", FaultMs: ms, HandOver: true}, "eu1 writes; us1 hands-over writes"},
+		"a region whose controllers hear on": {"eu1 eu2 us1 us2 ap1", Scenario{Drill: RegionCutOff, Region: "eu", FaultMs: ms},
+			"eu1 !us1 !us2 !ap1 away; eu2 !us1 !us2 !ap1; us1 !eu1 !eu2 writes; us2 !eu1 !eu2; ap1 !eu1 !eu2 writes"},
 		"a region that is gone": {"eu1 eu2 us1 us2 ap1", Scenario{Drill: RegionLost, Region: "eu", FaultMs: ms},
 			"eu1 !eu2 !us1 !us2 !ap1 clients away; eu2 !eu1 !us1 !us2 !ap1 clients; us1 !eu1 !eu2 writes; us2 !eu1 !eu2; ap1 !eu1 !eu2 writes"},
-		"a region that is not heard": {"eu1 us1 ap1", Scenario{Drill: OneWay, Region: "eu", FaultMs: ms}, "eu1 away; us1 !eu1 writes; ap1 !eu1 writes"},
-		"a region that is slow":      {"eu1 us1 ap1", Scenario{Drill: SlowLink, Region: "eu", FaultMs: ms, DelayMs: 50}, "eu1 !us1 !ap1 50ms writes; us1 !eu1 50ms writes; ap1 !eu1 50ms writes"},
-		"a disk":                     {"eu1 us1", Scenario{Drill: FullDisk, Controller: "us1", FaultMs: ms}, "eu1 writes; us1 disk writes"},
-		"a clock":                    {"eu1 us1 ap1", Scenario{Drill: ClockJump, Controller: "us1", FaultMs: ms}, "eu1 writes; us1 clock writes; ap1 writes"},
+		"a region that is not heard": {"eu1 us1 ap1", Scenario{Drill: OneWay, Region: "eu", FaultMs: ms},
+			"eu1 away; us1 !eu1 writes; ap1 !eu1 writes"},
+		"a region that is slow": {"eu1 us1 ap1", Scenario{Drill: SlowLink, Region: "eu", FaultMs: ms, DelayMs: 50},
+			"eu1 !us1 !ap1 50ms writes; us1 !eu1 50ms writes; ap1 !eu1 50ms writes"},
+		"a disk": {"eu1 us1", Scenario{Drill: FullDisk, Controller: "us1", FaultMs: ms}, "eu1 writes; us1 disk writes"},
+		"a clock": {"eu1 us1 ap1", Scenario{Drill: ClockJump, Controller: "us1", FaultMs: ms},
+			"eu1 writes; us1 clock writes; ap1 writes"},
 
-		"a token of a single controller": {"eu1", Scenario{Drill: TokenLost, Controller: "eu1", Token: "rack", FaultMs: ms}, "eu1 token works writes"},
-		"a restore":                      {"eu1 us1", Scenario{Drill: Restore, Controller: "us1", FaultMs: 20 * 60_000}, "eu1; us1 works"},
+		"a token of a single controller": {"eu1", Scenario{Drill: TokenLost, Controller: "eu1", Token: "rack", FaultMs: ms},
+			"eu1 token works writes"},
+		"a restore": {"eu1 us1", Scenario{Drill: Restore, Controller: "us1", FaultMs: 20 * 60_000}, "eu1; us1 works"},
 
-		"a token without controller":  {"eu1 us1 ap1", Scenario{Drill: TokenLost, Token: "rack", FaultMs: ms}, "bad-target"},
-		"one clock of two":            {"eu1 us1", Scenario{Drill: ClockJump, Controller: "us1", FaultMs: ms}, "no-majority"},
-		"too slow":                    {"eu1 us1 ap1", Scenario{Drill: SlowLink, Region: "eu", FaultMs: ms, DelayMs: 501}, "bad-delay"},
-		"a lost region that is slow":  {"eu1 us1 ap1", Scenario{Drill: RegionLost, Region: "eu", FaultMs: ms, DelayMs: 50}, "bad-delay"},
-		"the majority in one region":  {"eu1 eu2 us1", Scenario{Drill: RegionCutOff, Region: "eu", FaultMs: ms}, "no-majority"},
-		"one of two":                  {"eu1 us1", Scenario{Drill: LeaderLost, Controller: "eu1", FaultMs: ms}, "no-majority"},
-		"the only one":                {"eu1", Scenario{Drill: LeaderLost, Controller: "eu1", FaultMs: ms}, "one-controller"},
-		"a region that is not there":  {"eu1 us1 ap1", Scenario{Drill: RegionCutOff, Region: "sa", FaultMs: ms}, "no-target"},
-		"no target":                   {"eu1 us1 ap1", Scenario{Drill: RegionCutOff, FaultMs: ms}, "bad-target"},
-		"a target of another kind":    {"eu1 us1 ap1", Scenario{Drill: RegionCutOff, Controller: "eu1", FaultMs: ms}, "bad-target"},
-		"too long":                    {"eu1 us1 ap1", Scenario{Drill: LeaderLost, Controller: "eu1", FaultMs: 60_001}, "bad-fault-time"},
-		"too short":                   {"eu1 us1 ap1", Scenario{Drill: LeaderLost, Controller: "eu1"}, "bad-fault-time"},
-		"no such drill":               {"eu1 us1 ap1", Scenario{Drill: "lunch", FaultMs: ms}, "no-drill"},
-		"a region that hands over":    {"eu1 us1 ap1", Scenario{Drill: RegionCutOff, Region: "eu", FaultMs: ms, HandOver: true}, "no-hand-over"},
-		"a controller without region": {"1 2 3", Scenario{Drill: LeaderLost, Controller: "1", FaultMs: ms}, "1 !2 !3 clients; 2 !1 writes; 3 !1"},
+		"a token without controller": {"eu1 us1 ap1", Scenario{Drill: TokenLost, Token: "rack", FaultMs: ms}, "bad-target"},
+		"one clock of two":           {"eu1 us1", Scenario{Drill: ClockJump, Controller: "us1", FaultMs: ms}, "no-majority"},
+		"too slow":                   {"eu1 us1 ap1", Scenario{Drill: SlowLink, Region: "eu", FaultMs: ms, DelayMs: 501}, "bad-delay"},
+		"a lost region that is slow": {"eu1 us1 ap1", Scenario{Drill: RegionLost, Region: "eu", FaultMs: ms, DelayMs: 50}, "bad-delay"},
+		"the majority in one region": {"eu1 eu2 us1", Scenario{Drill: RegionCutOff, Region: "eu", FaultMs: ms}, "no-majority"},
+		"one of two":                 {"eu1 us1", Scenario{Drill: LeaderLost, Controller: "eu1", FaultMs: ms}, "no-majority"},
+		"the only one":               {"eu1", Scenario{Drill: LeaderLost, Controller: "eu1", FaultMs: ms}, "one-controller"},
+		"a region that is not there": {"eu1 us1 ap1", Scenario{Drill: RegionCutOff, Region: "sa", FaultMs: ms}, "no-target"},
+		"no target":                  {"eu1 us1 ap1", Scenario{Drill: RegionCutOff, FaultMs: ms}, "bad-target"},
+		"a target of another kind":   {"eu1 us1 ap1", Scenario{Drill: RegionCutOff, Controller: "eu1", FaultMs: ms}, "bad-target"},
+		"too long":                   {"eu1 us1 ap1", Scenario{Drill: LeaderLost, Controller: "eu1", FaultMs: 60_001}, "bad-fault-time"},
+		"too short":                  {"eu1 us1 ap1", Scenario{Drill: LeaderLost, Controller: "eu1"}, "bad-fault-time"},
+		"no such drill":              {"eu1 us1 ap1", Scenario{Drill: "lunch", FaultMs: ms}, "no-drill"},
+		"a region that hands over": {"eu1 us1 ap1", Scenario{Drill: RegionCutOff, Region: "eu", FaultMs: ms, HandOver: true},
+			"no-hand-over"},
+		"a controller without region": {"1 2 3", Scenario{Drill: LeaderLost, Controller: "1", FaultMs: ms},
+			"1 !2 !3 clients; 2 !1 writes; 3 !1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			all, err := duties(c.does, controllers(c.members))
@@ -100,7 +110,8 @@ func TestWhatFailsWhere(t *testing.T) {
 			for _, d := range all {
 				got = append(got, d.text())
 			}
-			if text := strings.Join(got, "; "); err == nil && text != c.want || err != nil && (fault.From(err).Reason != c.want || fault.From(err).Remedy == "") {
+			if text := strings.Join(got, "; "); err == nil && text != c.want ||
+				err != nil && (fault.From(err).Reason != c.want || fault.From(err).Remedy == "") {
 				t.Errorf("%s, %v; want %s", text, err, c.want)
 			}
 		})
@@ -131,7 +142,8 @@ func TestWhoOnlyAsksToJoinPlaysNoPart(t *testing.T) {
 func TestWhenADrillIsNotSafe(t *testing.T) {
 	now := time.Now()
 	well := func() facts {
-		return facts{quorum: true, now: now, backup: now.Add(-time.Hour), controllers: []controller{{name: "a", voter: true, reachable: true}, {name: "b", voter: true, reachable: true}}}
+		return facts{quorum: true, now: now, backup: now.Add(-time.Hour),
+			controllers: []controller{{name: "a", voter: true, reachable: true}, {name: "b", voter: true, reachable: true}}}
 	}
 	if b := risks(Scenario{}, well()); len(b) > 0 {
 		t.Fatalf("refused although all is well: %v", b)
@@ -179,8 +191,10 @@ func holds(writers map[string]uint32) map[string]map[uint32]bool {
 
 func TestTheReportJudgesWhatWasMeasured(t *testing.T) {
 	s := Scenario{FaultMs: 10_000}
-	on := tally{duty: Duty{Controller: "a", Region: "eu"}, sent: 100, acknowledged: numbers(90), gap: 2 * time.Second, after: -100 * time.Millisecond}
-	away := tally{duty: Duty{Controller: "b", Region: "us", Away: true}, sent: 100, acknowledged: numbers(10), gap: 10500 * time.Millisecond, after: -100 * time.Millisecond}
+	on := tally{duty: Duty{Controller: "a", Region: "eu"}, sent: 100, acknowledged: numbers(90), gap: 2 * time.Second,
+		after: -100 * time.Millisecond}
+	away := tally{duty: Duty{Controller: "b", Region: "us", Away: true}, sent: 100, acknowledged: numbers(10),
+		gap: 10500 * time.Millisecond, after: -100 * time.Millisecond}
 	everything := holds(map[string]uint32{"a": 90, "b": 10})
 	for name, c := range map[string]struct {
 		all      []tally
@@ -190,15 +204,22 @@ func TestTheReportJudgesWhatWasMeasured(t *testing.T) {
 		problem  string
 		recovery time.Duration
 	}{
-		"as it should be":           {[]tally{on, away}, map[string]map[string]map[uint32]bool{"a": everything, "b": everything}, Passed, 0, "", 2 * time.Second},
-		"a write is lost":           {[]tally{on, away}, map[string]map[string]map[uint32]bool{"a": everything, "b": holds(map[string]uint32{"a": 87, "b": 10})}, Failed, 3, "b does not have 3", 2 * time.Second},
-		"a region recovers late":    {[]tally{{duty: on.duty, sent: 300, acknowledged: numbers(90), gap: 11 * time.Second}}, nil, Failed, 0, "eu: no write was acknowledged for 11s", 11 * time.Second},
-		"a region never wrote":      {[]tally{{duty: on.duty, sent: 300, gap: time.Second}}, nil, Failed, 0, "eu: no write was acknowledged", time.Second},
-		"a region does not recover": {[]tally{on, {duty: away.duty, sent: 400, acknowledged: numbers(10), gap: 30 * time.Second}}, nil, Failed, 0, "us: no write was acknowledged for 20s", 2 * time.Second},
+		"as it should be": {[]tally{on, away}, map[string]map[string]map[uint32]bool{"a": everything, "b": everything},
+			Passed, 0, "", 2 * time.Second},
+		"a write is lost": {[]tally{on, away},
+			map[string]map[string]map[uint32]bool{"a": everything, "b": holds(map[string]uint32{"a": 87, "b": 10})}, Failed,
+			3, "b does not have 3", 2 * time.Second},
+		"a region recovers late": {[]tally{{duty: on.duty, sent: 300, acknowledged: numbers(90), gap: 11 * time.Second}},
+			nil, Failed, 0, "eu: no write was acknowledged for 11s", 11 * time.Second},
+		"a region never wrote": {[]tally{{duty: on.duty, sent: 300, gap: time.Second}}, nil, Failed, 0,
+			"eu: no write was acknowledged", time.Second},
+		"a region does not recover": {[]tally{on, {duty: away.duty, sent: 400, acknowledged: numbers(10), gap: 30 * time.Second}},
+			nil, Failed, 0, "us: no write was acknowledged for 20s", 2 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, state := judge(s, c.all, c.held)
-			if state != c.state || r.Lost != c.lost || r.Recovery() != c.recovery || !strings.Contains(strings.Join(r.Problems, "; "), c.problem) || (c.problem == "") != (len(r.Problems) == 0) {
+			if state != c.state || r.Lost != c.lost || r.Recovery() != c.recovery ||
+				!strings.Contains(strings.Join(r.Problems, "; "), c.problem) || (c.problem == "") != (len(r.Problems) == 0) {
 				t.Errorf("%s: %+v", state, r)
 			}
 		})

@@ -31,7 +31,8 @@ type Duty struct {
 
 // fails returns the fault that the controller simulates, and false if there is none.
 func (p Duty) fails() (simulate.Fault, bool) {
-	f := simulate.Fault{Deaf: p.Deaf, Delay: time.Duration(p.DelayMs) * time.Millisecond, Clients: p.Clients, DiskFull: p.DiskFull, Clock: time.Duration(p.ClockMs) * time.Millisecond, Token: p.Token}
+	f := simulate.Fault{Deaf: p.Deaf, Delay: time.Duration(p.DelayMs) * time.Millisecond, Clients: p.Clients,
+		DiskFull: p.DiskFull, Clock: time.Duration(p.ClockMs) * time.Millisecond, Token: p.Token}
 	return f, len(f.Deaf) > 0 || f.Clients || f.DiskFull || f.Clock != 0 || f.Token != ""
 }
 
@@ -43,7 +44,8 @@ func duties(s Scenario, all []members.Member) ([]Duty, error) {
 	}
 	all = slices.DeleteFunc(slices.Clone(all), func(m members.Member) bool { return !m.Trusted() })
 	if !slices.ContainsFunc(all, func(m members.Member) bool { return s.hits(m.Name, m.Region) }) {
-		return nil, fault.New(fault.NotFound, "no-target", "there is no controller %s%s", s.Controller, inRegion(s.Region)).Do("list them: `csm system controllers`")
+		return nil, fault.New(fault.NotFound, "no-target", "there is no controller %s%s", s.Controller, inRegion(s.Region)).
+			Do("list them: `csm system controllers`")
 	}
 	if err := majority(all, s); err != nil {
 		return nil, err
@@ -126,9 +128,11 @@ func majority(all []members.Member, s Scenario) error {
 	case s.Drill == Restore || s.Drill == TokenLost: // these do not affect the quorum
 		return nil
 	case voters < 2:
-		return fault.New(fault.Refused, "one-controller", "the system has one controller that votes: nothing could take over from it").Do("add two more controllers in other regions, then drill")
+		return fault.New(fault.Refused, "one-controller", "the system has one controller that votes: nothing could take over from it").
+			Do("add two more controllers in other regions, then drill")
 	case rest < voters/2+1:
-		return fault.New(fault.Refused, "no-majority", "the drill would leave %d of %d voters, and %d must reach each other to write", rest, voters, voters/2+1).
+		return fault.New(fault.Refused, "no-majority",
+			"the drill would leave %d of %d voters, and %d must reach each other to write", rest, voters, voters/2+1).
 			Do("spread the controllers over three regions or more, or drill a smaller part")
 	}
 	return nil

@@ -27,7 +27,8 @@ const (
 func findings(planned []Schedule, runs []Run, now time.Time) (out []Finding) {
 	for _, k := range Kinds {
 		if r := Newest(runs, k.Name); r != nil && r.State == Running {
-			out = append(out, Finding{"drill-runs", "info", fmt.Sprintf("the drill %s runs: its fault is simulated", k.Name), "csm drill abort --reason '…'", r.CreateTime})
+			out = append(out, Finding{"drill-runs", "info", fmt.Sprintf("the drill %s runs: its fault is simulated", k.Name),
+				"csm drill abort --reason '…'", r.CreateTime})
 		}
 		last := Judged(runs, k.Name)
 		if last != nil {
@@ -42,7 +43,8 @@ func findings(planned []Schedule, runs []Run, now time.Time) (out []Finding) {
 				since = last.CreateTime
 			}
 			if now.Sub(since) > missed*s.every {
-				out = append(out, Finding{"drill-overdue", "warning", fmt.Sprintf("the drill %s is to run every %s, and did not since %s", k.Name, s.every, since.Format(time.DateOnly)),
+				out = append(out, Finding{"drill-overdue", "warning",
+					fmt.Sprintf("the drill %s is to run every %s, and did not since %s", k.Name, s.every, since.Format(time.DateOnly)),
 					"see what holds it: csm drill run " + k.Name + " --dry-run", since})
 			}
 		}
@@ -53,7 +55,8 @@ func findings(planned []Schedule, runs []Run, now time.Time) (out []Finding) {
 // usual returns the recovery times of the passed runs of the same kind before last.
 func usual(runs []Run, last Run) (out []time.Duration) {
 	for _, r := range slices.Backward(runs) {
-		if r.CreateTime.Before(last.CreateTime) && r.Scenario.Drill == last.Scenario.Drill && r.Scenario.HandOver == last.Scenario.HandOver && r.State == Passed && r.judged() && len(out) < compared {
+		if r.CreateTime.Before(last.CreateTime) && r.Scenario.Drill == last.Scenario.Drill &&
+			r.Scenario.HandOver == last.Scenario.HandOver && r.State == Passed && r.judged() && len(out) < compared {
 			out = append(out, r.Report.Recovery())
 		}
 	}
@@ -72,7 +75,8 @@ func judgeLast(r Run, before []time.Duration) []Finding {
 		if r.Report.Lost > 0 {
 			severity = "error"
 		}
-		return []Finding{{"drill-failed", severity, fmt.Sprintf("the last drill %s failed: %s", r.Scenario.Drill, why), remedy, r.CreateTime}}
+		return []Finding{{"drill-failed", severity, fmt.Sprintf("the last drill %s failed: %s", r.Scenario.Drill, why),
+			remedy, r.CreateTime}}
 	}
 	if len(before) < 2 {
 		return nil
@@ -82,7 +86,9 @@ func judgeLast(r Run, before []time.Duration) []Finding {
 	if took < 2*median || took < median+slower {
 		return nil
 	}
-	return []Finding{{"drill-slower", "warning", fmt.Sprintf("in the last drill %s no write was acknowledged for %s; before it was %s", r.Scenario.Drill, took.Round(100*time.Millisecond), median.Round(100*time.Millisecond)), remedy, r.CreateTime}}
+	return []Finding{{"drill-slower", "warning",
+		fmt.Sprintf("in the last drill %s no write was acknowledged for %s; before it was %s", r.Scenario.Drill,
+			took.Round(100*time.Millisecond), median.Round(100*time.Millisecond)), remedy, r.CreateTime}}
 }
 
 // Findings returns the current findings of all drills.

@@ -46,7 +46,9 @@ func (m *marker) write(ctx context.Context) {
 		m.sent = number
 		m.mu.Unlock()
 		waiting.Go(func() {
-			_, err := m.log.Propose(ctx, state.Proposal{Actor: m.writer, Reason: "drill", Timeout: markTimeout, Whole: true, Command: &clusterv1.MarkDrill{Id: m.run, Writer: m.writer, Number: number}})
+			_, err := m.log.Propose(ctx,
+				state.Proposal{Actor: m.writer, Reason: "drill", Timeout: markTimeout, Whole: true,
+					Command: &clusterv1.MarkDrill{Id: m.run, Writer: m.writer, Number: number}})
 			if err == nil {
 				m.acknowledged(number, time.Now())
 			}
@@ -84,7 +86,8 @@ func (m *marker) look(failed time.Time) *clusterv1.DrillLookResponse {
 	defer m.mu.Unlock()
 	now := time.Now()
 	m.note(now)
-	out := &clusterv1.DrillLookResponse{Sent: m.sent, Acknowledged: slices.Sorted(slices.Values(m.acked)), AcknowledgedMs: -1, GapMs: m.gap.Milliseconds(), GapAfterMs: m.from.Sub(failed).Milliseconds()}
+	out := &clusterv1.DrillLookResponse{Sent: m.sent, Acknowledged: slices.Sorted(slices.Values(m.acked)),
+		AcknowledgedMs: -1, GapMs: m.gap.Milliseconds(), GapAfterMs: m.from.Sub(failed).Milliseconds()}
 	if !m.last.IsZero() {
 		out.AcknowledgedMs = now.Sub(m.last).Milliseconds()
 	}

@@ -50,12 +50,15 @@ type Gates []Gate
 
 // Module is the tables and commands of this package (migrations 770 to 779).
 func Module(gates ...Gate) state.Module {
-	return state.Module{Name: "drill", Migrations: []state.Migration{{Number: Runs, SQL: schema, Opens: "drills that lose a leader or a region (`csm drill`)"}, {Number: Schedules, SQL: scheduleSchema, Opens: "drills on a schedule (`csm drill schedule`)"}}, Commands: func(r *state.Registry) {
-		state.HandleSince(r, Runs, Gates(gates).start)
-		state.HandleSince(r, Runs, finish)
-		state.HandleSince(r, Runs, mark)
-		state.HandleSince(r, Schedules, schedule)
-	}}
+	return state.Module{Name: "drill",
+		Migrations: []state.Migration{{Number: Runs, SQL: schema, Opens: "drills that lose a leader or a region (`csm drill`)"},
+			{Number: Schedules, SQL: scheduleSchema, Opens: "drills on a schedule (`csm drill schedule`)"}},
+		Commands: func(r *state.Registry) {
+			state.HandleSince(r, Runs, Gates(gates).start)
+			state.HandleSince(r, Runs, finish)
+			state.HandleSince(r, Runs, mark)
+			state.HandleSince(r, Schedules, schedule)
+		}}
 }
 
 // ask refuses if a drill is running, and then checks each gate.
@@ -65,7 +68,8 @@ func (g Gates) ask(ctx context.Context, q state.Querier, now time.Time) error {
 		return err
 	}
 	if r != nil && now.Before(r.CreateTime.Add(r.Scenario.ends())) {
-		return fault.New(fault.Refused, "drill-runs", "the drill %s runs since %s", r.ID, r.CreateTime.Format(time.RFC3339)).Do("wait until it has ended, or abort it: `csm drill abort`")
+		return fault.New(fault.Refused, "drill-runs", "the drill %s runs since %s", r.ID, r.CreateTime.Format(time.RFC3339)).
+			Do("wait until it has ended, or abort it: `csm drill abort`")
 	}
 	for _, gate := range g {
 		if err := gate(ctx, q, now); err != nil {
@@ -119,7 +123,8 @@ func (g Gates) start(a *state.Apply, c *clusterv1.StartDrill) (*clusterv1.DrillS
 	}
 	id := fmt.Sprintf("%s-%d", a.Now.UTC().Format("20060102t150405z"), a.Index)
 	if _, err := a.Exec(`INSERT INTO drill_runs (id, drill, scenario, duties, state, coordinator, scheduled, actor, reason, created_ms, ended_ms, report, revision) VALUES (?,?,?,?,?,?,?,?,?,?,0,x'',?)`,
-		id, scenario.Drill, string(scenarioJSON), string(doJSON), Running, c.Coordinator, state.Flag(c.Scheduled), a.Envelope.GetActor(), a.Envelope.GetReason(), a.Now.UnixMilli(), int64(a.Index)); err != nil {
+		id, scenario.Drill, string(scenarioJSON), string(doJSON), Running, c.Coordinator, state.Flag(c.Scheduled),
+		a.Envelope.GetActor(), a.Envelope.GetReason(), a.Now.UnixMilli(), int64(a.Index)); err != nil {
 		return nil, err
 	}
 	a.Touch(state.Created, Name(scenario.Drill, id))
@@ -127,7 +132,8 @@ func (g Gates) start(a *state.Apply, c *clusterv1.StartDrill) (*clusterv1.DrillS
 }
 
 func outdated() error {
-	return fault.New(fault.Stale, "plan-hash", "the plan is outdated: the controllers, their leader or the request have changed").Do("check the plan again with --dry-run")
+	return fault.New(fault.Stale, "plan-hash", "the plan is outdated: the controllers, their leader or the request have changed").
+		Do("check the plan again with --dry-run")
 }
 
 func finish(a *state.Apply, c *clusterv1.FinishDrill) (*clusterv1.Empty, error) {
@@ -151,7 +157,8 @@ func ended(r Run) error {
 }
 
 func end(a *state.Apply, r Run, as string, report []byte) error {
-	if _, err := a.Exec(`UPDATE drill_runs SET state = ?, ended_ms = ?, report = ?, revision = ? WHERE id = ?`, as, a.Now.UnixMilli(), append([]byte{}, report...), int64(a.Index), r.ID); err != nil {
+	if _, err := a.Exec(`UPDATE drill_runs SET state = ?, ended_ms = ?, report = ?, revision = ? WHERE id = ?`, as,
+		a.Now.UnixMilli(), append([]byte{}, report...), int64(a.Index), r.ID); err != nil {
 		return err
 	}
 	if _, err := a.Exec(`DELETE FROM drill_marks`); err != nil {

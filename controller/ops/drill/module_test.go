@@ -29,7 +29,8 @@ func newTable(t *testing.T) *table {
 	hash := func(s string) []byte { h := sha256.Sum256([]byte(s)); return h[:] }
 	w.do(&clusterv1.CreateControllerToken{Id: "t", Hash: hash("token"), TtlMs: time.Hour.Milliseconds(), Uses: 2})
 	for i, name := range []string{"csm1", "csm2", "csm3"} {
-		m := members.Member{Name: name, ID: name, Address: name + ":9642", Region: []string{"eu", "us", "ap"}[i], Key: sha256.Sum256([]byte(name)), KEKPublic: []byte("kek")}
+		m := members.Member{Name: name, ID: name, Address: name + ":9642", Region: []string{"eu", "us", "ap"}[i],
+			Key: sha256.Sum256([]byte(name)), KEKPublic: []byte("kek")}
 		if i == 0 {
 			w.do(&clusterv1.AdmitFirst{Member: m.Proto()})
 			continue

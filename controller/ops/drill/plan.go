@@ -50,22 +50,28 @@ func effects(s Scenario, all []Duty) (out []string) {
 	case s.Drill == LeaderLost:
 		out = append(out, fmt.Sprintf("%s leads now, and hears neither controllers nor clients and agents for %s", s.Controller, s.lasts()))
 	case s.Drill == RegionLost:
-		out = append(out, fmt.Sprintf("the controllers of %s hear neither other controllers nor clients and agents for %s", s.Region, s.lasts()))
+		out = append(out, fmt.Sprintf("the controllers of %s hear neither other controllers nor clients and agents for %s",
+			s.Region, s.lasts()))
 	case s.Drill == RegionCutOff:
-		out = append(out, fmt.Sprintf("controllers of %s and those of other regions do not hear each other for %s; agents and clients reach both", s.Region, s.lasts()))
+		out = append(out, fmt.Sprintf("controllers of %s and those of other regions do not hear each other for %s; agents and clients reach both",
+			s.Region, s.lasts()))
 	case s.Drill == OneWay:
 		out = append(out, fmt.Sprintf("the other regions do not hear the controllers of %s for %s, which hear them", s.Region, s.lasts()))
 	case s.Drill == SlowLink:
-		out = append(out, fmt.Sprintf("messages between the controllers of %s and of other regions come %d ms later, each way, for %s", s.Region, s.DelayMs, s.lasts()))
+		out = append(out, fmt.Sprintf("messages between the controllers of %s and of other regions come %d ms later, each way, for %s",
+			s.Region, s.DelayMs, s.lasts()))
 	case s.Drill == FullDisk:
 		out = append(out, fmt.Sprintf("%s takes its disk for full for %s, and leads no more", s.Controller, s.lasts()))
 	case s.Drill == ClockJump:
-		out = append(out, fmt.Sprintf("the clock by which %s dates writes is wrong by %s for %s; it leads no more", s.Controller, clockJump, s.lasts()))
+		out = append(out, fmt.Sprintf("the clock by which %s dates writes is wrong by %s for %s; it leads no more",
+			s.Controller, clockJump, s.lasts()))
 	case s.Drill == TokenLost:
-		out = append(out, fmt.Sprintf("%s cannot use its HSM token %s for %s; what it signs is signed by other tokens and controllers, or waits", s.Controller, s.Token, s.lasts()))
+		out = append(out, fmt.Sprintf("%s cannot use its HSM token %s for %s; what it signs is signed by other tokens and controllers, or waits",
+			s.Controller, s.Token, s.lasts()))
 	case s.Drill == Restore:
 		return []string{
-			fmt.Sprintf("%s restores the newest backup into a folder of its own, in which a separate system of one controller starts and signs revocation lists", s.Controller),
+			fmt.Sprintf("%s restores the newest backup into a folder of its own, in which a separate system of one controller starts and signs revocation lists",
+				s.Controller),
 			"it needs about three times the size of the state on the disk of " + s.Controller + ", and removes it at the end",
 		}
 	}
@@ -76,7 +82,7 @@ func effects(s Scenario, all []Duty) (out []string) {
 		out = append(out, "no writes meanwhile in "+strings.Join(away, ", ")+": what is asked there is refused or waits")
 		out = append(out, "another controller that fails meanwhile may stop all writes until the drill has ended")
 	}
-	out = append(out, fmt.Sprintf("%s go on; each region writes a mark every %s, which stands in the audit log", strings.Join(serve, ", "), markEvery))
+	out = append(out, fmt.Sprintf("%s go on; each region writes a mark every %s", strings.Join(serve, ", "), markEvery))
 	return append(out, "everything is put back after that time even if no controller reaches another, and at once by `csm drill abort`")
 }
 
@@ -118,13 +124,15 @@ func risks(s Scenario, f facts) (out []Blocker) {
 	for _, c := range f.controllers {
 		switch {
 		case !c.reachable:
-			refuse("controller-away", "start csm-controller there or mend the network, then drill: `csm status`", "%s does not answer: the system has lost a controller already", c.name)
+			refuse("controller-away", "start csm-controller there or mend the network, then drill: `csm status`",
+				"%s does not answer: the system has lost a controller already", c.name)
 		case c.pending:
 			continue
 		case !c.voter:
 			refuse("no-voter", "wait until it votes: `csm status`", "%s does not vote yet", c.name)
 		case c.clock.Abs() > doubtful:
-			refuse("clock-doubt", "set the clocks (chrony, systemd-timesyncd)", "the clock of %s is off by %s", c.name, c.clock.Round(time.Second))
+			refuse("clock-doubt", "set the clocks (chrony, systemd-timesyncd)", "the clock of %s is off by %s", c.name,
+				c.clock.Round(time.Second))
 		case c.lag > behind:
 			refuse("controller-behind", "wait until it has caught up: `csm status`", "%s is %d entries behind the leader", c.name, c.lag)
 		}

@@ -60,7 +60,8 @@ type tally struct {
 func judge(s Scenario, all []tally, held map[string]map[string]map[uint32]bool) (DrillReport, string) {
 	r := DrillReport{Problems: []string{}, Regions: []RegionReport{}}
 	for _, t := range all {
-		x := RegionReport{Region: t.duty.Region, Controller: t.duty.Controller, Away: t.duty.Away, Sent: t.sent, Accepted: len(t.acknowledged), RecoveryMs: t.gap.Milliseconds()}
+		x := RegionReport{Region: t.duty.Region, Controller: t.duty.Controller, Away: t.duty.Away, Sent: t.sent,
+			Accepted: len(t.acknowledged), RecoveryMs: t.gap.Milliseconds()}
 		if x.Away {
 			x.RecoveryMs = max(t.after+t.gap-s.lasts(), 0).Milliseconds()
 		}
@@ -69,7 +70,9 @@ func judge(s Scenario, all []tally, held map[string]map[string]map[uint32]bool) 
 		case x.Accepted == 0:
 			r.Problems = append(r.Problems, fmt.Sprintf("%s: no write was acknowledged", x.Region))
 		case x.RecoveryMs > slow.Milliseconds():
-			r.Problems = append(r.Problems, fmt.Sprintf("%s: no write was acknowledged for %s, which is longer than %s", x.Region, time.Duration(x.RecoveryMs)*time.Millisecond, slow))
+			r.Problems = append(r.Problems,
+				fmt.Sprintf("%s: no write was acknowledged for %s, which is longer than %s", x.Region,
+					time.Duration(x.RecoveryMs)*time.Millisecond, slow))
 		}
 	}
 	slices.SortFunc(r.Regions, func(a, b RegionReport) int { return strings.Compare(a.Region, b.Region) })

@@ -44,7 +44,8 @@ func scan(row state.Scanner) (r Run, err error) {
 	var scenario, do string
 	var created, ended int64
 	var report []byte
-	if err := row.Scan(&r.ID, &r.Revision, &r.State, &scenario, &do, &r.Coordinator, &r.Scheduled, &r.Actor, &r.Reason, &created, &ended, &report); err != nil {
+	if err := row.Scan(&r.ID, &r.Revision, &r.State, &scenario, &do, &r.Coordinator, &r.Scheduled, &r.Actor, &r.Reason,
+		&created, &ended, &report); err != nil {
 		return r, err
 	}
 	r.CreateTime, r.EndTime = state.Time(created), state.Time(ended)

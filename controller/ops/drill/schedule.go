@@ -47,7 +47,8 @@ func (s Scenario) harmless() error {
 	if s.Drill == LeaderLost && s.HandOver || s.Drill == SlowLink || s.Drill == Restore {
 		return nil
 	}
-	return fault.New(fault.Refused, "not-harmless", "%s does not run on a schedule: while it lasts, one more failure may stop all writes", s.Drill).
+	return fault.New(fault.Refused, "not-harmless",
+		"%s does not run on a schedule: while it lasts, one more failure may stop all writes", s.Drill).
 		Do("schedule leader-lost (as a hand-over), slow-link or restore, and run this one yourself")
 }
 
@@ -109,7 +110,8 @@ func (d *Drills) Schedule(ctx context.Context, s Scenario, every time.Duration, 
 			return err
 		}
 	}
-	_, err := d.Log.Propose(ctx, state.Proposal{Actor: actor, Reason: reason, Command: &clusterv1.ScheduleDrill{Scenario: s.proto(), EveryMs: every.Milliseconds()}})
+	_, err := d.Log.Propose(ctx,
+		state.Proposal{Actor: actor, Reason: reason, Command: &clusterv1.ScheduleDrill{Scenario: s.proto(), EveryMs: every.Milliseconds()}})
 	return err
 }
 

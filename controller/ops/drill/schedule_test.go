@@ -38,14 +38,16 @@ func (*quorum) Aside(string) (*grpc.ClientConn, error)           { return nil, n
 func newDrills(t *testing.T) (*Drills, *quorum) {
 	w := newTable(t)
 	q := &quorum{Log: w.Log}
-	return New(Options{Name: "csm1", Store: w.Store, Log: w.Log, Quorum: q, LastVerified: func(context.Context) (time.Time, error) { return time.Now(), nil },
-		Newest: func(context.Context) (string, error) { return "csm2", nil }, Logger: slog.New(slog.DiscardHandler)}), q
+	return New(Options{Name: "csm1", Store: w.Store, Log: w.Log, Quorum: q,
+		LastVerified: func(context.Context) (time.Time, error) { return time.Now(), nil },
+		Newest:       func(context.Context) (string, error) { return "csm2", nil }, Logger: slog.New(slog.DiscardHandler)}), q
 }
 
 func TestADueDrillRunsWhenItIsSafe(t *testing.T) {
 	d, q := newDrills(t)
 	ctx := t.Context()
-	for reason, s := range map[string]Scenario{"not-harmless": {Drill: RegionLost, Region: "eu"}, "no-drill": {Drill: "lunch"}, "bad-target": {Drill: SlowLink}} {
+	for reason, s := range map[string]Scenario{"not-harmless": {Drill: RegionLost, Region: "eu"},
+		"no-drill": {Drill: "lunch"}, "bad-target": {Drill: SlowLink}} {
 		if err := d.Schedule(ctx, s, 24*time.Hour, "x", "ann"); !fault.HasReason(err, reason) {
 			t.Errorf("%v: %v", s, err)
 		}
@@ -69,7 +71,8 @@ func TestADueDrillRunsWhenItIsSafe(t *testing.T) {
 		t.Fatal(err)
 	}
 	runs, err := d.List(ctx)
-	if err != nil || len(runs) != 1 || !runs[0].Scheduled || !runs[0].Scenario.HandOver || runs[0].Actor != "ann" || !strings.Contains(runs[0].Reason, "CHG-1") || <-d.begun != runs[0].ID {
+	if err != nil || len(runs) != 1 || !runs[0].Scheduled || !runs[0].Scenario.HandOver || runs[0].Actor != "ann" ||
+		!strings.Contains(runs[0].Reason, "CHG-1") || <-d.begun != runs[0].ID {
 		t.Fatalf("%+v %v", runs, err)
 	}
 	if err := d.Schedule(ctx, Scenario{Drill: LeaderLost}, 0, "x", "ann"); err != nil {
@@ -84,7 +87,8 @@ func TestAPersonHearsOfADrillThatGotWorse(t *testing.T) {
 	now := time.Now()
 	// run returns a run from the given number of days ago, with a recovery time in milliseconds.
 	run := func(days int, state string, recovery int64, problems ...string) Run {
-		return Run{State: state, Scenario: Scenario{Drill: LeaderLost}, CreateTime: now.AddDate(0, 0, -days), Report: &DrillReport{Regions: []RegionReport{{RecoveryMs: recovery}}, Problems: problems}}
+		return Run{State: state, Scenario: Scenario{Drill: LeaderLost}, CreateTime: now.AddDate(0, 0, -days),
+			Report: &DrillReport{Regions: []RegionReport{{RecoveryMs: recovery}}, Problems: problems}}
 	}
 	lost := run(1, Failed, 2000, "csm2 does not have 3 acknowledged writes")
 	lost.Report.Lost = 3
@@ -94,9 +98,10 @@ func TestAPersonHearsOfADrillThatGotWorse(t *testing.T) {
 		runs    []Run
 		want    []string
 	}{
-		"no drill":                {nil, nil, nil},
-		"as ever":                 {weekly, []Run{run(30, Passed, 1500), run(20, Passed, 1900), run(2, Passed, 2800)}, nil},
-		"slower":                  {nil, []Run{run(30, Passed, 1500), run(20, Passed, 1900), run(2, Passed, 4000)}, []string{"drill-slower warning"}},
+		"no drill": {nil, nil, nil},
+		"as ever":  {weekly, []Run{run(30, Passed, 1500), run(20, Passed, 1900), run(2, Passed, 2800)}, nil},
+		"slower": {nil, []Run{run(30, Passed, 1500), run(20, Passed, 1900), run(2, Passed, 4000)},
+			[]string{"drill-slower warning"}},
 		"nothing to compare":      {nil, []Run{run(20, Passed, 1900), run(2, Passed, 9000)}, nil},
 		"twice nearly nothing":    {nil, []Run{run(30, Passed, 100), run(20, Passed, 100), run(2, Passed, 900)}, nil},
 		"a lost write":            {nil, []Run{run(30, Passed, 1500), lost}, []string{"drill-failed error"}},

@@ -89,7 +89,8 @@ func (d *Drills) complete(ctx context.Context, s Scenario) (Scenario, error) {
 		}
 	}
 	if s.Drill == LeaderLost && s.Controller != d.Quorum.Leader() {
-		return s, fault.New(fault.Refused, "not-leader", "%.63s does not lead, %s does", s.Controller, d.Quorum.Leader()).Do("leave --controller out")
+		return s, fault.New(fault.Refused, "not-leader", "%.63s does not lead, %s does", s.Controller, d.Quorum.Leader()).
+			Do("leave --controller out")
 	}
 	return s, s.check()
 }
@@ -108,9 +109,11 @@ func chooseToken(name string, all []Token) (controller, token string, err error)
 	}
 	switch {
 	case token == "":
-		return "", "", fault.New(fault.NotFound, "no-token", "there is no HSM token %.127q", name).Do("add --token CONTROLLER.TOKEN, as `csm hsm list` names it")
+		return "", "", fault.New(fault.NotFound, "no-token", "there is no HSM token %.127q", name).
+			Do("add --token CONTROLLER.TOKEN, as `csm hsm list` names it")
 	case ready < 2:
-		return "", "", fault.New(fault.Refused, "only-token", "no other HSM token is ready: its CAs could not sign").Do("see `csm hsm list`: add a token that holds the same keys")
+		return "", "", fault.New(fault.Refused, "only-token", "no other HSM token is ready: its CAs could not sign").
+			Do("see `csm hsm list`: add a token that holds the same keys")
 	}
 	return controller, token, nil
 }
@@ -161,7 +164,9 @@ func (d *Drills) facts(ctx context.Context) (f facts, err error) {
 	}
 	f = facts{quorum: st.Quorum, upgrading: len(pending) > 0, now: time.Now()}
 	for _, m := range st.Members {
-		f.controllers = append(f.controllers, controller{name: m.Name, voter: m.Voter, reachable: m.Reachable, clock: m.ClockOffset, lag: m.Lag, pending: m.State == string(members.Pending)})
+		f.controllers = append(f.controllers,
+			controller{name: m.Name, voter: m.Voter, reachable: m.Reachable, clock: m.ClockOffset, lag: m.Lag,
+				pending: m.State == string(members.Pending)})
 	}
 	f.backup, err = d.LastVerified(ctx)
 	return f, err
@@ -189,7 +194,9 @@ func (d *Drills) start(ctx context.Context, p DrillPlan, reason, actor string, s
 	if err != nil {
 		return Run{}, err
 	}
-	res, err := d.Log.Propose(ctx, state.Proposal{Actor: actor, Reason: reason, Command: &clusterv1.StartDrill{Scenario: p.Scenario.proto(), PlanHash: sum, Coordinator: d.Name, Scheduled: scheduled}})
+	res, err := d.Log.Propose(ctx,
+		state.Proposal{Actor: actor, Reason: reason,
+			Command: &clusterv1.StartDrill{Scenario: p.Scenario.proto(), PlanHash: sum, Coordinator: d.Name, Scheduled: scheduled}})
 	if err != nil {
 		return Run{}, err
 	}
@@ -269,7 +276,8 @@ func (d *Drills) coordinate(ctx context.Context, id string) error {
 	c := &coordinator{run: r, lines: lines, aborted: aborts}
 	d.Logger.Warn("a drill begins", "run", id, "drill", r.Scenario.Drill, "actor", r.Actor, "reason", r.Reason)
 	result := c.drive(ctx)
-	d.Logger.Warn("the drill has ended", "run", id, "result", result, "recovery", c.report.Recovery(), "lost", c.report.Lost, "problems", c.report.Problems)
+	d.Logger.Warn("the drill has ended", "run", id, "result", result, "recovery", c.report.Recovery(), "lost", c.report.Lost,
+		"problems", c.report.Problems)
 	return finishRun(ctx, d.Quorum, id, result, c.report, d.Name)
 }
 
@@ -310,7 +318,9 @@ func (d *Drills) Abort(ctx context.Context, id, reason, actor string) (Run, erro
 
 // close ends a run whose coordinator is lost.
 func (d *Drills) close(ctx context.Context, r Run, as, why string) error {
-	report := DrillReport{Regions: []RegionReport{}, Problems: []string{"the controller that coordinated it, " + r.Coordinator + ", was lost: there are no figures"}, Timeline: []Moment{{time.Now().UTC(), why}}}
+	report := DrillReport{Regions: []RegionReport{},
+		Problems: []string{"the controller that coordinated it, " + r.Coordinator + ", was lost: there are no figures"},
+		Timeline: []Moment{{time.Now().UTC(), why}}}
 	err := finishRun(ctx, d.Quorum, r.ID, as, report, d.Name)
 	if fault.HasReason(err, "drill-ended") {
 		return nil

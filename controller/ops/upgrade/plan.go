@@ -26,7 +26,7 @@ const (
 	Finalizing = "finalizing"
 )
 
-// Facts are what is known of the system.
+// Facts describe the system.
 type Facts struct {
 	Now time.Time
 	// Version of the new release; empty when it is not known.
@@ -125,7 +125,8 @@ func Make(f Facts) UpgradePlan {
 			done = append(done, c)
 		}
 	}
-	p := UpgradePlan{Name: Name, State: f.Phase, Version: version, Since: f.Since, Opens: append([]string{}, f.Opens...), Copies: append([]UpgradeCopy{}, f.Copies...), Findings: findings(f)}
+	p := UpgradePlan{Name: Name, State: f.Phase, Version: version, Since: f.Since, Opens: append([]string{}, f.Opens...),
+		Copies: append([]UpgradeCopy{}, f.Copies...), Findings: findings(f)}
 	switch {
 	case len(todo) > 0 && len(done) > 0 && f.Phase != Finalizing:
 		p.State = Rolling
@@ -146,9 +147,11 @@ func Make(f Facts) UpgradePlan {
 	}
 	p.Steps = append(p.Steps,
 		UpgradeStep{Title: "Finalize the upgrade, as soon as you do not want to go back to the old release", State: Later,
-			Commands: []string{"csm status --verify", "csm system finalize-upgrade --reason REASON --dry-run", "csm system finalize-upgrade --reason REASON --plan HASH"},
-			Wait:     "until `csm upgrade plan` no longer says that the schema changes"},
-		UpgradeStep{Title: "Upgrade the agents, in any order" + agents(f.Agents), State: Later, Commands: []string{"apt install ./csm-agent_*.deb   # on each node; or: dnf install ./csm-agent-*.rpm"}})
+			Commands: []string{"csm status --verify", "csm system finalize-upgrade --reason REASON --dry-run",
+				"csm system finalize-upgrade --reason REASON --plan HASH"},
+			Wait: "until `csm upgrade plan` no longer says that the schema changes"},
+		UpgradeStep{Title: "Upgrade the agents, in any order" + agents(f.Agents), State: Later,
+			Commands: []string{"apt install ./csm-agent_*.deb   # on each node; or: dnf install ./csm-agent-*.rpm"}})
 	mark(p.Steps)
 	return p
 }
@@ -190,8 +193,9 @@ func replace(c Controller, from string) UpgradeStep {
 		title += ", which leads"
 	}
 	return UpgradeStep{Title: title, State: Later, Controller: c.Name,
-		Commands: []string{"apt install ./csm-controller_*.deb   # or: dnf install ./csm-controller-*.rpm", "systemctl restart csm-controller"},
-		Wait:     "until `csm upgrade plan` says that this step is done: " + c.Name + " votes again and has caught up"}
+		Commands: []string{"apt install ./csm-controller_*.deb   # or: dnf install ./csm-controller-*.rpm",
+			"systemctl restart csm-controller"},
+		Wait: "until `csm upgrade plan` says that this step is done: " + c.Name + " votes again and has caught up"}
 }
 
 // findings returns the problems that would make the next restart dangerous.
@@ -206,7 +210,8 @@ func findings(f Facts) []UpgradeFinding {
 	for _, c := range f.Controllers {
 		switch {
 		case !c.Reachable:
-			add("start csm-controller there, with the new release if it runs the old one, or remove it: csm system remove "+c.Name, "%s does not answer", c.Name)
+			add("start csm-controller there, with the new release if it runs the old one, or remove it: csm system remove "+c.Name,
+				"%s does not answer", c.Name)
 		case !c.Voter:
 			add("wait until it has caught up: `csm status` shows its lag and what is missing", "%s does not vote", c.Name)
 		case c.Lag > caughtUp:
@@ -259,4 +264,19 @@ func agents(byVersion map[string]int) string {
 		all[i] = fmt.Sprintf("%d run %s", byVersion[v], v)
 	}
 	return " (" + strings.Join(all, ", ") + ")"
+}
+
+// Effects says what finalizing the upgrade opens, closes and costs.
+func (p UpgradePlan) Effects() (out []string) {
+	for _, o := range p.Opens {
+		out = append(out, "opens "+o)
+	}
+	for _, c := range p.Copies {
+		out = append(out, fmt.Sprintf("copies the table %s while requests go on: %d rows, about %d MB more on the disk of each controller",
+			c.Table, c.Rows, (c.Bytes+999_999)/1_000_000))
+	}
+	if len(out) > 0 || p.State == Waiting {
+		out = append(out, "the old release cannot be installed any more")
+	}
+	return out
 }

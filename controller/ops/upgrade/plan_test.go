@@ -13,7 +13,8 @@ var now = time.Date(2026, time.March, 1, 12, 0, 0, 0, time.UTC)
 func system(change func(*Facts)) Facts {
 	f := Facts{Now: now, Quorum: true, Backup: now.Add(-time.Hour), Phase: "none"}
 	for _, name := range []string{"csm1", "csm2", "csm3"} {
-		f.Controllers = append(f.Controllers, Controller{Name: name, Version: "v1.2.0", Leader: name == "csm1", Voter: true, Reachable: true, DiskFree: 0.5})
+		f.Controllers = append(f.Controllers,
+			Controller{Name: name, Version: "v1.2.0", Leader: name == "csm1", Voter: true, Reachable: true, DiskFree: 0.5})
 	}
 	if change != nil {
 		change(&f)
@@ -52,19 +53,37 @@ func TestThePlanGoesOnWhereTheUpgradeStands(t *testing.T) {
 		change func(*Facts)
 		want   string
 	}{
-		"before an upgrade":            {nil, "ready backup:done csm2:now csm3:later csm1:later finalize:later"},
-		"csm is newer":                 {func(f *Facts) { f.Version = "v1.3.0" }, "ready backup:done csm2:now csm3:later csm1:later finalize:later"},
-		"csm is older":                 {func(f *Facts) { f.Version = "v1.1.0" }, "ready backup:done csm2:now csm3:later csm1:later finalize:later"},
-		"one controller is done":       {func(f *Facts) { f.Phase = "rolling"; upgraded(f, "csm2") }, "rolling backup:done csm2:done csm3:now csm1:later finalize:later"},
-		"the leader was done first":    {func(f *Facts) { f.Phase = "rolling"; upgraded(f, "csm1") }, "rolling backup:done csm1:done csm2:now csm3:later finalize:later"},
-		"the last one has to catch up": {func(f *Facts) { f.Phase = "rolling"; upgraded(f, "csm2"); f.Controllers[1].Lag = 5000 }, "rolling backup:done csm2:now csm3:later csm1:later finalize:later"},
-		"one of the old ones is down":  {func(f *Facts) { f.Phase = "rolling"; upgraded(f, "csm2"); f.Controllers[2].Reachable = false }, "rolling backup:done csm2:done csm3:now csm1:later finalize:later"},
-		"a release without new schema": {func(f *Facts) { f.Controllers[2].Version = "v1.2.1" }, "rolling backup:done csm3:done csm2:now csm1:later finalize:later"},
-		"every controller is done":     {func(f *Facts) { f.Phase = "waiting"; upgraded(f, "csm1", "csm2", "csm3") }, "waiting backup:done csm1:done csm2:done csm3:done finalize:now"},
-		"the schema changes":           {func(f *Facts) { f.Phase = "finalizing"; upgraded(f, "csm1", "csm2", "csm3") }, "finalizing backup:done csm1:done csm2:done csm3:done finalize:now"},
-		"the backup is a week old":     {func(f *Facts) { f.Backup = now.Add(-7 * 24 * time.Hour) }, "ready backup:now csm2:later csm3:later csm1:later finalize:later"},
-		"it is as old half-way":        {func(f *Facts) { f.Phase = "rolling"; f.Backup = now.Add(-7 * 24 * time.Hour); upgraded(f, "csm2") }, "rolling backup:done csm2:done csm3:now csm1:later finalize:later"},
-		"versions that have no order":  {func(f *Facts) { f.Version = "dev"; f.Controllers[0].Version = "9f2c1ab" }, "ready backup:done csm2:now csm3:later csm1:later finalize:later"},
+		"before an upgrade": {nil, "ready backup:done csm2:now csm3:later csm1:later finalize:later"},
+		"csm is newer": {func(f *Facts) { f.Version = "v1.3.0" },
+			"ready backup:done csm2:now csm3:later csm1:later finalize:later"},
+		"csm is older": {func(f *Facts) { f.Version = "v1.1.0" },
+			"ready backup:done csm2:now csm3:later csm1:later finalize:later"},
+		"one controller is done": {func(f *Facts) { f.Phase = "rolling"; upgraded(f, "csm2") },
+			"rolling backup:done csm2:done csm3:now csm1:later finalize:later"},
+		"the leader was done first": {func(f *Facts) { f.Phase = "rolling"; upgraded(f, "csm1") },
+			"rolling backup:done csm1:done csm2:now csm3:later finalize:later"},
+		"the last one has to catch up": {func(f *Facts) { f.Phase = "rolling"; upgraded(f, "csm2"); f.Controllers[1].Lag = 5000 },
+			"rolling backup:done csm2:now csm3:later csm1:later finalize:later"},
+		"one of the old ones is down": {func(f *Facts) {
+			f.Phase = "rolling"
+			upgraded(f, "csm2")
+			f.Controllers[2].Reachable = false
+		}, "rolling backup:done csm2:done csm3:now csm1:later finalize:later"},
+		"a release without new schema": {func(f *Facts) { f.Controllers[2].Version = "v1.2.1" },
+			"rolling backup:done csm3:done csm2:now csm1:later finalize:later"},
+		"every controller is done": {func(f *Facts) { f.Phase = "waiting"; upgraded(f, "csm1", "csm2", "csm3") },
+			"waiting backup:done csm1:done csm2:done csm3:done finalize:now"},
+		"the schema changes": {func(f *Facts) { f.Phase = "finalizing"; upgraded(f, "csm1", "csm2", "csm3") },
+			"finalizing backup:done csm1:done csm2:done csm3:done finalize:now"},
+		"the backup is a week old": {func(f *Facts) { f.Backup = now.Add(-7 * 24 * time.Hour) },
+			"ready backup:now csm2:later csm3:later csm1:later finalize:later"},
+		"it is as old half-way": {func(f *Facts) {
+			f.Phase = "rolling"
+			f.Backup = now.Add(-7 * 24 * time.Hour)
+			upgraded(f, "csm2")
+		}, "rolling backup:done csm2:done csm3:now csm1:later finalize:later"},
+		"versions that have no order": {func(f *Facts) { f.Version = "dev"; f.Controllers[0].Version = "9f2c1ab" },
+			"ready backup:done csm2:now csm3:later csm1:later finalize:later"},
 	} {
 		if got := short(Make(system(c.change))); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, c.want)
@@ -85,7 +104,8 @@ func TestWhatMakesTheNextRestartDangerousIsMendedFirst(t *testing.T) {
 		"the last verified backup was": func(f *Facts) { f.Backup = now.Add(-48 * time.Hour) },
 	} {
 		all := Make(system(change)).Findings
-		if len(all) > 1 || (len(all) == 1) != (want != "") || want != "" && (!strings.HasPrefix(all[0].Message, want) || all[0].Remedy == "") {
+		if len(all) > 1 || (len(all) == 1) != (want != "") ||
+			want != "" && (!strings.HasPrefix(all[0].Message, want) || all[0].Remedy == "") {
 			t.Errorf("want %q, got %+v", want, all)
 		}
 	}

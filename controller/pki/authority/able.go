@@ -6,8 +6,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Issues says whether this controller can use the keys of an issuing CA that signs for users of the system: of one of its region first, else of
-// any. It reads little, so it may be asked again and again.
+// Issues reports whether this controller can use the keys of a tenant's issuing CA, preferably one of its region. It is
+// cheap enough to call often.
 func (s *Authorities) Issues(ctx context.Context, region string) (bool, error) {
 	var names []string
 	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {

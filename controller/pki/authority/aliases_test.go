@@ -132,7 +132,8 @@ func TestAnIssuerWithoutAddressesHasOneListWithAllRevocations(t *testing.T) {
 func TestListNumbersContinueAboveThoseOfAnImportedCA(t *testing.T) {
 	w, c := today(t), newCorporate(t, "0")
 	last := new(big.Int)
-	for _, number := range []*big.Int{big.NewInt(5), big.NewInt(time.Now().UnixNano()), new(big.Int).Lsh(big.NewInt(1), 158), big.NewInt(1 << 40)} {
+	for _, number := range []*big.Int{big.NewInt(5), big.NewInt(time.Now().UnixNano()), new(big.Int).Lsh(big.NewInt(1), 158),
+		big.NewInt(1 << 40)} {
 		i, err := w.Import(ctx, external, withList(t, c.intermediate(), number))
 		must(t, err)
 		l := w.list(t, i)

@@ -1,10 +1,10 @@
-// Package authority owns the CA hierarchy: authorities, their roots, their issuing CAs per region, and the revocation
-// lists. The system authority makes identities of controllers, agents and administrators; tenant authorities make what
-// Cassandra uses; no certificate chains to both.
+// Package authority holds the CA hierarchy: authorities, their roots, their issuing CAs per region, and the revocation
+// lists. The system authority signs the identities of controllers, agents and administrators. Tenant authorities sign
+// what Cassandra uses. No certificate chains to both.
 //
-// It refuses to sign anything but CA certificates, revocation lists and the certificates of OCSP signers: leaves go through package issuance. Its
-// invariants: every CA certificate stands in the ledger; an issuer's key, shards and public URLs never change; a
-// revocation list that is newer in number holds at least the revocations of every older one.
+// It signs only CA certificates, revocation lists and OCSP signers. Package issuance signs leaves. Every CA certificate
+// is in the ledger. An issuer's key, shards and public URLs never change. A revocation list holds at least the
+// revocations of every list with a lower number.
 package authority
 
 import (
@@ -39,8 +39,8 @@ const (
 // State of an authority or issuer.
 type State string
 
-// The states. A retired issuer signs revocation lists and nothing else. Trusted is a root of the system authority beside the active
-// one while they change places: it is an anchor and signs no identity.
+// The states. A retired issuer signs only revocation lists. A Trusted root of the system authority is an anchor during
+// a rotation, but signs no identity.
 const (
 	Active  State = "active"
 	Trusted State = "trusted"
@@ -74,8 +74,8 @@ type Authority struct {
 	Issuers []Issuer
 }
 
-// Issuer is one certificate that signs. With software keys "issuer per region" is a policy: the sealed keys are on
-// every controller.
+// Issuer is one CA certificate that signs. Software keys are available on every controller, so for them the region is
+// only a preference.
 type Issuer struct {
 	Name      string
 	Authority string
@@ -86,7 +86,7 @@ type Issuer struct {
 	Zone     string
 	// Key is the name in the keyring.
 	Key string
-	// Places of its key, and of its second one where it has two; none where the key is elsewhere.
+	// Places says where its key and any second key are. It is empty for another CA's certificate.
 	Places []keyring.KeyPlace
 	// VaultParent is the PKI engine that signed it, like "vault:pki"; empty if Vault did not, or if that is not recorded.
 	VaultParent string
@@ -153,31 +153,31 @@ type Authorities struct {
 	rand    io.Reader
 	options Options
 
-	// clockDoubt says why lists must not be dated now.
+	// clockDoubt returns an error if the clock is too wrong to date a list.
 	clockDoubt func() error
 	replica    Replica
 	aliases    aliasIndex
 	folder     *listFolder
 
 	mu     sync.RWMutex
-	cached map[string]remembered
+	cached map[string]cachedAuthority
 	crls   *crlCache
 
 	responder *ocsp.Responder
 }
 
-// remembered is an authority read before its watch last woke.
-type remembered struct {
+// cachedAuthority is a cached authority with the version of the watch at which it was read.
+type cachedAuthority struct {
 	authority *Authority
 	watch     *state.Watch
 	version   uint64 // of the watch when authority was read
 }
 
-// JudgeClock makes the door ask before it dates a revocation list: a controller whose clock is wrong would leave out what it
-// takes for expired, and relying parties would refuse the list. It is called before the door is used.
+// JudgeClock sets the check that runs before a revocation list is dated. With a wrong clock, the list would omit
+// certificates that only seem expired, and clients would reject it. Call it before the first request.
 func (s *Authorities) JudgeClock(doubt func() error) { s.clockDoubt = doubt }
 
-// New makes the door. rand gives serial numbers.
+// New returns Authorities. rand provides serial numbers.
 func New(store Store, log state.Log, keys Keys, clock clockwork.Clock, rand io.Reader, o Options) *Authorities {
 	if o.CRLShards == 0 {
 		o.CRLShards = 8
@@ -190,7 +190,7 @@ func New(store Store, log state.Log, keys Keys, clock clockwork.Clock, rand io.R
 		algorithm.AllowBenchmark()
 	}
 	s := &Authorities{clockDoubt: func() error { return nil }, store: store, log: log, keys: keys, clock: clock, rand: rand, options: o,
-		cached: map[string]remembered{}, crls: newCRLCache(), replica: onlyReplica{}}
+		cached: map[string]cachedAuthority{}, crls: newCRLCache(), replica: onlyReplica{}}
 	s.responder = ocsp.New(s.answerable, s.maySignStatus, clock, rand)
 	return s
 }
@@ -219,14 +219,14 @@ func noAuthority(name string) error {
 func (s *Authorities) List(ctx context.Context, tenant string) ([]Authority, error) {
 	var out []Authority
 	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		out, err = read(ctx, q, `a.tenant = ?`, tenant)
+		out, err = read(ctx, q, `(a.tenant = ?1 OR ?1 = '-' AND a.tenant <> '')`, tenant)
 		return err
 	})
 	return out, err
 }
 
-// forSigning is Get from memory, read again only when the state says that the authority or one of its issuers changed.
-// What is left of a race costs a refusal by Apply and a second look, never a wrong certificate.
+// forSigning is like Get with a cache, which is refreshed when the authority or an issuer changes. A stale entry causes
+// a refusal in Apply and a retry, never a wrong certificate.
 func (s *Authorities) forSigning(ctx context.Context, name string) (*Authority, error) {
 	s.mu.RLock()
 	r, known := s.cached[name]
@@ -258,7 +258,7 @@ func (s *Authorities) remember(ctx context.Context, name string) (*Authority, er
 	return a, nil
 }
 
-// Forget drops what is remembered of an authority: issuance calls it when Apply refused its issuer.
+// Forget drops an authority from the cache. Issuance calls it when Apply has refused the issuer.
 func (s *Authorities) Forget(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -268,11 +268,11 @@ func (s *Authorities) Forget(name string) {
 	}
 }
 
-// minRemaining is how long an issuer must still be valid to be chosen: a leaf of a day, which is the shortest.
+// minRemaining is the least remaining lifetime of an issuer that can be chosen. It equals the shortest leaf lifetime.
 const minRemaining = 24 * time.Hour
 
-// IssuerFor chooses who signs: the newest active issuer of the region, else the newest active one of any region. The
-// system authority signs by its root.
+// IssuerFor chooses the signer: the region's newest active issuer, or else the newest of any region. The system
+// authority signs with its root.
 func (s *Authorities) IssuerFor(ctx context.Context, authority, region string) (*Issuer, error) {
 	a, err := s.forSigning(ctx, authority)
 	if err != nil {
@@ -302,7 +302,7 @@ func (s *Authorities) choose(ctx context.Context, a *Authority, region string) *
 	return cmp.Or(choose(a, region, now, func(i *Issuer) bool { return s.reached(ctx, i) }), best)
 }
 
-// reached says whether an issuer could use its keys a moment ago. One that misses its second key signs nothing.
+// reached reports whether an issuer could use its keys a moment ago. One that misses its second key signs nothing.
 func (s *Authorities) reached(ctx context.Context, i *Issuer) bool {
 	first, err := s.keys.Signer(ctx, i.Key)
 	if err != nil {
@@ -340,14 +340,15 @@ func choose(a *Authority, region string, now time.Time, may func(*Issuer) bool) 
 	}
 	for k := range a.Issuers {
 		i := &a.Issuers[k]
-		if i.Kind == want && i.State == Active && i.Certificate.NotAfter.Sub(now) >= minRemaining && !now.Before(i.Certificate.NotBefore) && better(i) && (may == nil || may(i)) {
+		if i.Kind == want && i.State == Active && i.Certificate.NotAfter.Sub(now) >= minRemaining &&
+			!now.Before(i.Certificate.NotBefore) && better(i) && (may == nil || may(i)) {
 			best = i
 		}
 	}
 	return best
 }
 
-// Signer gives the key of an issuer.
+// Signer returns the key of an issuer.
 func (s *Authorities) Signer(ctx context.Context, i *Issuer) (keyring.Signer, error) {
 	return s.keys.Signer(ctx, i.Key)
 }
@@ -391,8 +392,8 @@ func (a *Authority) issuer(name string) *Issuer {
 	return nil
 }
 
-// Anchors are the roots that who trusts an authority must have: active and retired ones, while they are valid. A retired root of the
-// system authority is none: package systemca has seen that nobody needs it.
+// Anchors returns the roots that a client must trust: all unexpired ones, active or retired. It leaves out retired
+// roots of the system authority, which package systemca has proved unused.
 func (s *Authorities) Anchors(ctx context.Context, authority string) ([]*x509.Certificate, error) {
 	a, err := s.Get(ctx, authority)
 	if err != nil {

@@ -60,7 +60,8 @@ func options() authority.Options {
 
 func newWorldAt(t testing.TB, start time.Time, o authority.Options, more ...state.Module) *world {
 	t.Helper()
-	l := statetest.NewAt(t, start, append([]state.Module{keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{})}, more...)...)
+	l := statetest.NewAt(t, start,
+		append([]state.Module{keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{})}, more...)...)
 	return newWorldOn(t, l, o)
 }
 
@@ -107,7 +108,8 @@ func (w *world) revoke(t testing.TB, i *authority.Issuer, serial int64) {
 
 func (w *world) revokeCertificate(t testing.TB, name string) {
 	t.Helper()
-	_, err := w.log.Propose(ctx, state.Proposal{Actor: "t", Command: &clusterv1.RevokeCertificate{Name: name, Reason: uint32(ledger.KeyCompromise)}})
+	_, err := w.log.Propose(ctx,
+		state.Proposal{Actor: "t", Command: &clusterv1.RevokeCertificate{Name: name, Reason: uint32(ledger.KeyCompromise)}})
 	must(t, err)
 }
 
@@ -115,8 +117,10 @@ func (w *world) record(t testing.TB, i *authority.Issuer, serial int64) (name st
 	t.Helper()
 	sum := certificate.Fingerprint(i.Certificate.Raw)
 	b := big.NewInt(serial).Bytes()
-	r, err := state.Reply[*clusterv1.RecordedCertificate](ctx, w.log, state.Proposal{Actor: "t", Command: &clusterv1.RecordCertificate{Tenant: "default",
-		Der: append([]byte(i.Name), b...), Serial: b, Issuer: i.Name, IssuerSha256: sum[:], KeySha256: b, NotAfterMs: w.log.Clock.Now().Add(24 * time.Hour).UnixMilli()}})
+	r, err := state.Reply[*clusterv1.RecordedCertificate](ctx, w.log,
+		state.Proposal{Actor: "t", Command: &clusterv1.RecordCertificate{Tenant: "default",
+			Der: append([]byte(i.Name), b...), Serial: b, Issuer: i.Name, IssuerSha256: sum[:], KeySha256: b,
+			NotAfterMs: w.log.Clock.Now().Add(24 * time.Hour).UnixMilli()}})
 	must(t, err)
 	return r.Name
 }
@@ -141,8 +145,10 @@ func TestTheSystemAuthorityIsMadeOnce(t *testing.T) {
 	_, err = w.Genesis(ctx, "another", "test")
 	wantReason(t, err, "system-exists")
 	c := a.Issuers[0].Certificate
-	if a.TrustDomain != "0123456789abcdef.csm" || !bytes.Equal(again.Issuers[0].Certificate.Raw, c.Raw) || c.SignatureAlgorithm != x509.ECDSAWithSHA384 ||
-		!c.IsCA || c.MaxPathLen != 1 || c.NotAfter.Sub(w.log.Clock.Now()) != authority.RootValidity || algorithm.Name(c.PublicKey) != "P-384" {
+	if a.TrustDomain != "0123456789abcdef.csm" || !bytes.Equal(again.Issuers[0].Certificate.Raw, c.Raw) ||
+		c.SignatureAlgorithm != x509.ECDSAWithSHA384 ||
+		!c.IsCA || c.MaxPathLen != 1 || c.NotAfter.Sub(w.log.Clock.Now()) != authority.RootValidity ||
+		algorithm.Name(c.PublicKey) != "P-384" {
 		t.Errorf("%+v", certificate.Describe(c))
 	}
 	bundle, err := w.SystemBundle(ctx)
@@ -167,7 +173,8 @@ func TestATenantsHierarchyIsRootAndOneIssuerPerRegion(t *testing.T) {
 	must(t, err)
 	for _, i := range []*authority.Issuer{eu, us} {
 		must(t, certificate.VerifyChain(i.Certificate, nil, anchors, w.log.Clock.Now()))
-		if !i.Certificate.MaxPathLenZero || i.Certificate.NotAfter.Sub(w.log.Clock.Now()) != authority.IssuerValidity || len(i.Certificate.CRLDistributionPoints) != 1 {
+		if !i.Certificate.MaxPathLenZero || i.Certificate.NotAfter.Sub(w.log.Clock.Now()) != authority.IssuerValidity ||
+			len(i.Certificate.CRLDistributionPoints) != 1 {
 			t.Errorf("%+v", certificate.Describe(i.Certificate))
 		}
 	}
@@ -251,7 +258,8 @@ func TestARevocationIsInItsShardAtOnceAndNowhereElse(t *testing.T) {
 	must(t, err)
 	other, err := w.CRL(ctx, us.PublicID, 0)
 	must(t, err)
-	if !slices.Equal(serials(t, even), []int64{1002, 1004}) || !slices.Equal(serials(t, odd), []int64{1001}) || len(serials(t, other)) != 0 {
+	if !slices.Equal(serials(t, even), []int64{1002, 1004}) || !slices.Equal(serials(t, odd), []int64{1001}) ||
+		len(serials(t, other)) != 0 {
 		t.Errorf("shards hold %v, %v, %v", serials(t, even), serials(t, odd), serials(t, other))
 	}
 	old, err := x509.ParseRevocationList(before.DER)
@@ -262,7 +270,9 @@ func TestARevocationIsInItsShardAtOnceAndNowhereElse(t *testing.T) {
 	if list.Number.Cmp(old.Number) <= 0 || list.RevokedCertificateEntries[0].ReasonCode != 1 || even.ETag == before.ETag {
 		t.Errorf("list %v after %v, %v", list.Number, old.Number, list.RevokedCertificateEntries)
 	}
-	if i := slices.IndexFunc(list.Extensions, func(e pkix.Extension) bool { return e.Id.Equal(asn1.ObjectIdentifier{2, 5, 29, 28}) && e.Critical }); i < 0 ||
+	if i := slices.IndexFunc(list.Extensions, func(e pkix.Extension) bool {
+		return e.Id.Equal(asn1.ObjectIdentifier{2, 5, 29, 28}) && e.Critical
+	}); i < 0 ||
 		!bytes.Contains(list.Extensions[i].Value, []byte(base+"/crl/"+eu.PublicID+"/0.crl")) {
 		t.Error("the list does not say which certificates it is for")
 	}
@@ -354,7 +364,8 @@ func TestThePublicListenerServesDERWithCachingHeaders(t *testing.T) {
 	for path, kind := range map[string]string{ca: "application/pkix-cert", crl: "application/pkix-crl"} {
 		r := get("GET", path)
 		etag := r.Header().Get("ETag")
-		if r.Code != 200 || r.Header().Get("Content-Type") != kind || etag == "" || r.Header().Get("Last-Modified") == "" || !strings.Contains(r.Header().Get("Cache-Control"), "max-age=") {
+		if r.Code != 200 || r.Header().Get("Content-Type") != kind || etag == "" || r.Header().Get("Last-Modified") == "" ||
+			!strings.Contains(r.Header().Get("Cache-Control"), "max-age=") {
 			t.Errorf("%s: %d %v", path, r.Code, r.Header())
 		}
 		if r := get("GET", path, "If-None-Match", etag); r.Code != http.StatusNotModified || r.Body.Len() != 0 {
@@ -373,7 +384,8 @@ func TestThePublicListenerServesDERWithCachingHeaders(t *testing.T) {
 	if _, err := x509.ParseRevocationList(get("GET", crl).Body.Bytes()); err != nil {
 		t.Error(err)
 	}
-	for _, path := range []string{"/", "/ca/none.crt", "/ca/" + i.PublicID, "/crl/none/0.crl", "/crl/" + i.PublicID + "/2.crl", "/crl/" + i.PublicID + "/-1.crl",
+	for _, path := range []string{"/", "/ca/none.crt", "/ca/" + i.PublicID, "/crl/none/0.crl", "/crl/" + i.PublicID + "/2.crl",
+		"/crl/" + i.PublicID + "/-1.crl",
 		"/crl/" + i.PublicID + "/01.crl", "/crl/" + i.PublicID + "/x.crl", "/crl/" + i.PublicID + "/99999999999999999999.crl"} {
 		if r := get("GET", path); r.Code != http.StatusNotFound {
 			t.Errorf("%s: %d", path, r.Code)

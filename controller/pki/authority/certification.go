@@ -19,7 +19,8 @@ import (
 type Certification struct {
 	// Request is a PKCS#10 request in DER.
 	Request []byte
-	// Cross, in the place of a request, is the certificate of a CA that keeps its name, its key and its key id (RFC 4949, cross-certificate).
+	// Cross replaces a request. It is the certificate of a CA that keeps its name, key and key ID (RFC 4949,
+	// cross-certificate).
 	Cross *x509.Certificate
 	// Issuer that signs is the last segment of its name; empty: the newest root.
 	Issuer string
@@ -36,7 +37,7 @@ type Certification struct {
 	Reason   string
 }
 
-// certified is a CA by what it brings along: a request or a certificate.
+// certified is the CA to certify, as its request or certificate describes it.
 type certified struct {
 	template *x509.Certificate
 	public   crypto.PublicKey
@@ -64,7 +65,8 @@ func (c *Certification) crossed() (*certified, error) {
 		return nil, fault.New(fault.Invalid, "not-a-ca", "%s is not a CA certificate", name).Do("give the certificate of a CA")
 	}
 	if bytes.Equal(other.RawSubject, other.RawIssuer) && !certificate.SelfSigned(other) {
-		return nil, fault.New(fault.Invalid, "bad-signature", "%s is not signed by its own key", name).Do("get the certificate from its owner again, and compare its SHA-256 fingerprint")
+		return nil, fault.New(fault.Invalid, "bad-signature", "%s is not signed by its own key", name).
+			Do("get the certificate from its owner again, and compare its SHA-256 fingerprint")
 	}
 	if err := algorithm.CheckCA(certificate.KeyOf(other)); err != nil {
 		return nil, err
@@ -73,13 +75,14 @@ func (c *Certification) crossed() (*certified, error) {
 		return nil, err
 	}
 	t := &x509.Certificate{Subject: other.Subject, RawSubject: other.RawSubject, SubjectKeyId: other.SubjectKeyId}
-	// What binds the CA in its own certificate binds it here too.
+	// The constraints of the CA's own certificate also apply here.
 	for _, e := range other.Extensions {
 		if !e.Id.Equal(oidNameConstraints) {
 			continue
 		}
 		if !c.Permitted.empty() || !c.Excluded.empty() {
-			return nil, fault.New(fault.Invalid, "constrained-already", "%s has name constraints, which the cross-certificate repeats", name).Do("leave yours out")
+			return nil, fault.New(fault.Invalid, "constrained-already",
+				"%s has name constraints, which the cross-certificate repeats", name).Do("leave yours out")
 		}
 		t.ExtraExtensions = append(t.ExtraExtensions, e)
 	}
@@ -94,22 +97,24 @@ func secondOf(extensions []pkix.Extension) (*pkix.Extension, error) {
 		return nil, err
 	}
 	if k, ok := key.(*algorithm.PublicKey); !ok || !k.Algorithm().Signs() {
-		return nil, fault.New(fault.Refused, "second-key", "the second key is %s, which is no post-quantum key that signs", algorithm.Name(key)).Do("make the request with `csm ca csr`")
+		return nil, fault.New(fault.Refused, "second-key", "the second key is %s, which is no post-quantum key that signs",
+			algorithm.Name(key)).Do("make the request with `csm ca csr`")
 	}
 	named, err := certificate.AlternativeKeyExtension(key)
 	return &named, err
 }
 
-// template decides what stands in the certificate, serial number and addresses apart. path are the signer and what is above it, the root
-// last. Pure.
+// template returns the certificate's content, except serial number and URLs. path leads from the signer to the root.
 func (c *Certification) template(who *certified, path []*x509.Certificate, now time.Time) (*x509.Certificate, error) {
 	t, signer := *who.template, path[0]
 	if len(who.template.Subject.Names) == 0 {
-		return nil, fault.New(fault.Invalid, "no-subject", "the CA has no name").Do("make a request with a subject, for example CN=Example Issuing CA")
+		return nil, fault.New(fault.Invalid, "no-subject", "the CA has no name").
+			Do("make a request with a subject, for example CN=Example Issuing CA")
 	}
 	for _, above := range path {
 		if bytes.Equal(t.RawSubject, above.RawSubject) || certificate.SameKey(who.public, certificate.KeyOf(above)) {
-			return nil, fault.New(fault.Refused, "same-ca", "%s has the name or the key of a CA that is above it", certificate.Subject(&t)).Do("give the CA a name and a key of its own")
+			return nil, fault.New(fault.Refused, "same-ca", "%s has the name or the key of a CA that is above it", certificate.Subject(&t)).
+				Do("give the CA a name and a key of its own")
 		}
 	}
 	var err error
@@ -117,7 +122,8 @@ func (c *Certification) template(who *certified, path []*x509.Certificate, now t
 		return nil, err
 	}
 	t.MaxPathLenZero = t.MaxPathLen == 0
-	t.NotBefore, t.NotAfter = now.UTC().Truncate(time.Second).Add(-Backdate), now.UTC().Truncate(time.Second).Add(cmp.Or(c.Validity, IssuerValidity))
+	t.NotBefore, t.NotAfter = now.UTC().Truncate(time.Second).Add(-Backdate), now.UTC().Truncate(time.Second).Add(cmp.Or(c.Validity,
+		IssuerValidity))
 	bounds := path
 	if c.Cross != nil {
 		bounds = append(slices.Clone(path), c.Cross)
@@ -131,7 +137,8 @@ func (c *Certification) template(who *certified, path []*x509.Certificate, now t
 		}
 	}
 	if !t.NotAfter.After(now) || t.NotBefore.After(now) {
-		return nil, fault.New(fault.Refused, "expired-chain", "%s, or a CA above it, is not valid now", certificate.Subject(signer)).Do("choose another issuer; `csm ca get` lists them")
+		return nil, fault.New(fault.Refused, "expired-chain", "%s, or a CA above it, is not valid now", certificate.Subject(signer)).
+			Do("choose another issuer; `csm ca get` lists them")
 	}
 	t.IsCA, t.BasicConstraintsValid, t.KeyUsage = true, true, x509.KeyUsageCertSign|x509.KeyUsageCRLSign
 	if who.second != nil && (&Issuer{Certificate: signer}).Signatures() == HybridSignatures {
@@ -154,8 +161,10 @@ func (c *Certification) restrict(t *x509.Certificate, path []*x509.Certificate) 
 	}
 	for _, above := range path[:len(path)-1] { // policies of the root do not count (RFC 5280, 6.1)
 		for _, p := range c.Policies {
-			if len(above.Policies) > 0 && !slices.ContainsFunc(above.Policies, func(o x509.OID) bool { return o.Equal(p) || o.String() == anyPolicy }) {
-				return fault.New(fault.Refused, "policy-not-permitted", "%s does not permit the policy %s", certificate.Subject(above), p).Do("leave it out, or use another issuer")
+			if len(above.Policies) > 0 &&
+				!slices.ContainsFunc(above.Policies, func(o x509.OID) bool { return o.Equal(p) || o.String() == anyPolicy }) {
+				return fault.New(fault.Refused, "policy-not-permitted", "%s does not permit the policy %s", certificate.Subject(above), p).
+					Do("leave it out, or use another issuer")
 			}
 		}
 	}
@@ -168,7 +177,8 @@ const anyPolicy = "2.5.29.32.0"
 func (c *Certification) pathLength(path []*x509.Certificate) (int, error) {
 	free, by := levelsBelow(path)
 	if free == 0 {
-		return 0, fault.New(fault.Refused, "path-length", "no CA may stand below %s: the path length of %s ends there", certificate.Subject(path[0]), certificate.Subject(by)).
+		return 0, fault.New(fault.Refused, "path-length", "no CA may stand below %s: the path length of %s ends there",
+			certificate.Subject(path[0]), certificate.Subject(by)).
 			Do("let a CA higher up sign, or create an authority with `csm ca create --levels 2`")
 	}
 	most := max(free-1, -1)
@@ -181,12 +191,14 @@ func (c *Certification) pathLength(path []*x509.Certificate) (int, error) {
 		return most, nil
 	}
 	if *c.PathLength < 0 || most >= 0 && *c.PathLength > most {
-		return 0, fault.New(fault.Refused, "path-length", "a path length of %d is not permitted below %s: the longest is %d", *c.PathLength, certificate.Subject(path[0]), most).Do("ask for a shorter one")
+		return 0, fault.New(fault.Refused, "path-length", "a path length of %d is not permitted below %s: the longest is %d",
+			*c.PathLength, certificate.Subject(path[0]), most).Do("ask for a shorter one")
 	}
 	return *c.PathLength, nil
 }
 
-// levelsBelow is how many CAs may follow below the lowest one of a path, and who says so; -1: any number.
+// levelsBelow returns how many CAs may follow the lowest one of a path, or -1 for any number, and the CA that sets the
+// limit.
 func levelsBelow(path []*x509.Certificate) (free int, by *x509.Certificate) {
 	free = -1
 	for below, c := range path {
@@ -200,13 +212,14 @@ func levelsBelow(path []*x509.Certificate) (free int, by *x509.Certificate) {
 	return free, by
 }
 
-// The least that the certificate of a node has, in bytes: names, key and signature, and a post-quantum signature beside them.
+// The smallest size of a node's certificate in bytes, and the size of a post-quantum signature.
 const (
 	leafSize       = 650
 	hybridLeafSize = leafSize + 3350
 )
 
-// checkSent refuses a CA that could issue no node certificate, because Cassandra nodes send the CAs too. path has the CA first and the root last.
+// checkSent refuses a CA that could issue no node certificate, because Cassandra nodes send the CAs too. path has the
+// CA first and the root last.
 func checkSent(path []*x509.Certificate) error {
 	size := leafSize
 	if (&Issuer{Certificate: path[0]}).Signatures() == HybridSignatures {
@@ -218,6 +231,8 @@ func checkSent(path []*x509.Certificate) error {
 	if size <= keystore.MaxSentChain {
 		return nil
 	}
-	return fault.New(fault.Refused, "chain-too-large", "%s could issue no node certificate: a node would send %d bytes of certificates, and links between Cassandra nodes fail above %d", certificate.Subject(path[0]), size, keystore.MaxSentChain).
+	return fault.New(fault.Refused, "chain-too-large",
+		"%s could issue no node certificate: a node would send %d bytes of certificates, and links between Cassandra nodes fail above %d",
+		certificate.Subject(path[0]), size, keystore.MaxSentChain).
 		Do("make the request with `csm ca csr --signatures classical`, or have a CA higher up sign it")
 }

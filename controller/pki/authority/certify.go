@@ -17,9 +17,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Certified is the change of the schema since which CAs sign the certificates of other CAs: a controller of an older release would refuse to
-// install one that stands in the ledger already.
-const Certified = 330
+// From schema Certified on, CAs can sign other CAs. An older controller would refuse to install a certificate that is
+// already in the ledger.
+const schemaCertified = 330
 
 // CertifiedCA is the certificate of another CA that a CA of ours signed.
 type CertifiedCA struct {
@@ -56,7 +56,8 @@ func (s *Authorities) Certify(ctx context.Context, authority string, c Certifica
 	if err != nil {
 		return nil, err
 	}
-	err = s.need(ctx, Certified, fault.New(fault.Unavailable, "upgrade-unfinished", "CAs sign other CAs when the upgrade is finalized").Do(state.NotFinalized))
+	err = s.need(ctx, schemaCertified,
+		fault.New(fault.Unavailable, "upgrade-unfinished", "CAs sign other CAs when the upgrade is finalized").Do(state.NotFinalized))
 	if err != nil {
 		return nil, err
 	}
@@ -73,8 +74,9 @@ func (s *Authorities) Certify(ctx context.Context, authority string, c Certifica
 		return nil, err
 	}
 	by := certificate.Fingerprint(p.signer.Certificate.Raw)
-	r, err := state.Reply[*clusterv1.CertifiedCA](ctx, s.log, state.Proposal{Actor: c.Actor, Tenant: resource.Segment(authority, "tenants"), Reason: c.Reason,
-		Command: &clusterv1.CertifyCA{Issuer: p.signer.Name, IssuerSha256: by[:], Certificate: signed.Raw}})
+	r, err := state.Reply[*clusterv1.CertifiedCA](ctx, s.log,
+		state.Proposal{Actor: c.Actor, Tenant: resource.Segment(authority, "tenants"), Reason: c.Reason,
+			Command: &clusterv1.CertifyCA{Issuer: p.signer.Name, IssuerSha256: by[:], Certificate: signed.Raw}})
 	if err != nil {
 		return nil, err
 	}
@@ -114,11 +116,11 @@ func (s *Authorities) planCertify(ctx context.Context, authority string, c Certi
 	return p, err
 }
 
-// Certifier finds who signs the certificates of other CAs for an authority: an issuer by its id, or the newest root. It gives the path too, from
-// the signer to the root.
+// Certifier returns the issuer with the given ID, or else the newest root, and its path to the root.
 func (s *Authorities) Certifier(ctx context.Context, authority, id string) (*Issuer, []*x509.Certificate, error) {
 	if authority == SystemName {
-		return nil, nil, fault.New(fault.Invalid, "system-issuer", "the system authority signs identities only").Do("use an authority of a tenant")
+		return nil, nil, fault.New(fault.Invalid, "system-issuer", "the system authority signs identities only").
+			Do("use an authority of a tenant")
 	}
 	a, err := s.Get(ctx, authority)
 	if err != nil {
@@ -135,7 +137,8 @@ func (s *Authorities) Certifier(ctx context.Context, authority, id string) (*Iss
 	case i == nil:
 		return nil, nil, fault.New(fault.Unavailable, "no-root", "%s has no active root", authority).Do("%s", see)
 	case i.external():
-		return nil, nil, fault.New(fault.Refused, "external-root", "the key of %s is not in this authority", certificate.Subject(i.Certificate)).Do("%s", see)
+		return nil, nil, fault.New(fault.Refused, "external-root", "the key of %s is not in this authority",
+			certificate.Subject(i.Certificate)).Do("%s", see)
 	case i.State != Active:
 		return nil, nil, fault.New(fault.Refused, "issuer-not-active", "the issuer %s is not active", i.Name).Do("%s", see)
 	}
@@ -149,8 +152,8 @@ func (s *Authorities) Certifier(ctx context.Context, authority, id string) (*Iss
 	return i, path, nil
 }
 
-// CheckBelow says what would keep a CA from signing an issuing CA of another authority, before there is a request. It gives the signer, and how the
-// issuing CA signs if nothing else is said. p is where its keys are to be, if the authority does not exist yet.
+// CheckBelow checks, before there is a request, that a CA can sign an issuing CA of another authority. It returns the
+// signer and the new CA's default kind of signatures. p is the key protection if the authority does not exist yet.
 func (s *Authorities) CheckBelow(ctx context.Context, above, id, authority string, p keyring.Protection) (*Issuer, Signatures, error) {
 	signer, path, err := s.Certifier(ctx, above, id)
 	if err != nil {
@@ -161,7 +164,7 @@ func (s *Authorities) CheckBelow(ctx context.Context, above, id, authority strin
 	}
 	a, err := s.Get(ctx, authority)
 	switch {
-	case err == nil && a.holding(path[len(path)-1]) == nil:
+	case err == nil && a.withCertificate(path[len(path)-1]) == nil:
 		return nil, "", anotherRoot(authority)
 	case err == nil:
 		p = a.KeyProtection
@@ -175,7 +178,7 @@ func (s *Authorities) CheckBelow(ctx context.Context, above, id, authority strin
 	return signer, DefaultSignatures(p), nil
 }
 
-// rehearse makes the certificate with keys that are thrown away: what cannot be encoded must show before a CA signs, and its size counts.
+// rehearse builds the certificate with throwaway keys, to find encoding errors and its size before the CA signs.
 func (p *certifying) rehearse() (*x509.Certificate, error) {
 	var keys certificate.Signing
 	var err error
@@ -188,7 +191,8 @@ func (p *certifying) rehearse() (*x509.Certificate, error) {
 		}
 	}
 	signer := p.signer.Certificate
-	der, err := certificate.Create(p.template, &x509.Certificate{Subject: signer.Subject, RawSubject: signer.RawSubject, SubjectKeyId: signer.SubjectKeyId}, p.public, keys)
+	der, err := certificate.Create(p.template,
+		&x509.Certificate{Subject: signer.Subject, RawSubject: signer.RawSubject, SubjectKeyId: signer.SubjectKeyId}, p.public, keys)
 	if err != nil {
 		return nil, err
 	}
@@ -216,17 +220,18 @@ func certifyCA(a *state.Apply, c *clusterv1.CertifyCA) (*clusterv1.CertifiedCA, 
 		return nil, fault.New(fault.Invalid, "not-a-ca", "%s is not a CA certificate", certificate.Subject(cert))
 	}
 	spki := sha256.Sum256(cert.RawSubjectPublicKeyInfo)
-	name, err := ledger.Insert(a, &clusterv1.RecordCertificate{Scope: c.Issuer, Tenant: tenant, Zone: zone, Der: c.Certificate, Serial: cert.SerialNumber.Bytes(),
-		Subject: cert.Subject.String(), Issuer: c.Issuer, Template: "issuer", Algorithm: algorithm.Name(certificate.KeyOf(cert)),
-		Names:     []*clusterv1.CertificateName{{Kind: "cn", Value: cert.Subject.CommonName}},
-		KeySha256: spki[:], NotBeforeMs: cert.NotBefore.UnixMilli(), NotAfterMs: cert.NotAfter.UnixMilli()})
+	name, err := ledger.Insert(a,
+		&clusterv1.RecordCertificate{Scope: c.Issuer, Tenant: tenant, Zone: zone, Der: c.Certificate, Serial: cert.SerialNumber.Bytes(),
+			Subject: cert.Subject.String(), Issuer: c.Issuer, Template: "issuer", Algorithm: algorithm.Name(certificate.KeyOf(cert)),
+			Names:     []*clusterv1.CertificateName{{Kind: "cn", Value: cert.Subject.CommonName}},
+			KeySha256: spki[:], NotBeforeMs: cert.NotBefore.UnixMilli(), NotAfterMs: cert.NotAfter.UnixMilli()})
 	return &clusterv1.CertifiedCA{Name: name}, err
 }
 
-// recorded says whether the certificate of an issuer stands in the ledger already: another authority signed it, or uses it too. One that was
-// revoked is refused.
+// recorded reports whether the certificate of an issuer stands in the ledger already: another authority signed it, or
+// uses it too. One that was revoked is refused.
 func recorded(a *state.Apply, i *clusterv1.IssuerRecord, external bool) (bool, error) {
-	if !a.InForce(Certified) && !(external && a.InForce(ledger.SerialsPerIssuer)) {
+	if !a.InForce(schemaCertified) && !(external && a.InForce(ledger.SerialsPerIssuer)) {
 		return false, nil
 	}
 	sum := certificate.Fingerprint(i.Certificate)
@@ -236,7 +241,8 @@ func recorded(a *state.Apply, i *clusterv1.IssuerRecord, external bool) (bool, e
 	}
 	revoked, err := ledger.IsRevoked(a.Context(), a.Querier(), sum[:])
 	if err == nil && revoked {
-		err = fault.New(fault.Refused, "revoked-ca", "the certificate of %s is revoked", i.Name).Do("make a new request with `csm ca csr`, and have that signed")
+		err = fault.New(fault.Refused, "revoked-ca", "the certificate of %s is revoked", i.Name).
+			Do("make a new request with `csm ca csr`, and have that signed")
 	}
 	return held, err
 }

@@ -28,18 +28,21 @@ func withoutInnerRoots(chain []*x509.Certificate) (out []*x509.Certificate) {
 	return out
 }
 
-// CheckInstalled says whether a chain, issuing CA first and root last, may sign for us now: a pure rule.
+// CheckInstalled reports whether a chain, issuing CA first and root last, may sign for us now: a pure rule.
 func CheckInstalled(chain []*x509.Certificate, now time.Time) error {
 	const wholeChain = "add what is missing, up to the root: csm ca install takes --chain once for each file, PEM or DER"
 	if len(chain) == 1 {
-		return badChain("bad-chain", "%s is alone: the certificate of %s, which signed it, is missing", certificate.Subject(chain[0]), chain[0].Issuer).Do(wholeChain)
+		return badChain("bad-chain", "%s is alone: the certificate of %s, which signed it, is missing",
+			certificate.Subject(chain[0]), chain[0].Issuer).Do(wholeChain)
 	}
 	if len(chain) == 0 || len(chain) > certificate.MaxChain {
-		return badChain("bad-chain", "a chain of %d certificates is not taken", len(chain)).Do("give the issuing CA's certificate, what is above it, and the root")
+		return badChain("bad-chain", "a chain of %d certificates is not taken", len(chain)).
+			Do("give the issuing CA's certificate, what is above it, and the root")
 	}
 	issuing, root := chain[0], chain[len(chain)-1]
 	if !certificate.SelfSigned(root) {
-		return badChain("no-root", "%s is signed by %s, whose certificate is missing", certificate.Subject(root), root.Issuer).Do(wholeChain)
+		return badChain("no-root", "%s is signed by %s, whose certificate is missing", certificate.Subject(root), root.Issuer).
+			Do(wholeChain)
 	}
 	for i, c := range chain {
 		if err := checkCA(c, c == root, now); err != nil {
@@ -49,20 +52,24 @@ func CheckInstalled(chain []*x509.Certificate, now time.Time) error {
 			continue
 		}
 		if !certificate.SignedBy(chain[i-1], c) {
-			return badChain("bad-chain", "%s is not signed by %s", certificate.Subject(chain[i-1]), certificate.Subject(c)).Do("put the certificates in order: issuing CA first, root last")
+			return badChain("bad-chain", "%s is not signed by %s", certificate.Subject(chain[i-1]), certificate.Subject(c)).
+				Do("put the certificates in order: issuing CA first, root last")
 		}
 		if err := checkSecond(chain[i-1].RawTBSCertificate, c); err != nil {
 			return err
 		}
 		if c.MaxPathLen >= 0 && (c.MaxPathLen > 0 || c.MaxPathLenZero) && c.MaxPathLen < i {
-			return badChain("path-length", "%s allows %d CAs below it, the chain has %d", certificate.Subject(c), c.MaxPathLen, i).Do("use a CA with a longer path length")
+			return badChain("path-length", "%s allows %d CAs below it, the chain has %d", certificate.Subject(c), c.MaxPathLen, i).
+				Do("use a CA with a longer path length")
 		}
 	}
 	if signs := x509.KeyUsageCertSign | x509.KeyUsageCRLSign; issuing.KeyUsage&signs != signs {
-		return badChain("not-a-ca", "%s may not sign certificates and revocation lists", certificate.Subject(issuing)).Do("ask for keyUsage keyCertSign, cRLSign")
+		return badChain("not-a-ca", "%s may not sign certificates and revocation lists", certificate.Subject(issuing)).
+			Do("ask for keyUsage keyCertSign, cRLSign")
 	}
 	if len(issuing.SubjectKeyId) == 0 {
-		return badChain("no-key-id", "%s has no subject key identifier, and no revocation list can be made without one", certificate.Subject(issuing)).
+		return badChain("no-key-id", "%s has no subject key identifier, and no revocation list can be made without one",
+			certificate.Subject(issuing)).
 			Do("have the request signed again with subjectKeyIdentifier=hash (RFC 5280, 4.2.1.2)")
 	}
 	return verifies(chain, now)
@@ -82,21 +89,26 @@ func checkCA(c *x509.Certificate, root bool, now time.Time) error {
 	// An old root of X.509 version 1 has no extensions. Java and OpenSSL take it as an anchor.
 	oldRoot := root && c.Version < 3
 	if !oldRoot && (!c.IsCA || !c.BasicConstraintsValid) || c.KeyUsage != 0 && c.KeyUsage&x509.KeyUsageCertSign == 0 { // no keyUsage: anything
-		return badChain("not-a-ca", "%s is not a CA certificate", name).Do("ask for basicConstraints CA:TRUE and keyUsage keyCertSign, cRLSign")
+		return badChain("not-a-ca", "%s is not a CA certificate", name).
+			Do("ask for basicConstraints CA:TRUE and keyUsage keyCertSign, cRLSign")
 	}
 	if now.Before(c.NotBefore) {
 		return badChain("expired-chain", "%s is not yet valid: it begins at %s, in %s", name, c.NotBefore.UTC().Format(time.RFC3339),
-			cli.Span(c.NotBefore.Sub(now))).Do("run the command again then; if that time is wrong, check the clock of the CA that signed it")
+			cli.Span(c.NotBefore.Sub(now))).
+			Do("run the command again then; if that time is wrong, check the clock of the CA that signed it")
 	}
 	if c.NotAfter.Sub(now) < minInstalled {
-		return badChain("expired-chain", "%s is valid from %s to %s", name, c.NotBefore.Format(time.DateOnly), c.NotAfter.Format(time.DateOnly)).
+		return badChain("expired-chain", "%s is valid from %s to %s", name, c.NotBefore.Format(time.DateOnly),
+			c.NotAfter.Format(time.DateOnly)).
 			Do("install a chain that is valid now and for another 30 days")
 	}
 	if a := c.SignatureAlgorithm; !root && (a == x509.SHA1WithRSA || a == x509.ECDSAWithSHA1) {
-		return badChain("weak-signature", "%s is signed with SHA-1 (%s)", name, a).Do("have it signed again with SHA-256 or better; only a root may keep such a signature")
+		return badChain("weak-signature", "%s is signed with SHA-1 (%s)", name, a).
+			Do("have it signed again with SHA-256 or better; only a root may keep such a signature")
 	}
 	if constrainsOthers(c) {
-		return badChain("directory-constraints", "the name constraints of %s restrict directory names or other names than DNS names, addresses, URIs and e-mail addresses; this is not supported", name).
+		return badChain("directory-constraints",
+			"the name constraints of %s restrict directory names or other names than DNS names, addresses, URIs and e-mail addresses; this is not supported", name).
 			Do("have the request signed under a CA that restricts DNS names, addresses and URIs only")
 	}
 	return nil
@@ -126,7 +138,8 @@ func constrainsOthers(c *x509.Certificate) bool {
 					return true
 				}
 				switch tag {
-				case cbasn1.Tag(1).ContextSpecific(), cbasn1.Tag(2).ContextSpecific(), cbasn1.Tag(6).ContextSpecific(), cbasn1.Tag(7).ContextSpecific():
+				case cbasn1.Tag(1).ContextSpecific(), cbasn1.Tag(2).ContextSpecific(), cbasn1.Tag(6).ContextSpecific(),
+					cbasn1.Tag(7).ContextSpecific():
 				default:
 					return true
 				}
@@ -136,16 +149,18 @@ func constrainsOthers(c *x509.Certificate) bool {
 	return false
 }
 
-// verifies checks the chain as those will who connect to a node, in one of the two roles at least: package issuance looks at each leaf.
+// verifies checks the chain as a TLS peer would, for a server or a client. Package issuance checks each leaf.
 func verifies(chain []*x509.Certificate, now time.Time) error {
 	roots, above := x509.NewCertPool(), x509.NewCertPool()
 	roots.AddCert(chain[len(chain)-1])
 	for _, c := range chain[1 : len(chain)-1] {
 		above.AddCert(c)
 	}
-	_, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: above, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}})
+	_, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: above, CurrentTime: now,
+		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}})
 	if err != nil {
-		return fault.Wrap(err, fault.Invalid, "bad-chain", "the chain does not verify").Do("ask for a CA certificate without extendedKeyUsage and name constraints that shut out your nodes")
+		return fault.Wrap(err, fault.Invalid, "bad-chain", "the chain does not verify").
+			Do("ask for a CA certificate without extendedKeyUsage and name constraints that shut out your nodes")
 	}
 	return nil
 }

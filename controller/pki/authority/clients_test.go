@@ -23,17 +23,19 @@ func TestOpenSSLTakesTheResponses(t *testing.T) {
 	known, revoked := pemFile(t, "known", "CERTIFICATE", p.known.Raw), pemFile(t, "revoked", "CERTIFICATE", p.revoked.Raw)
 	ask := func(more ...string) string {
 		t.Helper()
-		out, err := openssl(t, append([]string{"ocsp", "-CAfile", root, "-issuer", issuer, "-url", p.server.URL + "/ocsp/" + p.issuer.PublicID}, more...)...)
+		out, err := openssl(t, append([]string{"ocsp", "-CAfile", root, "-issuer", issuer, "-url",
+			p.server.URL + "/ocsp/" + p.issuer.PublicID}, more...)...)
 		if err != nil || !strings.Contains(out, "Response verify OK") {
 			t.Fatalf("%v: %v\n%s", more, err, out)
 		}
 		return out
 	}
 	for name, c := range map[string]struct{ args, want, not []string }{
-		"nonce":         {[]string{"-cert", known}, []string{known + ": good"}, []string{"WARNING"}},
-		"no nonce":      {[]string{"-no_nonce", "-cert", revoked}, []string{revoked + ": revoked", "Reason: keyCompromise"}, nil},
-		"SHA-256":       {[]string{"-sha256", "-cert", known}, []string{known + ": good"}, []string{"WARNING"}},
-		"three at once": {[]string{"-cert", known, "-cert", revoked, "-serial", "1006"}, []string{known + ": good", revoked + ": revoked", "1006: unknown"}, []string{"WARNING"}},
+		"nonce":    {[]string{"-cert", known}, []string{known + ": good"}, []string{"WARNING"}},
+		"no nonce": {[]string{"-no_nonce", "-cert", revoked}, []string{revoked + ": revoked", "Reason: keyCompromise"}, nil},
+		"SHA-256":  {[]string{"-sha256", "-cert", known}, []string{known + ": good"}, []string{"WARNING"}},
+		"three at once": {[]string{"-cert", known, "-cert", revoked, "-serial", "1006"},
+			[]string{known + ": good", revoked + ": revoked", "1006: unknown"}, []string{"WARNING"}},
 	} {
 		out := ask(c.args...)
 		for _, w := range c.want {
@@ -61,7 +63,8 @@ func TestOpenSSLTakesTheResponses(t *testing.T) {
 	body, err := io.ReadAll(r.Body)
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(dir, "a"), body, 0o600))
-	if out, err := openssl(t, "ocsp", "-respin", filepath.Join(dir, "a"), "-CAfile", root, "-issuer", issuer, "-cert", known); err != nil || !strings.Contains(out, ": good") || !strings.Contains(out, "verify OK") {
+	if out, err := openssl(t, "ocsp", "-respin", filepath.Join(dir, "a"), "-CAfile", root, "-issuer", issuer, "-cert",
+		known); err != nil || !strings.Contains(out, ": good") || !strings.Contains(out, "verify OK") {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
@@ -79,20 +82,25 @@ func TestJavaChecksByOCSPAndByLists(t *testing.T) {
 	p.revokeCertificate(t, name)
 	var lists []byte
 	for _, get := range []func() (authority.List, error){func() (authority.List, error) { return p.CRL(ctx, p.root.PublicID, 0) },
-		func() (authority.List, error) { return before, nil }, func() (authority.List, error) { return p.DeltaCRL(ctx, p.issuer.PublicID, 0) }} {
+		func() (authority.List, error) { return before, nil }, func() (authority.List, error) {
+			return p.DeltaCRL(ctx, p.issuer.PublicID, 0)
+		}} {
 		l, err := get()
 		must(t, err)
 		lists = append(lists, pem.EncodeToMemory(&pem.Block{Type: "X509 CRL", Bytes: l.DER})...)
 	}
 	all := filepath.Join(t.TempDir(), "lists")
 	must(t, os.WriteFile(all, lists, 0o600))
-	c := exec.CommandContext(t.Context(), java, "-XX:TieredStopAtLevel=1", "testdata/Check.java", pemFile(t, "root", "CERTIFICATE", p.root.Certificate.Raw), pemFile(t, "issuer", "CERTIFICATE", p.issuer.Certificate.Raw), all,
-		pemFile(t, "known", "CERTIFICATE", p.known.Raw), pemFile(t, "revoked", "CERTIFICATE", p.revoked.Raw), pemFile(t, "stranger", "CERTIFICATE", p.stranger.Raw), pemFile(t, "late", "CERTIFICATE", late.Raw))
+	c := exec.CommandContext(t.Context(), java, "-XX:TieredStopAtLevel=1", "testdata/Check.java",
+		pemFile(t, "root", "CERTIFICATE", p.root.Certificate.Raw), pemFile(t, "issuer", "CERTIFICATE", p.issuer.Certificate.Raw), all,
+		pemFile(t, "known", "CERTIFICATE", p.known.Raw), pemFile(t, "revoked", "CERTIFICATE", p.revoked.Raw),
+		pemFile(t, "stranger", "CERTIFICATE", p.stranger.Raw), pemFile(t, "late", "CERTIFICATE", late.Raw))
 	out, err := c.CombinedOutput()
 	if err != nil {
 		t.Fatal(err, string(out))
 	}
-	for _, want := range []string{"ocsp 3 OK\n", "crl 3 OK\n", "files 3 OK\n", "ocsp 4 REVOKED", "crl 4 REVOKED", "files 4 REVOKED", "ocsp 5 UNDETERMINED_REVOCATION_STATUS", "crl 5 OK\n",
+	for _, want := range []string{"ocsp 3 OK\n", "crl 3 OK\n", "files 3 OK\n", "ocsp 4 REVOKED", "crl 4 REVOKED",
+		"files 4 REVOKED", "ocsp 5 UNDETERMINED_REVOCATION_STATUS", "crl 5 OK\n",
 		"crl 6 REVOKED", "files 6 OK\n"} { // Java 17 passes over delta lists
 		if !strings.Contains(string(out), want) {
 			t.Errorf("no %q in\n%s", want, out)

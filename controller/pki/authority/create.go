@@ -34,6 +34,8 @@ type CreateOptions struct {
 	KeyProtection keyring.Protection
 	// Signatures of the authority; empty: DefaultSignatures.
 	Signatures Signatures
+	// SecondKey is the root's post-quantum key, and makes the authority hybrid. The default is ML-DSA-65.
+	SecondKey algorithm.Key
 	// Levels of CAs that may stand below the root: 1 when zero, which are the issuing CAs.
 	Levels int
 	Actor  string
@@ -51,12 +53,14 @@ func (s *Authorities) Genesis(ctx context.Context, systemID, actor string) (*Aut
 		if a.TrustDomain == td {
 			return a, nil
 		}
-		return nil, fault.New(fault.Conflict, "system-exists", "the system authority belongs to %s", a.TrustDomain).Do("use an empty data_dir for a new system")
+		return nil, fault.New(fault.Conflict, "system-exists", "the system authority belongs to %s", a.TrustDomain).
+			Do("use an empty data_dir for a new system")
 	} else if !fault.Is(err, fault.NotFound) {
 		return nil, err
 	}
 	subject := systemSubject(systemID, 1)
-	return s.createRoot(ctx, SystemName, "", td, subject, CreateOptions{DisplayName: "System", Signatures: ClassicalSignatures, Actor: actor, Reason: "genesis"})
+	return s.createRoot(ctx, SystemName, "", td, subject,
+		CreateOptions{DisplayName: "System", Signatures: ClassicalSignatures, Actor: actor, Reason: "genesis"})
 }
 
 // CreateRoot makes a tenant's authority with its self-signed root. The root signs issuing CAs and nothing else.
@@ -64,8 +68,12 @@ func (s *Authorities) CreateRoot(ctx context.Context, tenant, id string, o Creat
 	if err := s.CheckCreate(ctx, tenant, id, o.Algorithm); err != nil {
 		return nil, err
 	}
+	if err := s.CheckSecondKey(ctx, o); err != nil {
+		return nil, err
+	}
 	name := resource.Authority(tenant, id)
-	subject := pkix.Name{CommonName: id + " root", OrganizationalUnit: []string{tenant}, Organization: []string{"Cassandra Security Manager"}}
+	subject := pkix.Name{CommonName: id + " root", OrganizationalUnit: []string{tenant},
+		Organization: []string{"Cassandra Security Manager"}}
 	return s.createRoot(ctx, name, tenant, "", subject, o)
 }
 
@@ -126,7 +134,7 @@ func (s *Authorities) createRoot(ctx context.Context, name, tenant, td string, s
 		return nil, err
 	}
 	if signatures == HybridSignatures {
-		named, err := s.newSecondKey(ctx, rec.Key, key)
+		named, err := s.newSecondKey(ctx, rec.Key, key, o.SecondKey)
 		if err != nil {
 			return nil, err
 		}
@@ -141,7 +149,8 @@ func (s *Authorities) createRoot(ctx context.Context, name, tenant, td string, s
 	}
 	rec.Kind, rec.Parent = string(Root), issuer
 	err = s.propose(ctx, state.Proposal{Actor: o.Actor, Tenant: tenant, Reason: o.Reason, Command: &clusterv1.CreateAuthority{
-		Name: name, Tenant: tenant, DisplayName: o.DisplayName, Algorithm: string(alg), Root: rec, TrustDomain: td, KeyProtection: string(o.KeyProtection)}})
+		Name: name, Tenant: tenant, DisplayName: o.DisplayName, Algorithm: string(alg), Root: rec, TrustDomain: td,
+		KeyProtection: string(o.KeyProtection)}})
 	if err != nil {
 		return nil, err
 	}
@@ -181,7 +190,8 @@ func (s *Authorities) CreateIssuer(ctx context.Context, authority, region, actor
 	return s.createIssuer(ctx, a, root, region, actor, "issuing CA of "+region)
 }
 
-// createIssuer makes the next issuing CA of a region by what was read of the authority: of two callers that read the same, one is refused.
+// createIssuer creates a region's next issuing CA from the given view of the authority. Of two callers with the same
+// view, one is refused.
 func (s *Authorities) createIssuer(ctx context.Context, a *Authority, root *Issuer, region, actor, reason string) (*Issuer, error) {
 	authority, n := a.Name, 1+a.issuing(region)
 	name := resource.Issuer(authority, region+"-"+strconv.Itoa(n))
@@ -198,7 +208,7 @@ func (s *Authorities) createIssuer(ctx context.Context, a *Authority, root *Issu
 	tmpl.MaxPathLen, tmpl.MaxPathLenZero = 0, true
 	root.Point(tmpl)
 	if root.Signatures() == HybridSignatures {
-		named, err := s.newSecondKey(ctx, rec.Key, key)
+		named, err := s.newSecondKey(ctx, rec.Key, key, second)
 		if err != nil {
 			return nil, err
 		}
@@ -212,7 +222,8 @@ func (s *Authorities) createIssuer(ctx context.Context, a *Authority, root *Issu
 		return nil, err
 	}
 	rec.Kind, rec.Region, rec.Zone, rec.Parent = string(Issuing), region, a.Zone, root.Name
-	res, err := s.commit(ctx, state.Proposal{Actor: actor, Tenant: a.Tenant, Reason: reason, Command: &clusterv1.CreateIssuer{Authority: authority, Issuer: rec}})
+	res, err := s.commit(ctx,
+		state.Proposal{Actor: actor, Tenant: a.Tenant, Reason: reason, Command: &clusterv1.CreateIssuer{Authority: authority, Issuer: rec}})
 	if err != nil {
 		return nil, err
 	}
@@ -232,7 +243,8 @@ func (a *Authority) created(name, region string, by state.Result) (*Issuer, erro
 	if i := a.issuer(name); i != nil {
 		return i, nil
 	}
-	return nil, fault.New(fault.NotFound, "no-issuer", "the new issuing CA of %s has not reached this controller yet", region).Do("see `csm ca get %s`", resource.Last(a.Name))
+	return nil, fault.New(fault.NotFound, "no-issuer", "the new issuing CA of %s has not reached this controller yet", region).
+		Do("see `csm ca get %s`", resource.Last(a.Name))
 }
 
 func newestRoot(a *Authority) *Issuer {
@@ -277,7 +289,8 @@ func (s *Authorities) commit(ctx context.Context, p state.Proposal) (state.Resul
 
 func (s *Authorities) algorithm(k algorithm.Key) (algorithm.Key, error) {
 	if k == algorithm.P256 && !s.options.AllowBenchmark {
-		return "", fault.New(fault.Invalid, "weak-key", "P-256 is for benchmarks only").Do("leave the algorithm out: %s is the default", algorithm.Default)
+		return "", fault.New(fault.Invalid, "weak-key", "P-256 is for benchmarks only").
+			Do("leave the algorithm out: %s is the default", algorithm.Default)
 	}
 	parsed, err := algorithm.Parse(string(k))
 	if err == nil && parsed != algorithm.P256 && !slices.Contains(algorithm.All(), parsed) {
@@ -287,7 +300,8 @@ func (s *Authorities) algorithm(k algorithm.Key) (algorithm.Key, error) {
 	return parsed, err
 }
 
-// below is the kind of keys that are made under a CA of another kind: a longer RSA key came with an imported one, and takes minutes to make.
+// below returns the key type for CAs under a given one. It limits RSA sizes, because an imported CA may have a key size
+// that takes minutes to generate.
 func below(k algorithm.Key) algorithm.Key {
 	if k == algorithm.RSA6144 || k == algorithm.RSA8192 {
 		return algorithm.RSA4096
@@ -304,7 +318,7 @@ type newKey struct {
 	region, actor string
 }
 
-// newKey makes the key of an issuer under a name of its own: a try that failed later leaves a key that nothing refers to.
+// newKey generates an issuer's key under a unique name. A later failure leaves an unused key behind.
 func (s *Authorities) newKey(ctx context.Context, k newKey) (*clusterv1.IssuerRecord, crypto.PublicKey, error) {
 	serial, err := certificate.Serial(s.rand)
 	if err != nil {
@@ -368,7 +382,8 @@ func (s *Authorities) caTemplate(subject pkix.Name, pub crypto.PublicKey, validi
 func KeyID(spki []byte) ([]byte, error) { return certificate.KeyID(spki) }
 
 // sign makes the certificate, reads it back, verifies it under its parent and puts it into the record.
-func (s *Authorities) sign(rec *clusterv1.IssuerRecord, tmpl, parent *x509.Certificate, signing certificate.Signing, pub crypto.PublicKey) error {
+func (s *Authorities) sign(rec *clusterv1.IssuerRecord, tmpl, parent *x509.Certificate, signing certificate.Signing,
+	pub crypto.PublicKey) error {
 	der, err := certificate.Create(tmpl, parent, pub, signing)
 	if err != nil {
 		return fault.Wrap(err, fault.From(err).Code, "sign-ca", "the certificate of %s could not be signed", rec.Name)
@@ -381,7 +396,8 @@ func (s *Authorities) sign(rec *clusterv1.IssuerRecord, tmpl, parent *x509.Certi
 	if parent == tmpl {
 		above = c
 	}
-	if err := cmp.Or(c.CheckSignatureFrom(above), checkSecond(c.RawTBSCertificate, above)); err != nil || !c.IsCA || !certificate.SameKey(c.PublicKey, pub) {
+	if err := cmp.Or(c.CheckSignatureFrom(above), checkSecond(c.RawTBSCertificate, above)); err != nil || !c.IsCA ||
+		!certificate.SameKey(c.PublicKey, pub) {
 		return fault.New(fault.Internal, "sign-ca", "the certificate of %s came out wrong and is thrown away", rec.Name)
 	}
 	rec.Certificate, rec.NotBeforeMs, rec.NotAfterMs = der, c.NotBefore.UnixMilli(), c.NotAfter.UnixMilli()

@@ -225,7 +225,8 @@ func (s *Authorities) signEdition(ctx context.Context, i *Issuer, shard int, nex
 		tmpl.RevokedCertificateEntries[k] = x509.RevocationListEntry{
 			SerialNumber: r.Serial, RevocationTime: r.Time.Truncate(time.Second), ReasonCode: int(r.Reason)}
 	}
-	der, err := signList(tmpl, i.Certificate, certificate.Signing{Key: keyring.Prompt(ctx, signer), Alternative: keyring.Prompt(ctx, other)})
+	der, err := signList(tmpl, i.Certificate,
+		certificate.Signing{Key: keyring.Prompt(ctx, signer), Alternative: keyring.Prompt(ctx, other)})
 	if err != nil {
 		return List{}, fault.Wrap(err, fault.From(err).Code, "crl", "the revocation list of %s could not be signed", i.Name)
 	}
@@ -239,8 +240,8 @@ func (s *Authorities) signEdition(ctx context.Context, i *Issuer, shard int, nex
 
 var oidDeltaIndicator = asn1.ObjectIdentifier{2, 5, 29, 27}
 
-// listExtensions say what a list is for, and how it goes together with others: a complete list names its delta list (RFC 5280, 5.2.6), and a
-// delta list the complete one that it continues (5.2.4).
+// listExtensions say what a list is for, and how it goes together with others: a complete list names its delta list
+// (RFC 5280, 5.2.6), and a delta list the complete one that it continues (5.2.4).
 func (i *Issuer) listExtensions(shard int, base *mark) (out []pkix.Extension, err error) {
 	if base != nil {
 		number, err := asn1.Marshal(base.number())
@@ -252,7 +253,7 @@ func (i *Issuer) listExtensions(shard int, base *mark) (out []pkix.Extension, er
 	if len(i.BaseURLs) == 0 {
 		return out, nil
 	}
-	if !i.whole() {
+	if !i.unsharded() {
 		point, err := distributionPoint(i.CRLURLs(shard))
 		if err != nil {
 			return nil, err

@@ -7,8 +7,8 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// manyRevocations is a module that fills the table of revocations in one command: a hundred thousand real ones take half a minute. It borrows
-// a command that nothing else in these tests handles.
+// manyRevocations is a module that fills the table of revocations in one command: a hundred thousand real ones take
+// half a minute. It borrows a command that nothing else in these tests handles.
 func manyRevocations() state.Module {
 	return state.Module{Name: "many", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, c *clusterv1.RecordHSMUses) (*clusterv1.Empty, error) {
@@ -23,11 +23,12 @@ func manyRevocations() state.Module {
 
 func revokeMany(t testing.TB, w *world, issuer string, n int64) {
 	t.Helper()
-	_, err := w.log.Propose(ctx, state.Proposal{Actor: "t", Command: &clusterv1.RecordHSMUses{Uses: []*clusterv1.HSMUse{{Token: issuer, TookUs: n}}}})
+	_, err := w.log.Propose(ctx,
+		state.Proposal{Actor: "t", Command: &clusterv1.RecordHSMUses{Uses: []*clusterv1.HSMUse{{Token: issuer, TookUs: n}}}})
 	must(t, err)
 }
 
-// BenchmarkAListOfAHundredThousandRevocations reads, encodes and signs it anew each time.
+// BenchmarkAListOfAHundredThousandRevocations reads, encodes and signs it again each time.
 func BenchmarkAListOfAHundredThousandRevocations(b *testing.B) {
 	w := newWorld(b, manyRevocations())
 	root := w.root(b)

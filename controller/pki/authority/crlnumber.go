@@ -40,7 +40,8 @@ func (s *Authorities) checkListNumber(ctx context.Context, list *x509.Revocation
 		return nil
 	}
 	if list.Number.Cmp(highestFloor) > 0 {
-		return fault.New(fault.Invalid, "bad-crl", "the revocation list has the number 0x%X, which leaves no room for higher ones", list.Number).
+		return fault.New(fault.Invalid, "bad-crl", "the revocation list has the number 0x%X, which leaves no room for higher ones",
+			list.Number).
 			Do("create another authority with `csm ca create`, and move the ring to it: `csm rotation plan --to NEW`")
 	}
 	return s.need(ctx, schemaCRLFloors, fault.New(fault.Unavailable, "upgrade-unfinished",

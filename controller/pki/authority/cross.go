@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// CrossCertificates is the migration since which an authority keeps cross-certificates that others signed for it.
+// From schema CrossCertificates on, an authority stores cross-certificates from other CAs.
 const CrossCertificates = 331
 
 const crossCertificates = `
@@ -32,7 +32,8 @@ CREATE TABLE cross_certificates (
 // maxCross is how many cross-certificates an authority keeps.
 const maxCross = 32
 
-// CrossCertificate is one that a CA elsewhere signed for a CA of ours. It changes nothing here: servers send it to programs that trust the other CA.
+// CrossCertificate is one that a CA elsewhere signed for a CA of ours. It changes nothing here: servers send it to
+// programs that trust the other CA.
 type CrossCertificate struct {
 	Name string
 	// Chain begins with the cross-certificate, and the root of the other CA is last.
@@ -42,7 +43,8 @@ type CrossCertificate struct {
 }
 
 // AddCross keeps a cross-certificate. certs are that certificate and what is above it up to the root, in any order.
-func (s *Authorities) AddCross(ctx context.Context, name string, certs []*x509.Certificate, actor, reason string) (*CrossCertificate, error) {
+func (s *Authorities) AddCross(ctx context.Context, name string, certs []*x509.Certificate,
+	actor, reason string) (*CrossCertificate, error) {
 	a, err := s.Get(ctx, name)
 	if err != nil {
 		return nil, err
@@ -64,24 +66,29 @@ func crossName(authority string, sum []byte) string {
 	return authority + "/crossCertificates/" + hex.EncodeToString(sum)
 }
 
-// checkCross says whether a chain leads from a CA elsewhere to one of ours.
+// checkCross reports whether a chain leads from a CA elsewhere to one of ours.
 func (a *Authority) checkCross(chain []*x509.Certificate, now time.Time) error {
 	c := chain[0]
 	var ours *x509.Certificate
 	for _, i := range a.Issuers {
-		if !i.external() && bytes.Equal(i.Certificate.RawSubject, c.RawSubject) && certificate.SameKey(i.Certificate.PublicKey, c.PublicKey) {
+		if !i.external() && bytes.Equal(i.Certificate.RawSubject, c.RawSubject) &&
+			certificate.SameKey(i.Certificate.PublicKey, c.PublicKey) {
 			ours = i.Certificate
 		}
 	}
 	switch {
 	case ours == nil:
 		return fault.New(fault.Invalid, "not-ours", "%s is not for the name and the key of a CA of %s", certificate.Subject(c), a.Name).
-			Do("send the other CA the certificate that `csm ca chain %s --anchors` prints, and have its name and key certified", resource.Last(a.Name))
+			Do("send the other CA the certificate that `csm ca chain %s --anchors` prints, and have its name and key certified",
+				resource.Last(a.Name))
 	case !bytes.Equal(ours.SubjectKeyId, c.SubjectKeyId):
-		return fault.New(fault.Invalid, "another-key-id", "the cross-certificate of %s has another subject key identifier than its own certificate, so OpenSSL would not use it", certificate.Subject(c)).
+		return fault.New(fault.Invalid, "another-key-id",
+			"the cross-certificate of %s has another subject key identifier than its own certificate, so OpenSSL would not use it",
+			certificate.Subject(c)).
 			Do("have it signed again with the subject key identifier %X", ours.SubjectKeyId)
 	case len(chain) == 1 || !certificate.SelfSigned(chain[len(chain)-1]):
-		return badChain("no-root", "the certificate of %s is missing", chain[len(chain)-1].Issuer).Do("add what is above the cross-certificate, up to the root")
+		return badChain("no-root", "the certificate of %s is missing", chain[len(chain)-1].Issuer).
+			Do("add what is above the cross-certificate, up to the root")
 	}
 	for i, above := range chain {
 		if err := checkCA(above, i == len(chain)-1, now); err != nil {
@@ -89,7 +96,8 @@ func (a *Authority) checkCross(chain []*x509.Certificate, now time.Time) error {
 		}
 	}
 	if free, by := levelsBelow(chain); free == 0 && ours.MaxPathLen > 0 {
-		return badChain("path-length", "no CA may stand below the cross-certificate: the path length of %s ends there", certificate.Subject(by)).Do("have it signed with a longer path length")
+		return badChain("path-length", "no CA may stand below the cross-certificate: the path length of %s ends there",
+			certificate.Subject(by)).Do("have it signed with a longer path length")
 	}
 	return nil
 }
@@ -127,7 +135,8 @@ func (s *Authorities) RemoveCross(ctx context.Context, name string, sha256 []byt
 // Cross reads the cross-certificates of an authority.
 func (s *Authorities) Cross(ctx context.Context, name string) (out []CrossCertificate, err error) {
 	err = s.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		rows, err := q.QueryContext(ctx, `SELECT sha256, chain, create_time, revision FROM cross_certificates WHERE authority = ? ORDER BY sha256`, name)
+		rows, err := q.QueryContext(ctx,
+			`SELECT sha256, chain, create_time, revision FROM cross_certificates WHERE authority = ? ORDER BY sha256`, name)
 		if err != nil {
 			return err
 		}
@@ -153,7 +162,9 @@ func (s *Authorities) Cross(ctx context.Context, name string) (out []CrossCertif
 func addCross(a *state.Apply, c *clusterv1.AddCrossCertificate) (*clusterv1.Empty, error) {
 	var exists bool
 	var n int
-	err := a.QueryRow(`SELECT EXISTS (SELECT 1 FROM authorities WHERE name = ?1), (SELECT count(*) FROM cross_certificates WHERE authority = ?1 AND sha256 <> ?2)`, c.Authority, bytesOf(c.Sha256)).Scan(&exists, &n)
+	err := a.QueryRow(`SELECT EXISTS (SELECT 1 FROM authorities WHERE name = ?1), (SELECT count(*) FROM cross_certificates WHERE authority = ?1 AND sha256 <> ?2)`,
+		c.Authority, bytesOf(c.Sha256)).
+		Scan(&exists, &n)
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +172,8 @@ func addCross(a *state.Apply, c *clusterv1.AddCrossCertificate) (*clusterv1.Empt
 		return nil, noAuthority(c.Authority)
 	}
 	if n >= maxCross {
-		return nil, fault.New(fault.Exhausted, "too-many-cross-certificates", "%s has %d cross-certificates", c.Authority, n).Do("remove those that expired: `csm ca cross-remove`")
+		return nil, fault.New(fault.Exhausted, "too-many-cross-certificates", "%s has %d cross-certificates", c.Authority, n).
+			Do("remove those that expired: `csm ca cross-remove`")
 	}
 	_, err = a.Exec(`INSERT INTO cross_certificates (authority, sha256, chain, create_time, revision) VALUES (?,?,?,?,?) ON CONFLICT DO NOTHING`,
 		c.Authority, bytesOf(c.Sha256), c.Chain, a.Now.UnixMilli(), int64(a.Index))
@@ -177,7 +189,8 @@ func removeCross(a *state.Apply, c *clusterv1.RemoveCrossCertificate) (*clusterv
 	if n, err := res.RowsAffected(); err != nil {
 		return nil, err
 	} else if n == 0 {
-		return nil, fault.New(fault.NotFound, "no-cross-certificate", "%s has no such cross-certificate", c.Authority).Do("list them with `csm api GET /v1/%s/crossCertificates`", c.Authority)
+		return nil, fault.New(fault.NotFound, "no-cross-certificate", "%s has no such cross-certificate", c.Authority).
+			Do("list them with `csm api GET /v1/%s/crossCertificates`", c.Authority)
 	}
 	a.Touch(state.Updated, c.Authority)
 	return &clusterv1.Empty{}, nil

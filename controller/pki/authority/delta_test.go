@@ -27,8 +27,10 @@ func (w *world) leaf(t testing.TB, i *authority.Issuer, serial int64) (*x509.Cer
 	must(t, err)
 	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
 	must(t, err)
-	tmpl := &x509.Certificate{SerialNumber: big.NewInt(serial), Subject: pkix.Name{CommonName: "n1"}, DNSNames: []string{"localhost"}, NotBefore: w.log.Clock.Now().Add(-time.Hour),
-		NotAfter: w.log.Clock.Now().Add(24 * 30 * time.Hour), ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, KeyUsage: x509.KeyUsageDigitalSignature}
+	tmpl := &x509.Certificate{SerialNumber: big.NewInt(serial), Subject: pkix.Name{CommonName: "n1"},
+		DNSNames: []string{"localhost"}, NotBefore: w.log.Clock.Now().Add(-time.Hour),
+		NotAfter: w.log.Clock.Now().Add(24 * 30 * time.Hour), ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		KeyUsage: x509.KeyUsageDigitalSignature}
 	i.Point(tmpl)
 	der, err := x509.CreateCertificate(rand.Reader, tmpl, i.Certificate, key.Public(), signer)
 	must(t, err)
@@ -73,7 +75,7 @@ func TestOpenSSLSeesARevocationInTheDeltaListOfAnotherController(t *testing.T) {
 		must(t, err)
 		return l.DER
 	}
-	whole := list(w.CRL(ctx, root.PublicID, 0))
+	unsharded := list(w.CRL(ctx, root.PublicID, 0))
 	before := list(w.CRL(ctx, i.PublicID, 0))
 	w.log.Clock.Advance(time.Hour)
 	quiet := list(there.DeltaCRL(ctx, i.PublicID, 0))
@@ -83,8 +85,10 @@ func TestOpenSSLSeesARevocationInTheDeltaListOfAnotherController(t *testing.T) {
 
 	verify := func(lists ...[]byte) string {
 		t.Helper()
-		args := []string{"verify", "-crl_check_all", "-attime", fmt.Sprint(w.log.Clock.Now().Unix()), "-CAfile", pemFile(t, "root", "CERTIFICATE", root.Certificate.Raw),
-			"-untrusted", pemFile(t, "issuer", "CERTIFICATE", i.Certificate.Raw), "-CRLfile", pemFile(t, "lists", "X509 CRL", append(lists, whole)...), "-use_deltas"}
+		args := []string{"verify", "-crl_check_all", "-attime", fmt.Sprint(w.log.Clock.Now().Unix()), "-CAfile",
+			pemFile(t, "root", "CERTIFICATE", root.Certificate.Raw),
+			"-untrusted", pemFile(t, "issuer", "CERTIFICATE", i.Certificate.Raw), "-CRLfile",
+			pemFile(t, "lists", "X509 CRL", append(lists, unsharded)...), "-use_deltas"}
 		out, err := openssl(t, append(args, pemFile(t, "leaf", "CERTIFICATE", leaf.Raw))...)
 		if (err == nil) != strings.HasSuffix(out, ": OK\n") {
 			t.Fatal(out, err)
@@ -94,9 +98,12 @@ func TestOpenSSLSeesARevocationInTheDeltaListOfAnotherController(t *testing.T) {
 	for name, c := range map[string]struct {
 		lists   [][]byte
 		revoked bool
-	}{"before": {[][]byte{before}, false}, "before, and a quiet delta": {[][]byte{before, quiet}, false}, "before, and the delta": {[][]byte{before, delta}, true},
-		"after": {[][]byte{after}, true}, "after, and the delta": {[][]byte{after, delta}, true}, "after, and an old delta": {[][]byte{after, quiet}, true}} {
-		if out := verify(c.lists...); strings.Contains(out, "certificate revoked") != c.revoked || !c.revoked && !strings.Contains(out, ": OK") {
+	}{"before": {[][]byte{before}, false}, "before, and a quiet delta": {[][]byte{before, quiet}, false},
+		"before, and the delta": {[][]byte{before, delta}, true},
+		"after":                 {[][]byte{after}, true}, "after, and the delta": {[][]byte{after, delta}, true},
+		"after, and an old delta": {[][]byte{after, quiet}, true}} {
+		if out := verify(c.lists...); strings.Contains(out, "certificate revoked") != c.revoked ||
+			!c.revoked && !strings.Contains(out, ": OK") {
 			t.Errorf("%s: %s", name, out)
 		}
 	}
@@ -132,7 +139,8 @@ func TestADeltaListContinuesEveryCompleteListThatIsStillValid(t *testing.T) {
 				continue
 			}
 			if d.Base.Cmp(c.Number) > 0 || d.Number.Cmp(c.Number) < 0 && c.Number.Cmp(l.Number) != 0 {
-				t.Fatalf("day %d: the delta list from %x to %x does not fit the list %x, valid until %s", n, d.Base, d.Number, c.Number, c.NextUpdate)
+				t.Fatalf("day %d: the delta list from %x to %x does not fit the list %x, valid until %s", n, d.Base,
+					d.Number, c.Number, c.NextUpdate)
 			}
 			both := append(serials(t, c), serials(t, d)...)
 			for _, s := range want {
@@ -161,7 +169,8 @@ func TestControllersWithTheSameStateGiveOutTheSameLists(t *testing.T) {
 		must(t, err)
 		d, err := there.DeltaCRL(ctx, i.PublicID, 0)
 		must(t, err)
-		if a.Number.Cmp(b.Number) != 0 || !a.ThisUpdate.Equal(b.ThisUpdate) || !a.NextUpdate.Equal(b.NextUpdate) || !slices.Equal(serials(t, a), serials(t, b)) {
+		if a.Number.Cmp(b.Number) != 0 || !a.ThisUpdate.Equal(b.ThisUpdate) || !a.NextUpdate.Equal(b.NextUpdate) ||
+			!slices.Equal(serials(t, a), serials(t, b)) {
 			t.Fatalf("lists %x and %x of %s and %s", a.Number, b.Number, a.ThisUpdate, b.ThisUpdate)
 		}
 		if d.ThisUpdate.Equal(b.ThisUpdate) != (d.Number.Cmp(b.Number) == 0) {
@@ -169,10 +178,10 @@ func TestControllersWithTheSameStateGiveOutTheSameLists(t *testing.T) {
 		}
 		w.log.Clock.Advance(21*time.Hour - time.Minute)
 	}
-	anew, err := w.BuildCRL(ctx, i.PublicID, 0, false)
+	rebuilt, err := w.BuildCRL(ctx, i.PublicID, 0, false)
 	must(t, err)
-	if again, err := w.CRL(ctx, i.PublicID, 0); err != nil || !anew.ThisUpdate.Equal(w.log.Clock.Now()) || again.ETag != anew.ETag {
-		t.Errorf("a list that was ordered is of %s, and the next one another: %v", anew.ThisUpdate, err)
+	if again, err := w.CRL(ctx, i.PublicID, 0); err != nil || !rebuilt.ThisUpdate.Equal(w.log.Clock.Now()) || again.ETag != rebuilt.ETag {
+		t.Errorf("a list that was ordered is of %s, and the next one another: %v", rebuilt.ThisUpdate, err)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// deltaLives is how many delta lists, one after the other, a complete list outlives.
+// deltaLives is how many successive delta lists fit into the validity of a complete list.
 const deltaLives = 7
 
 // timeBits is the part of a list's number that holds its date.
@@ -40,8 +40,9 @@ type edition struct {
 	revoked []ledger.Revocation
 }
 
-// dated is the date of a list that is valid for a time: when the newest revocation was made, and again after each half of its validity. So
-// controllers with the same state give out the same list under the same number, and a complete and a delta list of one date hold the same.
+// dated returns a list's date: the time of the newest revocation, advanced by each half of the validity. Controllers
+// with the same state thus publish the same list under the same number, and a complete and a delta list of one date
+// agree.
 func dated(change, now time.Time, validity time.Duration) time.Time {
 	if now.Before(change) { // this clock is behind: clients refuse a list that is dated in the future
 		return now.Truncate(time.Second)
@@ -88,6 +89,9 @@ func (c listScope) lastChange(ctx context.Context, q state.Querier, limit uint64
 		return c.start, err
 	}
 	at, err := state.AppliedAt(ctx, q, revision)
+	if at.IsZero() { // the command did not keep its time; any fixed earlier time dates the list correctly
+		at = c.start.time
+	}
 	return mark{c.start.floor, revision, at}, err
 }
 

@@ -14,8 +14,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// An authority under another company's root: the key of its issuing CA is made here and never leaves, a request goes out, and the
-// chain comes back. Roots and intermediates of that chain stand in the state without a key, so they sign nothing here.
+// For an authority under an external root, CSM generates the issuing CA's key, sends out a request, and installs the
+// returned chain. The chain's roots and intermediates are stored without keys, so they sign nothing here.
 
 // Intermediate is a CA between a foreign root and an issuing CA of ours. Its key is not here.
 const Intermediate Kind = "intermediate"
@@ -45,7 +45,8 @@ func (s *Authorities) CheckRequest(ctx context.Context, name, region string, alg
 	switch {
 	case err == nil:
 		if root := newestRoot(a); root != nil && !strings.HasPrefix(root.Key, externalKey) {
-			return 0, "", fault.New(fault.Refused, "own-root", "%s has a root of its own", name).Do("make issuers with `csm ca create-issuer`, or request for another authority")
+			return 0, "", fault.New(fault.Refused, "own-root", "%s has a root of its own", name).
+				Do("make issuers with `csm ca create-issuer`, or request for another authority")
 		}
 		n += a.issuing(region)
 		alg = below(a.Algorithm)
@@ -87,7 +88,7 @@ func (s *Authorities) Request(ctx context.Context, name string, o RequestOptions
 	}
 	template := &x509.CertificateRequest{Subject: subject(name, resource.Segment(name, "tenants"), o.Region, n)}
 	if o.Signatures == HybridSignatures {
-		named, err := s.newSecondKey(ctx, rec.Key, key)
+		named, err := s.newSecondKey(ctx, rec.Key, key, second)
 		if err != nil {
 			return nil, err
 		}

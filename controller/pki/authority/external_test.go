@@ -40,10 +40,14 @@ const subordinate = "basicConstraints=critical,CA:TRUE,pathlen:0\nkeyUsage=criti
 
 func newCorporate(t *testing.T, pathlen string) corporate {
 	c := corporate{t, t.TempDir()}
-	c.file("above.ext", "basicConstraints=critical,CA:TRUE,pathlen:"+pathlen+"\nkeyUsage=critical,keyCertSign,cRLSign\nsubjectKeyIdentifier=hash\nauthorityKeyIdentifier=keyid\n")
-	c.openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "root.key", "-out", "root.pem", "-days", "3650", "-subj", "/O=Example/CN=Corporate Root")
-	c.openssl("req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "mid.key", "-out", "mid.csr", "-subj", "/O=Example/CN=Corporate Issuing")
-	c.openssl("x509", "-req", "-in", "mid.csr", "-CA", "root.pem", "-CAkey", "root.key", "-CAcreateserial", "-days", "1800", "-extfile", "above.ext", "-out", "mid.pem")
+	c.file("above.ext", "basicConstraints=critical,CA:TRUE,pathlen:"+pathlen+
+		"\nkeyUsage=critical,keyCertSign,cRLSign\nsubjectKeyIdentifier=hash\nauthorityKeyIdentifier=keyid\n")
+	c.openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "root.key",
+		"-out", "root.pem", "-days", "3650", "-subj", "/O=Example/CN=Corporate Root")
+	c.openssl("req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "mid.key", "-out",
+		"mid.csr", "-subj", "/O=Example/CN=Corporate Issuing")
+	c.openssl("x509", "-req", "-in", "mid.csr", "-CA", "root.pem", "-CAkey", "root.key", "-CAcreateserial", "-days", "1800",
+		"-extfile", "above.ext", "-out", "mid.pem")
 	return c
 }
 
@@ -52,7 +56,8 @@ func (c corporate) sign(csr []byte, ext string, days string, more ...string) []*
 	c.t.Helper()
 	c.file("ours.csr", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr})))
 	c.file("ours.ext", ext)
-	c.openssl(append([]string{"x509", "-req", "-in", "ours.csr", "-CA", "mid.pem", "-CAkey", "mid.key", "-CAcreateserial", "-days", days, "-extfile", "ours.ext", "-out", "ours.pem"}, more...)...)
+	c.openssl(append([]string{"x509", "-req", "-in", "ours.csr", "-CA", "mid.pem", "-CAkey", "mid.key", "-CAcreateserial",
+		"-days", days, "-extfile", "ours.ext", "-out", "ours.pem"}, more...)...)
 	var chain []*x509.Certificate
 	for _, f := range []string{"ours.pem", "mid.pem", "root.pem"} {
 		b, err := os.ReadFile(filepath.Join(c.dir, f))
@@ -174,10 +179,13 @@ func TestAChainThatCannotSignForUsIsRefused(t *testing.T) {
 func (c corporate) twice(csr []byte) []*x509.Certificate {
 	c.t.Helper()
 	c.file("low.ext", "basicConstraints=critical,CA:TRUE\nkeyUsage=critical,keyCertSign,cRLSign\n")
-	c.openssl("req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "low.key", "-out", "low.csr", "-subj", "/CN=Low")
-	c.openssl("x509", "-req", "-in", "low.csr", "-CA", "mid.pem", "-CAkey", "mid.key", "-CAcreateserial", "-days", "900", "-extfile", "low.ext", "-out", "low.pem")
+	c.openssl("req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "low.key", "-out",
+		"low.csr", "-subj", "/CN=Low")
+	c.openssl("x509", "-req", "-in", "low.csr", "-CA", "mid.pem", "-CAkey", "mid.key", "-CAcreateserial", "-days", "900",
+		"-extfile", "low.ext", "-out", "low.pem")
 	above := c.sign(csr, subordinate, "900") // reads mid and root
-	c.openssl("x509", "-req", "-in", "ours.csr", "-CA", "low.pem", "-CAkey", "low.key", "-CAcreateserial", "-days", "800", "-extfile", "ours.ext", "-out", "ours.pem")
+	c.openssl("x509", "-req", "-in", "ours.csr", "-CA", "low.pem", "-CAkey", "low.key", "-CAcreateserial", "-days", "800",
+		"-extfile", "ours.ext", "-out", "ours.pem")
 	var out []*x509.Certificate
 	for _, f := range []string{"ours.pem", "low.pem"} {
 		b, err := os.ReadFile(filepath.Join(c.dir, f))

@@ -28,7 +28,8 @@ func (s *Authorities) FindKey(ctx context.Context, name, uri string, chain []*x5
 	}
 	for _, c := range chain {
 		if certificate.SameKey(certificate.KeyOf(c), key.Public()) && (&Issuer{Certificate: c}).Signatures() == HybridSignatures {
-			return nil, fault.New(fault.Refused, "second-key", "%s is hybrid, and a URI names only one of its two keys", certificate.Subject(c)).
+			return nil, fault.New(fault.Refused, "second-key", "%s is hybrid, and a URI names only one of its two keys",
+				certificate.Subject(c)).
 				Do("have this CA sign an issuing CA instead: `csm ca csr`, then `csm ca install`")
 		}
 	}

@@ -14,9 +14,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// PKIHandler serves certificates of issuers, revocation lists and OCSP to anybody over plain HTTP (all are signed; RFC 5280, 8
-// warns of TLS here): GET and HEAD of /ca/{issuer}.crt, /crl/{issuer}/{shard}.crl and /crl/{issuer}/{shard}-delta.crl, DER, and
-// /ocsp/{issuer}; 404 for all else.
+// PKIHandler serves issuer certificates, revocation lists and OCSP without a login, over plain HTTP. All are signed,
+// and RFC 5280, 8 warns against TLS here. The paths are /ca/{issuer}.crt, /crl/{issuer}/{shard}.crl,
+// /crl/{issuer}/{shard}-delta.crl and /ocsp/{issuer}, all in DER.
 func (s *Authorities) PKIHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /ca/{file}", s.serveCertificate)

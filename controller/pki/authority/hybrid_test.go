@@ -13,13 +13,16 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
 func TestANewAuthoritySignsTwiceAndOneCanAskForOneSignature(t *testing.T) {
 	w := newWorld(t)
 	a := w.root(t)
 	i := w.issuer(t, a, "eu-west")
-	for _, pair := range [][2]*x509.Certificate{{a.Issuers[0].Certificate, a.Issuers[0].Certificate}, {i.Certificate, a.Issuers[0].Certificate}} {
+	for _, pair := range [][2]*x509.Certificate{{a.Issuers[0].Certificate, a.Issuers[0].Certificate},
+		{i.Certificate, a.Issuers[0].Certificate}} {
 		must(t, certificate.CheckAlternative(pair[0].RawTBSCertificate, pair[1]))
 	}
 	l, err := w.other(t, true).CRL(ctx, i.PublicID, 0) // another controller has the second key too
@@ -31,7 +34,8 @@ func TestANewAuthoritySignsTwiceAndOneCanAskForOneSignature(t *testing.T) {
 
 	plain, err := w.CreateRoot(ctx, "default", "plain", authority.CreateOptions{Actor: "test", Signatures: authority.ClassicalSignatures})
 	must(t, err)
-	if c := w.issuer(t, plain, "eu-west").Certificate; certificate.Hybrid(c.Extensions) || plain.Signatures() != authority.ClassicalSignatures || a.Signatures() != authority.HybridSignatures {
+	if c := w.issuer(t, plain, "eu-west").Certificate; certificate.Hybrid(c.Extensions) ||
+		plain.Signatures() != authority.ClassicalSignatures || a.Signatures() != authority.HybridSignatures {
 		t.Errorf("the authorities sign %s and %s", a.Signatures(), plain.Signatures())
 	}
 }
@@ -52,8 +56,10 @@ func newHybridCompany(t *testing.T, now time.Time) *hybridCompany {
 	must(t, err)
 	second, err := certificate.AlternativeKeyExtension(c.Alternative.Public())
 	must(t, err)
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "company"}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(9000 * time.Hour), IsCA: true,
-		BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, SubjectKeyId: []byte("company"), ExtraExtensions: []pkix.Extension{second}}
+	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "company"},
+		NotBefore: now.Add(-time.Hour), NotAfter: now.Add(9000 * time.Hour), IsCA: true,
+		BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, SubjectKeyId: []byte("company"),
+		ExtraExtensions: []pkix.Extension{second}}
 	der, err := certificate.Create(template, template, c.Key.Public(), c.Signing)
 	must(t, err)
 	c.root, err = certificate.Parse(der)
@@ -66,9 +72,13 @@ func (c *hybridCompany) answer(t *testing.T, csr []byte, serial int64) []*x509.C
 	t.Helper()
 	r, err := certificate.ParseRequest(csr)
 	must(t, err)
-	named := slices.DeleteFunc(slices.Clone(r.Extensions), func(e pkix.Extension) bool { return !e.Id.Equal(asn1.ObjectIdentifier{2, 5, 29, 72}) })
-	template := &x509.Certificate{SerialNumber: big.NewInt(serial), Subject: r.Subject, NotBefore: c.root.NotBefore, NotAfter: c.root.NotAfter, IsCA: true, BasicConstraintsValid: true,
-		MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, SubjectKeyId: []byte("issuing"), ExtraExtensions: named}
+	named := slices.DeleteFunc(slices.Clone(r.Extensions), func(e pkix.Extension) bool {
+		return !e.Id.Equal(asn1.ObjectIdentifier{2, 5, 29, 72})
+	})
+	template := &x509.Certificate{SerialNumber: big.NewInt(serial), Subject: r.Subject, NotBefore: c.root.NotBefore,
+		NotAfter: c.root.NotAfter, IsCA: true, BasicConstraintsValid: true,
+		MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, SubjectKeyId: []byte("issuing"),
+		ExtraExtensions: named}
 	der, err := certificate.Create(template, c.root, r.PublicKey, c.Signing)
 	must(t, err)
 	issuing, err := certificate.Parse(der)
@@ -108,4 +118,26 @@ func TestAnIssuerUnderAHybridRootOfAnotherCompanySignsTwice(t *testing.T) {
 	must(t, err)
 	_, err = w.Install(ctx, external, foreign, "test")
 	wantReason(t, err, "second-key")
+}
+
+func TestARootCanUseMLDSA87WhereTheChainFits(t *testing.T) {
+	w := newWorld(t)
+	o := authority.CreateOptions{Actor: "test", SecondKey: algorithm.MLDSA87, Algorithm: algorithm.P521}
+	a, err := w.CreateRoot(ctx, "default", "strong", o)
+	must(t, err)
+	root, issuing := a.Issuers[0].Certificate, w.issuer(t, a, "eu-west").Certificate
+	must(t, certificate.CheckAlternative(issuing.RawTBSCertificate, root))
+	for c, want := range map[*x509.Certificate]algorithm.Key{root: algorithm.MLDSA87, issuing: algorithm.MLDSA65} {
+		if key, _ := certificate.AlternativeKey(c); algorithm.Name(key) != string(want) {
+			t.Errorf("%s has the second key %s", c.Subject, algorithm.Name(key))
+		}
+	}
+	const leaf = 3309 + 1200 // a signature of ML-DSA-65, and the rest of a node's certificate
+	if size := len(issuing.Raw) + leaf; size > keystore.MaxSentChain {
+		t.Errorf("a node would send %d bytes", size)
+	}
+	o.Algorithm = algorithm.RSA4096
+	if _, err := w.CreateRoot(ctx, "default", "large", o); !fault.HasReason(err, "chain-too-large") {
+		t.Errorf("with RSA: %v", err)
+	}
 }

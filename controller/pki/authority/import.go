@@ -51,7 +51,8 @@ func (s *Authorities) CheckImport(ctx context.Context, name string, in Import) e
 	return err
 }
 
-// Import takes the key of a CA into the keyring and makes an authority of it. The same CA again changes nothing, and completes what broke off.
+// Import stores a CA's key in the keyring and creates an authority for it. Importing the same CA again completes an
+// interrupted import and changes nothing else.
 func (s *Authorities) Import(ctx context.Context, name string, in Import) (*Issuer, error) {
 	p, err := s.planImport(ctx, name, in)
 	if err != nil {
@@ -61,7 +62,7 @@ func (s *Authorities) Import(ctx context.Context, name string, in Import) (*Issu
 	if !p.present {
 		sum := certificate.Fingerprint(p.chain[0].Raw)
 		p.key.Name = p.issuer + "/keys/" + importedKey + hex.EncodeToString(sum[:4])
-		// The name says which certificate it is for: there is one already when an import broke off behind this line.
+		// The name identifies the certificate, so the key exists already after an interrupted import.
 		if _, err := s.keys.ImportKey(ctx, p.key.Name, in.Key, in.Actor); err != nil && !fault.HasReason(err, "key-exists") {
 			return nil, err
 		}
@@ -75,7 +76,7 @@ func (s *Authorities) Import(ctx context.Context, name string, in Import) (*Issu
 		}
 	}
 	if len(p.chain) > 1 {
-		return s.carryOut(ctx, p, in.Actor)
+		return s.applyInstall(ctx, p, in.Actor)
 	}
 	if !p.present {
 		if err := s.importRoot(ctx, p, in.Actor); err != nil {
@@ -129,7 +130,8 @@ func (s *Authorities) planImport(ctx context.Context, name string, in Import) (*
 	}
 	own := slices.IndexFunc(chain, func(c *x509.Certificate) bool { return certificate.SameKey(certificate.KeyOf(c), in.Key.Public()) })
 	if own < 0 {
-		return nil, fault.New(fault.Invalid, "key-mismatch", "the key belongs to none of the certificates").Do("give the private key of the CA and its own certificate")
+		return nil, fault.New(fault.Invalid, "key-mismatch", "the key belongs to none of the certificates").
+			Do("give the private key of the CA and its own certificate")
 	}
 	chain = withoutInnerRoots(chain[own:]) // what is below was signed by the CA
 	if err := s.checkImported(chain, in.Key.Public()); err != nil {
@@ -174,19 +176,22 @@ func (s *Authorities) checkNewKey(ctx context.Context, p *installation) error {
 	return fault.New(fault.Conflict, "issuer-exists", "another authority has an issuing CA with this key").Do("use that authority")
 }
 
-// takes says whether an authority, which need not exist yet, can have an imported CA. It completes the plan for one that is there already.
+// takes checks that an authority, new or existing, can hold an imported CA. For an existing one it completes the plan.
 func (a *Authority) takes(p *installation) error {
-	switch known := a.holding(p.chain[0]); {
+	switch known := a.withCertificate(p.chain[0]); {
 	case known != nil && known.external():
-		return fault.New(fault.Conflict, "issuer-exists", "%s has this CA already, without its key", a.Name).Do("import it as an authority of its own")
+		return fault.New(fault.Conflict, "issuer-exists", "%s has this CA already, without its key", a.Name).
+			Do("import it as an authority of its own")
 	case known != nil:
 		p.issuer, p.present = known.Name, true
 	case len(a.Issuers) > 0 && len(p.chain) == 1:
 		return exists(a.Name)
-	case len(a.Issuers) > 0 && a.holding(p.chain[len(p.chain)-1]) == nil:
-		return fault.New(fault.Refused, "another-root", "%s is anchored in another root", a.Name).Do("import the CA as an authority of its own")
+	case len(a.Issuers) > 0 && a.withCertificate(p.chain[len(p.chain)-1]) == nil:
+		return fault.New(fault.Refused, "another-root", "%s is anchored in another root", a.Name).
+			Do("import the CA as an authority of its own")
 	case a.KeyProtection != "" && a.KeyProtection != p.key.Protection():
-		return fault.New(fault.Refused, "key-protection", "%s uses only keys with the protection %s, and an imported key was outside", a.Name, string(a.KeyProtection)).
+		return fault.New(fault.Refused, "key-protection",
+			"%s uses only keys with the protection %s, and an imported key was outside", a.Name, string(a.KeyProtection)).
 			Do("import the CA as an authority of its own, or make a new issuing CA with `csm ca csr`")
 	}
 	return nil
@@ -198,16 +203,19 @@ func (s *Authorities) checkRevoked(ctx context.Context, ca *x509.Certificate, li
 		return nil
 	}
 	if err := list.CheckSignatureFrom(ca); err != nil {
-		return fault.Wrap(err, fault.Invalid, "bad-crl", "the revocation list is not signed by %s", certificate.Subject(ca)).Do("give the newest list of this very CA")
+		return fault.Wrap(err, fault.Invalid, "bad-crl", "the revocation list is not signed by %s", certificate.Subject(ca)).
+			Do("give the newest list of this very CA")
 	}
 	for _, e := range list.Extensions {
 		if e.Id.Equal(oidDeltaIndicator) {
-			return fault.New(fault.Invalid, "bad-crl", "this is a delta revocation list, which lacks older revocations").Do("give the complete list")
+			return fault.New(fault.Invalid, "bad-crl", "this is a delta revocation list, which lacks older revocations").
+				Do("give the complete list")
 		}
 	}
 	known, err := s.inForce(ctx, ledger.Inheritance)
 	if err == nil && !known {
-		err = fault.New(fault.Unavailable, "older-controller", "revocations can be taken over when the upgrade is finalized").Do(state.NotFinalized + "; then import the CA")
+		err = fault.New(fault.Unavailable, "older-controller", "revocations can be taken over when the upgrade is finalized").
+			Do(state.NotFinalized + "; then import the CA")
 	}
 	if err != nil {
 		return err
@@ -220,7 +228,8 @@ func (s *Authorities) checkImported(chain []*x509.Certificate, key crypto.Public
 	c, now := chain[0], s.clock.Now()
 	err := algorithm.CheckFloor(key)
 	if err != nil {
-		err = fault.New(fault.Refused, "weak-key", "the key of %s is %s, and CSM does not sign with such keys", certificate.Subject(c), algorithm.Name(key))
+		err = fault.New(fault.Refused, "weak-key", "the key of %s is %s, and CSM does not sign with such keys",
+			certificate.Subject(c), algorithm.Name(key))
 	} else if len(chain) > 1 || !certificate.SelfSigned(c) {
 		err = CheckInstalled(chain, now)
 	} else {
@@ -240,11 +249,13 @@ func checkImportedRoot(c *x509.Certificate, anchor error) error {
 	case anchor != nil:
 		return anchor
 	case c.Version < 3 || len(c.SubjectKeyId) == 0:
-		return badChain("no-key-id", "%s has no subject key identifier, and no revocation list can be made without one", certificate.Subject(c)).Do(other)
+		return badChain("no-key-id", "%s has no subject key identifier, and no revocation list can be made without one",
+			certificate.Subject(c)).Do(other)
 	case c.KeyUsage != 0 && c.KeyUsage&signs != signs: // no keyUsage: anything
 		return badChain("not-a-ca", "%s may not sign certificates and revocation lists", certificate.Subject(c)).Do(other)
 	case c.MaxPathLen == 0 && c.MaxPathLenZero:
-		return badChain("path-length", "%s allows no CA below it, and a root of CSM signs issuing CAs only", certificate.Subject(c)).Do(other)
+		return badChain("path-length", "%s allows no CA below it, and a root of CSM signs issuing CAs only",
+			certificate.Subject(c)).Do(other)
 	}
 	return nil
 }

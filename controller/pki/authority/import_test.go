@@ -71,7 +71,8 @@ func TestTheListsOfAnImportedCAKeepItsEarlierRevocations(t *testing.T) {
 	c.file("ca.cnf", "[ca]\ndefault_ca=d\n[d]\ndatabase=index.txt\ndefault_md=sha256\ndefault_crl_days=30\n")
 	var index strings.Builder
 	for serial := 1; serial <= 300; serial++ { // more than one command takes
-		fmt.Fprintf(&index, "R\t360101000000Z\t260101000000Z%s\t%04X\tunknown\t/CN=n%d\n", map[bool]string{true: ",keyCompromise"}[serial == 7], serial, serial)
+		fmt.Fprintf(&index, "R\t360101000000Z\t260101000000Z%s\t%04X\tunknown\t/CN=n%d\n",
+			map[bool]string{true: ",keyCompromise"}[serial == 7], serial, serial)
 	}
 	c.file("index.txt", index.String())
 	c.openssl("ca", "-config", "ca.cnf", "-gencrl", "-cert", "mid.pem", "-keyfile", "mid.key", "-out", "mid.crl")
@@ -94,13 +95,16 @@ func TestTheListsOfAnImportedCAKeepItsEarlierRevocations(t *testing.T) {
 			t.Errorf("serial %s has reason %d", e.SerialNumber, e.ReasonCode)
 		}
 	}
-	// Certificates of before name no list, and OpenSSL takes this one for them.
+	// Earlier certificates name no list, and OpenSSL accepts this one for them.
 	c.file("csm.crl", string(pem.EncodeToMemory(&pem.Block{Type: "X509 CRL", Bytes: l.DER})))
-	c.openssl("req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "leaf.key", "-out", "leaf.csr", "-subj", "/CN=n7")
+	c.openssl("req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "leaf.key",
+		"-out", "leaf.csr", "-subj", "/CN=n7")
 	then := strconv.FormatInt(w.log.Clock.Now().Add(time.Minute).Unix(), 10)
 	for serial, want := range map[string]string{"7": "certificate revoked", "500": "leaf.pem: OK"} {
-		c.openssl("x509", "-req", "-in", "leaf.csr", "-CA", "mid.pem", "-CAkey", "mid.key", "-set_serial", serial, "-days", "9", "-out", "leaf.pem")
-		cmd := exec.Command("openssl", "verify", "-attime", then, "-crl_check", "-CRLfile", "csm.crl", "-CAfile", "root.pem", "-untrusted", "mid.pem", "leaf.pem")
+		c.openssl("x509", "-req", "-in", "leaf.csr", "-CA", "mid.pem", "-CAkey", "mid.key", "-set_serial", serial, "-days",
+			"9", "-out", "leaf.pem")
+		cmd := exec.Command("openssl", "verify", "-attime", then, "-crl_check", "-CRLfile", "csm.crl", "-CAfile",
+			"root.pem", "-untrusted", "mid.pem", "leaf.pem")
 		cmd.Dir = c.dir
 		if out, _ := cmd.CombinedOutput(); !strings.Contains(string(out), want) {
 			t.Errorf("serial %s: %s", serial, out)
@@ -167,13 +171,15 @@ func TestAnAuthorityOfAnHSMRefusesAnImportedKey(t *testing.T) {
 	ring := keyring.New(w.log.Store, w.log, w.kek, "c1")
 	ring.Use(keyring.HSM, held{})
 	must(t, ring.Unseal(ctx))
-	csr, err := authority.New(w.log.Store, w.log, ring, w.log.Clock, rand.Reader, authority.Options{}).Request(ctx, external, authority.RequestOptions{Region: "us-east", KeyProtection: keyring.HSM, Actor: "test"})
+	csr, err := authority.New(w.log.Store, w.log, ring, w.log.Clock, rand.Reader, authority.Options{}).Request(ctx,
+		external, authority.RequestOptions{Region: "us-east", KeyProtection: keyring.HSM, Actor: "test"})
 	must(t, err)
 	_, err = w.Install(ctx, external, c.sign(csr, subordinate, "900"), "test")
 	must(t, err)
 	_, err = w.Import(ctx, external, c.taken(c.key("mid.key", ""), "mid.pem", "root.pem"))
 	wantReason(t, err, "issuer-exists") // the CA above is there already
-	c.openssl("req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "other.key", "-out", "mid.csr", "-subj", "/O=Example/CN=Another")
+	c.openssl("req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "other.key",
+		"-out", "mid.csr", "-subj", "/O=Example/CN=Another")
 	c.newIntermediate("")
 	_, err = w.Import(ctx, external, c.taken(c.key("other.key", ""), "mid.pem", "root.pem"))
 	wantReason(t, err, "key-protection")
@@ -185,13 +191,15 @@ func TestRevocationsWaitForTheEndOfAnUpgrade(t *testing.T) {
 	s := authority.New(l.Store, l, nil, l.Clock, rand.Reader, authority.Options{})
 	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
 	must(t, err)
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "ring"}, NotBefore: statetest.Start, NotAfter: statetest.Start.AddDate(9, 0, 0), IsCA: true,
+	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "ring"},
+		NotBefore: statetest.Start, NotAfter: statetest.Start.AddDate(9, 0, 0), IsCA: true,
 		BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	must(t, err)
 	ca, err := certificate.Parse(der)
 	must(t, err)
-	list, err := x509.CreateRevocationList(rand.Reader, &x509.RevocationList{Number: big.NewInt(1), ThisUpdate: statetest.Start, NextUpdate: ca.NotAfter}, ca, key)
+	list, err := x509.CreateRevocationList(rand.Reader,
+		&x509.RevocationList{Number: big.NewInt(1), ThisUpdate: statetest.Start, NextUpdate: ca.NotAfter}, ca, key)
 	must(t, err)
 	in := authority.Import{Key: key, Chain: []*x509.Certificate{ca}}
 	must(t, s.CheckImport(ctx, external, in))

@@ -41,19 +41,19 @@ func (s *Authorities) CheckInstall(ctx context.Context, name string, certs []*x5
 	return err
 }
 
-// Install takes the certificates that answer a Request: the issuing CA's, what is above it, and the root, in any order. It makes the
-// authority if there is none. The same certificates again change nothing, and complete what a crash left half done. A certificate that
-// was renewed for the same key takes the place of the one before, which is retired.
+// Install installs the answer to a Request: the issuing CA's certificate and its chain up to the root, in any order. It
+// creates the authority if necessary. Installing the same certificates again completes an interrupted installation. A
+// renewed certificate for the same key replaces and retires the previous one.
 func (s *Authorities) Install(ctx context.Context, name string, certs []*x509.Certificate, actor string) (*Issuer, error) {
 	p, err := s.planInstall(ctx, name, certs)
 	if err != nil {
 		return nil, err
 	}
-	return s.carryOut(ctx, p, actor)
+	return s.applyInstall(ctx, p, actor)
 }
 
-// carryOut writes what was planned, and retires the issuers whose key was certified once more.
-func (s *Authorities) carryOut(ctx context.Context, p *installation, actor string) (_ *Issuer, err error) {
+// applyInstall writes what was planned, and retires the issuers whose key was certified once more.
+func (s *Authorities) applyInstall(ctx context.Context, p *installation, actor string) (_ *Issuer, err error) {
 	var res state.Result
 	if !p.present {
 		if res, err = s.install(ctx, p, actor); err != nil {
@@ -103,25 +103,26 @@ func (s *Authorities) planInstall(ctx context.Context, name string, certs []*x50
 		return nil, err
 	}
 	p := &installation{authority: name, chain: chain}
-	if i := a.holding(chain[0]); i != nil {
+	if i := a.withCertificate(chain[0]); i != nil {
 		p.issuer, p.present = i.Name, true
 		return p, nil
 	}
-	if err := s.answered(ctx, a, p); err != nil {
+	if err := s.matchingRequest(ctx, a, p); err != nil {
 		return nil, err
 	}
-	if len(a.Issuers) > 0 && a.holding(chain[len(chain)-1]) == nil {
+	if len(a.Issuers) > 0 && a.withCertificate(chain[len(chain)-1]) == nil {
 		return nil, anotherRoot(name)
 	}
 	return p, nil
 }
 
 func anotherRoot(authority string) error {
-	return fault.New(fault.Refused, "another-root", "%s is anchored in another root", authority).Do("install it as an authority of its own; changing a cluster's root is a rotation")
+	return fault.New(fault.Refused, "another-root", "%s is anchored in another root", authority).
+		Do("install it as an authority of its own; changing a cluster's root is a rotation")
 }
 
-// answered finds the request, or the issuer with an older certificate, that the lowest certificate of a chain answers.
-func (s *Authorities) answered(ctx context.Context, a *Authority, p *installation) error {
+// matchingRequest finds the request, or the issuer with an older certificate, that the lowest certificate of a chain answers.
+func (s *Authorities) matchingRequest(ctx context.Context, a *Authority, p *installation) error {
 	c := p.chain[0]
 	want := ""
 	if same := a.ofKey(c); len(same) > 0 {
@@ -138,7 +139,8 @@ func (s *Authorities) answered(ctx context.Context, a *Authority, p *installatio
 		p.region, n = regionOf(p.issuer)
 		want = subject(p.authority, "", p.region, n).CommonName
 		if a.issuer(p.issuer) != nil {
-			return fault.New(fault.Conflict, "issuer-exists", "there is an issuer %s with another key: two requests were made for it", p.issuer).
+			return fault.New(fault.Conflict, "issuer-exists",
+				"there is an issuer %s with another key: two requests were made for it", p.issuer).
 				Do("make a new request with `csm ca csr %s --region %s` and have that signed", resource.Last(p.authority), p.region)
 		}
 	}
@@ -157,12 +159,13 @@ func (s *Authorities) install(ctx context.Context, p *installation, actor string
 	if p.renews != nil {
 		sum := certificate.Fingerprint(p.chain[0].Raw)
 		p.key.Name = p.issuer + "/keys/" + hex.EncodeToString(sum[:4])
-		// The name says which certificate it is for: there is one already when an installation broke off behind this line.
+		// The name identifies the certificate, so the key exists already after an interrupted installation.
 		if _, err := s.keys.CopyKey(ctx, p.renews.Key, p.key.Name, actor); err != nil && !fault.HasReason(err, "key-exists") {
 			return res, err
 		}
 		if (&Issuer{Certificate: p.chain[0]}).Signatures() == HybridSignatures {
-			if _, err := s.keys.CopyKey(ctx, secondKey(p.renews.Key), secondKey(p.key.Name), actor); err != nil && !fault.HasReason(err, "key-exists") {
+			if _, err := s.keys.CopyKey(ctx, secondKey(p.renews.Key), secondKey(p.key.Name), actor); err != nil &&
+				!fault.HasReason(err, "key-exists") {
 				return res, err
 			}
 		}
@@ -177,7 +180,8 @@ func (s *Authorities) install(ctx context.Context, p *installation, actor string
 		id := sha256.Sum256(p.chain[0].Raw)
 		rec.PublicId = hex.EncodeToString(id[:10])
 	}
-	return s.commit(ctx, state.Proposal{Actor: actor, Tenant: resource.Segment(p.authority, "tenants"), Reason: cmp.Or(p.reason, "issuing CA of "+p.region+", signed elsewhere"),
+	return s.commit(ctx, state.Proposal{Actor: actor, Tenant: resource.Segment(p.authority, "tenants"),
+		Reason:  cmp.Or(p.reason, "issuing CA of "+p.region+", signed elsewhere"),
 		Command: &clusterv1.CreateIssuer{Authority: p.authority, Issuer: rec}})
 }
 
@@ -192,8 +196,8 @@ func regionOf(issuer string) (region string, n int) {
 	return id[:i], n
 }
 
-// holding is the issuer with this very certificate.
-func (a *Authority) holding(c *x509.Certificate) *Issuer {
+// withCertificate is the issuer with this very certificate.
+func (a *Authority) withCertificate(c *x509.Certificate) *Issuer {
 	for k := range a.Issuers {
 		if a.Issuers[k].Certificate.Equal(c) {
 			return &a.Issuers[k]
@@ -215,11 +219,12 @@ func (a *Authority) ofKey(c *x509.Certificate) (out []Issuer) {
 	return out
 }
 
-// knownRoot is the root of this authority in place of one with the same name and key: a company renews its root, and the nodes still
-// trust the certificate before. They get the new one by a rotation.
+// knownRoot returns this authority's root with the same name and key. After an external root is renewed, nodes still
+// trust the previous certificate until a rotation.
 func (a *Authority) knownRoot(c *x509.Certificate) *x509.Certificate {
 	for _, i := range a.Issuers {
-		if i.Kind == Root && string(i.Certificate.RawSubject) == string(c.RawSubject) && certificate.SameKey(i.Certificate.PublicKey, c.PublicKey) {
+		if i.Kind == Root && string(i.Certificate.RawSubject) == string(c.RawSubject) &&
+			certificate.SameKey(i.Certificate.PublicKey, c.PublicKey) {
 			return i.Certificate
 		}
 	}
@@ -230,7 +235,8 @@ func (a *Authority) knownRoot(c *x509.Certificate) *x509.Certificate {
 func (s *Authorities) requested(ctx context.Context, name string, c *x509.Certificate) (keyring.KeyInfo, error) {
 	var k keyring.KeyInfo
 	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		rows, err := q.QueryContext(ctx, `SELECT name, kind, algorithm, public FROM keys WHERE name LIKE ? ORDER BY name`, name+"/issuers/%")
+		rows, err := q.QueryContext(ctx, `SELECT name, kind, algorithm, public FROM keys WHERE name LIKE ? ORDER BY name`,
+			name+"/issuers/%")
 		if err != nil {
 			return err
 		}
@@ -255,7 +261,8 @@ func (s *Authorities) requested(ctx context.Context, name string, c *x509.Certif
 }
 
 // installAbove records the CAs above an issuing CA, root first, those that are not there yet; it gives the name of the lowest.
-func (s *Authorities) installAbove(ctx context.Context, name string, key keyring.KeyInfo, above []*x509.Certificate, actor string) (parent string, err error) {
+func (s *Authorities) installAbove(ctx context.Context, name string, key keyring.KeyInfo, above []*x509.Certificate,
+	actor string) (parent string, err error) {
 	tenant := resource.Segment(name, "tenants")
 	a, err := s.Get(ctx, name)
 	if fault.Is(err, fault.NotFound) {
@@ -265,14 +272,15 @@ func (s *Authorities) installAbove(ctx context.Context, name string, key keyring
 	}
 	for i := len(above) - 1; i >= 0; i-- {
 		c := above[i]
-		if known := a.holding(c); known != nil {
+		if known := a.withCertificate(c); known != nil {
 			parent = known.Name
 			continue
 		}
 		issuer := externalName(name, c)
 		p := state.Proposal{Actor: actor, Tenant: tenant, Reason: "CA of another company"}
 		if i == len(above)-1 {
-			p.Command = &clusterv1.CreateAuthority{Name: name, Tenant: tenant, Algorithm: string(key.Algorithm), Root: s.record(issuer, externalKey+issuer, c, Root, issuer),
+			p.Command = &clusterv1.CreateAuthority{Name: name, Tenant: tenant, Algorithm: string(key.Algorithm),
+				Root:          s.record(issuer, externalKey+issuer, c, Root, issuer),
 				KeyProtection: string(key.Protection())}
 		} else {
 			p.Command = &clusterv1.CreateIssuer{Authority: name, Issuer: s.record(issuer, externalKey+issuer, c, Intermediate, parent)}
@@ -295,6 +303,7 @@ func (s *Authorities) record(name, key string, c *x509.Certificate, kind Kind, p
 	if kind == Issuing {
 		id = sha256.Sum256(c.RawSubjectPublicKeyInfo)
 	}
-	return &clusterv1.IssuerRecord{Name: name, PublicId: hex.EncodeToString(id[:10]), Kind: string(kind), Key: key, Certificate: c.Raw, Parent: parent, CrlShards: 1,
+	return &clusterv1.IssuerRecord{Name: name, PublicId: hex.EncodeToString(id[:10]), Kind: string(kind), Key: key,
+		Certificate: c.Raw, Parent: parent, CrlShards: 1,
 		NotBeforeMs: c.NotBefore.UnixMilli(), NotAfterMs: c.NotAfter.UnixMilli()}
 }

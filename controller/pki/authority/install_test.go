@@ -29,7 +29,8 @@ func (c corporate) newRoot(extensions string, args ...string) corporate {
 	if !slices.Contains(args, "-newkey") {
 		args = append(args, "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384")
 	}
-	c.openssl(append([]string{"req", "-x509", "-config", "root.cnf", "-nodes", "-keyout", "root.key", "-out", "root.pem", "-days", "3650"}, args...)...)
+	c.openssl(append([]string{"req", "-x509", "-config", "root.cnf", "-nodes", "-keyout", "root.key", "-out", "root.pem", "-days", "3650"},
+		args...)...)
 	return c.newIntermediate("")
 }
 
@@ -39,7 +40,8 @@ const isCA = "basicConstraints=critical,CA:TRUE\nkeyUsage=critical,keyCertSign,c
 func (c corporate) newIntermediate(extensions string, args ...string) corporate {
 	c.t.Helper()
 	c.file("above.ext", isCA+"subjectKeyIdentifier=hash\n"+extensions)
-	c.openssl(append([]string{"x509", "-req", "-in", "mid.csr", "-CA", "root.pem", "-CAkey", "root.key", "-CAcreateserial", "-days", "1800", "-extfile", "above.ext", "-out", "mid.pem"}, args...)...)
+	c.openssl(append([]string{"x509", "-req", "-in", "mid.csr", "-CA", "root.pem", "-CAkey", "root.key", "-CAcreateserial",
+		"-days", "1800", "-extfile", "above.ext", "-out", "mid.pem"}, args...)...)
 	return c
 }
 
@@ -91,7 +93,8 @@ func TestTheMessageNamesTheCertificateThatIsAtFault(t *testing.T) {
 	c.newIntermediate("nameConstraints=permitted;dirName:other\n[other]\nO=Example\n") // OpenSSL applies those that are not critical too
 	refused("directory-constraints", "Corporate Issuing")
 	c.newIntermediate("")
-	_, err := w.Install(ctx, external, c.sign(csr, "basicConstraints=critical,CA:TRUE\nkeyUsage=critical,keyCertSign,cRLSign\nsubjectKeyIdentifier=none\n", "900"), "test")
+	_, err := w.Install(ctx, external,
+		c.sign(csr, "basicConstraints=critical,CA:TRUE\nkeyUsage=critical,keyCertSign,cRLSign\nsubjectKeyIdentifier=none\n", "900"), "test")
 	wantReason(t, err, "no-key-id")
 	if _, err := w.Get(ctx, external); !fault.Is(err, fault.NotFound) {
 		t.Errorf("a refused chain left something behind: %v", err)
@@ -112,7 +115,8 @@ func TestACertificateRenewedForTheSameKeyTakesThePlaceOfTheOneBefore(t *testing.
 		must(t, err)
 		signer, err := w.Signer(ctx, chosen)
 		must(t, err)
-		if chosen.Name != next.Name || !chosen.Certificate.Equal(chain[0]) || !certificate.SameKey(signer.Public(), first.Certificate.PublicKey) {
+		if chosen.Name != next.Name || !chosen.Certificate.Equal(chain[0]) ||
+			!certificate.SameKey(signer.Public(), first.Certificate.PublicKey) {
 			t.Errorf("%s signs after %s was installed", chosen.Name, next.Name)
 		}
 		a, err := w.Get(ctx, external)
@@ -168,7 +172,8 @@ func TestAChainIsReadAsCAsDeliverIt(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	c.openssl("crl2pkcs7", "-nocrl", "-certfile", "ours.pem", "-certfile", "mid.pem", "-certfile", "root.pem", "-outform", "DER", "-out", "chain.p7b")
+	c.openssl("crl2pkcs7", "-nocrl", "-certfile", "ours.pem", "-certfile", "mid.pem", "-certfile", "root.pem", "-outform",
+		"DER", "-out", "chain.p7b")
 	b, err := os.ReadFile(filepath.Join(c.dir, "chain.p7b"))
 	must(t, err)
 	chain, err := certificate.ReadCertificates(b)
@@ -202,7 +207,8 @@ func TestAnInstallationThatBrokeOffIsCompletedByTheNextOne(t *testing.T) {
 			log := &breaking{w.log, broke} // each try comes further
 			ring := keyring.New(w.log.Store, log, w.kek, "c1")
 			must(t, ring.Unseal(ctx))
-			i, err := authority.New(w.log.Store, log, ring, w.log.Clock, rand.Reader, authority.Options{}).Install(ctx, external, chain, "test")
+			i, err := authority.New(w.log.Store, log, ring, w.log.Clock, rand.Reader, authority.Options{}).Install(ctx,
+				external, chain, "test")
 			if err != nil && broke < 5 {
 				wantReason(t, err, "no-quorum")
 				continue
@@ -227,7 +233,8 @@ func TestAnInstallationThatBrokeOffIsCompletedByTheNextOne(t *testing.T) {
 func TestAChainThatBeginsInMinutesIsRefusedWithThatTime(t *testing.T) {
 	chain := newCorporate(t, "0").intermediate().Chain
 	err := authority.CheckInstalled(chain, chain[0].NotBefore.Add(-5*time.Minute))
-	if want := "not yet valid: it begins at " + chain[0].NotBefore.Format(time.RFC3339) + ", in 5m"; err == nil || !strings.Contains(err.Error(), want) {
+	if want := "not yet valid: it begins at " + chain[0].NotBefore.Format(time.RFC3339) + ", in 5m"; err == nil ||
+		!strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// InState reads an authority in a transaction that is open already: for those who decide by it in Apply.
+// InState reads an authority inside an open transaction, for handlers in Apply.
 func InState(ctx context.Context, q state.Querier, name string) (*Authority, error) {
 	list, err := read(ctx, q, `name = ?`, name)
 	if err != nil {
@@ -29,5 +29,5 @@ func (a *Authority) Roots(now time.Time) (out [][]byte) {
 	return out
 }
 
-// Signing is who would sign for a region at a time; nil when nobody can.
+// Signing returns the issuer that would sign for a region at a time, or nil.
 func (a *Authority) Signing(region string, now time.Time) *Issuer { return choose(a, region, now, nil) }

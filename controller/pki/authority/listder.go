@@ -11,8 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// signList is certificate.CreateList for entries that have a reason and no other extension. Both write what x509.CreateRevocationList does (a
-// test compares them), but that one encodes by reflection, which takes most of the time that a list of a hundred thousand entries needs.
+// signList is certificate.CreateList for entries that have a reason and no other extension. Both write what
+// x509.CreateRevocationList does (a test compares them), but that one encodes by reflection, which takes most of the
+// time that a list of a hundred thousand entries needs.
 func signList(t *x509.RevocationList, issuer *x509.Certificate, s certificate.Signing) ([]byte, error) {
 	tbs, err := listToBeSigned(t, issuer)
 	if err != nil {

@@ -19,8 +19,9 @@ func TestAListIsEncodedAsTheStandardLibraryDoes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tmpl := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "Größe", Organization: []string{"a"}}, SubjectKeyId: []byte{1, 2, 3},
-		NotBefore: day, NotAfter: day.AddDate(40, 0, 0), IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCRLSign}
+	tmpl := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "Größe", Organization: []string{"a"}},
+		SubjectKeyId: []byte{1, 2, 3},
+		NotBefore:    day, NotAfter: day.AddDate(40, 0, 0), IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCRLSign}
 	der, err := x509.CreateCertificate(rand.Reader, tmpl, tmpl, key.Public(), key)
 	if err != nil {
 		t.Fatal(err)
@@ -37,8 +38,10 @@ func TestAListIsEncodedAsTheStandardLibraryDoes(t *testing.T) {
 	}
 	for name, l := range map[string]*x509.RevocationList{
 		"empty": {Number: big.NewInt(0), ThisUpdate: day, NextUpdate: day.AddDate(0, 0, 7)},
-		"full": {Number: mark{new(big.Int), 1 << 40, day}.number(), ThisUpdate: day, NextUpdate: day.AddDate(30, 0, 0), RevokedCertificateEntries: entries,
-			ExtraExtensions: []pkix.Extension{onePoint(oidFreshestCRL, []string{"http://a", "http://b"}), {Id: oidDeltaIndicator, Critical: true, Value: []byte{2, 1, 5}}}},
+		"full": {Number: mark{new(big.Int), 1 << 40, day}.number(), ThisUpdate: day, NextUpdate: day.AddDate(30, 0, 0),
+			RevokedCertificateEntries: entries,
+			ExtraExtensions: []pkix.Extension{onePoint(oidFreshestCRL, []string{"http://a", "http://b"}),
+				{Id: oidDeltaIndicator, Critical: true, Value: []byte{2, 1, 5}}}},
 	} {
 		l.SignatureAlgorithm = x509.ECDSAWithSHA384
 		want, err := x509.CreateRevocationList(rand.Reader, l, issuer, key)
@@ -61,7 +64,8 @@ func TestAListIsEncodedAsTheStandardLibraryDoes(t *testing.T) {
 			t.Errorf("%s:\n%x\nwant\n%x", name, ours.RawTBSRevocationList, theirs.RawTBSRevocationList)
 		}
 	}
-	for _, e := range []x509.RevocationListEntry{{SerialNumber: big.NewInt(-1), RevocationTime: day}, {SerialNumber: big.NewInt(1), RevocationTime: day, ReasonCode: 300},
+	for _, e := range []x509.RevocationListEntry{{SerialNumber: big.NewInt(-1), RevocationTime: day},
+		{SerialNumber: big.NewInt(1), RevocationTime: day, ReasonCode: 300},
 		{SerialNumber: big.NewInt(1)}, {SerialNumber: new(big.Int).Lsh(big.NewInt(1), 600), RevocationTime: day}} {
 		if b, err := appendEntry(nil, &e); err == nil {
 			t.Errorf("%v was encoded as %x", e, b)
@@ -76,7 +80,8 @@ func TestListsAreDatedAtTheChangeAndAgainAtHalfOfTheirLife(t *testing.T) {
 	for _, c := range []struct {
 		after time.Duration
 		want  time.Time
-	}{{0, second}, {time.Hour, second}, {84*time.Hour - 1, second}, {84 * time.Hour, second.Add(84 * time.Hour)}, {30 * day, second.Add(8 * 84 * time.Hour)},
+	}{{0, second}, {time.Hour, second}, {84*time.Hour - 1, second}, {84 * time.Hour, second.Add(84 * time.Hour)},
+		{30 * day, second.Add(8 * 84 * time.Hour)},
 		{-time.Hour, second.Add(-time.Hour)}} {
 		if got := dated(change, change.Add(c.after), 7*day); !got.Equal(c.want) {
 			t.Errorf("%s after the change a list is dated %s, want %s", c.after, got, c.want)

@@ -34,14 +34,15 @@ func Module() state.Module {
 		},
 		Alterations: []state.Alteration{
 			{Number: Hybrid, Opens: "hybrid CAs, with a post-quantum key beside the classical one"},
-			{Number: Certified, Opens: "CAs that sign other CAs"},
+			{Number: schemaCertified, Opens: "CAs that sign other CAs"},
+			{Number: schemaSecondKeyChoice, Opens: "hybrid roots with ML-DSA-87 (csm ca create --second-key)"},
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, createAuthority)
 			state.Handle(r, createIssuer)
 			state.Handle(r, setIssuerState)
 			state.HandleSince(r, NamedResponders, nameResponder)
-			state.HandleSince(r, Certified, certifyCA)
+			state.HandleSince(r, schemaCertified, certifyCA)
 			state.HandleSince(r, VaultParents, setVaultParent)
 			state.HandleSince(r, CrossCertificates, addCross)
 			state.HandleSince(r, CrossCertificates, removeCross)
@@ -88,7 +89,8 @@ CREATE INDEX issuers_authority ON issuers (authority, name);
 func createAuthority(a *state.Apply, c *clusterv1.CreateAuthority) (*clusterv1.Empty, error) {
 	now := a.Now.UnixMilli()
 	res, err := a.Exec(`INSERT INTO authorities (name, tenant, zone, display_name, algorithm, trust_domain, state, create_time, revision)
-		VALUES (?,?,?,?,?,?,'active',?,?) ON CONFLICT DO NOTHING`, c.Name, c.Tenant, c.Zone, c.DisplayName, c.Algorithm, c.TrustDomain, now, int64(a.Index))
+		VALUES (?,?,?,?,?,?,'active',?,?) ON CONFLICT DO NOTHING`, c.Name, c.Tenant, c.Zone, c.DisplayName, c.Algorithm,
+		c.TrustDomain, now, int64(a.Index))
 	if err != nil {
 		return nil, err
 	}
@@ -236,7 +238,8 @@ func (Issuers) CheckIssuer(a *state.Apply, c *clusterv1.RecordCertificate) error
 		return err
 	}
 	if st != Active {
-		return fault.New(fault.Refused, "issuer-not-active", "the issuer %s is not active", c.Issuer).Do("ask again: another issuer will sign")
+		return fault.New(fault.Refused, "issuer-not-active", "the issuer %s is not active", c.Issuer).
+			Do("ask again: another issuer will sign")
 	}
 	return nil
 }
@@ -320,7 +323,8 @@ func read(ctx context.Context, q state.Querier, where string, args ...any) ([]Au
 			alg     string
 			created int64
 		)
-		if err := rows.Scan(&a.Name, &a.Tenant, &a.Zone, &a.DisplayName, &alg, &a.TrustDomain, &a.State, &created, &a.Revision); err != nil {
+		if err := rows.Scan(&a.Name, &a.Tenant, &a.Zone, &a.DisplayName, &alg, &a.TrustDomain, &a.State, &created,
+			&a.Revision); err != nil {
 			return nil, err
 		}
 		a.Algorithm, a.CreateTime = algorithm.Key(alg), time.UnixMilli(created).UTC()

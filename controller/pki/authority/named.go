@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// NamedResponders is the migration since which issuers can name the OCSP responder in certificates.
+// From schema NamedResponders on, issuers can name the OCSP responder in certificates.
 const NamedResponders = 320
 
 const namedResponders = `
@@ -24,19 +24,20 @@ func nameResponder(a *state.Apply, c *clusterv1.NameResponder) (*clusterv1.Empty
 		return nil, err
 	}
 	if exists {
-		return nil, fault.New(fault.Refused, "issuer-exists", "the addresses of issuer %.64s stand in its certificates and never change", c.PublicId).Do("make another issuer")
+		return nil, fault.New(fault.Refused, "issuer-exists",
+			"the addresses of issuer %.64s stand in its certificates and never change", c.PublicId).Do("make another issuer")
 	}
 	_, err := a.Exec(`INSERT INTO named_responders (public_id) VALUES (?) ON CONFLICT DO NOTHING`, c.PublicId)
 	return &clusterv1.Empty{}, err
 }
 
-// announce has the issuer that a proposal makes name the responder, if this controller is configured so. If the proposal fails, what is left
-// refers to a key that nothing uses.
+// announce makes a new issuer name the OCSP responder, if this controller is configured for that. If the issuer's
+// creation fails, the leftover row refers to an unused key.
 func (s *Authorities) announce(ctx context.Context, p state.Proposal) error {
 	var i *clusterv1.IssuerRecord
 	switch c := p.Command.(type) {
 	case *clusterv1.CreateAuthority:
-		if c.Name != SystemName { // those who check system identities ask the state
+		if c.Name != SystemName { // system identities are checked against the state
 			i = c.Root
 		}
 	case *clusterv1.CreateIssuer:
@@ -45,12 +46,15 @@ func (s *Authorities) announce(ctx context.Context, p state.Proposal) error {
 	if !s.options.NameResponder || len(i.GetBaseUrls()) == 0 {
 		return nil
 	}
-	err := s.need(ctx, NamedResponders, fault.New(fault.Unavailable, "upgrade-unfinished", "certificates can name the OCSP responder when the upgrade is finalized").
-		Do(state.NotFinalized+"; or take pki_ocsp out of controller.yaml"))
+	err := s.need(ctx, NamedResponders,
+		fault.New(fault.Unavailable, "upgrade-unfinished", "certificates can name the OCSP responder when the upgrade is finalized").
+			Do(state.NotFinalized+"; or take pki_ocsp out of controller.yaml"))
 	if err != nil {
 		return err
 	}
 	// Not under the idempotency key of the request: its repeat makes another key, with another public id.
-	_, err = s.log.Propose(ctx, state.Proposal{ID: rand.Text(), Actor: p.Actor, Tenant: p.Tenant, Reason: "its certificates name the OCSP responder", Command: &clusterv1.NameResponder{PublicId: i.PublicId}})
+	_, err = s.log.Propose(ctx,
+		state.Proposal{ID: rand.Text(), Actor: p.Actor, Tenant: p.Tenant, Reason: "its certificates name the OCSP responder",
+			Command: &clusterv1.NameResponder{PublicId: i.PublicId}})
 	return err
 }

@@ -44,18 +44,18 @@ func (i *Issuer) ResponderURLs() []string {
 	return out
 }
 
-// whole says that each list of this issuer holds all of its revocations. Those who check a whole chain (OpenSSL's
-// -crl_check_all, so nginx and HAProxy) look for the root in the root's own list. A root names no list, so a list that is
-// restricted to a distribution point is "of a different scope" for it. A root revokes little: it needs no shards. So do the certificates that an
-// imported CA signed before: they name another list, or none. Without addresses a list cannot name its shard, so it must hold everything.
-func (i *Issuer) whole() bool { return i.Kind == Root || i.imported() || len(i.BaseURLs) == 0 }
+// unsharded reports whether each list of this issuer holds all its revocations, without shards. That is needed in three
+// cases. OpenSSL's -crl_check_all (nginx, HAProxy) looks for a root in the root's own list, and rejects a sharded one
+// as "of a different scope". An imported CA's earlier certificates name another list, or none. And without URLs, a list
+// cannot name its shard.
+func (i *Issuer) unsharded() bool { return i.Kind == Root || i.imported() || len(i.BaseURLs) == 0 }
 
 // Lists is how many different lists an issuer has; none for the CA of another company.
 func (i *Issuer) Lists() int {
 	switch {
 	case i.external():
 		return 0
-	case i.whole():
+	case i.unsharded():
 		return 1
 	}
 	return i.Shards
@@ -66,8 +66,8 @@ func (i *Issuer) Shard(serial *big.Int) int {
 	return int(new(big.Int).Mod(serial, big.NewInt(int64(i.Shards))).Int64())
 }
 
-// PointLeaf writes the URLs of the revocation list, of the issuer's certificate and, where the issuer names it, of the OCSP responder into the
-// template of a certificate that the issuer signs (RFC 5280, 4.2.1.13 and 4.2.2.1).
+// PointLeaf writes the URLs of the revocation list, of the issuer's certificate and, where the issuer names it, of the
+// OCSP responder into the template of a certificate that the issuer signs (RFC 5280, 4.2.1.13 and 4.2.2.1).
 func (i *Issuer) PointLeaf(tmpl *x509.Certificate) {
 	tmpl.CRLDistributionPoints = i.CRLURLs(i.Shard(tmpl.SerialNumber))
 	tmpl.IssuingCertificateURL = i.CertificateURLs()
@@ -89,8 +89,8 @@ var (
 	oidFreshestCRL = asn1.ObjectIdentifier{2, 5, 29, 46}
 )
 
-// onePoint is an extension of type CRLDistributionPoints with one distribution point that has all URLs. crypto/x509 writes a point for each,
-// and of those Java 17 tries only the first when that host is away.
+// onePoint is an extension of type CRLDistributionPoints with one distribution point that has all URLs. crypto/x509
+// writes a point for each, and of those Java 17 tries only the first when that host is away.
 func onePoint(id asn1.ObjectIdentifier, urls []string) pkix.Extension {
 	var names []byte
 	for _, u := range urls {

@@ -36,7 +36,8 @@ func (h held) Reached(crypto.PublicKey) bool { return true }
 // careless makes post-quantum keys in the state, whatever it is asked for.
 type careless struct{ *keyring.Keyring }
 
-func (c careless) CreateHeldKey(ctx context.Context, p keyring.Protection, name string, alg algorithm.Key, region, actor string) (keyring.KeyInfo, error) {
+func (c careless) CreateHeldKey(ctx context.Context, p keyring.Protection, name string, alg algorithm.Key,
+	region, actor string) (keyring.KeyInfo, error) {
 	if alg.PostQuantum() {
 		return c.CreateKey(ctx, name, alg, actor)
 	}
@@ -49,11 +50,13 @@ func TestAnAuthorityOfAnHSMRefusesASecondKeyInTheState(t *testing.T) {
 	ring.Use(keyring.HSM, held{})
 	must(t, ring.Unseal(ctx))
 	o := authority.CreateOptions{KeyProtection: keyring.HSM, Actor: "test"}
-	_, err := authority.New(w.log.Store, w.log, careless{ring}, w.log.Clock, rand.Reader, authority.Options{}).CreateRoot(ctx, "default", "one", o)
+	_, err := authority.New(w.log.Store, w.log, careless{ring}, w.log.Clock, rand.Reader, authority.Options{}).CreateRoot(ctx,
+		"default", "one", o)
 	wantReason(t, err, "key-protection")
 	a, err := authority.New(w.log.Store, w.log, ring, w.log.Clock, rand.Reader, authority.Options{}).CreateRoot(ctx, "default", "two", o)
 	must(t, err)
-	if places := a.Issuers[0].Places; len(places) != 2 || places[1] != (keyring.KeyPlace{Algorithm: algorithm.MLDSA65, Holder: keyring.HSM}) {
+	if places := a.Issuers[0].Places; len(places) != 2 ||
+		places[1] != (keyring.KeyPlace{Algorithm: algorithm.MLDSA65, Holder: keyring.HSM}) {
 		t.Errorf("%+v", places)
 	}
 }

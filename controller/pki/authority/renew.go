@@ -36,22 +36,26 @@ func (s *Authorities) renewable(ctx context.Context, name string) (*Authority, *
 			Do("create another authority with `csm ca create`, and move each cluster to it: `csm rotation plan --to NEW`")
 	case !a.underOwnRoot(i):
 		return nil, nil, nil, fault.New(fault.Refused, "external-root", "the CA that signed %s is not here", name).
-			Do("make a request with `csm ca csr %s --region %s`, have it signed, and install the chain; if Vault signs it, add --parent vault:MOUNT", ca, i.Region)
+			Do("make a request with `csm ca csr %s --region %s`, have it signed, and install the chain; if Vault signs it, add --parent vault:MOUNT",
+				ca, i.Region)
 	case i.State != Active:
-		return nil, nil, nil, fault.New(fault.Refused, "issuer-not-active", "%s is retired", name).Do("make a new issuing CA with `csm ca create-issuer %s --region %s`", ca, i.Region)
+		return nil, nil, nil, fault.New(fault.Refused, "issuer-not-active", "%s is retired", name).
+			Do("make a new issuing CA with `csm ca create-issuer %s --region %s`", ca, i.Region)
 	}
 	_, root, err := s.CheckIssuer(ctx, a.Name, i.Region)
 	if err != nil {
 		return nil, nil, nil, err
 	}
 	if root.Certificate.NotAfter.Sub(s.clock.Now()) < minInstalled {
-		return nil, nil, nil, fault.New(fault.Refused, "root-ends", "%s ends on %s, and no certificate outlives it", root.Name, root.Certificate.NotAfter.Format(time.DateOnly)).
+		return nil, nil, nil, fault.New(fault.Refused, "root-ends", "%s ends on %s, and no certificate outlives it",
+			root.Name, root.Certificate.NotAfter.Format(time.DateOnly)).
 			Do("create another authority with `csm ca create`, and move each cluster to it: `csm rotation plan --to NEW`")
 	}
 	return a, i, root, nil
 }
 
-// Renew has the root sign the key of an issuing CA once more. The new certificate is an issuer of its own, which takes the place of the one before.
+// Renew has the root sign the key of an issuing CA once more. The new certificate is an issuer of its own, which takes
+// the place of the one before.
 func (s *Authorities) Renew(ctx context.Context, issuer, actor, reason string) (*Issuer, error) {
 	a, i, root, err := s.renewable(ctx, issuer)
 	if err != nil {
@@ -66,7 +70,7 @@ func (s *Authorities) Renew(ctx context.Context, issuer, actor, reason string) (
 		return nil, err
 	}
 	p.reason = reason
-	return s.carryOut(ctx, p, actor)
+	return s.applyInstall(ctx, p, actor)
 }
 
 // signAgain makes a certificate for the name and keys of an issuing CA, as long as a new one's.

@@ -68,7 +68,8 @@ func TestTheResponderKnowsGoodRevokedAndUnknownCertificates(t *testing.T) {
 		status  int
 		issuer  *x509.Certificate
 		refused bool
-	}{{p.known, ocsp.Good, p.issuer.Certificate, false}, {p.revoked, ocsp.Revoked, p.issuer.Certificate, false}, {p.stranger, ocsp.Unknown, p.issuer.Certificate, false},
+	}{{p.known, ocsp.Good, p.issuer.Certificate, false}, {p.revoked, ocsp.Revoked, p.issuer.Certificate, false},
+		{p.stranger, ocsp.Unknown, p.issuer.Certificate, false},
 		{p.issuer.Certificate, 0, p.root.Certificate, true}} {
 		for _, hash := range []crypto.Hash{crypto.SHA1, crypto.SHA256} {
 			request, err := ocsp.CreateRequest(c.of, c.issuer, &ocsp.RequestOptions{Hash: hash})
@@ -81,7 +82,8 @@ func TestTheResponderKnowsGoodRevokedAndUnknownCertificates(t *testing.T) {
 				continue
 			}
 			must(t, err)
-			if r.Status != c.status || r.Certificate == nil || r.Certificate.NotAfter.Before(r.NextUpdate) || c.status == ocsp.Revoked && r.RevocationReason != ocsp.KeyCompromise {
+			if r.Status != c.status || r.Certificate == nil || r.Certificate.NotAfter.Before(r.NextUpdate) ||
+				c.status == ocsp.Revoked && r.RevocationReason != ocsp.KeyCompromise {
 				t.Errorf("serial %d: %+v", c.of.SerialNumber, r)
 			}
 		}
@@ -105,7 +107,8 @@ func TestAResponseIsSignedOnceUntilItsCertificateIsRevoked(t *testing.T) {
 		return r, body
 	}
 	first, body := get("")
-	if first.StatusCode != 200 || !strings.Contains(first.Header.Get("Cache-Control"), "max-age=3600") || first.Header.Get("Expires") == "" {
+	if first.StatusCode != 200 || !strings.Contains(first.Header.Get("Cache-Control"), "max-age=3600") ||
+		first.Header.Get("Expires") == "" {
 		t.Errorf("%s %v", first.Status, first.Header)
 	}
 	if again, _ := get(first.Header.Get("ETag")); again.StatusCode != http.StatusNotModified {
@@ -151,7 +154,8 @@ func TestTheSignerIsRenewedAndASealedControllerAnswersWhatItSigned(t *testing.T)
 	must(t, err)
 	r := httptest.NewRecorder()
 	sealed.PKIHandler().ServeHTTP(r, httptest.NewRequest("POST", "/ocsp/"+p.issuer.PublicID, bytes.NewReader(request)))
-	if _, err := ocsp.ParseResponse(r.Body.Bytes(), nil); err == nil || !strings.Contains(err.Error(), "try later") || r.Header().Get("Cache-Control") != "no-store" {
+	if _, err := ocsp.ParseResponse(r.Body.Bytes(), nil); err == nil || !strings.Contains(err.Error(), "try later") ||
+		r.Header().Get("Cache-Control") != "no-store" {
 		t.Errorf("%v %v", err, r.Header())
 	}
 }
@@ -165,12 +169,14 @@ func TestBadRequestsAreAnsweredAsTheRFCSays(t *testing.T) {
 		return r
 	}
 	here := "/ocsp/" + p.issuer.PublicID
-	for _, r := range []*httptest.ResponseRecorder{do("POST", here, []byte("nonsense")), do("GET", here, nil), do("GET", here+"/@@@", nil), do("GET", here+"/a//b", nil)} {
+	for _, r := range []*httptest.ResponseRecorder{do("POST", here, []byte("nonsense")), do("GET", here, nil),
+		do("GET", here+"/@@@", nil), do("GET", here+"/a//b", nil)} {
 		if r.Code != 200 || !bytes.Equal(r.Body.Bytes(), []byte{0x30, 3, 0x0a, 1, 1}) {
 			t.Errorf("%d %x", r.Code, r.Body)
 		}
 	}
-	for want, r := range map[int]*httptest.ResponseRecorder{404: do("POST", "/ocsp/none", nil), 405: do("PUT", here, nil), 413: do("POST", here, make([]byte, 20<<10))} {
+	for want, r := range map[int]*httptest.ResponseRecorder{404: do("POST", "/ocsp/none", nil), 405: do("PUT", here, nil),
+		413: do("POST", here, make([]byte, 20<<10))} {
 		if r.Code != want {
 			t.Errorf("%d, want %d", r.Code, want)
 		}

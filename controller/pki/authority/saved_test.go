@@ -45,7 +45,8 @@ func TestASavedListIsServedWithoutTheKeyUntilItExpiresOrLacksARevocation(t *test
 	delta, err := w.DeltaCRL(ctx, i.PublicID, 0)
 	must(t, err)
 	saved := w.list(t, i)
-	if l, err := w.restarted(t, dir, false).DeltaCRL(ctx, i.PublicID, 0); err != nil || l.ETag != delta.ETag || l.Base.Cmp(delta.Base) != 0 {
+	if l, err := w.restarted(t, dir, false).DeltaCRL(ctx, i.PublicID, 0); err != nil || l.ETag != delta.ETag ||
+		l.Base.Cmp(delta.Base) != 0 {
 		t.Errorf("delta list with base %x: %v", l.Base, err)
 	}
 

@@ -12,18 +12,20 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// An issuing CA under a root of ours gets its successor in time. The nodes trust the root, so they notice nothing but another chain at
-// their next renewal.
+// An issuing CA under our own root is replaced before it expires. Nodes trust the root, so they only see a different
+// chain at their next renewal.
 
 const (
-	// longestLeaf is what public rules and the templates allow at most. No leaf outlives its issuer, so an issuer that has less left cuts leaves short.
+	// longestLeaf is what public rules and the templates allow at most. No leaf outlives its issuer, so an issuer that
+	// has less left cuts leaves short.
 	longestLeaf = 398 * 24 * time.Hour
 	// renewalMargin is time to repair what keeps the successor from being made, before a leaf gets shorter.
 	renewalMargin = 30 * 24 * time.Hour
 )
 
-// renewalDue says whether an issuer is so near its end that a successor must sign: pure. An issuer that never had long to live is replaced after
-// half of its life. until is when a successor that is made now would end: one that gains nothing is not made.
+// renewalDue reports whether an issuer is so close to expiry that it needs a successor. A short-lived issuer is
+// replaced after half of its lifetime. until is when a new successor would expire; one that gains no time is not
+// created.
 func renewalDue(notBefore, notAfter, until, now time.Time) bool {
 	left := notAfter.Sub(now)
 	return left < min(notAfter.Sub(notBefore)/2, longestLeaf+renewalMargin) && until.Sub(notAfter) >= renewalMargin
@@ -33,7 +35,8 @@ func renewalDue(notBefore, notAfter, until, now time.Time) bool {
 func (a *Authority) signs(i *Issuer) bool {
 	for k := range a.Issuers {
 		o := &a.Issuers[k]
-		if o.Kind == Issuing && o.State == Active && o.Region == i.Region && o.Name != i.Name && (o.CreateTime.After(i.CreateTime) || o.CreateTime.Equal(i.CreateTime) && o.Name < i.Name) {
+		if o.Kind == Issuing && o.State == Active && o.Region == i.Region && o.Name != i.Name &&
+			(o.CreateTime.After(i.CreateTime) || o.CreateTime.Equal(i.CreateTime) && o.Name < i.Name) {
 			return false
 		}
 	}
@@ -46,9 +49,9 @@ func (a *Authority) underOwnRoot(i *Issuer) bool {
 	return i.Kind == Issuing && !i.external() && parent != nil && parent.Kind == Root && !parent.external()
 }
 
-// upkeep is what the age of the issuing CAs of an authority asks for.
+// upkeep lists the work that is due for an authority's issuing CAs.
 type upkeep struct {
-	// replace get a successor. retire have one since long, and are retired when the last certificate that they signed has expired.
+	// Those in replace need a successor. Those in retire have one, and their last certificate has expired.
 	replace, retire []*Issuer
 }
 
@@ -78,8 +81,8 @@ func (a *Authority) upkeep(now time.Time) (u upkeep) {
 	return u
 }
 
-// Upkeep replaces the issuing CAs of all tenants that near their end, and retires those that served their time. The leader calls it again and
-// again; what was done already is not done twice.
+// Upkeep replaces the issuing CAs of all tenants that are close to expiry, and retires unused ones. The leader calls it
+// regularly, and it is idempotent.
 func (s *Authorities) Upkeep(ctx context.Context) error {
 	if s.options.KeepIssuers {
 		return nil
@@ -101,15 +104,17 @@ func (s *Authorities) Upkeep(ctx context.Context) error {
 	return err
 }
 
-// systemActor is who acts when CSM acts by itself.
+// systemActor is the actor of commands that CSM proposes by itself.
 const systemActor = "system"
 
 func (s *Authorities) succeed(ctx context.Context, a *Authority, old *Issuer) error {
 	root := newestRoot(a)
 	if !s.reached(ctx, root) { // else each try would leave a key behind that nothing refers to
-		return fault.New(fault.Unavailable, "root-unreachable", "%s needs a successor, and the key of %s is out of reach", old.Name, root.Name).Do("`csm hsm list` and `csm key kek list` show what is missing")
+		return fault.New(fault.Unavailable, "root-unreachable", "%s needs a successor, and the key of %s is out of reach",
+			old.Name, root.Name).Do("`csm hsm list` and `csm key kek list` show what is missing")
 	}
-	reason := fmt.Sprintf("%s ends on %s: its successor signs from now on", resource.Last(old.Name), old.Certificate.NotAfter.Format(time.DateOnly))
+	reason := fmt.Sprintf("%s ends on %s: its successor signs from now on", resource.Last(old.Name),
+		old.Certificate.NotAfter.Format(time.DateOnly))
 	_, err := s.createIssuer(ctx, a, root, old.Region, systemActor, reason)
 	if fault.HasReason(err, "issuer-exists") { // another leader was faster
 		return nil
@@ -126,5 +131,6 @@ func (s *Authorities) retireServed(ctx context.Context, i *Issuer) error {
 	if err != nil || needed {
 		return err
 	}
-	return s.SetState(ctx, i.Name, Retired, systemActor, "a newer issuing CA signs for "+i.Region+", and all certificates of this one have expired")
+	return s.SetState(ctx, i.Name, Retired, systemActor,
+		"a newer issuing CA signs for "+i.Region+", and all certificates of this one have expired")
 }

@@ -22,7 +22,8 @@ const month = 30 * 24 * time.Hour
 // classical is an authority that is made quickly, with an issuing CA for eu-west.
 func (w *world) classical(t *testing.T, validity time.Duration) (*authority.Authority, *authority.Issuer) {
 	t.Helper()
-	a, err := w.CreateRoot(ctx, "default", "internal", authority.CreateOptions{Validity: validity, Signatures: authority.ClassicalSignatures, Actor: "test"})
+	a, err := w.CreateRoot(ctx, "default", "internal",
+		authority.CreateOptions{Validity: validity, Signatures: authority.ClassicalSignatures, Actor: "test"})
 	must(t, err)
 	return a, w.issuer(t, a, "eu-west")
 }
@@ -64,8 +65,9 @@ func TestAnOldIssuingCAGetsOneSuccessorAndIsRetiredAfterItsLastLeaf(t *testing.T
 
 	w.log.Clock.Advance(time.Minute) // the successor is younger
 	sum := certificate.Fingerprint(old.Certificate.Raw)
-	_, err := w.log.Propose(ctx, state.Proposal{Actor: "t", Command: &clusterv1.RecordCertificate{Tenant: "default", Der: []byte("leaf"), Serial: []byte{7},
-		Issuer: old.Name, IssuerSha256: sum[:], KeySha256: []byte("key"), NotAfterMs: w.log.Clock.Now().Add(24 * month).UnixMilli()}})
+	_, err := w.log.Propose(ctx,
+		state.Proposal{Actor: "t", Command: &clusterv1.RecordCertificate{Tenant: "default", Der: []byte("leaf"), Serial: []byte{7},
+			Issuer: old.Name, IssuerSha256: sum[:], KeySha256: []byte("key"), NotAfterMs: w.log.Clock.Now().Add(24 * month).UnixMilli()}})
 	must(t, err)
 	var all sync.WaitGroup
 	for range 3 { // controllers that all think that they lead, and their restarts
@@ -114,7 +116,8 @@ func TestAnIssuingCAIsRenewedWithItsKeyOrWithAnother(t *testing.T) {
 	must(t, w.CheckRenew(ctx, old.Name))
 	renewed, err := w.Renew(ctx, old.Name, "ada", "audit")
 	must(t, err)
-	if !certificate.SameKey(renewed.Certificate.PublicKey, old.Certificate.PublicKey) || !renewed.Certificate.NotAfter.After(old.Certificate.NotAfter) ||
+	if !certificate.SameKey(renewed.Certificate.PublicKey, old.Certificate.PublicKey) ||
+		!renewed.Certificate.NotAfter.After(old.Certificate.NotAfter) ||
 		renewed.PublicID == old.PublicID || renewed.Signatures() != authority.HybridSignatures {
 		t.Errorf("%s until %s", renewed.Name, renewed.Certificate.NotAfter)
 	}
@@ -129,7 +132,8 @@ func TestAnIssuingCAIsRenewedWithItsKeyOrWithAnother(t *testing.T) {
 	if certificate.SameKey(young.Certificate.PublicKey, old.Certificate.PublicKey) {
 		t.Error("the new issuing CA has the old key")
 	}
-	w.wantStates(t, map[string]authority.State{"eu-west-1": authority.Retired, "eu-west-1-r2": authority.Retired, "eu-west-3": authority.Active})
+	w.wantStates(t, map[string]authority.State{"eu-west-1": authority.Retired, "eu-west-1-r2": authority.Retired,
+		"eu-west-3": authority.Active})
 	wantReason(t, w.CheckRenew(ctx, a.Issuers[0].Name), "root-renewal")
 	wantReason(t, w.CheckRenew(ctx, authority.SystemName+"/issuers/root"), "system-root")
 }
@@ -153,7 +157,8 @@ func TestWithoutTheRootsKeyNoKeyIsLeftBehind(t *testing.T) {
 	before := count()
 	ring := keyring.New(w.log.Store, w.log, w.kek, "c1")
 	must(t, ring.Unseal(ctx))
-	err := authority.New(w.log.Store, w.log, mute{ring}, clockwork.NewFakeClockAt(w.log.Clock.Now().Add(30*month)), rand.Reader, authority.Options{}).Upkeep(ctx)
+	err := authority.New(w.log.Store, w.log, mute{ring}, clockwork.NewFakeClockAt(w.log.Clock.Now().Add(30*month)),
+		rand.Reader, authority.Options{}).Upkeep(ctx)
 	wantReason(t, err, "root-unreachable")
 	if n := count(); n != before {
 		t.Errorf("%d keys, %d before", n, before)

@@ -31,15 +31,15 @@ func systemRoot(tmpl *x509.Certificate, trustDomain string) {
 	tmpl.URIs = []*url.URL{{Scheme: "spiffe", Host: trustDomain}}
 }
 
-// Succession is a root that comes, with the certificates that lead from each of the two roots to the other (RFC 4210, 4.4).
+// Succession is a new root with the two cross-certificates between it and the old one (RFC 4210, 4.4).
 type Succession struct {
 	Root *clusterv1.IssuerRecord
-	// NewWithOld is the name and key of the root that comes, signed by the one before; OldWithNew the other way round.
+	// NewWithOld certifies the new root's name and key with the old root. OldWithNew is the reverse.
 	NewWithOld, OldWithNew []byte
 }
 
-// Succeed makes the root that comes after the active one of the system authority. Nothing is recorded but its key, sealed beside the
-// others: the command of package systemca records the rest.
+// Succeed creates the next root of the system authority. It stores only the sealed key. A command of package systemca
+// records the rest.
 func (s *Authorities) Succeed(ctx context.Context, actor string) (*Succession, error) {
 	a, err := s.Get(ctx, SystemName)
 	if err != nil {
@@ -50,7 +50,8 @@ func (s *Authorities) Succeed(ctx context.Context, actor string) (*Succession, e
 		return nil, fault.New(fault.Unavailable, "no-root", "the system authority has no active root")
 	}
 	n := 1 + len(a.Issuers)
-	rec, pub, err := s.newKey(ctx, newKey{issuer: resource.Issuer(SystemName, "root-"+strconv.Itoa(n)), algorithm: a.Algorithm, actor: actor})
+	rec, pub, err := s.newKey(ctx,
+		newKey{issuer: resource.Issuer(SystemName, "root-"+strconv.Itoa(n)), algorithm: a.Algorithm, actor: actor})
 	if err != nil {
 		return nil, err
 	}
@@ -88,8 +89,10 @@ func (s *Authorities) cross(subject, issuer *x509.Certificate, signer crypto.Sig
 	if err != nil {
 		return nil, err
 	}
-	tmpl := &x509.Certificate{SerialNumber: serial, RawSubject: subject.RawSubject, NotBefore: subject.NotBefore, NotAfter: subject.NotAfter, KeyUsage: subject.KeyUsage,
-		BasicConstraintsValid: true, IsCA: true, MaxPathLenZero: true, SubjectKeyId: subject.SubjectKeyId, AuthorityKeyId: issuer.SubjectKeyId, URIs: subject.URIs}
+	tmpl := &x509.Certificate{SerialNumber: serial, RawSubject: subject.RawSubject, NotBefore: subject.NotBefore,
+		NotAfter: subject.NotAfter, KeyUsage: subject.KeyUsage,
+		BasicConstraintsValid: true, IsCA: true, MaxPathLenZero: true, SubjectKeyId: subject.SubjectKeyId,
+		AuthorityKeyId: issuer.SubjectKeyId, URIs: subject.URIs}
 	if issuer.NotBefore.After(tmpl.NotBefore) {
 		tmpl.NotBefore = issuer.NotBefore
 	}
@@ -106,10 +109,11 @@ func (s *Authorities) cross(subject, issuer *x509.Certificate, signer crypto.Sig
 	return der, CheckCross(der, subject, issuer)
 }
 
-// CheckCross says whether a certificate leads from one root to another: the name and key of subject, signed by issuer.
+// CheckCross reports whether a certificate leads from one root to another: the name and key of subject, signed by issuer.
 func CheckCross(der []byte, subject, issuer *x509.Certificate) error {
 	bad := func(why string) error {
-		return fault.New(fault.Invalid, "bad-cross-certificate", "the cross-certificate of %s by %s is none: %s", subject.Subject, issuer.Subject, why)
+		return fault.New(fault.Invalid, "bad-cross-certificate", "the cross-certificate of %s by %s is none: %s",
+			subject.Subject, issuer.Subject, why)
 	}
 	c, err := certificate.Parse(der)
 	switch {
@@ -130,7 +134,8 @@ func CheckCross(der []byte, subject, issuer *x509.Certificate) error {
 
 // byRotation refuses what only a rotation may do.
 func byRotation() error {
-	return fault.New(fault.Refused, "system-root", "which roots of the system authority are trusted, and which one signs, changes by a rotation only").
+	return fault.New(fault.Refused, "system-root",
+		"which roots of the system authority are trusted, and which one signs, changes by a rotation only").
 		Do("see `csm rotation plan --system`")
 }
 
@@ -152,13 +157,14 @@ func checkRoot(i *clusterv1.IssuerRecord) error {
 	if err != nil {
 		return err
 	}
-	if err := c.CheckSignatureFrom(c); err != nil || !c.IsCA || i.Kind != string(Root) || i.Parent != i.Name || resource.Parent(i.Name) != SystemName {
+	if err := c.CheckSignatureFrom(c); err != nil || !c.IsCA || i.Kind != string(Root) || i.Parent != i.Name ||
+		resource.Parent(i.Name) != SystemName {
 		return fault.New(fault.Invalid, "bad-root", "%.100s is not a root of the system authority", i.GetName())
 	}
 	return nil
 }
 
-// SetSystemRoot says whether a root of the system authority signs, is trusted, or neither. For package systemca, in Apply.
+// SetSystemRoot reports whether a root of the system authority signs, is trusted, or neither. For package systemca, in Apply.
 func SetSystemRoot(a *state.Apply, issuer string, to State) error {
 	a.Touch(state.Updated, SystemName)
 	return setState(a, issuer, to)

@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// End is when an issuer's certificate ends, and when what it says of revocations must be replaced.
+// End says when an issuer's certificate, revocation lists and OCSP signer expire.
 type End struct {
 	Authority, Issuer string
 	Kind              Kind
@@ -40,8 +40,8 @@ func dueOf(at time.Time, err error) Due {
 	return Due{At: at}
 }
 
-// Ends lists the active issuers of every authority, the system's too, except those that were shredded. It makes the
-// lists and signers that are due, as a client that asks would.
+// Ends lists the active issuers of all authorities, except shredded ones. It first signs the lists and signers that are
+// due, as a request would.
 func (s *Authorities) Ends(ctx context.Context) ([]End, error) {
 	var authorities []Authority
 	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
@@ -55,8 +55,9 @@ func (s *Authorities) Ends(ctx context.Context) ([]End, error) {
 			if i.State != Active || i.Shredded() {
 				continue
 			}
-			e := End{Authority: a.Name, Issuer: i.Name, Kind: i.Kind, Region: i.Region, NotAfter: i.Certificate.NotAfter, VaultParent: i.VaultParent,
-				Foreign: i.external() || i.Kind == Issuing && !a.underOwnRoot(i), Succeeded: i.Kind == Issuing && !a.signs(i)}
+			e := End{Authority: a.Name, Issuer: i.Name, Kind: i.Kind, Region: i.Region, NotAfter: i.Certificate.NotAfter,
+				VaultParent: i.VaultParent,
+				Foreign:     i.external() || i.Kind == Issuing && !a.underOwnRoot(i), Succeeded: i.Kind == Issuing && !a.signs(i)}
 			if !i.external() {
 				e.Lists, e.Deltas = dueOf(s.firstUpdate(ctx, i, false)), dueOf(s.firstUpdate(ctx, i, true))
 				e.Signer = dueOf(s.SignerEnd(ctx, i.PublicID))

@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// VaultParents is the migration since which the state records the PKI engine of Vault that signed an issuing CA.
+// From schema VaultParents on, the state records which PKI engine of Vault signed an issuing CA.
 const VaultParents = 860
 
 const vaultParents = `
@@ -55,13 +55,14 @@ func (s *Authorities) SetVaultParent(ctx context.Context, issuer, parent, actor 
 }
 
 // InstallWithReason is Install with a reason for the audit log.
-func (s *Authorities) InstallWithReason(ctx context.Context, name string, certs []*x509.Certificate, actor, reason string) (*Issuer, error) {
+func (s *Authorities) InstallWithReason(ctx context.Context, name string, certs []*x509.Certificate,
+	actor, reason string) (*Issuer, error) {
 	p, err := s.planInstall(ctx, name, certs)
 	if err != nil {
 		return nil, err
 	}
 	p.reason = reason
-	return s.carryOut(ctx, p, actor)
+	return s.applyInstall(ctx, p, actor)
 }
 
 // Anchor is the certificate of the authority's newest active root; nil without one.

@@ -62,13 +62,16 @@ openssl x509 -req -in leaf.csr -CA other.pem -CAkey other.key -CAcreateserial -d
 	must(t, err)
 	_, err = m.sign(o)
 	wantReason(t, err, "not-in-plan")
-	m.plan += "  cross:\n    - {sha256: \"" + strings.TrimSpace(run(t, m.dir, "openssl x509 -in other.pem -noout -fingerprint -sha256")) + "\", days: 365, path_length: 1}\n"
+	m.plan += "  cross:\n    - {sha256: \"" +
+		strings.TrimSpace(run(t, m.dir, "openssl x509 -in other.pem -noout -fingerprint -sha256")) + "\", days: 365, path_length: 1}\n"
 	cross, err := m.sign(o) // a later plan has another rule
 	must(t, err)
-	if out := run(t, m.dir, "openssl verify -x509_strict -CAfile root/root.pem -untrusted "+cross+" leaf.pem"); !strings.Contains(out, "OK") {
+	if out := run(t, m.dir,
+		"openssl verify -x509_strict -CAfile root/root.pem -untrusted "+cross+" leaf.pem"); !strings.Contains(out, "OK") {
 		t.Error(out)
 	}
-	if a, b := run(t, m.dir, "openssl x509 -noout -subject -pubkey -ext subjectKeyIdentifier -in other.pem"), run(t, m.dir, "openssl x509 -noout -subject -pubkey -ext subjectKeyIdentifier -in "+cross); a != b {
+	if a, b := run(t, m.dir, "openssl x509 -noout -subject -pubkey -ext subjectKeyIdentifier -in other.pem"), run(t, m.dir,
+		"openssl x509 -noout -subject -pubkey -ext subjectKeyIdentifier -in "+cross); a != b {
 		t.Errorf("%s\n%s", a, b)
 	}
 	_, err = Verify(m.path("root"))
@@ -268,7 +271,8 @@ func TestNoSecretStandsInTheFolder(t *testing.T) {
 		b, err := os.ReadFile(m.path("root/" + f))
 		must(t, err)
 		for name, secret := range secrets {
-			if bytes.Contains(b, secret) || bytes.Contains(b, []byte(base64.StdEncoding.EncodeToString(secret))) || bytes.Contains(b, []byte(hex.EncodeToString(secret))) {
+			if bytes.Contains(b, secret) || bytes.Contains(b, []byte(base64.StdEncoding.EncodeToString(secret))) ||
+				bytes.Contains(b, []byte(hex.EncodeToString(secret))) {
 				t.Errorf("%s holds %s", f, name)
 			}
 		}

@@ -32,7 +32,7 @@ const (
 // seconds lists the algorithms for a root's second key: ML-DSA (CNSA 2.0 names ML-DSA-87) and the conservative SLH-DSA.
 var seconds = []algorithm.Key{algorithm.MLDSA87, algorithm.MLDSA65, algorithm.SLHDSASHA2192s, algorithm.SLHDSASHA2256s}
 
-// hashBased says whether the second key signs with SLH-DSA.
+// hashBased reports whether the second key signs with SLH-DSA.
 func hashBased(k algorithm.Key) bool { return strings.HasPrefix(string(k), "SLH-") }
 
 // Check implements config.Checker. It also fills in the defaults.
@@ -76,7 +76,8 @@ func (r Root) check(out *config.Problems) {
 		out.Add("root.not_after", fmt.Sprintf("a root lives one to %d years", maxYears), "write both dates, not_before and not_after")
 	}
 	if !slices.Contains(algorithm.All(), r.Algorithm) {
-		out.Add("root.algorithm", fmt.Sprintf("%.60q is no key that may be used", r.Algorithm), fmt.Sprintf("use one of %v", algorithm.All()))
+		out.Add("root.algorithm", fmt.Sprintf("%.60q is no key that may be used", r.Algorithm),
+			fmt.Sprintf("use one of %v", algorithm.All()))
 	}
 	switch {
 	case r.Signatures != Hybrid && r.Signatures != Classical:
@@ -84,7 +85,8 @@ func (r Root) check(out *config.Problems) {
 	case r.Signatures == Classical && r.SecondAlgorithm != "":
 		out.Add("root.second_algorithm", "a classical root has no second key", "leave it out, or use signatures: hybrid")
 	case r.Signatures == Hybrid && !slices.Contains(seconds, r.SecondAlgorithm):
-		out.Add("root.second_algorithm", fmt.Sprintf("%.60q is no second key of a root", r.SecondAlgorithm), fmt.Sprintf("use one of %v", seconds))
+		out.Add("root.second_algorithm", fmt.Sprintf("%.60q is no second key of a root", r.SecondAlgorithm),
+			fmt.Sprintf("use one of %v", seconds))
 	}
 }
 
@@ -120,13 +122,15 @@ func (k Keep) check(out *config.Problems) {
 	}
 	if f := k.File; f != nil {
 		if f.Need < 2 || f.Need > len(f.Custodians) || len(f.Custodians) > shamir.MaxShares {
-			out.Add("keep.file.need", fmt.Sprintf("%d of %d custodians cannot be", f.Need, len(f.Custodians)), fmt.Sprintf("need at least 2, and name at most %d", shamir.MaxShares))
+			out.Add("keep.file.need", fmt.Sprintf("%d of %d custodians cannot be", f.Need, len(f.Custodians)),
+				fmt.Sprintf("need at least 2, and name at most %d", shamir.MaxShares))
 		}
 		checkPeople(out, "keep.file.custodians", f.Custodians)
 	}
 	if t := k.Token; t != nil {
 		if !filepath.IsAbs(t.Module) || t.Label == "" {
-			out.Add("keep.token", "module and label are needed", "module is the absolute path of the PKCS#11 library, label that of the token")
+			out.Add("keep.token", "module and label are needed",
+				"module is the absolute path of the PKCS#11 library, label that of the token")
 		}
 		if _, err := profile.Read(t.Profile); err != nil {
 			out.Add("keep.token.profile", err.Error(), fault.From(err).Remedy)
@@ -145,7 +149,8 @@ func checkPeople(out *config.Problems, key string, names []string) {
 
 func (w Witnesses) check(out *config.Problems) {
 	if w.Need < 1 || w.Need > len(w.Keys) || len(w.Keys) > maxRules {
-		out.Add("witnesses", fmt.Sprintf("%d of %d witnesses cannot be", w.Need, len(w.Keys)), "make a key for each witness with `csm ceremony witness NAME`, and copy the line that it prints below witnesses.keys")
+		out.Add("witnesses", fmt.Sprintf("%d of %d witnesses cannot be", w.Need, len(w.Keys)),
+			"make a key for each witness with `csm ceremony witness NAME`, and copy the line that it prints below witnesses.keys")
 	}
 	names := w.names()
 	checkPeople(out, "witnesses.keys", append(w.names(), byRoot))
@@ -174,20 +179,23 @@ func (s Signs) check(out *config.Problems, r Root) {
 	for i, c := range s.CAs {
 		key := fmt.Sprintf("signs.cas[%d].", i)
 		if _, err := path.Match(c.CommonName, ""); err != nil || strings.Trim(c.CommonName, "*? ") == "" {
-			out.Add(key+"common_name", fmt.Sprintf("%.60q permits any name or none", c.CommonName), "begin with the name of the authority, for example: root *")
+			out.Add(key+"common_name", fmt.Sprintf("%.60q permits any name or none", c.CommonName),
+				"begin with the name of the authority, for example: root *")
 		}
 		days(key+"days", c.Days)
 		if c.PathLength < 0 || c.PathLength > 2 {
 			out.Add(key+"path_length", "is not 0 to 2", "0 is right for an issuing CA of CSM")
 		}
 		if c.Signatures != Classical && (c.Signatures != Hybrid || r.Signatures != Hybrid) {
-			out.Add(key+"signatures", fmt.Sprintf("%.60q cannot be below a %s root", c.Signatures, r.Signatures), "use classical, or hybrid below a hybrid root")
+			out.Add(key+"signatures", fmt.Sprintf("%.60q cannot be below a %s root", c.Signatures, r.Signatures),
+				"use classical, or hybrid below a hybrid root")
 		}
 	}
 	for i, c := range s.Cross {
 		key := fmt.Sprintf("signs.cross[%d].", i)
 		if b, err := hex.DecodeString(plainHash(c.SHA256)); err != nil || len(b) != 32 {
-			out.Add(key+"sha256", "is not a SHA-256 fingerprint", "copy it from: openssl x509 -in other-root.pem -noout -fingerprint -sha256")
+			out.Add(key+"sha256", "is not a SHA-256 fingerprint",
+				"copy it from: openssl x509 -in other-root.pem -noout -fingerprint -sha256")
 		}
 		days(key+"days", c.Days)
 		if c.PathLength < 0 || c.PathLength > 4 {

@@ -33,11 +33,13 @@ func openFolder(dir string, wrote func(string)) (*folder, error) {
 	f := &folder{dir: dir, wrote: wrote}
 	var err error
 	if f.lock, err = os.OpenFile(filepath.Join(dir, lockFile), os.O_CREATE|os.O_RDWR, 0o600); err != nil {
-		return nil, fault.Wrap(err, fault.Invalid, "no-folder", "the folder of the ceremony cannot be used").Do("name the folder of `csm ceremony run`, on a medium that can be written")
+		return nil, fault.Wrap(err, fault.Invalid, "no-folder", "the folder of the ceremony cannot be used").
+			Do("name the folder of `csm ceremony run`, on a medium that can be written")
 	}
 	if err := lock(f.lock); err != nil {
 		f.lock.Close()
-		return nil, fault.New(fault.Conflict, "ceremony-running", "another csm works in %s", dir).Do("wait until it has ended; its window shows what it does")
+		return nil, fault.New(fault.Conflict, "ceremony-running", "another csm works in %s", dir).
+			Do("wait until it has ended; its window shows what it does")
 	}
 	if f.record, err = readRecord(dir); err != nil {
 		f.close()

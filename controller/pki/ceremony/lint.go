@@ -65,7 +65,8 @@ func signed(j job, parent *x509.Certificate, s certificate.Signing) (*x509.Certi
 	return certificate.Parse(der)
 }
 
-// validate applies the rules for paths and the profile of RFC 5280 to a certificate below a root, or to the root itself. Second signatures count.
+// validate applies the rules for paths and the profile of RFC 5280 to a certificate below a root, or to the root
+// itself. Second signatures count.
 func validate(c, root *x509.Certificate) error {
 	if c.Equal(root) { // path validation does not look at the signatures of an anchor
 		if !certificate.SelfSigned(c) {
@@ -83,8 +84,9 @@ func validate(c, root *x509.Certificate) error {
 	if err != nil {
 		return err
 	}
-	r := validation.Verify(context.Background(), validation.Query{Target: target, Anchors: []*validation.Certificate{anchor}, At: c.NotBefore.Add(time.Minute),
-		Purpose: validation.AnyPurpose, Revocation: validation.NoRevocation, Strict: true})
+	r := validation.Verify(context.Background(),
+		validation.Query{Target: target, Anchors: []*validation.Certificate{anchor}, At: c.NotBefore.Add(time.Minute),
+			Purpose: validation.AnyPurpose, Revocation: validation.NoRevocation, Strict: true})
 	if r.Valid {
 		return nil
 	}
@@ -92,7 +94,8 @@ func validate(c, root *x509.Certificate) error {
 	for _, f := range r.Failed() {
 		why = append(why, f.Message+" ("+f.Section+")")
 	}
-	return fault.New(fault.Refused, "lint", "the certificate of %s would not be valid: %s", certificate.Subject(c), strings.Join(why, "; ")).Do("correct the plan or the request; nothing was signed by the real key")
+	return fault.New(fault.Refused, "lint", "the certificate of %s would not be valid: %s", certificate.Subject(c),
+		strings.Join(why, "; ")).Do("correct the plan or the request; nothing was signed by the real key")
 }
 
 // try signs a job with the throw-away keys and validates the result. The result differs from the real certificate only
@@ -110,7 +113,8 @@ func (p *Plan) try(x *practice, j job) (*x509.Certificate, error) {
 	}
 	size, err := sentSize(c, j)
 	if err == nil && size > keystore.MaxSentChain {
-		err = fault.New(fault.Refused, "chain-too-large", "Cassandra nodes below %s would send %d bytes of certificates; links between nodes fail above 15 KB, and CSM permits %d",
+		err = fault.New(fault.Refused, "chain-too-large",
+			"Cassandra nodes below %s would send %d bytes of certificates; links between nodes fail above 15 KB, and CSM permits %d",
 			certificate.Subject(c), size, keystore.MaxSentChain).
 			Do("use path_length: 0 and requests with a second key of ML-DSA-65, or signatures: classical for this CA")
 	}
@@ -132,8 +136,10 @@ func sentSize(ca *x509.Certificate, j job) (int, error) {
 				return 0, err
 			}
 		}
-		t := &x509.Certificate{SerialNumber: new(big.Int).Lsh(big.NewInt(1), 127), Subject: ca.Subject, NotBefore: ca.NotBefore, NotAfter: ca.NotAfter, AuthorityKeyId: ca.SubjectKeyId,
-			DNSNames: []string{strings.Repeat("n", 40) + ".cassandra.example.net", "n7.internal"}, IPAddresses: []net.IP{net.IPv6loopback, net.IPv4bcast}, SubjectKeyId: ca.SubjectKeyId,
+		t := &x509.Certificate{SerialNumber: new(big.Int).Lsh(big.NewInt(1), 127), Subject: ca.Subject,
+			NotBefore: ca.NotBefore, NotAfter: ca.NotAfter, AuthorityKeyId: ca.SubjectKeyId,
+			DNSNames:    []string{strings.Repeat("n", 40) + ".cassandra.example.net", "n7.internal"},
+			IPAddresses: []net.IP{net.IPv6loopback, net.IPv4bcast}, SubjectKeyId: ca.SubjectKeyId,
 			CRLDistributionPoints: []string{strings.Repeat("u", 100)}, IssuingCertificateURL: []string{strings.Repeat("u", 100)}}
 		if level > 0 && s.Alternative != nil {
 			e, err := certificate.AlternativeKeyExtension(s.Alternative.Public())
@@ -142,7 +148,8 @@ func sentSize(ca *x509.Certificate, j job) (int, error) {
 			}
 			t.ExtraExtensions = []pkix.Extension{e}
 		}
-		der, err := certificate.Create(t, &x509.Certificate{Subject: ca.Subject, RawSubject: ca.RawSubject, SubjectKeyId: ca.SubjectKeyId}, s.Key.Public(), s)
+		der, err := certificate.Create(t,
+			&x509.Certificate{Subject: ca.Subject, RawSubject: ca.RawSubject, SubjectKeyId: ca.SubjectKeyId}, s.Key.Public(), s)
 		if err != nil {
 			return 0, err
 		}
@@ -201,12 +208,14 @@ func (p *Plan) Lint(now time.Time) error {
 	return nil
 }
 
-// same says whether two certificates differ in nothing but issuer and signatures.
+// same reports whether two certificates differ in nothing but issuer and signatures.
 func same(a, b *x509.Certificate) bool {
-	return a.SerialNumber.Cmp(b.SerialNumber) == 0 && bytes.Equal(a.RawSubject, b.RawSubject) && bytes.Equal(a.RawSubjectPublicKeyInfo, b.RawSubjectPublicKeyInfo) &&
-		a.NotBefore.Equal(b.NotBefore) && a.NotAfter.Equal(b.NotAfter) && slices.EqualFunc(rest(a), rest(b), func(x, y pkix.Extension) bool {
-		return x.Id.Equal(y.Id) && x.Critical == y.Critical && bytes.Equal(x.Value, y.Value)
-	})
+	return a.SerialNumber.Cmp(b.SerialNumber) == 0 && bytes.Equal(a.RawSubject, b.RawSubject) &&
+		bytes.Equal(a.RawSubjectPublicKeyInfo, b.RawSubjectPublicKeyInfo) &&
+		a.NotBefore.Equal(b.NotBefore) && a.NotAfter.Equal(b.NotAfter) &&
+		slices.EqualFunc(rest(a), rest(b), func(x, y pkix.Extension) bool {
+			return x.Id.Equal(y.Id) && x.Critical == y.Critical && bytes.Equal(x.Value, y.Value)
+		})
 }
 
 // rest returns the extensions that do not depend on the issuer's keys.

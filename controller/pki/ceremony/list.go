@@ -34,7 +34,8 @@ type RevokedCA struct {
 
 // reasons maps the lower-case reasons for revoking a CA to their codes.
 var reasons = map[string]int{
-	"": 0, "unspecified": 0, "cacompromise": 2, "affiliationchanged": 3, "superseded": 4, "cessationofoperation": 5, "privilegewithdrawn": 9,
+	"": 0, "unspecified": 0, "cacompromise": 2, "affiliationchanged": 3, "superseded": 4, "cessationofoperation": 5,
+	"privilegewithdrawn": 9,
 }
 
 // freshList is the maximum age of a request. An older one could miss recent revocations.
@@ -51,13 +52,16 @@ func (s *Session) orderedList(o Order, before *x509.RevocationList) (*x509.Revoc
 
 // listTemplate checks a request and returns the list to sign. before is the previous list, or nil for the first. issued
 // are the certificates that the root signed.
-func (p *Plan) listTemplate(r ListRequest, before *x509.RevocationList, issued []*x509.Certificate, at time.Time) (*x509.RevocationList, error) {
+func (p *Plan) listTemplate(r ListRequest, before *x509.RevocationList, issued []*x509.Certificate,
+	at time.Time) (*x509.RevocationList, error) {
 	last := big.NewInt(0)
 	if before != nil {
 		last = before.Number
 	}
 	stale := func(format string, args ...any) error {
-		return fault.New(fault.Stale, "stale-crl-request", format, args...).Do("write the request anew from the transcript: number %d, today's date, and every revoked CA", new(big.Int).Add(last, big.NewInt(1)))
+		return fault.New(fault.Stale, "stale-crl-request", format, args...).
+			Do("write the request again from the transcript: number %d, today's date, and every revoked CA",
+				new(big.Int).Add(last, big.NewInt(1)))
 	}
 	switch age := at.Sub(r.Date.Time); {
 	case r.Number != last.Int64()+1:
@@ -77,7 +81,9 @@ func (p *Plan) listTemplate(r ListRequest, before *x509.RevocationList, issued [
 	}
 	if before != nil {
 		for _, old := range before.RevokedCertificateEntries {
-			if !slices.ContainsFunc(t.RevokedCertificateEntries, func(e x509.RevocationListEntry) bool { return e.SerialNumber.Cmp(old.SerialNumber) == 0 }) {
+			if !slices.ContainsFunc(t.RevokedCertificateEntries, func(e x509.RevocationListEntry) bool {
+				return e.SerialNumber.Cmp(old.SerialNumber) == 0
+			}) {
 				return nil, stale("the list before revokes %x, and the request does not", old.SerialNumber)
 			}
 		}
@@ -88,11 +94,13 @@ func (p *Plan) listTemplate(r ListRequest, before *x509.RevocationList, issued [
 func (c RevokedCA) entry(issued []*x509.Certificate, at time.Time) (e x509.RevocationListEntry, err error) {
 	serial, ok := new(big.Int).SetString(strings.ReplaceAll(strings.TrimPrefix(strings.ToLower(c.Serial), "0x"), ":", ""), 16)
 	if !ok || !slices.ContainsFunc(issued, func(i *x509.Certificate) bool { return i.SerialNumber.Cmp(serial) == 0 }) {
-		return e, fault.New(fault.Invalid, "unknown-serial", "this root signed no certificate with the serial number %.60q", c.Serial).Do("copy it from the output of `csm ceremony verify`, in quotes")
+		return e, fault.New(fault.Invalid, "unknown-serial", "this root signed no certificate with the serial number %.60q", c.Serial).
+			Do("copy it from the output of `csm ceremony verify`, in quotes")
 	}
 	reason, ok := reasons[strings.ToLower(c.Reason)]
 	if !ok || c.Date.IsZero() || c.Date.After(at) {
-		return e, fault.New(fault.Invalid, "bad-crl-request", "the entry of %s has no date that has passed, or the unknown reason %.60q", c.Serial, c.Reason).
+		return e, fault.New(fault.Invalid, "bad-crl-request",
+			"the entry of %s has no date that has passed, or the unknown reason %.60q", c.Serial, c.Reason).
 			Do("use cACompromise, affiliationChanged, superseded, cessationOfOperation, privilegeWithdrawn, or none")
 	}
 	return x509.RevocationListEntry{SerialNumber: serial, RevocationTime: c.Date.Time, ReasonCode: reason}, nil

@@ -74,7 +74,8 @@ func (m *meeting) session(rehearsal bool) *Session {
 	p := m.read(rehearsal)
 	w, err := p.ReadWitness([]byte(m.witness))
 	must(m.t, err)
-	s := &Session{Folder: m.path("root"), Plan: p, Operator: "eve", Witnesses: []Witness{w}, Log: io.Discard, Program: "test", wrote: m.wrote, PIN: []byte(m.pin),
+	s := &Session{Folder: m.path("root"), Plan: p, Operator: "eve", Witnesses: []Witness{w}, Log: io.Discard,
+		Program: "test", wrote: m.wrote, PIN: []byte(m.pin),
 		Now: func() time.Time { return m.now }}
 	if p.Keep.File != nil {
 		s.Shares = map[string]string{"alice": m.path("alice"), "bob": m.path("bob"), "carol": m.path("carol")}

@@ -42,7 +42,7 @@ type Root struct {
 	SecondAlgorithm algorithm.Key `yaml:"second_algorithm"`
 }
 
-// Signatures says whether a CA has a second, post-quantum key.
+// Signatures reports whether a CA has a second, post-quantum key.
 type Signatures string
 
 // The two kinds, as in `csm ca csr --signatures`.
@@ -134,14 +134,16 @@ func (d *Date) UnmarshalText(text []byte) error {
 // root.
 func ReadPlan(name string, text []byte, rehearsal bool) (*Plan, error) {
 	if len(text) > MaxPlan {
-		return nil, fault.New(fault.Invalid, "bad-plan", "%s is larger than %d bytes", name, MaxPlan).Do("name the plan of the ceremony, not another file")
+		return nil, fault.New(fault.Invalid, "bad-plan", "%s is larger than %d bytes", name, MaxPlan).
+			Do("name the plan of the ceremony, not another file")
 	}
 	p, err := config.Text[Plan](name, text)
 	p.text, p.rehearsal = text, rehearsal
 	return &p, withReason(err, "bad-plan")
 }
 
-// storedPlan is ReadPlan without the rules that a later release may tighten: the plans in a transcript are read for as long as the root lives.
+// storedPlan is ReadPlan without the rules that a later release may tighten: the plans in a transcript are read for as
+// long as the root lives.
 func storedPlan(text []byte, rehearsal bool) (*Plan, error) {
 	p, err := config.Stored[Plan]("the plan", text)
 	p.text, p.rehearsal = text, rehearsal
@@ -208,19 +210,21 @@ func SameHash(a, b string) bool {
 // CheckHash compares the hash that people agreed on with that of the file.
 func (p *Plan) CheckHash(heard string) error {
 	if heard == "" {
-		return fault.New(fault.Refused, "plan-needed", "the hash of the plan is needed").Do("run `csm ceremony plan`, compare what it prints, then add --plan with the hash")
+		return fault.New(fault.Refused, "plan-needed", "the hash of the plan is needed").
+			Do("run `csm ceremony plan`, compare what it prints, then add --plan with the hash")
 	}
 	if !SameHash(heard, p.Hash()) {
-		return fault.New(fault.Stale, "plan-hash", "the file does not have the hash %.60s: it was changed, or only one of the two is a rehearsal", heard).
+		return fault.New(fault.Stale, "plan-hash",
+			"the file does not have the hash %.60s: it was changed, or only one of the two is a rehearsal", heard).
 			Do("run `csm ceremony plan` again, and compare what it prints with the reviewed paper")
 	}
 	return nil
 }
 
-// sameRoot says whether two plans are about one root: only then may the second one use its keys.
+// sameRoot reports whether two plans are about one root: only then may the second one use its keys.
 func (p *Plan) sameRoot(o *Plan) bool {
 	return p.rehearsal == o.rehearsal && reflect.DeepEqual(p.Root, o.Root) && reflect.DeepEqual(p.Keep, o.Keep)
 }
 
-// hybrid says whether the root has a second key.
+// hybrid reports whether the root has a second key.
 func (p *Plan) hybrid() bool { return p.Root.Signatures == Hybrid }

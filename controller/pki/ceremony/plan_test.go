@@ -86,7 +86,7 @@ func TestAPlanThatWasChangedHasAnotherHash(t *testing.T) {
 }
 
 func TestTheScriptQuotesMessagesThatExist(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/ceremony.md")
+	page, err := os.ReadFile("../../../docs/guides/ceremony.md")
 	must(t, err)
 	_, after, _ := strings.Cut(string(page), "| What you see |")
 	table, _, _ := strings.Cut(after, "\n\n")

@@ -51,7 +51,7 @@ func replay(text []byte) (*record, error) {
 	return r, nil
 }
 
-// closed says whether the root and enough witnesses signed everything.
+// closed reports whether the root and enough witnesses signed everything.
 func (r *record) closed() bool {
 	return r.signedByRoot && len(r.witnesses) >= r.plan.Witnesses.Need
 }
@@ -112,7 +112,8 @@ func (r *record) takeKey(k *KeyLine) (err error) {
 	if err != nil {
 		return err
 	}
-	if (r.second != nil) != r.plan.hybrid() || algorithm.Name(r.first) != string(r.plan.Root.Algorithm) || r.second != nil && algorithm.Name(r.second) != string(r.plan.Root.SecondAlgorithm) {
+	if (r.second != nil) != r.plan.hybrid() || algorithm.Name(r.first) != string(r.plan.Root.Algorithm) ||
+		r.second != nil && algorithm.Name(r.second) != string(r.plan.Root.SecondAlgorithm) {
 		return errors.New("the keys are not those of the plan")
 	}
 	r.key = k
@@ -122,7 +123,8 @@ func (r *record) takeKey(k *KeyLine) (err error) {
 func (r *record) takeSignature(l Line) error {
 	s := l.Sign
 	if s.By == byRoot {
-		if !checkSignature(r.first, message(l.Previous), s.Signature) || r.second != nil && !checkSignature(r.second, message(l.Previous), s.Second) {
+		if !checkSignature(r.first, message(l.Previous), s.Signature) ||
+			r.second != nil && !checkSignature(r.second, message(l.Previous), s.Second) {
 			return errors.New("the signature of the root is wrong")
 		}
 		r.signedByRoot, r.witnesses = true, nil

@@ -50,7 +50,8 @@ func shareText(p *Plan, ceremony, custodian string, s shamir.Share) []byte {
 	if p.rehearsal {
 		what = rehearsalMark + " of a CSM root key share. It opens nothing real"
 	}
-	return fmt.Appendf(nil, "# %s.\n# root: %s\n# custodian: %s\n%s%s\n%s\n", what, p.Root.CommonName, custodian, shareCeremony, ceremony, s)
+	return fmt.Appendf(nil, "# %s.\n# root: %s\n# custodian: %s\n%s%s\n%s\n", what, p.Root.CommonName, custodian,
+		shareCeremony, ceremony, s)
 }
 
 // readShare reads the file of a custodian.
@@ -71,7 +72,8 @@ func readShare(path string) (s share, err error) {
 		}
 	}
 	if s.Need == 0 {
-		return s, fault.New(fault.Invalid, "bad-share", "%s holds no share", path).Do("name the file that `csm ceremony run` wrote for the custodian")
+		return s, fault.New(fault.Invalid, "bad-share", "%s holds no share", path).
+			Do("name the file that `csm ceremony run` wrote for the custodian")
 	}
 	return s, nil
 }
@@ -87,7 +89,8 @@ func readSmall(path string) ([]byte, error) {
 		b, err = os.ReadFile(path)
 	}
 	if err != nil {
-		return nil, fault.Wrap(err, fault.Invalid, "no-file", "%s cannot be read", path).Do("check its name, and that its medium is mounted")
+		return nil, fault.Wrap(err, fault.Invalid, "no-file", "%s cannot be read", path).
+			Do("check its name, and that its medium is mounted")
 	}
 	return b, nil
 }
@@ -110,7 +113,9 @@ func (s sealed) open(p *Plan) (*keys, error) {
 	case !errors.Is(err, fs.ErrNotExist):
 		return nil, fault.Wrap(err, fault.Invalid, "no-file", "the sealed keys cannot be read").Do("check the owner and mode of the folder")
 	case s.f.key != nil:
-		return nil, fault.New(fault.NotFound, "keys-missing", "the folder has no %s, and its root exists: nothing makes another one", sealedFile).Do("restore the file from a copy of the folder")
+		return nil, fault.New(fault.NotFound, "keys-missing",
+			"the folder has no %s, and its root exists: nothing makes another one", sealedFile).
+			Do("restore the file from a copy of the folder")
 	}
 	return s.make(p)
 }
@@ -151,7 +156,8 @@ func (s sealed) make(p *Plan) (*keys, error) {
 func (s sealed) checkTargets(p *Plan) error {
 	names := p.Keep.File.Custodians
 	if len(s.shares) != len(names) {
-		return fault.New(fault.Invalid, "shares-needed", "the plan names %d custodians, and --share names %d files", len(names), len(s.shares)).
+		return fault.New(fault.Invalid, "shares-needed", "the plan names %d custodians, and --share names %d files",
+			len(names), len(s.shares)).
 			Do("give each custodian a file on a separate medium: --share %s=/media/%s/root.share", names[0], names[0])
 	}
 	var seen []string
@@ -165,7 +171,8 @@ func (s sealed) checkTargets(p *Plan) error {
 			continue
 		}
 		if old, err := readShare(path); err != nil || old.ceremony != s.f.began.Ceremony {
-			return fault.New(fault.Conflict, "share-exists", "%s exists and is no share of this ceremony", path).Do("use another file name or medium: it may be the share of another root")
+			return fault.New(fault.Conflict, "share-exists", "%s exists and is no share of this ceremony", path).
+				Do("use another file name or medium: it may be the share of another root")
 		}
 	}
 	return nil
@@ -175,7 +182,8 @@ func (s sealed) checkTargets(p *Plan) error {
 func (s sealed) join(file []byte) (*keys, error) {
 	k := &keys{close: func() {}}
 	if s.f.key != nil && s.f.key.Sealed != hashOf(file) {
-		return nil, fault.New(fault.Refused, "keys-changed", "%s is not the file that the transcript names", sealedFile).Do("restore it from a copy of the folder")
+		return nil, fault.New(fault.Refused, "keys-changed", "%s is not the file that the transcript names", sealedFile).
+			Do("restore it from a copy of the folder")
 	}
 	paths := s.paths
 	for _, path := range s.shares {
@@ -189,14 +197,16 @@ func (s sealed) join(file []byte) (*keys, error) {
 			return nil, err
 		}
 		if one.ceremony != s.f.began.Ceremony || one.Number > len(names) || s.f.key != nil && one.Set() != s.f.key.Set {
-			return nil, fault.New(fault.Refused, "other-share", "%s is a share of another key", path).Do("use the shares of this root; their files name it")
+			return nil, fault.New(fault.Refused, "other-share", "%s is a share of another key", path).
+				Do("use the shares of this root; their files name it")
 		}
 		if name := names[one.Number-1]; !slices.Contains(k.custodians, name) {
 			all, k.custodians = append(all, one.Share), append(k.custodians, name)
 		}
 	}
 	if need := s.f.plan.Keep.File.Need; len(all) < need {
-		return nil, fault.New(fault.Refused, "too-few-shares", "%d custodians gave their shares, %d are needed", len(all), need).Do("add --share FILE for each further custodian")
+		return nil, fault.New(fault.Refused, "too-few-shares", "%d custodians gave their shares, %d are needed", len(all), need).
+			Do("add --share FILE for each further custodian")
 	}
 	lockKey, err := shamir.Join(all)
 	if err != nil {
@@ -240,7 +250,8 @@ func unseal(file, key []byte, ceremony string) (s certificate.Signing, err error
 	}
 	plain, err := a.Open(nil, nil, file, []byte(ceremony))
 	if err != nil {
-		return s, fault.New(fault.Refused, "other-share", "the shares do not open the keys in this folder").Do("use the shares and the %s of one ceremony", sealedFile)
+		return s, fault.New(fault.Refused, "other-share", "the shares do not open the keys in this folder").
+			Do("use the shares and the %s of one ceremony", sealedFile)
 	}
 	defer clear(plain)
 	for rest := plain; ; {

@@ -69,7 +69,8 @@ func (s *Session) people() error {
 		}
 	}
 	if need := s.Plan.Witnesses.Need; len(names) < need {
-		return fault.New(fault.Refused, "too-few-witnesses", "%d witnesses are here, the plan needs %d", len(names), need).Do("add --witness FILE with the key of each")
+		return fault.New(fault.Refused, "too-few-witnesses", "%d witnesses are here, the plan needs %d", len(names), need).
+			Do("add --witness FILE with the key of each")
 	}
 	return nil
 }
@@ -95,15 +96,18 @@ func (s *Session) enter() error {
 func (s *Session) fits() error {
 	now, f := s.now(), s.f
 	if f.plan != nil && !f.plan.sameRoot(s.Plan) {
-		return fault.New(fault.Conflict, "other-root", "the folder %s belongs to %s, and the sections root and keep of this plan differ from its plan", s.Folder, f.plan.title()).
+		return fault.New(fault.Conflict, "other-root",
+			"the folder %s belongs to %s, and the sections root and keep of this plan differ from its plan", s.Folder, f.plan.title()).
 			Do("use an empty folder for another root or for a rehearsal")
 	}
 	if now.Before(f.last()) {
-		return fault.New(fault.Refused, "clock", "the clock of this machine says %s, and the last line of the transcript is of %s", now.Format(time.DateTime), f.last().Format(time.DateTime)).
+		return fault.New(fault.Refused, "clock", "the clock of this machine says %s, and the last line of the transcript is of %s",
+			now.Format(time.DateTime), f.last().Format(time.DateTime)).
 			Do("compare it with two watches and set it: date -u -s '2026-03-14 09:00'")
 	}
 	if r := s.Plan.Root; !s.Plan.rehearsal && (now.Before(r.NotBefore.Time) || now.After(r.NotAfter.Time)) {
-		return fault.New(fault.Refused, "clock", "the clock of this machine says %s, when the root is not valid", now.Format(time.DateTime)).
+		return fault.New(fault.Refused, "clock", "the clock of this machine says %s, when the root is not valid",
+			now.Format(time.DateTime)).
 			Do("compare it with two watches and set it: date -u -s '2026-03-14 09:00'; or wait for the day in the plan")
 	}
 	return nil

@@ -32,7 +32,8 @@ func ReadOrder(k Kind, path string) (Order, error) {
 	case CrossSigned:
 		var all []*x509.Certificate
 		if all, err = certificate.ReadCertificates(text); err == nil && len(all) != 1 {
-			err = fault.New(fault.Invalid, "several-certificates", "%s holds %d certificates", path, len(all)).Do("give the certificate of the other root alone")
+			err = fault.New(fault.Invalid, "several-certificates", "%s holds %d certificates", path, len(all)).
+				Do("give the certificate of the other root alone")
 		}
 		if err == nil {
 			o.input = all[0].Raw

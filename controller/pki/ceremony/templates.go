@@ -155,7 +155,8 @@ func (p *Plan) ruleFor(commonName string) *CARule {
 }
 
 func notAllowed(format string, args ...any) error {
-	return fault.New(fault.Refused, "not-in-plan", format, args...).Do("sign nothing; correct the request, or write another plan and have it reviewed")
+	return fault.New(fault.Refused, "not-in-plan", format, args...).
+		Do("sign nothing; correct the request, or write another plan and have it reviewed")
 }
 
 // crossJob certifies the root of another CA: it copies subject, key and key identifier, so that chains below it verify under either root.
@@ -173,7 +174,8 @@ func (p *Plan) crossJob(other []byte, root *x509.Certificate, s stamp) (job, err
 	}
 	switch {
 	case rule == nil:
-		return job{}, notAllowed("the plan does not permit a cross-certificate for %s, whose SHA-256 fingerprint is %x", certificate.Subject(c), fingerprint)
+		return job{}, notAllowed("the plan does not permit a cross-certificate for %s, whose SHA-256 fingerprint is %x",
+			certificate.Subject(c), fingerprint)
 	case !certificate.SelfSigned(c) || !c.IsCA:
 		return job{}, notAllowed("%s is no root: it is not a CA that signed itself", certificate.Subject(c))
 	case certificate.SameKey(c.PublicKey, root.PublicKey) || bytes.Equal(c.RawSubject, root.RawSubject):

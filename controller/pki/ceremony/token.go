@@ -60,7 +60,8 @@ func openToken(ctx context.Context, t Token, pin []byte, log io.Writer) (*token,
 		f.Close()
 	}
 	if err != nil {
-		return nil, fault.Wrap(err, fault.Unavailable, "hsm-helper", "%s cannot be started", program).Do("check that it is installed and may be executed")
+		return nil, fault.Wrap(err, fault.Unavailable, "hsm-helper", "%s cannot be started", program).
+			Do("check that it is installed and may be executed")
 	}
 	out := &token{line: first, end: func() {
 		_ = errors.Join(c.Process.Kill(), first.Close(), second.Close()) // it has nothing left to do
@@ -85,7 +86,8 @@ func helper() (string, error) {
 	}
 	path, err := exec.LookPath(name)
 	if err != nil {
-		return "", fault.New(fault.Unavailable, "no-hsm-helper", "the program csm-pkcs11 is missing").Do("install it beside csm: the package csm-controller has it")
+		return "", fault.New(fault.Unavailable, "no-hsm-helper", "the program csm-pkcs11 is missing").
+			Do("install it beside csm: the package csm-controller has it")
 	}
 	return path, nil
 }
@@ -113,9 +115,11 @@ func (t *token) call(method string, in, out any, problem **wire.Problem, timeout
 		err = *problem
 	}
 	if p := *problem; p != nil && p.Class == wire.Locked {
-		return fault.Wrap(err, fault.Refused, "wrong-pin", "the token refused its PIN").Do("find the right PIN before you try again: tokens lock themselves after a few wrong ones")
+		return fault.Wrap(err, fault.Refused, "wrong-pin", "the token refused its PIN").
+			Do("find the right PIN before you try again: tokens lock themselves after a few wrong ones")
 	}
-	return fault.Wrap(err, fault.Unavailable, "token", "the token did not do what it was asked (%s)", method).Do("check its cables, slot and label, then run the same command again")
+	return fault.Wrap(err, fault.Unavailable, "token", "the token did not do what it was asked (%s)", method).
+		Do("check its cables, slot and label, then run the same command again")
 }
 
 // tokenKey is a crypto.Signer for a key in a token. certificate.SignBytes verifies its signatures. Post-quantum keys
@@ -163,7 +167,8 @@ func (s inToken) refuseSecond(t *token, id []byte, label string) error {
 		return err
 	}
 	if slices.ContainsFunc(out.Keys, func(k wire.Described) bool { return slices.Equal(k.ID, id) && k.Label != label }) {
-		return fault.New(fault.Conflict, "root-exists", "the token %s holds the key of a root with this name already, from another folder than %s", t.info.Label, s.f.dir).
+		return fault.New(fault.Conflict, "root-exists",
+			"the token %s holds the key of a root with this name already, from another folder than %s", t.info.Label, s.f.dir).
 			Do("continue in the folder of that ceremony; for another root, write another name into the plan")
 	}
 	return nil
@@ -179,7 +184,9 @@ func (s inToken) open(ctx context.Context, p *Plan) (_ *keys, err error) {
 			t.end()
 		}
 	}()
-	k := &keys{close: t.end, line: KeyLine{Token: strings.Join([]string{t.info.Manufacturer, t.info.Model, "serial " + t.info.Serial, "label " + t.info.Label}, ", ")}}
+	k := &keys{close: t.end,
+		line: KeyLine{Token: strings.Join([]string{t.info.Manufacturer, t.info.Model, "serial " + t.info.Serial,
+			"label " + t.info.Label}, ", ")}}
 	id, label := p.keyID("first key"), p.tokenLabel()+" "+s.f.began.Ceremony[:8]
 	if s.f.key == nil {
 		if err := s.refuseSecond(t, id, label); err != nil {
@@ -239,7 +246,8 @@ func (s inToken) second(t *token, p *Plan, label string) (crypto.Signer, string,
 		err = json.Unmarshal(file, &k)
 	}
 	if err != nil || s.f.key != nil && s.f.key.Sealed != hashOf(file) {
-		return nil, "", fault.New(fault.NotFound, "keys-missing", "%s is missing, or is not the file that the transcript names", sealedFile).Do("restore it from a copy of the folder")
+		return nil, "", fault.New(fault.NotFound, "keys-missing", "%s is missing, or is not the file that the transcript names",
+			sealedFile).Do("restore it from a copy of the folder")
 	}
 	signer, err := newTokenKey(t, k)
 	return signer, hashOf(file), err

@@ -173,7 +173,8 @@ func (t *transcript) next(l Line) ([]byte, error) {
 	l.Number, l.Previous = len(t.lines)+1, t.head
 	raw, err := json.Marshal(l)
 	if err == nil && len(t.text)+len(raw) > maxTranscript {
-		err = fault.New(fault.Exhausted, "transcript-full", "the transcript has %d MB, and no more", maxTranscript>>20).Do("begin another root")
+		err = fault.New(fault.Exhausted, "transcript-full", "the transcript has %d MB, and no more", maxTranscript>>20).
+			Do("begin another root")
 	}
 	return raw, err
 }

@@ -41,18 +41,22 @@ func Verify(dir string) (*Report, error) {
 		return nil, err
 	}
 	if r.plan == nil {
-		return nil, fault.New(fault.NotFound, "no-transcript", "there is no transcript in %s", dir).Do("name the folder of `csm ceremony run`")
+		return nil, fault.New(fault.NotFound, "no-transcript", "there is no transcript in %s", dir).
+			Do("name the folder of `csm ceremony run`")
 	}
 	if r.root == nil || !r.closed() {
-		return nil, fault.New(fault.Refused, "unfinished", "the transcript in %s ends before the root and the witnesses signed it", dir).Do("run the command that broke off again")
+		return nil, fault.New(fault.Refused, "unfinished", "the transcript in %s ends before the root and the witnesses signed it", dir).
+			Do("run the command that broke off again")
 	}
 	for name, want := range r.files() {
 		if b, err := os.ReadFile(filepath.Join(dir, name)); err != nil || !bytes.Equal(b, want) {
-			return nil, fault.New(fault.Refused, "changed-file", "%s is missing, or is not what the transcript holds", name).Do("do not use this file; `csm ceremony run` writes it again from the transcript")
+			return nil, fault.New(fault.Refused, "changed-file", "%s is missing, or is not what the transcript holds", name).
+				Do("do not use this file; `csm ceremony run` writes it again from the transcript")
 		}
 	}
 	if b, err := os.ReadFile(filepath.Join(dir, sealedFile)); err == nil && hashOf(b) != r.key.Sealed { // an auditor's copy may omit it
-		return nil, fault.New(fault.Refused, "changed-file", "%s is not the file that the transcript names", sealedFile).Do("restore it from a copy of the folder: without it the root signs nothing")
+		return nil, fault.New(fault.Refused, "changed-file", "%s is not the file that the transcript names", sealedFile).
+			Do("restore it from a copy of the folder: without it the root signs nothing")
 	}
 	out := &Report{Root: certificate.Subject(r.root), SHA256: hashOf(r.root.Raw), Rehearsal: r.began.Rehearsal, Head: r.head}
 	for _, l := range r.lines {
@@ -84,7 +88,8 @@ func (l Line) words(rehearsal bool) string {
 	if err != nil {
 		return err.Error() // unreachable: replay has parsed it
 	}
-	return fmt.Sprintf("signed %s for %s, serial %x, SHA-256 %s%s", l.file(rehearsal), certificate.Subject(c), c.SerialNumber, l.Result.SHA256, by)
+	return fmt.Sprintf("signed %s for %s, serial %x, SHA-256 %s%s", l.file(rehearsal), certificate.Subject(c),
+		c.SerialNumber, l.Result.SHA256, by)
 }
 
 func (e Event) String() string {

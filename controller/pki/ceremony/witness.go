@@ -75,7 +75,8 @@ func (p *Plan) ReadWitness(file []byte) (Witness, error) {
 			return Witness{name, key}, nil
 		}
 	}
-	return Witness{}, fault.New(fault.Refused, "no-witness", "this key belongs to no witness of the plan").Do("bring the file that `csm ceremony witness` wrote when the plan was made")
+	return Witness{}, fault.New(fault.Refused, "no-witness", "this key belongs to no witness of the plan").
+		Do("bring the file that `csm ceremony witness` wrote when the plan was made")
 }
 
 // checkSignature verifies a signature over a message by a key of any kind.

@@ -24,7 +24,8 @@ func (p *Plan) Words() (out []string) {
 	if p.rehearsal {
 		say("REHEARSAL: everything below is made with the word REHEARSAL in its name, is valid for 7 days, and opens nothing real.")
 	}
-	say("The root is named %q%s%s.", r.CommonName, inWords(", of the organization ", r.Organization), inWords(", in the country ", r.Country))
+	say("The root is named %q%s%s.", r.CommonName, inWords(", of the organization ", r.Organization),
+		inWords(", in the country ", r.Country))
 	say("It is valid from %s until %s, in UTC.", r.NotBefore.Format("2 January 2006"), r.NotAfter.Format("2 January 2006"))
 	if p.hybrid() {
 		say("It has two keys, %s and %s, and signs with both.", r.Algorithm, r.SecondAlgorithm)
@@ -32,7 +33,8 @@ func (p *Plan) Words() (out []string) {
 		say("It has one key, %s, and no post-quantum key.", r.Algorithm)
 	}
 	if f := p.Keep.File; f != nil {
-		say("The keys are in a file. Any %d of these %d custodians open it: %s.", f.Need, len(f.Custodians), strings.Join(f.Custodians, ", "))
+		say("The keys are in a file. Any %d of these %d custodians open it: %s.", f.Need, len(f.Custodians),
+			strings.Join(f.Custodians, ", "))
 	} else {
 		say("The key is in the token %q, and the PIN opens it. The library is %s.", p.Keep.Token.Label, p.Keep.Token.Module)
 	}
@@ -85,9 +87,11 @@ func (t Trial) Words() string {
 	switch {
 	case t.Certificate != nil:
 		c := t.Certificate
-		return fmt.Sprintf("%s: a certificate for %s, valid until %s, key %x", t.Name, certificate.Subject(c), c.NotAfter.Format(time.DateOnly), sha256.Sum256(c.RawSubjectPublicKeyInfo))
+		return fmt.Sprintf("%s: a certificate for %s, valid until %s, key %x", t.Name, certificate.Subject(c),
+			c.NotAfter.Format(time.DateOnly), sha256.Sum256(c.RawSubjectPublicKeyInfo))
 	case t.List != nil:
-		return fmt.Sprintf("%s: revocation list %d with %d certificates, valid until %s", t.Name, t.List.Number, len(t.List.RevokedCertificateEntries), t.List.NextUpdate.Format(time.DateOnly))
+		return fmt.Sprintf("%s: revocation list %d with %d certificates, valid until %s", t.Name, t.List.Number,
+			len(t.List.RevokedCertificateEntries), t.List.NextUpdate.Format(time.DateOnly))
 	}
 	return t.Name + ": signed already, in a session that broke off"
 }

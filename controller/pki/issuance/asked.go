@@ -37,7 +37,7 @@ func usagesAsked(value []byte) string {
 	return strings.Join(out, ", ")
 }
 
-// asksToServe says whether a request asks for the certificate of a server.
+// asksToServe reports whether a request asks for the certificate of a server.
 func asksToServe(r *x509.CertificateRequest) bool {
 	for _, e := range r.Extensions {
 		if e.Id.Equal(oidExtKeyUsage) {
@@ -47,7 +47,8 @@ func asksToServe(r *x509.CertificateRequest) bool {
 	return false
 }
 
-// keyUsage of a leaf: a key of ML-KEM encrypts and does nothing else (RFC 9935, 5). The RSA key of a server may also decrypt the secret of old TLS versions. A client's may not (RFC 5280, 4.2.1.12).
+// keyUsage of a leaf: a key of ML-KEM encrypts and does nothing else (RFC 9935, 5). The RSA key of a server may also
+// decrypt the secret of old TLS versions. A client's may not (RFC 5280, 4.2.1.12).
 func keyUsage(public crypto.PublicKey, t Template) x509.KeyUsage {
 	if receives(public) {
 		return x509.KeyUsageKeyEncipherment

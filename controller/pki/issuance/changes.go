@@ -26,11 +26,16 @@ type Change struct {
 
 // changes compares a request of a person with the certificate that it gets, but for the validity, which the issuer decides.
 func (o order) changes() []Change {
-	out := subjectChanges(o.wish.request.Subject.Names, o.subject)
-	if left := o.names.Missing(o.wish.names); !left.Empty() {
+	out := subjectChanges(o.parsedRequest.request.Subject.Names, o.subject)
+	for i, c := range out {
+		if o.onlyCommonName && !strings.HasPrefix(c.Asked, "CN=") {
+			out[i].Reason = "the owner of an application chooses only the common name"
+		}
+	}
+	if left := o.names.Missing(o.parsedRequest.names); !left.Empty() {
 		out = append(out, Change{"names", left.String(), "", "template " + o.template.Name + " leaves them out"})
 	}
-	for _, e := range o.wish.request.Extensions {
+	for _, e := range o.parsedRequest.request.Extensions {
 		switch {
 		case e.Id.Equal(oidSubjectAltName):
 			for _, n := range otherNames(e.Value) {
@@ -41,14 +46,15 @@ func (o order) changes() []Change {
 				out = append(out, Change{"usages", asked, issued, "the usages of profile " + o.template.Name})
 			}
 		case e.Id.Equal(oidKeyUsage):
-			if asked, issued := keyUsageAsked(e.Value), strings.Join(certificate.KeyUsageNames(keyUsage(o.wish.public, o.template)), ", "); asked != issued {
+			if asked, issued := keyUsageAsked(e.Value), strings.Join(certificate.KeyUsageNames(keyUsage(o.parsedRequest.public,
+				o.template)), ", "); asked != issued {
 				out = append(out, Change{"keyUsage", asked, issued, "what TLS needs with this kind of key"})
 			}
 		case e.Id.Equal(oidBasic):
 			if ca, _ := asksForCA(e.Value); ca {
 				out = append(out, Change{"extension", "CA:TRUE", "CA:FALSE", "CA certificates are made with `csm ca`"})
 			}
-		case e.Id.Equal(oidSubjectKeyID): // names the key, and is computed anew
+		case e.Id.Equal(oidSubjectKeyID): // identifies the key, and is computed here
 		default:
 			out = append(out, Change{"extension", extensionName(e.Id), "", "not supported"})
 		}
@@ -81,14 +87,16 @@ func subjectChanges(asked []pkix.AttributeTypeAndValue, subject pkix.Name) (out 
 		if a.Value == "" || slices.ContainsFunc(issued, same) {
 			continue
 		}
-		c := Change{Field: "subject", Asked: attributeText(a), Reason: "the subject carries CN, O, OU, C, ST and L within the lengths of RFC 5280"}
+		c := Change{Field: "subject", Asked: attributeText(a),
+			Reason: "the subject carries CN, O, OU, C, ST and L within the lengths of RFC 5280"}
 		if a.Type.Equal(oidCommonName) && subject.CommonName != "" {
 			c.Issued = "CN=" + subject.CommonName
 		}
 		if text, ok := a.Value.(string); ok && a.Type.Equal(oidCommonName) {
 			c.Reason = "another common name was given"
 			if utf8.RuneCountInString(text) > maxCommonName {
-				c.Reason = fmt.Sprintf("a common name has at most %d characters; the name is among the DNS names, where it counts", maxCommonName)
+				c.Reason = fmt.Sprintf("a common name has at most %d characters; the name is among the DNS names, where it counts",
+					maxCommonName)
 			}
 		}
 		out = append(out, c)
@@ -97,8 +105,9 @@ func subjectChanges(asked []pkix.AttributeTypeAndValue, subject pkix.Name) (out 
 }
 
 // attributeNames are those that people write and that pkix does not know.
-var attributeNames = map[string]string{"0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID", "1.2.840.113549.1.9.1": "emailAddress",
-	"2.5.4.4": "SN", "2.5.4.12": "title", "2.5.4.42": "GN"}
+var attributeNames = map[string]string{"0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID",
+	"1.2.840.113549.1.9.1": "emailAddress",
+	"2.5.4.4":              "SN", "2.5.4.12": "title", "2.5.4.42": "GN"}
 
 func attributeText(a pkix.AttributeTypeAndValue) string {
 	if name, ok := attributeNames[a.Type.String()]; ok {
@@ -147,8 +156,10 @@ func usageNames(list []x509.ExtKeyUsage) string {
 }
 
 func extensionName(id asn1.ObjectIdentifier) string {
-	known := map[string]string{"2.5.29.32": "certificatePolicies", "1.3.6.1.5.5.7.1.24": "tlsfeature", "2.16.840.1.113730.1.13": "nsComment", "2.16.840.1.113730.1.1": "nsCertType",
-		"1.3.6.1.4.1.311.20.2": "certificate template name", "1.3.6.1.4.1.311.21.7": "certificate template", "1.3.6.1.4.1.311.21.10": "application policies",
+	known := map[string]string{"2.5.29.32": "certificatePolicies", "1.3.6.1.5.5.7.1.24": "tlsfeature",
+		"2.16.840.1.113730.1.13": "nsComment", "2.16.840.1.113730.1.1": "nsCertType",
+		"1.3.6.1.4.1.311.20.2": "certificate template name", "1.3.6.1.4.1.311.21.7": "certificate template",
+		"1.3.6.1.4.1.311.21.10": "application policies",
 		"1.2.840.113549.1.9.15": "S/MIME capabilities", "2.5.29.31": "crlDistributionPoints", "1.3.6.1.5.5.7.1.1": "authorityInfoAccess"}
 	if n, ok := known[id.String()]; ok {
 		return n

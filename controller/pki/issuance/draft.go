@@ -31,7 +31,8 @@ const (
 	replayFor = 10 * time.Second
 )
 
-// SetRules records a draft, which applies from then on. It refuses one by which a node that has a certificate now could not renew it.
+// SetRules records a draft, which applies from then on. It refuses a draft that would stop a node from renewing its
+// certificate.
 func (s *Issuance) SetRules(ctx context.Context, d Draft) (uint32, error) {
 	var exists policy.Exists
 	var lookup error
@@ -73,7 +74,7 @@ func (s *Issuance) exists(ctx context.Context, tenant, kind, name string) (bool,
 	return err == nil && b.Template(name) != nil, err
 }
 
-// nodesRenew compares a book with the one that applies: what that refuses too is not the draft's doing.
+// nodesRenew compares a draft with the current rules, and ignores refusals that the current rules cause too.
 func (s *Issuance) nodesRenew(ctx context.Context, draft *rules.Book) error {
 	now, err := s.options.Rules.For(ctx, draft.Tenant)
 	if err != nil {
@@ -98,7 +99,8 @@ func (s *Issuance) nodesRenew(ctx context.Context, draft *rules.Book) error {
 	if stuck == 0 {
 		return nil
 	}
-	return fault.New(fault.Refused, "stops-renewals", "%d of %d certificates of nodes could not be renewed any more. %s: %s", stuck, len(all), resource.Short(first.Certificate.Node), first.Verdict.Message).
+	return fault.New(fault.Refused, "stops-renewals", "%d of %d certificates of nodes could not be renewed any more. %s: %s",
+		stuck, len(all), resource.Short(first.Certificate.Node), first.Verdict.Message).
 		Do("except nodes (when: node.name == \"\"), or repeat it with --force")
 }
 

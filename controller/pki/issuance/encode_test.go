@@ -29,8 +29,10 @@ func issuerOf(t testing.TB, alg algorithm.Key) (*x509.Certificate, crypto.Signer
 		t.Fatal(err)
 	}
 	now := time.Now().Truncate(time.Second)
-	tmpl := &x509.Certificate{SerialNumber: big.NewInt(7), Subject: pkix.Name{CommonName: "Issuing CA", Organization: []string{"Müller & Söhne"}},
-		NotBefore: now, NotAfter: now.AddDate(40, 0, 0), IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, SubjectKeyId: bytes.Repeat([]byte{9}, 20)}
+	tmpl := &x509.Certificate{SerialNumber: big.NewInt(7),
+		Subject:   pkix.Name{CommonName: "Issuing CA", Organization: []string{"Müller & Söhne"}},
+		NotBefore: now, NotAfter: now.AddDate(40, 0, 0), IsCA: true, BasicConstraintsValid: true,
+		KeyUsage: x509.KeyUsageCertSign, SubjectKeyId: bytes.Repeat([]byte{9}, 20)}
 	der, err := x509.CreateCertificate(rand.Reader, tmpl, tmpl, key.Public(), key)
 	if err != nil {
 		t.Fatal(err)
@@ -49,8 +51,9 @@ func TestLeavesAreEncodedAsCryptoX509Does(t *testing.T) {
 	high := new(big.Int).Lsh(big.NewInt(0xff), 120) // its first bit is set: DER adds a byte
 	now := time.Date(2026, 3, 1, 12, 30, 0, 0, time.FixedZone("here", 3600))
 	plain := x509.Certificate{SerialNumber: long, Subject: pkix.Name{CommonName: "n1.example", Organization: []string{"default"}},
-		NotBefore: now, NotAfter: now.AddDate(0, 3, 0), KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: both, BasicConstraintsValid: true,
-		SubjectKeyId: bytes.Repeat([]byte{3}, 20), DNSNames: []string{"n1.example"}}
+		NotBefore: now, NotAfter: now.AddDate(0, 3, 0), KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: both,
+		BasicConstraintsValid: true,
+		SubjectKeyId:          bytes.Repeat([]byte{3}, 20), DNSNames: []string{"n1.example"}}
 	variants := map[string]func(*x509.Certificate){
 		"plain":        func(*x509.Certificate) {},
 		"high serial":  func(c *x509.Certificate) { c.SerialNumber = high },
@@ -78,7 +81,8 @@ func TestLeavesAreEncodedAsCryptoX509Does(t *testing.T) {
 			i.Point(c)
 		},
 		"points and a responder": func(c *x509.Certificate) {
-			i := authority.Issuer{PublicID: "x", Shards: 8, BaseURLs: []string{"http://csm1.example:9643", "http://csm2.example:9643"}, Responder: true}
+			i := authority.Issuer{PublicID: "x", Shards: 8,
+				BaseURLs: []string{"http://csm1.example:9643", "http://csm2.example:9643"}, Responder: true}
 			i.Point(c)
 		},
 		"many names": func(c *x509.Certificate) {
@@ -157,9 +161,12 @@ func BenchmarkRehearsal(b *testing.B) {
 	}
 	names := certificate.Names{DNS: []string{"n1.bench.example"}}
 	tmpl := &x509.Certificate{SerialNumber: serial, Subject: pkix.Name{CommonName: "n1.bench.example", Organization: []string{"default"}},
-		NotBefore: now.Add(-10 * time.Minute), NotAfter: now.Add(30 * day), KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: clientOnly,
-		BasicConstraintsValid: true, SubjectKeyId: bytes.Repeat([]byte{3}, 20), DNSNames: names.DNS, SignatureAlgorithm: x509.ECDSAWithSHA384}
-	e := expected{template: appTemplate, names: names, spki: issuer.RawSubjectPublicKeyInfo, now: now, issuer: issuer, signature: tmpl.SignatureAlgorithm}
+		NotBefore: now.Add(-10 * time.Minute), NotAfter: now.Add(30 * day), KeyUsage: x509.KeyUsageDigitalSignature,
+		ExtKeyUsage:           clientOnly,
+		BasicConstraintsValid: true, SubjectKeyId: bytes.Repeat([]byte{3}, 20), DNSNames: names.DNS,
+		SignatureAlgorithm: x509.ECDSAWithSHA384}
+	e := expected{template: appTemplate, names: names, spki: issuer.RawSubjectPublicKeyInfo, now: now, issuer: issuer,
+		signature: tmpl.SignatureAlgorithm}
 	how, l := schemeOf(tmpl.SignatureAlgorithm), newLinter()
 	b.ReportAllocs()
 	for b.Loop() {
@@ -167,7 +174,7 @@ func BenchmarkRehearsal(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		der, err := assemble(tbs, how.Identifier, unfit())
+		der, err := assemble(tbs, how.Identifier, dummySignature())
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// wish is what a certificate request asks for, once everything about it was checked that needs no state but its proof of possession.
-type wish struct {
+// parsedRequest is a certificate request that has passed all stateless checks except the proof of possession.
+type parsedRequest struct {
 	request   *x509.CertificateRequest
 	proved    bool
 	public    crypto.PublicKey
@@ -26,8 +26,8 @@ type wish struct {
 	possession func() error
 }
 
-// wished is what a request asks for, by a CSR or by the bare key of a receiver.
-func (s *Issuance) wished(r *Request) (*wish, error) {
+// parseRequest reads a request from its CSR, or from the bare key of an ML-KEM receiver.
+func (s *Issuance) parseRequest(r *Request) (*parsedRequest, error) {
 	if r.Key == nil {
 		return s.examine(r.CSR)
 	}
@@ -35,11 +35,12 @@ func (s *Issuance) wished(r *Request) (*wish, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &wish{request: &x509.CertificateRequest{}, public: key, spki: r.Key, algorithm: key.Algorithm(), possession: r.Possession}, nil
+	return &parsedRequest{request: &x509.CertificateRequest{}, public: key, spki: r.Key, algorithm: key.Algorithm(),
+		possession: r.Possession}, nil
 }
 
 // examine reads a request from outside: size, form, key floor, names in normal form.
-func (s *Issuance) examine(csr []byte) (*wish, error) {
+func (s *Issuance) examine(csr []byte) (*parsedRequest, error) {
 	r, err := certificate.ReadRequest(csr)
 	if err != nil {
 		return nil, err
@@ -58,11 +59,12 @@ func (s *Issuance) examine(csr []byte) (*wish, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &wish{request: r, public: r.PublicKey, spki: r.RawSubjectPublicKeyInfo, algorithm: alg, names: names, subject: r.Subject.CommonName}, nil
+	return &parsedRequest{request: r, public: r.PublicKey, spki: r.RawSubjectPublicKeyInfo, algorithm: alg, names: names,
+		subject: r.Subject.CommonName}, nil
 }
 
-// prove refuses a request whose key the requester does not hold. It does so once, whatever is tried again.
-func (w *wish) prove() error {
+// prove refuses a request whose key the requester does not hold. Retries reuse the result.
+func (w *parsedRequest) prove() error {
 	if w.proved {
 		return nil
 	}
@@ -76,17 +78,18 @@ func (w *wish) prove() error {
 }
 
 // grant decides the names of the certificate: exactly the allowed ones, and a request may not ask for any other.
-func grant(wished, allowed certificate.Names, fromCSR bool) (certificate.Names, error) {
+func grant(parseRequest, allowed certificate.Names, fromCSR bool) (certificate.Names, error) {
 	if fromCSR && allowed.Empty() {
-		return wished, nil
+		return parseRequest, nil
 	}
 	allowed, err := allowed.Normalise()
 	if err != nil {
 		return certificate.Names{}, err
 	}
-	if !allowed.Contains(wished) {
-		return certificate.Names{}, fault.New(fault.Refused, "name-not-allowed", "the request contains %.300s, which is not a name of this node or application",
-			allowed.Missing(wished)).Do("ask for no names, or set the node's names with `csm node`")
+	if !allowed.Contains(parseRequest) {
+		return certificate.Names{}, fault.New(fault.Refused, "name-not-allowed",
+			"the request contains %.300s, which is not a name of this node or application",
+			allowed.Missing(parseRequest)).Do("ask for no names, or set the node's names with `csm node`")
 	}
 	return allowed, nil
 }
@@ -95,30 +98,34 @@ const maxCommonName = 64 // ub-common-name, RFC 5280, A.1
 
 func (r *Request) check(t Template) error {
 	if len(r.RequestID) > 64 || (r.RequestID == "" && t.NeedsNode) {
-		return fault.New(fault.Invalid, "bad-request-id", "a request id has 1 to 64 bytes; only requests for applications may omit it").Do("use a fresh UUID, and the same one when asking again")
+		return fault.New(fault.Invalid, "bad-request-id", "a request id has 1 to 64 bytes; only requests for applications may omit it").
+			Do("use a fresh UUID, and the same one when asking again")
 	}
 	if resource.Segment(r.Authority, "tenants") != r.Tenant || r.Tenant == "" {
-		return fault.New(fault.Refused, "wrong-tenant", "%.200s is not an authority of tenant %.63q", r.Authority, r.Tenant).Do("use an authority of the same tenant")
+		return fault.New(fault.Refused, "wrong-tenant", "%.200s is not an authority of tenant %.63q", r.Authority, r.Tenant).
+			Do("use an authority of the same tenant")
 	}
 	if r.Node != "" && resource.Segment(r.Node, "tenants") != r.Tenant {
 		return fault.New(fault.Refused, "wrong-tenant", "%.200s is not a node of tenant %.63q", r.Node, r.Tenant)
 	}
 	if t.NeedsNode && r.Node == "" {
-		return fault.New(fault.Invalid, "no-node", "template %s needs a node", t.Name).Do("use template application or server for what is not a node")
+		return fault.New(fault.Invalid, "no-node", "template %s needs a node", t.Name).
+			Do("use template application or server for what is not a node")
 	}
 	if (t.Name == probeTemplate.Name) != (r.Task != "") {
 		return fault.New(fault.Invalid, "no-task", "a probe is for a task, and nothing else is").Do("ask through the agents' protocol")
 	}
 	if utf8.RuneCountInString(r.Subject) > maxCommonName ||
 		strings.ContainsFunc(r.Subject, func(c rune) bool { return c < ' ' || c == 0x7f || c == 0xFFFD }) {
-		return fault.New(fault.Invalid, "bad-subject", "the common name is longer than %d characters or holds control characters", maxCommonName).Do("use a shorter one; names belong among the DNS names")
+		return fault.New(fault.Invalid, "bad-subject", "the common name is longer than %d characters or holds control characters",
+			maxCommonName).Do("use a shorter one; names belong among the DNS names")
 	}
 	return nil
 }
 
-// complete takes from the request what its caller left open. A host name that is too long for a common name is left to the DNS names: keytool
-// and others write it in both places.
-func (r *Request) complete(w *wish) {
+// complete takes from the request what its caller left open. A host name that is too long for a common name is left to
+// the DNS names: keytool and others write it in both places.
+func (r *Request) complete(w *parsedRequest) {
 	if r.Subject == "" {
 		r.Subject = w.subject
 		if len(r.Subject) > maxCommonName && w.names.Contains(certificate.Names{DNS: []string{r.Subject}}) {
@@ -153,7 +160,8 @@ func (r *Request) commonName(n certificate.Names) string {
 
 func checkHost(t Template, n certificate.Names, cn string) error {
 	if t.NeedsHost && len(n.DNS)+len(n.IPs) == 0 {
-		return fault.New(fault.Refused, "no-names", "the certificate of a node needs a DNS name or an address").Do("set them with `csm node`")
+		return fault.New(fault.Refused, "no-names", "the certificate of a node needs a DNS name or an address").
+			Do("set them with `csm node`")
 	}
 	if n.Empty() && cn == "" {
 		return fault.New(fault.Invalid, "no-names", "the certificate would contain no name").Do("give a subject or names")

@@ -14,10 +14,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// IssueIdentity signs a system identity (30 days, the SPIFFE ID as its only name) under the system CA, through the same
-// door and recorded like all others. chain is DER, leaf first; bundle are the system CAs to trust. Servers send both,
-// so that who holds only the pin of the system CA can check the whole.
-func (s *Issuance) IssueIdentity(ctx context.Context, id identity.ID, csr []byte, actor, requestID string) (chain, bundle [][]byte, err error) {
+// IssueIdentity signs and records a system identity under the system CA. It is valid for 30 days, and the SPIFFE ID is
+// its only name. chain is DER, leaf first, and bundle holds the system CAs to trust. Servers send both, so that a
+// client with only the pin can verify the chain.
+func (s *Issuance) IssueIdentity(ctx context.Context, id identity.ID, csr []byte,
+	actor, requestID string) (chain, bundle [][]byte, err error) {
 	began := s.clock.Now()
 	issued, err := s.issueIdentity(ctx, id, csr, actor, requestID)
 	s.observe("identity", err, began)
@@ -37,7 +38,8 @@ func (s *Issuance) issueIdentity(ctx context.Context, id identity.ID, csr []byte
 		return nil, err
 	}
 	if requestID == "" || len(requestID) > 64 {
-		return nil, fault.New(fault.Invalid, "bad-request-id", "a request id has 1 to 64 bytes").Do("use a fresh UUID, and the same one when asking again")
+		return nil, fault.New(fault.Invalid, "bad-request-id", "a request id has 1 to 64 bytes").
+			Do("use a fresh UUID, and the same one when asking again")
 	}
 	td, err := s.authorities.TrustDomain(ctx)
 	if err != nil {
@@ -70,9 +72,11 @@ func (s *Issuance) issueIdentity(ctx context.Context, id identity.ID, csr []byte
 	if len(cn) > maxCommonName {
 		cn = cn[:maxCommonName]
 	}
-	o := order{template: t, wish: w, names: names, authority: authority.SystemName, actor: actor, reason: "identity of " + string(id.Kind) + " " + id.Path,
-		subject: pkix.Name{CommonName: cn, OrganizationalUnit: []string{string(id.Kind)}, Organization: []string{"Cassandra Security Manager"}},
-		record:  &clusterv1.RecordCertificate{RequestId: requestID, Scope: id.String(), Identity: id.String(), Incarnation: incarnation}}
+	o := order{template: t, parsedRequest: w, names: names, authority: authority.SystemName, actor: actor,
+		reason: "identity of " + string(id.Kind) + " " + id.Path,
+		subject: pkix.Name{CommonName: cn, OrganizationalUnit: []string{string(id.Kind)},
+			Organization: []string{"Cassandra Security Manager"}},
+		record: &clusterv1.RecordCertificate{RequestId: requestID, Scope: id.String(), Identity: id.String(), Incarnation: incarnation}}
 	issued, err := s.produce(ctx, o)
 	if err != nil || !issued.Repeated {
 		return issued, err
@@ -81,7 +85,7 @@ func (s *Issuance) issueIdentity(ctx context.Context, id identity.ID, csr []byte
 	if err != nil || signing.Name == issued.Issuer {
 		return issued, err
 	}
-	// The answer that was lost is of a root that signs no more, and soon nobody may trust: it is another request now.
+	// The lost answer came from a root that no longer signs and may soon be untrusted, so treat this as a new request.
 	sum := sha256.Sum256([]byte(requestID + " " + signing.Name))
 	o.record.RequestId = hex.EncodeToString(sum[:20])
 	return s.produce(ctx, o)

@@ -1,10 +1,10 @@
-// Package issuance is the one door through which a leaf certificate is signed: request -> template -> names -> lint with a
-// throw-away key -> sign -> verify -> record -> hand out. It owns the templates and the rules of what may be signed,
-// and keeps no state: the record belongs to the ledger.
+// Package issuance signs every leaf certificate: request -> template -> names -> lint with a throwaway key -> sign ->
+// verify -> record -> hand out. It holds the built-in templates and the rules for signing. It keeps no state, because
+// the ledger holds the record.
 //
-// It refuses every name that its caller did not allow, keys below the floor, requests without proof of possession,
-// lives that outlast the issuer. Its invariant: what is handed out was recorded by Apply before, and what Apply refused
-// is thrown away. Who may ask, and which names are a node's, is decided by the callers and by the Guards in Apply.
+// It refuses names that its caller did not allow, weak keys, requests without proof of possession, and lifetimes beyond
+// the issuer's. A certificate is handed out only after Apply has recorded it. The callers and the guards in Apply
+// decide who may ask, and which names belong to a node.
 package issuance
 
 import (
@@ -33,24 +33,25 @@ type Request struct {
 	// RequestID makes a repeat safe: the same id with the same key, for the same node, returns the recorded certificate. At most
 	// 64 bytes; empty for an application whose caller cannot repeat.
 	RequestID string
-	// Actor who asks: a SPIFFE ID or name.
+	// Actor is the requester's SPIFFE ID or name.
 	Actor  string
 	Reason string
 	Tenant string
 	// Authority is a full resource name; Region prefers one of its issuers.
 	Authority, Region string
-	// Template is "node", "application", "server", "probe", or one of the tenant's own. Empty, with FromCSR, it is "server" when the request asks for the usage of a
-	// server, else "application".
+	// Template is "node", "application", "server", "probe", or one of the tenant's own. Empty, with FromCSR, it is
+	// "server" when the request asks for the usage of a server, else "application".
 	Template string
 	// CSR is a PKCS#10 request, DER, at most 16 KiB. Its key counts; each of its names must be one of Names.
 	CSR []byte
-	// Key is a SubjectPublicKeyInfo in place of CSR, for a key of ML-KEM, which cannot sign one. Possession refuses who does not hold it.
+	// Key is a SubjectPublicKeyInfo that replaces CSR for an ML-KEM key, which cannot sign. Possession checks that the
+	// requester holds it.
 	Key        []byte
 	Possession func() error
 	// Names are what the certificate carries: exactly these.
 	Names certificate.Names
-	// FromCSR takes the names that the request asks for when Names is empty, its common name when Subject is, and the rest of its subject:
-	// for a caller who may ask for any name.
+	// FromCSR takes the names from the CSR if Names is empty, the common name if Subject is empty, and the rest of the
+	// subject. Set it only for a caller who may ask for any name.
 	FromCSR bool
 	// Subject is the common name, at most 64 bytes; the node's id, else the first name, when empty.
 	Subject string
@@ -64,11 +65,25 @@ type Request struct {
 	// Validity is the template's when zero. Below 24 h is refused; it is cut at the issuer's end.
 	Validity time.Duration
 	Zone     string
-	// Due is when the certificate that this one replaces ends, for its place before a signer of known rate; zero: it is needed now,
-	// because there is none or it must not be relied on.
+	// Due is when the replaced certificate expires, which sets the priority in the signer's queue. Zero means now:
+	// there is no such certificate, or it cannot be trusted.
 	Due time.Time
-	// Examined is called, if it is not nil, when the request was found lawful: what follows may wait, for a turn, a key, the log.
+	// Permit, if not nil, may refuse the certificate once its names are final.
+	Permit func(Granted) error
+	// OnlyCommonName ignores the rest of the CSR's subject, because servers map its attributes to roles.
+	OnlyCommonName bool
+	// Examined, if not nil, is called once the request has passed its checks. The remaining steps may wait for the
+	// signer or the log.
 	Examined func()
+
+	// rehearsedAt is set by Rehearse.
+	rehearsedAt time.Time
+}
+
+// Granted is what a certificate will say, after the tenant's template has been applied.
+type Granted struct {
+	Names                           certificate.Names
+	CommonName, Authority, Template string
 }
 
 // Issued is a recorded certificate.
@@ -85,7 +100,7 @@ type Issued struct {
 	RenewAt time.Time
 	// Repeated: the same request had been answered before.
 	Repeated bool
-	// Record is what the ledger keeps of it, so that nobody reads back what was just written; nil when Repeated.
+	// Record is the ledger's entry, which saves the caller a read. It is nil if Repeated.
 	Record *ledger.Certificate
 	// Changes are what differs from the request, for a Request with FromCSR.
 	Changes []Change
@@ -122,7 +137,7 @@ type Options struct {
 	AllowBenchmark bool
 	// Observe is told of each request: the template, the fault's reason ("" for success) and how long it took.
 	Observe func(template, reason string, took time.Duration)
-	// Turns is the line before the signer; nil: there is none.
+	// Turns is the signer's queue, or nil if there is none.
 	Turns *signqueue.Queue
 	// Rules are the templates and policies of tenants, and Facts what policies can name; nil: the built-in templates alone.
 	Rules *rules.Rulebooks
@@ -137,21 +152,21 @@ type Issuance struct {
 	rand        io.Reader
 	options     Options
 	linter      *linter
-	// verified holds what the chain above an issuer permits (*certificate.Limits), by the fingerprint of the issuer's certificate, once that
-	// chain was verified on this controller.
+	// verified caches the *certificate.Limits of each verified issuer chain, by the issuer's fingerprint.
 	verified sync.Map
 	// refusals is the log of what templates and policies refuse.
 	refusals *slog.Logger
-	// room is for who examines a request: thousands that come at once must not take the processor from what applies the log.
+	// room limits concurrent checks of requests, so that a burst cannot starve the goroutine that applies the log.
 	room chan struct{}
 }
 
-// New makes the door. rand gives serial numbers and renewal times.
+// New returns an Issuance. rand provides serial numbers and renewal times.
 func New(authorities Authorities, log state.Log, clock clockwork.Clock, rand io.Reader, o Options) *Issuance {
 	if o.AllowBenchmark {
 		algorithm.AllowBenchmark()
 	}
-	return &Issuance{authorities: authorities, log: log, clock: clock, rand: rand, options: o, linter: newLinter(), refusals: slog.New(slog.DiscardHandler), room: make(chan struct{}, 2*runtime.GOMAXPROCS(0))}
+	return &Issuance{authorities: authorities, log: log, clock: clock, rand: rand, options: o, linter: newLinter(),
+		refusals: slog.New(slog.DiscardHandler), room: make(chan struct{}, 2*runtime.GOMAXPROCS(0))}
 }
 
 // Report has refusals of templates and policies logged. It is called before the first request.

@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/signqueue"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -45,8 +46,8 @@ func (s *Issuance) issue(ctx context.Context, r *Request) (*Issued, error) {
 	var o order
 	var out *Issued
 	var err error
-	for attempt := 0; attempt == 0 || s.ruledAnew(ctx, o, err, attempt); attempt++ {
-		err = s.examining(ctx, func() (err error) {
+	for attempt := 0; attempt == 0 || s.rulesChanged(ctx, o, err, attempt); attempt++ {
+		err = s.limitCPU(ctx, func() (err error) {
 			o, err = s.order(ctx, r)
 			return err
 		})
@@ -64,8 +65,8 @@ func (s *Issuance) issue(ctx context.Context, r *Request) (*Issued, error) {
 	return out, err
 }
 
-// examining does what costs a processor; few do at a time.
-func (s *Issuance) examining(ctx context.Context, do func() error) error {
+// limitCPU runs CPU-heavy work, a few calls at a time.
+func (s *Issuance) limitCPU(ctx context.Context, do func() error) error {
 	select {
 	case s.room <- struct{}{}:
 	case <-ctx.Done():
@@ -91,7 +92,7 @@ func (s *Issuance) Validate(ctx context.Context, r Request) (*Preview, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := o.wish.prove(); err != nil {
+	if err := o.parsedRequest.prove(); err != nil {
 		return nil, err
 	}
 	i, err := s.authorities.IssuerFor(ctx, o.authority, o.region)
@@ -118,7 +119,7 @@ func (s *Issuance) Validate(ctx context.Context, r Request) (*Preview, error) {
 
 // order checks all that needs no issuer, but the proof of possession. It completes what the request decides.
 func (s *Issuance) order(ctx context.Context, r *Request) (order, error) {
-	w, err := s.wished(r)
+	w, err := s.parseRequest(r)
 	if err != nil {
 		return order{}, err
 	}
@@ -152,16 +153,17 @@ func (s *Issuance) order(ctx context.Context, r *Request) (order, error) {
 	subject := pkix.Name{CommonName: cn, Organization: []string{r.Tenant}}
 	scope := r.Node
 	if scope == "" {
-		scope = resource.Tenant(r.Tenant) + "/" + t.Name + "/" + cmp.Or(cn, certificate.Hex(certificate.Fingerprint([]byte(names.String()))))
-		if r.FromCSR {
+		scope = resource.Tenant(r.Tenant) + "/" + t.Name + "/" +
+			cmp.Or(cn, certificate.Hex(certificate.Fingerprint([]byte(names.String()))))
+		if r.FromCSR && !r.OnlyCommonName {
 			subject = subjectOf(w.request.Subject.Names, cn, r.Tenant)
 		}
 	}
 	if t.Name == probeTemplate.Name { // counted apart: proving neighbours must not use up a node's own certificates
 		scope += "/probes"
 	}
-	o := order{template: t, wish: w, names: names, authority: r.Authority, region: r.Region, validity: r.Validity, due: r.Due,
-		subject: subject, actor: r.Actor, reason: r.Reason,
+	o := order{template: t, parsedRequest: w, names: names, authority: r.Authority, region: r.Region, validity: r.Validity, due: r.Due,
+		subject: subject, onlyCommonName: r.OnlyCommonName, actor: r.Actor, reason: r.Reason, past: past{at: r.rehearsedAt},
 		record: &clusterv1.RecordCertificate{RequestId: r.RequestID, Scope: scope, Tenant: r.Tenant, Zone: r.Zone, Node: r.Node,
 			Incarnation: r.Incarnation, Store: r.Store, Claim: r.Claim, Task: r.Task}}
 	if r.FromCSR {
@@ -172,20 +174,23 @@ func (s *Issuance) order(ctx context.Context, r *Request) (order, error) {
 	if err = s.rule(ctx, book, own, &o); err == nil {
 		err = s.checkIdentities(ctx, &o)
 	}
+	if err == nil && r.Permit != nil {
+		err = r.Permit(Granted{Names: o.names, CommonName: o.subject.CommonName, Authority: o.authority, Template: o.template.Name})
+	}
 	if r.Key != nil { // no usage of TLS goes with a key that only encrypts (RFC 5280, 4.2.1.12)
 		o.template.Usages = nil
 	}
 	return o, err
 }
 
-// recordable asks the state what it would say to this certificate without one being signed: the hourly cap and compromised keys are its own.
+// recordable checks the hourly cap and compromised keys against the state, without signing.
 func (s *Issuance) recordable(ctx context.Context, o order, i *authority.Issuer) error {
 	serial, err := certificate.Serial(s.rand)
 	if err != nil {
 		return fault.Wrap(err, fault.Internal, "randomness", "no random bytes for a serial number")
 	}
 	c := o.record
-	spki, parent := sha256.Sum256(o.wish.spki), certificate.Fingerprint(i.Certificate.Raw)
+	spki, parent := sha256.Sum256(o.parsedRequest.spki), certificate.Fingerprint(i.Certificate.Raw)
 	c.Der, c.Serial, c.Issuer, c.IssuerSha256, c.KeySha256, c.HourlyCap = serial.Bytes(), serial.Bytes(), i.Name, parent[:], spki[:], s.cap(o.template)
 	_, err = s.log.Propose(state.OnlyTry(ctx), state.Proposal{Command: c, Actor: o.actor, Tenant: c.Tenant, Zone: c.Zone})
 	if errors.Is(err, state.ErrTried) {
@@ -197,9 +202,10 @@ func (s *Issuance) recordable(ctx context.Context, o order, i *authority.Issuer)
 // order is a request that was found lawful.
 type order struct {
 	template          Template
-	wish              *wish
+	parsedRequest     *parsedRequest
 	names             certificate.Names
 	subject           pkix.Name
+	onlyCommonName    bool
 	authority, region string
 	validity          time.Duration
 	due               time.Time
@@ -209,14 +215,14 @@ type order struct {
 	above int
 	// extensions are those of the tenant's template.
 	extensions []pkix.Extension
-	// past is set where the order stands for a certificate that was issued.
+	// past is set if the order replays an issued certificate. A rehearsal sets only its time.
 	past
 	// unreached are issuers whose key was out of reach for this order.
 	unreached map[string]bool
 }
 
-// produce signs, records and hands out. An issuer that was retired meanwhile, or a serial that is taken, costs another try. Where the key of an
-// issuer is out of reach another issuer signs; without another one it gets some seconds to come back.
+// produce signs, records and returns the certificate. It retries if the issuer was retired meanwhile or the serial is
+// taken. If an issuer's key is unreachable, it uses another issuer, or waits a few seconds if there is none.
 func (s *Issuance) produce(ctx context.Context, o order) (*Issued, error) {
 	o.unreached = map[string]bool{}
 	for attempt := 0; ; attempt++ {
@@ -253,13 +259,16 @@ func (s *Issuance) attempt(ctx context.Context, o order) (*Issued, error) {
 	for _, c := range chain {
 		o.above += len(c.Raw)
 	}
+	queued := time.Now()
 	done, err := s.options.Turns.Take(ctx, o.turn())
+	tracing.Waited(ctx, "wait for the signer", queued)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	// Not before its turn: of a storm most are told to come back, and to prove each of them then would cost what signing it does.
-	if err := s.examining(ctx, o.wish.prove); err != nil {
+	// Check possession only after the queue. In a storm most requests are told to retry, and each check costs as much
+	// as a signature.
+	if err := s.limitCPU(ctx, o.parsedRequest.prove); err != nil {
 		return nil, err
 	}
 	now := s.clock.Now().UTC().Truncate(time.Second)
@@ -267,7 +276,10 @@ func (s *Issuance) attempt(ctx context.Context, o order) (*Issued, error) {
 	if err != nil {
 		return nil, err
 	}
-	der, err := s.make(ctx, o, issuer, now, end)
+	signing, span := tracing.Start(ctx, "sign")
+	span.Set("csm.issuer", issuer.Name)
+	der, err := s.make(signing, o, issuer, now, end)
+	span.End(err)
 	if fault.HasReason(err, "signer") {
 		o.unreached[issuer.Name] = true
 	}
@@ -283,15 +295,16 @@ func (s *Issuance) attempt(ctx context.Context, o order) (*Issued, error) {
 		return nil, fault.Wrap(err, fault.Internal, "randomness", "no random bytes for a renewal time")
 	}
 	c := o.record
-	spki, parent := sha256.Sum256(o.wish.spki), certificate.Fingerprint(issuer.Certificate.Raw)
+	spki, parent := sha256.Sum256(o.parsedRequest.spki), certificate.Fingerprint(issuer.Certificate.Raw)
 	c.Der, c.Issuer, c.IssuerSha256, c.KeySha256 = der.raw, issuer.Name, parent[:], spki[:]
 	c.Serial, c.Subject, c.Names = der.serial, o.subject.String(), recordNames(o.names, o.subject.CommonName)
-	c.Template, c.TemplateVersion, c.Algorithm = o.template.Name, o.template.Version, string(o.wish.algorithm)
+	c.Template, c.TemplateVersion, c.Algorithm = o.template.Name, o.template.Version, string(o.parsedRequest.algorithm)
 	c.NotBeforeMs, c.NotAfterMs, c.RenewAtMs, c.SignedAtMs = now.Add(-authority.Backdate).UnixMilli(), end.UnixMilli(), renew.UnixMilli(), now.UnixMilli()
 	c.HourlyCap = s.cap(o.template)
-	res, err := s.log.Propose(ctx, state.Proposal{Command: c, Actor: o.actor, Reason: o.reason, Tenant: c.Tenant, Zone: c.Zone, Whole: true})
+	res, err := s.log.Propose(ctx,
+		state.Proposal{Command: c, Actor: o.actor, Reason: o.reason, Tenant: c.Tenant, Zone: c.Zone, Whole: true})
 	if err != nil {
-		return nil, err // signed but unrecorded is not issued: the bytes end here
+		return nil, err // an unrecorded certificate is never handed out
 	}
 	rec, ok := res.Reply.(*clusterv1.RecordedCertificate)
 	if !ok {
@@ -302,14 +315,15 @@ func (s *Issuance) attempt(ctx context.Context, o order) (*Issued, error) {
 	}
 	out := ledger.Recorded(c, o.actor, res.Index, res.Time)
 	if rec.Name != out.Name {
-		return nil, fault.New(fault.Internal, "other-record", "%s was recorded in place of %s; nothing was handed out", rec.Name, out.Name).Do("ask again with a new request id")
+		return nil, fault.New(fault.Internal, "other-record", "%s was recorded in place of %s; nothing was handed out", rec.Name, out.Name).
+			Do("ask again with a new request id")
 	}
 	out.Names = o.names
 	return &Issued{Name: out.Name, Serial: out.Serial, Chain: append([][]byte{der.raw}, certificate.Raw(chain)...), Issuer: c.Issuer,
 		NotAfter: out.NotAfter, RenewAt: out.RenewAt, Record: out, Classical: o.template.Classical, life: end.Sub(now)}, nil
 }
 
-// turn is its place in the signer's line; who cannot repeat the request is kept none.
+// turn returns the request's entry in the signer's queue. A request without an ID cannot keep its place.
 func (o order) turn() signqueue.Request {
 	r := signqueue.Request{Due: o.due}
 	if o.record.RequestId != "" {
@@ -351,7 +365,7 @@ type made struct{ raw, serial []byte }
 
 // make builds, rehearses, lints and signs.
 func (s *Issuance) make(ctx context.Context, o order, i *authority.Issuer, now, end time.Time) (made, error) {
-	if !o.wish.proved {
+	if !o.parsedRequest.proved {
 		return made{}, fault.New(fault.Internal, "unproved", "nothing is signed for a request that its own key has not signed")
 	}
 	sig, err := algorithm.Signature(i.Certificate.PublicKey)
@@ -362,19 +376,21 @@ func (s *Issuance) make(ctx context.Context, o order, i *authority.Issuer, now, 
 	if err != nil {
 		return made{}, err
 	}
-	ski, err := authority.KeyID(o.wish.spki)
+	ski, err := authority.KeyID(o.parsedRequest.spki)
 	if err != nil {
 		return made{}, err
 	}
 	tmpl := &x509.Certificate{SerialNumber: serial, Subject: o.subject, NotBefore: now.Add(-authority.Backdate), NotAfter: end,
-		KeyUsage: keyUsage(o.wish.public, o.template), ExtKeyUsage: o.template.Usages, BasicConstraintsValid: true, SubjectKeyId: ski,
+		KeyUsage: keyUsage(o.parsedRequest.public, o.template), ExtKeyUsage: o.template.Usages, BasicConstraintsValid: true,
+		SubjectKeyId:       ski,
 		SignatureAlgorithm: sig, DNSNames: o.names.DNS, ExtraExtensions: o.extensions}
 	if tmpl.IPAddresses, tmpl.URIs, err = o.names.X509(); err != nil {
 		return made{}, err
 	}
 	i.PointLeaf(tmpl)
-	der, err := s.sign(ctx, o.unreached[i.Name], tmpl, i, expected{template: o.template, names: o.names, spki: o.wish.spki, now: now,
-		issuer: i.Certificate, signature: sig, added: o.extensions, pointed: len(i.BaseURLs) > 0, above: o.above, actor: o.actor})
+	der, err := s.sign(ctx, o.unreached[i.Name], tmpl, i,
+		expected{template: o.template, names: o.names, spki: o.parsedRequest.spki, now: now,
+			issuer: i.Certificate, signature: sig, added: o.extensions, pointed: len(i.BaseURLs) > 0, above: o.above, actor: o.actor})
 	return made{der, serial.Bytes()}, err
 }
 
@@ -408,6 +424,9 @@ func (s *Issuance) repeated(ctx context.Context, rec *clusterv1.RecordedCertific
 	if err != nil {
 		return nil, err
 	}
-	return &Issued{Name: rec.Name, Serial: hex.EncodeToString(leaf.SerialNumber.Bytes()), Chain: append([][]byte{rec.Der}, certificate.Raw(chain)...), Issuer: rec.Issuer,
-		NotAfter: leaf.NotAfter.UTC(), RenewAt: time.UnixMilli(rec.RenewAtMs).UTC(), Repeated: true, Classical: i.Signatures() == authority.HybridSignatures && !certificate.Hybrid(leaf.Extensions), life: leaf.NotAfter.Sub(leaf.NotBefore) - authority.Backdate}, nil
+	return &Issued{Name: rec.Name, Serial: hex.EncodeToString(leaf.SerialNumber.Bytes()),
+		Chain: append([][]byte{rec.Der}, certificate.Raw(chain)...), Issuer: rec.Issuer,
+		NotAfter: leaf.NotAfter.UTC(), RenewAt: time.UnixMilli(rec.RenewAtMs).UTC(), Repeated: true,
+		Classical: i.Signatures() == authority.HybridSignatures && !certificate.Hybrid(leaf.Extensions),
+		life:      leaf.NotAfter.Sub(leaf.NotBefore) - authority.Backdate}, nil
 }

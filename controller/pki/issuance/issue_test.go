@@ -52,14 +52,17 @@ func TestANodesCertificateHoldsExactlyWhatItShould(t *testing.T) {
 		t.Error("a tenant's leaf chains to the system CA")
 	}
 	if len(chain) != 2 || !certificate.OfCertificate(leaf).Equal(r.Names) || leaf.Subject.CommonName != "n1" ||
-		leaf.NotBefore != now.Add(-10*time.Minute) || leaf.NotAfter != now.Add(90*24*time.Hour) || leaf.SignatureAlgorithm != x509.ECDSAWithSHA384 ||
+		leaf.NotBefore != now.Add(-10*time.Minute) || leaf.NotAfter != now.Add(90*24*time.Hour) ||
+		leaf.SignatureAlgorithm != x509.ECDSAWithSHA384 ||
 		leaf.SerialNumber.BitLen() > 159 || leaf.SerialNumber.BitLen() < 100 || leaf.KeyUsage != x509.KeyUsageDigitalSignature ||
-		!strings.HasPrefix(leaf.CRLDistributionPoints[0], "http://csm1.example:9643/crl/") || !strings.HasPrefix(leaf.IssuingCertificateURL[0], "http://csm1.example:9643/ca/") {
+		!strings.HasPrefix(leaf.CRLDistributionPoints[0], "http://csm1.example:9643/crl/") ||
+		!strings.HasPrefix(leaf.IssuingCertificateURL[0], "http://csm1.example:9643/ca/") {
 		t.Errorf("leaf = %+v", certificate.Describe(leaf))
 	}
 	got, err := w.ledger.Get(ctx, out.Name)
 	must(t, err)
-	if string(got.DER) != string(out.Leaf()) || got.Node != node || got.Issuer != out.Issuer || !got.RenewAt.Equal(out.RenewAt) || got.Actor != actor || got.Serial != out.Serial {
+	if string(got.DER) != string(out.Leaf()) || got.Node != node || got.Issuer != out.Issuer ||
+		!got.RenewAt.Equal(out.RenewAt) || got.Actor != actor || got.Serial != out.Serial {
 		t.Errorf("recorded %+v, handed out %+v", got, out)
 	}
 	if part := float64(out.RenewAt.Sub(now)) / float64(90*24*time.Hour); part < 0.6 || part > 0.7 {
@@ -70,7 +73,8 @@ func TestANodesCertificateHoldsExactlyWhatItShould(t *testing.T) {
 func TestAnApplicationsCertificateTakesTheNamesOfItsRequestOnlyWhenToldTo(t *testing.T) {
 	w := newWorld(t, algorithm.P384, issuance.Options{})
 	n := names(t, []string{"app.example"}, nil)
-	r := issuance.Request{RequestID: "a", Actor: actor, Tenant: "default", Authority: w.authority, Template: "application", Subject: "shop", CSR: csr(t, key(t, algorithm.P384), n)}
+	r := issuance.Request{RequestID: "a", Actor: actor, Tenant: "default", Authority: w.authority, Template: "application",
+		Subject: "shop", CSR: csr(t, key(t, algorithm.P384), n)}
 	_, err := w.door.Issue(ctx, r)
 	wantReason(t, err, "name-not-allowed")
 	r.FromCSR = true
@@ -78,7 +82,8 @@ func TestAnApplicationsCertificateTakesTheNamesOfItsRequestOnlyWhenToldTo(t *tes
 	must(t, err)
 	leaf, err := certificate.Parse(out.Leaf())
 	must(t, err)
-	if !certificate.OfCertificate(leaf).Equal(n) || leaf.Subject.CommonName != "shop" || !slices.Equal(leaf.ExtKeyUsage, []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}) ||
+	if !certificate.OfCertificate(leaf).Equal(n) || leaf.Subject.CommonName != "shop" ||
+		!slices.Equal(leaf.ExtKeyUsage, []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}) ||
 		leaf.NotAfter.Sub(w.log.Clock.Now()) != 30*24*time.Hour {
 		t.Errorf("leaf = %+v", certificate.Describe(leaf))
 	}
@@ -86,7 +91,8 @@ func TestAnApplicationsCertificateTakesTheNamesOfItsRequestOnlyWhenToldTo(t *tes
 
 func TestNamesThatRealClustersHavePassTheLints(t *testing.T) {
 	w := newWorld(t, algorithm.P384, issuance.Options{})
-	for _, dns := range []string{"localhost", "cass-1", "cassandra-0.cassandra.default.svc.cluster.local", "n_1.example", "ip-10-0-0-1.ec2.internal", "xn--bcher-kva.example", "1.example"} {
+	for _, dns := range []string{"localhost", "cass-1", "cassandra-0.cassandra.default.svc.cluster.local", "n_1.example",
+		"ip-10-0-0-1.ec2.internal", "xn--bcher-kva.example", "1.example"} {
 		r := w.nodeRequest(t, dns)
 		r.Names = names(t, []string{dns}, []string{"2001:db8::1", "127.0.0.1"})
 		r.Names.URIs = []string{identity.NodeID("0123456789abcdef.csm", "default", "prod", "n1").String()}
@@ -102,7 +108,8 @@ func TestRSAKeysOf4096BitsAreCertified(t *testing.T) {
 	r := w.nodeRequest(t, "a")
 	r.CSR = csr(t, key(t, algorithm.RSA4096), r.Names)
 	application := issuance.Request{Tenant: r.Tenant, Authority: r.Authority, Actor: r.Actor, CSR: r.CSR, FromCSR: true}
-	for want, r := range map[x509.KeyUsage]issuance.Request{x509.KeyUsageDigitalSignature | x509.KeyUsageKeyEncipherment: r, x509.KeyUsageDigitalSignature: application} {
+	for want, r := range map[x509.KeyUsage]issuance.Request{x509.KeyUsageDigitalSignature | x509.KeyUsageKeyEncipherment: r,
+		x509.KeyUsageDigitalSignature: application} {
 		out, err := w.door.Issue(ctx, r)
 		must(t, err)
 		leaf, err := certificate.Parse(out.Leaf())
@@ -127,7 +134,8 @@ func TestSystemIdentitiesAreIssuedByKind(t *testing.T) {
 		must(t, err)
 		roots, err := certificate.ParseChain(bundle)
 		must(t, err)
-		v := identity.Verifier{Roots: func() []*x509.Certificate { return roots }, TrustDomain: td, Kinds: []identity.Kind{id.Kind}, Now: w.log.Clock.Now}
+		v := identity.Verifier{Roots: func() []*x509.Certificate { return roots }, TrustDomain: td,
+			Kinds: []identity.Kind{id.Kind}, Now: w.log.Clock.Now}
 		if got, err := v.Verify(certs); err != nil || got != id {
 			t.Errorf("%s verifies as %s: %v", id, got, err)
 		}
@@ -177,7 +185,8 @@ func TestRevokingSaysWhatItDoesNotDo(t *testing.T) {
 	at := r.Time
 	w.log.Clock.Advance(time.Hour)
 	for _, again := range []ledger.Reason{ledger.KeyCompromise, ledger.Superseded} {
-		if r, err = w.door.Revoke(ctx, out.Name, again, actor); err != nil || !r.Already || r.Reason != ledger.KeyCompromise || !r.Time.Equal(at) {
+		if r, err = w.door.Revoke(ctx, out.Name, again, actor); err != nil || !r.Already || r.Reason != ledger.KeyCompromise ||
+			!r.Time.Equal(at) {
 			t.Errorf("%s after superseded: %+v, %v", again, r, err)
 		}
 	}
@@ -227,7 +236,8 @@ func TestOpenSSLVerifiesTheChainAndSeesTheRevocation(t *testing.T) {
 	}
 	at := w.log.Clock.Now().Unix()
 	verify := func(extra ...string) string {
-		args := append([]string{"verify", "-x509_strict", "-attime", strconv.FormatInt(at, 10), "-CAfile", write("root.pem", certificate.EncodePEM(anchors...)),
+		args := append([]string{"verify", "-x509_strict", "-attime", strconv.FormatInt(at, 10), "-CAfile",
+			write("root.pem", certificate.EncodePEM(anchors...)),
 			"-untrusted", write("inter.pem", certificate.EncodePEM(chain[1:]...))}, extra...)
 		b, _ := exec.Command(bin, append(args, write("leaf.pem", certificate.EncodePEM(chain[0])))...).CombinedOutput()
 		return string(b)
@@ -255,7 +265,8 @@ func TestOpenSSLVerifiesTheChainAndSeesTheRevocation(t *testing.T) {
 			t.Errorf("%s after the revocation: %s", check, got)
 		}
 	}
-	if failed := judge(t, chain, anchors, crl(), w.log.Clock.Now()); len(failed) != 1 || !strings.Contains(failed[0].Message, "keyCompromise") {
+	if failed := judge(t, chain, anchors, crl(), w.log.Clock.Now()); len(failed) != 1 ||
+		!strings.Contains(failed[0].Message, "keyCompromise") {
 		t.Errorf("our own validator, after the revocation: %+v", failed)
 	}
 }

@@ -29,7 +29,7 @@ type rule struct {
 	lint lint.CertificateLintInterface
 }
 
-// broken is what (*lint.CertificateLint).Execute does with a lint made anew.
+// broken runs a lint like (*lint.CertificateLint).Execute, without constructing it again.
 func (r rule) broken(c *zx509.Certificate) bool {
 	return r.lint.CheckApplies(c) && r.CheckEffective(c) && r.lint.Execute(c).Status >= lint.Error
 }
@@ -69,7 +69,8 @@ func chosen(name string, source lint.LintSource) bool {
 	return strings.HasPrefix(name, "e_") && !strings.HasPrefix(name, unwanted)
 }
 
-// check lints a rehearsed certificate; the first error refuses it. The chosen lints run once for each shape, so a renewal costs our own rules alone.
+// check lints a rehearsed certificate; the first error refuses it. The chosen lints run once for each shape, so a
+// renewal costs our own rules alone.
 func (l *linter) check(der []byte, e expected) error {
 	c, err := certificate.Parse(der)
 	if err != nil {
@@ -101,7 +102,8 @@ func (l *linter) whole(der []byte) error {
 }
 
 func linted(rule, why string) error {
-	return fault.New(fault.Refused, "lint", "the certificate would break the rule %s: %.300s", rule, why).Do("change the names or the subject of the request")
+	return fault.New(fault.Refused, "lint", "the certificate would break the rule %s: %.300s", rule, why).
+		Do("change the names or the subject of the request")
 }
 
 // expected is what a leaf must look like, stated a second time and apart from the code that builds it.
@@ -131,22 +133,31 @@ func (e expected) check(c *x509.Certificate) error {
 	}{
 		{"csm_size", len(c.Raw) <= maxLeaf || c.PublicKey == nil, // a post-quantum key is never that of a node
 			"a leaf has at most 6 KiB, or links between nodes could fail"},
-		{"csm_chain", !e.template.NeedsNode || len(c.Raw)+e.above <= keystore.MaxSentChain, "a node sends at most 12 KiB of certificates, or links between nodes could fail"},
+		{"csm_chain", !e.template.NeedsNode || len(c.Raw)+e.above <= keystore.MaxSentChain,
+			"a node sends at most 12 KiB of certificates, or links between nodes could fail"},
 		{"csm_version", c.Version == 3, "X.509 version 3"},
 		{"csm_not_ca", c.BasicConstraintsValid && !c.IsCA, "a leaf is no CA"},
 		{"csm_serial", c.SerialNumber.Sign() > 0 && c.SerialNumber.BitLen() <= 159, "a positive serial of at most 159 bits"},
 		{"csm_serial_random", c.SerialNumber.BitLen() > 64, "a serial with at least 64 random bits"},
-		{"csm_key", string(c.RawSubjectPublicKeyInfo) == string(e.spki) && algorithm.CheckFloor(certificate.KeyOf(c)) == nil, "the key of the request, above the floor"},
-		{"csm_signature", c.SignatureAlgorithm == e.signature && algorithm.CheckSignature(c.SignatureAlgorithm) == nil, "SHA-384 or better"},
+		{"csm_key", string(c.RawSubjectPublicKeyInfo) == string(e.spki) && algorithm.CheckFloor(certificate.KeyOf(c)) == nil,
+			"the key of the request, above the floor"},
+		{"csm_signature", c.SignatureAlgorithm == e.signature && algorithm.CheckSignature(c.SignatureAlgorithm) == nil,
+			"SHA-384 or better"},
 		{"csm_hybrid", e.second(c),
 			"the post-quantum signature of a hybrid issuer, unless the template leaves it out"},
-		{"csm_usages", sameUsages(c.ExtKeyUsage, e.template.Usages) && len(c.UnknownExtKeyUsage) == 0, "exactly the extended key usages of the template"},
-		{"csm_key_usage", (c.KeyUsage&x509.KeyUsageDigitalSignature != 0 || receives(certificate.KeyOf(c))) && c.KeyUsage&(x509.KeyUsageCertSign|x509.KeyUsageCRLSign) == 0 && certificate.CheckKeyUsage(certificate.KeyOf(c), c.KeyUsage) == nil, "signs handshakes, not certificates"},
+		{"csm_usages", sameUsages(c.ExtKeyUsage, e.template.Usages) && len(c.UnknownExtKeyUsage) == 0,
+			"exactly the extended key usages of the template"},
+		{"csm_key_usage", (c.KeyUsage&x509.KeyUsageDigitalSignature != 0 || receives(certificate.KeyOf(c))) &&
+			c.KeyUsage&(x509.KeyUsageCertSign|x509.KeyUsageCRLSign) == 0 &&
+			certificate.CheckKeyUsage(certificate.KeyOf(c), c.KeyUsage) == nil, "signs handshakes, not certificates"},
 		{"csm_names", certificate.OfCertificate(c).Equal(e.names) && len(c.EmailAddresses) == 0, "exactly the names that are allowed"},
 		{"csm_begin", !c.NotBefore.After(e.now) && e.now.Sub(c.NotBefore) <= time.Hour, "valid from ten minutes ago"},
-		{"csm_end", !c.NotAfter.After(e.issuer.NotAfter) && c.NotAfter.Sub(e.now) >= e.template.Min-time.Minute && c.NotAfter.Sub(e.now) <= e.template.Max, "a validity within the template and the issuer"},
-		{"csm_issuer", string(c.RawIssuer) == string(e.issuer.RawSubject) && string(c.AuthorityKeyId) == string(e.issuer.SubjectKeyId) && len(c.SubjectKeyId) > 0, "the name and key id of its issuer"},
-		{"csm_points", !e.pointed || (len(c.CRLDistributionPoints) > 0 && len(c.IssuingCertificateURL) > 0), "pointers to the revocation list and the issuer"},
+		{"csm_end", !c.NotAfter.After(e.issuer.NotAfter) && c.NotAfter.Sub(e.now) >= e.template.Min-time.Minute &&
+			c.NotAfter.Sub(e.now) <= e.template.Max, "a validity within the template and the issuer"},
+		{"csm_issuer", string(c.RawIssuer) == string(e.issuer.RawSubject) &&
+			string(c.AuthorityKeyId) == string(e.issuer.SubjectKeyId) && len(c.SubjectKeyId) > 0, "the name and key id of its issuer"},
+		{"csm_points", !e.pointed || (len(c.CRLDistributionPoints) > 0 && len(c.IssuingCertificateURL) > 0),
+			"pointers to the revocation list and the issuer"},
 		{"csm_java_names", hidden(e.names) == "", hidden(e.names)},
 		{"csm_extensions", carries(c, e.added), "the extensions of its template"},
 	}

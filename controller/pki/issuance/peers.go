@@ -21,7 +21,7 @@ func hidden(n certificate.Names) string {
 
 // warnings are about certificates that some peers take and others refuse.
 func (o order) warnings() []string {
-	switch k := o.wish.algorithm; {
+	switch k := o.parsedRequest.algorithm; {
 	case k.PostQuantum():
 		return []string{fmt.Sprintf("the key is one of %s: connections to Cassandra cannot use this certificate, because the TLS of its JVM knows no such keys", k)}
 	// BoringSSL does not offer ecdsa_secp521r1_sha512 (netty-tcnative 2.0.70, tried with Cassandra's own jars); the TLS of the JDK does.

@@ -60,7 +60,8 @@ func TestWhatIsNotLawfulIsRefusedAndNotRecorded(t *testing.T) {
 		change func(*issuance.Request)
 		reason string
 	}{
-		"another node's DNS name": {func(r *issuance.Request) { r.CSR = csr(t, good, names(t, []string{"n2.example"}, nil)) }, "name-not-allowed"},
+		"another node's DNS name": {func(r *issuance.Request) { r.CSR = csr(t, good, names(t, []string{"n2.example"}, nil)) },
+			"name-not-allowed"},
 		"another node's address": {func(r *issuance.Request) {
 			r.CSR = csr(t, good, names(t, []string{"n1.example"}, []string{"10.0.0.2"}))
 		}, "name-not-allowed"},
@@ -114,7 +115,8 @@ func TestTheCapPerNodeAndHourIsAppliesWord(t *testing.T) {
 	_, err := w.door.Issue(ctx, w.nodeRequest(t, "c"))
 	wantReason(t, err, "hourly-cap")
 	now := w.log.Clock.Now()
-	if opens := now.Add(fault.From(err).RetryAfter); opens.Minute() != 0 || opens.Second() != 0 || opens.Sub(now) > time.Hour || !opens.After(now) {
+	if opens := now.Add(fault.From(err).RetryAfter); opens.Minute() != 0 || opens.Second() != 0 ||
+		opens.Sub(now) > time.Hour || !opens.After(now) {
 		t.Errorf("told to ask again at %s, now is %s", opens, now)
 	}
 	r := w.nodeRequest(t, "c")
@@ -200,7 +202,8 @@ func TestALeafNeverOutlivesItsIssuer(t *testing.T) {
 	must(t, err)
 	i, err := w.authorities.Issuer(ctx, out.Issuer)
 	must(t, err)
-	if !out.NotAfter.Equal(i.Certificate.NotAfter) || !out.RenewAt.Before(out.NotAfter) || i.Certificate.NotAfter.Sub(w.log.Clock.Now()) != 47*time.Hour {
+	if !out.NotAfter.Equal(i.Certificate.NotAfter) || !out.RenewAt.Before(out.NotAfter) ||
+		i.Certificate.NotAfter.Sub(w.log.Clock.Now()) != 47*time.Hour {
 		t.Errorf("leaf until %v, issuer until %v", out.NotAfter, i.Certificate.NotAfter)
 	}
 	w.log.Clock.Advance(24 * time.Hour)

@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// past is what an order knows that stands for a certificate in the ledger: when it was recorded, and its key.
+// past holds the time, index and key of a replayed certificate.
 type past struct {
 	at     time.Time
 	before uint64
@@ -33,8 +33,8 @@ type Replayed struct {
 	Verdict policy.Verdict
 }
 
-// Replay asks a book what it says to the requests behind recorded certificates. The ledger keeps certificates and not requests, so each stands for its own:
-// with its names, subject, key and lifetime, at the time when it was issued.
+// Replay checks recorded certificates against a set of rules. The ledger keeps no requests, so each certificate serves
+// as its own request, with its names, subject, key and lifetime, at the time of issue.
 func (s *Issuance) Replay(ctx context.Context, b *rules.Book, c *ledger.Certificate) (Replayed, error) {
 	out := Replayed{Certificate: c}
 	key, err := hex.DecodeString(c.KeySHA256)
@@ -46,9 +46,9 @@ func (s *Issuance) Replay(ctx context.Context, b *rules.Book, c *ledger.Certific
 		return out, err
 	}
 	base, names := c.Template, c.Names
-	if made := b.Template(c.Template); made != nil { // what it got by its template was not asked for
+	if made := b.Template(c.Template); made != nil { // names from the template were not requested
 		names = made.Asked(names, template.VariablesOf(c.Tenant, c.Issuer, c.Node))
-		if made.On.Node { // no agent names a template: where it belongs decides
+		if made.On.Node { // agents name no template, so the node's cluster decides
 			base = made.Base
 		}
 	}
@@ -56,8 +56,10 @@ func (s *Issuance) Replay(ctx context.Context, b *rules.Book, c *ledger.Certific
 	if err != nil { // an old template of which nothing is left
 		t, own = appTemplate, nil
 	}
-	o := order{template: t, wish: &wish{algorithm: algorithm.Key(c.Algorithm)}, names: names, subject: leaf.Subject, authority: resource.Parent(c.Issuer),
-		validity: c.NotAfter.Sub(c.CreateTime).Round(time.Minute), actor: c.Actor, past: past{at: c.CreateTime, before: c.Recorded, key: key},
+	o := order{template: t, parsedRequest: &parsedRequest{algorithm: algorithm.Key(c.Algorithm)}, names: names,
+		subject: leaf.Subject, authority: resource.Parent(c.Issuer),
+		validity: c.NotAfter.Sub(c.CreateTime).Round(time.Minute), actor: c.Actor,
+		past:   past{at: c.CreateTime, before: c.Recorded, key: key},
 		record: &clusterv1.RecordCertificate{Tenant: c.Tenant, Node: c.Node, Store: c.Store}}
 	out.Verdict, out.Refused, err = s.decide(ctx, b, own, &o)
 	if err == nil && !out.Refused && own != nil {

@@ -48,7 +48,8 @@ func (s tools) request(file string) []byte {
 // openssl makes a request with these extensions.
 func (s tools) openssl(subject string, extensions ...string) []byte {
 	s.t.Helper()
-	args := []string{"req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "key.pem", "-out", "request.pem", "-subj", subject}
+	args := []string{"req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "key.pem",
+		"-out", "request.pem", "-subj", subject}
 	for _, e := range extensions {
 		args = append(args, "-addext", e)
 	}
@@ -71,8 +72,10 @@ func told(changes []issuance.Change) string {
 func TestARequestIsAnsweredWithWhatWasAskedOrToldWhatChanged(t *testing.T) {
 	w, s := newWorld(t, algorithm.P384, issuance.Options{}), tools{t, t.TempDir()}
 	long := "token-store-0.token-store-peers.payments-production.svc.cluster.example"
-	s.run("keytool", "-genkeypair", "-keystore", "k.p12", "-storetype", "PKCS12", "-storepass", "changeit", "-alias", "a", "-keyalg", "EC", "-groupname", "secp384r1", "-dname", "CN="+long)
-	s.run("keytool", "-certreq", "-keystore", "k.p12", "-storepass", "changeit", "-alias", "a", "-ext", "san=dns:"+long, "-file", "long.csr")
+	s.run("keytool", "-genkeypair", "-keystore", "k.p12", "-storetype", "PKCS12", "-storepass", "changeit", "-alias", "a",
+		"-keyalg", "EC", "-groupname", "secp384r1", "-dname", "CN="+long)
+	s.run("keytool", "-certreq", "-keystore", "k.p12", "-storepass", "changeit", "-alias", "a", "-ext", "san=dns:"+long,
+		"-file", "long.csr")
 	for _, x := range []struct {
 		csr                            []byte
 		subject, names, usages, change string
@@ -81,12 +84,15 @@ func TestARequestIsAnsweredWithWhatWasAskedOrToldWhatChanged(t *testing.T) {
 		{s.openssl("/C=DE/O=Example AG/OU=Payments/CN=billing"), "CN=billing,OU=Payments,O=Example AG,C=DE", "", "clientAuth", ""},
 		{s.openssl("/DC=example/CN=billing/emailAddress=a@b.example"), "CN=billing,O=default", "", "clientAuth",
 			"subject: DC=example -> ; subject: emailAddress=a@b.example -> "},
-		{s.openssl("/CN=proxy", "subjectAltName=DNS:proxy.example", "extendedKeyUsage=serverAuth"), "CN=proxy,O=default", "DNS:proxy.example", "serverAuth clientAuth",
+		{s.openssl("/CN=proxy", "subjectAltName=DNS:proxy.example", "extendedKeyUsage=serverAuth"), "CN=proxy,O=default",
+			"DNS:proxy.example", "serverAuth clientAuth",
 			"usages: serverAuth -> clientAuth, serverAuth"},
 		{s.openssl("/CN=proxy", "extendedKeyUsage=serverAuth,clientAuth"), "CN=proxy,O=default", "", "serverAuth clientAuth", ""},
-		{s.openssl("/CN=tool", "extendedKeyUsage=codeSigning", "keyUsage=digitalSignature,nonRepudiation", "basicConstraints=critical,CA:TRUE"), "CN=tool,O=default", "", "clientAuth",
+		{s.openssl("/CN=tool", "extendedKeyUsage=codeSigning", "keyUsage=digitalSignature,nonRepudiation",
+			"basicConstraints=critical,CA:TRUE"), "CN=tool,O=default", "", "clientAuth",
 			"usages: 1.3.6.1.5.5.7.3.3 -> clientAuth; keyUsage: digitalSignature, nonRepudiation -> digitalSignature; extension: CA:TRUE -> CA:FALSE"},
-		{s.openssl("/CN=ada", "subjectAltName=otherName:1.3.6.1.4.1.311.20.2.3;UTF8:ada@example,URI:urn:uuid:0a1b", "tlsfeature=status_request"), "CN=ada,O=default", "URI:urn:uuid:0a1b", "clientAuth",
+		{s.openssl("/CN=ada", "subjectAltName=otherName:1.3.6.1.4.1.311.20.2.3;UTF8:ada@example,URI:urn:uuid:0a1b",
+			"tlsfeature=status_request"), "CN=ada,O=default", "URI:urn:uuid:0a1b", "clientAuth",
 			"names: other name 1.3.6.1.4.1.311.20.2.3 -> ; extension: tlsfeature -> "},
 		{s.request("long.csr"), "O=default", "DNS:" + long, "clientAuth", "subject: CN=" + long + " -> "},
 	} {
@@ -98,8 +104,10 @@ func TestARequestIsAnsweredWithWhatWasAskedOrToldWhatChanged(t *testing.T) {
 		leaf, err := certificate.Parse(got.Leaf())
 		must(t, err)
 		d := certificate.Describe(leaf)
-		if d.Subject != x.subject || certificate.OfCertificate(leaf).String() != x.names || strings.Join(d.ExtKeyUsage, " ") != x.usages || told(got.Changes) != x.change {
-			t.Errorf("%s %s %v\n%s\nwant %s %s %s\n%s", d.Subject, certificate.OfCertificate(leaf), d.ExtKeyUsage, told(got.Changes), x.subject, x.names, x.usages, x.change)
+		if d.Subject != x.subject || certificate.OfCertificate(leaf).String() != x.names ||
+			strings.Join(d.ExtKeyUsage, " ") != x.usages || told(got.Changes) != x.change {
+			t.Errorf("%s %s %v\n%s\nwant %s %s %s\n%s", d.Subject, certificate.OfCertificate(leaf), d.ExtKeyUsage,
+				told(got.Changes), x.subject, x.names, x.usages, x.change)
 		}
 		if told(dry.Changes) != told(got.Changes) || dry.Template != got.Record.Template {
 			t.Errorf("the dry run tells %s of %s", told(dry.Changes), dry.Template)
@@ -148,10 +156,13 @@ func (w *world) under(s tools, id, extensions string) {
 		must(s.t, os.WriteFile(filepath.Join(s.dir, file), []byte(text), 0o600))
 	}
 	p384 := []string{"-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes"}
-	s.run("openssl", append([]string{"req", "-x509", "-keyout", "root.key", "-out", "root.pem", "-days", "3650", "-subj", "/CN=Company " + id}, p384...)...)
+	s.run("openssl", append([]string{"req", "-x509", "-keyout", "root.key", "-out", "root.pem", "-days", "3650", "-subj",
+		"/CN=Company " + id}, p384...)...)
 	s.run("openssl", append([]string{"req", "-new", "-keyout", "mid.key", "-out", "mid.csr", "-subj", "/CN=Servers " + id}, p384...)...)
-	s.run("openssl", "x509", "-req", "-in", "mid.csr", "-CA", "root.pem", "-CAkey", "root.key", "-CAcreateserial", "-days", "1800", "-extfile", "mid.ext", "-out", "mid.pem")
-	s.run("openssl", "x509", "-req", "-in", "our.csr", "-CA", "mid.pem", "-CAkey", "mid.key", "-CAcreateserial", "-days", "900", "-extfile", "our.ext", "-out", "our.pem")
+	s.run("openssl", "x509", "-req", "-in", "mid.csr", "-CA", "root.pem", "-CAkey", "root.key", "-CAcreateserial", "-days",
+		"1800", "-extfile", "mid.ext", "-out", "mid.pem")
+	s.run("openssl", "x509", "-req", "-in", "our.csr", "-CA", "mid.pem", "-CAkey", "mid.key", "-CAcreateserial", "-days",
+		"900", "-extfile", "our.ext", "-out", "our.pem")
 	var chain []*x509.Certificate
 	for _, file := range []string{"our.pem", "mid.pem", "root.pem"} {
 		b, err := os.ReadFile(filepath.Join(s.dir, file))
@@ -229,9 +240,11 @@ func TestWhatARequestMayPutIntoTheSubjectIsBounded(t *testing.T) {
 
 func TestApplicationsGetCertificatesForPostQuantumKeysAndNodesDoNot(t *testing.T) {
 	w := newWorld(t, algorithm.P384, issuance.Options{})
-	for _, k := range []algorithm.Key{algorithm.MLDSA44, algorithm.MLDSA65, algorithm.MLDSA87, algorithm.SLHDSASHA2128s, algorithm.CompositeMLDSA65P384} {
+	for _, k := range []algorithm.Key{algorithm.MLDSA44, algorithm.MLDSA65, algorithm.MLDSA87, algorithm.SLHDSASHA2128s,
+		algorithm.CompositeMLDSA65P384} {
 		signer := key(t, k)
-		der, err := certificate.CreateRequest(&x509.CertificateRequest{Subject: pkix.Name{CommonName: "app"}, DNSNames: []string{"app.example"}}, signer)
+		der, err := certificate.CreateRequest(&x509.CertificateRequest{Subject: pkix.Name{CommonName: "app"},
+			DNSNames: []string{"app.example"}}, signer)
 		must(t, err)
 		got, err := w.door.Issue(context.Background(), w.person(der))
 		if err != nil {
@@ -240,7 +253,8 @@ func TestApplicationsGetCertificatesForPostQuantumKeysAndNodesDoNot(t *testing.T
 		}
 		leaf, err := certificate.Parse(got.Leaf())
 		must(t, err)
-		if !certificate.SameKey(certificate.KeyOf(leaf), signer.Public()) || leaf.KeyUsage != x509.KeyUsageDigitalSignature || got.Record.Algorithm != string(k) || len(got.Changes) != 0 {
+		if !certificate.SameKey(certificate.KeyOf(leaf), signer.Public()) || leaf.KeyUsage != x509.KeyUsageDigitalSignature ||
+			got.Record.Algorithm != string(k) || len(got.Changes) != 0 {
 			t.Errorf("%s: %v, recorded as %s, changes %s", k, leaf.KeyUsage, got.Record.Algorithm, told(got.Changes))
 		}
 		r := w.nodeRequest(t, "post-quantum")

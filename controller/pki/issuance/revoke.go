@@ -29,8 +29,8 @@ const RevocationNote = "The certificate is in the next revocation list, but a de
 	"certificate until it expires. To lock its holder out now, close its database role or identity, or rotate trust away from its issuer. " +
 	"The identity of an agent or administrator is closed by revoking that agent or administrator."
 
-// Revoke revokes a certificate by its full name, for good. Revoked before, it keeps its time, and gets the new reason if that is
-// graver.
+// Revoke revokes a certificate permanently. If it is already revoked, it keeps its time and gets the new reason if that
+// is more serious.
 func (s *Issuance) Revoke(ctx context.Context, name string, reason ledger.Reason, actor string) (*Revocation, error) {
 	if err := reason.Check(); err != nil {
 		return nil, err
@@ -42,7 +42,8 @@ func (s *Issuance) Revoke(ctx context.Context, name string, reason ledger.Reason
 	if err != nil {
 		return nil, err
 	}
-	out := &Revocation{Name: r.Name, Time: time.UnixMilli(r.RevokedMs).UTC(), Reason: ledger.Reason(r.Reason), Already: r.Already, Note: RevocationNote}
+	out := &Revocation{Name: r.Name, Time: time.UnixMilli(r.RevokedMs).UTC(), Reason: ledger.Reason(r.Reason),
+		Already: r.Already, Note: RevocationNote}
 	if !reason.Graver(out.Reason) {
 		return out, nil
 	}
@@ -80,7 +81,8 @@ func (s *Issuance) RevokeAll(ctx context.Context, tenant string, names []string,
 			}
 			c.Sha256 = append(c.Sha256, sum)
 		}
-		r, err := state.Reply[*clusterv1.RevokedCertificates](ctx, s.log, state.Proposal{Actor: actor, Tenant: tenant, Reason: reason.String(), Command: c})
+		r, err := state.Reply[*clusterv1.RevokedCertificates](ctx, s.log,
+			state.Proposal{Actor: actor, Tenant: tenant, Reason: reason.String(), Command: c})
 		if err != nil {
 			return out, err
 		}

@@ -26,21 +26,22 @@ type Facts struct {
 	Ledger *ledger.Replicated
 	// Node describes a node by its full name.
 	Node func(ctx context.Context, name string) (policy.Node, error)
-	// HasCluster says whether there is a cluster of this full name.
+	// HasCluster reports whether there is a cluster of this full name.
 	HasCluster func(ctx context.Context, name string) (bool, error)
 }
 
-// Bases gives the built-in templates that a tenant's own may stand on.
+// Bases returns the built-in templates that a tenant's own may stand on.
 func Bases(name string) (template.Base, bool) {
 	for _, t := range []Template{nodeTemplate, appTemplate, serverTemplate} {
 		if t.Name == name {
-			return template.Base{Name: t.Name, Usages: t.Usages, Validity: t.Validity, Max: t.Max, Min: t.Min, Node: t.NeedsNode, Keys: algorithm.Default}, true
+			return template.Base{Name: t.Name, Usages: t.Usages, Validity: t.Validity, Max: t.Max, Min: t.Min,
+				Node: t.NeedsNode, Keys: algorithm.Default}, true
 		}
 	}
 	return template.Base{}, false
 }
 
-// book is what applies to a tenant; empty where there are no rules, as for a certificate that is signed offline.
+// book returns a tenant's rules. It is empty where there are none, such as in offline signing.
 func (s *Issuance) book(ctx context.Context, tenant string) (*rules.Book, error) {
 	if s.options.Rules == nil || tenant == "" {
 		return &rules.Book{Tenant: tenant}, nil
@@ -67,14 +68,18 @@ func (s *Issuance) rule(ctx context.Context, b *rules.Book, own *template.Templa
 	if err != nil || !violated {
 		return err
 	}
-	s.refusals.InfoContext(ctx, "certificate refused", "reason", v.Reason, "message", v.Message, "policy", v.Policy, "rule", v.Rule, "template", o.template.Name,
+	if !o.at.IsZero() { // a rehearsal refuses no real request
+		return v.Err()
+	}
+	s.refusals.InfoContext(ctx, "certificate refused", "reason", v.Reason, "message", v.Message, "policy", v.Policy, "rule",
+		v.Rule, "template", o.template.Name,
 		"tenant", o.record.Tenant, "node", o.record.Node, "subject", o.subject.String(), "actor", o.actor)
 	return v.Err()
 }
 
-// decide asks the one chain that says whether a certificate may be issued. Dry runs and tests of policies pass through here too, so they say
-// what a request is told.
-func (s *Issuance) decide(ctx context.Context, b *rules.Book, own *template.Template, o *order) (v policy.Verdict, violated bool, err error) {
+// decide runs the chain of checks for a certificate. Dry runs and policy tests use it too, so they match real requests.
+func (s *Issuance) decide(ctx context.Context, b *rules.Book, own *template.Template,
+	o *order) (v policy.Verdict, violated bool, err error) {
 	o.record.Rules = b.Revision
 	if own == nil && len(b.Policies) == 0 || o.template.Name == probeTemplate.Name { // a probe shows for minutes what a port trusts
 		return v, false, nil
@@ -122,17 +127,21 @@ func (o *order) fill(own *template.Template) (err error) {
 // input is what the policies see of an order.
 func (s *Issuance) input(ctx context.Context, b *rules.Book, o *order, base string) (*policy.Input, error) {
 	c := o.record
-	in := &policy.Input{Tenant: c.Tenant, Authority: resource.Last(o.authority), Names: policy.Names{DNS: o.names.DNS, IPs: o.names.IPStrings(), URIs: o.names.URIs},
-		Key: policy.Key{Algorithm: string(o.wish.algorithm)}, Template: policy.Template{Name: o.template.Name, Base: base, Version: int64(o.template.Version)},
-		Validity: cmp.Or(o.validity, o.template.Validity), Node: policy.Node{Name: resource.Segment(c.Node, "nodes")}, Cluster: resource.Segment(c.Node, "clusters"),
-		Caller: callerOf(o.actor), Reason: o.reason, Now: cmp.Or(o.at, s.clock.Now())}
+	in := &policy.Input{Tenant: c.Tenant, Authority: resource.Last(o.authority),
+		Names:    policy.Names{DNS: o.names.DNS, IPs: o.names.IPStrings(), URIs: o.names.URIs},
+		Key:      policy.Key{Algorithm: string(o.parsedRequest.algorithm)},
+		Template: policy.Template{Name: o.template.Name, Base: base, Version: int64(o.template.Version)},
+		Validity: cmp.Or(o.validity, o.template.Validity), Node: policy.Node{Name: resource.Segment(c.Node, "nodes")},
+		Cluster: resource.Segment(c.Node, "clusters"),
+		Caller:  callerOf(o.actor), Reason: o.reason, Now: cmp.Or(o.at, s.clock.Now())}
 	for _, u := range o.template.Usages {
 		in.Template.Usages = append(in.Template.Usages, certificate.UsageName(u))
 	}
 	var subject pkix.Name
 	list := o.subject.ToRDNSequence()
 	subject.FillFromRDNSequence(&list)
-	in.Subject = policy.Subject{CommonName: subject.CommonName, Organization: subject.Organization, OrganizationalUnit: subject.OrganizationalUnit}
+	in.Subject = policy.Subject{CommonName: subject.CommonName, Organization: subject.Organization,
+		OrganizationalUnit: subject.OrganizationalUnit}
 	return in, s.look(ctx, b, o, in)
 }
 
@@ -141,10 +150,11 @@ func (s *Issuance) look(ctx context.Context, b *rules.Book, o *order, in *policy
 	c, facts := o.record, s.options.Facts
 	key := o.key
 	if key == nil {
-		sum := sha256.Sum256(o.wish.spki)
+		sum := sha256.Sum256(o.parsedRequest.spki)
 		key = sum[:]
 	}
-	e := ledger.Earlier{Tenant: c.Tenant, Scope: c.Scope, RequestID: c.RequestId, Node: c.Node, Store: c.Store, CommonName: in.Subject.CommonName, Key: key, Before: o.before}
+	e := ledger.Earlier{Tenant: c.Tenant, Scope: c.Scope, RequestID: c.RequestId, Node: c.Node, Store: c.Store,
+		CommonName: in.Subject.CommonName, Key: key, Before: o.before}
 	if b.Uses("key") && facts.Ledger != nil {
 		if in.Key.Certificates, err = facts.Ledger.KeyUses(ctx, e); err != nil {
 			return err
@@ -156,7 +166,8 @@ func (s *Issuance) look(ctx context.Context, b *rules.Book, o *order, in *policy
 			return err
 		}
 		if p != nil {
-			in.Previous = policy.Previous{Exists: true, Template: p.Template, State: string(p.State), SameKey: p.KeySHA256 == certificate.Hex([32]byte(key)), Created: p.CreateTime, Expires: p.NotAfter}
+			in.Previous = policy.Previous{Exists: true, Template: p.Template, State: string(p.State),
+				SameKey: p.KeySHA256 == certificate.Hex([32]byte(key)), Created: p.CreateTime, Expires: p.NotAfter}
 		}
 	}
 	if b.Uses("node") && c.Node != "" && facts.Node != nil {
@@ -174,8 +185,9 @@ func callerOf(actor string) policy.Caller {
 	return policy.Caller{Kind: string(id.Kind), Name: id.Path}
 }
 
-// ruledAnew says whether Apply refused a certificate because the rules had changed, and waits until this controller knows the new ones.
-func (s *Issuance) ruledAnew(ctx context.Context, o order, err error, attempt int) bool {
+// rulesChanged reports whether Apply refused a certificate because the rules had changed, and waits until this
+// controller knows the new ones.
+func (s *Issuance) rulesChanged(ctx context.Context, o order, err error, attempt int) bool {
 	if !fault.HasReason(err, rules.Changed) || attempt > 2 || s.options.Rules == nil {
 		return false
 	}
@@ -183,7 +195,7 @@ func (s *Issuance) ruledAnew(ctx context.Context, o order, err error, attempt in
 	return ctx.Err() == nil
 }
 
-// carries says whether a certificate has these extensions as they are.
+// carries reports whether a certificate has these extensions as they are.
 func carries(c *x509.Certificate, all []pkix.Extension) bool {
 	for _, e := range all {
 		if !slices.ContainsFunc(c.Extensions, func(x pkix.Extension) bool {

@@ -75,7 +75,8 @@ func TestTheChosenLintsAreThoseOfTheRFCs(t *testing.T) {
 			t.Errorf("%s is a rule of the web", x.Name)
 		}
 	}
-	for _, must := range []string{"e_serial_number_longer_than_20_octets", "e_ext_san_no_entries", "e_ext_duplicate_extension", "e_cert_contains_unique_identifier",
+	for _, must := range []string{"e_serial_number_longer_than_20_octets", "e_ext_san_no_entries",
+		"e_ext_duplicate_extension", "e_cert_contains_unique_identifier",
 		"e_subject_common_name_max_length", "e_wrong_time_format_pre2050", "e_ecdsa_allowed_ku", "e_ext_key_usage_cert_sign_without_ca"} {
 		if !names[must] {
 			t.Errorf("%s does not run; %d lints do", must, len(l.rules))
@@ -90,8 +91,9 @@ func TestEachOwnRuleFires(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	parent := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "ca"}, NotBefore: now.Add(-day), NotAfter: now.Add(500 * day),
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, SubjectKeyId: []byte{1, 2, 3}}
+	parent := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "ca"}, NotBefore: now.Add(-day),
+		NotAfter: now.Add(500 * day),
+		IsCA:     true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, SubjectKeyId: []byte{1, 2, 3}}
 	der, err := x509.CreateCertificate(rand.Reader, parent, parent, ca.Public(), ca)
 	if err != nil {
 		t.Fatal(err)
@@ -114,15 +116,19 @@ func TestEachOwnRuleFires(t *testing.T) {
 	allowed := certificate.Names{DNS: []string{"n1.example"}}
 	l := newLinter()
 	check := func(change func(*x509.Certificate)) error {
-		tmpl := &x509.Certificate{SerialNumber: serial, Subject: pkix.Name{CommonName: "n1"}, DNSNames: []string{"n1.example"}, NotBefore: now.Add(-10 * time.Minute),
-			NotAfter: now.Add(90 * day), KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: both, BasicConstraintsValid: true, SubjectKeyId: []byte{9},
-			SignatureAlgorithm: x509.ECDSAWithSHA384, CRLDistributionPoints: []string{"http://x/crl"}, IssuingCertificateURL: []string{"http://x/ca"}}
+		tmpl := &x509.Certificate{SerialNumber: serial, Subject: pkix.Name{CommonName: "n1"}, DNSNames: []string{"n1.example"},
+			NotBefore: now.Add(-10 * time.Minute),
+			NotAfter:  now.Add(90 * day), KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: both,
+			BasicConstraintsValid: true, SubjectKeyId: []byte{9},
+			SignatureAlgorithm: x509.ECDSAWithSHA384, CRLDistributionPoints: []string{"http://x/crl"},
+			IssuingCertificateURL: []string{"http://x/ca"}}
 		change(tmpl)
 		der, err := x509.CreateCertificate(rand.Reader, tmpl, parent, leafKey.Public(), ca)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return l.check(der, expected{template: nodeTemplate, names: allowed, spki: spki, now: now, issuer: parent, signature: x509.ECDSAWithSHA384, pointed: true})
+		return l.check(der, expected{template: nodeTemplate, names: allowed, spki: spki, now: now, issuer: parent,
+			signature: x509.ECDSAWithSHA384, pointed: true})
 	}
 	if err := check(func(*x509.Certificate) {}); err != nil {
 		t.Fatalf("a good leaf is refused: %v", err)

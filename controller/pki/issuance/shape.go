@@ -12,9 +12,9 @@ import (
 	cbasn1 "golang.org/x/crypto/cryptobyte/asn1"
 )
 
-// shape stands for everything in a leaf but the values that are new in each renewal: serial number, the revocation list that it belongs to,
-// validity, public key and its identifier, the second signature. Their encoding and length count all the same. What the lints ask of such a value,
-// expected asks too, and of every leaf.
+// shape is a hash of a leaf without the values that change at each renewal: serial number, CRL shard, validity, public
+// key and its identifier, and the second signature. It does include their encoding and length. Type expected checks
+// those values for every leaf.
 type shape [sha256.Size]byte
 
 // oidSecondSignature is altSignatureValue (X.509 of 2019, 9.8.4).
@@ -28,7 +28,8 @@ func shapeOf(c *x509.Certificate) (s shape, ok bool) {
 	var in, version, serial, signature, issuer, validity, subject, key, keyAlgorithm cryptobyte.String
 	in = c.RawTBSCertificate
 	if !in.ReadASN1(&in, cbasn1.SEQUENCE) || !in.ReadASN1Element(&version, cbasn1.Tag(0).ContextSpecific().Constructed()) ||
-		!in.ReadASN1(&serial, cbasn1.INTEGER) || !in.ReadASN1Element(&signature, cbasn1.SEQUENCE) || !in.ReadASN1Element(&issuer, cbasn1.SEQUENCE) ||
+		!in.ReadASN1(&serial, cbasn1.INTEGER) || !in.ReadASN1Element(&signature, cbasn1.SEQUENCE) ||
+		!in.ReadASN1Element(&issuer, cbasn1.SEQUENCE) ||
 		!in.ReadASN1(&validity, cbasn1.SEQUENCE) || !in.ReadASN1Element(&subject, cbasn1.SEQUENCE) ||
 		!in.ReadASN1(&key, cbasn1.SEQUENCE) || !key.ReadASN1Element(&keyAlgorithm, cbasn1.SEQUENCE) {
 		return s, false

@@ -32,7 +32,8 @@ func TestARenewalHasTheShapeOfWhatItReplaces(t *testing.T) {
 		}
 		id := make([]byte, 20)
 		_, _ = rand.Read(id)
-		tmpl := &x509.Certificate{SerialNumber: serial, Subject: pkix.Name{CommonName: "n1"}, DNSNames: []string{"n1.example"}, NotBefore: begin, NotAfter: begin.Add(90 * day),
+		tmpl := &x509.Certificate{SerialNumber: serial, Subject: pkix.Name{CommonName: "n1"}, DNSNames: []string{"n1.example"},
+			NotBefore: begin, NotAfter: begin.Add(90 * day),
 			KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: both, SubjectKeyId: id,
 			CRLDistributionPoints: []string{fmt.Sprintf("http://csm1.example/crl/%d", serial.Bit(0))}}
 		change(tmpl)
@@ -41,7 +42,7 @@ func TestARenewalHasTheShapeOfWhatItReplaces(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		der, err := assemble(tbs, how.Identifier, unfit())
+		der, err := assemble(tbs, how.Identifier, dummySignature())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -19,9 +19,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// unfit is a signature of a throw-away key over nothing, made once: it has the form of one and fits no certificate. What is
-// linted never carries a signature that could be taken for an issuer's. P-256 stands in for larger curves too.
-var unfit = sync.OnceValue(func() []byte {
+// dummySignature is a throwaway key's signature of nothing. It is well formed but matches no certificate, so a linted
+// certificate can never pass for a real one. P-256 also stands in for larger curves.
+var dummySignature = sync.OnceValue(func() []byte {
 	k, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		panic(err) // crypto/rand does not fail
@@ -33,11 +33,11 @@ var unfit = sync.OnceValue(func() []byte {
 	return sig
 })
 
-// sign encodes the certificate of a template, adds the second signature of a hybrid issuer, puts a signature that fits nothing under the
-// very bytes that are to be signed, lints that certificate, and only then lets the issuer's key at them. What comes out is verified with the public key of the
-// issuer's certificate, so a broken token shows before anything is recorded.
+// sign encodes a certificate and adds a hybrid issuer's second signature. It lints those exact bytes under a dummy
+// signature, and only then signs them with the issuer's key. It verifies the result against the issuer's certificate,
+// so that a broken token is noticed before anything is recorded.
 //
-// With wait, a key in an HSM that is out of reach gets some seconds to come back.
+// With wait, an unreachable HSM gets a few seconds to recover.
 func (s *Issuance) sign(ctx context.Context, wait bool, tmpl *x509.Certificate, i *authority.Issuer, e expected) ([]byte, error) {
 	purpose := keyring.CertificatePurpose(e.actor, tmpl)
 	how, ok := certificate.SchemeOf(tmpl.SignatureAlgorithm)
@@ -53,7 +53,7 @@ func (s *Issuance) sign(ctx context.Context, wait bool, tmpl *x509.Certificate, 
 			return nil, err
 		}
 	}
-	rehearsed, err := assemble(tbs, how.Identifier, unfit())
+	rehearsed, err := assemble(tbs, how.Identifier, dummySignature())
 	if err != nil {
 		return nil, unmade(err, i)
 	}
@@ -79,7 +79,8 @@ func (s *Issuance) sign(ctx context.Context, wait bool, tmpl *x509.Certificate, 
 		signature, err = key.Sign(rand.Reader, digest, how.Hash)
 	}
 	if err != nil {
-		return nil, fault.Wrap(err, fault.Unavailable, "signer", "the key of %s could not sign", i.Name).Do("try again; with a token, check that it is there and open")
+		return nil, fault.Wrap(err, fault.Unavailable, "signer", "the key of %s could not sign", i.Name).
+			Do("try again; with a token, check that it is there and open")
 	}
 	if !verified && !ownkey.Verify(i.Certificate.PublicKey, digest, signature, how.Hash) {
 		return nil, unmade(errors.New("the signature is not one of its key"), i)
@@ -106,7 +107,8 @@ func (s *Issuance) signSecond(ctx context.Context, wait bool, tbs []byte, i *aut
 		signer = keyring.Prompt(ctx, key)
 	}
 	if tbs, err = certificate.AddAlternative(tbs, signer); err != nil {
-		return nil, fault.Wrap(err, fault.Unavailable, "signer", "the post-quantum key of %s could not sign", i.Name).Do("try again; with a token, check that it is there and open")
+		return nil, fault.Wrap(err, fault.Unavailable, "signer", "the post-quantum key of %s could not sign", i.Name).
+			Do("try again; with a token, check that it is there and open")
 	}
 	return tbs, nil
 }
@@ -135,7 +137,7 @@ func unmade(err error, i *authority.Issuer) error {
 
 // verifyIssuer checks the chain above the leaf, once for each issuer certificate: the leaf's own signature is verified when
 // it is made, so together the whole chain is verified without a second public-key operation per leaf.
-// It gives what the chain permits.
+// It returns what the chain permits.
 func (s *Issuance) verifyIssuer(i *authority.Issuer, chain []*x509.Certificate, root *x509.Certificate) (*certificate.Limits, error) {
 	sum := certificate.Fingerprint(i.Certificate.Raw)
 	if limits, done := s.verified.Load(sum); done {

@@ -53,7 +53,8 @@ func subjectOf(asked []pkix.AttributeTypeAndValue, commonName, tenant string) pk
 
 func fits(a pkix.AttributeTypeAndValue) bool {
 	text, ok := a.Value.(string)
-	if !ok || text == "" || !utf8.ValidString(text) || strings.ContainsFunc(text, func(c rune) bool { return c < ' ' || c == 0x7f || c == utf8.RuneError }) {
+	if !ok || text == "" || !utf8.ValidString(text) ||
+		strings.ContainsFunc(text, func(c rune) bool { return c < ' ' || c == 0x7f || c == utf8.RuneError }) {
 		return false
 	}
 	for _, l := range subjectLengths {

@@ -10,7 +10,7 @@ import (
 
 const day = 24 * time.Hour
 
-// Template says what a kind of leaf looks like. Templates become resources of tenants later; these are the built-in ones.
+// Template describes a built-in kind of leaf. Tenants' templates build on these (package rules).
 type Template struct {
 	Name    string
 	Version uint32
@@ -33,13 +33,16 @@ var clientOnly = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 // The built-in templates. A node uses one keystore as server and as client, so it gets both usages (Cassandra's
 // internode connections are mutual TLS).
 var (
-	nodeTemplate = Template{Name: "node", Version: 1, Usages: both, Validity: 90 * day, Max: 398 * day, Min: day, HourlyCap: 60, NeedsNode: true, NeedsHost: true}
-	appTemplate  = Template{Name: "application", Version: 1, Usages: clientOnly, Validity: 30 * day, Max: 398 * day, Min: day, HourlyCap: 60}
+	nodeTemplate = Template{Name: "node", Version: 1, Usages: both, Validity: 90 * day, Max: 398 * day, Min: day,
+		HourlyCap: 60, NeedsNode: true, NeedsHost: true}
+	appTemplate = Template{Name: "application", Version: 1, Usages: clientOnly, Validity: 30 * day, Max: 398 * day,
+		Min: day, HourlyCap: 60}
 	// An application that others connect to; it may connect to others with the same certificate.
 	serverTemplate = Template{Name: "server", Version: 1, Usages: both, Validity: 30 * day, Max: 398 * day, Min: day, HourlyCap: 60}
 	// A probe is what a prober offers to a neighbour's port: it shows that an authority is trusted there, and serves nothing.
-	probeTemplate = Template{Name: "probe", Version: 1, Usages: clientOnly, Validity: 10 * time.Minute, Max: time.Hour, Min: 5 * time.Minute, HourlyCap: 600, NeedsNode: true, NeedsHost: true}
-	idTemplate    = Template{Name: "identity", Version: 1, Usages: clientOnly, Validity: 30 * day, Max: 30 * day, Min: day, HourlyCap: 60}
+	probeTemplate = Template{Name: "probe", Version: 1, Usages: clientOnly, Validity: 10 * time.Minute, Max: time.Hour,
+		Min: 5 * time.Minute, HourlyCap: 600, NeedsNode: true, NeedsHost: true}
+	idTemplate = Template{Name: "identity", Version: 1, Usages: clientOnly, Validity: 30 * day, Max: 30 * day, Min: day, HourlyCap: 60}
 )
 
 func templateOf(name string) (Template, error) {
@@ -53,7 +56,8 @@ func templateOf(name string) (Template, error) {
 	case probeTemplate.Name:
 		return probeTemplate, nil
 	}
-	return Template{}, fault.New(fault.Invalid, "no-template", "there is no template %.60q", name).Do("use application or server; those of nodes are asked for by their agents")
+	return Template{}, fault.New(fault.Invalid, "no-template", "there is no template %.60q", name).
+		Do("use application or server; those of nodes are asked for by their agents")
 }
 
 // identityTemplate: a controller serves and calls, an agent and an administrator only call.
@@ -75,18 +79,21 @@ func (t Template) lifetime(asked time.Duration, now, issuerEnd time.Time) (time.
 		asked = t.Validity
 	}
 	if asked < t.Min {
-		return time.Time{}, fault.New(fault.Invalid, "validity-too-short", "a validity of %s is below %s: renewal could not keep up with an outage", asked, t.Min).
+		return time.Time{}, fault.New(fault.Invalid, "validity-too-short",
+			"a validity of %s is below %s: renewal could not keep up with an outage", asked, t.Min).
 			Do("ask for %s or more", t.Min)
 	}
 	if asked > t.Max {
-		return time.Time{}, fault.New(fault.Invalid, "validity-too-long", "a validity of %s is above the %s of template %s", asked, t.Max, t.Name).Do("ask for less")
+		return time.Time{}, fault.New(fault.Invalid, "validity-too-long", "a validity of %s is above the %s of template %s",
+			asked, t.Max, t.Name).Do("ask for less")
 	}
 	end := now.Add(asked)
 	if end.After(issuerEnd) {
 		end = issuerEnd
 	}
 	if end.Sub(now) < t.Min {
-		return time.Time{}, fault.New(fault.Unavailable, "issuer-expiring", "the issuer expires in %s", issuerEnd.Sub(now).Round(time.Minute)).
+		return time.Time{}, fault.New(fault.Unavailable, "issuer-expiring", "the issuer expires in %s",
+			issuerEnd.Sub(now).Round(time.Minute)).
 			Do("make a new issuer with `csm ca create-issuer`, or install a renewed certificate with `csm ca install`")
 	}
 	return end, nil

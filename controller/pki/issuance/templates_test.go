@@ -43,24 +43,27 @@ func ruled(t testing.TB) (*world, *rules.Rulebooks) {
 }
 
 func (w *world) with(log state.Log, books *rules.Rulebooks) *issuance.Issuance {
-	return issuance.New(w.authorities, log, w.log.Clock, rand.Reader, issuance.Options{HourlyCap: -1, Rules: books, Facts: issuance.Facts{Ledger: w.ledger,
-		Node: func(context.Context, string) (policy.Node, error) {
-			return policy.Node{Name: "n1", Datacenter: "dc1"}, nil
-		},
-		HasCluster: func(_ context.Context, name string) (bool, error) {
-			return name == "tenants/default/clusters/prod", nil
-		}}})
+	return issuance.New(w.authorities, log, w.log.Clock, rand.Reader,
+		issuance.Options{HourlyCap: -1, Rules: books, Facts: issuance.Facts{Ledger: w.ledger,
+			Node: func(context.Context, string) (policy.Node, error) {
+				return policy.Node{Name: "n1", Datacenter: "dc1"}, nil
+			},
+			HasCluster: func(_ context.Context, name string) (bool, error) {
+				return name == "tenants/default/clusters/prod", nil
+			}}})
 }
 
 func (w *world) set(t testing.TB, k rules.Kind, name string, after uint32, text string) error {
 	t.Helper()
-	_, err := w.door.SetRules(context.Background(), issuance.Draft{Tenant: "default", Kind: k, Name: name, Text: text, After: after, Actor: actor})
+	_, err := w.door.SetRules(context.Background(),
+		issuance.Draft{Tenant: "default", Kind: k, Name: name, Text: text, After: after, Actor: actor})
 	return err
 }
 
 func (w *world) app(t testing.TB, template string, dns ...string) issuance.Request {
 	n := names(t, dns, nil)
-	return issuance.Request{Actor: "spiffe://x.csm/admin/ada", Tenant: "default", Authority: w.authority, Template: template, CSR: csr(t, key(t, algorithm.P384), n), FromCSR: true}
+	return issuance.Request{Actor: "spiffe://x.csm/admin/ada", Tenant: "default", Authority: w.authority, Template: template,
+		CSR: csr(t, key(t, algorithm.P384), n), FromCSR: true}
 }
 
 func TestATemplateOfATenantMakesWhatItSays(t *testing.T) {
@@ -80,10 +83,12 @@ extensions: {policies: [1.3.6.1.4.1.32473.1.7], text: [{oid: 1.3.6.1.4.1.32473.2
 	if got, want := leaf.Subject.String(), "CN=billing,OU=default,O=Example AG"; got != want {
 		t.Errorf("subject %s, want %s", got, want)
 	}
-	if !slices.Equal(leaf.DNSNames, []string{"a.example", "billing.example"}) || len(leaf.ExtKeyUsage) != 2 || leaf.NotAfter.Sub(w.log.Clock.Now()).Round(time.Hour) != 7*24*time.Hour {
+	if !slices.Equal(leaf.DNSNames, []string{"a.example", "billing.example"}) || len(leaf.ExtKeyUsage) != 2 ||
+		leaf.NotAfter.Sub(w.log.Clock.Now()).Round(time.Hour) != 7*24*time.Hour {
 		t.Errorf("%v %v %s", leaf.DNSNames, leaf.ExtKeyUsage, leaf.NotAfter)
 	}
-	if len(leaf.PolicyIdentifiers) != 1 || leaf.PolicyIdentifiers[0].String() != "1.3.6.1.4.1.32473.1.7" || !strings.Contains(string(leaf.Raw), "from internal") {
+	if len(leaf.PolicyIdentifiers) != 1 || leaf.PolicyIdentifiers[0].String() != "1.3.6.1.4.1.32473.1.7" ||
+		!strings.Contains(string(leaf.Raw), "from internal") {
 		t.Errorf("extensions: %v", leaf.Extensions)
 	}
 	if c := issued.Record; c.Template != "billing" || c.TemplateVersion != 1 {
@@ -141,7 +146,8 @@ func TestATemplateLeavesOutTheSecondSignatureOfAHybridAuthority(t *testing.T) {
 			leaf, err := certificate.Parse(issued.Leaf())
 			must(t, err)
 			if certificate.Hybrid(leaf.Extensions) == classical || issued.Classical != classical {
-				t.Errorf("%s (repeated: %v): second signature %v, said to be classical: %v", template, issued.Repeated, certificate.Hybrid(leaf.Extensions), issued.Classical)
+				t.Errorf("%s (repeated: %v): second signature %v, said to be classical: %v", template, issued.Repeated,
+					certificate.Hybrid(leaf.Extensions), issued.Classical)
 			}
 			ca, err := certificate.Parse(issued.Chain[1])
 			must(t, err)
@@ -154,12 +160,14 @@ func TestATemplateLeavesOutTheSecondSignatureOfAHybridAuthority(t *testing.T) {
 
 func TestATemplateReplacesThatOfTheNodesOfOneCluster(t *testing.T) {
 	w, _ := ruled(t)
-	must(t, w.set(t, rules.Templates, "prod", 0, "base: node\nreplaces: {clusters: [prod]}\nnames: {dns: ['{node}.{cluster}.db.example']}\nsubject: {common_name: '{node}.{cluster}'}"))
+	must(t, w.set(t, rules.Templates, "prod", 0,
+		"base: node\nreplaces: {clusters: [prod]}\nnames: {dns: ['{node}.{cluster}.db.example']}\nsubject: {common_name: '{node}.{cluster}'}"))
 	issued, err := w.door.Issue(context.Background(), w.nodeRequest(t, "1"))
 	must(t, err)
 	leaf, err := certificate.Parse(issued.Leaf())
 	must(t, err)
-	if !slices.Equal(leaf.DNSNames, []string{"n1.example", "n1.prod.db.example"}) || leaf.Subject.CommonName != "n1.prod" || issued.Record.Template != "prod" {
+	if !slices.Equal(leaf.DNSNames, []string{"n1.example", "n1.prod.db.example"}) || leaf.Subject.CommonName != "n1.prod" ||
+		issued.Record.Template != "prod" {
 		t.Errorf("%v %s %s", leaf.DNSNames, leaf.Subject, issued.Record.Template)
 	}
 	err = w.set(t, rules.Templates, "other", 0, "base: node\nreplaces: {clusters: [prod]}")
@@ -181,7 +189,8 @@ func TestThePolicyTellsTheRequestAndItsDryRunTheSame(t *testing.T) {
 	_, err := w.door.Issue(context.Background(), w.app(t, "", "a.example"))
 	wantReason(t, err, policy.Refused)
 	_, dry := w.door.Validate(context.Background(), w.app(t, "", "a.example"))
-	if want := "DNS names must end in .corp.example (policy names, rule corporate-names); ask for a name below corp.example"; err.Error() != want || dry == nil || dry.Error() != want {
+	if want := "DNS names must end in .corp.example (policy names, rule corporate-names); ask for a name below corp.example"; err.Error() != want ||
+		dry == nil || dry.Error() != want {
 		t.Errorf("told %q and %q, want %q", err, dry, want)
 	}
 	if _, err := w.door.Issue(context.Background(), w.app(t, "", "a.corp.example")); err != nil {
@@ -226,10 +235,12 @@ func TestARuleThatStopsTheRenewalsOfNodesIsNotSet(t *testing.T) {
 	must(t, err)
 	all := strings.Replace(onlyCorp, `    when: node.name == ""`+"\n", "", 1)
 	err = w.set(t, rules.Policies, "names", 0, all)
-	if wantReason(t, err, "stops-renewals"); !strings.Contains(err.Error(), "1 of 1 certificates of nodes") || !strings.Contains(err.Error(), "prod/n1: DNS names must end in") {
+	if wantReason(t, err, "stops-renewals"); !strings.Contains(err.Error(), "1 of 1 certificates of nodes") ||
+		!strings.Contains(err.Error(), "prod/n1: DNS names must end in") {
 		t.Error(err)
 	}
-	_, err = w.door.SetRules(context.Background(), issuance.Draft{Tenant: "default", Kind: rules.Policies, Name: "names", Text: all, Actor: actor, Force: true})
+	_, err = w.door.SetRules(context.Background(),
+		issuance.Draft{Tenant: "default", Kind: rules.Policies, Name: "names", Text: all, Actor: actor, Force: true})
 	must(t, err)
 	// Another change is not held up by what applies already.
 	must(t, w.set(t, rules.Policies, "more", 0, "rules: [{name: a, require: 'true', message: no}]"))
@@ -244,7 +255,7 @@ func TestARuleThatStopsTheRenewalsOfNodesIsNotSet(t *testing.T) {
 	}
 }
 
-// changing is a log in which somebody sets a policy before the next certificate is recorded.
+// changing is a log that sets a policy just before the next certificate is recorded.
 type changing struct {
 	state.Log
 	change func()
@@ -311,7 +322,8 @@ func TestACertificateWhoseNamesJavaWouldNotReadIsRefused(t *testing.T) {
 	must(t, err)
 	r.CSR = csr(t, key(t, algorithm.P384), n)
 	_, err = w.door.Issue(context.Background(), r)
-	if wantReason(t, err, "lint"); !strings.Contains(err.Error(), "csm_java_names: Java reads none of the names because of the URI https://a.example/?x=|: it holds |") {
+	if wantReason(t, err, "lint"); !strings.Contains(err.Error(),
+		"csm_java_names: Java reads none of the names because of the URI https://a.example/?x=|: it holds |") {
 		t.Error(err)
 	}
 }

@@ -1,5 +1,5 @@
-// Package offline is a certificate that was signed while every controller was dead: the entry by which it is recorded later. The command
-// csm reads it and csm-controller writes it, so this package knows neither the state nor the quorum.
+// Package offline defines the entry by which a certificate from `csm offline issue` is recorded later. csm-controller
+// writes it and csm reads it, so this package depends on neither the state nor the quorum.
 package offline
 
 import "time"
@@ -7,7 +7,7 @@ import "time"
 // Kind marks an Entry.
 const Kind = "csm-offline-entry/1"
 
-// Entry is the file that must be imported once a controller lives again.
+// Entry is the file to import once a controller runs again.
 type Entry struct {
 	Kind     string    `json:"kind"`
 	SystemID string    `json:"systemId"`

@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Known is the migration since which tenants have templates and policies.
+// From schema Known on, tenants have templates and policies.
 const Known = 751
 
 // One row of rulebooks stands for all templates and policies of a tenant: its revision is the index of the newest change.
@@ -46,9 +46,11 @@ const (
 
 // Module is the tables and their command.
 func Module() state.Module {
-	return state.Module{Name: "rulebook", Migrations: []state.Migration{{Number: Known, SQL: schema, Opens: "certificate templates and policies of tenants"}}, Commands: func(r *state.Registry) {
-		state.HandleSince(r, Known, set)
-	}}
+	return state.Module{Name: "rulebook",
+		Migrations: []state.Migration{{Number: Known, SQL: schema, Opens: "certificate templates and policies of tenants"}},
+		Commands: func(r *state.Registry) {
+			state.HandleSince(r, Known, set)
+		}}
 }
 
 func set(a *state.Apply, c *clusterv1.SetRules) (*clusterv1.RulesSet, error) {
@@ -60,16 +62,20 @@ func set(a *state.Apply, c *clusterv1.SetRules) (*clusterv1.RulesSet, error) {
 		return nil, err
 	}
 	if kind != Templates && kind != Policies || len(c.Text) > MaxText {
-		return nil, fault.New(fault.Invalid, "bad-rules", "a %.16q of %d bytes cannot be recorded", c.Kind, len(c.Text)).Do("write at most %d bytes", MaxText)
+		return nil, fault.New(fault.Invalid, "bad-rules", "a %.16q of %d bytes cannot be recorded", c.Kind, len(c.Text)).
+			Do("write at most %d bytes", MaxText)
 	}
 	var newest uint32
 	var text string
-	_, err := state.Found(a.QueryRow(`SELECT version, text FROM rules WHERE tenant = ? AND kind = ? AND name = ? ORDER BY version DESC LIMIT 1`, c.Tenant, c.Kind, c.Name).Scan(&newest, &text))
+	_, err := state.Found(a.QueryRow(`SELECT version, text FROM rules WHERE tenant = ? AND kind = ? AND name = ? ORDER BY version DESC LIMIT 1`,
+		c.Tenant, c.Kind, c.Name).
+		Scan(&newest, &text))
 	if err != nil {
 		return nil, err
 	}
 	if newest != c.After {
-		return nil, fault.New(fault.Stale, "changed-meanwhile", "%s %s has version %d now, not %d", c.Kind, c.Name, newest, c.After).Do("look at the change with `csm %s diff %s`, and set it again", c.Kind, c.Name)
+		return nil, fault.New(fault.Stale, "changed-meanwhile", "%s %s has version %d now, not %d", c.Kind, c.Name, newest, c.After).
+			Do("look at the change with `csm %s diff %s`, and set it again", c.Kind, c.Name)
 	}
 	if newest > 0 && text == c.Text {
 		return &clusterv1.RulesSet{Version: newest}, nil
@@ -78,29 +84,35 @@ func set(a *state.Apply, c *clusterv1.SetRules) (*clusterv1.RulesSet, error) {
 	if newest == 0 {
 		verb = state.Created
 		var n int
-		if err := a.QueryRow(`SELECT count(*) FROM rules WHERE tenant = ? AND kind = ? AND version = 1`, c.Tenant, c.Kind).Scan(&n); err != nil {
+		if err := a.QueryRow(`SELECT count(*) FROM rules WHERE tenant = ? AND kind = ? AND version = 1`, c.Tenant, c.Kind).
+			Scan(&n); err != nil {
 			return nil, err
 		}
 		if n >= MaxNames {
-			return nil, fault.New(fault.Exhausted, "too-many-rules", "tenant %s has %d of them, which is the most", c.Tenant, n).Do("use an existing name for the new content")
+			return nil, fault.New(fault.Exhausted, "too-many-rules", "tenant %s has %d of them, which is the most", c.Tenant, n).
+				Do("use an existing name for the new content")
 		}
 	}
-	if _, err := a.Exec(`INSERT INTO rules (tenant, kind, name, version, text, grants, actor, reason, create_time, revision) VALUES (?,?,?,?,?,?,?,?,?,?)`, c.Tenant, c.Kind, c.Name, newest+1,
-		c.Text, strings.Join(c.Grants, "\n"), a.Envelope.GetActor(), a.Envelope.GetReason(), a.Now.UnixMilli(), int64(a.Index)); err != nil {
+	if _, err := a.Exec(`INSERT INTO rules (tenant, kind, name, version, text, grants, actor, reason, create_time, revision) VALUES (?,?,?,?,?,?,?,?,?,?)`,
+		c.Tenant, c.Kind, c.Name, newest+1,
+		c.Text, strings.Join(c.Grants, "\n"), a.Envelope.GetActor(), a.Envelope.GetReason(), a.Now.UnixMilli(),
+		int64(a.Index)); err != nil {
 		return nil, err
 	}
-	if _, err := a.Exec(`INSERT INTO rulebooks (tenant, revision) VALUES (?,?) ON CONFLICT (tenant) DO UPDATE SET revision = excluded.revision`, c.Tenant, int64(a.Index)); err != nil {
+	if _, err := a.Exec(`INSERT INTO rulebooks (tenant, revision) VALUES (?,?) ON CONFLICT (tenant) DO UPDATE SET revision = excluded.revision`,
+		c.Tenant, int64(a.Index)); err != nil {
 		return nil, err
 	}
 	a.Touch(verb, kind.Resource(c.Tenant, c.Name))
+	a.Record(eventOf(c, text))
 	return &clusterv1.RulesSet{Version: newest + 1}, nil
 }
 
-// Changed is the reason of a refusal of what was decided by rules that are not the newest.
+// Changed is the reason for refusing a certificate that outdated rules decided.
 const Changed = "rules-changed"
 
-// Guard refuses a certificate that was decided by old templates or policies, and asks the next guard about the rest. The names that a node has by
-// its template are compared here; the next guard knows those of the node alone.
+// Guard refuses a certificate that was decided by old templates or policies, and asks the next guard about the rest.
+// The names that a node has by its template are compared here; the next guard knows those of the node alone.
 func Guard(next ledger.Guard) ledger.Guard {
 	return func(a *state.Apply, c *clusterv1.RecordCertificate) error {
 		if c.Tenant == "" { // an identity of the system
@@ -114,7 +126,8 @@ func Guard(next ledger.Guard) ledger.Guard {
 			return err
 		}
 		if newest != c.Rules {
-			return fault.New(fault.Unavailable, Changed, "the templates or policies of tenant %s changed meanwhile", c.Tenant).Do("ask again")
+			return fault.New(fault.Unavailable, Changed, "the templates or policies of tenant %s changed meanwhile", c.Tenant).
+				Do("ask again")
 		}
 		if newest == 0 || c.Node == "" {
 			return next(a, c)
@@ -130,7 +143,8 @@ func Guard(next ledger.Guard) ledger.Guard {
 // ownNames is the record without the names that the template gives the node.
 func ownNames(a *state.Apply, c *clusterv1.RecordCertificate) (*clusterv1.RecordCertificate, error) {
 	var grants string
-	found, err := state.Found(a.QueryRow(`SELECT grants FROM rules WHERE tenant = ? AND kind = 'template' AND name = ? AND version = ?`, c.Tenant, c.Template, c.TemplateVersion).Scan(&grants))
+	found, err := state.Found(a.QueryRow(`SELECT grants FROM rules WHERE tenant = ? AND kind = 'template' AND name = ? AND version = ?`,
+		c.Tenant, c.Template, c.TemplateVersion).Scan(&grants))
 	if err != nil || !found || grants == "" {
 		return c, err
 	}

@@ -1,8 +1,8 @@
-// Package rules owns the certificate templates and policies of tenants, with all their versions.
+// Package rules holds the certificate templates and policies of tenants, with all their versions.
 //
-// A version is never changed, and the newest one applies. What does not compile is refused before it is proposed. The invariant: a certificate is
-// recorded only if the newest templates and policies decided it. Each signer keeps a compiled book per tenant, and Guard refuses in Apply
-// what was decided by an older one.
+// A version never changes, and the newest one applies. A text that does not compile is refused before it is proposed.
+// Each signer caches a tenant's compiled rules as a Book. Guard refuses in Apply any certificate that an outdated Book
+// decided.
 package rules
 
 import (
@@ -63,7 +63,7 @@ func (b *Book) Template(name string) *template.Template {
 	return nil
 }
 
-// Uses says whether a policy looks at a fact.
+// Uses reports whether a policy looks at a fact.
 func (b *Book) Uses(fact string) bool {
 	for _, p := range b.Policies {
 		if p.Uses(fact) {
@@ -95,7 +95,7 @@ func New(store *state.Store, log state.Log, clock clockwork.Clock, bases templat
 	return &Rulebooks{store: store, log: log, clock: clock, bases: bases, cached: map[string]remembered{}}
 }
 
-// For gives the book of a tenant. It is read again only when the state says that it changed.
+// For returns the book of a tenant. It is read again only when the state says that it changed.
 func (r *Rulebooks) For(ctx context.Context, tenant string) (*Book, error) {
 	r.mu.RLock()
 	c, known := r.cached[tenant]
@@ -145,7 +145,8 @@ func (r *Rulebooks) read(ctx context.Context, tenant string, old *Book) (*Book, 
 	b := &Book{Tenant: tenant, warnings: map[string]string{}}
 	var rules []Rule
 	err := r.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		if _, err := state.Found(q.QueryRowContext(ctx, `SELECT revision FROM rulebooks WHERE tenant = ?`, tenant).Scan(&b.Revision)); err != nil || b.Revision == 0 {
+		if _, err := state.Found(q.QueryRowContext(ctx, `SELECT revision FROM rulebooks WHERE tenant = ?`, tenant).
+			Scan(&b.Revision)); err != nil || b.Revision == 0 {
 			return err
 		}
 		for _, k := range []Kind{Templates, Policies} {
@@ -166,7 +167,8 @@ func (r *Rulebooks) read(ctx context.Context, tenant string, old *Book) (*Book, 
 		} else if err := b.addStored(ctx, x, r.bases); ctx.Err() != nil {
 			return nil, fault.From(ctx.Err())
 		} else if err != nil {
-			return nil, fault.Wrap(err, fault.Unavailable, "rules-unreadable", "this controller cannot read version %d of %s %s", x.Version, x.Kind, x.Name).Do("update this controller, or set the %s again", x.Kind)
+			return nil, fault.Wrap(err, fault.Unavailable, "rules-unreadable", "this controller cannot read version %d of %s %s",
+				x.Version, x.Kind, x.Name).Do("update this controller, or set the %s again", x.Kind)
 		}
 	}
 	return b, nil
@@ -264,7 +266,8 @@ func (r *Rulebooks) Warning(ctx context.Context, x Rule) string {
 // catchUpFor is how long a signer waits for the rules by which Apply refused its certificate.
 const catchUpFor = 3 * time.Second
 
-// Await returns when this controller knows other rules than those of a revision, or after some seconds: a controller that lags must not try again by the same.
+// Await waits a few seconds for this controller to learn rules newer than a revision, so that a lagging controller does
+// not retry with the same rules.
 func (r *Rulebooks) Await(ctx context.Context, tenant string, revision uint64) {
 	w := r.watch(tenant)
 	defer w.Close()

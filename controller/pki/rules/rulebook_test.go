@@ -58,7 +58,8 @@ func TestVersionsFollowEachOther(t *testing.T) {
 
 func TestApplyRefusesRulesThatCannotBe(t *testing.T) {
 	log := statetest.New(t, rules.Module())
-	for _, c := range []*clusterv1.SetRules{{Tenant: "default", Kind: "other", Name: "a"}, {Kind: "policy", Name: "a"}, {Tenant: "default", Kind: "policy", Name: "A/b"}} {
+	for _, c := range []*clusterv1.SetRules{{Tenant: "default", Kind: "other", Name: "a"}, {Kind: "policy", Name: "a"},
+		{Tenant: "default", Kind: "policy", Name: "A/b"}} {
 		if _, err := log.Propose(context.Background(), state.Proposal{Actor: "ada", Command: c}); !fault.Is(err, fault.Invalid) {
 			t.Errorf("%v: %v", c, err)
 		}

@@ -44,10 +44,13 @@ func newest(ctx context.Context, q state.Querier, tenant string, k Kind) ([]Rule
 	if tenant == "-" { // all of them, as AIP-159 has it
 		is = "<>"
 	}
-	return state.Collect(ctx, q, scan, columns+`r WHERE tenant `+is+` ? AND kind = ? AND version = (SELECT max(version) FROM rules n WHERE n.tenant = r.tenant AND n.kind = r.kind AND n.name = r.name) ORDER BY tenant, name`, tenant, k)
+	return state.Collect(ctx, q, scan,
+		columns+`r WHERE tenant `+is+
+			` ? AND kind = ? AND version = (SELECT max(version) FROM rules n WHERE n.tenant = r.tenant AND n.kind = r.kind AND n.name = r.name) ORDER BY tenant, name`,
+		tenant, k)
 }
 
-// List gives the newest version of each template or policy of a tenant, by name; of all tenants for "-".
+// List returns the newest version of each template or policy of a tenant, by name; of all tenants for "-".
 func (r *Rulebooks) List(ctx context.Context, tenant string, k Kind) ([]Rule, error) {
 	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) ([]Rule, error) { return newest(ctx, q, tenant, k) })
 }
@@ -55,14 +58,17 @@ func (r *Rulebooks) List(ctx context.Context, tenant string, k Kind) ([]Rule, er
 // Get gives one version; the newest for 0.
 func (r *Rulebooks) Get(ctx context.Context, tenant string, k Kind, name string, version uint32) (Rule, error) {
 	list, err := state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) ([]Rule, error) {
-		return state.Collect(ctx, q, scan, columns+`WHERE tenant = ? AND kind = ? AND name = ? AND (version = ? OR ? = 0) ORDER BY version DESC LIMIT 1`, tenant, k, name, version, version)
+		return state.Collect(ctx, q, scan,
+			columns+`WHERE tenant = ? AND kind = ? AND name = ? AND (version = ? OR ? = 0) ORDER BY version DESC LIMIT 1`,
+			tenant, k, name, version, version)
 	})
 	if err == nil && len(list) == 0 {
 		what := ""
 		if version > 0 {
 			what = " in this version"
 		}
-		return Rule{}, fault.New(fault.NotFound, "no-"+string(k), "tenant %s has no %s %.63q%s", tenant, k, name, what).Do("see `csm %s list`", k)
+		return Rule{}, fault.New(fault.NotFound, "no-"+string(k), "tenant %s has no %s %.63q%s", tenant, k, name, what).
+			Do("see `csm %s list`", k)
 	}
 	if err != nil {
 		return Rule{}, err
@@ -73,13 +79,14 @@ func (r *Rulebooks) Get(ctx context.Context, tenant string, k Kind, name string,
 // maxVersions bounds a history that is shown.
 const maxVersions = 1000
 
-// Versions gives the versions of one, the newest first.
+// Versions returns the versions of one, the newest first.
 func (r *Rulebooks) Versions(ctx context.Context, tenant string, k Kind, name string) ([]Rule, error) {
 	if _, err := r.Get(ctx, tenant, k, name, 0); err != nil {
 		return nil, err
 	}
 	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) ([]Rule, error) {
-		return state.Collect(ctx, q, scan, columns+`WHERE tenant = ? AND kind = ? AND name = ? ORDER BY version DESC LIMIT ?`, tenant, k, name, maxVersions)
+		return state.Collect(ctx, q, scan, columns+`WHERE tenant = ? AND kind = ? AND name = ? ORDER BY version DESC LIMIT ?`,
+			tenant, k, name, maxVersions)
 	})
 }
 
@@ -106,7 +113,9 @@ func (r *Rulebooks) Draft(ctx context.Context, tenant string, k Kind, name, text
 		cost += p.Cost
 	}
 	if cost > maxCost {
-		return nil, fault.New(fault.Refused, "policies-too-costly", "the policies of tenant %s together could cost %d, of at most %d", tenant, cost, maxCost).Do("remove rules, or look at fewer names in each")
+		return nil, fault.New(fault.Refused, "policies-too-costly",
+			"the policies of tenant %s together could cost %d, of at most %d", tenant, cost, maxCost).
+			Do("remove rules, or look at fewer names in each")
 	}
 	return out, nil
 }
@@ -157,13 +166,19 @@ func (r *Rulebooks) Set(ctx context.Context, tenant string, k Kind, name, text s
 		}
 		grants = t.Grants()
 	}
+	noRules := false
+	if k == Policies {
+		p, err := policy.CompileStored(ctx, name, after+1, text)
+		noRules = err == nil && len(p.Rules()) == 0
+	}
 	set, err := state.Reply[*clusterv1.RulesSet](ctx, r.log, state.Proposal{Actor: actor, Tenant: tenant,
-		Command: &clusterv1.SetRules{Tenant: tenant, Kind: string(k), Name: name, Text: text, After: after, Grants: grants}})
+		Command: &clusterv1.SetRules{Tenant: tenant, Kind: string(k), Name: name, Text: text, After: after, Grants: grants,
+			NoRules: noRules}})
 	return set.GetVersion(), err
 }
 
-// AppliedTo names the policies that applied when a certificate was recorded, by the index that recorded it: "names version 3". Guard refuses a certificate that
-// others decided, so nothing more needs to be kept of each.
+// AppliedTo names the policies that applied at the index of a certificate's record, such as "names version 3". Guard
+// ensures that these decided it, so the certificate need not store them.
 func (r *Rulebooks) AppliedTo(ctx context.Context, tenant string, recorded uint64) ([]string, error) {
 	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) ([]string, error) {
 		return state.Collect(ctx, q, func(s state.Scanner) (string, error) {
@@ -171,6 +186,7 @@ func (r *Rulebooks) AppliedTo(ctx context.Context, tenant string, recorded uint6
 			var version uint32
 			err := s.Scan(&name, &version)
 			return fmt.Sprintf("%s version %d", name, version), err
-		}, `SELECT name, max(version) FROM rules WHERE tenant = ? AND kind = 'policy' AND revision < ? GROUP BY name ORDER BY name`, tenant, int64(recorded))
+		}, `SELECT name, max(version) FROM rules WHERE tenant = ? AND kind = 'policy' AND revision < ? GROUP BY name ORDER BY name`,
+			tenant, int64(recorded))
 	})
 }

@@ -36,7 +36,8 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartSystemRotation) (*
 	if err := crossed(a, p.issuer, c); err != nil {
 		return nil, err
 	}
-	r := row{name: fmt.Sprintf("%s/rotations/r%d", authority.SystemName, a.Index), phase: phases.Distribute, before: p.issuer.Name, after: c.GetRoot().GetName(),
+	r := row{name: fmt.Sprintf("%s/rotations/r%d", authority.SystemName, a.Index), phase: phases.Distribute,
+		before: p.issuer.Name, after: c.GetRoot().GetName(),
 		newWithOld: c.NewWithOld, oldWithNew: c.OldWithNew, planHash: c.PlanHash, reason: c.Reason}
 	if err := authority.AddSystemRoot(a, c.Root); err != nil {
 		return nil, err
@@ -47,7 +48,8 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartSystemRotation) (*
 	if err := insert(a, r); err != nil {
 		return nil, err
 	}
-	return &clusterv1.SystemRotationReply{Name: r.name, Action: "start"}, event(a, r, fmt.Sprintf("started (%s to %s): %s", short(r.before), short(r.after), c.Reason))
+	return &clusterv1.SystemRotationReply{Name: r.name, Action: "start"}, event(a, r,
+		fmt.Sprintf("started (%s to %s): %s", short(r.before), short(r.after), c.Reason))
 }
 
 // crossed checks that the new root differs from the old one in name and key, and that both cross-certificates are
@@ -120,7 +122,8 @@ func (m machine) applyControl(a *state.Apply, c *clusterv1.ControlSystemRotation
 		return nil, ended(r)
 	}
 	if len(c.Exceptions) > 0 && c.Verb != "resume" {
-		return nil, fault.New(fault.Invalid, "bad-exceptions", "somebody is named with resume or retire").Do("`csm rotation resume --system --except NAME --reason ...`")
+		return nil, fault.New(fault.Invalid, "bad-exceptions", "somebody is named with resume or retire").
+			Do("`csm rotation resume --system --except NAME --reason ...`")
 	}
 	switch c.Verb {
 	case "pause":
@@ -152,7 +155,8 @@ func pause(a *state.Apply, r row, on int, message string) error {
 func rollback(a *state.Apply, r row, reason string) error {
 	switch {
 	case r.phase == phases.Retire:
-		return fault.New(fault.Refused, "retired", "the root before is withdrawn already").Do("go on to the end; another change is another rotation")
+		return fault.New(fault.Refused, "retired", "the root before is withdrawn already").
+			Do("go on to the end; another change is another rotation")
 	case r.phase.Undo():
 		return fault.New(fault.Conflict, "undoing", "the rotation is on its way back already")
 	case reason == "":
@@ -176,7 +180,9 @@ func (m machine) applyRetire(a *state.Apply, c *clusterv1.RetireSystemRotation) 
 	case r.phase.Ended():
 		return nil, ended(r)
 	case r.phase != phases.Reissued:
-		return nil, fault.New(fault.Refused, "rotation-phase", "the rotation is in phase %s: the root before goes only when every identity is proved without it", r.phase).Do("see `csm rotation explain --system`")
+		return nil, fault.New(fault.Refused, "rotation-phase",
+			"the rotation is in phase %s: the root before goes only when every identity is proved without it", r.phase).
+			Do("see `csm rotation explain --system`")
 	case c.Reason == "":
 		return nil, fault.NoReason()
 	}
@@ -212,11 +218,14 @@ func except(a *state.Apply, r row, v View, names []string, reason string) error 
 		i := slices.IndexFunc(v.Identities, func(x Identity) bool { return x.Name == n })
 		switch {
 		case i < 0:
-			return fault.New(fault.NotFound, "no-identity", "there is no agent and no administrator %.200q", n).Do("take the names from `csm rotation explain --system`")
+			return fault.New(fault.NotFound, "no-identity", "there is no agent and no administrator %.200q", n).
+				Do("take the names from `csm rotation explain --system`")
 		case v.Identities[i].Kind == Controller:
-			return fault.New(fault.Refused, "controller-named", "%s is a controller: the quorum is never cut", short(n)).Do("start it; one that is gone for good: `csm system remove %s`", short(n))
+			return fault.New(fault.Refused, "controller-named", "%s is a controller: the quorum is never cut", short(n)).
+				Do("start it; one that is gone for good: `csm system remove %s`", short(n))
 		}
-		if _, err := a.Exec(`INSERT INTO system_rotation_exceptions (rotation, identity, reason, actor) VALUES (?,?,?,?) ON CONFLICT DO NOTHING`, r.name, v.Identities[i].id, reason, a.Envelope.GetActor()); err != nil {
+		if _, err := a.Exec(`INSERT INTO system_rotation_exceptions (rotation, identity, reason, actor) VALUES (?,?,?,?) ON CONFLICT DO NOTHING`,
+			r.name, v.Identities[i].id, reason, a.Envelope.GetActor()); err != nil {
 			return err
 		}
 		if err := event(a, r, "not waited for any more: "+n+": "+reason); err != nil {
@@ -227,11 +236,13 @@ func except(a *state.Apply, r row, v View, names []string, reason string) error 
 }
 
 func ended(r row) error {
-	return fault.New(fault.Conflict, "ended", "the rotation %s has ended: %s", short(r.name), r.phase).Do("see `csm rotation list --system`")
+	return fault.New(fault.Conflict, "ended", "the rotation %s has ended: %s", short(r.name), r.phase).
+		Do("see `csm rotation list --system`")
 }
 
 func stale(why string) error {
-	return fault.New(fault.Stale, "plan-hash", "the plan is not what would be done now: %s", why).Do("look at it again with `csm rotation plan --system`, or `retire --system --dry-run`")
+	return fault.New(fault.Stale, "plan-hash", "the plan is not what would be done now: %s", why).
+		Do("look at it again with `csm rotation plan --system`, or `retire --system --dry-run`")
 }
 
 // applySaw records sightings while a rotation runs. The ledger determines the owner and the issuer of each leaf. A
@@ -261,7 +272,7 @@ func applySaw(a *state.Apply, c *clusterv1.SawIdentities) (*clusterv1.Empty, err
 			return nil, err
 		}
 		if leaf.Issuer == "" {
-			a.Touch(state.Updated, authority.SystemName) // its owner must renew: see Wish.Foreign
+			a.Touch(state.Updated, authority.SystemName) // its owner must renew: see DesiredRoots.Foreign
 		}
 		trusts, err := json.Marshal(hexes(s.Trusts))
 		if err != nil {

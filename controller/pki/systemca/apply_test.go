@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	fleetphases "github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
@@ -74,7 +75,8 @@ var controllers = []string{"csm1", "csm2", "csm3"}
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	l := statetest.New(t, members.Module(), keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, fleet.Guard), fleet.Module(), joining.Module(), access.Module(), systemca.Module())
+	l := statetest.New(t, members.Module(), keyring.Module(), authority.Module(),
+		ledger.Module(authority.Issuers{}, move.Guard), fleet.Module(), joining.Module(), access.Module(), systemca.Module())
 	w := &world{t: t, log: l, leaf: map[string]*x509.Certificate{}, chain: map[string][]*x509.Certificate{}}
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: t.TempDir() + "/master"})
 	w.must(err)
@@ -142,7 +144,7 @@ func (w *world) admin() {
 // trusted are the sums of the roots that the state trusts.
 func (w *world) trusted() (out [][]byte) {
 	w.t.Helper()
-	x, err := w.Wish(ctx)
+	x, err := w.DesiredRoots(ctx)
 	w.must(err)
 	return x.Sums
 }
@@ -155,7 +157,9 @@ func (w *world) see(trusts [][]byte, who ...string) {
 		if name == by {
 			by = "csm2"
 		}
-		w.must(w.Saw(ctx, by, true, []systemca.Sighting{{Identity: identity.ControllerID(td, name).String(), Leaf: sha256.Sum256(w.leaf[name].Raw), Trusts: trusts}}))
+		w.must(w.Saw(ctx, by, true,
+			[]systemca.Sighting{{Identity: identity.ControllerID(td, name).String(), Leaf: sha256.Sum256(w.leaf[name].Raw),
+				Trusts: trusts}}))
 	}
 }
 
@@ -223,10 +227,10 @@ func TestTheSystemCAChangesInOrder(t *testing.T) {
 		t.Fatal("the new root is not trusted from the start")
 	}
 	if w.renew("csm3"); w.leaf["csm3"].CheckSignatureFrom(w.root(0)) != nil {
-		t.Error("the new root signs before everybody trusts it")
+		t.Error("the new root signs before all identities trust it")
 	}
 	if r = w.settle(r); !slices.Contains(codes(r), "controller-seen") {
-		t.Errorf("it would go on with controllers that nobody has seen: %+v", r)
+		t.Errorf("it would go on with controllers that was never seen: %+v", r)
 	}
 	w.see(w.trusted()[:1], controllers...)
 	if r = w.settle(r); r.Phase != fleetphases.Distribute || !slices.Contains(codes(r), "controller-trusts") {
@@ -268,16 +272,17 @@ func TestAChainOfEitherRootIsVerifiedByWhoKnowsTheOtherOnly(t *testing.T) {
 	w := newWorld(t)
 	old := w.chain["csm2"]
 	r := w.reissue(w.start())
-	wish, err := w.Wish(ctx)
+	desired, err := w.DesiredRoots(ctx)
 	w.must(err)
-	cross, err := certificate.ParseAll(wish.Cross)
+	cross, err := certificate.ParseAll(desired.Cross)
 	w.must(err)
 	for what, c := range map[string]struct {
 		chain []*x509.Certificate
 		root  *x509.Certificate
 	}{"a new identity by the old root": {w.chain["csm1"], w.root(0)}, "an old identity by the new root": {old, w.root(1)},
 		"a new one by the new": {w.chain["csm1"], w.root(1)}, "an old one by the old": {old, w.root(0)}} {
-		v := identity.Verifier{Roots: func() []*x509.Certificate { return []*x509.Certificate{c.root} }, TrustDomain: td, Kinds: []identity.Kind{identity.Controller}, Now: w.log.Clock.Now}
+		v := identity.Verifier{Roots: func() []*x509.Certificate { return []*x509.Certificate{c.root} }, TrustDomain: td,
+			Kinds: []identity.Kind{identity.Controller}, Now: w.log.Clock.Now}
 		if _, err := v.Verify(slices.Concat(c.chain, cross, []*x509.Certificate{w.root(0), w.root(1)})); err != nil {
 			t.Errorf("%s: %v", what, err)
 		}
@@ -343,10 +348,12 @@ func TestWhatIsNotSafeIsRefusedHoweverItIsAsked(t *testing.T) {
 	other, err := w.authorities.Succeed(ctx, "test")
 	w.must(err)
 	for reason, c := range map[string]*clusterv1.StartSystemRotation{
-		"no-reason":             {Root: s.Root, NewWithOld: s.NewWithOld, OldWithNew: s.OldWithNew, PlanHash: hash},
-		"plan-hash":             {Root: s.Root, NewWithOld: s.NewWithOld, OldWithNew: s.OldWithNew, PlanHash: make([]byte, 32), Reason: "x"},
+		"no-reason": {Root: s.Root, NewWithOld: s.NewWithOld, OldWithNew: s.OldWithNew, PlanHash: hash},
+		"plan-hash": {Root: s.Root, NewWithOld: s.NewWithOld, OldWithNew: s.OldWithNew,
+			PlanHash: make([]byte, 32), Reason: "x"},
 		"bad-cross-certificate": {Root: s.Root, NewWithOld: other.NewWithOld, OldWithNew: s.OldWithNew, PlanHash: hash, Reason: "x"},
-		"bad-root":              {Root: &clusterv1.IssuerRecord{Name: name + "-9", Kind: "root", Parent: name + "-9", Certificate: first.Raw}, NewWithOld: s.NewWithOld, OldWithNew: s.OldWithNew, PlanHash: hash, Reason: "x"},
+		"bad-root": {Root: &clusterv1.IssuerRecord{Name: name + "-9", Kind: "root", Parent: name + "-9",
+			Certificate: first.Raw}, NewWithOld: s.NewWithOld, OldWithNew: s.OldWithNew, PlanHash: hash, Reason: "x"},
 	} {
 		w.refused(w.propose(c), reason)
 	}
@@ -357,7 +364,8 @@ func TestWhatIsNotSafeIsRefusedHoweverItIsAsked(t *testing.T) {
 	w.must(w.propose(&clusterv1.AdvanceSystemRotation{Name: r.Name})) // allowed at any time; nothing is due
 	w.want(w.settle(r), fleetphases.Distribute)
 	w.refused(w.retire(r), "rotation-phase")
-	self := &clusterv1.SawIdentities{By: "csm1", Seen: []*clusterv1.IdentitySighting{{Identity: identity.ControllerID(td, "csm1").String(), LeafSha256: make([]byte, 32)}}}
+	self := &clusterv1.SawIdentities{By: "csm1",
+		Seen: []*clusterv1.IdentitySighting{{Identity: identity.ControllerID(td, "csm1").String(), LeafSha256: make([]byte, 32)}}}
 	w.refused(w.propose(self), "own-witness")
 	_, err = w.Control(ctx, r.Name, "resume", "gone", "test", "system/controllers/csm3")
 	w.refused(err, "controller-named")
@@ -369,11 +377,13 @@ func TestWhatIsNotSafeIsRefusedHoweverItIsAsked(t *testing.T) {
 	r = w.reissue(r)
 	w.want(r, fleetphases.Reissued)
 	// A restored machine presents an old identity, or a controller presents another one's leaf: the gate closes again.
-	w.must(w.Saw(ctx, "csm1", true, []systemca.Sighting{{Identity: identity.ControllerID(td, "csm2").String(), Leaf: sha256.Sum256(w.leaf["csm3"].Raw), Trusts: w.trusted()}}))
+	w.must(w.Saw(ctx, "csm1", true,
+		[]systemca.Sighting{{Identity: identity.ControllerID(td, "csm2").String(), Leaf: sha256.Sum256(w.leaf["csm3"].Raw),
+			Trusts: w.trusted()}}))
 	w.refused(w.retire(r, "system/admins/ada"), "gate-controller-leaf")
 	w.see(w.trusted(), controllers...)
 	if _, err := w.Retire(ctx, r.Name, p.Hash, nil, "test", "test"); !fault.Is(err, fault.Stale) {
-		t.Errorf("a plan that nobody has read was taken: %v", err)
+		t.Errorf("a plan that was never read was taken: %v", err)
 	}
 	w.must(w.retire(r, "system/admins/ada"))
 	_, err = w.Control(ctx, r.Name, "rollback", "test", "test")

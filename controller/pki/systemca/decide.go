@@ -28,7 +28,8 @@ func (g Gates) Decide(v View) Decision {
 		return Decision{Action: Rest}
 	}
 	if v.Paused {
-		return Decision{Action: Wait, Reasons: []Reason{{Code: "paused", Message: "a person paused it", Remedy: "`csm rotation resume --system`"}}}
+		return Decision{Action: Wait,
+			Reasons: []Reason{{Code: "paused", Message: "a person paused it", Remedy: "`csm rotation resume --system`"}}}
 	}
 	switch {
 	case v.Phase == phases.Reissued:
@@ -46,7 +47,7 @@ func (g Gates) Decide(v View) Decision {
 	return Decision{Action: Enter, Next: next}
 }
 
-// turn gives the turn to one controller at a time, then to all agents. It returns false once all have had their turn.
+// turn returns the turn to one controller at a time, then to all agents. It returns false once all have had their turn.
 func (g Gates) turn(v View) (Decision, bool) {
 	next := Agents
 	for _, x := range v.Identities {
@@ -62,12 +63,14 @@ func (g Gates) turn(v View) (Decision, bool) {
 		return Decision{Action: Wait, Reasons: reasons}, true
 	}
 	if next == v.Turn {
-		return Decision{Action: Wait, Reasons: []Reason{{Code: "turn", Node: next, Message: "takes its new identity now; another controller has to see it", Remedy: "see its log"}}}, true
+		return Decision{Action: Wait,
+			Reasons: []Reason{{Code: "turn", Node: next, Message: "takes its new identity now; another controller has to see it",
+				Remedy: "see its log"}}}, true
 	}
 	return Decision{Action: Turn, Turn: next}, true
 }
 
-// leaving gives the step that ends a phase, and the phase after it.
+// leaving returns the step that ends a phase, and the phase after it.
 func leaving(p phases.Phase) (Step, phases.Phase) {
 	switch p {
 	case phases.Distribute:

@@ -32,7 +32,8 @@ func (k *beings) reborn(name string) {
 // In each phase, one controller continues alone after a restore or a recovery. Earlier sightings no longer count, and
 // the rotation finishes with the remaining members.
 func TestARotationGoesOnInANewEra(t *testing.T) {
-	for _, phase := range []fleetphases.Phase{fleetphases.Distribute, fleetphases.Reissue, fleetphases.Reissued, fleetphases.Retire, fleetphases.Undoing, fleetphases.Withdrawing} {
+	for _, phase := range []fleetphases.Phase{fleetphases.Distribute, fleetphases.Reissue, fleetphases.Reissued,
+		fleetphases.Retire, fleetphases.Undoing, fleetphases.Withdrawing} {
 		t.Run(string(phase), func(t *testing.T) {
 			t.Parallel()
 			k := newBeings(t)
@@ -43,14 +44,16 @@ func TestARotationGoesOnInANewEra(t *testing.T) {
 				k.refused(k.raw(), "gate-controller-seen")
 			}
 			k.must(k.propose(&clusterv1.AdvanceSystemRotation{Name: k.rotation}))
-			if r := k.now(); r.Phase != phase || slices.ContainsFunc(r.Controllers, func(x systemca.Identity) bool { return !x.Seen.IsZero() }) || r.Agents.Trusting+r.Agents.Moved > 0 {
+			if r := k.now(); r.Phase != phase ||
+				slices.ContainsFunc(r.Controllers, func(x systemca.Identity) bool { return !x.Seen.IsZero() }) ||
+				r.Agents.Trusting+r.Agents.Moved > 0 {
 				t.Fatalf("what was seen in the life before counts: %+v", r)
 			}
 			for range 40 {
 				if k.now().Phase.Ended() {
 					return
 				}
-				k.everybody()
+				k.runAll()
 				k.whole()
 				if k.now().Phase == fleetphases.Reissued {
 					k.admin()
@@ -78,7 +81,8 @@ func TestABackupOfAnEarlierPhaseStrandsNobody(t *testing.T) {
 			for _, b := range k.all {
 				if !b.controller() {
 					b.roots = []*x509.Certificate{after}
-					b.leaf = &x509.Certificate{Raw: []byte(b.name), AuthorityKeyId: after.SubjectKeyId, NotAfter: k.log.Clock.Now().Add(time.Hour)}
+					b.leaf = &x509.Certificate{Raw: []byte(b.name), AuthorityKeyId: after.SubjectKeyId,
+						NotAfter: k.log.Clock.Now().Add(time.Hour)}
 				}
 			}
 			k.whole()
@@ -102,7 +106,7 @@ func TestABackupOfAnEarlierPhaseStrandsNobody(t *testing.T) {
 					}
 					return
 				}
-				k.everybody()
+				k.runAll()
 				k.whole()
 				if r.Phase == fleetphases.Reissued {
 					k.admin()

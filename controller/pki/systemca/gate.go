@@ -145,7 +145,8 @@ func agentTrusts(s Step, v View, x Identity) *Reason {
 	case x.Seen.IsZero():
 		return &Reason{Message: "its agent was not seen since this began", Remedy: "start it; or name it: " + nameIt(v, x)}
 	}
-	return &Reason{Message: "its agent does not hold the root that stays in its verifier", Remedy: "it takes it over its stream by itself; an agent of an older release does not: update it"}
+	return &Reason{Message: "its agent does not hold the root that stays in its verifier",
+		Remedy: "it takes it over its stream by itself; an agent of an older release does not: update it"}
 }
 
 func leafGate(_ Step, v View, x Identity) *Reason {
@@ -175,7 +176,8 @@ func issuedGate(s Step, v View) (out []Reason) {
 			if !x.Stray || x.Leaf != wanted(v.Phase) { // leafGate reports a wrong leaf
 				return nil
 			}
-			r := &Reason{Message: "a certificate of the root that goes was signed for it after the one that it was seen with: it may be about to take it", Remedy: "it renews by itself when its turn comes; see its log"}
+			r := &Reason{Message: "a certificate of the root that goes was signed for it after the one that it was seen with: it may be about to take it",
+				Remedy: "it renews by itself when its turn comes; see its log"}
 			if k == Agent {
 				r.Remedy += "; or name it: " + nameIt(v, x)
 			}
@@ -191,7 +193,8 @@ func usedGate(_ Step, v View, x Identity) *Reason {
 	if x.Leaf != wanted(v.Phase) || !x.Seen.IsZero() { // leafGate reports a wrong certificate
 		return nil
 	}
-	return &Reason{Message: "has not used the certificate of the root that stays", Remedy: "let " + short(x.Name) + " run `csm status` with it; or name " + short(x.Name) + ": " + nameIt(v, x)}
+	return &Reason{Message: "has not used the certificate of the root that stays",
+		Remedy: "let " + short(x.Name) + " run `csm status` with it; or name " + short(x.Name) + ": " + nameIt(v, x)}
 }
 
 // nameIt returns the command with which an operator stops waiting for an identity.
@@ -217,7 +220,8 @@ func forgottenGate(_ Step, v View) (out []Reason) {
 		if !holds || x.Named != "" && x.Kind != Controller {
 			continue
 		}
-		r := Reason{Node: x.Name, Message: "still holds the root that goes in its verifier", Remedy: "it drops it by itself when it is connected"}
+		r := Reason{Node: x.Name, Message: "still holds the root that goes in its verifier",
+			Remedy: "it drops it by itself when it is connected"}
 		if x.Kind == Agent {
 			r.Remedy += "; or name it: " + nameIt(v, x)
 		}

@@ -28,7 +28,8 @@ func good(p fleetphases.Phase) systemca.View {
 	v := systemca.View{Now: now, Phase: p, Turn: systemca.Agents}
 	for _, x := range []systemca.Identity{
 		{Kind: systemca.Controller, Name: "system/controllers/csm1"}, {Kind: systemca.Controller, Name: "system/controllers/csm2"},
-		{Kind: systemca.Agent, Name: "tenants/default/clusters/prod/nodes/n1", Connected: true}, {Kind: systemca.Agent, Name: "tenants/default/clusters/prod/nodes/n2", Connected: true},
+		{Kind: systemca.Agent, Name: "tenants/default/clusters/prod/nodes/n1", Connected: true},
+		{Kind: systemca.Agent, Name: "tenants/default/clusters/prod/nodes/n2", Connected: true},
 	} {
 		x.Leaf, x.TrustsBefore, x.TrustsAfter, x.Seen = side, before, after, now.Add(-time.Second)
 		v.Identities = append(v.Identities, x)
@@ -39,7 +40,8 @@ func good(p fleetphases.Phase) systemca.View {
 
 // phaseOf is the phase in which a step is asked for.
 var phaseOf = map[systemca.Step]fleetphases.Phase{
-	systemca.StepReissue: fleetphases.Distribute, systemca.StepTurn: fleetphases.Reissue, systemca.StepReissued: fleetphases.Reissue, systemca.StepRetire: fleetphases.Reissued,
+	systemca.StepReissue: fleetphases.Distribute, systemca.StepTurn: fleetphases.Reissue,
+	systemca.StepReissued: fleetphases.Reissue, systemca.StepRetire: fleetphases.Reissued,
 	systemca.StepDone: fleetphases.Retire, systemca.StepWithdraw: fleetphases.Undoing, systemca.StepUndone: fleetphases.Withdrawing,
 }
 
@@ -53,10 +55,16 @@ var faults = []struct {
 	{"paused", all, func(v *systemca.View) { v.Paused = true }},
 	{"signer", []systemca.Step{systemca.StepReissue}, func(v *systemca.View) { v.Signer = "it ends" }},
 	{"controller-seen", all, func(v *systemca.View) { v.Identities[1].Seen = now.Add(-time.Minute) }},
-	{"controller-trusts", []systemca.Step{systemca.StepReissue, systemca.StepTurn, systemca.StepReissued, systemca.StepRetire, systemca.StepWithdraw}, func(v *systemca.View) { v.Identities[0].TrustsAfter = false }},
-	{"controller-trusts", []systemca.Step{systemca.StepReissue, systemca.StepTurn, systemca.StepReissued, systemca.StepWithdraw}, func(v *systemca.View) { v.Identities[0].TrustsBefore = false }},
-	{"agent-trusts", []systemca.Step{systemca.StepReissue, systemca.StepRetire}, func(v *systemca.View) { v.Identities[2].TrustsAfter = false }},
-	{"agent-trusts", []systemca.Step{systemca.StepRetire}, func(v *systemca.View) { v.Identities[2].Connected, v.Identities[2].TrustsAfter = false, false }},
+	{"controller-trusts", []systemca.Step{systemca.StepReissue, systemca.StepTurn, systemca.StepReissued,
+		systemca.StepRetire, systemca.StepWithdraw}, func(v *systemca.View) { v.Identities[0].TrustsAfter = false }},
+	{"controller-trusts", []systemca.Step{systemca.StepReissue, systemca.StepTurn, systemca.StepReissued, systemca.StepWithdraw},
+		func(v *systemca.View) { v.Identities[0].TrustsBefore = false }},
+	{"agent-trusts", []systemca.Step{systemca.StepReissue, systemca.StepRetire}, func(v *systemca.View) {
+		v.Identities[2].TrustsAfter = false
+	}},
+	{"agent-trusts", []systemca.Step{systemca.StepRetire}, func(v *systemca.View) {
+		v.Identities[2].Connected, v.Identities[2].TrustsAfter = false, false
+	}},
 	{"agent-trusts", []systemca.Step{systemca.StepWithdraw}, func(v *systemca.View) { v.Identities[2].TrustsBefore = false }},
 	{"controller-leaf", leaves, func(v *systemca.View) { v.Identities[1].Leaf = fleetphases.Neither }},
 	{"controller-leaf", leaves, func(v *systemca.View) { v.Identities[1].Leaf = fleetphases.Unknown }},
@@ -64,7 +72,9 @@ var faults = []struct {
 	{"agent-leaf", leaves, func(v *systemca.View) { v.Identities[3].Leaf = fleetphases.Unknown }},
 	{"issued", []systemca.Step{systemca.StepWithdraw}, func(v *systemca.View) { v.Identities[0].Stray = true }},
 	{"issued", []systemca.Step{systemca.StepWithdraw}, func(v *systemca.View) { v.Identities[3].Stray = true }},
-	{"administrator", []systemca.Step{systemca.StepRetire, systemca.StepWithdraw}, func(v *systemca.View) { v.Identities[4].Leaf = fleetphases.Neither }},
+	{"administrator", []systemca.Step{systemca.StepRetire, systemca.StepWithdraw}, func(v *systemca.View) {
+		v.Identities[4].Leaf = fleetphases.Neither
+	}},
 	{"used", []systemca.Step{systemca.StepRetire}, func(v *systemca.View) { v.Identities[4].Seen = time.Time{} }},
 	{"forgotten", []systemca.Step{systemca.StepDone}, func(v *systemca.View) { v.Identities[0].TrustsBefore = true }},
 	{"forgotten", []systemca.Step{systemca.StepDone}, func(v *systemca.View) { v.Identities[2].TrustsBefore = true }},
@@ -72,7 +82,8 @@ var faults = []struct {
 }
 
 var (
-	all = []systemca.Step{systemca.StepReissue, systemca.StepTurn, systemca.StepReissued, systemca.StepRetire, systemca.StepDone, systemca.StepWithdraw, systemca.StepUndone}
+	all = []systemca.Step{systemca.StepReissue, systemca.StepTurn, systemca.StepReissued, systemca.StepRetire,
+		systemca.StepDone, systemca.StepWithdraw, systemca.StepUndone}
 	// leaves are the steps that check which root signed a leaf.
 	leaves = []systemca.Step{systemca.StepReissued, systemca.StepRetire, systemca.StepWithdraw}
 )
@@ -104,7 +115,8 @@ func TestEachGateNoticesItsFault(t *testing.T) {
 }
 
 func TestWhoIsNamedIsNotWaitedForButAControllerAlwaysIs(t *testing.T) {
-	for step, gate := range map[systemca.Step]string{systemca.StepReissued: "controller-leaf", systemca.StepRetire: "controller-leaf", systemca.StepDone: "forgotten"} {
+	for step, gate := range map[systemca.Step]string{systemca.StepReissued: "controller-leaf",
+		systemca.StepRetire: "controller-leaf", systemca.StepDone: "forgotten"} {
 		v := good(phaseOf[step])
 		for i := range v.Identities {
 			x := &v.Identities[i]
@@ -189,16 +201,31 @@ func TestWhatIsJustNotInTheWay(t *testing.T) {
 		step  systemca.Step
 		spare func(v *systemca.View)
 	}{
-		"a controller that was seen 20 s ago":                                   {systemca.StepRetire, func(v *systemca.View) { v.Identities[0].Seen = now.Add(-20 * time.Second) }},
-		"an agent that is away while the root is distributed":                   {systemca.StepReissue, func(v *systemca.View) { v.Identities[2].Connected, v.Identities[2].TrustsAfter = false, false }},
-		"an agent without the root before, where that goes":                     {systemca.StepRetire, func(v *systemca.View) { v.Identities[2].TrustsBefore = false }},
-		"an agent without the root that goes, on the way back":                  {systemca.StepWithdraw, func(v *systemca.View) { v.Identities[2].TrustsAfter = false }},
-		"an administrator of the root before, before the retire":                {systemca.StepReissued, func(v *systemca.View) { v.Identities[4].Leaf = fleetphases.Before }},
-		"an administrator who went home a while ago":                            {systemca.StepRetire, func(v *systemca.View) { v.Identities[4].Seen = now.Add(-time.Hour) }},
-		"an administrator who was not there on the way back":                    {systemca.StepWithdraw, func(v *systemca.View) { v.Identities[4].Seen = time.Time{} }},
-		"an agent of the root before, before its turn":                          {systemca.StepTurn, func(v *systemca.View) { v.Identities[2].Leaf = fleetphases.Before }},
-		"an agent that was named, with a certificate that is on its way to it":  {systemca.StepWithdraw, func(v *systemca.View) { v.Identities[3].Stray, v.Identities[3].Named = true, "gone" }},
-		"a certificate of the root that comes that is on its way, not back yet": {systemca.StepRetire, func(v *systemca.View) { v.Identities[0].Stray = true }},
+		"a controller that was seen 20 s ago": {systemca.StepRetire, func(v *systemca.View) {
+			v.Identities[0].Seen = now.Add(-20 * time.Second)
+		}},
+		"an agent that is away while the root is distributed": {systemca.StepReissue,
+			func(v *systemca.View) { v.Identities[2].Connected, v.Identities[2].TrustsAfter = false, false }},
+		"an agent without the root before, where that goes": {systemca.StepRetire, func(v *systemca.View) {
+			v.Identities[2].TrustsBefore = false
+		}},
+		"an agent without the root that goes, on the way back": {systemca.StepWithdraw,
+			func(v *systemca.View) { v.Identities[2].TrustsAfter = false }},
+		"an administrator of the root before, before the retire": {systemca.StepReissued,
+			func(v *systemca.View) { v.Identities[4].Leaf = fleetphases.Before }},
+		"an administrator who went home a while ago": {systemca.StepRetire, func(v *systemca.View) {
+			v.Identities[4].Seen = now.Add(-time.Hour)
+		}},
+		"an administrator who was not there on the way back": {systemca.StepWithdraw,
+			func(v *systemca.View) { v.Identities[4].Seen = time.Time{} }},
+		"an agent of the root before, before its turn": {systemca.StepTurn, func(v *systemca.View) {
+			v.Identities[2].Leaf = fleetphases.Before
+		}},
+		"an agent that was named, with a certificate that is on its way to it": {systemca.StepWithdraw,
+			func(v *systemca.View) { v.Identities[3].Stray, v.Identities[3].Named = true, "gone" }},
+		"a certificate of the root that comes that is on its way, not back yet": {systemca.StepRetire, func(v *systemca.View) {
+			v.Identities[0].Stray = true
+		}},
 	} {
 		v := good(phaseOf[c.step])
 		c.spare(&v)

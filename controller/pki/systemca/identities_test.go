@@ -18,6 +18,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	fleetphases "github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/systemca"
@@ -119,14 +120,17 @@ func (k *beings) bundle() []*x509.Certificate {
 // join admits an agent. Its first leaf is signed but not yet delivered.
 func (k *beings) join(node string) *being {
 	k.t.Helper()
-	spec := joining.TokenSpec{Node: node, Names: fleet.Names{DNS: []string{node + ".example"}, IPs: []string{"10.0.0.1"}}}
+	spec := joining.TokenSpec{Node: node, Names: nodenames.Names{DNS: []string{node + ".example"}, IPs: []string{"10.0.0.1"}}}
 	if slices.ContainsFunc(k.all, func(b *being) bool { return b.name == cluster+"/nodes/"+node }) {
-		spec.Rejoin, spec.Names = true, fleet.Names{}
+		spec.Rejoin, spec.Names = true, nodenames.Names{}
 	}
 	token, _, err := k.joining.CreateToken(ctx, cluster, spec, "test")
 	k.must(err)
-	agent, instance := &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1, Machine: []byte(node)}, &agentv1.InstanceFacts{ClusterName: "ring"}
-	j, err := k.joining.Join(ctx, joining.JoinSpec{Token: token, Key: sha256.Sum256([]byte(token)), Cluster: "prod", Peer: "10.0.0.1", Agent: agent, Instance: instance})
+	agent, instance := &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1,
+		Machine: []byte(node)}, &agentv1.InstanceFacts{ClusterName: "ring"}
+	j, err := k.joining.Join(ctx,
+		joining.JoinSpec{Token: token, Key: sha256.Sum256([]byte(token)), Cluster: "prod", Peer: "10.0.0.1", Agent: agent,
+			Instance: instance})
 	k.must(err)
 	k.all = slices.DeleteFunc(k.all, func(b *being) bool { return b.name == j.Node }) // its old incarnation is revoked
 	b := k.being(identity.AgentID(td, j.UID, j.Incarnation), j.Node)
@@ -186,7 +190,7 @@ func (b *being) take() {
 // due reports whether b is asked to renew.
 func (k *beings) due(b *being) bool {
 	k.t.Helper()
-	w, err := k.Wish(ctx)
+	w, err := k.DesiredRoots(ctx)
 	k.must(err)
 	who := b.name
 	if !b.controller() {
@@ -230,7 +234,8 @@ func (k *beings) seen(b *being) {
 	if c == nil || !b.live() {
 		return
 	}
-	k.must(k.Saw(ctx, c.id.Path, b.controller(), []systemca.Sighting{{Identity: b.id.String(), Leaf: sha256.Sum256(b.leaf.Raw), Trusts: sums(b.roots)}}))
+	k.must(k.Saw(ctx, c.id.Path, b.controller(),
+		[]systemca.Sighting{{Identity: b.id.String(), Leaf: sha256.Sum256(b.leaf.Raw), Trusts: sums(b.roots)}}))
 }
 
 func sums(roots []*x509.Certificate) (out [][]byte) {
@@ -241,8 +246,8 @@ func sums(roots []*x509.Certificate) (out [][]byte) {
 	return out
 }
 
-// everybody lets each controller and agent do its work, and reports the sightings.
-func (k *beings) everybody() {
+// runAll lets each controller and agent do its work, and reports the identities seen.
+func (k *beings) runAll() {
 	k.t.Helper()
 	k.log.Clock.Advance(6 * time.Second)
 	for _, b := range k.all {
@@ -282,7 +287,7 @@ func (k *beings) ready(p fleetphases.Phase) {
 	k.t.Helper()
 	for range 60 {
 		r := k.now()
-		if k.everybody(); r.Phase == p && (r.Turn == systemca.Agents || p != fleetphases.Reissue && p != fleetphases.Undoing) {
+		if k.runAll(); r.Phase == p && (r.Turn == systemca.Agents || p != fleetphases.Reissue && p != fleetphases.Undoing) {
 			return
 		}
 		switch {

@@ -16,5 +16,6 @@ func Idle(ctx context.Context, q state.Querier, _ time.Time) error {
 	if !found {
 		return err
 	}
-	return fault.New(fault.Refused, "rotation-runs", "the rotation %s of the system CA has not ended", resource.Last(name)).Do("finish it or roll it back: `csm rotation status --system`")
+	return fault.New(fault.Refused, "rotation-runs", "the rotation %s of the system CA has not ended", resource.Last(name)).
+		Do("finish it or roll it back: `csm rotation status --system`")
 }

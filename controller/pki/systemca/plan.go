@@ -73,7 +73,9 @@ func plan(ctx context.Context, q state.Querier, now time.Time) (SystemPlan, erro
 	if r, ok, err := running(ctx, q); err != nil {
 		return p, err
 	} else if ok {
-		p.Blockers = append(p.Blockers, Reason{Code: "one-at-a-time", Message: "the rotation " + short(r.name) + " is under way", Remedy: "wait for its end, or turn it round: `csm rotation rollback --system`"})
+		p.Blockers = append(p.Blockers,
+			Reason{Code: "one-at-a-time", Message: "the rotation " + short(r.name) + " is under way",
+				Remedy: "wait for its end, or turn it round: `csm rotation rollback --system`"})
 	}
 	if v.Frozen != "" {
 		p.Blockers = append(p.Blockers, Reason{Code: "frozen", Message: v.Frozen, Remedy: "lift the freeze: `csm system unfreeze`"})
@@ -88,7 +90,8 @@ func plan(ctx context.Context, q state.Querier, now time.Time) (SystemPlan, erro
 		"ca_pin in contexts of csm, and pin in agent.yaml of hosts that are yet to join, name the present root: they work until the retire; then the new pin must stand there (`csm status` prints it)",
 		"backups made before the retire bring back a system that trusts the present root only: make one after it",
 	}
-	p.Hash, err = hashOf([]any{certificate.Hex(certificate.Fingerprint(p.issuer.Certificate.Raw)), p.Controllers, p.Administrators, p.Blockers})
+	p.Hash, err = hashOf([]any{certificate.Hex(certificate.Fingerprint(p.issuer.Certificate.Raw)), p.Controllers,
+		p.Administrators, p.Blockers})
 	return p, err
 }
 

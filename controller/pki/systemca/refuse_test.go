@@ -14,7 +14,7 @@ import (
 
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	fleetphases "github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/systemca"
@@ -26,7 +26,7 @@ func (k *beings) by(short string) *being {
 	k.t.Helper()
 	i := slices.IndexFunc(k.all, func(b *being) bool { return b.id.Path == short || b.name == cluster+"/nodes/"+short })
 	if i < 0 {
-		k.t.Fatalf("nobody is called %s", short)
+		k.t.Fatalf("no identity is named %s", short)
 	}
 	return k.all[i]
 }
@@ -63,8 +63,10 @@ type obstacle struct {
 }
 
 var (
-	frozen     = obstacle{"frozen", "the system is frozen", func(k *beings) { k.must(k.fleet.Freeze(ctx, fleet.System, "audit", time.Time{}, "test")) }}
-	pausedByMe = obstacle{"paused", "somebody paused it", func(k *beings) {
+	frozen = obstacle{"frozen", "the system is frozen", func(k *beings) {
+		k.must(k.fleet.Freeze(ctx, record.System, "audit", time.Time{}, "test"))
+	}}
+	pausedByMe = obstacle{"paused", "an operator paused it", func(k *beings) {
 		_, err := k.Control(ctx, k.rotation, "pause", "pager", "test")
 		k.must(err)
 	}}
@@ -81,7 +83,8 @@ func (k *beings) approve(name string) {
 	k.t.Helper()
 	token, key := sha256.Sum256([]byte("token of "+name)), sha256.Sum256([]byte("key of "+name))
 	k.must(k.propose(&clusterv1.CreateControllerToken{Id: "t-" + name, Hash: token[:], TtlMs: time.Hour.Milliseconds(), Uses: 1}))
-	k.must(k.propose(&clusterv1.RequestAdmission{TokenHash: token[:], Member: &clusterv1.Member{Name: name, Id: name, Address: name + ":9642", Key: key[:], Voter: true}}))
+	k.must(k.propose(&clusterv1.RequestAdmission{TokenHash: token[:],
+		Member: &clusterv1.Member{Name: name, Id: name, Address: name + ":9642", Key: key[:], Voter: true}}))
 	k.must(k.propose(&clusterv1.ApproveMember{Name: name, Key: key[:]}))
 }
 
@@ -104,12 +107,15 @@ func fallsBack(who string) func(k *beings) {
 
 // obstacles are what is in the way at the end of each phase.
 var obstacles = map[fleetphases.Phase][]obstacle{
-	fleetphases.Distribute: {frozen, pausedByMe, unseen, joiner, blind, {"agent-trusts", "a connected agent lacks the root that comes", agentShows(0)},
-		{"agent-trusts", "an agent is connected, and nobody has seen what it holds", func(k *beings) { k.launch(k.join("n3")) }}},
+	fleetphases.Distribute: {frozen, pausedByMe, unseen, joiner, blind,
+		{"agent-trusts", "a connected agent lacks the root that comes", agentShows(0)},
+		{"agent-trusts", "an agent is connected, and no controller has seen what it holds", func(k *beings) { k.launch(k.join("n3")) }}},
 	fleetphases.Reissue: {frozen, pausedByMe, unseen, joiner, blind, {"agent-leaf", "an agent falls back to its old leaf", fallsBack("n1")},
 		{"agent-leaf", "an agent joins", func(k *beings) { k.launch(k.join("n3")) }}},
-	fleetphases.Reissued: {frozen, pausedByMe, unseen, joiner, blind, {"controller-leaf", "a controller falls back to its old disk", fallsBack("csm2")},
-		{"agent-leaf", "an agent falls back to its old leaf", fallsBack("n1")}, {"agent-trusts", "an agent joins", func(k *beings) { k.launch(k.join("n3")) }},
+	fleetphases.Reissued: {frozen, pausedByMe, unseen, joiner, blind,
+		{"controller-leaf", "a controller falls back to its old disk", fallsBack("csm2")},
+		{"agent-leaf", "an agent falls back to its old leaf", fallsBack("n1")},
+		{"agent-trusts", "an agent joins", func(k *beings) { k.launch(k.join("n3")) }},
 		{"agent-trusts", "an agent lost the root that stays", agentShows(0)},
 		{"used", "an administrator has not used the new certificate", func(k *beings) {
 			k.idle = true
@@ -120,10 +126,12 @@ var obstacles = map[fleetphases.Phase][]obstacle{
 		before, after := k.sides()
 		k.shows(b, b.leaf, before, after)
 	}}, {"forgotten", "an agent holds the root that went", agentShows(0)}},
-	fleetphases.Undoing: {frozen, pausedByMe, unseen, joiner, blind, {"agent-leaf", "an agent shows the leaf of the root that goes", func(k *beings) {
-		b := k.by("n1")
-		k.shows(b, b.past[len(b.past)-2], b.roots...)
-	}}, {"agent-trusts", "an agent lacks the root that stays", agentShows(1)}, {"agent-leaf", "an agent joins", func(k *beings) { k.launch(k.join("n3")) }}},
+	fleetphases.Undoing: {frozen, pausedByMe, unseen, joiner, blind,
+		{"agent-leaf", "an agent shows the leaf of the root that goes", func(k *beings) {
+			b := k.by("n1")
+			k.shows(b, b.past[len(b.past)-2], b.roots...)
+		}}, {"agent-trusts", "an agent lacks the root that stays", agentShows(1)},
+		{"agent-leaf", "an agent joins", func(k *beings) { k.launch(k.join("n3")) }}},
 	fleetphases.Withdrawing: {frozen, pausedByMe, unseen, joiner, {"forgotten", "an agent holds the root that goes", agentShows(1)}},
 }
 
@@ -144,7 +152,8 @@ func TestNoTransitionIsMadeBeforeItsTimeHoweverItIsAsked(t *testing.T) {
 					o.put(k)
 				}
 				before := k.now()
-				if o.gate != "" && !slices.Contains(codes(before), o.gate) && !slices.ContainsFunc(before.Reasons, func(r systemca.Reason) bool { return r.Code == "turn" }) {
+				if o.gate != "" && !slices.Contains(codes(before), o.gate) &&
+					!slices.ContainsFunc(before.Reasons, func(r systemca.Reason) bool { return r.Code == "turn" }) {
 					t.Errorf("people are told %v", before.Reasons)
 				}
 				if phase == fleetphases.Reissued {
@@ -236,7 +245,7 @@ func TestWhoShowsALeafThatTheLedgerDoesNotKnowIsToldToRenew(t *testing.T) {
 			t.Errorf("a leaf is known (%v), and who waits for news of the system's roots was woken: %v", known, woken)
 		}
 	}
-	w, err := k.Wish(ctx)
+	w, err := k.DesiredRoots(ctx)
 	k.must(err)
 	if !bytes.Equal(w.Foreign[b.id.String()], foreign[:]) {
 		t.Errorf("it is not asked for: %x", w.Foreign)
@@ -244,7 +253,8 @@ func TestWhoShowsALeafThatTheLedgerDoesNotKnowIsToldToRenew(t *testing.T) {
 }
 
 func TestTheRetireIsRefusedInEveryOtherPhase(t *testing.T) {
-	for _, phase := range []fleetphases.Phase{fleetphases.Distribute, fleetphases.Reissue, fleetphases.Retire, fleetphases.Undoing, fleetphases.Withdrawing} {
+	for _, phase := range []fleetphases.Phase{fleetphases.Distribute, fleetphases.Reissue, fleetphases.Retire,
+		fleetphases.Undoing, fleetphases.Withdrawing} {
 		t.Run(string(phase), func(t *testing.T) {
 			t.Parallel()
 			k := newBeings(t)
@@ -286,7 +296,7 @@ func TestTheWayBackWaitsForWhatWasSignedAndNotTaken(t *testing.T) {
 				b.leaf = late
 			}
 			for range 12 {
-				k.everybody()
+				k.runAll()
 				k.must(k.Watch(ctx))
 				k.whole()
 			}
@@ -332,7 +342,8 @@ func TestTheOnlyControllerSpeaksForItselfWhoeverKnocks(t *testing.T) {
 	}
 	token, key := sha256.Sum256([]byte("x")), sha256.Sum256([]byte("key"))
 	k.must(k.propose(&clusterv1.CreateControllerToken{Id: "x", Hash: token[:], TtlMs: time.Hour.Milliseconds(), Uses: 1}))
-	k.must(k.propose(&clusterv1.RequestAdmission{TokenHash: token[:], Member: &clusterv1.Member{Name: "csm9", Id: "csm9", Address: "csm9:9642", Key: key[:], Voter: true}}))
+	k.must(k.propose(&clusterv1.RequestAdmission{TokenHash: token[:],
+		Member: &clusterv1.Member{Name: "csm9", Id: "csm9", Address: "csm9:9642", Key: key[:], Voter: true}}))
 	b := k.by("csm1")
 	self := []systemca.Sighting{{Identity: b.id.String(), Leaf: sha256.Sum256(b.leaf.Raw), Trusts: sums(k.bundle())}}
 	k.must(k.Saw(ctx, "csm1", true, self))
@@ -360,7 +371,7 @@ func TestWhoJoinsAnewIsWaitedForAgain(t *testing.T) {
 	k.ready(fleetphases.Reissue)
 	k.must(k.Watch(ctx))
 	if r := k.now(); r.Phase != fleetphases.Reissue || !slices.Contains(codes(r), "agent-leaf") {
-		t.Fatalf("it goes on without the host that has joined anew: %+v", r)
+		t.Fatalf("it goes on without the host that has joined again: %+v", r)
 	}
 	k.launch(k.by("n2"))
 	k.ready(fleetphases.Reissued)
@@ -378,9 +389,10 @@ func TestTheNextRotationBeginsWithNothing(t *testing.T) {
 	k.must(err)
 	next, err := k.authorities.Succeed(ctx, "test")
 	k.must(err)
-	k.refused(k.propose(&clusterv1.StartSystemRotation{Root: next.Root, NewWithOld: next.NewWithOld, OldWithNew: next.OldWithNew, PlanHash: hash, Reason: "x"}), "gate-one-at-a-time")
+	k.refused(k.propose(&clusterv1.StartSystemRotation{Root: next.Root, NewWithOld: next.NewWithOld,
+		OldWithNew: next.OldWithNew, PlanHash: hash, Reason: "x"}), "gate-one-at-a-time")
 	k.must(k.Watch(ctx))
-	k.everybody()
+	k.runAll()
 	k.must(k.Watch(ctx))
 	k.want(k.now(), fleetphases.RolledBack)
 	k.begin()

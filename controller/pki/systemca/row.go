@@ -31,7 +31,8 @@ const columns = `SELECT name, phase, paused, issuer_before, issuer_after, new_wi
 
 func scan(s interface{ Scan(...any) error }) (r row, err error) {
 	var created, since, ended int64
-	err = s.Scan(&r.name, &r.phase, &r.paused, &r.before, &r.after, &r.newWithOld, &r.oldWithNew, &r.turn, &r.planHash, &r.reason, &r.actor, &created, &since, &ended, &r.revision)
+	err = s.Scan(&r.name, &r.phase, &r.paused, &r.before, &r.after, &r.newWithOld, &r.oldWithNew, &r.turn, &r.planHash,
+		&r.reason, &r.actor, &created, &since, &ended, &r.revision)
 	r.created, r.since, r.ended = state.Time(created), state.Time(since), state.Time(ended)
 	return r, err
 }
@@ -76,7 +77,8 @@ func many(ctx context.Context, q state.Querier) ([]row, error) {
 func insert(a *state.Apply, r row) error {
 	now := a.Now.UnixMilli()
 	_, err := a.Exec(`INSERT INTO system_rotations (name, phase, paused, issuer_before, issuer_after, new_with_old, old_with_new, turn, plan_hash, reason, actor, created_ms, phase_ms, ended_ms, revision)
-		VALUES (?,?,0,?,?,?,?,'',?,?,?,?,?,0,?)`, r.name, string(r.phase), r.before, r.after, r.newWithOld, r.oldWithNew, r.planHash, r.reason, a.Envelope.GetActor(), now, now, int64(a.Index))
+		VALUES (?,?,0,?,?,?,?,'',?,?,?,?,?,0,?)`, r.name, string(r.phase), r.before, r.after, r.newWithOld, r.oldWithNew,
+		r.planHash, r.reason, a.Envelope.GetActor(), now, now, int64(a.Index))
 	a.Touch(state.Created, r.name)
 	return err
 }
@@ -87,7 +89,8 @@ func enter(a *state.Apply, r row, to phases.Phase, message string) error {
 	if to.Ended() {
 		ended = now
 	}
-	if _, err := a.Exec(`UPDATE system_rotations SET phase = ?, turn = '', phase_ms = ?, ended_ms = ?, revision = ? WHERE name = ?`, string(to), now, ended, int64(a.Index), r.name); err != nil {
+	if _, err := a.Exec(`UPDATE system_rotations SET phase = ?, turn = '', phase_ms = ?, ended_ms = ?, revision = ? WHERE name = ?`,
+		string(to), now, ended, int64(a.Index), r.name); err != nil {
 		return err
 	}
 	r.phase = to

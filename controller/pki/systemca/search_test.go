@@ -45,7 +45,8 @@ type system struct {
 	setBack     bool // one machine was already restored from an old disk
 }
 
-var phases = []fleetphases.Phase{fleetphases.Distribute, fleetphases.Reissue, fleetphases.Reissued, fleetphases.Retire, fleetphases.Done, fleetphases.Undoing, fleetphases.Withdrawing, fleetphases.RolledBack}
+var phases = []fleetphases.Phase{fleetphases.Distribute, fleetphases.Reissue, fleetphases.Reissued, fleetphases.Retire,
+	fleetphases.Done, fleetphases.Undoing, fleetphases.Withdrawing, fleetphases.RolledBack}
 
 func (w system) is(p ...fleetphases.Phase) bool { return slices.Contains(p, phases[w.phase]) }
 
@@ -116,7 +117,7 @@ func (w system) cut() string {
 		case p.member && p.leaf&gone != 0:
 			return "an identity is of the root that is gone"
 		case p.member && p.trusts&gone != 0 && (w.is(fleetphases.Done) || w.is(fleetphases.RolledBack) && p != w.agent): // a late agent is still updated afterwards
-			return "it is over, and somebody still trusts the root that is gone"
+			return "it is over, and an identity still trusts the root that is gone"
 		}
 	}
 	if w.admin&gone != 0 {
@@ -125,7 +126,8 @@ func (w system) cut() string {
 	return ""
 }
 
-var controllerNames, agentName = [3]string{"system/controllers/csm1", "system/controllers/csm2", "system/controllers/csm3"}, "tenants/default/clusters/prod/nodes/n1"
+var controllerNames, agentName = [3]string{"system/controllers/csm1", "system/controllers/csm2",
+	"system/controllers/csm3"}, "tenants/default/clusters/prod/nodes/n1"
 
 func side(root uint8) fleetphases.Side {
 	if root == next {
@@ -135,7 +137,8 @@ func side(root uint8) fleetphases.Side {
 }
 
 func (p party) identity(k systemca.Kind, name string, undo bool) systemca.Identity {
-	x := systemca.Identity{Kind: k, Name: name, Leaf: fleetphases.Unknown, TrustsBefore: p.says&old != 0, TrustsAfter: p.says&next != 0, Connected: p.up, Stray: undo && p.seenOld}
+	x := systemca.Identity{Kind: k, Name: name, Leaf: fleetphases.Unknown, TrustsBefore: p.says&old != 0,
+		TrustsAfter: p.says&next != 0, Connected: p.up, Stray: undo && p.seenOld}
 	if p.seen != 0 {
 		x.Leaf, x.Seen = side(p.seen), now.Add(-time.Hour)
 	}
@@ -172,7 +175,7 @@ func (w system) due(p party) bool {
 	return p.leaf != w.signs() || phases[w.phase].Undo() && p.leafOld
 }
 
-// moves says whether it is the turn of a controller, or of the agent (4).
+// moves reports whether it is the turn of a controller, or of the agent (4).
 func (w system) moves(who uint8) bool {
 	return w.turn == who || w.is(fleetphases.Reissued) || w.is(fleetphases.Reissue, fleetphases.Undoing) && who != 4 && w.turn == 4
 }
@@ -308,7 +311,7 @@ func (w system) agents(found func(string, system)) {
 	}
 }
 
-// was says whether a root has signed in this rotation.
+// was reports whether a root has signed in this rotation.
 func (w system) was(root uint8) bool { return root == old || !w.is(fleetphases.Distribute) }
 
 func begin(controllers int, joiner, agent bool) (w system) {
@@ -432,7 +435,7 @@ func TestWithoutAGateSomebodyIsCutOff(t *testing.T) {
 					return
 				}
 			}
-			t.Errorf("nobody misses the gate %q", g.Code)
+			t.Errorf("no test misses the gate %q", g.Code)
 		})
 	}
 }

@@ -46,8 +46,8 @@ type Rotations struct {
 
 	mu      sync.Mutex
 	watch   *state.Watch
-	wish    *Wish
-	version uint64              // version of the watch when wish was read
+	desired *DesiredRoots
+	version uint64              // version of the watch when desired was read
 	used    map[string]Sighting // by identity, since the last call of Used
 }
 
@@ -127,7 +127,8 @@ func (r *Rotations) Start(ctx context.Context, planHash, reason, actor string) (
 		return Rotation{}, err
 	}
 	out, err := state.Reply[*clusterv1.SystemRotationReply](ctx, r.log, state.Proposal{Actor: actor, Reason: reason,
-		Command: &clusterv1.StartSystemRotation{Root: s.Root, NewWithOld: s.NewWithOld, OldWithNew: s.OldWithNew, PlanHash: hash, Reason: reason}})
+		Command: &clusterv1.StartSystemRotation{Root: s.Root, NewWithOld: s.NewWithOld, OldWithNew: s.OldWithNew,
+			PlanHash: hash, Reason: reason}})
 	if err != nil {
 		return Rotation{}, err
 	}
@@ -137,7 +138,8 @@ func (r *Rotations) Start(ctx context.Context, planHash, reason, actor string) (
 func hashFrom(text string) ([]byte, error) {
 	b, err := hex.DecodeString(text)
 	if err != nil || len(b) != 32 {
-		return nil, fault.New(fault.Invalid, "bad-plan-hash", "%.80q is not the hash of a plan", text).Do("take it from `csm rotation plan --system`")
+		return nil, fault.New(fault.Invalid, "bad-plan-hash", "%.80q is not the hash of a plan", text).
+			Do("take it from `csm rotation plan --system`")
 	}
 	return b, nil
 }
@@ -149,7 +151,8 @@ func (r *Rotations) propose(ctx context.Context, actor, reason string, c proto.M
 
 // Control applies verb, which is "pause", "resume" or "rollback". except names identities to stop waiting for.
 func (r *Rotations) Control(ctx context.Context, name, verb, reason, actor string, except ...string) (Rotation, error) {
-	if err := r.propose(ctx, actor, reason, &clusterv1.ControlSystemRotation{Name: name, Verb: verb, Reason: reason, Exceptions: except}); err != nil {
+	if err := r.propose(ctx, actor, reason,
+		&clusterv1.ControlSystemRotation{Name: name, Verb: verb, Reason: reason, Exceptions: except}); err != nil {
 		return Rotation{}, err
 	}
 	return r.Get(ctx, name)
@@ -173,7 +176,8 @@ func (r *Rotations) Retire(ctx context.Context, name, planHash string, except []
 	if err != nil {
 		return Rotation{}, err
 	}
-	if err := r.propose(ctx, actor, reason, &clusterv1.RetireSystemRotation{Name: name, PlanHash: hash, Reason: reason, Exceptions: except}); err != nil {
+	if err := r.propose(ctx, actor, reason,
+		&clusterv1.RetireSystemRotation{Name: name, PlanHash: hash, Reason: reason, Exceptions: except}); err != nil {
 		return Rotation{}, err
 	}
 	return r.Get(ctx, name)
@@ -222,7 +226,8 @@ func (r *Rotations) List(ctx context.Context) ([]Rotation, error) {
 }
 
 func plain(x row) Rotation {
-	out := Rotation{Name: x.name, Kind: "system", Phase: x.phase, State: "running", Before: x.before, After: x.after, Turn: x.turn, Reason: x.reason,
+	out := Rotation{Name: x.name, Kind: "system", Phase: x.phase, State: "running", Before: x.before, After: x.after,
+		Turn: x.turn, Reason: x.reason,
 		Creator: x.actor, CreateTime: x.created, PhaseTime: x.since, EndTime: x.ended, Revision: x.revision}
 	switch {
 	case x.phase.Ended():
@@ -274,7 +279,8 @@ func (r *Rotation) count(v View) {
 		if v.Phase.Undo() {
 			trusts = x.TrustsBefore
 		}
-		t.Connected, t.Trusting, t.Moved, t.Named = t.Connected+one(x.Connected), t.Trusting+one(trusts), t.Moved+one(moved), t.Named+one(x.Named != "")
+		t.Connected, t.Trusting, t.Moved, t.Named = t.Connected+one(x.Connected), t.Trusting+one(trusts), t.Moved+
+			one(moved), t.Named+one(x.Named != "")
 		if (!trusts || !moved) && len(t.Behind) < maxShown {
 			t.Behind = append(t.Behind, x)
 		}
@@ -301,7 +307,8 @@ func next(v View) string {
 }
 
 func timeline(ctx context.Context, q state.Querier, name string) ([]SystemTimelineEntry, error) {
-	rows, err := q.QueryContext(ctx, `SELECT time_ms, phase, message, actor FROM system_rotation_events WHERE rotation = ? ORDER BY idx, part`, name)
+	rows, err := q.QueryContext(ctx,
+		`SELECT time_ms, phase, message, actor FROM system_rotation_events WHERE rotation = ? ORDER BY idx, part`, name)
 	if err != nil {
 		return nil, err
 	}
@@ -319,8 +326,8 @@ func timeline(ctx context.Context, q state.Querier, name string) ([]SystemTimeli
 	return out, rows.Err()
 }
 
-// Wish is the desired state of the system CA, which each controller acts on.
-type Wish struct {
+// DesiredRoots is the desired state of the system CA, which each controller acts on.
+type DesiredRoots struct {
 	// Running is true during a rotation; controllers then report their sightings. Rotation is the rotation's name.
 	Running  bool
 	Rotation string
@@ -347,41 +354,42 @@ type Wish struct {
 	Foreign map[string][]byte
 }
 
-// Due says whether an identity with this leaf is to be renewed when its turn comes.
-func (w Wish) Due(id string, leaf *x509.Certificate) bool {
+// Due reports whether an identity with this leaf is to be renewed when its turn comes.
+func (w DesiredRoots) Due(id string, leaf *x509.Certificate) bool {
 	if w.Signing == nil {
 		return false
 	}
 	sum := sha256.Sum256(leaf.Raw)
-	return !bytes.Equal(leaf.AuthorityKeyId, w.Signing.Certificate.SubjectKeyId) || !leaf.NotAfter.After(w.Stray[id].NotAfter) || bytes.Equal(w.Foreign[id], sum[:])
+	return !bytes.Equal(leaf.AuthorityKeyId, w.Signing.Certificate.SubjectKeyId) ||
+		!leaf.NotAfter.After(w.Stray[id].NotAfter) || bytes.Equal(w.Foreign[id], sum[:])
 }
 
 // Moves reports whether who should now have an identity from the signing root. who is a controller's full name, or
 // Agents.
-func (w Wish) Moves(who string) bool {
+func (w DesiredRoots) Moves(who string) bool {
 	return w.Running && (w.Turn == who || w.Phase == phases.Reissued || moves(w.Phase) && who != Agents && w.Turn == Agents)
 }
 
-// Wish returns the desired state. The result is cached until the state changes.
-func (r *Rotations) Wish(ctx context.Context) (Wish, error) {
+// DesiredRoots returns the desired state. The result is cached until the state changes.
+func (r *Rotations) DesiredRoots(ctx context.Context) (DesiredRoots, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.watch == nil {
 		r.watch = r.store.Watch(authority.SystemName, authority.SystemName+"/")
 	}
 	version := r.watch.Version()
-	if r.wish != nil && r.version == version {
-		return *r.wish, nil
+	if r.desired != nil && r.version == version {
+		return *r.desired, nil
 	}
-	w, err := state.Read(ctx, r.store, wished)
+	w, err := state.Read(ctx, r.store, desiredRoots)
 	if err == nil {
-		r.wish, r.version = &w, version
+		r.desired, r.version = &w, version
 	}
 	return w, err
 }
 
-func wished(ctx context.Context, q state.Querier) (Wish, error) {
-	var w Wish
+func desiredRoots(ctx context.Context, q state.Querier) (DesiredRoots, error) {
+	var w DesiredRoots
 	sys, err := authority.InState(ctx, q, authority.SystemName)
 	if err != nil {
 		return w, err
@@ -470,7 +478,7 @@ const batch = 200
 // Saw reports new or changed sightings while a rotation runs. If keep is set, it also repeats unchanged ones that are
 // older than the constant again.
 func (r *Rotations) Saw(ctx context.Context, by string, keep bool, saw []Sighting) error {
-	w, err := r.Wish(ctx)
+	w, err := r.DesiredRoots(ctx)
 	if err != nil || !w.Running || len(saw) == 0 {
 		return err
 	}

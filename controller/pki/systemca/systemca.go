@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 
-// moves says whether identities change in this phase.
+// moves reports whether identities change in this phase.
 func moves(p phases.Phase) bool { return p == phases.Reissue || p == phases.Undoing }
 
 // wanted returns the root that should have signed every identity in phase p.

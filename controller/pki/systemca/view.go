@@ -10,6 +10,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -20,8 +22,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// sight loads a View from the state.
-type sight struct {
+// viewLoader loads a View from the state.
+type viewLoader struct {
 	ctx context.Context
 	q   state.Querier
 	now time.Time
@@ -44,9 +46,9 @@ type seen struct {
 
 // look reads the view of a rotation.
 func look(ctx context.Context, q state.Querier, now time.Time, r row) (View, error) {
-	s := &sight{ctx: ctx, q: q, now: now, r: r, sums: map[phases.Side]string{}}
+	s := &viewLoader{ctx: ctx, q: q, now: now, r: r, sums: map[phases.Side]string{}}
 	v := View{Now: now, Phase: r.phase, Paused: r.paused, Turn: r.turn}
-	if z, err := fleet.FrozenAt(ctx, q, fleet.System, now); err != nil {
+	if z, err := freeze.At(ctx, q, record.System, now); err != nil {
 		return v, err
 	} else if z != nil {
 		v.Frozen = z.Words()
@@ -89,7 +91,7 @@ func look(ctx context.Context, q state.Querier, now time.Time, r row) (View, err
 }
 
 // judge fills in an identity from its last sighting.
-func (s *sight) judge(x Identity, id identity.ID) Identity {
+func (s *viewLoader) judge(x Identity, id identity.ID) Identity {
 	x.id = id.String()
 	x.Leaf, x.Named = phases.Unknown, s.named[x.id]
 	x.Stray = s.stray[x.id]
@@ -101,7 +103,7 @@ func (s *sight) judge(x Identity, id identity.ID) Identity {
 }
 
 // strays finds identities whose last seen leaf is older than a certificate from the root that is being rolled back.
-func (s *sight) strays() error {
+func (s *viewLoader) strays() error {
 	last, err := ledger.LastOf(s.ctx, s.q, s.r.after, s.now)
 	if err != nil {
 		return err
@@ -121,7 +123,7 @@ func (s *sight) strays() error {
 	return nil
 }
 
-func (s *sight) side(issuer string) phases.Side {
+func (s *viewLoader) side(issuer string) phases.Side {
 	switch issuer {
 	case s.r.before:
 		return phases.Before
@@ -131,26 +133,28 @@ func (s *sight) side(issuer string) phases.Side {
 	return phases.Neither
 }
 
-func (s *sight) controllers() (out []Identity, err error) {
+func (s *viewLoader) controllers() (out []Identity, err error) {
 	all, err := members.List(s.ctx, s.q)
 	for _, m := range all {
 		if m.Trusted() {
-			out = append(out, s.judge(Identity{Kind: Controller, Name: resource.Controller(m.Name)}, identity.ControllerID(s.sys.TrustDomain, m.Name)))
+			out = append(out, s.judge(Identity{Kind: Controller, Name: resource.Controller(m.Name)},
+				identity.ControllerID(s.sys.TrustDomain, m.Name)))
 		}
 	}
 	return out, err
 }
 
-func (s *sight) agents() (out []Identity, err error) {
+func (s *viewLoader) agents() (out []Identity, err error) {
 	all, err := fleet.Agents(s.ctx, s.q)
 	for _, g := range all {
-		out = append(out, s.judge(Identity{Kind: Agent, Name: g.Node, Connected: g.Connected}, identity.AgentID(s.sys.TrustDomain, g.UID, g.Incarnation)))
+		out = append(out, s.judge(Identity{Kind: Agent, Name: g.Node, Connected: g.Connected},
+			identity.AgentID(s.sys.TrustDomain, g.UID, g.Incarnation)))
 	}
 	return out, err
 }
 
 // admins returns the active administrators. The ledger gives the root of each certificate, and the API reports its use.
-func (s *sight) admins() (out []Identity, err error) {
+func (s *viewLoader) admins() (out []Identity, err error) {
 	all, err := access.InState(s.ctx, s.q)
 	for _, a := range all {
 		if err != nil || a.State != access.Active {
@@ -214,7 +218,8 @@ func readSightings(rows *sql.Rows, err error) (map[string]seen, error) {
 }
 
 func exceptions(ctx context.Context, q state.Querier, rotation string) (map[string]string, error) {
-	rows, err := q.QueryContext(ctx, `SELECT identity, reason FROM system_rotation_exceptions WHERE rotation = ? ORDER BY identity`, rotation)
+	rows, err := q.QueryContext(ctx,
+		`SELECT identity, reason FROM system_rotation_exceptions WHERE rotation = ? ORDER BY identity`, rotation)
 	if err != nil {
 		return nil, err
 	}

@@ -124,7 +124,8 @@ func (k *walk) people(t *rapid.T) {
 		k.again()
 		return
 	}
-	switch rapid.SampledFrom([]string{"retire", "retire", "admin", "admin", "rollback", "pause", "resume", "resume", "name", "advance", "lie"}).Draw(t, "what") {
+	switch rapid.SampledFrom([]string{"retire", "retire", "admin", "admin", "rollback", "pause", "resume", "resume", "name",
+		"advance", "lie"}).Draw(t, "what") {
 	case "retire":
 		_ = k.raw()
 	case "admin":
@@ -147,7 +148,9 @@ func (k *walk) people(t *rapid.T) {
 	case "lie": // another party's leaf
 		a, b := k.pick(t), k.pick(t)
 		if c := k.witness(a); c != nil && b.leaf != nil {
-			_ = k.Saw(ctx, c.id.Path, false, []systemca.Sighting{{Identity: a.id.String(), Leaf: sha256.Sum256(append([]byte(a.name), b.leaf.Raw...)), Trusts: sums(a.roots)}})
+			_ = k.Saw(ctx, c.id.Path, false,
+				[]systemca.Sighting{{Identity: a.id.String(), Leaf: sha256.Sum256(append([]byte(a.name), b.leaf.Raw...)),
+					Trusts: sums(a.roots)}})
 		}
 	}
 }
@@ -191,7 +194,7 @@ func (k *walk) heal(t *rapid.T) {
 			k.ends[k.now().Phase]++
 			return
 		}
-		k.everybody()
+		k.runAll()
 		k.check(t)
 		if r := k.now(); r.Phase == fleetphases.Reissued || r.Phase == fleetphases.Undoing {
 			k.admin()
@@ -199,7 +202,7 @@ func (k *walk) heal(t *rapid.T) {
 		}
 		k.must(k.Watch(ctx))
 	}
-	t.Fatalf("everybody is well, and it does not come to an end: %+v", k.now())
+	t.Fatalf("all nodes are healthy, and it does not come to an end: %+v", k.now())
 }
 
 func TestNoOrderOfEventsCutsAnybodyOff(t *testing.T) {
@@ -210,7 +213,8 @@ func TestNoOrderOfEventsCutsAnybodyOff(t *testing.T) {
 		k := &walk{beings: newBeings(t), ends: ends}
 		k.begin()
 		r.Repeat(map[string]func(*rapid.T){
-			"does": k.does, "does more": k.does, "round": k.round, "round more": k.round, "round again": k.round, "tick": func(*rapid.T) { k.must(k.Watch(ctx)) },
+			"does": k.does, "does more": k.does, "round": k.round, "round more": k.round, "round again": k.round,
+			"tick":  func(*rapid.T) { k.must(k.Watch(ctx)) },
 			"power": k.power, "comes": k.comes, "people": k.people,
 			"": func(t *rapid.T) {
 				k.check(t)

@@ -5,32 +5,12 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
-
-func (a *App) whoamiCommand() *cobra.Command {
-	c := &cobra.Command{Use: "whoami", Short: "Show the identity that you are logged in with, its role and its expiry", Args: cobra.NoArgs, Example: "  csm whoami"}
-	return a.Run(c, func(s *Session, _ []string) error {
-		v, raw, err := Read[struct {
-			Name, Actor, Role   string
-			CertificateNotAfter time.Time
-		}](s, "whoami", nil)
-		if err != nil {
-			return err
-		}
-		var p ui.Pairs
-		p.Add("name", "%s", v.Name)
-		p.Add("role", "%s", Pick(v.Role, "admin"))
-		p.Add("actor", "%s", v.Actor)
-		p.Add("certificate ends", "%s", s.At(v.CertificateNotAfter))
-		p.Add("context", "%s", s.Target.Name)
-		return s.Print(ui.View{Object: raw, Pairs: p})
-	})
-}
 
 func (a *App) apiCommand() *cobra.Command {
 	var data, file string
@@ -42,6 +22,9 @@ func (a *App) apiCommand() *cobra.Command {
 		q := Call{Method: strings.ToUpper(args[0]), Path: args[1]}
 		if s.DryRun && q.Method != http.MethodGet {
 			q.Query = url.Values{"validateOnly": {"true"}}
+		}
+		if s.Plan != "" {
+			q.Header = http.Header{plan.Header: {s.Plan}}
 		}
 		if file != "" {
 			b, err := s.ReadInput(file)

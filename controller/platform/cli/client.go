@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -27,8 +29,10 @@ const maxAnswer = 64 << 20
 type client struct {
 	Servers []*url.URL
 	login   *login
-	g       *ui.Global
-	Reason  string
+	// bearer is nil if requests carry a client certificate, or no credentials.
+	bearer *bearer
+	g      *ui.Global
+	Reason string
 
 	mu   sync.Mutex
 	http *http.Client
@@ -67,7 +71,8 @@ func (c *client) order() []int {
 func newClient(c Context, g *ui.Global) (*client, error) {
 	if len(c.Servers) == 0 {
 		return nil, fault.New(fault.Invalid, "no-server", "no controller is named").
-			Do("make a context: csm context set NAME --server https://HOST:9640 --ca-pin sha256:… --cert FILE --key FILE")
+			Do("make a context: csm context set NAME --server https://HOST:9640 --ca-pin sha256:… --cert FILE --key FILE; " +
+				"or log in: csm login USER --server HOST --ca-pin sha256:…")
 	}
 	cl := &client{g: g}
 	for _, s := range c.Servers {
@@ -126,8 +131,11 @@ type Answer struct {
 	stream io.ReadCloser
 }
 
-// Do sends a request. It also renews the client certificate if it has expired or a controller asks for renewal.
+// Do sends a request. It also refreshes the session or renews the client certificate when that is due.
 func (c *client) Do(ctx context.Context, q Call) (*Answer, error) {
+	if c.bearer != nil {
+		return c.sendAsBearer(ctx, q)
+	}
 	if c.login.expired(c.g.Now()) {
 		c.renewLogin(ctx)
 	}
@@ -224,7 +232,11 @@ func (c *client) Ask(ctx context.Context, server *url.URL, q Call, payload []byt
 	if err != nil {
 		return nil, unreachable(server, err)
 	}
-	c.g.Detail("%s %s: %d from %s, request %s", q.Method, u.RequestURI(), resp.StatusCode, resp.Header.Get("CSM-Controller"), resp.Header.Get("X-Request-Id"))
+	c.g.Detail("%s %s: %d from %s, request %s", q.Method, u.RequestURI(), resp.StatusCode, resp.Header.Get("CSM-Controller"),
+		resp.Header.Get("X-Request-Id"))
+	if id := resp.Header.Get("X-Trace-Id"); id != "" {
+		c.g.Detail("trace %s", id)
+	}
 	if resp.StatusCode < 300 && q.stream {
 		return &Answer{header: resp.Header, stream: resp.Body}, nil
 	}
@@ -233,8 +245,11 @@ func (c *client) Ask(ctx context.Context, server *url.URL, q Call, payload []byt
 	if err != nil {
 		return nil, unreachable(server, err)
 	}
+	for _, warning := range resp.Header.Values(plan.WarningHeader) {
+		c.g.Say("warning: %s", ui.OneLine(warning))
+	}
 	if resp.StatusCode >= 300 {
-		return nil, problem(resp, b)
+		return nil, markPending(problem(resp, b), resp.Header)
 	}
 	c.mu.Lock()
 	c.by = resp.Header.Get("CSM-Controller")
@@ -249,6 +264,9 @@ func unreachable(server *url.URL, err error) error {
 	if errors.As(err, &f) {
 		return f
 	}
+	if e, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return untrusted(server.Host, e)
+	}
 	return fault.Wrap(err, fault.Unavailable, "unreachable", "the controller %s cannot be reached", server.Host).
 		Do("check that csm-controller runs there and that its API port is open; name more controllers with --server")
 }
@@ -256,15 +274,19 @@ func unreachable(server *url.URL, err error) error {
 // problem converts a problem document back into a fault.
 func problem(resp *http.Response, b []byte) error {
 	var p struct {
-		Code, Reason, Detail, Remedy, RequestID string
-		Status                                  int
+		Code, Reason, Detail, Remedy, RequestID, TraceID string
+		Status                                           int
 	}
 	if json.Unmarshal(b, &p) != nil || p.Reason == "" {
-		return fault.New(fault.Internal, "no-problem", "%s answered %s", resp.Request.URL.Host, resp.Status).Do("check that this is the API port of a controller")
+		return fault.New(fault.Internal, "no-problem", "%s answered %s", resp.Request.URL.Host, resp.Status).
+			Do("check that this is the API port of a controller")
 	}
 	f := fault.New(fault.ParseCode(p.Code), p.Reason, "%s", p.Detail)
 	if f.Code == fault.Internal {
 		f.Message += " (request " + p.RequestID + ")"
+	}
+	if p.TraceID != "" {
+		f.Message += " (trace " + p.TraceID + ")"
 	}
 	if p.Remedy != "" {
 		f = f.Do("%s", p.Remedy)
@@ -289,22 +311,6 @@ func (s *Session) getWithin(ctx context.Context, path string, query url.Values) 
 	return s.Client.Do(ctx, Call{Method: http.MethodGet, Path: "/v1/" + path, Query: query})
 }
 
-// Post requests a change. With --dry-run it only validates the change.
-func (s *Session) Post(path string, body any) (*Answer, error) {
-	ctx, cancel := s.Global.Context(s.Cmd.Context())
-	defer cancel()
-	q := Call{Method: http.MethodPost, Path: "/v1/" + path, Body: body}
-	if s.DryRun {
-		q.Query = url.Values{"validateOnly": {"true"}}
-	}
-	a, err := s.Client.Do(ctx, q)
-	if err == nil && s.DryRun {
-		s.showPlans()
-		s.Say("checked; nothing was changed (--dry-run)")
-	}
-	return a, err
-}
-
 // Read gets a resource and returns it both decoded and raw.
 func Read[T any](s *Session, path string, query url.Values) (T, json.RawMessage, error) {
 	var v T
@@ -318,7 +324,8 @@ func Read[T any](s *Session, path string, query url.Values) (T, json.RawMessage,
 // Decode reads an answer into a value.
 func Decode(b []byte, v any) error {
 	if err := json.Unmarshal(b, v); err != nil {
-		return fault.Wrap(err, fault.Internal, "answer", "the answer cannot be read").Do("compare versions: csm version, csm api GET /v1/version")
+		return fault.Wrap(err, fault.Internal, "answer", "the answer cannot be read").
+			Do("compare versions: csm version, csm api GET /v1/version")
 	}
 	return nil
 }

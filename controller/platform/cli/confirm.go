@@ -2,13 +2,12 @@ package cli
 
 import (
 	"bufio"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"io"
 	"os"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -22,12 +21,13 @@ type Change struct {
 	Effects []string
 	// Grave means that --yes alone does not confirm the change.
 	Grave bool
+	// given is the hash of a plan that a controller computed.
+	given string
 }
 
 // hash returns the plan hash that --dry-run prints and --plan accepts.
 func (c Change) hash() string {
-	sum := sha256.Sum256([]byte(strings.Join([]string{c.Verb, c.Name, c.Etag}, "\x00")))
-	return hex.EncodeToString(sum[:8])
+	return Pick(c.given, plan.Hash(c.Verb, c.Name, c.Etag))
 }
 
 // showPlans shows what a dry run would have done.
@@ -46,14 +46,23 @@ func (s *Session) showPlans() {
 
 // Confirm returns nil if the change may proceed. With --dry-run it always returns nil: the controller validates the
 // request without applying it, and the plan is shown if the request is valid.
+//
+// Confirm is for procedures that csm itself composes of many requests. For one request, use PostConfirmed.
 func (s *Session) Confirm(c Change) error {
+	err := s.confirm(c)
+	s.confirmed = err == nil
+	return err
+}
+
+func (s *Session) confirm(c Change) error {
 	if s.DryRun {
 		s.intended = append(s.intended, c)
 		return nil
 	}
 	if s.Plan != "" {
 		if s.Plan != c.hash() {
-			return fault.New(fault.Stale, "plan-hash", "the plan %s is not what would be done now (%s)", s.Plan, c.hash()).Do("check the plan again with --dry-run")
+			return fault.New(fault.Stale, "plan-hash", "the plan %s is not what would be done now (%s)", s.Plan, c.hash()).
+				Do("check the plan again with --dry-run")
 		}
 		return nil
 	}
@@ -62,7 +71,8 @@ func (s *Session) Confirm(c Change) error {
 	}
 	if f, ok := s.In.(*os.File); !ok || !ui.Terminal(f) || !ui.Terminal(s.Err) {
 		if c.Grave || s.Target.Protected {
-			return fault.New(fault.Refused, "plan-needed", "%s %s needs the hash of its plan", c.Verb, c.Name).Do("run it with --dry-run, then with --plan HASH")
+			return fault.New(fault.Refused, "plan-needed", "%s %s needs the hash of its plan", c.Verb, c.Name).
+				Do("run it with --dry-run, then with --plan HASH")
 		}
 		return fault.New(fault.Refused, "not-confirmed", "%s %s was not confirmed", c.Verb, c.Name).Do("add --yes")
 	}

@@ -13,15 +13,15 @@ import (
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/identity"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Context says where the controllers are and who asks.
+// Context holds the controllers' addresses and the user's credentials.
 type Context struct {
 	Name    string   `yaml:"name" json:"name"`
 	Servers []string `yaml:"servers" json:"servers"`
 	CAPin   string   `yaml:"ca_pin" json:"ca_pin"`
+	CAFile  string   `yaml:"ca_file,omitempty" json:"ca_file,omitempty"`
 	Tenant  string   `yaml:"tenant,omitempty" json:"tenant,omitempty"`
 	Cluster string   `yaml:"cluster,omitempty" json:"cluster,omitempty"`
 	Auth    Auth     `yaml:"auth" json:"auth"`
@@ -29,10 +29,12 @@ type Context struct {
 	Protected bool `yaml:"protected,omitempty" json:"protected,omitempty"`
 }
 
-// Auth is a client certificate and its key, as files of PEM.
+// Auth names the files of a client certificate and its key, in PEM, or of an API key.
 type Auth struct {
 	Cert string `yaml:"cert,omitempty" json:"cert,omitempty"`
 	Key  string `yaml:"key,omitempty" json:"key,omitempty"`
+	// APIKeyFile takes precedence over Cert.
+	APIKeyFile string `yaml:"api_key_file,omitempty" json:"api_key_file,omitempty"`
 }
 
 // Contexts is the file ~/.config/csm/config.yaml.
@@ -56,7 +58,8 @@ func (c Contexts) save(path string) error {
 		return fault.Wrap(err, fault.Invalid, "context", "make %s", dir).Do("check its owner, or set CSM_CONFIG to another file")
 	}
 	if err := atomicfile.Replace(path, b, 0o600); err != nil {
-		return fault.Wrap(err, fault.Invalid, "context", "write %s", path).Do("check the owner of its folder and the disk, or set CSM_CONFIG to another file")
+		return fault.Wrap(err, fault.Invalid, "context", "write %s", path).
+			Do("check the owner of its folder and the disk, or set CSM_CONFIG to another file")
 	}
 	return nil
 }
@@ -76,7 +79,8 @@ func (a *App) Resolve(env func(string) string) (Context, error) {
 	if name := Pick(a.context, env("CSM_CONTEXT"), all.Current); name != "" {
 		i, ok := all.find(name)
 		if !ok {
-			return Context{}, fault.New(fault.NotFound, "no-context", "there is no context %q", name).Do("`csm context list` shows them, `csm context set %s …` makes it", name)
+			return Context{}, fault.New(fault.NotFound, "no-context", "there is no context %q", name).
+				Do("`csm context list` shows them, `csm context set %s …` makes it", name)
 		}
 		c = all.Contexts[i]
 	} else if len(all.Contexts) == 1 {
@@ -88,7 +92,8 @@ func (a *App) Resolve(env func(string) string) (Context, error) {
 	if len(a.servers) > 0 {
 		c.Servers = a.servers
 	}
-	c.CAPin = Pick(a.pin, env("CSM_CA_PIN"), c.CAPin)
+	c.overrideTrust(env("CSM_CA_PIN"), env("CSM_CA_FILE"))
+	c.overrideTrust(a.pin, a.caFile)
 	c.Tenant = Pick(a.tenant, env("CSM_TENANT"), c.Tenant, resource.DefaultTenant)
 	c.Cluster = Pick(a.Cluster, env("CSM_CLUSTER"), c.Cluster)
 	c.Auth.Cert = Pick(a.cert, env("CSM_CERT"), c.Auth.Cert)
@@ -109,21 +114,25 @@ func (a *App) contextNames(cmd *cobra.Command) []string {
 }
 
 func (a *App) contextCommand() *cobra.Command {
-	list := &cobra.Command{Use: "list", Short: "List contexts", Args: cobra.NoArgs, Example: "  csm context list\n  csm context list -o name",
+	list := &cobra.Command{Use: "list", Short: "List contexts", Args: cobra.NoArgs,
+		Example: "  csm context list\n  csm context list -o name",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			g := ui.Of(cmd)
 			all, err := loadContexts(configPath(g.Env))
 			if err != nil {
 				return err
 			}
-			t := &ui.Table{Columns: []ui.Column{{Name: "CURRENT"}, {Name: "NAME"}, {Name: "SERVERS"}, {Name: "TENANT"}, {Name: "CLUSTER"}, {Name: "CA PIN", Wide: true}, {Name: "CERT", Wide: true}}}
+			t := &ui.Table{Columns: []ui.Column{{Name: "CURRENT"}, {Name: "NAME"}, {Name: "SERVERS"}, {Name: "TENANT"},
+				{Name: "CLUSTER"}, {Name: "CA PIN", Wide: true}, {Name: "CERT", Wide: true}, {Name: "CA FILE", Wide: true}}}
 			v := ui.View{Object: append([]Context{}, all.Contexts...), Items: []any{}, Table: t}
 			for _, c := range all.Contexts {
 				mark := ""
 				if c.Name == all.Current {
 					mark = "*"
 				}
-				t.Rows = append(t.Rows, []string{mark, c.Name, strings.Join(c.Servers, ", "), Pick(c.Tenant, resource.DefaultTenant), c.Cluster, c.CAPin, c.Auth.Cert})
+				t.Rows = append(t.Rows,
+					[]string{mark, c.Name, strings.Join(c.Servers, ", "), Pick(c.Tenant, resource.DefaultTenant), c.Cluster,
+						c.CAPin, c.Auth.Cert, c.CAFile})
 				v.Items = append(v.Items, c)
 			}
 			return g.Print(v)
@@ -147,7 +156,7 @@ func (a *App) contextCommand() *cobra.Command {
 			g.Say("context %s is now the default", args[0])
 			return nil
 		}}
-	return Group("context", "Contexts: which controllers to use, and with which certificate", list, use, a.contextSet())
+	return Group("context", "Contexts: which controllers to use, and with which credentials", list, use, a.contextSet())
 }
 
 func (a *App) contextSet() *cobra.Command {
@@ -190,13 +199,13 @@ func (a *App) change(x *Context, setProtected, protected bool) error {
 	if len(a.servers) > 0 {
 		x.Servers = a.servers
 	}
-	if a.pin != "" {
-		if _, err := identity.ParsePin(a.pin); err != nil {
-			return err
-		}
-		x.CAPin = a.pin
+	if err := x.storeTrust(a.pin, a.caFile); err != nil {
+		return err
 	}
-	for into, from := range map[*string]string{&x.Auth.Cert: a.cert, &x.Auth.Key: a.key} {
+	if a.cert != "" {
+		x.Auth.APIKeyFile = ""
+	}
+	for into, from := range map[*string]string{&x.Auth.Cert: a.cert, &x.Auth.Key: a.key, &x.Auth.APIKeyFile: a.apiKeyFile} {
 		if from == "" {
 			continue
 		}

@@ -51,7 +51,7 @@ func (s *Session) WatchFrom(ctx context.Context, collection string, since uint64
 			return timedOut(ctx, cmpErr(err, ctx.Err()))
 		case err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF):
 			var f *fault.Error
-			if errors.As(err, &f) {
+			if errors.As(err, &f) && f.Reason != "token-expired" { // the next request refreshes the session
 				return err
 			}
 		}
@@ -126,7 +126,8 @@ func (s *Session) PrintEvent(e Event) error {
 		_, err := fmt.Fprintln(s.Out, ui.OneLine(o.Name))
 		return err
 	}
-	_, err := fmt.Fprintf(s.Out, "%s  %-8s  %s  %s\n", s.Now().Format(time.TimeOnly), strings.ToLower(e.Type), ui.OneLine(o.Name), ui.OneLine(strings.TrimSpace(o.State+"  "+o.Why)))
+	_, err := fmt.Fprintf(s.Out, "%s  %-8s  %s  %s\n", s.Now().Format(time.TimeOnly), strings.ToLower(e.Type),
+		ui.OneLine(o.Name), ui.OneLine(strings.TrimSpace(o.State+"  "+o.Why)))
 	return err
 }
 

@@ -136,7 +136,9 @@ func (p *presenter) present() error {
 	case "yaml", "name":
 		return nil
 	}
-	p.screen.Show(func(width, height int) []ui.Line { return ringview.Lines(v, now, width, height) }, func() []string { return ringview.Facts(v) })
+	p.screen.Show(func(width, height int) []ui.Line { return ringview.Lines(v, now, width, height) }, func() []string {
+		return ringview.Facts(v)
+	})
 	return nil
 }
 
@@ -207,7 +209,8 @@ func ReadIn[T any](ctx context.Context, s *Session, path string, query url.Value
 // Hand returns a suggested command, with enough names and flags to mean the same in any context.
 func Hand(does, noun, verb, name, flags string) ringview.Hand {
 	if strings.HasPrefix(name, "system/") {
-		return ringview.Hand{Does: does, Command: strings.TrimSpace("csm " + noun + " " + verb + " " + resource.Last(name) + " --system " + flags)}
+		return ringview.Hand{Does: does,
+			Command: strings.TrimSpace("csm " + noun + " " + verb + " " + resource.Last(name) + " --system " + flags)}
 	}
 	cluster := resource.Segment(name, "clusters")
 	if cluster == "" {

@@ -21,7 +21,7 @@ import (
 // login holds the caller's credentials: the pin of the system CA, and a client certificate with its key.
 type login struct {
 	context Context
-	pin     []byte
+	trust   trust
 	// config is the file of the contexts.
 	config string
 	// pair is nil without a client certificate.
@@ -31,15 +31,11 @@ type login struct {
 }
 
 func newLogin(c Context, env func(string) string) (*login, error) {
-	if c.CAPin == "" {
-		return nil, fault.New(fault.Invalid, "no-pin", "the context has no pin of the system CA").
-			Do("set it: csm context set %s --ca-pin sha256:… (a controller prints it at init)", Pick(c.Name, "NAME"))
-	}
-	pin, err := identity.ParsePin(c.CAPin)
+	t, err := newTrust(c)
 	if err != nil {
 		return nil, err
 	}
-	l := &login{context: c, pin: pin, config: configPath(env)}
+	l := &login{context: c, trust: t, config: configPath(env)}
 	return l, l.load()
 }
 
@@ -56,23 +52,13 @@ func (l *login) load() error {
 	return nil
 }
 
-// tls returns a configuration that trusts only the system CA with the context's pin. Controllers send that CA with
-// their chain.
+// tls returns the configuration for connections to controllers.
 func (l *login) tls(now func() time.Time) *tls.Config {
 	var own func() (*tls.Certificate, error)
 	if pair := l.pair.Load(); pair != nil {
 		own = func() (*tls.Certificate, error) { return pair, nil }
 	}
-	t := identity.ClientConfig(own, identity.Verifier{})
-	t.VerifyConnection = func(cs tls.ConnectionState) error {
-		root, err := identity.PinnedRoot(cs.PeerCertificates, l.pin)
-		if err != nil {
-			return err
-		}
-		v := identity.Verifier{Roots: func() []*x509.Certificate { return []*x509.Certificate{root} }, Kinds: []identity.Kind{identity.Controller}, Now: now}
-		return v.VerifyConnection(cs)
-	}
-	return t
+	return l.trust.tls(own, now)
 }
 
 func (l *login) expired(now time.Time) bool {
@@ -94,7 +80,8 @@ func (c *client) renewLogin(ctx context.Context) {
 	case err == nil:
 		c.g.Detail("renewed the client certificate in %s", c.login.context.Auth.Cert)
 	case left > 0 && left < old.NotAfter.Sub(old.NotBefore)/3:
-		c.g.Say("warning: the client certificate expires %s and was not renewed: %s", old.NotAfter.UTC().Format(time.DateOnly), fault.From(err).Error())
+		c.g.Say("warning: the client certificate expires %s and was not renewed: %s", old.NotAfter.UTC().Format(time.DateOnly),
+			fault.From(err).Error())
 	default:
 		c.g.Detail("the client certificate was not renewed: %s", fault.From(err).Error())
 	}
@@ -140,7 +127,8 @@ func (l *login) replace(chain, roots []byte) error {
 		return fault.Wrap(err, fault.Invalid, "login-file", "%s cannot be read", path)
 	}
 	if err := atomicfile.Update(path, bytes.Join([][]byte{otherBlocks(old), chain, roots}, nil)); err != nil {
-		return fault.Wrap(err, fault.Invalid, "login-file", "%s cannot be written", path).Do("give your user write access to the file and its folder")
+		return fault.Wrap(err, fault.Invalid, "login-file", "%s cannot be written", path).
+			Do("give your user write access to the file and its folder")
 	}
 	if err := l.load(); err != nil {
 		return err
@@ -170,7 +158,7 @@ func (l *login) follow(leaf *x509.Certificate, roots []byte) error {
 		return err
 	}
 	for _, root := range all {
-		if leaf.CheckSignatureFrom(root) != nil || identity.Pin(root) == l.context.CAPin {
+		if l.context.CAPin == "" || leaf.CheckSignatureFrom(root) != nil || identity.Pin(root) == l.context.CAPin {
 			continue
 		}
 		contexts, err := loadContexts(l.config)

@@ -73,6 +73,19 @@ func List[T any](s *Session, path string, query url.Values, limit int) (items []
 	return items, raws, doc, err
 }
 
+// EachPage calls take with each page of a list as it arrives.
+func EachPage[T any](s *Session, path string, query url.Values, limit int, take func([]T) error) error {
+	return s.pages(path, query, limit, func(p page) error {
+		items := make([]T, len(p.Items))
+		for i, raw := range p.Items {
+			if err := Decode(raw, &items[i]); err != nil {
+				return err
+			}
+		}
+		return take(items)
+	})
+}
+
 // Streams says whether the chosen format prints items one by one, so that none has to be kept.
 func (s *Session) Streams() bool { return s.Format() == "jsonl" || s.Format() == "name" }
 

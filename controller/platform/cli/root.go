@@ -22,7 +22,8 @@ import (
 type App struct {
 	context, tenant, Cluster string
 	servers                  []string
-	pin, cert, key           string
+	pin, caFile, cert, key   string
+	apiKeyFile               string
 	Wait, DryRun, Yes        bool
 	Plan, Reason             string
 	consistent               bool
@@ -42,8 +43,10 @@ func Root(nouns ...func(*App) *cobra.Command) *cobra.Command {
 	f.StringVarP(&a.Cluster, "cluster", "c", "", "cluster (CSM_CLUSTER)")
 	f.StringSliceVar(&a.servers, "server", nil, "controllers to ask, https://host:9640 (CSM_SERVER)")
 	f.StringVar(&a.pin, "ca-pin", "", "pin of the system CA, sha256:… (CSM_CA_PIN)")
+	f.StringVar(&a.caFile, "ca-file", "", "CAs of the API port's certificate, instead of a pin: a file, or system (CSM_CA_FILE)")
 	f.StringVar(&a.cert, "cert", "", "file of your client certificate, PEM (CSM_CERT)")
 	f.StringVar(&a.key, "key", "", "file with the key of your client certificate, PEM (CSM_KEY)")
+	f.StringVar(&a.apiKeyFile, "api-key-file", "", "file with an API key (CSM_API_KEY_FILE, or the key itself in CSM_API_KEY)")
 	f.BoolVar(&a.Wait, "wait", false, "wait until the command has finished, and show progress")
 	f.BoolVar(&a.DryRun, "dry-run", false, "check and show what would happen; change nothing")
 	f.StringVar(&a.Plan, "plan", "", "hash of the plan that --dry-run printed")
@@ -96,6 +99,9 @@ type Session struct {
 	Target Context
 	// intended holds the changes of a dry run, which are shown after the controller has validated them.
 	intended []Change
+	// confirmed is set once the user has confirmed the command.
+	confirmed bool
+	accepted  *acceptedPlan
 }
 
 // Open reads the context and prepares the client.
@@ -105,11 +111,23 @@ func (a *App) Open(cmd *cobra.Command) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
+	b, err := a.chooseBearer(c, g.Env)
+	if err != nil {
+		return nil, err
+	}
+	if b != nil {
+		c.Auth = Auth{}
+	}
+	return a.open(cmd, c, b)
+}
+
+func (a *App) open(cmd *cobra.Command, c Context, b *bearer) (*Session, error) {
+	g := ui.Of(cmd)
 	cl, err := newClient(c, g)
 	if err != nil {
 		return nil, err
 	}
-	cl.Reason = a.Reason
+	cl.Reason, cl.bearer = a.Reason, b
 	return &Session{App: a, Global: g, Cmd: cmd, Client: cl, Target: c}, nil
 }
 
@@ -146,7 +164,8 @@ func (s *Session) ClusterName(arg string) (string, error) {
 	}
 	arg = Pick(arg, s.Target.Cluster)
 	if arg == "" {
-		return "", fault.New(fault.Invalid, "no-cluster-named", "no cluster is named").Do("add -c CLUSTER, or set one: csm context set %s --cluster CLUSTER", Pick(s.Target.Name, "NAME"))
+		return "", fault.New(fault.Invalid, "no-cluster-named", "no cluster is named").
+			Do("add -c CLUSTER, or set one: csm context set %s --cluster CLUSTER", Pick(s.Target.Name, "NAME"))
 	}
 	return resource.Cluster(s.Target.Tenant, arg), nil
 }

@@ -39,7 +39,8 @@ func (f *StoreFile) Flags(c *cobra.Command, formats ...keystore.FileFormat) {
 	}
 	c.Flags().StringVar(&f.Format, "format", "", strings.Join(names, ", ")+" (default pem)")
 	c.Flags().StringVar(&f.Out, "out", "", "write to this file")
-	c.Flags().StringVar(&f.PasswordFile, "password-file", "", "file with the password of the keystore or truststore, - for stdin (default: ask)")
+	c.Flags().StringVar(&f.PasswordFile, "password-file", "",
+		"file with the password of the keystore or truststore, - for stdin (default: ask)")
 	c.Flags().StringVar(&f.Alias, "alias", "", "name of the entry in a keystore or truststore")
 	_ = c.RegisterFlagCompletionFunc("format", func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return names, cobra.ShellCompDirectiveNoFileComp
@@ -54,7 +55,8 @@ func (f *StoreFile) Prepare(s *Session, withKey bool) (err error) {
 	}
 	switch {
 	case withKey && !f.format.TakesKey():
-		return fault.New(fault.Invalid, "key-not-taken", "a file of format %s holds no private key", f.format).Do("choose pem, pkcs12 or jks")
+		return fault.New(fault.Invalid, "key-not-taken", "a file of format %s holds no private key", f.format).
+			Do("choose pem, pkcs12 or jks")
 	case !withKey && f.format.NeedsKey():
 		return fault.New(fault.Invalid, "no-key", "a file of format %s needs the private key", f.format).
 			Do("name the file of the private key with --key-file, or choose pkcs7, truststore or truststore-jks for certificates alone")
@@ -63,7 +65,8 @@ func (f *StoreFile) Prepare(s *Session, withKey bool) (err error) {
 	case f.Out == "" && !f.format.Text() && ui.Terminal(s.Out):
 		return fault.New(fault.Invalid, "no-out", "a file of format %s cannot be shown on a terminal", f.format).Do("add --out FILE")
 	case !f.format.HasPassword() && f.PasswordFile != "":
-		return fault.New(fault.Invalid, "no-password", "a file of format %s has no password", f.format).Do("leave --password-file out, or choose a keystore or truststore")
+		return fault.New(fault.Invalid, "no-password", "a file of format %s has no password", f.format).
+			Do("leave --password-file out, or choose a keystore or truststore")
 	}
 	if withKey {
 		if err := Unused(f.Out); err != nil {
@@ -85,7 +88,8 @@ func (f *StoreFile) Trusts() bool { return f.format.Trusts() }
 // Write writes the file; call Prepare first. A file with a key is readable only by its owner and never replaces another
 // file.
 func (f *StoreFile) Write(s *Session, key crypto.Signer, certs []*x509.Certificate) error {
-	data, err := keystore.Contents{Certificates: certs, Key: key, KeyForm: certificate.KeyForm(f.KeyForm), Password: f.password, Alias: f.Alias}.Encode(f.format)
+	data, err := keystore.Contents{Certificates: certs, Key: key, KeyForm: certificate.KeyForm(f.KeyForm),
+		Password: f.password, Alias: f.Alias}.Encode(f.format)
 	if err != nil {
 		return err
 	}
@@ -120,7 +124,8 @@ func Unused(path string) error {
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	return fault.New(fault.Invalid, "file-exists", "%s exists, and a private key never replaces a file", path).Do("name another file, or move this one away")
+	return fault.New(fault.Invalid, "file-exists", "%s exists, and a private key never replaces a file", path).
+		Do("name another file, or move this one away")
 }
 
 // WriteKey writes a file with a private key.
@@ -150,13 +155,15 @@ func (s *Session) NewPassword(file string) ([]byte, error) {
 	if file != "" {
 		b, err := s.Password(file)
 		if len(bytes.TrimSpace(b)) != len(b) {
-			return nil, fault.New(fault.Invalid, "bad-password", "the password in %s begins or ends with a blank, which is hard to see and to type", file).Do("remove the blank")
+			return nil, fault.New(fault.Invalid, "bad-password",
+				"the password in %s begins or ends with a blank, which is hard to see and to type", file).Do("remove the blank")
 		}
 		return b, err
 	}
 	in, ok := s.In.(*os.File)
 	if !ok || !ui.Terminal(in) || !ui.Terminal(s.Err) {
-		return nil, fault.New(fault.Invalid, "no-password", "a keystore or truststore needs a password").Do("name a file that holds it with --password-file")
+		return nil, fault.New(fault.Invalid, "no-password", "a keystore or truststore needs a password").
+			Do("name a file that holds it with --password-file")
 	}
 	ask := func(what string) ([]byte, error) {
 		fmt.Fprint(s.Err, what)

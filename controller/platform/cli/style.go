@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -14,9 +15,11 @@ func StateStyle(s string) ui.Style {
 	switch strings.TrimSuffix(s, "*") {
 	case "active", "proven", "healthy", "leader", "voter", "yes", "accepted", "open", "manage", "issuing":
 		return ui.Good
-	case "revoked", "expired", "failed", "contested", "no-quorum", "no", "refused", "wrong-leaf", "down", "unreachable":
+	case "revoked", "expired", "locked", "disabled", "failed", "contested", "no-quorum", "no", "refused", "wrong-leaf",
+		"down", "unreachable":
 		return ui.Bad
-	case "suspended", "rolled-back", "degraded", "frozen", "foreign", "installed-unproven", "unknown", "pending", "moving", "approved", "unsealed", "sealed", "observe", "stage", "writing", "read-only":
+	case "suspended", "rolled-back", "degraded", "frozen", "foreign", "installed-unproven", "unknown", "pending", "moving",
+		"approved", "unsealed", "sealed", "observe", "stage", "writing", "read-only":
 		return ui.Warn
 	}
 	return ui.Plain
@@ -85,13 +88,7 @@ func NodesCell(names []string) string {
 }
 
 // ActorName shortens an actor's SPIFFE ID for display.
-func ActorName(actor string) string {
-	if strings.HasPrefix(actor, "spiffe://") {
-		parts := strings.SplitN(actor, "/", 5)
-		return strings.Join(parts[3:], "/")
-	}
-	return actor
-}
+func ActorName(actor string) string { return view.ActorName(actor) }
 
 // Short is a name as people write it: prod-eu/n7 for a node, the last segment for the rest.
 func Short(name string) string {

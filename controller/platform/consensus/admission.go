@@ -24,7 +24,8 @@ type admission struct {
 func (s admission) Join(ctx context.Context, r *clusterv1.JoinRequest) (*clusterv1.JoinResponse, error) {
 	n := s.n
 	if !n.joins.Allow() {
-		return nil, fault.New(fault.Exhausted, "too-many-joins", "too many controllers try to join at once").Do("try again in a few seconds")
+		return nil, fault.New(fault.Exhausted, "too-many-joins", "too many controllers try to join at once").
+			Do("try again in a few seconds")
 	}
 	key, err := s.check(r)
 	if err != nil {
@@ -46,7 +47,8 @@ func (s admission) Join(ctx context.Context, r *clusterv1.JoinRequest) (*cluster
 		return out, nil
 	}
 	if n.cfg.SignMember == nil {
-		return nil, fault.New(fault.Unavailable, "cannot-sign", "%s cannot sign identities", n.cfg.Name).Do("join through another controller")
+		return nil, fault.New(fault.Unavailable, "cannot-sign", "%s cannot sign identities", n.cfg.Name).
+			Do("join through another controller")
 	}
 	if out.Chain, out.Bundle, err = n.cfg.SignMember(ctx, m.Name, r.GetCsr()); err != nil {
 		return nil, err
@@ -64,14 +66,16 @@ func (s admission) check(r *clusterv1.JoinRequest) (key [32]byte, err error) {
 	}
 	csr, err := x509.ParseCertificateRequest(r.GetCsr())
 	if err != nil {
-		return key, fault.Wrap(err, fault.Invalid, "bad-request", "the certificate request cannot be read").Do("use csm-controller of this version to join")
+		return key, fault.Wrap(err, fault.Invalid, "bad-request", "the certificate request cannot be read").
+			Do("use csm-controller of this version to join")
 	}
 	if err := csr.CheckSignature(); err != nil {
 		return key, fault.Wrap(err, fault.Refused, "no-possession", "the certificate request is not signed by its own key")
 	}
 	offset := r.GetNow().AsTime().Sub(s.n.cfg.Clock.Now())
 	if offset.Abs() > MaxClockOffset {
-		return key, fault.New(fault.Refused, "clock-skew", "the clock of %q differs by %s from that of %s, %s are allowed", r.GetName(), offset.Round(time.Second), s.n.cfg.Name, MaxClockOffset).
+		return key, fault.New(fault.Refused, "clock-skew", "the clock of %q differs by %s from that of %s, %s are allowed",
+			r.GetName(), offset.Round(time.Second), s.n.cfg.Name, MaxClockOffset).
 			Do("set the clock (chrony, systemd-timesyncd) and join again")
 	}
 	return sha256.Sum256(csr.RawSubjectPublicKeyInfo), nil

@@ -47,7 +47,7 @@ func TestWhoMayJoin(t *testing.T) {
 	t.Run("a clock more than ten minutes off is refused", g.aClockThatIsOff)
 	t.Run("a request not signed by its key is refused", g.aRequestOfAnotherKey)
 	t.Run("a wrong pin is refused by the joiner", g.aWrongPin)
-	t.Run("who waits is told so at once, and at its deadline", g.whoWaits)
+	t.Run("a waiting controller is told so at once, and at its deadline", g.whoWaits)
 	t.Run("without a certificate only Join answers", g.onlyJoinIsOpen)
 	t.Run("a certificate of another CA, an unknown key and an old TLS are refused", g.strangersAndOldTLS)
 }
@@ -242,7 +242,7 @@ func (g door) whoWaits(t *testing.T) {
 	_, err = Join(short, o) // a repeated Join resumes
 	wantReason(t, err, fault.Running, "not-approved")
 	if len(told) == 0 {
-		t.Error("nobody said that it waits")
+		t.Error("no message said that it waits")
 	}
 	if err := g.a.node.Remove(g.ctx, "f", "tester", "test"); err != nil {
 		t.Fatal(err)
@@ -290,11 +290,14 @@ func (g door) strangersAndOldTLS(t *testing.T) {
 	if !speaks(g.a.addr, transport.Raft, g.a, time.Second) {
 		t.Error("a member's own key does not speak raft: this test proves nothing")
 	}
-	if c, err := tls.Dial("tcp", g.a.addr, &tls.Config{InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12, NextProtos: []string{transport.GRPC}}); err == nil {
+	if c, err := tls.Dial("tcp", g.a.addr,
+		&tls.Config{InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12, NextProtos: []string{transport.GRPC}}); err == nil {
 		c.Close()
 		t.Error("TLS 1.2 was accepted")
 	}
-	if c, err := tls.Dial("tcp", g.a.addr, &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}, NextProtos: []string{transport.GRPC}}); err == nil {
+	if c, err := tls.Dial("tcp", g.a.addr,
+		&tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519},
+			NextProtos: []string{transport.GRPC}}); err == nil {
 		c.Close()
 		t.Error("a key exchange that is not hybrid was accepted")
 	}

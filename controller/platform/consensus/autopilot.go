@@ -45,8 +45,9 @@ func (pilot) RemoveFailedServer(*autopilot.Server) {}
 func (p pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
 	out := map[raft.ServerID]*autopilot.Server{}
 	for _, m := range p.n.dir.trusted() {
-		s := &autopilot.Server{ID: raft.ServerID(m.ID), Name: m.Name, Address: raft.ServerAddress(m.Address), NodeStatus: autopilot.NodeFailed,
-			Version: m.Version, RaftVersion: 3, IsLeader: m.ID == p.n.cfg.NodeID && p.n.IsLeader()}
+		s := &autopilot.Server{ID: raft.ServerID(m.ID), Name: m.Name, Address: raft.ServerAddress(m.Address),
+			NodeStatus: autopilot.NodeFailed,
+			Version:    m.Version, RaftVersion: 3, IsLeader: m.ID == p.n.cfg.NodeID && p.n.IsLeader()}
 		if m.ID == p.n.cfg.NodeID || p.n.contacts.fresh(m.ID) {
 			s.NodeStatus = autopilot.NodeAlive
 		}
@@ -77,7 +78,8 @@ func (p pilot) FetchServerStats(ctx context.Context, servers map[raft.ServerID]*
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			out[id] = &autopilot.ServerStats{LastContact: time.Duration(a.GetLastContactMs()) * time.Millisecond, LastTerm: a.GetLastLogTerm(), LastIndex: a.GetLastLogIndex()}
+			out[id] = &autopilot.ServerStats{LastContact: time.Duration(a.GetLastContactMs()) * time.Millisecond,
+				LastTerm: a.GetLastLogTerm(), LastIndex: a.GetLastLogIndex()}
 		}()
 	}
 	wg.Wait()
@@ -109,7 +111,8 @@ func (p promoter) CalculatePromotionsAndDemotions(c *autopilot.Config, s *autopi
 	var all []placement.Controller
 	for id, srv := range s.Servers {
 		if m, ok := p.n.dir.find(func(m Member) bool { return m.ID == string(id) }); ok {
-			all = append(all, p.n.candidate(m, srv.State == autopilot.RaftVoter || srv.State == autopilot.RaftLeader, srv.Health.IsStable(now, s.ServerStabilizationTime(c))))
+			all = append(all, p.n.candidate(m, srv.State == autopilot.RaftVoter || srv.State == autopilot.RaftLeader,
+				srv.Health.IsStable(now, s.ServerStabilizationTime(c))))
 		}
 	}
 	slices.SortFunc(all, func(a, b placement.Controller) int { return cmp.Compare(a.ID, b.ID) })

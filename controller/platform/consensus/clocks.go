@@ -36,8 +36,11 @@ type judgement struct {
 func judge(name string, old *judgement, now reading, offsets []time.Duration, alone bool) judgement {
 	switch differ := skewed(offsets); {
 	case differ > 0:
-		return judgement{at: now, wrong: fault.New(fault.Unavailable, "clock-skew", "the clock of %s differs by more than %s from %d of the %d other controllers that answer, so it must not date writes",
-			name, MaxClockOffset, differ, len(offsets)).Do("set the clocks (chrony, systemd-timesyncd); `csm status` shows each controller's offset")}
+		return judgement{at: now,
+			wrong: fault.New(fault.Unavailable, "clock-skew",
+				"the clock of %s differs by more than %s from %d of the %d other controllers that answer, so it must not date writes",
+				name, MaxClockOffset, differ, len(offsets)).
+				Do("set the clocks (chrony, systemd-timesyncd); `csm status` shows each controller's offset")}
 	case len(offsets) > 0 || alone:
 		return judgement{at: now}
 	case old == nil:
@@ -52,10 +55,12 @@ func (j judgement) mayDate(now reading) *fault.Error {
 		return j.wrong
 	}
 	if j.unknown {
-		return fault.New(fault.Unavailable, "clock-unknown", "no other controller has sent its time since this one started").Do("try again; if it stays so, see `csm status`")
+		return fault.New(fault.Unavailable, "clock-unknown", "no other controller has sent its time since this one started").
+			Do("try again; if it stays so, see `csm status`")
 	}
 	if leap := j.at.leapt(now); leap.Abs() > maxLeap {
-		return fault.New(fault.Unavailable, "clock-leapt", "the clock of this controller was set by %s a moment ago and is not compared with the others' yet", leap.Round(time.Second)).
+		return fault.New(fault.Unavailable, "clock-leapt",
+			"the clock of this controller was set by %s a moment ago and is not compared with the others' yet", leap.Round(time.Second)).
 			Do("try again; if it stays so, see `csm status`")
 	}
 	return nil

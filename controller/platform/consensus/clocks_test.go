@@ -111,7 +111,8 @@ func TestWhatIsJudgedOfAClock(t *testing.T) {
 	at := func(wall, passed time.Duration) reading {
 		return reading{wall: mono.Add(wall + passed).Round(0), mono: mono.Add(passed)}
 	}
-	fine, wrong, unknown := judgement{at: at(0, 0)}, judgement{at: at(0, 0), wrong: fault.New(fault.Unavailable, "clock-skew", "wrong")}, judgement{at: at(0, 0), unknown: true}
+	fine, wrong, unknown := judgement{at: at(0, 0)}, judgement{at: at(0, 0),
+		wrong: fault.New(fault.Unavailable, "clock-skew", "wrong")}, judgement{at: at(0, 0), unknown: true}
 	for _, c := range []struct {
 		what    string
 		old     *judgement
@@ -122,16 +123,16 @@ func TestWhatIsJudgedOfAClock(t *testing.T) {
 	}{
 		{"a first controller believes its clock", nil, at(0, 0), nil, true, ""},
 		{"a lone controller believes a clock that was set", &fine, at(400*24*time.Hour, time.Second), nil, true, ""},
-		{"who has asked nobody yet must not date", nil, at(0, 0), nil, false, "clock-unknown"},
+		{"a controller that has asked no peer yet must not date", nil, at(0, 0), nil, false, "clock-unknown"},
 		{"and goes on not to", &unknown, at(0, time.Hour), nil, false, "clock-unknown"},
-		{"until somebody agrees", &unknown, at(0, time.Second), []time.Duration{0}, false, ""},
-		{"nobody answers, and nothing was set", &fine, at(0, time.Hour), nil, false, ""},
-		{"nobody answers, and the clock was set", &fine, at(5*time.Minute, time.Second), nil, false, "clock-leapt"},
+		{"until a peer agrees", &unknown, at(0, time.Second), []time.Duration{0}, false, ""},
+		{"no peer answers, and nothing was set", &fine, at(0, time.Hour), nil, false, ""},
+		{"no peer answers, and the clock was set", &fine, at(5*time.Minute, time.Second), nil, false, "clock-leapt"},
 		{"or set back", &fine, at(-5*time.Minute, time.Second), nil, false, "clock-leapt"},
 		{"a small step", &fine, at(5*time.Second, time.Second), nil, false, ""},
 		{"set, and most others say the same time", &fine, at(5*time.Minute, time.Second), []time.Duration{0, 10 * time.Hour}, false, ""},
 		{"set, and the others differ", &fine, at(time.Hour, time.Second), []time.Duration{-time.Hour, -time.Hour}, false, "clock-skew"},
-		{"a wrong clock stays wrong while nobody answers", &wrong, at(0, time.Hour), nil, false, "clock-skew"},
+		{"a wrong clock stays wrong while no peer answers", &wrong, at(0, time.Hour), nil, false, "clock-skew"},
 		{"and is right when they agree", &wrong, at(0, time.Second), []time.Duration{0}, false, ""},
 	} {
 		f, reason := judge("me", c.old, c.now, c.offsets, c.alone).mayDate(c.now), ""

@@ -33,13 +33,14 @@ func TestThreeControllersJoinAndEachTakesWrites(t *testing.T) {
 		w.eventually(b.name+" knows that its state is fresh", func() bool { return b.node.Age() < 2*time.Second })
 	}
 	w.identical(w.boxes[1], 3)
-	w.eventually("gossip hears of everybody", func() bool { return len(w.boxes[0].node.talk.Heard()) == 3 })
+	w.eventually("gossip lists all controllers", func() bool { return len(w.boxes[0].node.talk.Heard()) == 3 })
 	s, err := w.boxes[2].node.Status(context.Background())
 	if err != nil || !s.Quorum || len(s.Problems) > 0 || s.Leader != w.leader().name {
 		t.Fatalf("status %+v %v", s, err)
 	}
 	for _, m := range s.Members {
-		if !m.Reachable || m.Version != "test" || m.Region != "region-"+m.Name || m.ClockOffset.Abs() > time.Second || len(m.KeyFingerprint) != 64 {
+		if !m.Reachable || m.Version != "test" || m.Region != "region-"+m.Name || m.ClockOffset.Abs() > time.Second ||
+			len(m.KeyFingerprint) != 64 {
 			t.Errorf("status of %s: %+v", m.Name, m)
 		}
 	}
@@ -86,7 +87,8 @@ func (n *Node) comesLate(t *testing.T) {
 	for _, first := range []bool{true, false} {
 		began := time.Now()
 		err := n.CatchUp(context.Background())
-		if waited := time.Since(began) >= catchUpLimit; !fault.HasReason(err, "behind") || n.vain.Load() != n.owed.Load() || waited != first {
+		if waited := time.Since(began) >= catchUpLimit; !fault.HasReason(err, "behind") || n.vain.Load() != n.owed.Load() ||
+			waited != first {
 			t.Errorf("%v, waited: %v, for %d of %d in vain", err, waited, n.vain.Load(), n.owed.Load())
 		}
 	}
@@ -171,7 +173,7 @@ func TestWithoutAQuorumAWriteIsRefusedInTimeAndSaysWhatToStart(t *testing.T) {
 			b.kill()
 		}
 	}
-	w.led("it is known that nobody leads", func() bool { return alone.node.Leader() == "" && !alone.node.IsLeader() })
+	w.led("it is known that there is no leader", func() bool { return alone.node.Leader() == "" && !alone.node.IsLeader() })
 	w.eventually("the others are known to be gone", func() bool {
 		s, _ := alone.node.Status(context.Background())
 		return strings.Count(strings.Join(s.Problems, "\n"), "does not answer") == 2
@@ -421,7 +423,7 @@ func TestALeaderWithAWrongClockOrALowDiskHandsOver(t *testing.T) {
 
 	late := w.leader()
 	clocks[late.name].by.Store(int64(11 * time.Minute))
-	w.eventually("who has the wrong clock leads no longer", func() bool { return !late.node.IsLeader() && w.leader() != late })
+	w.eventually("a controller with a wrong clock leads no longer", func() bool { return !late.node.IsLeader() && w.leader() != late })
 	late.mustWrite("through-another") // a follower with a wrong clock may still forward, because the leader stamps the write
 	s, _ := w.leader().node.Status(context.Background())
 	if !strings.Contains(strings.Join(s.Problems, "\n"), "the clock of "+late.name) {
@@ -431,7 +433,7 @@ func TestALeaderWithAWrongClockOrALowDiskHandsOver(t *testing.T) {
 
 	full := w.leader()
 	free[full.name].Store(true)
-	w.eventually("who has a full disk leads no longer", func() bool { return !full.node.IsLeader() && w.leader() != full })
+	w.eventually("a controller with a full disk leads no longer", func() bool { return !full.node.IsLeader() && w.leader() != full })
 	full.mustWrite("in-the-room-of-another") // the leader has room
 	w.leader().mustWrite("room")
 }

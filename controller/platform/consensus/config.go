@@ -10,8 +10,8 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/jonboulle/clockwork"
-	"google.golang.org/grpc"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -56,10 +56,11 @@ type Config struct {
 	Identity Identity
 	// SignMember issues the identity of an approved member from its request. It may run on any controller.
 	SignMember func(ctx context.Context, name string, csr []byte) (chain, bundle [][]byte, err error)
-	// Services adds gRPC services to the cluster port, for members only. Optional.
-	Services func(grpc.ServiceRegistrar)
 	// Fatal ends the process when the disk hangs or the log can no longer be trusted. It need not return.
 	Fatal func(error)
+
+	// Tracer is nil if tracing is off.
+	Tracer *tracing.Tracer
 
 	// KEKPublic is the public half of this controller's key-encryption key; recorded by BootstrapSingle. Optional.
 	KEKPublic []byte
@@ -135,7 +136,8 @@ func (c *Config) fill() error {
 		return err
 	}
 	if _, _, err := net.SplitHostPort(c.Advertise); err != nil {
-		return fault.Wrap(err, fault.Invalid, "bad-address", "the cluster address %q", c.Advertise).Do("give host:port, as csm1.eu.example.net:9642")
+		return fault.Wrap(err, fault.Invalid, "bad-address", "the cluster address %q", c.Advertise).
+			Do("give host:port, as csm1.eu.example.net:9642")
 	}
 	switch c.Profile {
 	case "":

@@ -45,14 +45,19 @@ func TestADamagedDiskIsRefusedOrHealed(t *testing.T) {
 		refused string
 		healed  func(r startup.Report) bool
 	}{
-		{"nothing is damaged", func(*testing.T) {}, "", func(r startup.Report) bool { return !r.Restored && !r.Discarded && !r.LogReset && r.Applied >= 20 }},
+		{"nothing is damaged", func(*testing.T) {}, "", func(r startup.Report) bool {
+			return !r.Restored && !r.Discarded && !r.LogReset && r.Applied >= 20
+		}},
 		{"a record changed", func(t *testing.T) { flip(t, a.dir, "raft/*.wal", "write-13") }, "raft-log-broken", nil},
-		{"the last batch rotted, so that the log is silently shorter", func(t *testing.T) { flip(t, a.dir, "raft/*.wal", "write-19") }, "raft-log-lost-tail", nil},
+		{"the last batch rotted, so that the log is silently shorter", func(t *testing.T) {
+			flip(t, a.dir, "raft/*.wal", "write-19")
+		}, "raft-log-lost-tail", nil},
 		{"the log lost its tail", func(t *testing.T) { truncate(t, a.dir, 3) }, "raft-log-lost-tail", nil},
 		{"the log is gone", func(t *testing.T) { remove(t, a.dir, "raft") }, "raft-log-lost-tail", nil},
 		{"the votes are unreadable", func(t *testing.T) { scribble(t, a.dir, "raft/meta.db", 0, 16<<10) }, "raft-meta-broken", nil},
 		{"the folder was copied to another controller", func(*testing.T) {}, "other-node", nil},
-		{"the state file is broken", func(t *testing.T) { dirty(t, a.dir); scribble(t, a.dir, "state/*/state.db", 4096, 64<<10) }, "", func(r startup.Report) bool { return r.Restored }},
+		{"the state file is broken", func(t *testing.T) { dirty(t, a.dir); scribble(t, a.dir, "state/*/state.db", 4096, 64<<10) },
+			"", func(r startup.Report) bool { return r.Restored }},
 		{"the state is gone", func(t *testing.T) { remove(t, a.dir, "state") }, "", func(r startup.Report) bool { return r.Restored }},
 		{"the state and the snapshots are gone", func(t *testing.T) { remove(t, a.dir, "state"); remove(t, a.dir, "snapshots") }, "",
 			func(r startup.Report) bool { return !r.Restored && r.Applied == 0 && r.FirstIndex == 1 }},
@@ -204,7 +209,8 @@ func behead(t *testing.T, dir string) {
 // dirty makes the state look as if it had crashed, so that the next start checks every page.
 func dirty(t *testing.T, dir string) {
 	t.Helper()
-	s, err := state.Open(context.Background(), state.Options{Dir: startup.StateDir(dir), ClusterID: "testsystem", NodeID: nodeOf(t, dir), Modules: []state.Module{Module()}})
+	s, err := state.Open(context.Background(),
+		state.Options{Dir: startup.StateDir(dir), ClusterID: "testsystem", NodeID: nodeOf(t, dir), Modules: []state.Module{Module()}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -245,17 +251,35 @@ func TestTheStateGoesOnOnlyWithALogThatHoldsWhatItApplied(t *testing.T) {
 		want   startup.Verdict
 		reason string
 	}{
-		{"first start", startup.Disk{StateErr: fault.New(fault.NotFound, "no-state", "none"), Entry: entries(0, 0, 0, 0)}, startup.Empty, ""},
-		{"in step with the log", startup.Disk{State: info(120, 2), First: 50, Last: 130, Snapshot: snap, Entry: entries(50, 130, 2, raft.LogCommand)}, startup.Keep, ""},
-		{"exactly the snapshot, empty log", startup.Disk{State: info(100, 2), Snapshot: snap, Entry: entries(0, 0, 0, 0)}, startup.Keep, ""},
-		{"another term at the same index", startup.Disk{State: info(120, 3), First: 50, Last: 130, Snapshot: snap, Entry: entries(50, 130, 2, raft.LogCommand)}, startup.Restore, ""},
-		{"behind the snapshot", startup.Disk{State: info(90, 2), First: 50, Last: 130, Snapshot: snap, Entry: entries(50, 130, 2, raft.LogCommand)}, startup.Restore, ""},
-		{"behind it only by entries that never reach the state", startup.Disk{State: info(98, 2), First: 50, Last: 130, Snapshot: snap, Entry: entries(50, 130, 2, raft.LogNoop)}, startup.Keep, ""},
-		{"behind the log's beginning", startup.Disk{State: info(30, 2), First: 50, Last: 130, Snapshot: snap, Entry: entries(50, 130, 2, raft.LogCommand)}, startup.Restore, ""},
-		{"beyond the log", startup.Disk{State: info(131, 2), First: 50, Last: 130, Snapshot: snap, Entry: entries(50, 130, 2, raft.LogCommand)}, "", "raft-log-lost-tail"},
-		{"no snapshot, log from 1", startup.Disk{StateErr: fault.New(fault.Internal, "state-broken", "broken"), First: 1, Last: 9, Entry: entries(1, 9, 1, raft.LogCommand)}, startup.Empty, ""},
-		{"no snapshot, log from 5", startup.Disk{StateErr: fault.New(fault.Internal, "state-broken", "broken"), First: 5, Last: 9, Entry: entries(5, 9, 1, raft.LogCommand)}, "", "raft-log-gap"},
-		{"of another system", startup.Disk{State: state.FileInfo{ClusterID: "x", NodeID: "n"}, Entry: entries(0, 0, 0, 0)}, "", "other-cluster"},
+		{"first start", startup.Disk{StateErr: fault.New(fault.NotFound, "no-state", "none"), Entry: entries(0, 0, 0, 0)},
+			startup.Empty, ""},
+		{"in step with the log",
+			startup.Disk{State: info(120, 2), First: 50, Last: 130, Snapshot: snap, Entry: entries(50, 130, 2, raft.LogCommand)},
+			startup.Keep, ""},
+		{"exactly the snapshot, empty log", startup.Disk{State: info(100, 2), Snapshot: snap, Entry: entries(0, 0, 0, 0)},
+			startup.Keep, ""},
+		{"another term at the same index",
+			startup.Disk{State: info(120, 3), First: 50, Last: 130, Snapshot: snap, Entry: entries(50, 130, 2, raft.LogCommand)},
+			startup.Restore, ""},
+		{"behind the snapshot",
+			startup.Disk{State: info(90, 2), First: 50, Last: 130, Snapshot: snap, Entry: entries(50, 130, 2, raft.LogCommand)},
+			startup.Restore, ""},
+		{"behind it only by entries that never reach the state",
+			startup.Disk{State: info(98, 2), First: 50, Last: 130, Snapshot: snap, Entry: entries(50, 130, 2, raft.LogNoop)},
+			startup.Keep, ""},
+		{"behind the log's beginning",
+			startup.Disk{State: info(30, 2), First: 50, Last: 130, Snapshot: snap, Entry: entries(50, 130, 2, raft.LogCommand)},
+			startup.Restore, ""},
+		{"beyond the log", startup.Disk{State: info(131, 2), First: 50, Last: 130, Snapshot: snap,
+			Entry: entries(50, 130, 2, raft.LogCommand)}, "", "raft-log-lost-tail"},
+		{"no snapshot, log from 1",
+			startup.Disk{StateErr: fault.New(fault.Internal, "state-broken", "broken"), First: 1, Last: 9,
+				Entry: entries(1, 9, 1, raft.LogCommand)}, startup.Empty, ""},
+		{"no snapshot, log from 5",
+			startup.Disk{StateErr: fault.New(fault.Internal, "state-broken", "broken"), First: 5, Last: 9,
+				Entry: entries(5, 9, 1, raft.LogCommand)}, "", "raft-log-gap"},
+		{"of another system", startup.Disk{State: state.FileInfo{ClusterID: "x", NodeID: "n"}, Entry: entries(0, 0, 0, 0)},
+			"", "other-cluster"},
 	} {
 		got, _, err := startup.Judge(c.disk, "c", "n")
 		if got != c.want || c.reason != "" && !fault.HasReason(err, c.reason) || c.reason == "" && err != nil {

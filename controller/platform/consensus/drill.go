@@ -27,7 +27,8 @@ func (noDrill) DiskFull() bool                           { return false }
 func (n *Node) Aside(name string) (*grpc.ClientConn, error) {
 	m, ok := n.dir.find(func(m Member) bool { return m.Name == name && m.Trusted() })
 	if !ok {
-		return nil, fault.New(fault.NotFound, "no-such-controller", "there is no controller %q", name).Do("list them: `csm system controllers`")
+		return nil, fault.New(fault.NotFound, "no-such-controller", "there is no controller %q", name).
+			Do("list them: `csm system controllers`")
 	}
 	return n.trans.ClientOf(transport.Aside, m.Address)
 }

@@ -43,7 +43,8 @@ func (n *Node) duties() *clusterv1.Duties {
 	defer n.regions.mu.Unlock()
 	now := time.Now()
 	for name, r := range n.regions.records {
-		d.Regions = append(d.Regions, &clusterv1.RegionView{Region: name, Ability: string(r.Ability), ForMs: now.Sub(r.Since).Milliseconds()})
+		d.Regions = append(d.Regions,
+			&clusterv1.RegionView{Region: name, Ability: string(r.Ability), ForMs: now.Sub(r.Since).Milliseconds()})
 	}
 	return d
 }

@@ -95,7 +95,8 @@ func (c *clients) close() {
 func (n *Node) Dial(ctx context.Context, name string) (grpc.ClientConnInterface, error) {
 	m, ok := n.dir.find(func(m Member) bool { return m.Name == name && m.Trusted() })
 	if !ok {
-		return nil, fault.New(fault.NotFound, "no-such-controller", "there is no controller %q", name).Do("list them: `csm system controllers`")
+		return nil, fault.New(fault.NotFound, "no-such-controller", "there is no controller %q", name).
+			Do("list them: `csm system controllers`")
 	}
 	return n.clients.get(m.Address)
 }
@@ -139,7 +140,8 @@ func (n *Node) connected(ctx context.Context, addr string, patience time.Duratio
 		}
 		cc.Connect()
 		if failed || !cc.WaitForStateChange(ctx, s) {
-			return nil, fault.New(fault.Unavailable, "unreachable", "the controller at %s cannot be reached", addr).Do("check that it runs and that its port is open")
+			return nil, fault.New(fault.Unavailable, "unreachable", "the controller at %s cannot be reached", addr).
+				Do("check that it runs and that its port is open")
 		}
 	}
 	return cc, nil
@@ -212,7 +214,8 @@ func (s service) decide(ctx context.Context, r *clusterv1.ForwardRequest) *clust
 func clip(s string) string { return s[:min(len(s), 1024)] }
 
 // TransferLeadership implements the leader's side.
-func (s service) TransferLeadership(ctx context.Context, r *clusterv1.TransferLeadershipRequest) (*clusterv1.TransferLeadershipResponse, error) {
+func (s service) TransferLeadership(ctx context.Context,
+	r *clusterv1.TransferLeadershipRequest) (*clusterv1.TransferLeadershipResponse, error) {
 	if !s.n.IsLeader() {
 		return nil, fault.New(fault.Unavailable, "no-leader", "%s does not lead", s.n.cfg.Name).Do("try again")
 	}
@@ -229,7 +232,7 @@ func (n *Node) startServices() {
 		}
 		return n.admits(ctx, method)
 	}
-	n.grpc = grpc.NewServer(append(transport.ServerOptions(),
+	n.grpc = grpc.NewServer(append(transport.ServerOptions(), grpc.UnknownServiceHandler(n.serveFeature),
 		grpc.UnaryInterceptor(func(ctx context.Context, req any, info *grpc.UnaryServerInfo, h grpc.UnaryHandler) (any, error) {
 			if err := guard(ctx, info.FullMethod); err != nil {
 				return nil, err
@@ -244,9 +247,6 @@ func (n *Node) startServices() {
 		}))...)
 	clusterv1.RegisterClusterServiceServer(n.grpc, service{n: n})
 	clusterv1.RegisterAdmissionServiceServer(n.grpc, admission{n: n})
-	if n.cfg.Services != nil {
-		n.cfg.Services(n.grpc)
-	}
 	go n.grpc.Serve(n.trans.Listener(transport.GRPC))
 	go n.grpc.Serve(n.trans.Listener(transport.Aside))
 }
@@ -255,7 +255,8 @@ func (n *Node) startServices() {
 func (n *Node) admits(ctx context.Context, method string) error {
 	p := transport.PeerFrom(ctx)
 	if p == nil {
-		return fault.New(fault.Unauthenticated, "no-certificate", "only members may call %s", method).Do("join first: `csm-controller join`")
+		return fault.New(fault.Unauthenticated, "no-certificate", "only members may call %s", method).
+			Do("join first: `csm-controller join`")
 	}
 	if !n.dir.Allowed(p.Key) {
 		return fault.New(fault.Refused, "not-a-member", "the controller %s is no member", p.ID.Path)

@@ -18,8 +18,8 @@ type Health struct {
 	DiskFree float64
 	// ClockAhead is how far the state clock is ahead of the local clock, as when an earlier leader's clock was fast.
 	ClockAhead time.Duration
-	// DiskLow, ClockWrong and ShutOut say what is wrong and what to do; nil when nothing is.
-	DiskLow, ClockWrong, ShutOut *fault.Error
+	// DiskLow, ClockWrong and Excluded describe a problem and its remedy, or are nil.
+	DiskLow, ClockWrong, Excluded *fault.Error
 	// Moved is set if the members table has a different address than this controller advertises.
 	Moved *fault.Error
 	// LeaderChanges counts the leaders observed since startup.
@@ -29,8 +29,9 @@ type Health struct {
 // Health implements Quorum.
 func (n *Node) Health() Health {
 	h := Health{Leader: n.Leader(), Age: n.Age(), Applied: n.store.Applied(), DiskFree: float64(n.free.Load()) / 1e6,
-		ClockAhead: n.store.Now().Sub(n.cfg.Clock.Now()), DiskLow: n.diskLow.Load(), ClockWrong: n.clockDoubt(), ShutOut: n.shutOut.Load(),
-		Moved: n.unrecordedAddress(), LeaderChanges: n.leaders.changes.Load()}
+		ClockAhead: n.store.Now().Sub(n.cfg.Clock.Now()), DiskLow: n.diskLow.Load(), ClockWrong: n.clockDoubt(),
+		Excluded: n.excluded.Load(),
+		Moved:    n.unrecordedAddress(), LeaderChanges: n.leaders.changes.Load()}
 	if id := n.leaderID(); id != "" && id != n.cfg.NodeID {
 		if a := n.contacts.get(id).answer; a != nil && a.Applied > h.Applied {
 			h.Lag = a.Applied - h.Applied

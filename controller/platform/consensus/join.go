@@ -60,7 +60,8 @@ func Join(ctx context.Context, o JoinOptions) (*Admission, error) {
 		return nil, err
 	}
 	if len(o.Addresses) == 0 {
-		return nil, fault.New(fault.Invalid, "no-address", "no controller to join is named").Do("set join_peers to host:9642 of a running controller")
+		return nil, fault.New(fault.Invalid, "no-address", "no controller to join is named").
+			Do("set join_peers to host:9642 of a running controller")
 	}
 	if o.Clock == nil {
 		o.Clock = clockwork.NewRealClock()
@@ -131,8 +132,10 @@ func (o JoinOptions) ask(ctx context.Context, addr string, pin []byte) (*cluster
 	defer cc.Close()
 	ctx, cancel := context.WithTimeout(ctx, 45*time.Second)
 	defer cancel()
-	r, err := clusterv1.NewAdmissionServiceClient(cc).Join(ctx, &clusterv1.JoinRequest{Token: o.Token, Name: o.Name, Id: o.NodeID, Region: o.Region,
-		Zone: o.Zone, Address: o.Advertise, Csr: o.CSR, KekPublic: o.KEKPublic, Version: o.Version, Now: timestamppb.New(o.Clock.Now())})
+	r, err := clusterv1.NewAdmissionServiceClient(cc).Join(ctx,
+		&clusterv1.JoinRequest{Token: o.Token, Name: o.Name, Id: o.NodeID, Region: o.Region,
+			Zone: o.Zone, Address: o.Advertise, Csr: o.CSR, KekPublic: o.KEKPublic, Version: o.Version,
+			Now: timestamppb.New(o.Clock.Now())})
 	if f := refused.Load(); f != nil && err != nil {
 		return nil, f
 	}
@@ -154,7 +157,8 @@ func dialPinned(ctx context.Context, addr string, pin []byte, now func() time.Ti
 		if err != nil {
 			return err
 		}
-		v := identity.Verifier{Roots: func() []*x509.Certificate { return []*x509.Certificate{root} }, Kinds: []identity.Kind{identity.Controller}, Now: now,
+		v := identity.Verifier{Roots: func() []*x509.Certificate { return []*x509.Certificate{root} },
+			Kinds: []identity.Kind{identity.Controller}, Now: now,
 			// Ignore expiry: if our clock is wrong, the server should get to report that. The pin never expires.
 			IgnoreExpiry: func(*x509.Certificate) bool { return true }}
 		return v.VerifyConnection(cs)

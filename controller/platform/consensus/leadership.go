@@ -205,7 +205,8 @@ func (n *Node) lead(ctx context.Context) {
 
 // startTerm applies TermStart. After that, everything that earlier leaders committed is applied here.
 func (n *Node) startTerm(ctx context.Context, term uint64) bool {
-	e, err := state.NewEnvelope(state.Proposal{Command: &clusterv1.TermStart{Term: term, Leader: n.cfg.Name}, Actor: "system", Timeout: state.MaxDeadline}, later(n.cfg.Clock.Now(), n.store.Now()))
+	e, err := state.NewEnvelope(state.Proposal{Command: &clusterv1.TermStart{Term: term, Leader: n.cfg.Name},
+		Actor: "system", Timeout: state.MaxDeadline}, later(n.cfg.Clock.Now(), n.store.Now()))
 	if err != nil {
 		n.cfg.Logger.Error("cannot begin the term", "error", err)
 		return false
@@ -225,7 +226,8 @@ func (n *Node) admitFirst(ctx context.Context) {
 	}
 	m := Member{Name: n.cfg.Name, ID: n.cfg.NodeID, Address: n.cfg.Advertise, Region: n.cfg.Region, Zone: n.cfg.Zone,
 		Key: n.cfg.Identity.Key, KEKPublic: n.cfg.KEKPublic, Version: n.cfg.Version}
-	if _, err := n.Propose(ctx, state.Proposal{Command: &clusterv1.AdmitFirst{Member: m.Proto()}, Actor: "system", Reason: "bootstrap"}); err != nil {
+	if _, err := n.Propose(ctx,
+		state.Proposal{Command: &clusterv1.AdmitFirst{Member: m.Proto()}, Actor: "system", Reason: "bootstrap"}); err != nil {
 		n.cfg.Logger.Error("cannot record the first controller", "error", err)
 	}
 }
@@ -319,12 +321,14 @@ func (n *Node) TransferLeadership(ctx context.Context, name string) error {
 	} else {
 		m, ok := n.dir.find(func(m Member) bool { return m.Name == name })
 		if !ok {
-			return fault.New(fault.NotFound, "no-such-controller", "there is no controller %q", name).Do("list them: `csm system controllers`")
+			return fault.New(fault.NotFound, "no-such-controller", "there is no controller %q", name).
+				Do("list them: `csm system controllers`")
 		}
 		f = n.raft.LeadershipTransferToServer(raft.ServerID(m.ID), raft.ServerAddress(m.Address))
 	}
 	if err := f.Error(); err != nil {
-		return fault.Wrap(err, fault.Unavailable, "no-transfer", "leadership was not handed over").Do("see `csm status`: another voter must be reachable and caught up")
+		return fault.Wrap(err, fault.Unavailable, "no-transfer", "leadership was not handed over").
+			Do("see `csm status`: another voter must be reachable and caught up")
 	}
 	return nil
 }

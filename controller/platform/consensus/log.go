@@ -22,7 +22,8 @@ type lines struct{ log *slog.Logger }
 var levels = []struct {
 	prefix string
 	level  slog.Level
-}{{"[ERROR] ", slog.LevelError}, {"[WARN]  ", slog.LevelWarn}, {"[INFO]  ", slog.LevelInfo}, {"[DEBUG] ", slog.LevelDebug}, {"[TRACE] ", slog.LevelDebug},
+}{{"[ERROR] ", slog.LevelError}, {"[WARN]  ", slog.LevelWarn}, {"[INFO]  ", slog.LevelInfo}, {"[DEBUG] ", slog.LevelDebug},
+	{"[TRACE] ", slog.LevelDebug},
 	{"[ERR] ", slog.LevelError}, {"[WARN] ", slog.LevelWarn}, {"[INFO] ", slog.LevelInfo}}
 
 // Write takes one line.

@@ -8,7 +8,8 @@ import (
 )
 
 func TestVotersBeginElectionsOneAfterTheOther(t *testing.T) {
-	servers := []raft.Server{{ID: "d", Suffrage: raft.Voter}, {ID: "a", Suffrage: raft.Voter}, {ID: "b", Suffrage: raft.Nonvoter}, {ID: "c", Suffrage: raft.Voter}}
+	servers := []raft.Server{{ID: "d", Suffrage: raft.Voter}, {ID: "a", Suffrage: raft.Voter},
+		{ID: "b", Suffrage: raft.Nonvoter}, {ID: "c", Suffrage: raft.Voter}}
 	for _, c := range []struct {
 		leader, own raft.ServerID
 		want        time.Duration

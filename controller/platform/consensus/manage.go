@@ -75,7 +75,8 @@ func (n *Node) Approve(ctx context.Context, name, fingerprint, actor string) (Me
 		return Member{}, fault.New(fault.Invalid, "bad-fingerprint", "%.100q is not a fingerprint", fingerprint).
 			Do("give the 64 hex digits that the new controller prints")
 	}
-	r, err := state.Reply[*clusterv1.MemberReply](ctx, n, state.Proposal{Actor: actor, Command: &clusterv1.ApproveMember{Name: name, Key: key}})
+	r, err := state.Reply[*clusterv1.MemberReply](ctx, n,
+		state.Proposal{Actor: actor, Command: &clusterv1.ApproveMember{Name: name, Key: key}})
 	if err != nil {
 		return Member{}, err
 	}
@@ -135,7 +136,8 @@ func (n *Node) wouldLoseQuorum(gone Member) error {
 		}
 	}
 	if votes && answer < voters/2+1 {
-		return fault.New(fault.Refused, "would-lose-quorum", "without %q only %d of %d voters answer: nothing could be written any more", gone.Name, answer, voters).
+		return fault.New(fault.Refused, "would-lose-quorum",
+			"without %q only %d of %d voters answer: nothing could be written any more", gone.Name, answer, voters).
 			Do("start the other controllers first (`csm status`), or add one")
 	}
 	return nil

@@ -60,10 +60,12 @@ type Node struct {
 	joins     *rate.Limiter
 	matched   matched
 	regions   regions
+	// methods is nil until ServePeers is called.
+	methods atomic.Pointer[peerMethods]
 
-	diskLow atomic.Pointer[fault.Error]
-	judged  atomic.Pointer[judgement]
-	shutOut atomic.Pointer[fault.Error]
+	diskLow  atomic.Pointer[fault.Error]
+	judged   atomic.Pointer[judgement]
+	excluded atomic.Pointer[fault.Error]
 	// schemaFailed says why this leader could not change the schema of the state.
 	schemaFailed atomic.Pointer[string]
 	free         atomic.Uint64 // parts per million of the disk
@@ -108,7 +110,9 @@ func open(ctx context.Context, cfg Config, store *state.Store, bootstrap bool) (
 		joins: rate.NewLimiter(20, 50), began: time.Now()}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.leaders.init(n.ctx)
-	n.dir = &directory{identity: cfg.Identity, now: cfg.Clock.Now, current: func() bool { return n.started.Load() && n.Age() < 10*time.Second }}
+	n.dir = &directory{identity: cfg.Identity, now: cfg.Clock.Now, current: func() bool {
+		return n.started.Load() && n.Age() < 10*time.Second
+	}}
 	defer func() {
 		if err != nil {
 			n.Close()
@@ -137,7 +141,8 @@ func open(ctx context.Context, cfg Config, store *state.Store, bootstrap bool) (
 	n.lookAtDisk()
 	n.judgeClocks()
 	n.startServices()
-	if n.talk, err = gossip.Start(gossip.Config{Name: cfg.Name, ID: cfg.NodeID, Advertise: cfg.Advertise, WAN: cfg.Profile == WAN, Logger: cfg.Logger,
+	if n.talk, err = gossip.Start(gossip.Config{Name: cfg.Name, ID: cfg.NodeID, Advertise: cfg.Advertise,
+		WAN: cfg.Profile == WAN, Logger: cfg.Logger,
 		Listener: n.trans.Listener(transport.Gossip), Dial: n.dialGossip, Epoch: uint64(cfg.Clock.Now().UnixMilli())}); err != nil {
 		return nil, err
 	}
@@ -188,7 +193,8 @@ func (n *Node) startRaft(snaps raft.SnapshotStore, bootstrap bool) error {
 	if n.cfg.Profile == WAN {
 		timeout = 10 * time.Second
 	}
-	n.net = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{Stream: n.trans.StreamLayer(), MaxPool: 3, MaxRPCsInFlight: batchesInFlight, Timeout: timeout,
+	n.net = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{Stream: n.trans.StreamLayer(), MaxPool: 3,
+		MaxRPCsInFlight: batchesInFlight, Timeout: timeout,
 		Logger: hclogger(n.cfg.Logger, "raft-net"), ServerAddressProvider: n, MsgpackUseNewTimeFormat: true})
 	conf := n.cfg.raftConfig(n.leaders.notify)
 	stable := watchdog.Stable{StableStore: n.log, Dog: dog}
@@ -203,7 +209,8 @@ func (n *Node) startRaft(snaps raft.SnapshotStore, bootstrap bool) error {
 		}
 	}
 	replication := transport.Replication{NetworkTransport: n.net, AskAgain: conf.ElectionTimeout * 2 / 3} // by then the next voter has had its turn; see silence
-	if n.raft, err = raft.NewRaft(conf, watchdog.FSM{Stepping: n.store, Dog: dog}, cached, stable, snaps, replication); err != nil {
+	if n.raft, err = raft.NewRaft(conf, watchdog.FSM{Stepping: tracedStore{n.store, n.cfg.Tracer}, Dog: dog}, cached,
+		stable, snaps, replication); err != nil {
 		return fault.Wrap(err, fault.Internal, "raft", "raft cannot start")
 	}
 	n.gather.apply = n.raft.Apply

@@ -40,7 +40,8 @@ func (c *clients) pipe(ctx context.Context, cc *grpc.ClientConn) (*pipe, error) 
 	if err != nil {
 		return nil, err
 	}
-	p := &pipe{stream: stream, queue: make(chan *clusterv1.ForwardRequest), waiting: map[uint64]chan *clusterv1.ForwardResponse{}, done: make(chan struct{})}
+	p := &pipe{stream: stream, queue: make(chan *clusterv1.ForwardRequest),
+		waiting: map[uint64]chan *clusterv1.ForwardResponse{}, done: make(chan struct{})}
 	if c.pipes == nil {
 		c.pipes = map[*grpc.ClientConn]*pipe{}
 	}

@@ -41,7 +41,8 @@ func Plant(s Seed) (err error) {
 		return err
 	}
 	_, codec := raft.NewInmemTransport("") // used only to encode addresses
-	conf := raft.Configuration{Servers: []raft.Server{{Suffrage: raft.Voter, ID: raft.ServerID(s.NodeID), Address: raft.ServerAddress(s.Advertise)}}}
+	conf := raft.Configuration{Servers: []raft.Server{{Suffrage: raft.Voter, ID: raft.ServerID(s.NodeID),
+		Address: raft.ServerAddress(s.Advertise)}}}
 	sink, err := snaps.Create(raft.SnapshotVersionMax, s.Index, s.Term, conf, s.Index, codec)
 	if err != nil {
 		return fmt.Errorf("plant a state: %w", err)

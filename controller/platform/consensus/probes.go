@@ -74,7 +74,8 @@ func (s service) Ping(ctx context.Context, r *clusterv1.PingRequest) (*clusterv1
 func (n *Node) self() *clusterv1.PingResponse {
 	r := &clusterv1.PingResponse{Name: n.cfg.Name, Id: n.cfg.NodeID, ClusterId: n.cfg.ClusterID, Now: timestamppb.New(n.cfg.Clock.Now()),
 		Version: n.cfg.Version, FeatureLevel: n.cfg.FeatureLevel, Applied: n.store.Applied(), Term: n.raft.CurrentTerm(),
-		Role: strings.ToLower(n.raft.State().String()), Leader: n.Leader(), LastContactMs: -1, DiskFree: float64(n.free.Load()) / 1e6, Trusts: n.trusts(), Schema: n.knownSchema(), SchemaProblem: n.schemaProblemHere(),
+		Role: strings.ToLower(n.raft.State().String()), Leader: n.Leader(), LastContactMs: -1,
+		DiskFree: float64(n.free.Load()) / 1e6, Trusts: n.trusts(), Schema: n.knownSchema(), SchemaProblem: n.schemaProblemHere(),
 		SchemaSince: n.schemaSince(), DiskFreeBytes: n.freeBytes.Load(), Duties: n.duties()}
 	r.LastLogIndex = n.raft.LastIndex()
 	r.LastLogTerm = n.lastTerm()
@@ -162,16 +163,18 @@ func (n *Node) judgeRefusals() {
 			refuse = append(refuse, m.Name)
 		}
 	}
-	old := n.shutOut.Load()
+	old := n.excluded.Load()
 	if 2*len(refuse) <= others {
 		if answers > 0 { // without any answer, keep the previous verdict
-			n.shutOut.Store(nil)
+			n.excluded.Store(nil)
 		}
 		return
 	}
-	f := fault.New(fault.Unavailable, "shut-out", "%s refuse the certificate of %s: it was removed from the system", strings.Join(refuse, " and "), n.cfg.Name).
-		Do("look at `csm system controllers` on one of them; if %s is not there, stop it: it comes back only as a new controller, with an empty %s, a join token and an approval", n.cfg.Name, n.cfg.DataDir)
-	n.shutOut.Store(f)
+	f := fault.New(fault.Unavailable, "shut-out", "%s refuse the certificate of %s: it was removed from the system",
+		strings.Join(refuse, " and "), n.cfg.Name).
+		Do("look at `csm system controllers` on one of them; if %s is not there, stop it: it comes back only as a new controller, with an empty %s, a join token and an approval",
+			n.cfg.Name, n.cfg.DataDir)
+	n.excluded.Store(f)
 	if old == nil {
 		n.cfg.Logger.Error("this controller is shut out", "error", f)
 	}
@@ -205,7 +208,8 @@ func (n *Node) lookAtDisk() {
 	n.freeBytes.Store(left)
 	var f *fault.Error
 	if free < n.cfg.MinDiskFree {
-		f = fault.New(fault.Unavailable, "disk-low", "the disk of %s has %.1f %% free, %.1f %% are needed", n.cfg.Name, free*100, n.cfg.MinDiskFree*100).
+		f = fault.New(fault.Unavailable, "disk-low", "the disk of %s has %.1f %% free, %.1f %% are needed", n.cfg.Name,
+			free*100, n.cfg.MinDiskFree*100).
 			Do("free or add disk space under %s; meanwhile ask another controller", n.cfg.DataDir)
 	}
 	n.diskLow.Store(f)

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -36,7 +37,7 @@ func missed(class clusterv1.OutcomeClass, reason, format string, args ...any) at
 
 // Propose implements state.Log. It retries across elections until the deadline. Every retry uses the same ID, so the
 // command runs at most once.
-func (n *Node) Propose(ctx context.Context, p state.Proposal) (state.Result, error) {
+func (n *Node) Propose(ctx context.Context, p state.Proposal) (_ state.Result, err error) {
 	if state.OnlyTries(ctx) {
 		return state.Result{}, n.store.Try(p, n.leaderNow())
 	}
@@ -47,6 +48,12 @@ func (n *Node) Propose(ctx context.Context, p state.Proposal) (state.Result, err
 	if err := n.store.Check(e); err != nil {
 		return state.Result{}, err
 	}
+	_, span := tracing.Start(ctx, "raft propose")
+	defer func() { span.End(err) }()
+	span.Set("csm.raft.command", e.Kind)
+	if !p.Whole { // the others are high-volume records that cause no further work
+		e.Traceparent = span.Traceparent()
+	}
 	timeout := p.Timeout
 	if timeout <= 0 {
 		timeout = DefaultTimeout
@@ -55,7 +62,8 @@ func (n *Node) Propose(ctx context.Context, p state.Proposal) (state.Result, err
 	defer cancel()
 	size := int64(proto.Size(e))
 	if err := n.proposing.Acquire(ctx, size); err != nil {
-		return state.Result{}, fault.Wrap(err, fault.Unavailable, "overloaded", "more than %d MiB of writes wait at this controller", MaxInFlight>>20).Do("try again with fewer at once")
+		return state.Result{}, fault.Wrap(err, fault.Unavailable, "overloaded",
+			"more than %d MiB of writes wait at this controller", MaxInFlight>>20).Do("try again with fewer at once")
 	}
 	defer n.proposing.Release(size)
 	var last attempt
@@ -120,7 +128,8 @@ func (n *Node) CatchUp(ctx context.Context) error {
 			n.vain.Store(owed)
 		}
 	}
-	return fault.New(fault.Unavailable, "behind", "%s has acknowledged writes that it has not applied yet", n.cfg.Name).Do("ask another controller, or wait until there is a quorum")
+	return fault.New(fault.Unavailable, "behind", "%s has acknowledged writes that it has not applied yet", n.cfg.Name).
+		Do("ask another controller, or wait until there is a quorum")
 }
 
 func (n *Node) upTo(ctx context.Context, index uint64) error {
@@ -139,7 +148,8 @@ func (n *Node) try(ctx context.Context, e *clusterv1.Envelope) attempt {
 // gaveUp returns the error for a proposal that reached its deadline or was interrupted by shutdown.
 func (n *Node) gaveUp(ctx context.Context, last attempt, maybe bool, e *clusterv1.Envelope) error {
 	why := last.why
-	if why == nil || why.Reason == "no-leader" || why.Reason == "leadership-lost" || why.Reason == "leader-unreachable" || why.Reason == "timeout" {
+	if why == nil || why.Reason == "no-leader" || why.Reason == "leadership-lost" || why.Reason == "leader-unreachable" ||
+		why.Reason == "timeout" {
 		why = n.noQuorum()
 	}
 	if maybe {
@@ -236,7 +246,7 @@ func classify(err error) attempt {
 
 // noQuorum says which controllers are missing and what to start.
 func (n *Node) noQuorum() *fault.Error {
-	if f := n.shutOut.Load(); f != nil {
+	if f := n.excluded.Load(); f != nil {
 		return f
 	}
 	voters, conf := map[string]bool{}, n.raft.GetConfiguration()
@@ -261,10 +271,13 @@ func (n *Node) noQuorum() *fault.Error {
 	}
 	need := len(voters)/2 + 1
 	if len(gone) == 0 {
-		return fault.New(fault.Unavailable, "no-quorum", "the controllers have no leader; %s reaches all %d voters", n.cfg.Name, len(voters)).
+		return fault.New(fault.Unavailable, "no-quorum", "the controllers have no leader; %s reaches all %d voters",
+			n.cfg.Name, len(voters)).
 			Do("they are electing one: try again in a few seconds; if it stays, see `csm status` and the logs of csm-controller")
 	}
-	return fault.New(fault.Unavailable, "no-quorum", "the controllers have no leader: %s reaches %d of %d voters, %d are needed; not reached: %s",
+	return fault.New(fault.Unavailable, "no-quorum",
+		"the controllers have no leader: %s reaches %d of %d voters, %d are needed; not reached: %s",
 		n.cfg.Name, len(voters)-len(gone), len(voters), need, strings.Join(gone, ", ")).
-		Do("start csm-controller on %s (any %d of them), or mend the network on port 9642", strings.Join(start, ", "), max(need-(len(voters)-len(gone)), 1))
+		Do("start csm-controller on %s (any %d of them), or mend the network on port 9642", strings.Join(start, ", "),
+			max(need-(len(voters)-len(gone)), 1))
 }

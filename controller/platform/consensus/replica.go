@@ -9,7 +9,7 @@ import (
 // Removed returns an error if this controller was removed from the system. It learns that from its own state, or from the
 // others refusing its certificate.
 func (n *Node) Removed() error {
-	if f := n.shutOut.Load(); f != nil {
+	if f := n.excluded.Load(); f != nil {
 		return f
 	}
 	if n.dir.isRemoved(n.cfg.Identity.Key) {

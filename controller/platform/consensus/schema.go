@@ -79,7 +79,9 @@ func (n *Node) changeSchema(ctx context.Context, number int) error {
 	}
 	for rows := fewestRows; ; {
 		began := time.Now()
-		r, err := state.Reply[*clusterv1.SchemaChanged](ctx, n, state.Proposal{Command: &clusterv1.ChangeSchema{Number: uint32(number), Rows: uint32(rows)}, Actor: "system", Reason: "the upgrade was finalized"})
+		r, err := state.Reply[*clusterv1.SchemaChanged](ctx, n,
+			state.Proposal{Command: &clusterv1.ChangeSchema{Number: uint32(number), Rows: uint32(rows)}, Actor: "system",
+				Reason: "the upgrade was finalized"})
 		if err != nil && !fault.Is(err, fault.Unavailable) && !fault.Is(err, fault.Unknown) {
 			return err
 		}

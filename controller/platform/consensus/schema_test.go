@@ -18,7 +18,8 @@ import (
 const flagged = 9401
 
 // nextRelease gives join tokens a flag.
-var nextRelease = []state.Module{{Name: "next", Alterations: []state.Alteration{{Number: flagged, SQL: `ALTER TABLE controller_join_tokens ADD COLUMN flag TEXT NOT NULL DEFAULT ''`}}}}
+var nextRelease = []state.Module{{Name: "next",
+	Alterations: []state.Alteration{{Number: flagged, SQL: `ALTER TABLE controller_join_tokens ADD COLUMN flag TEXT NOT NULL DEFAULT ''`}}}}
 
 // upgradeTo starts a controller again with the modules of another release.
 func (b *box) upgradeTo(release []state.Module) {
@@ -70,7 +71,8 @@ func TestTheSchemaChangesWhenAnAdministratorSaysSo(t *testing.T) {
 			u := x.upgrade()
 			return u.Phase == UpgradeRolling && slices.Equal(u.Behind, []string{"c"}) && len(u.Silent) == 0 && !u.Since.IsZero()
 		})
-		if err := x.finalize(); !fault.HasReason(err, "controllers-behind") || !strings.Contains(err.Error(), "c run") || fault.From(err).Remedy == "" {
+		if err := x.finalize(); !fault.HasReason(err, "controllers-behind") || !strings.Contains(err.Error(), "c run") ||
+			fault.From(err).Remedy == "" {
 			t.Errorf("%s finalizes while c is old: %v", x.name, err)
 		}
 	}
@@ -140,7 +142,8 @@ func TestAnAlterationThatFailsIsTriedByTheLeaderAndToldByAll(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	boxes := w.cluster("a", "b")
-	broken := []state.Module{{Name: "next", Alterations: []state.Alteration{{Number: flagged, SQL: `ALTER TABLE absent ADD COLUMN flag TEXT`}}}}
+	broken := []state.Module{{Name: "next",
+		Alterations: []state.Alteration{{Number: flagged, SQL: `ALTER TABLE absent ADD COLUMN flag TEXT`}}}}
 	for _, b := range boxes {
 		b.upgradeTo(broken)
 	}
@@ -151,15 +154,18 @@ func TestAnAlterationThatFailsIsTriedByTheLeaderAndToldByAll(t *testing.T) {
 	for _, b := range boxes {
 		w.eventually(b.name+" says that the schema cannot be changed", func() bool {
 			s, err := b.node.Status(context.Background())
-			return err == nil && slices.ContainsFunc(s.Problems, func(p string) bool { return strings.Contains(p, "schema") && strings.Contains(p, "absent") })
+			return err == nil && slices.ContainsFunc(s.Problems, func(p string) bool {
+				return strings.Contains(p, "schema") && strings.Contains(p, "absent")
+			})
 		})
 	}
 	boxes[1].mustWrite("one")
 	w.identical(boxes[0], 2)
 }
 
-// anew rebuilds the table of join tokens.
-var anew = []state.Module{{Name: "next", Alterations: []state.Alteration{{Number: flagged, Rebuild: "controller_join_tokens", SQL: `CREATE TABLE controller_join_tokens_next (
+// rebuilding rebuilds the table of join tokens.
+var rebuilding = []state.Module{{Name: "next",
+	Alterations: []state.Alteration{{Number: flagged, Rebuild: "controller_join_tokens", SQL: `CREATE TABLE controller_join_tokens_next (
 	id TEXT PRIMARY KEY, hash BLOB NOT NULL, name TEXT NOT NULL, created_ms INTEGER NOT NULL, expires_ms INTEGER NOT NULL, uses INTEGER NOT NULL, used INTEGER NOT NULL, created_by TEXT NOT NULL) STRICT`}}}}
 
 // An unreachable member knew the change when it began, and waiting for it would leave the state between two schemas.
@@ -173,15 +179,15 @@ func TestATableThatIsBeingMadeAnewIsFinishedWhileAMemberIsAway(t *testing.T) {
 		a.mustWrite(id)
 	}
 	c.kill()
-	a.upgradeTo(anew)
-	b.upgradeTo(anew)
+	a.upgradeTo(rebuilding)
+	b.upgradeTo(rebuilding)
 	w.eventually("they wait for c", func() bool { return slices.Equal(a.upgrade().Silent, []string{"c"}) })
 	first := &clusterv1.ChangeSchema{Number: flagged, Rows: 1}
 	if _, err := b.node.Propose(t.Context(), state.Proposal{Command: first, Actor: "system", Timeout: patience}); err != nil {
 		t.Fatal(err)
 	}
 	w.inForce(flagged, a, b)
-	c.more = anew
+	c.more = rebuilding
 	c.start()
 	c.mustWrite("four")
 	w.identical(c, 3)
@@ -194,14 +200,15 @@ func TestANewLeaderGoesOnWithWhatWasFinalized(t *testing.T) {
 	for i := range 5 {
 		boxes[0].mustWrite(fmt.Sprint("token", i))
 	}
-	next := append(slices.Clone(anew), state.Module{Name: "after", Alterations: []state.Alteration{{Number: flagged + 1}}})
+	next := append(slices.Clone(rebuilding), state.Module{Name: "after", Alterations: []state.Alteration{{Number: flagged + 1}}})
 	for _, b := range boxes {
 		b.upgradeTo(next)
 	}
 	old := w.leader()
 	w.eventually("all know it", func() bool { return old.upgrade().Phase == UpgradeWaiting })
 	// The leader dies after the upgrade is finalized and part of the table is copied.
-	for _, c := range []proto.Message{&clusterv1.ChangeSchema{Number: flagged, Rows: 1}, &clusterv1.FinalizeUpgrade{Numbers: []uint32{flagged, flagged + 1}}} {
+	for _, c := range []proto.Message{&clusterv1.ChangeSchema{Number: flagged, Rows: 1},
+		&clusterv1.FinalizeUpgrade{Numbers: []uint32{flagged, flagged + 1}}} {
 		if _, err := old.node.Propose(t.Context(), state.Proposal{Command: c, Actor: "ann", Timeout: patience}); err != nil {
 			t.Fatal(err)
 		}
@@ -220,7 +227,8 @@ func TestPiecesOfALargeTableTakeAboutTheSameTime(t *testing.T) {
 		took time.Duration
 		want int
 	}{
-		{200, pieceTime, 200}, {400, 2 * pieceTime, 200}, {200, pieceTime / 10, 400}, {200, 3 * time.Second, fewestRows}, {800, time.Microsecond, mostRows},
+		{200, pieceTime, 200}, {400, 2 * pieceTime, 200}, {200, pieceTime / 10, 400}, {200, 3 * time.Second, fewestRows},
+		{800, time.Microsecond, mostRows},
 	} {
 		if got := nextRows(c.rows, c.took); got != c.want {
 			t.Errorf("%d rows in %s are followed by %d, not %d", c.rows, c.took, got, c.want)
@@ -265,7 +273,7 @@ func TestAnUpgradeIsNotFinalizedWithoutTheDiskSpaceForACopy(t *testing.T) {
 	a := w.cluster("a")[0]
 	a.mustWrite("one")
 	a.tune.diskFree = func(string) (float64, error) { return 0.05, nil }
-	a.upgradeTo(anew)
+	a.upgradeTo(rebuilding)
 	a.mustWrite("two")
 	if err := a.finalize(); !fault.HasReason(err, "disk-space") || fault.From(err).Remedy == "" {
 		t.Errorf("finalized on a disk that is full: %v", err)

@@ -9,9 +9,11 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Status is the control plane as this controller sees it.
@@ -29,6 +31,8 @@ type Status struct {
 	Members []MemberStatus
 	// Problems describes each problem and its remedy.
 	Problems []string
+	// Conditions are the same problems with their types and resources.
+	Conditions []health.Condition
 }
 
 // MemberStatus is one controller.
@@ -100,7 +104,8 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 	}
 	var head uint64
 	for _, m := range n.dir.all() {
-		ms := MemberStatus{Name: m.Name, Region: m.Region, Zone: m.Zone, Address: m.Address, ID: m.ID, State: string(m.State), Version: m.Version,
+		ms := MemberStatus{Name: m.Name, Region: m.Region, Zone: m.Zone, Address: m.Address, ID: m.ID, State: string(m.State),
+			Version:        m.Version,
 			KeyFingerprint: m.Fingerprint(), LastContact: -1}
 		kind, in := suffrage[m.ID]
 		ms.Voter = in && kind == raft.Voter
@@ -146,7 +151,10 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 		}
 	}
 	s.Quorum = s.Leader != "" && answer >= voters/2+1
-	s.Problems = n.problems(ctx, s)
+	s.Conditions = n.problems(ctx, s)
+	for _, c := range s.Conditions {
+		s.Problems = append(s.Problems, c.Message)
+	}
 	return s, nil
 }
 
@@ -168,36 +176,47 @@ func (n *Node) Answers(name string) bool {
 }
 
 // problems describes the conditions that need an administrator's attention.
-func (n *Node) problems(ctx context.Context, s Status) []string {
-	var out []string
+func (n *Node) problems(ctx context.Context, s Status) (out []health.Condition) {
+	add := func(severity, kind, controller, format string, args ...any) {
+		out = append(out, health.Condition{Type: kind, Severity: severity, Resource: resource.Controller(controller),
+			Message: fmt.Sprintf(format, args...)})
+	}
 	if !s.Quorum {
-		f := n.noQuorum()
-		out = append(out, f.Error())
+		add(health.Error, "no-quorum", s.Name, "%v", n.noQuorum())
 	}
 	for _, m := range s.Members {
 		switch {
 		case m.State == string(members.Pending):
-			out = append(out, fmt.Sprintf("%s waits for approval: compare its key %s, then `csm system approve %s --fingerprint …`", m.Name, m.KeyFingerprint, m.Name))
+			add(health.Info, "controller-pending", m.Name,
+				"%s waits for approval: compare its key %s, then `csm system approve %s --fingerprint …`",
+				m.Name, m.KeyFingerprint, m.Name)
 			continue
-		case !m.Reachable && n.shutOut.Load() != nil: // already reported above
+		case !m.Reachable && n.excluded.Load() != nil: // already reported above
 		case !m.Reachable:
-			out = append(out, fmt.Sprintf("%s (%s) does not answer %s: start csm-controller there, or mend the network on port 9642", m.Name, m.Address, s.Name))
+			add(health.Warning, "controller-unreachable", m.Name,
+				"%s (%s) does not answer %s: start csm-controller there, or mend the network on port 9642",
+				m.Name, m.Address, s.Name)
 		case m.ClockOffset.Abs() > MaxClockOffset:
-			out = append(out, fmt.Sprintf("the clock of %s is off by %s against %s: set it (chrony, systemd-timesyncd)", m.Name, m.ClockOffset.Round(time.Second), s.Name))
+			add(health.Warning, "clock-offset", m.Name,
+				"the clock of %s is off by %s against %s: set it (chrony, systemd-timesyncd)",
+				m.Name, m.ClockOffset.Round(time.Second), s.Name)
 		}
 		if m.Reachable && m.DiskFree < n.cfg.MinDiskFree {
-			out = append(out, fmt.Sprintf("the disk of %s has %.1f %% free: below %.1f %% it takes no writes as a leader; free or add disk space there",
-				m.Name, m.DiskFree*100, n.cfg.MinDiskFree*100))
+			add(health.Error, "disk-low", m.Name,
+				"the disk of %s has %.1f %% free: below %.1f %% it takes no writes as a leader; free or add disk space there",
+				m.Name, m.DiskFree*100, n.cfg.MinDiskFree*100)
 		}
 	}
 	if ahead := n.store.Now().Sub(n.cfg.Clock.Now()); ahead > MaxClockOffset {
-		out = append(out, fmt.Sprintf("the clock of the state is %s ahead of the clock of %s: an earlier leader dated writes in the future", ahead.Round(time.Second), s.Name))
+		add(health.Warning, "state-clock-ahead", s.Name,
+			"the clock of the state is %s ahead of the clock of %s: an earlier leader dated writes in the future",
+			ahead.Round(time.Second), s.Name)
 	}
 	if f := n.clockWrong(); f != nil {
-		out = append(out, f.Error())
+		add(health.Warning, "clock-wrong", s.Name, "%v", f)
 	}
 	if waits := n.schemaProblem(ctx); waits != "" {
-		out = append(out, waits)
+		add(health.Warning, "schema-change-waits", s.Name, "%s", waits)
 	}
 	return out
 }

@@ -119,7 +119,8 @@ func (n *Node) FinalizeUpgrade(ctx context.Context, actor, reason string) (Upgra
 		return u, err
 	}
 	if !n.store.InForce(state.Finalizing) {
-		if _, err := n.Propose(ctx, state.Proposal{Command: &clusterv1.ChangeSchema{Number: state.Finalizing}, Actor: actor, Reason: reason}); err != nil {
+		if _, err := n.Propose(ctx,
+			state.Proposal{Command: &clusterv1.ChangeSchema{Number: state.Finalizing}, Actor: actor, Reason: reason}); err != nil {
 			return u, err
 		}
 	}
@@ -156,7 +157,9 @@ func (n *Node) mayFinalize(ctx context.Context, u Upgrade) error {
 	}
 	for name, left := range u.Spare {
 		if left < largest {
-			return fault.New(fault.Refused, "disk-space", "the upgrade cannot be finalized: copying a table takes about %s, and the disk of %s has %s before it is too full to lead", megabytes(largest), name, megabytes(left)).
+			return fault.New(fault.Refused, "disk-space",
+				"the upgrade cannot be finalized: copying a table takes about %s, and the disk of %s has %s before it is too full to lead",
+				megabytes(largest), name, megabytes(left)).
 				Do("free or add disk space under data_dir of %s", name)
 		}
 	}

@@ -95,7 +95,8 @@ func (w *world) box(name string) *box {
 		w.t.Fatal(err)
 	}
 	l.Close()
-	b := &box{w: w, name: name, nodeID: uuid.NewString(), addr: l.Addr().String(), dir: filepath.Join(w.t.TempDir(), name), key: key, tune: w.tune,
+	b := &box{w: w, name: name, nodeID: uuid.NewString(), addr: l.Addr().String(), dir: filepath.Join(w.t.TempDir(), name),
+		key: key, tune: w.tune,
 		ca: w.ca, clock: clockwork.NewRealClock(), from: time.Now().Add(-time.Hour), to: time.Now().Add(time.Hour)}
 	w.boxes = append(w.boxes, b)
 	return b
@@ -110,7 +111,8 @@ func (b *box) certificate() (*tls.Certificate, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.cert == nil {
-		b.cert = &tls.Certificate{Certificate: [][]byte{b.ca.SignFor(identity.ControllerID(trustDomain, b.name), b.key.Public(), b.from, b.to).Raw}, PrivateKey: b.key}
+		b.cert = &tls.Certificate{Certificate: [][]byte{b.ca.SignFor(identity.ControllerID(trustDomain, b.name),
+			b.key.Public(), b.from, b.to).Raw}, PrivateKey: b.key}
 	}
 	return b.cert, nil
 }
@@ -118,16 +120,21 @@ func (b *box) certificate() (*tls.Certificate, error) {
 func (b *box) config(l net.Listener) Config {
 	b.fatal = make(chan error, 16)
 	fatal := b.fatal
-	return Config{DataDir: b.dir, ClusterID: b.w.id, NodeID: b.nodeID, Name: b.name, Region: "region-" + b.name, Advertise: b.addr, Peers: b.peers, Listener: l,
-		Identity: Identity{Certificate: b.certificate, Roots: func() []*x509.Certificate { return []*x509.Certificate{b.w.ca.Root} }, TrustDomain: trustDomain, Key: b.fingerprint()},
+	return Config{DataDir: b.dir, ClusterID: b.w.id, NodeID: b.nodeID, Name: b.name, Region: "region-" + b.name,
+		Advertise: b.addr, Peers: b.peers, Listener: l,
+		Identity: Identity{Certificate: b.certificate, Roots: func() []*x509.Certificate {
+			return []*x509.Certificate{b.w.ca.Root}
+		}, TrustDomain: trustDomain, Key: b.fingerprint()},
 		SignMember: func(_ context.Context, name string, csr []byte) ([][]byte, [][]byte, error) {
 			r, err := x509.ParseCertificateRequest(csr)
 			if err != nil {
 				return nil, nil, err
 			}
-			return [][]byte{b.w.ca.SignFor(identity.ControllerID(trustDomain, name), r.PublicKey, b.from, b.to).Raw}, [][]byte{b.w.ca.Root.Raw}, nil
+			return [][]byte{b.w.ca.SignFor(identity.ControllerID(trustDomain, name), r.PublicKey, b.from,
+				b.to).Raw}, [][]byte{b.w.ca.Root.Raw}, nil
 		},
-		Fatal: func(err error) { fatal <- err }, Version: "test", Clock: b.clock, Logger: b.w.logger.With("node", b.name), Profile: timers, Stabilization: 100 * time.Millisecond, Reader: b.reader, tuning: b.tune}
+		Fatal: func(err error) { fatal <- err }, Version: "test", Clock: b.clock, Logger: b.w.logger.With("node", b.name),
+		Profile: timers, Stabilization: 100 * time.Millisecond, Reader: b.reader, tuning: b.tune}
 }
 
 // open starts the controller as the server does: rules, state, quorum.
@@ -163,7 +170,8 @@ func (b *box) open(bootstrap bool) error {
 }
 
 func (b *box) openStore(ctx context.Context) (*state.Store, error) {
-	return state.Open(ctx, state.Options{Dir: startup.StateDir(b.dir), ClusterID: b.w.id, NodeID: b.nodeID, Modules: append([]state.Module{Module()}, b.more...),
+	return state.Open(ctx, state.Options{Dir: startup.StateDir(b.dir), ClusterID: b.w.id, NodeID: b.nodeID,
+		Modules: append([]state.Module{Module()}, b.more...),
 		Checked: true, Fatal: func(err error) { b.w.t.Errorf("%s: %v", b.name, err) }})
 }
 
@@ -196,8 +204,9 @@ func (b *box) csr() []byte {
 }
 
 func (b *box) joinOptions(token string, via ...*box) JoinOptions {
-	o := JoinOptions{Pin: identity.Pin(b.w.ca.Root), Token: token, Name: b.name, NodeID: b.nodeID, Region: "region-" + b.name, Advertise: b.addr,
-		CSR: b.csr(), KEKPublic: []byte("kek of " + b.name), Version: "test", Clock: b.clock}
+	o := JoinOptions{Pin: identity.Pin(b.w.ca.Root), Token: token, Name: b.name, NodeID: b.nodeID, Region: "region-" + b.name,
+		Advertise: b.addr,
+		CSR:       b.csr(), KEKPublic: []byte("kek of " + b.name), Version: "test", Clock: b.clock}
 	for _, v := range via {
 		o.Addresses = append(o.Addresses, v.addr)
 	}

@@ -1,17 +1,21 @@
 // Package feature defines a controller feature: the state of one thing that operators manage, and the code serving it.
 //
 // A feature is one folder and one line in controller/server/features.go. The folder holds the tables and commands
-// (state.Module), the rules and their tests. Its subfolder NAMEapi holds the REST routes with their loops and metrics,
-// and NAMEcli holds the csm commands. The feature's keys in controller.yaml are a struct in its folder and one field of
-// server.Config.
+// (state.Module), the rules and their tests. Its subfolder NAMEapi holds the constructor, which takes an Env and returns
+// a Feature. NAMEcli holds the csm commands. The feature's keys in controller.yaml are a struct in its folder and one
+// field of server.Config. docs/internals/add-a-feature.md walks through an example.
 package feature
 
 import (
 	"context"
-	"time"
+	"net"
+	"net/http"
 
-	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/grpc"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
@@ -19,42 +23,60 @@ import (
 type Feature struct {
 	// Routes registers the REST routes and the kinds of resources that can be watched.
 	Routes rest.Routes
+
+	// Permissions declares the permissions of the routes, and which built-in roles hold them.
+	Permissions rest.Permissions
+
+	// Events declares the types of the audit events that the feature records.
+	Events []events.Type
+
+	// Authenticators recognise the feature's own kinds of credentials on the API port.
+	Authenticators []rest.Authenticator
+
+	// Public holds handlers for paths outside /v1/ on the API port, by their http.ServeMux patterns. They need no login.
+	Public map[string]http.Handler
+
+	// Listeners are ports of the feature's own.
+	Listeners []Listener
+
+	// Peers registers gRPC services that only other controllers can call, through Quorum.Dial.
+	Peers func(grpc.ServiceRegistrar)
+
 	// Loops run in the background while the controller runs.
 	Loops []Loop
+
+	// Jobs are the kinds of jobs that the feature starts through Env.Jobs.
+	Jobs []jobs.Kind
+
+	// Conditions returns what is wrong now. It runs for each status request, so it reads only local data.
+	Conditions health.Source
+
+	// Diagnose is like Conditions for checks that are slow or ask other controllers. Only the doctor and alerts run it.
+	Diagnose health.Source
+
 	// Metrics are read at each scrape.
 	Metrics []Metrics
 }
 
-// Loop is a recurring background task.
-type Loop struct {
-	// Name identifies the loop in error logs.
-	Name string
-	// Leader restricts the loop to the leader.
-	Leader bool
-	// Every is the longest pause between two runs, Rest the shortest. A loop with neither runs once, until its context ends.
-	Every, Rest time.Duration
-	// Sparing is for work that grows with the fleet. After each run, the loop also pauses for four times the run's
-	// duration, up to 5 s.
-	Sparing bool
-	// Wake names resources in the state. A change to any of them ends the pause.
-	Wake []string
-	// Run does the work once. An error is logged, and the work is tried again after the pause.
-	Run func(ctx context.Context) error
+// Register adds the feature's part of the API port.
+func (f Feature) Register(a *rest.API) {
+	a.Declare(f.Permissions)
+	a.DeclareEvents(f.Events...)
+	a.AddAuthenticators(f.Authenticators...)
+	if f.Routes != nil {
+		f.Routes(a)
+	}
+	for pattern, h := range f.Public {
+		a.HandlePublic(pattern, h)
+	}
 }
 
-// Metrics is a group of metrics that are read from the state.
-type Metrics struct {
-	Descs []*prometheus.Desc
-	// Collect sends the metrics. An error sets csm_state_readable to 0, so that an alert reports the missing metrics.
-	Collect func(ctx context.Context, to chan<- prometheus.Metric) error
-}
-
-// Desc returns the descriptor of a metric.
-func Desc(name, help string, labels ...string) *prometheus.Desc {
-	return prometheus.NewDesc(name, help, labels, nil)
-}
-
-// Gauge sends one gauge value.
-func Gauge(to chan<- prometheus.Metric, d *prometheus.Desc, v float64, labels ...string) {
-	to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
+// Listener is a TCP port. The controller opens all ports before it serves any.
+type Listener struct {
+	// Key is the configuration key of Address, which an error names.
+	Key, Address string
+	// Serve blocks until Stop is called. Any other end stops the controller.
+	Serve func(net.Listener) error
+	// Stop ends Serve. It may let requests finish until ctx ends.
+	Stop func(ctx context.Context)
 }

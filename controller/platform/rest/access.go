@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"crypto/x509"
 	"encoding/hex"
 	"io"
 	"log/slog"
@@ -21,10 +20,9 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// permissionOf is the metadata key of an operation's permission. An operation without one is public.
+// permissionOf is the metadata key of an operation's permission.
 const permissionOf = "csm-permission"
 
 // admit runs before each operation. It authenticates the caller and enforces the rate limit, the permission and the
@@ -40,7 +38,11 @@ func (s *API) admit(ctx huma.Context, next func(huma.Context)) {
 
 func (s *API) admitted(ctx huma.Context, r *http.Request, w http.ResponseWriter) error {
 	q := RequestOf(r.Context())
-	permission, closed := ctx.Operation().Metadata[permissionOf].(string)
+	permission, declared := ctx.Operation().Metadata[permissionOf].(string)
+	if !declared {
+		return fault.New(fault.Internal, "internal", "operation %s was not registered with Handle", ctx.Operation().OperationID)
+	}
+	closed := permission != Public
 	key := "address " + host(r.RemoteAddr)
 	if closed {
 		_, expired := ctx.Operation().Metadata[expiredToo]
@@ -63,12 +65,15 @@ func (s *API) admitted(ctx huma.Context, r *http.Request, w http.ResponseWriter)
 		return tooMany(w, wait)
 	}
 	if !closed {
-		return nil
+		return s.readBody(q, r)
 	}
-	if err := s.Guard.Allowed(r.Context(), q.Caller.Actor, permission, scopeOf(r.URL.Path)); err != nil {
-		return err
+	q.api = s
+	if permission != Authenticated {
+		if err := s.authorizeRequest(r, ctx.Operation(), permission); err != nil {
+			return err
+		}
 	}
-	if s.Guard.RenewalDue(r.Context(), q.Caller) {
+	if q.Caller.Leaf != nil && s.Guard.RenewalDue(r.Context(), q.Caller) {
 		w.Header().Set(HeaderRenew, "due")
 	}
 	if err := s.readBody(q, r); err != nil {
@@ -83,10 +88,15 @@ func (s *API) admitted(ctx huma.Context, r *http.Request, w http.ResponseWriter)
 	if err := s.freshness(r, w); err != nil {
 		return err
 	}
+	if permission != Authenticated && r.URL.Query().Get("consistency") == "linearizable" { // a role may have just been revoked
+		if err := s.authorizeURL(r, ctx.Operation(), permission); err != nil {
+			return err
+		}
+	}
 	return s.scopeExists(r)
 }
 
-// readBody reads an authenticated caller's body. It gives up the admission slot meanwhile, because clients can be slow.
+// readBody reads the body. It gives up the admission slot meanwhile, because clients can be slow.
 func (s *API) readBody(q *Request, r *http.Request) error {
 	if r.ContentLength == 0 || r.Body == nil || r.Body == http.NoBody {
 		return nil
@@ -150,35 +160,6 @@ func (s *API) linearize(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, linearizeWithin)
 	defer cancel()
 	return s.Quorum.Linearize(ctx)
-}
-
-// authenticate identifies the user of the client certificate. It runs on every request, so a revocation takes effect on
-// the next one. Only a renewal accepts an expired certificate.
-func (s *API) authenticate(r *http.Request, expiredToo bool) (Caller, error) {
-	if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
-		return Caller{}, fault.New(fault.Unauthenticated, "no-certificate", "a client certificate of an administrator is needed").
-			Do("make one with `csm-controller admin add NAME` on a controller and name it in the context of csm (auth.cert, auth.key)")
-	}
-	leaf, verifier := r.TLS.PeerCertificates[0], s.verifier
-	if expiredToo {
-		verifier = s.renewing
-	} else if s.Clock.Now().After(leaf.NotAfter) {
-		return Caller{}, expired(leaf)
-	}
-	id, err := verifier.Verify(r.TLS.PeerCertificates)
-	if err != nil {
-		return Caller{}, err
-	}
-	who, err := s.Guard.Authenticate(r.Context(), leaf, id)
-	if fault.HasReason(err, "unknown-admin") {
-		// A controller that has just joined may not know the user yet. Catch up before refusing.
-		RequestOf(r.Context()).Leave()
-		if err := s.linearize(r.Context()); err != nil {
-			return Caller{}, err
-		}
-		who, err = s.Guard.Authenticate(r.Context(), leaf, id)
-	}
-	return who, err
 }
 
 // scopeOf returns the resource or collection in a path, without /v1/ and the verb.
@@ -262,7 +243,7 @@ func (c *callers) openWatch(key string) (done func(), err error) {
 	defer c.mu.Unlock()
 	b := c.get(key, c.clock.Now())
 	if b.watches >= c.limits.Watches {
-		return nil, fault.New(fault.Exhausted, "too-many-watches", "%d watches are open already", b.watches).Do("close some, or watch a collection above them")
+		return nil, errTooManyWatches(b.watches)
 	}
 	b.watches++
 	return func() {
@@ -300,26 +281,4 @@ func logAttrs(q *Request, r *http.Request, status int, took time.Duration) []slo
 	return []slog.Attr{slog.String("method", r.Method), slog.String("path", r.URL.Path), slog.Int("status", status),
 		slog.Float64("ms", float64(took.Microseconds())/1000), slog.String("actor", q.Caller.Actor),
 		slog.String("remote", host(r.RemoteAddr)), slog.String("requestId", q.id), slog.String("correlationId", q.correlation)}
-}
-
-// renewalGrace is how long after expiry a client certificate can still be renewed. As for agents, expired does not mean
-// revoked.
-const renewalGrace = 180 * 24 * time.Hour
-
-func (s *API) verifierOfRenewals() *identity.Remembering {
-	v := s.verifier.Verifier
-	v.IgnoreExpiry = func(leaf *x509.Certificate) bool {
-		now := s.Clock.Now()
-		return now.After(leaf.NotAfter) && now.Before(leaf.NotAfter.Add(renewalGrace))
-	}
-	return &identity.Remembering{Verifier: v}
-}
-
-func expired(leaf *x509.Certificate) error {
-	name := "NAME"
-	if id, err := identity.FromCertificate(leaf); err == nil {
-		name = id.Path
-	}
-	return fault.New(fault.Unauthenticated, "untrusted-peer", "the client certificate expired on %s", leaf.NotAfter.UTC().Format(time.DateOnly)).
-		Do("make a new one on a controller: `csm-controller admin add %s --out FILE`", name)
 }

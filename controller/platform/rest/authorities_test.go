@@ -30,9 +30,12 @@ func TestADryRunRefusesWhatTheRealRunRefuses(t *testing.T) {
 	w := resttest.New(t, nil)
 	c, dir := as(t, w, &w.Ada), t.TempDir()
 	w.Cluster("prod")
-	root := openssl(t, dir, "root.pem", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "root.key", "-days", "9000", "-subj", "/CN=Company")
-	openssl(t, dir, "node.csr", "req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "node.key", "-subj", "/CN=n1")
-	leaf := openssl(t, dir, "node.pem", "x509", "-req", "-in", "node.csr", "-CA", "root.pem", "-CAkey", "root.key", "-CAcreateserial", "-days", "9000")
+	root := openssl(t, dir, "root.pem", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes",
+		"-keyout", "root.key", "-days", "9000", "-subj", "/CN=Company")
+	openssl(t, dir, "node.csr", "req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout",
+		"node.key", "-subj", "/CN=n1")
+	leaf := openssl(t, dir, "node.pem", "x509", "-req", "-in", "node.csr", "-CA", "root.pem", "-CAkey", "root.key",
+		"-CAcreateserial", "-days", "9000")
 	anchor := func(pem string) any {
 		return map[string]any{"pem": pem, "owner": "pki", "reason": "today", "expireTime": w.Log.Clock.Now().Add(1e12)}
 	}
@@ -57,7 +60,8 @@ func TestADryRunRefusesWhatTheRealRunRefuses(t *testing.T) {
 		dry := c.do("POST", "/v1/tenants/default/"+x.path+"?validateOnly=true", string(b))
 		real := c.do("POST", "/v1/tenants/default/"+x.path, string(b))
 		if real.text("reason") != x.reason || dry.text("reason") != x.reason || dry.status != real.status {
-			t.Errorf("%s %.80s: %d %s, dry run %d %s, want %s", x.path, b, real.status, real.text("reason"), dry.status, dry.text("reason"), x.reason)
+			t.Errorf("%s %.80s: %d %s, dry run %d %s, want %s", x.path, b, real.status, real.text("reason"), dry.status,
+				dry.text("reason"), x.reason)
 		}
 	}
 	if a := c.get("/v1/tenants/default/authorities/new"); a.status != 404 {
@@ -70,10 +74,12 @@ func TestARootOfVersionOneIsAnAnchor(t *testing.T) {
 	c, dir := as(t, w, &w.Ada), t.TempDir()
 	w.Cluster("prod")
 	// The configuration of the best known instructions for Cassandra: it names no extensions.
-	if err := os.WriteFile(filepath.Join(dir, "root.cnf"), []byte("[req]\ndistinguished_name=d\nprompt=no\n[d]\nO=Ring\nCN=rootCa\n"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "root.cnf"),
+		[]byte("[req]\ndistinguished_name=d\nprompt=no\n[d]\nO=Ring\nCN=rootCa\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	root := openssl(t, dir, "root.pem", "req", "-config", "root.cnf", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "root.key", "-days", "9000")
+	root := openssl(t, dir, "root.pem", "req", "-config", "root.cnf", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout",
+		"root.key", "-days", "9000")
 	b, _ := json.Marshal(map[string]any{"pem": root, "owner": "pki", "reason": "ring of today", "expireTime": w.Log.Clock.Now().Add(1e12)})
 	a := c.ok(201, c.do("POST", "/v1/tenants/default/trustDomains/prod/anchors", string(b)))
 	if a.text("state") != "active" || !strings.Contains(a.text("subject"), "rootCa") {

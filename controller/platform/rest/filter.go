@@ -153,5 +153,6 @@ func TimeOf(now time.Time, s string) (time.Time, error) {
 	if d, err := time.ParseDuration(s); err == nil {
 		return now.Add(d), nil
 	}
-	return time.Time{}, fault.New(fault.Invalid, "bad-filter", "%.40q is not a time", s).Do("write 2027-01-31, 2027-01-31T12:00:00Z, or a span from now like 30d or -2h")
+	return time.Time{}, fault.New(fault.Invalid, "bad-filter", "%.40q is not a time", s).
+		Do("write 2027-01-31, 2027-01-31T12:00:00Z, or a span from now like 30d or -2h")
 }

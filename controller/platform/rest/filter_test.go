@@ -33,7 +33,8 @@ func TestAFilterIsTakenApartIntoItsConditions(t *testing.T) {
 
 func TestTimesOfAFilter(t *testing.T) {
 	now := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
-	for in, want := range map[string]time.Time{"30d": now.AddDate(0, 0, 30), "-2h": now.Add(-2 * time.Hour), "2027-01-31": time.Date(2027, 1, 31, 0, 0, 0, 0, time.UTC)} {
+	for in, want := range map[string]time.Time{"30d": now.AddDate(0, 0, 30), "-2h": now.Add(-2 * time.Hour),
+		"2027-01-31": time.Date(2027, 1, 31, 0, 0, 0, 0, time.UTC)} {
 		if got, err := TimeOf(now, in); err != nil || !got.Equal(want) {
 			t.Errorf("%q: %v %v", in, got, err)
 		}

@@ -23,7 +23,7 @@ func TestReadinessSaysWhichCheckFailsAndWhatToDo(t *testing.T) {
 		"behind": {consensus.Health{Lag: 20_000}, true, "applied"},
 		"disk":   {consensus.Health{DiskLow: bad}, true, "disk"},
 		"clock":  {consensus.Health{ClockWrong: bad}, true, "clock"},
-		"out":    {consensus.Health{ShutOut: bad}, true, "leader"},
+		"out":    {consensus.Health{Excluded: bad}, true, "leader"},
 		"sealed": {consensus.Health{}, false, "keys"},
 	} {
 		w := resttest.New(t, func(_ *rest.Deps, s *server.Services) { s.Unsealed = func() bool { return c.unsealed } })

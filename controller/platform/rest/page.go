@@ -77,10 +77,12 @@ func openToken(q, sealed string) (string, error) {
 		err = json.Unmarshal(b, &t)
 	}
 	if err != nil || t.Inner == "" {
-		return "", fault.New(fault.Invalid, "bad-page-token", "the page token cannot be read").Do("pass nextPageToken on as it was, or begin without one")
+		return "", fault.New(fault.Invalid, "bad-page-token", "the page token cannot be read").
+			Do("pass nextPageToken on as it was, or begin without one")
 	}
 	if t.Question != q {
-		return "", fault.New(fault.Invalid, "bad-page-token", "the page token belongs to another list").Do("keep filter and orderBy the same from page to page, or begin without a token")
+		return "", fault.New(fault.Invalid, "bad-page-token", "the page token belongs to another list").
+			Do("keep filter and orderBy the same from page to page, or begin without a token")
 	}
 	return t.Inner, nil
 }
@@ -97,7 +99,8 @@ type PageOutput[T any] struct{ Body Page[T] }
 
 // Paged unwraps the page token, calls ask for one page, and wraps the next token. It reads the revision before the
 // items, so a watch from that revision may repeat a change but never misses one.
-func Paged[S, T any](ctx context.Context, s *API, l List, each func(S) T, ask func(token string) ([]S, string, error)) (*PageOutput[T], error) {
+func Paged[S, T any](ctx context.Context, s *API, l List, each func(S) T,
+	ask func(token string) ([]S, string, error)) (*PageOutput[T], error) {
 	q := question(RequestOf(ctx).path, l)
 	inner, err := openToken(q, l.PageToken)
 	if err != nil {
@@ -139,6 +142,9 @@ type One[T any] struct {
 // permit marks an operation with its permission, "resource:verb".
 func permit(op huma.Operation, permission string) huma.Operation {
 	op = mark(op, permissionOf, permission)
+	if permission == Public {
+		return op
+	}
 	op.Security = []map[string][]string{{"administrator": {}}}
 	op.Extensions = map[string]any{"x-csm-permission": permission}
 	return op
@@ -169,7 +175,7 @@ func TakesExpired(op huma.Operation) huma.Operation { return mark(op, expiredToo
 // errorsOf lists the problems that an operation can answer with.
 func errorsOf(op huma.Operation, permission string) []int {
 	out := []int{http.StatusBadRequest, http.StatusServiceUnavailable}
-	if permission != "" {
+	if permission != Public {
 		out = append(out, http.StatusUnauthorized, http.StatusForbidden, http.StatusTooManyRequests)
 	}
 	if strings.Contains(op.Path, "{") || op.Method != http.MethodGet {
@@ -181,10 +187,12 @@ func errorsOf(op huma.Operation, permission string) []int {
 	return out
 }
 
-// Handle registers an operation whose errors are faults.
+// Handle registers an operation whose errors are faults. permission is what the caller needs on the URL, or Public, or
+// Authenticated. The API panics at startup if it is anything else than those or a declared permission.
 func Handle[I, O any](s *API, op huma.Operation, permission string, fn func(context.Context, *I) (*O, error)) {
-	if permission != "" {
-		op = permit(op, permission)
+	op = permit(op, permission)
+	if permission != Public && permission != Authenticated {
+		s.require(op, permission)
 	}
 	op.Errors = append(op.Errors, errorsOf(op, permission)...)
 	op.MaxBodyBytes = s.Limits.Body
@@ -193,13 +201,14 @@ func Handle[I, O any](s *API, op huma.Operation, permission string, fn func(cont
 	// request, and all later requests on the connection.
 	op.BodyReadTimeout = -1
 	_, whole := op.Metadata[wholeAnswer]
+	fn = intercepted(s, op, fn)
 	huma.Register(s.api, op, func(ctx context.Context, in *I) (*O, error) {
 		var behind error
 		if !whole { // AnswersWhole operations are high-volume and release their own slot when they start to wait
 			if q := RequestOf(ctx); q != nil && q.Leave != nil {
 				q.Leave()
 			}
-			if permission != "" { // so that a caller can read a certificate that this controller has just issued
+			if permission != Public { // so that a caller can read a certificate that this controller has just issued
 				behind = s.Quorum.CatchUp(ctx)
 			}
 		}
@@ -209,6 +218,12 @@ func Handle[I, O any](s *API, op huma.Operation, permission string, fn func(cont
 			if err = reason; again {
 				out, err = fn(ctx, in)
 			}
+		}
+		answer, planned := err.(*planAnswer)
+		if (err == nil || planned) && RequestOf(ctx).unchecked.Load() {
+			err = fault.New(fault.Internal, "internal", "operation %s is Filtered but did not check %s", op.OperationID, permission)
+		} else if planned {
+			return nil, answer
 		}
 		if errors.Is(err, state.ErrTried) {
 			return new(O), nil

@@ -13,6 +13,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -27,6 +28,7 @@ type Problem struct {
 	Reason    string              `json:"reason" doc:"stable word for machines, kebab-case"`
 	Remedy    string              `json:"remedy,omitempty" doc:"what to do next"`
 	RequestID string              `json:"requestId,omitempty"`
+	TraceID   string              `json:"traceId,omitempty" doc:"ID of the request's trace, if it was recorded"`
 	Errors    []*huma.ErrorDetail `json:"errors,omitempty" doc:"the first ten wrong parameters or fields; detail counts the others"`
 
 	retryAfter int
@@ -53,7 +55,8 @@ func (p *Problem) GetHeaders() http.Header {
 // problemOf converts an error to a Problem. It hides internal details, which the request ID finds in the log.
 func problemOf(ctx context.Context, err error) *Problem {
 	f := fault.From(err)
-	p := &Problem{Type: "urn:csm:problem:" + f.Reason, Status: f.Code.HTTPStatus(), Detail: f.Message, Code: f.Code.String(), Reason: f.Reason, Remedy: f.Remedy}
+	p := &Problem{Type: "urn:csm:problem:" + f.Reason, Status: f.Code.HTTPStatus(), Detail: f.Message, Code: f.Code.String(),
+		Reason: f.Reason, Remedy: f.Remedy}
 	if f.Code == fault.Internal && f.Reason == "internal" {
 		p.Detail = "the controller failed to answer"
 		p.Remedy = "look for the request id in the controller's log"
@@ -72,8 +75,10 @@ func problemOf(ctx context.Context, err error) *Problem {
 	if p.Status == http.StatusServiceUnavailable || p.Status == http.StatusTooManyRequests {
 		p.retryAfter = max(1, int(math.Ceil(f.RetryAfter.Seconds())))
 	}
+	p.TraceID = tracing.Current(ctx).TraceID()
 	p.Title, p.Detail, p.Remedy = http.StatusText(p.Status), shorten(p.Detail, maxProblemText), shorten(p.Remedy, maxProblemText)
 	if r := RequestOf(ctx); r != nil {
+		r.failure.Store(f)
 		p.RequestID, p.Instance = r.id, shorten(r.path, maxProblemText)
 	}
 	return p

@@ -38,7 +38,8 @@ func TestAViewerSeesAndIsRefusedByTheNameOfThePermission(t *testing.T) {
 	w.Cluster("prod")
 	own, _, _ := w.Viewer("nagios")
 	v := as(t, w, &own)
-	for _, path := range []string{"/v1/system", "/v1/whoami", "/v1/system/authorities/system", "/v1/tenants/default/authorities", "/v1/tenants/default/clusters/-/nodes",
+	for _, path := range []string{"/v1/system", "/v1/whoami", "/v1/system/authorities/system",
+		"/v1/tenants/default/authorities", "/v1/tenants/default/clusters/-/nodes",
 		"/v1/tenants/default/clusters/prod", "/v1/tenants/default/certificates", "/v1/system/controllers"} {
 		if got := v.get(path); got.status != http.StatusOK {
 			t.Errorf("%s: %d %s", path, got.status, got.body)
@@ -47,7 +48,8 @@ func TestAViewerSeesAndIsRefusedByTheNameOfThePermission(t *testing.T) {
 	for _, path := range []string{"/v1/system/controllerJoinTokens", "/v1/system/backups", "/v1/tenants/default/clusters/prod/joinTokens"} {
 		v.refused(403, "not-allowed", v.get(path))
 	}
-	for _, path := range []string{"/v1/tenants/default/clusters/prod/joinTokens", "/v1/tenants/default/clusters/prod:freeze?validateOnly=true", "/v1/system:verify",
+	for _, path := range []string{"/v1/tenants/default/clusters/prod/joinTokens",
+		"/v1/tenants/default/clusters/prod:freeze?validateOnly=true", "/v1/system:verify",
 		"/v1/tenants/default/certificates:issue?validateOnly=true", "/v1/system:freeze"} {
 		v.refused(403, "not-allowed", v.do("POST", path, `{}`))
 	}
@@ -76,7 +78,7 @@ func TestAViewersCertificateIsRenewedUntilItIsRevoked(t *testing.T) {
 	}
 	w.Pass(11 * day)
 	if a := v.get("/v1/whoami"); a.header.Get(rest.HeaderRenew) == "" {
-		t.Error("a third of its life is over, and nobody says so")
+		t.Error("a third of its life is over, and no message says so")
 	}
 	first := renew()
 	take(first)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
-	"crypto/x509"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -19,6 +18,7 @@ import (
 	"github.com/go-chi/chi/v5"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -39,11 +39,22 @@ const (
 // Request holds the state of one HTTP request.
 type Request struct {
 	id, correlation, path string
+	// source is the caller's IP address. failure is the last error that became a response, and failureRecorded is set once
+	// an audit event describes it.
+	source          string
+	failure         atomic.Pointer[fault.Error]
+	failureRecorded atomic.Bool
 	// Reason goes into the audit entry. Idempotency is the key that identifies retries of the same request.
 	Reason, Idempotency string
 	body                [sha256.Size]byte
-	Caller              Caller
 	start               time.Time
+	// Caller is never nil. permission is what the operation needs, if any. partial is set if the caller holds it on only
+	// a part of the URL, and unchecked until the handler has then asked for that part.
+	Caller     *Principal
+	api        *API
+	permission string
+	partial    bool
+	unchecked  atomic.Bool
 	// proposals counts the commands proposed so far. Each derives its own envelope ID from the idempotency key.
 	proposals atomic.Int64
 	// applied returns this controller's applied index. late is set if a proposal of this request returned before this
@@ -52,19 +63,13 @@ type Request struct {
 	late    atomic.Bool
 	// saw is the applied index at the start of the request.
 	saw uint64
+	// Approval is the name of the approval that the request runs under, if any.
+	Approval string
 	// Repeated is set when a command was answered from the recorded outcome.
 	Repeated atomic.Bool
 	// Leave releases the request's admission slot. It may be called more than once. It is nil for requests that bypass
 	// the admission queue.
 	Leave func()
-}
-
-// Caller identifies the client. Actor is empty for operations that need no certificate.
-type Caller struct {
-	Actor, Name string
-	Role        string
-	// Leaf is the client certificate.
-	Leaf *x509.Certificate
 }
 
 type requestKey struct{}
@@ -88,8 +93,9 @@ var plainID = regexp.MustCompile(`^[A-Za-z0-9._:-]{1,128}$`)
 // begin assigns the request's IDs, sets the headers common to all responses, and logs the request.
 func (s *API) begin(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		q := &Request{id: rand.Text(), path: r.URL.Path, start: s.Clock.Now(), applied: s.State.Applied, saw: s.State.Applied()}
-		q.correlation = q.id
+		q := &Request{Caller: anonymous, id: rand.Text(), path: r.URL.Path, start: s.Clock.Now(), applied: s.State.Applied,
+			saw: s.State.Applied()}
+		q.correlation, q.source = q.id, host(r.RemoteAddr)
 		if c := r.Header.Get(HeaderCorrelationID); plainID.MatchString(c) {
 			q.correlation = c
 		}
@@ -99,6 +105,10 @@ func (s *API) begin(next http.Handler) http.Handler {
 			}
 			return c
 		}, r.Header.Get(HeaderReason))
+		traced, span := s.startSpan(w, r)
+		if span.Recording() {
+			r = r.WithContext(traced)
+		}
 		h := w.Header()
 		h.Set(HeaderRequestID, q.id)
 		h.Set(HeaderCorrelationID, q.correlation)
@@ -111,11 +121,13 @@ func (s *API) begin(next http.Handler) http.Handler {
 		h.Set("Strict-Transport-Security", "max-age=31536000")
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		sw := &statusWriter{ResponseWriter: w, status: http.StatusOK}
-		ctx := context.WithValue(r.Context(), requestKey{}, q)
+		ctx := events.WithRequest(context.WithValue(r.Context(), requestKey{}, q), q)
 		if only, _ := strconv.ParseBool(r.URL.Query().Get("validateOnly")); only { // no proposal of the handler is applied
 			ctx = state.OnlyTry(ctx)
 		}
 		next.ServeHTTP(sw, r.WithContext(ctx))
+		s.auditRefusal(ctx, r, q.failure.Load())
+		endSpan(span, r, q, sw.status)
 		s.Logger.LogAttrs(r.Context(), levelOf(sw.status, r.URL.Path), "request", logAttrs(q, r, sw.status, s.Clock.Since(q.start))...)
 	})
 }
@@ -158,7 +170,7 @@ func (s *API) enter(next http.Handler) http.Handler {
 
 // IsWatch reports whether a request streams changes until the client ends it.
 func IsWatch(r *http.Request) bool {
-	return r.Method == http.MethodGet && r.URL.Query().Get("watch") == "true"
+	return r.Method == http.MethodGet && (r.URL.Query().Get("watch") == "true" || r.URL.Path == socketPath)
 }
 
 func (s *API) recoverPanic(next http.Handler) http.Handler {
@@ -179,32 +191,39 @@ func (s *API) recoverPanic(next http.Handler) http.Handler {
 }
 
 func (s *API) notFound(w http.ResponseWriter, r *http.Request) {
-	writeProblem(w, r, fault.New(fault.NotFound, "no-such-path", "there is no %.200q here", r.URL.Path).Do("see /v1/openapi.json for what there is"))
+	if _, pattern := s.public.Handler(r); pattern != "" && !strings.HasPrefix(r.URL.Path, "/v1/") {
+		s.public.ServeHTTP(w, r)
+		return
+	}
+	writeProblem(w, r, fault.New(fault.NotFound, "no-such-path", "there is no %.200q here", r.URL.Path).
+		Do("see /v1/openapi.json for what there is"))
 }
 
 func (s *API) methodNotAllowed(w http.ResponseWriter, r *http.Request) {
 	if c := chi.RouteContext(r.Context()); c != nil && c.Routes != nil {
 		var allowed []string
-		for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete} {
+		for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch,
+			http.MethodDelete} {
 			if c.Routes.Match(chi.NewRouteContext(), method, r.URL.Path) {
 				allowed = append(allowed, method)
 			}
 		}
 		w.Header().Set("Allow", strings.Join(allowed, ", ")) // RFC 9110, 15.5.6
 	}
-	writeProblem(w, r, fault.New(fault.Invalid, "method-not-allowed", "%s does not take %s", r.URL.Path, r.Method).Do("see /v1/openapi.json for what it takes"))
+	writeProblem(w, r, fault.New(fault.Invalid, "method-not-allowed", "%s does not take %s", r.URL.Path, r.Method).
+		Do("see /v1/openapi.json for what it takes"))
 }
 
 // Log wraps a state.Log so that each command carries the correlation ID and reason of its HTTP request. If the caller
 // sent an Idempotency-Key, the envelope ID is derived from the caller, path, key and the command's position in the
 // request, and the body's hash is attached. A retry then gets the recorded outcome. Domain packages behind the REST API
-// use such a log. Proposals from outside a request pass through unchanged.
+// use such a log. A proposal from outside a request gets only the address of its gRPC caller, if it has one.
 func Log(inner state.Log) state.Log { return requestLog{inner} }
 
 type requestLog struct{ inner state.Log }
 
 func (l requestLog) Propose(ctx context.Context, p state.Proposal) (state.Result, error) {
-	q := RequestOf(ctx)
+	q, p := RequestOf(ctx), withOrigin(ctx, p)
 	if q == nil {
 		return l.inner.Propose(ctx, p)
 	}
@@ -221,6 +240,9 @@ func (l requestLog) Propose(ctx context.Context, p state.Proposal) (state.Result
 	}
 	res, err := l.inner.Propose(ctx, p)
 	if err != nil {
+		if res.Index != 0 { // Apply refused the command, and recorded that
+			q.FailureRecorded()
+		}
 		return res, err
 	}
 	if q.applied != nil && q.applied() < res.Index {

@@ -16,7 +16,7 @@ func Etag(revision uint64) string { return strconv.Quote(strconv.FormatUint(revi
 
 // Why is the request body of operations that stop or release something.
 type Why struct {
-	Reason string    `json:"reason" minLength:"1" maxLength:"1024" doc:"for the audit entry and for whoever asks why nothing moves"`
+	Reason string    `json:"reason" minLength:"1" maxLength:"1024" doc:"shown in the audit log, and by csm why"`
 	Until  time.Time `json:"until,omitzero" required:"false" doc:"lifted by itself then"`
 }
 
@@ -38,7 +38,8 @@ type Created struct {
 // PlainList rejects filters and orderings for a list that does not support them, instead of ignoring them.
 func PlainList(l List, what string) error {
 	if l.Filter != "" || (l.OrderBy != "" && l.OrderBy != "name") {
-		return fault.New(fault.Invalid, "bad-filter", "%s are neither filtered nor ordered", what).Do("leave filter and orderBy out; they come by name")
+		return fault.New(fault.Invalid, "bad-filter", "%s are neither filtered nor ordered", what).
+			Do("leave filter and orderBy out; they come by name")
 	}
 	return nil
 }
@@ -91,8 +92,13 @@ func FullName(tenant, field, v string) string {
 	return v
 }
 
-// Listed returns one page of a list that is short enough to load completely.
-func Listed[S, T any](ctx context.Context, s *API, l List, all []S, err error, each func(S) T, name func(S) string) (*PageOutput[T], error) {
+// Listed returns one page of a list that is short enough to load completely. In a Filtered operation, name must return
+// full names, and the page holds only what the caller may see.
+func Listed[S, T any](ctx context.Context, s *API, l List, all []S, err error, each func(S) T,
+	name func(S) string) (*PageOutput[T], error) {
+	if q := RequestOf(ctx); err == nil && q.partial {
+		all, err = Visible(ctx, q.permission, all, name)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -1,9 +1,9 @@
 // Package rest is a controller's REST layer. It decodes, authenticates and authorises a request, calls a domain
 // package, and encodes the response.
 //
-// It owns no state and makes no decisions about certificates, clusters or controllers. It refuses requests without an
-// administrator's client certificate, except for liveness, readiness and version. It also refuses oversized requests,
-// excessive request rates and unknown parameters, so that a misspelt filter cannot return everything.
+// It owns no state and makes no decisions about certificates, clusters or controllers. It denies by default: every
+// route names a declared permission, or says that it is Public. It also refuses oversized requests, excessive request
+// rates and unknown parameters, so that a misspelt filter cannot return everything.
 //
 // Every error is a problem document (RFC 9457) that says what to do next. A resource looks the same in every list,
 // response and event. The OpenAPI document is generated from the handlers.
@@ -24,7 +24,10 @@ import (
 	"github.com/go-chi/chi/v5"
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest/apidoc"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
@@ -38,24 +41,21 @@ type Quorum interface {
 	Age() time.Duration
 }
 
-// State is what watches, idempotent retries and the audit list need. *state.Store implements it.
+// State is what watches and idempotent retries need. *state.Store implements it.
 type State interface {
 	Applied() uint64
 	WaitApplied(ctx context.Context, index uint64) error
 	Watch(names ...string) *state.Watch
 	Changes(ctx context.Context, prefix string, since uint64, limit int) (changes []state.Change, oldest uint64, err error)
 	KeptAt(ctx context.Context, id, kind string, request []byte) (time.Time, error)
-	Audit(ctx context.Context, f state.AuditFilter, p state.AuditPage) (entries []state.AuditEntry, next string, err error)
 }
 
-// Guardian authenticates and authorises callers.
+// Guardian knows the holders of client certificates.
 type Guardian interface {
 	// Authenticate identifies the user of a client certificate whose chain is already verified.
-	Authenticate(ctx context.Context, leaf *x509.Certificate, id identity.ID) (Caller, error)
-	// Allowed returns an error unless the actor's role has the permission on the named resource or collection.
-	Allowed(ctx context.Context, actor, permission, name string) error
+	Authenticate(ctx context.Context, leaf *x509.Certificate, id identity.ID) (*Principal, error)
 	// RenewalDue reports whether the caller should renew its client certificate.
-	RenewalDue(ctx context.Context, who Caller) bool
+	RenewalDue(ctx context.Context, who *Principal) bool
 }
 
 // Deps holds the dependencies of the API. They are required unless noted otherwise.
@@ -68,10 +68,14 @@ type Deps struct {
 	Quorum Quorum
 	State  State
 	Clock  clockwork.Clock
+	// Events records denied and refused requests. It may be nil.
+	Events *events.Recorder
 	// JudgeClock returns an error if the local clock is known to be wrong. It may be nil.
 	JudgeClock func() error
 	Logger     *slog.Logger
 	Limits     Limits
+	// Tracer is nil if tracing is off.
+	Tracer *tracing.Tracer
 }
 
 // Limits restricts requests. Zero fields take their values from DefaultLimits.
@@ -125,14 +129,33 @@ type API struct {
 	renewing *identity.Remembering
 	callers  *callers
 	room     room
+	public   http.ServeMux
 	// kinds holds, for each watchable collection, a function that reads one resource.
-	kinds map[string]func(ctx context.Context, name string) (any, error)
+	kinds   map[string]func(ctx context.Context, name string) (any, error)
+	inReach map[string]func(ctx context.Context, reach Reach, name string) bool
+	// catalogue holds the declared permissions. required maps a permission to an operation that needs it, and listedWith
+	// a collectionPattern to the permission of its list.
+	catalogue            Permissions
+	required, listedWith map[string]string
+	authenticators       []Authenticator
+	// Authorizer is set by the access feature. Without one, every operation that needs a permission fails.
+	Authorizer Authorizer
+	// eventTypes holds the declared types of audit events.
+	eventTypes []events.Type
 	// Exists returns an error if the tenant or one of the clusters does not exist. If nil, nothing is checked.
 	Exists func(ctx context.Context, tenant string, clusters []string) error
+
+	// RequirePlan refuses grave operations without the hash of their plan.
+	RequirePlan  bool
+	dangers      map[string]Danger
+	interceptors []Interceptor
 }
 
 // Routes registers the routes of one feature.
 type Routes func(*API)
+
+// HandlePublic serves a path outside /v1/ without authentication. The pattern is that of http.ServeMux.
+func (s *API) HandlePublic(pattern string, h http.Handler) { s.public.Handle(pattern, h) }
 
 // New makes the handler of the API port. Serve it with TLSConfig.
 func New(d Deps, features ...Routes) http.Handler {
@@ -143,7 +166,8 @@ func New(d Deps, features ...Routes) http.Handler {
 // OpenAPI returns the OpenAPI 3.1 document of the routes as YAML. It calls no handler.
 func OpenAPI(features ...Routes) ([]byte, error) {
 	_, api := build(Deps{Clock: clockwork.NewRealClock(), Logger: slog.New(slog.DiscardHandler)}, features)
-	return api.OpenAPI().YAML()
+	doc, err := apidoc.Complete(api.OpenAPI())
+	return doc.YAML, err
 }
 
 func build(d Deps, features []Routes) (http.Handler, huma.API) {
@@ -154,10 +178,15 @@ func build(d Deps, features []Routes) (http.Handler, huma.API) {
 		d.Logger = slog.New(slog.DiscardHandler)
 	}
 	d.Limits = d.Limits.fill()
-	s := &API{Deps: d, kinds: map[string]func(context.Context, string) (any, error){}, callers: newCallers(d.Limits, d.Clock), room: room{free: roomPerCore * runtime.GOMAXPROCS(0)}}
-	s.verifier = &identity.Remembering{Verifier: identity.Verifier{Roots: d.Roots, TrustDomain: d.TrustDomain, Kinds: []identity.Kind{identity.Admin}, Now: d.Clock.Now}}
+	s := &API{Deps: d, kinds: map[string]func(context.Context, string) (any, error){}, callers: newCallers(d.Limits, d.Clock),
+		room: room{free: roomPerCore * runtime.GOMAXPROCS(0)}}
+	s.verifier = &identity.Remembering{Verifier: identity.Verifier{Roots: d.Roots, TrustDomain: d.TrustDomain,
+		Kinds: []identity.Kind{identity.Admin}, Now: d.Clock.Now}}
+	s.catalogue, s.required, s.listedWith = Permissions{}, map[string]string{}, map[string]string{}
+	s.inReach = map[string]func(context.Context, Reach, string) bool{}
 	s.renewing = s.verifierOfRenewals()
 	r := chi.NewRouter()
+	r.Use(openExchange)
 	r.Use(s.begin, s.recoverPanic, s.bound, s.enter)
 	r.NotFound(s.notFound)
 	r.MethodNotAllowed(s.methodNotAllowed)
@@ -166,7 +195,9 @@ func build(d Deps, features []Routes) (http.Handler, huma.API) {
 	for _, add := range features {
 		add(s)
 	}
-	r.Get("/docs", s.docs)
+	s.serveSocket(r)
+	s.checkDeclared()
+	s.serveDocument(r)
 	return r, s.api
 }
 
@@ -181,7 +212,8 @@ func apiConfig() huma.Config {
 	c.SchemasPath = ""
 	c.CreateHooks = nil // no $schema links in responses, so a resource looks the same everywhere
 	c.RejectUnknownQueryParameters = true
-	c.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"administrator": {Type: "mutualTLS", Description: "client certificate made by `csm-controller admin add NAME`"}}
+	c.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"administrator": {Type: "mutualTLS",
+		Description: "client certificate made by `csm-controller admin add NAME`"}}
 	return c
 }
 

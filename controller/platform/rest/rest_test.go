@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -98,7 +99,8 @@ func TestWithoutACertificateOnlyHealthAndVersionAnswer(t *testing.T) {
 	for _, path := range []string{"/livez", "/readyz", "/readyz?verbose", "/v1/version", "/v1/openapi.json", "/docs"} {
 		c.ok(200, c.get(path))
 	}
-	for _, path := range []string{"/v1/whoami", "/v1/tenants/default/certificates", "/v1/system", "/v1/events?watch=true", "/v1/tenants/default/clusters?watch=true"} {
+	for _, path := range []string{"/v1/whoami", "/v1/tenants/default/certificates", "/v1/system", "/v1/events?watch=true",
+		"/v1/tenants/default/clusters?watch=true"} {
 		a := c.refused(401, "no-certificate", c.get(path))
 		if !strings.Contains(a.text("remedy"), "csm-controller admin add") {
 			t.Errorf("%s: %s", path, a.body)
@@ -149,11 +151,13 @@ func TestAnErrorIsAProblemThatSaysWhatToDo(t *testing.T) {
 	w := resttest.New(t, nil)
 	c := as(t, w, &w.Ada)
 	a := c.refused(404, "no-cluster", c.do("GET", "/v1/tenants/default/clusters/nothing", "", rest.HeaderCorrelationID, "ticket-4711"))
-	if a.header.Get("Content-Type") != "application/problem+json" || a.text("type") != "urn:csm:problem:no-cluster" || a.object["status"] != 404.0 ||
+	if a.header.Get("Content-Type") != "application/problem+json" || a.text("type") != "urn:csm:problem:no-cluster" ||
+		a.object["status"] != 404.0 ||
 		a.text("title") != "Not Found" || a.text("remedy") == "" || a.text("instance") != "/v1/tenants/default/clusters/nothing" {
 		t.Errorf("%s %s", a.header, a.body)
 	}
-	if id := a.header.Get(rest.HeaderRequestID); id == "" || a.text("requestId") != id || a.header.Get(rest.HeaderCorrelationID) != "ticket-4711" {
+	if id := a.header.Get(rest.HeaderRequestID); id == "" || a.text("requestId") != id ||
+		a.header.Get(rest.HeaderCorrelationID) != "ticket-4711" {
 		t.Errorf("ids: %v %s", a.header, a.body)
 	}
 	for _, h := range []string{"Content-Security-Policy", "X-Content-Type-Options", "Strict-Transport-Security", "X-Frame-Options"} {
@@ -173,14 +177,16 @@ func TestAnErrorIsAProblemThatSaysWhatToDo(t *testing.T) {
 	if c.refused(405, "method-not-allowed", wrong); wrong.header.Get("Allow") != "GET" {
 		t.Errorf("Allow: %q", wrong.header.Get("Allow"))
 	}
-	c.refused(413, "too-large", c.do("POST", "/v1/tenants/default/certificates:issue", `{"csr":"`+strings.Repeat("A", 1<<20)+`","authority":"internal"}`))
+	c.refused(413, "too-large",
+		c.do("POST", "/v1/tenants/default/certificates:issue", `{"csr":"`+strings.Repeat("A", 1<<20)+`","authority":"internal"}`))
 	c.refused(413, "too-large", c.get("/v1/tenants/default/certificates?filter="+strings.Repeat("a", 9<<10)))
 }
 
 func TestARequestWithRubbishIsRefusedAndNotRepeatedBack(t *testing.T) {
 	w := resttest.New(t, nil)
 	c := as(t, w, &w.Ada)
-	for _, csr := range []string{"hunter2-secret", "-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----", strings.Repeat("QUJD", 4000)} {
+	for _, csr := range []string{"hunter2-secret", "-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----",
+		strings.Repeat("QUJD", 4000)} {
 		b, _ := json.Marshal(map[string]string{"csr": csr, "authority": "internal"})
 		a := c.do("POST", "/v1/tenants/default/certificates:issue", string(b))
 		if a.status != 400 || strings.Contains(string(a.body), "hunter2") || a.text("remedy") == "" {
@@ -263,17 +269,21 @@ func TestACertificateIsIssuedFoundAndRevoked(t *testing.T) {
 	}
 	got := c.ok(201, c.do("POST", "/v1/tenants/default/certificates:issue", string(body)))
 	name := got.text("name")
-	if strings.Count(got.text("chain"), "BEGIN CERTIFICATE") != 2 || got.text("state") != "active" || got.header.Get("ETag") != got.text("etag") {
+	if strings.Count(got.text("chain"), "BEGIN CERTIFICATE") != 2 || got.text("state") != "active" ||
+		got.header.Get("ETag") != got.text("etag") {
 		t.Fatalf("%s", got.body)
 	}
-	for path, n := range map[string]int{"certificates:search?query=app.exam": 1, "certificates:search?query=other": 0, "certificates?filter=dns:app.exam+AND+state%3Dactive": 1,
-		"certificates?filter=notAfter%3C31d+AND+template%3Dapplication": 1, "certificates?filter=notAfter%3C29d+AND+template%3Dapplication": 0, "certificates?filter=serial%3D" + got.text("serial"): 1} {
+	for path, n := range map[string]int{"certificates:search?query=app.exam": 1, "certificates:search?query=other": 0,
+		"certificates?filter=dns:app.exam+AND+state%3Dactive":           1,
+		"certificates?filter=notAfter%3C31d+AND+template%3Dapplication": 1,
+		"certificates?filter=notAfter%3C29d+AND+template%3Dapplication": 0, "certificates?filter=serial%3D" + got.text("serial"): 1} {
 		if l := c.ok(200, c.get("/v1/tenants/default/"+path)).items(); len(l) != n {
 			t.Errorf("%s: %d", path, len(l))
 		}
 	}
 	one := c.ok(200, c.get("/v1/"+name))
-	if !strings.HasPrefix(one.text("pem"), "-----BEGIN CERTIFICATE") || one.text("actor") != identity.AdminID(resttest.TrustDomain, "ada").String() {
+	if !strings.HasPrefix(one.text("pem"), "-----BEGIN CERTIFICATE") ||
+		one.text("actor") != identity.AdminID(resttest.TrustDomain, "ada").String() {
 		t.Fatalf("%s", one.body)
 	}
 	renewal := func(of string) answer {
@@ -314,7 +324,8 @@ func TestTheSameIdempotencyKeyIsTheSameRequest(t *testing.T) {
 		t.Fatal("made twice")
 	}
 	c.refused(409, "cluster-exists", c.do("POST", "/v1/tenants/default/clusters", create, "Idempotency-Key", "c2"))
-	c.refused(409, "idempotency-key-used", c.do("POST", "/v1/tenants/default/clusters", `{"id":"other","authority":"internal"}`, "Idempotency-Key", "c1"))
+	c.refused(409, "idempotency-key-used",
+		c.do("POST", "/v1/tenants/default/clusters", `{"id":"other","authority":"internal"}`, "Idempotency-Key", "c1"))
 
 	token := `{"node":"n1","dns":["n1.example"]}`
 	c.ok(201, c.do("POST", "/v1/tenants/default/clusters/prod/joinTokens", token, "Idempotency-Key", "t1"))
@@ -348,7 +359,8 @@ func TestPagesShowEachThingOnce(t *testing.T) {
 	if first.text("nextPageToken") == "" {
 		t.Fatalf("%s", first.body)
 	}
-	c.refused(400, "bad-page-token", c.get("/v1/tenants/default/certificates?pageSize=1&filter=state%3Dactive&pageToken="+first.text("nextPageToken")))
+	c.refused(400, "bad-page-token",
+		c.get("/v1/tenants/default/certificates?pageSize=1&filter=state%3Dactive&pageToken="+first.text("nextPageToken")))
 	c.refused(400, "bad-page-token", c.get("/v1/tenants/default/certificates?pageToken=rubbish"))
 }
 
@@ -371,7 +383,8 @@ func TestCallersAreSlowedDownEachForHimself(t *testing.T) {
 func TestAuditEntriesCarryReasonAndCorrelation(t *testing.T) {
 	w := resttest.New(t, nil)
 	c := as(t, w, &w.Ada)
-	c.ok(201, c.do("POST", "/v1/tenants/default/clusters", `{"id":"prod","authority":"internal"}`, rest.HeaderCorrelationID, "ticket-1", rest.HeaderReason, "new ring"))
+	c.ok(201, c.do("POST", "/v1/tenants/default/clusters", `{"id":"prod","authority":"internal"}`, rest.HeaderCorrelationID,
+		"ticket-1", rest.HeaderReason, "new ring"))
 	a := c.ok(200, c.get("/v1/system/auditEntries?pageSize=1"))
 	e := a.items()[0].(map[string]any)
 	if e["correlationId"] != "ticket-1" || e["reason"] != "new ring" || e["command"] != "csm.cluster.v1.CreateCluster" {
@@ -414,7 +427,8 @@ func TestNodesClustersAuthoritiesAndControllersCanBeWorkedWith(t *testing.T) {
 	if is := c.ok(200, c.get("/v1/tenants/default/authorities/second/issuers")).items(); len(is) != 3 {
 		t.Fatalf("%d issuers", len(is))
 	}
-	if chain := c.ok(200, c.get("/v1/tenants/default/authorities/second:chain?region=us")); strings.Count(string(chain.body), "BEGIN CERTIFICATE") != 2 {
+	if chain := c.ok(200, c.get("/v1/tenants/default/authorities/second:chain?region=us")); strings.Count(string(chain.body),
+		"BEGIN CERTIFICATE") != 2 {
 		t.Fatalf("%s", chain.body)
 	}
 	if l := c.ok(200, c.get("/v1/system/authorities")).items(); len(l) != 1 {
@@ -422,8 +436,10 @@ func TestNodesClustersAuthoritiesAndControllersCanBeWorkedWith(t *testing.T) {
 	}
 
 	w.Quorum.Pending("csm4", strings.Repeat("ab", 32))
-	c.refused(403, "wrong-fingerprint", c.do("POST", "/v1/system/controllers/csm4:approve", `{"fingerprint":"`+strings.Repeat("00", 32)+`"}`))
-	if a := c.ok(200, c.do("POST", "/v1/system/controllers/csm4:approve", `{"fingerprint":"`+strings.Repeat("ab", 32)+`"}`)); a.text("state") != "approved" {
+	c.refused(403, "wrong-fingerprint",
+		c.do("POST", "/v1/system/controllers/csm4:approve", `{"fingerprint":"`+strings.Repeat("00", 32)+`"}`))
+	if a := c.ok(200, c.do("POST", "/v1/system/controllers/csm4:approve",
+		`{"fingerprint":"`+strings.Repeat("ab", 32)+`"}`)); a.text("state") != "approved" {
 		t.Fatalf("%s", a.body)
 	}
 	c.ok(204, c.do("POST", "/v1/system/controllers/csm4:remove", `{"reason":"gone"}`))
@@ -598,11 +614,19 @@ func TestWatchesAreBoundedForEachCaller(t *testing.T) {
 	c.refused(429, "too-many-watches", c.get("/v1/events?watch=true"))
 }
 
-func TestTheDocumentationPageLoadsNothingFromElsewhere(t *testing.T) {
-	w := resttest.New(t, nil)
-	a := as(t, w, nil).get("/docs")
-	page := string(a.body)
-	if strings.Contains(page, "<script") || strings.Contains(page, "http://") || strings.Contains(page, "https://") || !strings.Contains(page, "/v1/tenants/{tenant}/certificates:issue") {
-		t.Fatal(page)
+func TestTheAPIBrowserLoadsNothingFromElsewhere(t *testing.T) {
+	c := as(t, resttest.New(t, nil), nil)
+	page := c.get("/docs")
+	if policy := page.header.Get("Content-Security-Policy"); !strings.Contains(policy, "default-src 'none'; script-src 'self';") {
+		t.Errorf("the policy is %q", policy)
+	}
+	files := regexp.MustCompile(`(?:src|href)="([^"]+\.(?:js|css))"`).FindAllSubmatch(page.body, -1)
+	if len(files) != 3 {
+		t.Fatalf("the page loads %d files:\n%s", len(files), page.body)
+	}
+	for _, f := range files {
+		if a := c.get(string(f[1])); a.status != http.StatusOK || !strings.Contains(strings.ToLower(string(a.body)), "swagger") {
+			t.Errorf("%s: status %d", f[1], a.status)
+		}
 	}
 }

@@ -86,7 +86,8 @@ func (r *room) enter(ctx context.Context, again bool) (leave func(), err error) 
 	default:
 		w.in.Remove(w.place)
 	}
-	return nil, fault.New(fault.Unavailable, "crowded", "so many requests wait here that this one was not read").Do("ask again later, or another controller").
+	return nil, fault.New(fault.Unavailable, "crowded", "so many requests wait here that this one was not read").
+		Do("ask again later, or another controller").
 		After(crowdedFor + rand.N(crowdedSpread))
 }
 

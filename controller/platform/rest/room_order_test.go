@@ -25,7 +25,8 @@ func TestACrowdIsNotSentAwayAtOnce(t *testing.T) {
 		for range crowd {
 			go func() {
 				_, err := r.enter(t.Context(), false)
-				if f := fault.From(err); f == nil || f.Reason != "crowded" || f.RetryAfter < crowdedFor || f.RetryAfter > crowdedFor+crowdedSpread {
+				if f := fault.From(err); f == nil || f.Reason != "crowded" || f.RetryAfter < crowdedFor ||
+					f.RetryAfter > crowdedFor+crowdedSpread {
 					t.Errorf("%v", err)
 				}
 				gone <- time.Since(began)

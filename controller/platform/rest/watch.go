@@ -18,7 +18,7 @@ import (
 
 // Event is one message of a watch.
 type Event struct {
-	Type     string `json:"type" enum:"ADDED,MODIFIED,DELETED,BOOKMARK,ERROR" doc:"BOOKMARK says that all up to revision was told"`
+	Type     string `json:"type" enum:"ADDED,MODIFIED,DELETED,BOOKMARK,ERROR" doc:"BOOKMARK says that all changes up to revision were sent"`
 	Revision uint64 `json:"revision" doc:"raft index; begin again after it"`
 	Object   any    `json:"object,omitempty" doc:"the resource as a read gives it now; only its name when it is gone"`
 }
@@ -40,7 +40,8 @@ func (s *API) Watchable(op huma.Operation) huma.Operation {
 			writeProblem(w, r, err)
 		}
 	})
-	op.Description = strings.TrimSpace(op.Description + "\n\nWith watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all up to a revision was told, 410 that `since` is too old and the list must be read again.")
+	op.Description = strings.TrimSpace(op.Description +
+		"\n\nWith watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.")
 	op.Responses = map[string]*huma.Response{"200": {Description: "a page, or with watch=true a stream of events",
 		Content: map[string]*huma.MediaType{"application/json": {}, "text/event-stream": {Schema: &huma.Schema{Type: "string"}}}}} // huma adds the page's schema
 	op.Errors = []int{http.StatusGone}
@@ -101,19 +102,25 @@ func (s *API) watch(w http.ResponseWriter, r *http.Request) error {
 	} else if since < oldest {
 		return gone(since, oldest)
 	}
-	st := &stream{API: s, w: w, flush: http.NewResponseController(w), collection: collection, since: since}
-	st.begin()
+	st := &stream{API: s, eventSink: serverSent{w, http.NewResponseController(w)}, collection: collection, since: since}
+	if sub, ok := ctx.Value(subscriptionKey{}).(*subscription); ok {
+		st.eventSink = sub
+	}
+	st.access = s.watchAccessOf(r)
+	defer st.access.changed.Close()
+	st.open(since)
 	tick := s.Clock.NewTicker(s.Limits.Bookmark)
 	defer tick.Stop()
 	for {
 		if err := st.send(ctx); err != nil {
-			st.end(err)
+			_ = st.event(errorEvent(st.since, err)) // the client may already be gone
 			return nil
 		}
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-wake.C():
+		case <-st.access.changed.C():
 		case <-tick.Chan():
 			if err := st.event(Event{Type: "BOOKMARK", Revision: st.since}); err != nil {
 				return nil
@@ -123,32 +130,37 @@ func (s *API) watch(w http.ResponseWriter, r *http.Request) error {
 }
 
 func gone(since, oldest uint64) error {
-	return fault.New(fault.Stale, "gone", "changes up to revision %d are forgotten, %d was asked for", oldest, since).
+	return fault.New(fault.Stale, "gone", "the watch has fallen behind: changes are kept after revision %d, and it is at %d",
+		oldest, since).
 		Do("list again, and watch from the revision of that list")
 }
 
+func errTooManyWatches(open int) error {
+	return fault.New(fault.Exhausted, "too-many-watches", "%d watches are open already", open).
+		Do("close some, or watch a collection above them")
+}
+
+// stream is one open watch. since is the revision up to which it has sent all changes.
 type stream struct {
 	*API
-	w          http.ResponseWriter
-	flush      *http.ResponseController
+	eventSink
+	access     *watchAccess
 	collection string
 	since      uint64
 }
 
-func (st *stream) begin() {
-	h := st.w.Header()
-	h.Set("Content-Type", "text/event-stream")
-	h.Set("X-Accel-Buffering", "no")
-	_ = st.flush.SetWriteDeadline(time.Time{})
-	_ = st.flush.SetReadDeadline(time.Time{}) // HTTP/1.1: a server's ReadTimeout would end the stream
-	st.w.WriteHeader(http.StatusOK)
-	_ = st.flush.Flush()
+// eventSink carries the events of a watch to its client.
+type eventSink interface {
+	open(since uint64)
+	event(Event) error
+	// namesOnly reports whether the client wants only the names of changed resources.
+	namesOnly() bool
 }
 
 // send streams all changes up to now. It rechecks the caller's permission for each batch, so revoking an administrator
 // ends their watch.
 func (st *stream) send(ctx context.Context) error {
-	limit, told := maxChanges, false
+	limit, sent := maxChanges, false
 	for {
 		upTo := st.State.Applied()
 		changes, oldest, err := st.State.Changes(ctx, prefixOf(st.collection), st.since, limit)
@@ -170,13 +182,13 @@ func (st *stream) send(ctx context.Context) error {
 			}
 		}
 		for _, c := range changes {
-			if c.Verb == state.Signalled || !member(st.collection, c.Resource) || st.Guard.Allowed(ctx, Actor(ctx), "event:watch", c.Resource) != nil {
+			if c.Verb == state.Signalled || !member(st.collection, c.Resource) || !st.access.shows(ctx, c.Resource) {
 				continue
 			}
 			if err := st.change(ctx, c); err != nil {
 				return err
 			}
-			told = true
+			sent = true
 		}
 		if !whole {
 			st.since = changes[len(changes)-1].Revision
@@ -186,7 +198,7 @@ func (st *stream) send(ctx context.Context) error {
 		if n := len(changes); n > 0 {
 			st.since = max(st.since, changes[n-1].Revision)
 		}
-		if told {
+		if sent {
 			return st.event(Event{Type: "BOOKMARK", Revision: st.since})
 		}
 		return nil
@@ -202,7 +214,7 @@ func (st *stream) allowed(ctx context.Context, upTo uint64, changes []state.Chan
 	if err := st.State.WaitApplied(ctx, upTo); err != nil {
 		return err
 	}
-	return st.Guard.Allowed(ctx, Actor(ctx), "event:watch", st.collection)
+	return st.access.check(ctx)
 }
 
 func withoutLast(changes []state.Change) []state.Change {
@@ -216,7 +228,7 @@ func withoutLast(changes []state.Change) []state.Change {
 
 func (st *stream) change(ctx context.Context, c state.Change) error {
 	e := Event{Type: string(c.Verb), Revision: c.Revision, Object: Named{c.Resource}}
-	if c.Verb != state.Deleted {
+	if c.Verb != state.Deleted && !st.namesOnly() {
 		o, err := st.object(ctx, c.Resource)
 		if err != nil && !fault.Is(err, fault.NotFound) {
 			return err
@@ -240,21 +252,42 @@ func (s *API) object(ctx context.Context, name string) (any, error) {
 	return Named{name}, nil
 }
 
-func (st *stream) event(e Event) error {
+// writeTimeout is how long a client may stop reading before its connection is closed.
+const writeTimeout = time.Minute
+
+// serverSent is the eventSink of a watch over server-sent events.
+type serverSent struct {
+	w     http.ResponseWriter
+	flush *http.ResponseController
+}
+
+func (s serverSent) open(uint64) {
+	h := s.w.Header()
+	h.Set("Content-Type", "text/event-stream")
+	h.Set("X-Accel-Buffering", "no")
+	_ = s.flush.SetWriteDeadline(time.Time{})
+	_ = s.flush.SetReadDeadline(time.Time{}) // HTTP/1.1: a server's ReadTimeout would end the stream
+	s.w.WriteHeader(http.StatusOK)
+	_ = s.flush.Flush()
+}
+
+func (serverSent) namesOnly() bool { return false }
+
+func (s serverSent) event(e Event) error {
 	b, err := json.Marshal(e)
 	if err != nil {
 		return err
 	}
-	_ = st.flush.SetWriteDeadline(time.Now().Add(time.Minute)) // drop a client that stops reading
-	if _, err := fmt.Fprintf(st.w, "id: %d\nevent: %s\ndata: %s\n\n", e.Revision, e.Type, b); err != nil {
+	_ = s.flush.SetWriteDeadline(time.Now().Add(writeTimeout))
+	if _, err := fmt.Fprintf(s.w, "id: %d\nevent: %s\ndata: %s\n\n", e.Revision, e.Type, b); err != nil {
 		return err
 	}
-	return st.flush.Flush()
+	return s.flush.Flush()
 }
 
-// end sends the error that ends the stream. The client may already be gone.
-func (st *stream) end(err error) {
-	_ = st.event(Event{Type: "ERROR", Revision: st.since, Object: problemOf(context.Background(), err)})
+// errorEvent returns the event that ends a watch.
+func errorEvent(revision uint64, err error) Event {
+	return Event{Type: "ERROR", Revision: revision, Object: problemOf(context.Background(), err)}
 }
 
 // collectionOf is the last but one segment of a name.

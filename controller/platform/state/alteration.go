@@ -55,13 +55,21 @@ func (a *Apply) InForce(number int) bool { return a.force.has(number) }
 // InForce reports whether a migration or alteration is in force in the state that readers see.
 func (s *Store) InForce(number int) bool { return s.inForce.Load().has(number) }
 
+// InForce reports whether a migration or alteration is in force in the state that q reads. Use it in logic that Apply
+// and readers share. While releases are mixed, every controller follows the rules of the oldest.
+func InForce(ctx context.Context, q Querier, number int) (bool, error) {
+	in, err := readForce(ctx, q)
+	return in.has(number), err
+}
+
 // Known returns the sorted numbers of all migrations and alterations in this binary.
 func (s *Store) Known() []int { return s.schema.numbers() }
 
 // Pending returns, in order, the Known numbers that still need a ChangeSchema command.
 func (s *Store) Pending(ctx context.Context) (pending []int, err error) {
 	err = s.View(ctx, func(ctx context.Context, q Querier) error {
-		done, err := readNumbers(ctx, q, "SELECT number FROM migrations WHERE number NOT IN (SELECT number FROM schema_rebuild) ORDER BY number")
+		done, err := readNumbers(ctx, q,
+			"SELECT number FROM migrations WHERE number NOT IN (SELECT number FROM schema_rebuild) ORDER BY number")
 		pending = slices.DeleteFunc(s.Known(), func(n int) bool { return n == Finalizing || slices.Contains(done, n) })
 		return err
 	})
@@ -85,7 +93,8 @@ func (s *Store) knows(command []byte) bool {
 
 // readForce returns the numbers in force. An alteration that rebuilds a table counts only after all rows are copied.
 func readForce(ctx context.Context, q Querier) (force, error) {
-	return readNumbers(ctx, q, "SELECT number FROM migrations WHERE number NOT IN (SELECT number FROM schema_rebuild WHERE phase = '"+copying+"') ORDER BY number")
+	return readNumbers(ctx, q,
+		"SELECT number FROM migrations WHERE number NOT IN (SELECT number FROM schema_rebuild WHERE phase = '"+copying+"') ORDER BY number")
 }
 
 // unsound marks an error as local to this machine, regardless of its SQLite code. The leader has already tested the
@@ -101,7 +110,8 @@ func (s *Store) changeSchema(a *Apply, c *clusterv1.ChangeSchema) (*clusterv1.Sc
 	if err == nil || errors.As(err, new(*fault.Error)) {
 		return reply, err
 	}
-	return nil, unsound{fault.Wrap(err, fault.Internal, "schema-change-failed", "change %d of the schema failed on this controller", number).
+	return nil, unsound{fault.Wrap(err, fault.Internal, "schema-change-failed",
+		"change %d of the schema failed on this controller", number).
 		Do("if the other controllers work, move the folder `state` away and start this one again: it gets the state from them")}
 }
 
@@ -121,7 +131,8 @@ func (s *Store) advance(a *Apply, number, rows int) (*clusterv1.SchemaChanged, e
 	alteration := s.schema.alteration(number)
 	switch {
 	case r != nil && r.number != number:
-		return nil, fault.New(fault.Conflict, "schema-busy", "change %d of the schema is still under way", r.number).Do("wait until it is done")
+		return nil, fault.New(fault.Conflict, "schema-busy", "change %d of the schema is still under way", r.number).
+			Do("wait until it is done")
 	case r != nil:
 		return r.advance(a, rows)
 	case a.force.has(number):
@@ -160,7 +171,8 @@ func (s *Store) TrySchema(number int) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, b.exec("ROLLBACK")) }()
-	if _, err := s.changeSchema(b.apply(s.head.applied+1, &clusterv1.Envelope{}), &clusterv1.ChangeSchema{Number: uint32(number), Rows: 1}); err != nil {
+	if _, err := s.changeSchema(b.apply(s.head.applied+1, &clusterv1.Envelope{}),
+		&clusterv1.ChangeSchema{Number: uint32(number), Rows: 1}); err != nil {
 		return fmt.Errorf("try schema %d: %w", number, err)
 	}
 	return nil

@@ -26,8 +26,9 @@ const (
 
 func crates(alterations ...state.Alteration) state.Module {
 	return state.Module{
-		Name:        "crates",
-		Migrations:  []state.Migration{{Number: 9300, SQL: `CREATE TABLE crates (owner TEXT NOT NULL, label TEXT NOT NULL UNIQUE, size INTEGER NOT NULL, PRIMARY KEY (owner, label)) STRICT`}},
+		Name: "crates",
+		Migrations: []state.Migration{{Number: 9300,
+			SQL: `CREATE TABLE crates (owner TEXT NOT NULL, label TEXT NOT NULL UNIQUE, size INTEGER NOT NULL, PRIMARY KEY (owner, label)) STRICT`}},
 		Alterations: alterations,
 		Commands: func(r *state.Registry) {
 			state.Handle(r, func(a *state.Apply, c *wrapperspb.StringValue) (*clusterv1.Empty, error) {
@@ -40,7 +41,8 @@ func crates(alterations ...state.Alteration) state.Module {
 
 var nextRelease = []state.Alteration{
 	{Number: colour, SQL: `ALTER TABLE crates ADD COLUMN colour TEXT NOT NULL DEFAULT 'grey'`},
-	{Number: relabel, Rebuild: "crates", SQL: `CREATE TABLE crates_next (owner TEXT NOT NULL, label TEXT NOT NULL, size INTEGER NOT NULL, colour TEXT NOT NULL DEFAULT 'grey',
+	{Number: relabel, Rebuild: "crates",
+		SQL: `CREATE TABLE crates_next (owner TEXT NOT NULL, label TEXT NOT NULL, size INTEGER NOT NULL, colour TEXT NOT NULL DEFAULT 'grey',
 		PRIMARY KEY (owner, label)) STRICT; CREATE INDEX crates_label ON crates_next (label)`},
 }
 
@@ -202,7 +204,8 @@ func TestARebuildLosesNoWrite(t *testing.T) {
 				}
 			}
 		}
-		for _, q := range []string{"SELECT count(*) FROM crates", "SELECT coalesce(sum(size * unicode(label) * length(owner) + unicode(owner)), 0) FROM crates"} {
+		for _, q := range []string{"SELECT count(*) FROM crates",
+			"SELECT coalesce(sum(size * unicode(label) * length(owner) + unicode(owner)), 0) FROM crates"} {
 			if got, want := m.count(q), plain.count(q); got != want {
 				r.Fatalf("%s: %d, without a rebuild %d", q, got, want)
 			}
@@ -297,7 +300,8 @@ func TestAChangeThatFailsOnOneControllerStopsThatOne(t *testing.T) {
 }
 
 func TestARowThatBreaksTheNewRulesKeepsTheOldSchema(t *testing.T) {
-	stricter := state.Alteration{Number: relabel, Rebuild: "crates", SQL: `CREATE TABLE crates_next (owner TEXT NOT NULL UNIQUE, label TEXT NOT NULL, size INTEGER NOT NULL, PRIMARY KEY (owner, label)) STRICT`}
+	stricter := state.Alteration{Number: relabel, Rebuild: "crates",
+		SQL: `CREATE TABLE crates_next (owner TEXT NOT NULL UNIQUE, label TEXT NOT NULL, size INTEGER NOT NULL, PRIMARY KEY (owner, label)) STRICT`}
 	m, err := yard(t, t.TempDir(), stricter)
 	if err != nil {
 		t.Fatal(err)
@@ -348,11 +352,12 @@ func TestASnapshotOfTheOldSchemaIsRestoredIntoTheNewOneAndChangedAgain(t *testin
 
 func TestACommandOfALaterReleaseWaitsForItsMigration(t *testing.T) {
 	m, err := tryOpen(t, t.TempDir(), func(o *state.Options) {
-		o.Modules = append(o.Modules, state.Module{Name: "lids", Migrations: []state.Migration{{Number: 9100, SQL: lidTable}}, Commands: func(r *state.Registry) {
-			state.HandleSince(r, 9100, func(a *state.Apply, c *wrapperspb.DoubleValue) (*clusterv1.Empty, error) {
-				return &clusterv1.Empty{}, nil
-			})
-		}})
+		o.Modules = append(o.Modules,
+			state.Module{Name: "lids", Migrations: []state.Migration{{Number: 9100, SQL: lidTable}}, Commands: func(r *state.Registry) {
+				state.HandleSince(r, 9100, func(a *state.Apply, c *wrapperspb.DoubleValue) (*clusterv1.Empty, error) {
+					return &clusterv1.Empty{}, nil
+				})
+			}})
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -2,11 +2,10 @@ package state
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"runtime/debug"
-	"strings"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -94,7 +93,8 @@ func (s *Store) applySome(logs []*raft.Log, answers []any) (int, error) {
 }
 
 // replayed is the outcome of an entry that was applied before this process started. No caller waits for it.
-var replayed = &clusterv1.Outcome{Fault: EncodeFault(fault.New(fault.Unknown, "replayed", "the entry had been applied before").Do("ask again with the same id"))}
+var replayed = &clusterv1.Outcome{Fault: EncodeFault(fault.New(fault.Unknown, "replayed", "the entry had been applied before").
+	Do("ask again with the same id"))}
 
 // errUndo means that a command has written rows but was refused or is a repeat, and no savepoint exists to undo it.
 var errUndo = errors.New("a command must not stay that had written")
@@ -122,6 +122,8 @@ type batch struct {
 	head    head
 	touched map[string]struct{}
 	marker  bool
+	// feed holds the batch's lines for the change feed.
+	feed []byte
 	// careful gives each command a savepoint and first checks whether the command is a repeat.
 	careful bool
 }
@@ -153,6 +155,9 @@ func (b *batch) run(logs []*raft.Log, answers []any) (n int, err error) {
 		}
 	}
 	b.store.step()
+	if err := b.writeFeed(); err != nil {
+		return 0, fmt.Errorf("entry %d: %w", b.head.applied, err)
+	}
 	h := b.head
 	if err := b.exec("UPDATE meta SET applied = ?, applied_term = ?, clock = ?, commands = ?, changes_after = ? WHERE id = 1",
 		h.applied, h.term, h.clock, h.commands, h.changesAfter); err != nil {
@@ -194,7 +199,8 @@ func (b *batch) entry(l *raft.Log) (*clusterv1.Outcome, error) {
 		}
 	}
 	if late {
-		return b.refuse(l, e, fault.New(fault.Unavailable, "deadline-passed", "the command reached the log after its deadline; nothing was done").
+		return b.refuse(l, e, fault.New(fault.Unavailable, "deadline-passed",
+			"the command reached the log after its deadline; nothing was done").
 			Do("ask again; if it happens often, compare the controllers' clocks in `csm status`"))
 	}
 	return b.perform(l, e)
@@ -203,11 +209,12 @@ func (b *batch) entry(l *raft.Log) (*clusterv1.Outcome, error) {
 // refuse audits a command that never reached its handler. Its ID remains unused.
 func (b *batch) refuse(l *raft.Log, e *clusterv1.Envelope, f *fault.Error) (*clusterv1.Outcome, error) {
 	out := &clusterv1.Outcome{Fault: EncodeFault(f), Index: l.Index, Time: timestamppb.New(time.UnixMilli(b.head.clock))}
-	return out, b.conclude(l, e, nil, f)
+	return out, b.conclude(b.apply(l.Index, e), f)
 }
 
 func (b *batch) apply(index uint64, e *clusterv1.Envelope) *Apply {
-	return &Apply{Index: index, Now: time.UnixMilli(b.head.clock).UTC(), Envelope: e, ctx: context.Background(), q: b.w, memory: &b.store.memory, force: b.head.force}
+	return &Apply{Index: index, Now: time.UnixMilli(b.head.clock).UTC(), Envelope: e, ctx: context.Background(), q: b.w,
+		memory: &b.store.memory, force: b.head.force, head: &b.head, registry: &b.store.registry}
 }
 
 // perform runs the handler and records the outcome. If the handler refuses, its writes are rolled back.
@@ -220,7 +227,9 @@ func (b *batch) perform(l *raft.Log, e *clusterv1.Envelope) (*clusterv1.Outcome,
 		}
 	}
 	b.w.wrote = false
+	b.w.written.begin(b.trackedTables(e.Kind))
 	reply, err := b.handle(a, e)
+	b.w.written.end()
 	if n := b.w.settle(); n > 0 {
 		b.store.log.Error("internal error: a handler left rows open", "kind", e.Kind, "rows", n)
 	}
@@ -263,14 +272,16 @@ func (b *batch) perform(l *raft.Log, e *clusterv1.Envelope) (*clusterv1.Outcome,
 	if err := b.record(l, e, reply, refusal); err != nil {
 		return nil, err
 	}
-	if err := b.conclude(l, e, a.touched, refusal); err != nil {
+	if err := b.conclude(a, refusal); err != nil {
 		return nil, err
 	}
 	for _, c := range a.touched {
-		if b.touched == nil {
-			b.touched = map[string]struct{}{}
+		b.wake(c.Resource)
+	}
+	if slices.Contains(a.entering, AuditEvents) {
+		if err := b.beginEvents(); err != nil {
+			return nil, err
 		}
-		b.touched[c.Resource] = struct{}{}
 	}
 	b.head.force = b.head.force.with(a.entering)
 	b.marker = b.marker || (e.Kind == markerKind && refusal == nil)
@@ -305,38 +316,36 @@ func (b *batch) handle(a *Apply, e *clusterv1.Envelope) (reply []byte, err error
 		}
 	}()
 	m, err := b.store.registry.handlers[e.Kind](a, e.Command)
+	if err == nil {
+		err = b.store.registry.checkCreated(a)
+	}
 	if err != nil {
 		return nil, err
 	}
 	return encodeReply(m)
 }
 
-// conclude writes the audit entry, which Changes also reads, and prunes after every pruneEvery commands.
-func (b *batch) conclude(l *raft.Log, e *clusterv1.Envelope, touched []Change, refusal *fault.Error) error {
-	var text strings.Builder
-	for _, c := range touched {
-		if c.Verb == Signalled {
-			continue
-		}
-		if text.Len() > 0 {
-			text.WriteByte('\n')
-		}
-		text.WriteString(string(c.Verb) + " " + c.Resource)
+// wake has the watches of a resource woken after the commit.
+func (b *batch) wake(resource string) {
+	if b.touched == nil {
+		b.touched = map[string]struct{}{}
 	}
-	var code, reason, message string
-	if refusal != nil {
-		code, reason, message = refusal.Code.String(), clip(refusal.Reason), clip(refusal.Message)
+	b.touched[resource] = struct{}{}
+}
+
+// conclude audits a command and adds it to the change feed. It prunes after every pruneEvery commands.
+func (b *batch) conclude(a *Apply, refusal *fault.Error) error {
+	write := b.writeLegacyRow
+	if a.InForce(AuditEvents) {
+		write = b.writeEvents
+		b.feed = appendChanges(b.feed, a.touched)
 	}
-	sum := sha256.Sum256(e.Command)
-	if err := b.exec(`INSERT INTO audit (idx, time, actor, tenant, kind, id, correlation_id, reason, command_sha256, touched,
-		fault_code, fault_reason, fault_message) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
-		l.Index, b.head.clock, e.Actor, e.Tenant, e.Kind, e.Id, e.CorrelationId, e.Reason, sum[:], text.String(),
-		code, reason, message); err != nil {
+	if err := write(a, refusal); err != nil {
 		return err
 	}
 	b.head.commands++
 	if b.head.commands%pruneEvery == 0 {
-		return b.prune(l.Index)
+		return b.prune(a.Index)
 	}
 	return nil
 }
@@ -354,5 +363,5 @@ func (b *batch) prune(index uint64) error {
 	if index > keepChanges {
 		b.head.changesAfter = index - keepChanges
 	}
-	return nil
+	return b.pruneFeed()
 }

@@ -84,14 +84,11 @@ func TestARefusedCommandLeavesNothingButItsAuditEntry(t *testing.T) {
 		t.Error("a refused command woke a watch")
 	default:
 	}
-	entries, _, err := m.Audit(context.Background(), state.AuditFilter{Refused: true}, state.AuditPage{})
-	if err != nil || len(entries) != 2 {
-		t.Fatalf("audit %+v, %v", entries, err)
+	if n := m.count("SELECT count(*) FROM audit WHERE fault_code <> ''"); n != 2 {
+		t.Errorf("%d refusals in the audit log", n)
 	}
-	for _, e := range entries {
-		if strings.Contains(e.Fault.Message, "a plain error with a detail") {
-			t.Errorf("the text of an error of one version of one library is replicated: %q", e.Fault.Message)
-		}
+	if n := m.count("SELECT count(*) FROM audit WHERE instr(fault_message, 'a plain error with a detail')"); n != 0 {
+		t.Error("the text of an error of one version of one library is replicated")
 	}
 }
 
@@ -129,7 +126,8 @@ func TestEntriesThatAreNoCommandsOnlyMoveTheIndex(t *testing.T) {
 	a := m.entry(proposal(wrapperspb.String("a"), ""))
 	m.index = 9 // indexes have gaps: no-ops are not delivered
 	b := m.entry(proposal(wrapperspb.String("b"), ""))
-	out := m.ApplyBatch([]*raft.Log{{Index: 1, Term: 1, Type: raft.LogConfiguration}, at(a, 2), b, {Index: 11, Term: 3, Type: raft.LogConfiguration}})
+	out := m.ApplyBatch([]*raft.Log{{Index: 1, Term: 1, Type: raft.LogConfiguration}, at(a, 2), b,
+		{Index: 11, Term: 3, Type: raft.LogConfiguration}})
 	if len(out) != 4 || out[0] != nil || out[3] != nil {
 		t.Fatalf("answers %v", out)
 	}
@@ -230,7 +228,8 @@ func TestAFullDiskEndsTheProcessBeforeAnyAnswer(t *testing.T) {
 	block := bytes.Repeat([]byte{1}, 60<<10)
 	var acknowledged uint64
 	for range 10 {
-		out := m.ApplyBatch([]*raft.Log{m.entry(proposal(wrapperspb.String("with-"+string(rune('a'+m.index))), "")), m.entry(proposal(wrapperspb.Bytes(block), ""))})
+		out := m.ApplyBatch([]*raft.Log{m.entry(proposal(wrapperspb.String("with-"+string(rune('a'+m.index))), "")),
+			m.entry(proposal(wrapperspb.Bytes(block), ""))})
 		if m.fatal != nil {
 			for _, o := range out {
 				if _, err := decide(o); !fault.Is(err, fault.Unknown) {

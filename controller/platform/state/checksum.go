@@ -109,7 +109,8 @@ func (s *Store) Checksum(ctx context.Context, markerIndex uint64) (sum [32]byte,
 	case <-c.done:
 		return c.sum, c.rows, c.err
 	case <-ctx.Done():
-		return sum, 0, fault.Wrap(ctx.Err(), fault.Unavailable, "checksum-running", "the checksum is still being computed").Do("verify again in a while")
+		return sum, 0, fault.Wrap(ctx.Err(), fault.Unavailable, "checksum-running", "the checksum is still being computed").
+			Do("verify again in a while")
 	}
 }
 
@@ -167,7 +168,7 @@ func hashState(ctx context.Context, q Querier) (sum [32]byte, total int64, err e
 }
 
 func hashTable(ctx context.Context, q Querier, h *hasher, table string) (int64, error) {
-	columns, err := names(ctx, q, "SELECT name FROM pragma_table_info(?) ORDER BY cid", table)
+	columns, err := names(ctx, q, `SELECT name FROM pragma_table_info(?) WHERE name NOT LIKE 'local\_%' ESCAPE '\' ORDER BY cid`, table)
 	if err != nil {
 		return 0, err
 	}

@@ -19,7 +19,8 @@ import (
 func commands(t *rapid.T, m *machine) []*raft.Log {
 	var logs []*raft.Log
 	for range rapid.IntRange(1, 100).Draw(t, "entries") {
-		m.now = m.now.Add(rapid.SampledFrom([]time.Duration{0, time.Millisecond, time.Second, 70 * time.Second, -2 * time.Second}).Draw(t, "pause"))
+		m.now = m.now.Add(rapid.SampledFrom([]time.Duration{0, time.Millisecond, time.Second, 70 * time.Second,
+			-2 * time.Second}).Draw(t, "pause"))
 		id := rapid.SampledFrom([]string{"", "", "", "x", "y"}).Draw(t, "id")
 		name := rapid.SampledFrom([]string{"a", "b", "c", "d", "forbidden"}).Draw(t, "name")
 		c := rapid.SampledFrom([]proto.Message{wrapperspb.String(name), wrapperspb.Bytes([]byte(name)), wrapperspb.Int64(2),

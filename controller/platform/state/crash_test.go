@@ -249,7 +249,8 @@ func TestAStateOfAnotherClusterNodeSchemaOrFormatIsRefused(t *testing.T) {
 	m.mustDo(wrapperspb.String("a"))
 	m.change(9001, 0, nil)
 	m.Close()
-	if info, err := state.Inspect(dir); err != nil || !info.Clean || info.Applied != 2 || info.AppliedTerm != 1 || info.Format != state.Format || info.NodeID != "n1" {
+	if info, err := state.Inspect(dir); err != nil || !info.Clean || info.Applied != 2 || info.AppliedTerm != 1 ||
+		info.Format != state.Format || info.NodeID != "n1" {
 		t.Fatalf("%+v, %v", info, err)
 	}
 	for reason, change := range map[string]func(*state.Options){
@@ -269,7 +270,8 @@ func TestAStateOfAnotherClusterNodeSchemaOrFormatIsRefused(t *testing.T) {
 	if _, err := tryOpen(t, dir, nil); !fault.HasReason(err, "newer-format") {
 		t.Errorf("newer format: %v", err)
 	}
-	for _, modules := range [][]state.Module{{boxes(), boxes()}, {boxes(), {Name: "other", Migrations: []state.Migration{{Number: 9001}}}}} {
+	for _, modules := range [][]state.Module{{boxes(), boxes()},
+		{boxes(), {Name: "other", Migrations: []state.Migration{{Number: 9001}}}}} {
 		if _, err := tryOpen(t, t.TempDir(), func(o *state.Options) { o.Modules = modules }); err == nil {
 			t.Error("two owners of one name or number")
 		}

@@ -52,7 +52,8 @@ func (d Derived[T]) Of(ctx context.Context, q Querier, parent string) ([]T, erro
 	clear(l.written)
 	if held && w.lists.verify {
 		if fresh, err := all(); err != nil || len(fresh)+len(values) > 0 && !reflect.DeepEqual(fresh, values) {
-			panic(fmt.Sprintf("state: the list %q of %s differs from its rows (%v):\nkept %+v\nrows %+v", d.Name, parent, err, values, fresh))
+			panic(fmt.Sprintf("state: the list %q of %s differs from its rows (%v):\nkept %+v\nrows %+v", d.Name, parent,
+				err, values, fresh))
 		}
 	}
 	return append([]T(nil), values...), nil
@@ -105,7 +106,13 @@ type list struct {
 // SQLite compiles a DELETE without WHERE so that it visits no rows.
 func (s *session) keepLists(verify bool) error {
 	s.lists = &lists{tables: map[string]bool{}, verify: verify}
-	return s.hook(s.lists.note, s.lists.forget)
+	return s.hook(func(change sqlite.SQLitePreUpdateData) {
+		s.lists.note(change)
+		s.written.note(change)
+	}, func() {
+		s.lists.forget()
+		s.indexed.forget()
+	})
 }
 
 func (s *session) hook(row sqlite.PreUpdateHookFn, rollback sqlite.RollbackHookFn) error {

@@ -19,7 +19,9 @@ func shelves(reads *[]string) state.Module {
 		Child: func(s *string) string { return strings.Split(*s, "=")[0] },
 		Read: func(ctx context.Context, q state.Querier, first, last string) ([]string, error) {
 			*reads = append(*reads, first)
-			return state.Collect(ctx, q, state.Text, `SELECT b.name || '=' || b.title || s.mark FROM books b, shelves s WHERE s.name = 's' AND b.name BETWEEN ? AND ? ORDER BY b.name, b.id`, first, last)
+			return state.Collect(ctx, q, state.Text,
+				`SELECT b.name || '=' || b.title || s.mark FROM books b, shelves s WHERE s.name = 's' AND b.name BETWEEN ? AND ? ORDER BY b.name, b.id`,
+				first, last)
 		}}
 	return state.Module{
 		Name: "shelves",
@@ -75,7 +77,8 @@ func TestADerivedListFollowsEveryKindOfWriteAndReadsOnlyWhatChanged(t *testing.T
 	}
 	after(`SELECT 1`, "s/c=up!", all)
 
-	after(`CREATE TABLE next AS SELECT name, id, 'copy' AS title FROM books; DROP TABLE books; ALTER TABLE next RENAME TO books`, "s/c=copy!", all)
+	after(`CREATE TABLE next AS SELECT name, id, 'copy' AS title FROM books; DROP TABLE books; ALTER TABLE next RENAME TO books`,
+		"s/c=copy!", all)
 	after(`DELETE FROM books`, "", "s/c")
 	var many strings.Builder
 	for i := range 20 {

@@ -2,7 +2,7 @@
 // entries of the raft log may change.
 //
 // The package owns the file and its directory, migration order, batch transactions, the state clock, each command's
-// audit entry and outcome, the list of recent changes, and the state checksum. It has no domain logic: other packages
+// audit events and outcome, the list of recent changes, and the state checksum. It has no domain logic: other packages
 // supply Modules with tables and handlers.
 //
 // It keeps these invariants. The applied index commits in the same transaction as the entries, so a file reflects

@@ -60,6 +60,7 @@ func NewEnvelope(p Proposal, now time.Time) (*clusterv1.Envelope, error) {
 		Version: envelopeVersion, Id: id, Deadline: timestamppb.New(now.Add(min(timeout, MaxDeadline))),
 		Tenant: p.Tenant, Zone: p.Zone, Actor: p.Actor, CorrelationId: p.CorrelationID, Reason: p.Reason,
 		Kind: Kind(p.Command), KindVersion: kindVersion, Command: body, RequestSha256: p.Request,
+		Source: clipTo(p.Source, 64), Resource: clipTo(p.Resource, 512),
 	}
 	return e, checkBounds(e)
 }
@@ -102,15 +103,20 @@ func (s *Store) Check(e *clusterv1.Envelope) error {
 		return err
 	}
 	if n, later := s.registry.since[e.Kind]; later && !s.InForce(n) {
-		return fault.New(fault.Unavailable, "not-upgraded", "this opens when the upgrade of the controllers is finalized").Do(NotFinalized)
+		return errNotUpgraded()
 	}
 	return nil
+}
+
+func errNotUpgraded() error {
+	return fault.New(fault.Unavailable, "not-upgraded", "this opens when the upgrade of the controllers is finalized").Do(NotFinalized)
 }
 
 func (s *Store) checkVersion(e *clusterv1.Envelope) *fault.Error {
 	switch {
 	case e.Version > envelopeVersion:
-		return fault.New(fault.Refused, "newer-command", "the envelope has version %d, this controller knows %d", e.Version, envelopeVersion).
+		return fault.New(fault.Refused, "newer-command", "the envelope has version %d, this controller knows %d", e.Version,
+			envelopeVersion).
 			Do("install the newer csm-controller here; it continues where it stopped")
 	case s.registry.handlers[e.Kind] == nil:
 		return fault.New(fault.Refused, "newer-command", "this controller does not know the command %.128q", e.Kind).
@@ -119,7 +125,8 @@ func (s *Store) checkVersion(e *clusterv1.Envelope) *fault.Error {
 		return fault.New(fault.Refused, "newer-command", "this controller does not know a change of the schema that the others have made").
 			Do("install the newer csm-controller here; it continues where it stopped")
 	case e.KindVersion > kindVersion:
-		return fault.New(fault.Refused, "newer-command", "the command %s has version %d, this controller knows %d", e.Kind, e.KindVersion, kindVersion).
+		return fault.New(fault.Refused, "newer-command", "the command %s has version %d, this controller knows %d", e.Kind,
+			e.KindVersion, kindVersion).
 			Do("install the newer csm-controller here; it continues where it stopped")
 	}
 	return nil
@@ -142,8 +149,9 @@ func DecodeFault(f *clusterv1.Fault) *fault.Error {
 }
 
 // clip makes s valid UTF-8 and truncates it to fit a bounded protobuf string.
-func clip(s string) string {
-	const most = 4096
+func clip(s string) string { return clipTo(s, 4096) }
+
+func clipTo(s string, most int) string {
 	s = strings.ToValidUTF8(s, "\uFFFD")
 	if len(s) <= most {
 		return s

@@ -63,14 +63,17 @@ func (s *Store) PendingSince() (since time.Time) {
 
 // noteSince records when this controller first knew each change that is not yet in force.
 func noteSince(ctx context.Context, s *session, known schema, now time.Time) error {
-	if _, err := s.ExecContext(ctx, "CREATE TABLE IF NOT EXISTS local_since (number INTEGER PRIMARY KEY, since INTEGER NOT NULL) STRICT"); err != nil {
+	if _, err := s.ExecContext(ctx,
+		"CREATE TABLE IF NOT EXISTS local_since (number INTEGER PRIMARY KEY, since INTEGER NOT NULL) STRICT"); err != nil {
 		return err
 	}
 	for _, n := range known.numbers() {
 		if n == Finalizing {
 			continue
 		}
-		if _, err := s.ExecContext(ctx, "INSERT INTO local_since (number, since) SELECT ?1, ?2 WHERE ?1 NOT IN (SELECT number FROM migrations) ON CONFLICT DO NOTHING", n, now.UnixMilli()); err != nil {
+		if _, err := s.ExecContext(ctx,
+			"INSERT INTO local_since (number, since) SELECT ?1, ?2 WHERE ?1 NOT IN (SELECT number FROM migrations) ON CONFLICT DO NOTHING",
+			n, now.UnixMilli()); err != nil {
 			return err
 		}
 	}
@@ -146,7 +149,8 @@ func measure(ctx context.Context, q Querier, table string) (TableCopy, error) {
 	if err := q.QueryRowContext(ctx, "SELECT count(*) FROM "+quote(table)).Scan(&t.Rows); err != nil {
 		return t, err
 	}
-	columns, err := names(ctx, q, "SELECT name FROM pragma_table_info(?1) UNION ALL SELECT c.name FROM pragma_index_list(?1) i, pragma_index_info(i.name) c WHERE c.name IS NOT NULL", table)
+	columns, err := names(ctx, q,
+		"SELECT name FROM pragma_table_info(?1) UNION ALL SELECT c.name FROM pragma_index_list(?1) i, pragma_index_info(i.name) c WHERE c.name IS NOT NULL", table)
 	if err != nil || len(columns) == 0 {
 		return t, err
 	}
@@ -159,7 +163,9 @@ func measure(ctx context.Context, q Querier, table string) (TableCopy, error) {
 		return t, err
 	}
 	var each float64
-	err = q.QueryRowContext(ctx, fmt.Sprintf("SELECT coalesce(avg(%s), 0) FROM (SELECT * FROM %s LIMIT %d)", strings.Join(weights, " + "), quote(table), sample)).Scan(&each)
+	err = q.QueryRowContext(ctx,
+		fmt.Sprintf("SELECT coalesce(avg(%s), 0) FROM (SELECT * FROM %s LIMIT %d)", strings.Join(weights, " + "), quote(table), sample)).
+		Scan(&each)
 	t.Bytes = int64(each+float64(overhead*(1+indexes))) * t.Rows
 	return t, err
 }

@@ -24,7 +24,8 @@ func TestWhatIsFinalizedIsWhatWasNamed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := m.Check(e); !fault.HasReason(err, "not-upgraded") || !strings.Contains(fault.From(err).Remedy, "csm system finalize-upgrade") {
+	if err := m.Check(e); !fault.HasReason(err, "not-upgraded") ||
+		!strings.Contains(fault.From(err).Remedy, "csm system finalize-upgrade") {
 		t.Errorf("recorded before there is a record: %v", err)
 	}
 	m.change(state.Finalizing, 0, nil)
@@ -89,7 +90,8 @@ func TestTheCostOfACopyIsAboutWhatItTakes(t *testing.T) {
 		t.Fatal(copies, err)
 	}
 	// The table has an index on its key and one on the label.
-	if taken := m.count("SELECT sum(pgsize) FROM dbstat WHERE name LIKE '%crates%'"); copies[0].Bytes < int64(taken)/2 || copies[0].Bytes > 2*int64(taken) {
+	if taken := m.count("SELECT sum(pgsize) FROM dbstat WHERE name LIKE '%crates%'"); copies[0].Bytes < int64(taken)/2 ||
+		copies[0].Bytes > 2*int64(taken) {
 		t.Errorf("%d bytes instead of %d", copies[0].Bytes, taken)
 	}
 }

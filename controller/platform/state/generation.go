@@ -109,7 +109,11 @@ func readHead(ctx context.Context, q Querier) (h head, err error) {
 	if err != nil {
 		return h, err
 	}
-	h.force, err = readForce(ctx, q)
+	if h.force, err = readForce(ctx, q); err != nil {
+		return h, err
+	}
+	bounds, err := ReadEventBounds(ctx, q)
+	h.nextEvent = bounds.Next
 	return h, err
 }
 

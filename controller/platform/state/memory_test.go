@@ -63,7 +63,8 @@ func TestWhatIsRecalledIsForgottenAtEveryOtherCommand(t *testing.T) {
 	want("two", 2)
 	// Within a batch, a refusal rolls back the command's writes and any values cached meanwhile.
 	batch := []*raft.Log{m.entry(proposal(wrapperspb.Bool(false), "")), m.entry(proposal(wrapperspb.String("three"), "")),
-		m.entry(proposal(wrapperspb.Bool(false), "")), m.entry(proposal(wrapperspb.String("forbidden"), "")), m.entry(proposal(wrapperspb.Bool(false), ""))}
+		m.entry(proposal(wrapperspb.Bool(false), "")), m.entry(proposal(wrapperspb.String("forbidden"), "")),
+		m.entry(proposal(wrapperspb.Bool(false), ""))}
 	answers := m.ApplyBatch(batch)
 	for i, label := range map[int]string{0: "two", 2: "three", 4: "three"} {
 		if res, err := decide(answers[i]); err != nil || res.Reply.(*wrapperspb.StringValue).Value != label {

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
@@ -39,6 +40,11 @@ type Registry struct {
 	handlers map[string]handler
 	// since is the migration or alteration that must be in force before a command may be proposed.
 	since map[string]int
+	// rules says how each kind of command is audited, and tracked which tables give values before and after.
+	rules   map[string]*auditRule
+	tracked map[string]TrackedTable
+
+	creationChecks []CreationCheck
 }
 
 type handler func(a *Apply, command []byte) (proto.Message, error)
@@ -60,7 +66,9 @@ func Handle[C proto.Message, R proto.Message](r *Registry, fn func(a *Apply, com
 		if err := proto.Unmarshal(b, c); err != nil {
 			return nil, fmt.Errorf("decode %s: %w", kind, err)
 		}
-		return fn(a, c)
+		reply, err := fn(a, c)
+		a.command, a.reply = c, reply
+		return reply, err
 	}
 }
 
@@ -89,6 +97,13 @@ type Apply struct {
 	q       querier
 	memory  *memory
 	touched []Change
+	// command and reply are those of the handler. The next four fields are what the handler asked of the audit log.
+	command, reply proto.Message
+	events, also   []events.Event
+	routine        bool
+	keepTime       bool
+	head           *head
+	registry       *Registry
 	// force is the current schema. entering is what this command adds to it.
 	force    force
 	entering []int
@@ -165,6 +180,8 @@ type Proposal struct {
 	Request []byte
 	// Tenant, Zone, CorrelationID and Reason go into the envelope as they are.
 	Tenant, Zone, CorrelationID, Reason string
+	// Source is the caller's IP address, and Resource is what its request named. rest.Log sets both for the audit event.
+	Source, Resource string
 	// Timeout sets the deadline. The default is 5 s and the maximum is 10 min.
 	Timeout time.Duration
 	// Whole means that the caller needs only the reply. Propose may then return before the effect is readable on this

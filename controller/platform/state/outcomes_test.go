@@ -73,7 +73,7 @@ func TestOneActorKeepsSoManyOutcomesAndNoMore(t *testing.T) {
 		t.Fatalf("above the quota: %v", err)
 	}
 	if res, err := m.keyed("box 7", "7", "request"); err != nil || !res.Repeated {
-		t.Fatalf("what is kept is still answered: %+v %v", res, err)
+		t.Fatalf("the kept value is still answered: %+v %v", res, err)
 	}
 	if _, err := m.do(wrapperspb.String("without a key"), ""); err != nil {
 		t.Fatalf("without a key all goes on: %v", err)

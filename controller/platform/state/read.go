@@ -1,13 +1,13 @@
 package state
 
 import (
-	"fmt"
-
-	"google.golang.org/protobuf/proto"
-
 	"context"
 	"database/sql"
+	"errors"
+	"fmt"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 )
 
 // Scanner is one row of a result. *sql.Row and *sql.Rows implement it.
@@ -68,3 +68,33 @@ func Time(ms int64) time.Time {
 }
 
 var _ Scanner = (*sql.Rows)(nil)
+
+// Found converts a Scan error into whether the row exists. sql.ErrNoRows gives false and no error.
+func Found(err error) (bool, error) {
+	if errors.Is(err, sql.ErrNoRows) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// Flag converts a bool to its column value, 0 or 1.
+func Flag(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+// Text scans a row of one string, for Collect.
+func Text(r Scanner) (s string, err error) { return s, r.Scan(&s) }
+
+// Bytes scans a row of one BLOB, for Collect.
+func Bytes(r Scanner) (b []byte, err error) { return b, r.Scan(&b) }
+
+// Affected returns the number of rows that a statement changed. Pass it the results of Exec.
+func Affected(res sql.Result, err error) (int64, error) {
+	if err != nil {
+		return 0, err
+	}
+	return res.RowsAffected()
+}

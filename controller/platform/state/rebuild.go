@@ -75,7 +75,8 @@ func beginRebuild(a *Apply, c *Alteration) (*rebuild, error) {
 	changed := strings.Join(moved, " OR ")
 	for _, q := range []string{
 		"CREATE TRIGGER schema_insert AFTER INSERT ON " + from + " BEGIN " + into + "END",
-		"CREATE TRIGGER schema_update AFTER UPDATE ON " + from + " WHEN NOT (" + changed + ") BEGIN UPDATE " + to + " SET " + strings.Join(sets, ", ") + " WHERE " + strings.Join(same, " AND ") + "; END",
+		"CREATE TRIGGER schema_update AFTER UPDATE ON " + from + " WHEN NOT (" + changed + ") BEGIN UPDATE " + to + " SET " +
+			strings.Join(sets, ", ") + " WHERE " + strings.Join(same, " AND ") + "; END",
 		// A key change can move a row into the range that was already copied, so insert the row here.
 		"CREATE TRIGGER schema_move AFTER UPDATE ON " + from + " WHEN " + changed + " BEGIN " + remove + into + "END",
 		"CREATE TRIGGER schema_delete AFTER DELETE ON " + from + " BEGIN " + remove + "END",
@@ -90,7 +91,9 @@ func beginRebuild(a *Apply, c *Alteration) (*rebuild, error) {
 
 // columns returns the columns that both tables have, and the old table's primary key.
 func (r *rebuild) columns(a *Apply) (columns, key []string, err error) {
-	if columns, err = names(a.ctx, a.q, "SELECT name FROM pragma_table_info(?) WHERE name IN (SELECT name FROM pragma_table_info(?)) ORDER BY cid", r.table, r.next()); err != nil {
+	if columns, err = names(a.ctx, a.q,
+		"SELECT name FROM pragma_table_info(?) WHERE name IN (SELECT name FROM pragma_table_info(?)) ORDER BY cid", r.table,
+		r.next()); err != nil {
 		return nil, nil, err
 	}
 	if key, err = names(a.ctx, a.q, "SELECT name FROM pragma_table_info(?) WHERE pk > 0 ORDER BY pk", r.table); err != nil {
@@ -133,10 +136,12 @@ func (r *rebuild) copy(a *Apply, rows int) (whole bool, err error) {
 		return false, err
 	}
 	where, args := between(key, after, upTo)
-	res, err := a.Exec("INSERT INTO "+quote(r.next())+" ("+quoteAll(columns, ", ")+") SELECT "+quoteAll(columns, ", ")+" FROM "+quote(r.table)+
+	res, err := a.Exec("INSERT INTO "+quote(r.next())+" ("+quoteAll(columns, ", ")+") SELECT "+quoteAll(columns, ", ")+
+		" FROM "+quote(r.table)+
 		" WHERE "+where+" ORDER BY "+quoteAll(key, ", ")+" ON CONFLICT ("+quoteAll(key, ", ")+") DO NOTHING", args...)
 	if constraint(err) {
-		return false, fault.New(fault.Refused, "schema-constraint", "rows of %s break the rules of change %d of the schema", r.table, r.number).
+		return false, fault.New(fault.Refused, "schema-constraint", "rows of %s break the rules of change %d of the schema",
+			r.table, r.number).
 			Do("report this; the controllers continue with the old schema")
 	}
 	if err != nil {
@@ -161,8 +166,10 @@ func constraint(err error) bool {
 // swap puts the new table in the place of the old one.
 func (r *rebuild) swap(a *Apply) error {
 	r.phase = removing
-	for _, q := range []string{"DROP TRIGGER schema_insert", "DROP TRIGGER schema_update", "DROP TRIGGER schema_move", "DROP TRIGGER schema_delete",
-		"ALTER TABLE " + quote(r.table) + " RENAME TO " + quote(r.last()), "ALTER TABLE " + quote(r.next()) + " RENAME TO " + quote(r.table)} {
+	for _, q := range []string{"DROP TRIGGER schema_insert", "DROP TRIGGER schema_update", "DROP TRIGGER schema_move",
+		"DROP TRIGGER schema_delete",
+		"ALTER TABLE " + quote(r.table) + " RENAME TO " + quote(r.last()),
+		"ALTER TABLE " + quote(r.next()) + " RENAME TO " + quote(r.table)} {
 		if _, err := a.Exec(q); err != nil {
 			return err
 		}
@@ -228,7 +235,8 @@ func bound(a *Apply, table string, key []string, after []any, rows int) ([]any, 
 	for i := range values {
 		pointers[i] = &values[i]
 	}
-	err := a.QueryRow("SELECT +"+quoteAll(key, ", +")+" FROM "+quote(table)+" WHERE "+where+" ORDER BY "+quoteAll(key, ", ")+" LIMIT 1 OFFSET ?", append(args, rows-1)...).Scan(pointers...)
+	err := a.QueryRow("SELECT +"+quoteAll(key, ", +")+" FROM "+quote(table)+" WHERE "+where+" ORDER BY "+quoteAll(key, ", ")+
+		" LIMIT 1 OFFSET ?", append(args, rows-1)...).Scan(pointers...)
 	if errors.Is(err, sql.ErrNoRows) {
 		return nil, nil
 	}

@@ -14,8 +14,8 @@ import (
 // Format is the newest state format this controller knows. A file keeps the format it was made with.
 const Format = 1
 
-// ownMigrations create the state machine's own tables. Tables named local_* differ between controllers and are excluded
-// from the checksum.
+// ownMigrations create the state machine's own tables. Tables and columns named local_* may differ between controllers
+// and are excluded from the checksum.
 var ownMigrations = []Migration{{Number: 1, SQL: `
 CREATE TABLE meta (
 	id INTEGER PRIMARY KEY CHECK (id = 1),
@@ -112,8 +112,9 @@ func (s schema) alteration(number int) *Alteration {
 func plan(modules []Module) (s schema, err error) {
 	s.migrations = slices.Clone(ownMigrations)
 	owner, named := map[int]string{}, map[string]bool{}
-	for _, m := range ownMigrations {
-		owner[m.Number] = "state"
+	s.alterations = []Alteration{auditEvents}
+	for _, number := range s.numbers() {
+		owner[number] = "state"
 	}
 	take := func(number int, module string) error {
 		if other, double := owner[number]; double {
@@ -132,7 +133,8 @@ func plan(modules []Module) (s schema, err error) {
 				return s, err
 			}
 			if !g.creates() {
-				return s, fmt.Errorf("state: migration %d of %s does more than create tables and indexes: make it an alteration", g.Number, m.Name)
+				return s, fmt.Errorf("state: migration %d of %s does more than create tables and indexes: make it an alteration",
+					g.Number, m.Name)
 			}
 			s.migrations = append(s.migrations, g)
 		}
@@ -155,7 +157,9 @@ func create(ctx context.Context, s *session, migrations []Migration, clusterID, 
 		return err
 	}
 	err := func() error {
-		if err := run(ctx, s, slices.DeleteFunc(slices.Clone(migrations), func(m Migration) bool { return !slices.Contains(first, m.Number) }), "migrations"); err != nil {
+		if err := run(ctx, s, slices.DeleteFunc(slices.Clone(migrations), func(m Migration) bool {
+			return !slices.Contains(first, m.Number)
+		}), "migrations"); err != nil {
 			return err
 		}
 		if _, err := s.ExecContext(ctx, `INSERT INTO meta (id, cluster_id, format, applied, applied_term, clock, commands, changes_after)
@@ -214,7 +218,8 @@ func upgrade(ctx context.Context, s *session, known schema, now time.Time) error
 	}
 	numbers := known.numbers()
 	if newer := slices.DeleteFunc(slices.Clone(force), func(n int) bool { return slices.Contains(numbers, n) }); len(newer) > 0 {
-		return fault.New(fault.Refused, "schema-newer", "a newer csm-controller changed the schema of the state (%v), this one does not know it", newer).
+		return fault.New(fault.Refused, "schema-newer",
+			"a newer csm-controller changed the schema of the state (%v), this one does not know it", newer).
 			Do("start the csm-controller version that made it or a newer one, or remove this controller and let it join again")
 	}
 	if _, err := s.ExecContext(ctx, "BEGIN IMMEDIATE"); err != nil {

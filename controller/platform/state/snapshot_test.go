@@ -304,7 +304,8 @@ func TestARestoredFileBelongsToWhoOpensItFirst(t *testing.T) {
 		t.Errorf("n1 opens the state of n2: %v", err)
 	}
 	// A broken snapshot never replaces what is there.
-	if _, err := state.RestoreFile(context.Background(), dir, bytes.NewReader(m.snapshot()[:9000])); !fault.HasReason(err, "snapshot-broken") {
+	if _, err := state.RestoreFile(context.Background(), dir, bytes.NewReader(m.snapshot()[:9000])); !fault.HasReason(err,
+		"snapshot-broken") {
 		t.Error(err)
 	}
 	if info, err := state.Inspect(dir); err != nil || info.Applied != 2 {

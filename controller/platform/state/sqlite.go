@@ -80,6 +80,9 @@ type session struct {
 	rows  []*sql.Rows
 	// lists is nil except in the writer.
 	lists *lists
+	// written collects the rows that a command changes. indexed collects the terms of the newest audit events.
+	written rowLog
+	indexed openBlock
 }
 
 // maxStatements bounds the cache: a handler that builds SQL from values would fill it otherwise.

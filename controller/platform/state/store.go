@@ -95,6 +95,8 @@ type head struct {
 	changesAfter uint64
 	// force is the schema in force. It is stored in separate tables.
 	force force
+	// nextEvent is the position of the next audit event. It follows from the events' tables.
+	nextEvent uint64
 }
 
 // Open opens the state, or makes an empty one. It refuses a file of another cluster, another node, a newer format or
@@ -160,6 +162,9 @@ func (s *Store) register() error {
 	}
 	Handle(&s.registry, s.changeSchema)
 	HandleSince(&s.registry, Finalizing, finalize)
+	HandleSince(&s.registry, AuditEvents, recordEvents)
+	HandleSince(&s.registry, AuditEvents, convertAuditRows)
+	s.registry.Routine(&clusterv1.Marker{})
 	// Marker and TermStart do nothing by default, but a module may register its own handlers for them.
 	if s.registry.handlers[Kind(&clusterv1.Marker{})] == nil {
 		Handle(&s.registry, func(*Apply, *clusterv1.Marker) (*clusterv1.Empty, error) { return &clusterv1.Empty{}, nil })

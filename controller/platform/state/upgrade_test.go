@@ -46,7 +46,8 @@ func TestANewerProgramAddsItsTablesAndTheChecksumStaysThatOfTheOlderOne(t *testi
 }
 
 func TestAMigrationThatDoesMoreThanCreateIsRefused(t *testing.T) {
-	for _, sql := range []string{"CREATE TABLE x (y INTEGER PRIMARY KEY); UPDATE boxes SET time = 0", "ALTER TABLE boxes ADD COLUMN colour TEXT",
+	for _, sql := range []string{"CREATE TABLE x (y INTEGER PRIMARY KEY); UPDATE boxes SET time = 0",
+		"ALTER TABLE boxes ADD COLUMN colour TEXT",
 		"DROP TABLE boxes", "CREATE TRIGGER t AFTER INSERT ON boxes BEGIN SELECT 1; END", "-- CREATE TABLE\nINSERT INTO boxes VALUES (1)"} {
 		if _, err := tryOpen(t, t.TempDir(), func(o *state.Options) { o.Modules = append(o.Modules, lids(sql)) }); err == nil {
 			t.Errorf("%s was run", sql)

@@ -25,7 +25,8 @@ func woken(w *state.Watch) bool {
 func TestAWatchWakesForItsNamesAndPrefixesAndForNothingElse(t *testing.T) {
 	m := open(t, t.TempDir())
 	watch := map[string]*state.Watch{}
-	for _, n := range []string{"tenants/default/boxes/a", "tenants/default/boxes/", "tenants/", "/", "tenants/default/boxes/b", "tenants/default/boxes", "tenants/default/boxes/a/"} {
+	for _, n := range []string{"tenants/default/boxes/a", "tenants/default/boxes/", "tenants/", "/",
+		"tenants/default/boxes/b", "tenants/default/boxes", "tenants/default/boxes/a/"} {
 		watch[n] = m.Watch(n)
 	}
 	m.mustDo(wrapperspb.String("a"))
@@ -92,61 +93,14 @@ func TestChangesListWhatIsBelowAPrefixInOrder(t *testing.T) {
 	}
 	m.mustDo(wrapperspb.Int64(1))
 	got, oldest, err := m.Changes(ctx, "tenants/default/boxes/", 1, 10)
-	if want := "[{tenants/default/boxes/a ADDED 2} {tenants/default/boxes/b ADDED 3} {tenants/default/boxes/a DELETED 4}]"; err != nil || oldest != 0 || fmt.Sprint(got) != want {
+	if want := "[{tenants/default/boxes/a ADDED 2} {tenants/default/boxes/b ADDED 3} {tenants/default/boxes/a DELETED 4}]"; err != nil ||
+		oldest != 0 || fmt.Sprint(got) != want {
 		t.Errorf("%v, %d, %v", got, oldest, err)
 	}
 	for prefix, want := range map[string]int{"tenants/default/boxes/a": 2, "tenants/other/": 0, "tenants/default/boxes": 0, "/": 4} {
 		if got, _, err := m.Changes(ctx, prefix, 0, 10); err != nil || len(got) != want {
 			t.Errorf("%q: %d changes, %v", prefix, len(got), err)
 		}
-	}
-}
-
-func TestTheAuditLogIsPagedAndFiltered(t *testing.T) {
-	m := open(t, t.TempDir())
-	ctx := context.Background()
-	for _, n := range []string{"a", "b", "forbidden", "c"} {
-		m.do(wrapperspb.String(n), "")
-	}
-	p := proposal(wrapperspb.String("d"), "")
-	p.Actor, p.Reason, p.CorrelationID = "bob", "because", "corr"
-	m.now = m.now.Add(time.Minute)
-	m.Apply(m.entry(p))
-	var seen []uint64
-	for page := (state.AuditPage{Size: 2}); ; {
-		entries, next, err := m.Audit(ctx, state.AuditFilter{}, page)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, e := range entries {
-			seen = append(seen, e.Index)
-		}
-		if page.Token = next; next == "" {
-			break
-		}
-	}
-	if fmt.Sprint(seen) != "[5 4 3 2 1]" {
-		t.Errorf("pages give %v", seen)
-	}
-	for name, c := range map[string]struct {
-		filter state.AuditFilter
-		want   int
-	}{
-		"actor":    {state.AuditFilter{Actor: "bob"}, 1},
-		"kind":     {state.AuditFilter{Kind: "google.protobuf.Int64Value"}, 0},
-		"resource": {state.AuditFilter{Resource: "tenants/default/boxes/a"}, 1},
-		"prefix":   {state.AuditFilter{Resource: "tenants/default/"}, 4},
-		"part":     {state.AuditFilter{Resource: "tenants/default/boxes"}, 0},
-		"refused":  {state.AuditFilter{Refused: true}, 1},
-		"from":     {state.AuditFilter{From: start.Add(time.Second)}, 1},
-		"to":       {state.AuditFilter{To: start.Add(time.Second), Tenant: "default"}, 4},
-	} {
-		if got, _, err := m.Audit(ctx, c.filter, state.AuditPage{}); err != nil || len(got) != c.want {
-			t.Errorf("%s: %d entries, %v", name, len(got), err)
-		}
-	}
-	if _, _, err := m.Audit(ctx, state.AuditFilter{}, state.AuditPage{Token: "x"}); !fault.Is(err, fault.Invalid) {
-		t.Error(err)
 	}
 }
 

@@ -28,12 +28,14 @@ func TestARevisionIsFoundByItsTimeAndTheOtherWay(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for hour, want := range map[time.Duration]uint64{-time.Hour: first - 2, time.Minute: first, time.Hour: first + 2, 90 * time.Minute: first + 2, 19 * time.Hour: first + 38, 99 * time.Hour: first + 38} {
+		for hour, want := range map[time.Duration]uint64{-time.Hour: first - 2, time.Minute: first, time.Hour: first + 2,
+			90 * time.Minute: first + 2, 19 * time.Hour: first + 38, 99 * time.Hour: first + 38} {
 			if got, err := state.RevisionAt(ctx, q, at(hour)); err != nil || got != want {
 				t.Errorf("at %s: revision %d, %v; want %d", hour, got, err, want)
 			}
 		}
-		for revision, want := range map[uint64]time.Time{first: at(0), first + 1: at(time.Hour), first + 38: at(19 * time.Hour), first + 39: {}} {
+		for revision, want := range map[uint64]time.Time{first: at(0), first + 1: at(time.Hour),
+			first + 38: at(19 * time.Hour), first + 39: {}} {
 			if got, err := state.AppliedAt(ctx, q, revision); err != nil || !got.Equal(want) {
 				t.Errorf("revision %d was applied at %s, %v; want %s", revision, got, err, want)
 			}

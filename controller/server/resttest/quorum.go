@@ -18,7 +18,8 @@ import (
 )
 
 func (a *Agent) report() *clusterv1.AgentReported {
-	r, err := fleet.Report{UID: a.UID, Incarnation: a.Incarnation, Agent: a.Agent, Instance: a.Instance, Stores: []*agentv1.StoreFacts{a.Store}}.Encode()
+	r, err := fleet.Report{UID: a.UID, Incarnation: a.Incarnation, Agent: a.Agent, Instance: a.Instance,
+		Stores: []*agentv1.StoreFacts{a.Store}}.Encode()
 	a.w.must(err)
 	return r
 }
@@ -41,7 +42,8 @@ func (q *Quorum) CatchUp(context.Context) error {
 // Behind makes csm1 act as if it had acknowledged writes without applying them.
 func (q *Quorum) Behind() {
 	q.set(func() {
-		q.behind = fault.New(fault.Unavailable, "behind", "csm1 has acknowledged writes that it has not applied yet").Do("ask another controller")
+		q.behind = fault.New(fault.Unavailable, "behind", "csm1 has acknowledged writes that it has not applied yet").
+			Do("ask another controller")
 	})
 }
 
@@ -80,15 +82,18 @@ func (q *Quorum) Regions() []consensus.RegionStatus {
 	if !q.IsLeader() {
 		can = region.Read
 	}
-	return []consensus.RegionStatus{{Region: region.Region{Name: "eu", Ability: can, Controllers: 1, Answering: 1, Leader: "csm1"}, Since: q.world.Log.Clock.Now().Add(-time.Hour)}}
+	return []consensus.RegionStatus{{Region: region.Region{Name: "eu", Ability: can, Controllers: 1, Answering: 1, Leader: "csm1"},
+		Since: q.world.Log.Clock.Now().Add(-time.Hour)}}
 }
 
 // Status lists csm1 and the controllers that asked to join.
 func (q *Quorum) Status(context.Context) (consensus.Status, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	st := consensus.Status{ClusterID: "testcluster00000", Name: "csm1", Leader: "csm1", Term: 1, Applied: q.world.Log.Store.Applied(), Age: q.age, Quorum: q.err == nil,
-		Members: append([]consensus.MemberStatus{{Name: "csm1", Region: "eu", Zone: "a", Address: "csm1:9642", ID: "id1", Voter: true, State: "leader", Reachable: true,
+	st := consensus.Status{ClusterID: "testcluster00000", Name: "csm1", Leader: "csm1", Term: 1,
+		Applied: q.world.Log.Store.Applied(), Age: q.age, Quorum: q.err == nil,
+		Members: append([]consensus.MemberStatus{{Name: "csm1", Region: "eu", Zone: "a", Address: "csm1:9642", ID: "id1",
+			Voter: true, State: "leader", Reachable: true,
 			Applied: q.world.Log.Store.Applied(), Version: "dev", DiskFree: 0.5, KeyFingerprint: "aa"}}, q.extra...)}
 	if q.err != nil {
 		st.Leader, st.Problems = "", []string{q.err.Error()}
@@ -155,7 +160,8 @@ func (q *Quorum) Approve(ctx context.Context, name, fingerprint, _ string) (cons
 			continue
 		}
 		if m.KeyFingerprint != fingerprint {
-			return consensus.Member{}, fault.New(fault.Refused, "wrong-fingerprint", "the key of %s has another fingerprint", name).Do("compare it with what it prints")
+			return consensus.Member{}, fault.New(fault.Refused, "wrong-fingerprint", "the key of %s has another fingerprint", name).
+				Do("compare it with what it prints")
 		}
 		if state.OnlyTries(ctx) {
 			return consensus.Member{}, state.ErrTried
@@ -198,3 +204,11 @@ func (q *Quorum) Members(context.Context) ([]consensus.Member, error) {
 func (q *Quorum) Dial(_ context.Context, name string) (grpc.ClientConnInterface, error) {
 	return nil, fault.New(fault.NotFound, "no-such-controller", "there is no controller %q", name)
 }
+
+// WhileLeader returns ctx as a context of its own: the only controller never loses leadership.
+func (q *Quorum) WhileLeader(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithCancel(ctx)
+}
+
+// Peers returns no names: a World has one controller.
+func (q *Quorum) Peers() []string { return nil }

@@ -30,7 +30,8 @@ func (q *Quorum) FinalizeUpgrade(ctx context.Context, _, _ string) (consensus.Up
 		return u, err
 	}
 	if len(u.Behind) > 0 {
-		return u, fault.New(fault.Refused, "controllers-behind", "the upgrade cannot be finalized: %s run an older release", strings.Join(u.Behind, ", ")).Do("install the new release there")
+		return u, fault.New(fault.Refused, "controllers-behind", "the upgrade cannot be finalized: %s run an older release",
+			strings.Join(u.Behind, ", ")).Do("install the new release there")
 	}
 	u.Phase = consensus.UpgradeFinalizing
 	q.Upgrades(u)

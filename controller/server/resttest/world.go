@@ -25,8 +25,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
@@ -39,7 +41,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
 	"github.com/cassandra-security-manager/csm/controller/pki/systemca"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
-	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server"
@@ -74,6 +77,8 @@ type World struct {
 	Ada             tls.Certificate
 	AdaCert, AdaKey string
 	Handler         http.Handler
+	Env             feature.Env
+	features        []feature.Feature
 	roots           []*x509.Certificate
 	streams         int
 	own             atomic.Pointer[tls.Certificate]
@@ -83,7 +88,7 @@ type World struct {
 func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	t.Helper()
 	ctx := context.Background()
-	w := &World{t: t, Log: statetest.New(t, access.Module(), grace.Module(), fleet.Module(rollout.Gate{}, rotation.Guard()), joining.Module(), rollout.Module(), rotation.Module(rotation.Rollouts{}), keyring.Module(), authority.Module(), rules.Module(), ledger.Module(authority.Issuers{}, rules.Guard(fleet.Guard)), members.Module(), systemca.Module(), hsmlog.Module(), serverkeys.Module())}
+	w := &World{t: t, Log: statetest.New(t, server.Modules()...)}
 	log := rest.Log(losingLog{w.Log, &w.untilLoss})
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
 	w.must(err)
@@ -91,7 +96,8 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	recovery, _, err := keyring.NewRecovery()
 	w.must(err)
 	w.must(ring.Initialise(ctx, "test", recovery))
-	authorities := authority.New(w.Log.Store, log, ring, w.Log.Clock, rand.Reader, authority.Options{BaseURLs: []string{"http://csm1.example:9643"}})
+	authorities := authority.New(w.Log.Store, log, ring, w.Log.Clock, rand.Reader,
+		authority.Options{BaseURLs: []string{"http://csm1.example:9643"}})
 	_, err = authorities.Genesis(ctx, "0123456789abcdef", "test")
 	w.must(err)
 	a, err := authorities.CreateRoot(ctx, "default", "internal", authority.CreateOptions{Actor: "test"})
@@ -101,9 +107,12 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	w.roots, err = authorities.SystemBundle(ctx)
 	w.must(err)
 	w.Pin = identity.Pin(w.roots[0])
+	dataDir := t.TempDir()
+	segments := archive.New(archive.Options{State: w.Log.Store, Log: log, Store: archive.FolderIn(dataDir), Keys: ring, Clock: w.Log.Clock})
+	certificates := ledger.NewReplicated(w.Log.Store, w.Log.Clock).WithArchive(segments)
 	rules := rules.New(w.Log.Store, log, w.Log.Clock, issuance.Bases)
 	w.Issue = issuance.New(authorities, log, w.Log.Clock, rand.Reader, issuance.Options{Rules: rules,
-		Facts: server.RuleFacts(ledger.NewReplicated(w.Log.Store, w.Log.Clock), func() *fleet.Fleet { return w.Fleet })})
+		Facts: server.RuleFacts(certificates, func() *fleet.Fleet { return w.Fleet })})
 	w.People = access.New(w.Log.Store, log)
 	w.Grace = grace.New(w.Log.Store, log, w.Log.Clock)
 	w.Joining = joining.New(w.Log.Store, log, w.Log.Clock)
@@ -115,19 +124,29 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	w.Rotations = rotation.New(w.Log.Store, log, w.Log.Clock, rotation.Rollouts{})
 	w.SystemCA = systemca.New(w.Log.Store, log, w.Log.Clock, authorities)
 	w.Quorum = &Quorum{world: w, tokens: map[string]consensus.Token{}}
-	d := rest.Deps{Name: "csm1", TrustDomain: TrustDomain, Roots: func() []*x509.Certificate { return w.roots }, Guard: accessapi.Guard{People: w.People, SystemCA: w.SystemCA, Clock: w.Log.Clock},
+	d := rest.Deps{Name: "csm1", TrustDomain: TrustDomain, Roots: func() []*x509.Certificate { return w.roots },
+		Guard:  accessapi.Guard{People: w.People, SystemCA: w.SystemCA, Clock: w.Log.Clock},
 		Quorum: w.Quorum, State: w.Log.Store, Clock: w.Log.Clock}
 	tokens, err := hsm.New(hsm.Config{}, slog.New(slog.DiscardHandler))
 	w.must(err)
-	services := server.Services{Keyring: ring, Tokens: tokens, Peers: hsmapi.NewPeers("csm1", "eu", w.Quorum), Uses: hsmlog.NewRecorder("csm1", log, w.Log.Clock),
-		Region: "eu", Store: w.Log.Store, Members: w.Quorum, Authorities: authorities, Ledger: ledger.NewReplicated(w.Log.Store, w.Log.Clock), Issuance: w.Issue, Rules: rules, Handout: serverkeys.New(w.Log.Store, log, ring, w.Log.Clock),
-		Fleet: w.Fleet, Joining: w.Joining, Rollouts: w.Rollouts, Rotations: w.Rotations, SystemCA: w.SystemCA, People: w.People, Grace: w.Grace, Unsealed: ring.Unsealed}
-	services.Dialer = w.Quorum
+	services := server.Services{Keyring: ring, Tokens: tokens, Peers: hsmapi.NewPeers("csm1", "eu", w.Quorum),
+		Uses:   hsmlog.NewRecorder("csm1", log, w.Log.Clock),
+		Region: "eu", Store: w.Log.Store, Members: w.Quorum, Authorities: authorities, Ledger: certificates,
+		Archive: segments, Issuance: w.Issue, Rules: rules, Handout: serverkeys.New(w.Log.Store, log, ring, w.Log.Clock),
+		Fleet: w.Fleet, Joining: w.Joining, Rollouts: w.Rollouts, Rotations: w.Rotations, SystemCA: w.SystemCA,
+		People: w.People, Grace: w.Grace, Unsealed: ring.Unsealed}
+	services.Dialer, services.Config = w.Quorum, server.DefaultConfig()
+	services.Env = feature.Env{Controller: "csm1", Region: "eu", SystemID: "0123456789abcdef", DataDir: dataDir,
+		Store: w.Log.Store, Log: log, Quorum: w.Quorum, Clock: w.Log.Clock, Logger: slog.New(slog.DiscardHandler)}
+	services.Env.Events = w.Log.Recorder()
+	services.Env.Jobs = jobs.New(jobs.Options{Controller: "csm1", Store: w.Log.Store, Log: log, Clock: w.Log.Clock,
+		Logger: services.Env.Logger})
 	services.VaultUse = &vaultapi.Local{Controller: "csm1", Keyring: ring, Authorities: authorities, Uses: services.Uses}
 	if change != nil {
 		change(&d, &services)
 	}
-	w.Handler = server.API(d, services)
+	w.Env = services.Env
+	w.Handler, w.features = server.API(d, services)
 	w.Server = httptest.NewUnstartedServer(w.Handler)
 	w.renewOwn()
 	w.Server.TLS = rest.TLSConfig(func() (*tls.Certificate, error) { return w.own.Load(), nil })
@@ -141,6 +160,33 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	w.Ada = w.Admin("ada")
 	w.AdaCert, w.AdaKey = w.files("ada", w.Ada)
 	return w
+}
+
+// WaitForJobs returns when no job is running. Queued jobs stay queued: a World has no worker.
+func (w *World) WaitForJobs() {
+	w.t.Helper()
+	unfinished, err := w.Env.Jobs.Unfinished(w.t.Context())
+	w.must(err)
+	for _, job := range unfinished {
+		if job.State == jobs.Running {
+			_, err := w.Env.Jobs.Wait(w.t.Context(), job.Name)
+			w.must(err)
+		}
+	}
+}
+
+// RunLoop runs the named background loop once. A World runs no loop by itself.
+func (w *World) RunLoop(name string) {
+	w.t.Helper()
+	for _, f := range w.features {
+		for _, l := range f.Loops {
+			if l.Name == name {
+				w.must(l.Run(w.t.Context()))
+				return
+			}
+		}
+	}
+	w.t.Fatalf("no feature has a loop %q", name)
 }
 
 // renewOwn gives the controller a new certificate.
@@ -213,7 +259,8 @@ func (w *World) files(name string, c tls.Certificate) (cert, key string) {
 
 // Client returns an HTTPS client that presents own, or no certificate if own is nil.
 func (w *World) Client(own *tls.Certificate) *http.Client {
-	v := identity.Verifier{Roots: func() []*x509.Certificate { return w.roots }, TrustDomain: TrustDomain, Kinds: []identity.Kind{identity.Controller}, Now: w.Log.Clock.Now}
+	v := identity.Verifier{Roots: func() []*x509.Certificate { return w.roots }, TrustDomain: TrustDomain,
+		Kinds: []identity.Kind{identity.Controller}, Now: w.Log.Clock.Now}
 	var give func() (*tls.Certificate, error)
 	if own != nil {
 		give = func() (*tls.Certificate, error) { return own, nil }
@@ -238,7 +285,8 @@ func (w *World) CSR(dns ...string) string {
 // Cluster makes a cluster of the authority "internal".
 func (w *World) Cluster(id string) string {
 	w.t.Helper()
-	c, err := w.Fleet.CreateCluster(context.Background(), fleet.ClusterSpec{Name: "tenants/default/clusters/" + id, Authority: "tenants/default/authorities/internal"}, "test")
+	c, err := w.Fleet.CreateCluster(context.Background(),
+		fleet.ClusterSpec{Name: "tenants/default/clusters/" + id, Authority: "tenants/default/authorities/internal"}, "test")
 	w.must(err)
 	return c.Name
 }
@@ -258,14 +306,19 @@ type Agent struct {
 func (w *World) Join(cluster, node string) *Agent {
 	w.t.Helper()
 	ctx := context.Background()
-	token, _, err := w.Joining.CreateToken(ctx, cluster, joining.TokenSpec{Node: node, Names: fleet.Names{DNS: []string{node + ".example"}, IPs: []string{"10.0.0.1"}}}, "test")
+	token, _, err := w.Joining.CreateToken(ctx, cluster,
+		joining.TokenSpec{Node: node, Names: nodenames.Names{DNS: []string{node + ".example"}, IPs: []string{"10.0.0.1"}}}, "test")
 	w.must(err)
 	facts := &agentv1.AgentFacts{Version: "v1", Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1, Machine: []byte(node)}
-	inst := &agentv1.InstanceFacts{ClusterName: "ring", Datacenter: "dc1", Rack: "r1", ListenAddress: "10.0.0.1", StoragePort: 7000, NativePort: 9042, CassandraVersion: "5.0.8"}
-	j, err := w.Joining.Join(ctx, joining.JoinSpec{Token: token, Key: certificate.Fingerprint([]byte(node)), Cluster: cluster, Peer: "10.0.0.1", Agent: facts, Instance: inst})
+	inst := &agentv1.InstanceFacts{ClusterName: "ring", Datacenter: "dc1", Rack: "r1", ListenAddress: "10.0.0.1",
+		StoragePort: 7000, NativePort: 9042, CassandraVersion: "5.0.8"}
+	j, err := w.Joining.Join(ctx,
+		joining.JoinSpec{Token: token, Key: certificate.Fingerprint([]byte(node)), Cluster: cluster, Peer: "10.0.0.1",
+			Agent: facts, Instance: inst})
 	w.must(err)
 	a := &Agent{w: w, Node: j.Node, UID: j.UID, Incarnation: j.Incarnation, Agent: facts, Instance: inst,
-		Store: &agentv1.StoreFacts{Store: "node", Format: agentv1.StoreFormat_STORE_FORMAT_PKCS12, State: agentv1.InstallState_INSTALL_STATE_ABSENT,
+		Store: &agentv1.StoreFacts{Store: "node", Format: agentv1.StoreFormat_STORE_FORMAT_PKCS12,
+			State:        agentv1.InstallState_INSTALL_STATE_ABSENT,
 			KeystorePath: "/etc/cassandra/tls/keystore.p12", TruststorePath: "/etc/cassandra/tls/truststore.p12",
 			Ports: []*agentv1.Port{{Kind: agentv1.PortKind_PORT_KIND_INTERNODE, Address: "10.0.0.1", Port: 7000}}}}
 	w.streams++
@@ -307,7 +360,8 @@ func (q *Quorum) Lose() {
 // Pending adds a controller that asks to join.
 func (q *Quorum) Pending(name, fingerprint string) {
 	q.set(func() {
-		q.extra = append(q.extra, consensus.MemberStatus{Name: name, Region: "us", State: "pending", Address: name + ":9642", KeyFingerprint: fingerprint})
+		q.extra = append(q.extra,
+			consensus.MemberStatus{Name: name, Region: "us", State: "pending", Address: name + ":9642", KeyFingerprint: fingerprint})
 	})
 }
 
@@ -329,8 +383,9 @@ func (a *Agent) Install() {
 	t.Helper()
 	n, err := w.Fleet.GetNode(ctx, a.Node)
 	w.must(err)
-	claim, _, err := w.Fleet.Claim(ctx, a.UID, &agentv1.ClaimMoveRequest{Node: a.Node, Incarnation: a.Incarnation, Store: "node", Generation: n.Stores[0].Generation,
-		Kind: agentv1.MoveKind_MOVE_KIND_FIRST, RequestId: rand.Text()})
+	claim, _, err := w.Fleet.Claim(ctx, a.UID,
+		&agentv1.ClaimMoveRequest{Node: a.Node, Incarnation: a.Incarnation, Store: "node", Generation: n.Stores[0].Generation,
+			Kind: agentv1.MoveKind_MOVE_KIND_FIRST, RequestId: rand.Text()})
 	w.must(err)
 	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
 	w.must(err)
@@ -338,13 +393,16 @@ func (a *Agent) Install() {
 	w.must(err)
 	csr, err := certificate.NewRequest(key, names)
 	w.must(err)
-	issued, err := w.Issue.Issue(ctx, issuance.Request{RequestID: rand.Text(), Actor: "agent", Tenant: "default", Authority: "tenants/default/authorities/internal", Region: "eu",
-		Template: "node", CSR: csr, Names: names, Node: a.Node, Incarnation: a.Incarnation, Store: "node", Claim: claim})
+	issued, err := w.Issue.Issue(ctx,
+		issuance.Request{RequestID: rand.Text(), Actor: "agent", Tenant: "default",
+			Authority: "tenants/default/authorities/internal", Region: "eu",
+			Template: "node", CSR: csr, Names: names, Node: a.Node, Incarnation: a.Incarnation, Store: "node", Claim: claim})
 	w.must(err)
 	leaf := certificate.Fingerprint(issued.Leaf())
 	a.Store.LeafSha256, a.Store.KeystoreSha256, a.Store.TruststoreSha256 = leaf[:], leaf[:], leaf[:]
 	a.Store.State = agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN
-	w.must(w.Fleet.Complete(ctx, a.UID, a.Incarnation, &agentv1.ReportMoveRequest{Claim: claim, Outcome: agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN, Store: a.Store, AfterSha256: leaf[:]}))
+	w.must(w.Fleet.Complete(ctx, a.UID, a.Incarnation,
+		&agentv1.ReportMoveRequest{Claim: claim, Outcome: agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN, Store: a.Store, AfterSha256: leaf[:]}))
 }
 
 // Foreign makes the agent report a store that CSM did not write, and the inventory of its files.

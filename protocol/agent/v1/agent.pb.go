@@ -658,7 +658,7 @@ type InstanceFacts struct {
 	Clients             *ClientFacts `protobuf:"bytes,55,opt,name=clients,proto3" json:"clients,omitempty"`
 	// The ring as this Cassandra sees it; absent while it is not known.
 	Ring *RingView `protobuf:"bytes,60,opt,name=ring,proto3" json:"ring,omitempty"`
-	// Internode connections that live on certificates of before the last reload; absent from agents that do not tell.
+	// Internode connections that still use certificates from before the last reload. Older agents leave it out.
 	Links *LinkFacts `protobuf:"bytes,100,opt,name=links,proto3" json:"links,omitempty"`
 	// How this Cassandra finds its ring, and what it is busy with; absent until it was looked at.
 	Health *HealthFacts `protobuf:"bytes,110,opt,name=health,proto3" json:"health,omitempty"`
@@ -940,8 +940,8 @@ func (x *ReloadFacts) GetUntil() *timestamppb.Timestamp {
 	return nil
 }
 
-// LinkFacts is what is known of internode connections (TCP) that were there when the stores were last reloaded, in both directions: a
-// reload changes none of them.
+// LinkFacts describes the internode TCP connections, in both directions, that were open at the last reload. A reload
+// does not change them.
 type LinkFacts struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Why they are not known; empty when they are.
@@ -956,11 +956,11 @@ type LinkFacts struct {
 	Recorded *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=recorded,proto3" json:"recorded,omitempty"`
 	// Why this host cannot end a connection; empty where it can.
 	Uncuttable string `protobuf:"bytes,6,opt,name=uncuttable,proto3" json:"uncuttable,omitempty"`
-	// The newest wish to cycle that came to its end: Target.cycle, a stable word ("done" when none is left) and a sentence.
+	// The newest finished cycle request: Target.cycle, a stable word ("done" if no connection is left) and a sentence.
 	Cycled uint64 `protobuf:"varint,7,opt,name=cycled,proto3" json:"cycled,omitempty"`
 	Result string `protobuf:"bytes,8,opt,name=result,proto3" json:"result,omitempty"`
 	Detail string `protobuf:"bytes,9,opt,name=detail,proto3" json:"detail,omitempty"`
-	// What a wish that is under way waits for: a stable word and a sentence.
+	// What an open request waits for: a stable word and a sentence.
 	Waits         string `protobuf:"bytes,10,opt,name=waits,proto3" json:"waits,omitempty"`
 	WaitsFor      string `protobuf:"bytes,11,opt,name=waits_for,json=waitsFor,proto3" json:"waits_for,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1081,7 +1081,7 @@ type RingView struct {
 	Source string `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
 	// Sorted by host id.
 	Members []*RingMember `protobuf:"bytes,2,rep,name=members,proto3" json:"members,omitempty"`
-	// There are more members than are told: who is not among them may still be there.
+	// The list is incomplete: a member that is missing from it may still exist.
 	Truncated bool `protobuf:"varint,3,opt,name=truncated,proto3" json:"truncated,omitempty"`
 	// Why it could not be read; then there are no members.
 	Error         string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
@@ -3204,8 +3204,8 @@ type Target struct {
 	Frozen  *Frozen  `protobuf:"bytes,8,opt,name=frozen,proto3" json:"frozen,omitempty"`
 	// The cluster was let go: files stay as they are from now on. The reason, for people; empty: it was not.
 	Released string `protobuf:"bytes,40,opt,name=released,proto3" json:"released,omitempty"`
-	// Wish to end the internode connections of before the last reload, one peer after the other: the generation of the wish, until it has
-	// come to its end or lapses. Needs no claim.
+	// Generation of an open request to close the internode connections from before the last reload, peer by peer. It needs
+	// no claim.
 	Cycle      uint64                 `protobuf:"varint,100,opt,name=cycle,proto3" json:"cycle,omitempty"`
 	CycleUntil *timestamppb.Timestamp `protobuf:"bytes,101,opt,name=cycle_until,json=cycleUntil,proto3" json:"cycle_until,omitempty"`
 	// SHA-256 of anchors of ours that a MOVE_KIND_SHRINK takes out. An anchor that is not named here, or that the agent did
@@ -3424,7 +3424,7 @@ func (x *Frozen) GetUntil() *timestamppb.Timestamp {
 	return nil
 }
 
-// StoreTarget is the wish for one store.
+// StoreTarget is the desired state of one store.
 type StoreTarget struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Store string                 `protobuf:"bytes,1,opt,name=store,proto3" json:"store,omitempty"`
@@ -3446,8 +3446,8 @@ type StoreTarget struct {
 	Move MoveKind `protobuf:"varint,70,opt,name=move,proto3,enum=csm.agent.v1.MoveKind" json:"move,omitempty"`
 	// Plan of the rollout that raised the generation: said again in the claim. Empty when none did.
 	PlanHash []byte `protobuf:"bytes,71,opt,name=plan_hash,json=planHash,proto3" json:"plan_hash,omitempty"`
-	// SHA-256 of the leaf of another CA that ours took the place of: what a MOVE_KIND_GIVE_BACK puts back. kept_done: nobody wants it
-	// back any more, so the agent removes what it kept of exactly this leaf.
+	// SHA-256 of the other CA's leaf that ours replaced, which MOVE_KIND_GIVE_BACK restores. With kept_done it is no longer
+	// needed, so the agent deletes its copy of exactly this leaf.
 	KeptSha256 []byte `protobuf:"bytes,147,opt,name=kept_sha256,json=keptSha256,proto3" json:"kept_sha256,omitempty"`
 	KeptDone   bool   `protobuf:"varint,148,opt,name=kept_done,json=keptDone,proto3" json:"kept_done,omitempty"`
 	// The certificate of leaf_sha256 was revoked.
@@ -3645,7 +3645,7 @@ func (x *Names) GetUris() []string {
 	return nil
 }
 
-// Control carries what is not a wish for a store.
+// Control carries messages that concern no single store.
 type Control struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The identity is suspended or revoked: stop all effects, keep the files.
@@ -3857,9 +3857,11 @@ func (x *ClaimMoveRequest) GetRequestId() string {
 
 // ClaimMoveResponse is the right, for a time.
 type ClaimMoveResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Claim         string                 `protobuf:"bytes,1,opt,name=claim,proto3" json:"claim,omitempty"`
-	Expires       *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=expires,proto3" json:"expires,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Claim   string                 `protobuf:"bytes,1,opt,name=claim,proto3" json:"claim,omitempty"`
+	Expires *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=expires,proto3" json:"expires,omitempty"`
+	// W3C trace context, if the controller traces this move. The agent sends it as the metadata "traceparent" of the move's calls.
+	Traceparent   string `protobuf:"bytes,115,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3906,6 +3908,13 @@ func (x *ClaimMoveResponse) GetExpires() *timestamppb.Timestamp {
 		return x.Expires
 	}
 	return nil
+}
+
+func (x *ClaimMoveResponse) GetTraceparent() string {
+	if x != nil {
+		return x.Traceparent
+	}
+	return ""
 }
 
 // IssueCertificateRequest asks for a leaf.
@@ -4119,7 +4128,7 @@ func (x *RequestProofsRequest) GetLeafSha256() []byte {
 	return nil
 }
 
-// RequestProofsResponse says who was asked.
+// RequestProofsResponse names the neighbours that were asked.
 type RequestProofsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One task for each port, and more where certificates of other authorities must be accepted too. Empty when the cluster
@@ -4643,8 +4652,10 @@ type ReportMoveRequest struct {
 	AfterSha256  []byte                 `protobuf:"bytes,5,opt,name=after_sha256,json=afterSha256,proto3" json:"after_sha256,omitempty"`
 	Proofs       []*Proof               `protobuf:"bytes,6,rep,name=proofs,proto3" json:"proofs,omitempty"`
 	// Why, for people; the stable word of the reason first.
-	Detail        string               `protobuf:"bytes,7,opt,name=detail,proto3" json:"detail,omitempty"`
-	Took          *durationpb.Duration `protobuf:"bytes,8,opt,name=took,proto3" json:"took,omitempty"`
+	Detail string               `protobuf:"bytes,7,opt,name=detail,proto3" json:"detail,omitempty"`
+	Took   *durationpb.Duration `protobuf:"bytes,8,opt,name=took,proto3" json:"took,omitempty"`
+	// The steps of the install, in order. Only a traced move has them.
+	Steps         []*MoveStep `protobuf:"bytes,115,rep,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4735,6 +4746,74 @@ func (x *ReportMoveRequest) GetTook() *durationpb.Duration {
 	return nil
 }
 
+func (x *ReportMoveRequest) GetSteps() []*MoveStep {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+// MoveStep is one step of an install, timed by the agent's clock.
+type MoveStep struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Start         *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=start,proto3" json:"start,omitempty"`
+	End           *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=end,proto3" json:"end,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MoveStep) Reset() {
+	*x = MoveStep{}
+	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MoveStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MoveStep) ProtoMessage() {}
+
+func (x *MoveStep) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MoveStep.ProtoReflect.Descriptor instead.
+func (*MoveStep) Descriptor() ([]byte, []int) {
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *MoveStep) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *MoveStep) GetStart() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Start
+	}
+	return nil
+}
+
+func (x *MoveStep) GetEnd() *timestamppb.Timestamp {
+	if x != nil {
+		return x.End
+	}
+	return nil
+}
+
 // ReportMoveResponse is empty.
 type ReportMoveResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4744,7 +4823,7 @@ type ReportMoveResponse struct {
 
 func (x *ReportMoveResponse) Reset() {
 	*x = ReportMoveResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	mi := &file_agent_v1_agent_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4756,7 +4835,7 @@ func (x *ReportMoveResponse) String() string {
 func (*ReportMoveResponse) ProtoMessage() {}
 
 func (x *ReportMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	mi := &file_agent_v1_agent_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4769,7 +4848,7 @@ func (x *ReportMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMoveResponse.ProtoReflect.Descriptor instead.
 func (*ReportMoveResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{47}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{48}
 }
 
 // ReportInventoryRequest is everything the node's scan sees now.
@@ -4782,7 +4861,7 @@ type ReportInventoryRequest struct {
 
 func (x *ReportInventoryRequest) Reset() {
 	*x = ReportInventoryRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[48]
+	mi := &file_agent_v1_agent_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4794,7 +4873,7 @@ func (x *ReportInventoryRequest) String() string {
 func (*ReportInventoryRequest) ProtoMessage() {}
 
 func (x *ReportInventoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[48]
+	mi := &file_agent_v1_agent_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4807,7 +4886,7 @@ func (x *ReportInventoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportInventoryRequest.ProtoReflect.Descriptor instead.
 func (*ReportInventoryRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{48}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReportInventoryRequest) GetFound() []*FoundCertificate {
@@ -4835,7 +4914,7 @@ type FoundCertificate struct {
 
 func (x *FoundCertificate) Reset() {
 	*x = FoundCertificate{}
-	mi := &file_agent_v1_agent_proto_msgTypes[49]
+	mi := &file_agent_v1_agent_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4847,7 +4926,7 @@ func (x *FoundCertificate) String() string {
 func (*FoundCertificate) ProtoMessage() {}
 
 func (x *FoundCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[49]
+	mi := &file_agent_v1_agent_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4860,7 +4939,7 @@ func (x *FoundCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundCertificate.ProtoReflect.Descriptor instead.
 func (*FoundCertificate) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{49}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *FoundCertificate) GetDer() []byte {
@@ -4921,7 +5000,7 @@ type ReportInventoryResponse struct {
 
 func (x *ReportInventoryResponse) Reset() {
 	*x = ReportInventoryResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[50]
+	mi := &file_agent_v1_agent_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4933,7 +5012,7 @@ func (x *ReportInventoryResponse) String() string {
 func (*ReportInventoryResponse) ProtoMessage() {}
 
 func (x *ReportInventoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[50]
+	mi := &file_agent_v1_agent_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4946,7 +5025,7 @@ func (x *ReportInventoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportInventoryResponse.ProtoReflect.Descriptor instead.
 func (*ReportInventoryResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{50}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{51}
 }
 
 var File_agent_v1_agent_proto protoreflect.FileDescriptor
@@ -5272,10 +5351,11 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x0fkeystore_sha256\x18\a \x01(\fB\x06\xea\xe0\x18\x02\b R\x0ekeystoreSha256\x123\n" +
 	"\x11truststore_sha256\x18\b \x01(\fB\x06\xea\xe0\x18\x02\b R\x10truststoreSha256\x12%\n" +
 	"\n" +
-	"request_id\x18\t \x01(\tB\x06\xea\xe0\x18\x02\b@R\trequestId\"g\n" +
+	"request_id\x18\t \x01(\tB\x06\xea\xe0\x18\x02\b@R\trequestId\"\x91\x01\n" +
 	"\x11ClaimMoveResponse\x12\x1c\n" +
 	"\x05claim\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x05claim\x124\n" +
-	"\aexpires\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\aexpires\"\x98\x01\n" +
+	"\aexpires\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\aexpires\x12(\n" +
+	"\vtraceparent\x18s \x01(\tB\x06\xea\xe0\x18\x02\b@R\vtraceparent\"\x98\x01\n" +
 	"\x17IssueCertificateRequest\x12\x1c\n" +
 	"\x05claim\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x05claim\x12%\n" +
 	"\n" +
@@ -5330,7 +5410,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x13ReportProofResponse\"T\n" +
 	"\vProofResult\x12\x1a\n" +
 	"\x04task\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x04task\x12)\n" +
-	"\x05proof\x18\x02 \x01(\v2\x13.csm.agent.v1.ProofR\x05proof\"\xf3\x02\n" +
+	"\x05proof\x18\x02 \x01(\v2\x13.csm.agent.v1.ProofR\x05proof\"\xa9\x03\n" +
 	"\x11ReportMoveRequest\x12\x1c\n" +
 	"\x05claim\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x05claim\x123\n" +
 	"\aoutcome\x18\x02 \x01(\x0e2\x19.csm.agent.v1.MoveOutcomeR\aoutcome\x12.\n" +
@@ -5339,7 +5419,12 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\fafter_sha256\x18\x05 \x01(\fB\x06\xea\xe0\x18\x02\b R\vafterSha256\x123\n" +
 	"\x06proofs\x18\x06 \x03(\v2\x13.csm.agent.v1.ProofB\x06\xea\xe0\x18\x02\x10 R\x06proofs\x12\x1f\n" +
 	"\x06detail\x18\a \x01(\tB\a\xea\xe0\x18\x03\b\x80\x10R\x06detail\x12-\n" +
-	"\x04took\x18\b \x01(\v2\x19.google.protobuf.DurationR\x04took\"\x14\n" +
+	"\x04took\x18\b \x01(\v2\x19.google.protobuf.DurationR\x04took\x124\n" +
+	"\x05steps\x18s \x03(\v2\x16.csm.agent.v1.MoveStepB\x06\xea\xe0\x18\x02\x10 R\x05steps\"\x86\x01\n" +
+	"\bMoveStep\x12\x1a\n" +
+	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b R\x04name\x120\n" +
+	"\x05start\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05start\x12,\n" +
+	"\x03end\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x03end\"\x14\n" +
 	"\x12ReportMoveResponse\"W\n" +
 	"\x16ReportInventoryRequest\x12=\n" +
 	"\x05found\x18\x01 \x03(\v2\x1e.csm.agent.v1.FoundCertificateB\a\xea\xe0\x18\x03\x10\xd0\x0fR\x05found\"\xe5\x01\n" +
@@ -5435,7 +5520,7 @@ func file_agent_v1_agent_proto_rawDescGZIP() []byte {
 }
 
 var file_agent_v1_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_agent_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_agent_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
 var file_agent_v1_agent_proto_goTypes = []any{
 	(Mode)(0),                        // 0: csm.agent.v1.Mode
 	(StoreFormat)(0),                 // 1: csm.agent.v1.StoreFormat
@@ -5492,23 +5577,24 @@ var file_agent_v1_agent_proto_goTypes = []any{
 	(*ReportProofResponse)(nil),      // 52: csm.agent.v1.ReportProofResponse
 	(*ProofResult)(nil),              // 53: csm.agent.v1.ProofResult
 	(*ReportMoveRequest)(nil),        // 54: csm.agent.v1.ReportMoveRequest
-	(*ReportMoveResponse)(nil),       // 55: csm.agent.v1.ReportMoveResponse
-	(*ReportInventoryRequest)(nil),   // 56: csm.agent.v1.ReportInventoryRequest
-	(*FoundCertificate)(nil),         // 57: csm.agent.v1.FoundCertificate
-	(*ReportInventoryResponse)(nil),  // 58: csm.agent.v1.ReportInventoryResponse
-	(*timestamppb.Timestamp)(nil),    // 59: google.protobuf.Timestamp
-	(*ControllerChoice)(nil),         // 60: csm.agent.v1.ControllerChoice
-	(*durationpb.Duration)(nil),      // 61: google.protobuf.Duration
-	(*Controllers)(nil),              // 62: csm.agent.v1.Controllers
-	(*LeaseLoginRequest)(nil),        // 63: csm.agent.v1.LeaseLoginRequest
-	(*ReturnLoginRequest)(nil),       // 64: csm.agent.v1.ReturnLoginRequest
-	(*LeaseLoginResponse)(nil),       // 65: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginResponse)(nil),      // 66: csm.agent.v1.ReturnLoginResponse
+	(*MoveStep)(nil),                 // 55: csm.agent.v1.MoveStep
+	(*ReportMoveResponse)(nil),       // 56: csm.agent.v1.ReportMoveResponse
+	(*ReportInventoryRequest)(nil),   // 57: csm.agent.v1.ReportInventoryRequest
+	(*FoundCertificate)(nil),         // 58: csm.agent.v1.FoundCertificate
+	(*ReportInventoryResponse)(nil),  // 59: csm.agent.v1.ReportInventoryResponse
+	(*timestamppb.Timestamp)(nil),    // 60: google.protobuf.Timestamp
+	(*ControllerChoice)(nil),         // 61: csm.agent.v1.ControllerChoice
+	(*durationpb.Duration)(nil),      // 62: google.protobuf.Duration
+	(*Controllers)(nil),              // 63: csm.agent.v1.Controllers
+	(*LeaseLoginRequest)(nil),        // 64: csm.agent.v1.LeaseLoginRequest
+	(*ReturnLoginRequest)(nil),       // 65: csm.agent.v1.ReturnLoginRequest
+	(*LeaseLoginResponse)(nil),       // 66: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginResponse)(nil),      // 67: csm.agent.v1.ReturnLoginResponse
 }
 var file_agent_v1_agent_proto_depIdxs = []int32{
 	0,  // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
-	59, // 1: csm.agent.v1.AgentFacts.clock:type_name -> google.protobuf.Timestamp
-	60, // 2: csm.agent.v1.AgentFacts.choice:type_name -> csm.agent.v1.ControllerChoice
+	60, // 1: csm.agent.v1.AgentFacts.clock:type_name -> google.protobuf.Timestamp
+	61, // 2: csm.agent.v1.AgentFacts.choice:type_name -> csm.agent.v1.ControllerChoice
 	24, // 3: csm.agent.v1.InstanceFacts.findings:type_name -> csm.agent.v1.Finding
 	14, // 4: csm.agent.v1.InstanceFacts.internode:type_name -> csm.agent.v1.TLSSection
 	14, // 5: csm.agent.v1.InstanceFacts.client:type_name -> csm.agent.v1.TLSSection
@@ -5518,27 +5604,27 @@ var file_agent_v1_agent_proto_depIdxs = []int32{
 	11, // 9: csm.agent.v1.InstanceFacts.links:type_name -> csm.agent.v1.LinkFacts
 	18, // 10: csm.agent.v1.InstanceFacts.health:type_name -> csm.agent.v1.HealthFacts
 	10, // 11: csm.agent.v1.InstanceFacts.reload:type_name -> csm.agent.v1.ReloadFacts
-	61, // 12: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
-	59, // 13: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
-	59, // 14: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
-	59, // 15: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
+	62, // 12: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
+	60, // 13: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
+	60, // 14: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
+	60, // 15: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
 	13, // 16: csm.agent.v1.RingView.members:type_name -> csm.agent.v1.RingMember
 	5,  // 17: csm.agent.v1.RingMember.state:type_name -> csm.agent.v1.RingState
 	23, // 18: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
-	59, // 19: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
+	60, // 19: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
 	17, // 20: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
-	59, // 21: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
+	60, // 21: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
 	20, // 22: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
 	22, // 23: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
 	19, // 24: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
 	21, // 25: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
 	3,  // 26: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
 	1,  // 27: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
-	59, // 28: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
+	60, // 28: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
 	2,  // 29: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
 	25, // 30: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
 	39, // 31: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
-	59, // 32: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
+	60, // 32: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
 	8,  // 33: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
 	9,  // 34: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
 	28, // 35: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
@@ -5555,62 +5641,65 @@ var file_agent_v1_agent_proto_depIdxs = []int32{
 	47, // 46: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
 	53, // 47: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
 	40, // 48: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
-	62, // 49: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
+	63, // 49: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
 	38, // 50: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
 	37, // 51: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
-	59, // 52: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
-	59, // 53: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
-	59, // 54: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
+	60, // 52: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
+	60, // 53: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
+	60, // 54: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
 	39, // 55: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
-	59, // 56: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
+	60, // 56: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
 	6,  // 57: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
-	59, // 58: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
+	60, // 58: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
 	6,  // 59: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
-	59, // 60: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
-	59, // 61: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
+	60, // 60: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
+	60, // 61: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
 	25, // 62: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
 	25, // 63: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
-	59, // 64: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
+	60, // 64: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
 	25, // 65: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
 	4,  // 66: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
-	61, // 67: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
-	59, // 68: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
+	62, // 67: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
+	60, // 68: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
 	50, // 69: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
 	50, // 70: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
 	7,  // 71: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
 	26, // 72: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
 	50, // 73: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
-	61, // 74: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
-	57, // 75: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
-	27, // 76: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
-	30, // 77: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
-	32, // 78: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
-	41, // 79: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
-	43, // 80: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
-	45, // 81: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
-	48, // 82: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
-	51, // 83: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
-	54, // 84: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
-	56, // 85: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
-	63, // 86: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
-	64, // 87: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
-	29, // 88: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
-	31, // 89: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
-	35, // 90: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
-	42, // 91: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
-	44, // 92: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
-	46, // 93: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
-	49, // 94: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
-	52, // 95: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
-	55, // 96: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
-	58, // 97: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
-	65, // 98: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
-	66, // 99: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
-	88, // [88:100] is the sub-list for method output_type
-	76, // [76:88] is the sub-list for method input_type
-	76, // [76:76] is the sub-list for extension type_name
-	76, // [76:76] is the sub-list for extension extendee
-	0,  // [0:76] is the sub-list for field type_name
+	62, // 74: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
+	55, // 75: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
+	60, // 76: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
+	60, // 77: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
+	58, // 78: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
+	27, // 79: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
+	30, // 80: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
+	32, // 81: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
+	41, // 82: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
+	43, // 83: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
+	45, // 84: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
+	48, // 85: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
+	51, // 86: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
+	54, // 87: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
+	57, // 88: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
+	64, // 89: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
+	65, // 90: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
+	29, // 91: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
+	31, // 92: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
+	35, // 93: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
+	42, // 94: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
+	44, // 95: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
+	46, // 96: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
+	49, // 97: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
+	52, // 98: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
+	56, // 99: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
+	59, // 100: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
+	66, // 101: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
+	67, // 102: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
+	91, // [91:103] is the sub-list for method output_type
+	79, // [79:91] is the sub-list for method input_type
+	79, // [79:79] is the sub-list for extension type_name
+	79, // [79:79] is the sub-list for extension extendee
+	0,  // [0:79] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_agent_proto_init() }
@@ -5640,7 +5729,7 @@ func file_agent_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_v1_agent_proto_rawDesc), len(file_agent_v1_agent_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   51,
+			NumMessages:   52,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/backup.proto
 
-// Commands of controller/ops/backup, and those by which a state begins anew after a restore or a recovery.
+// Commands of controller/ops/backup, and those that restart a state after a restore or a recovery.
 
 package clusterv1
 
@@ -24,8 +24,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// BeginEra makes the controllers of a restored or recovered state the only ones: whoever stood in the members table before
-// is removed by his key, and every join token is void. It is applied outside of raft, at an index far above the last one, and
+// BeginEra makes the controllers of a restored or recovered state the only members. It removes all earlier members by
+// their keys and revokes all join tokens. It is applied outside raft, at an index far above the last one, and is
 // refused anywhere else. Replies EraReply.
 type BeginEra struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -93,7 +93,7 @@ func (x *BeginEra) GetSource() string {
 type EraReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Era   uint64                 `protobuf:"varint,1,opt,name=era,proto3" json:"era,omitempty"`
-	// Names of who was removed.
+	// Names of the removed controllers.
 	Removed       []string `protobuf:"bytes,2,rep,name=removed,proto3" json:"removed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -180,7 +180,7 @@ func (*RaiseTargets) Descriptor() ([]byte, []int) {
 	return file_cluster_v1_backup_proto_rawDescGZIP(), []int{2}
 }
 
-// RecordBackup writes down what is known of one backup; a later one of the same id replaces it. Replies Empty.
+// RecordBackup records one backup, and replaces an earlier record of the same ID. Replies Empty.
 type RecordBackup struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -198,7 +198,7 @@ type RecordBackup struct {
 	Problem string `protobuf:"bytes,9,opt,name=problem,proto3" json:"problem,omitempty"`
 	// It was made by the schedule.
 	Scheduled bool `protobuf:"varint,10,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
-	// It was read back whole, by whoever proposes this, when this is applied.
+	// The proposer has just read the whole backup back.
 	Verified      bool   `protobuf:"varint,11,opt,name=verified,proto3" json:"verified,omitempty"`
 	Version       string `protobuf:"bytes,12,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -319,7 +319,7 @@ func (x *RecordBackup) GetVersion() string {
 	return ""
 }
 
-// ForgetBackup takes away what is known of a backup whose file was removed. Replies Empty.
+// ForgetBackup deletes the record of a backup whose file was removed. Replies Empty.
 type ForgetBackup struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`

@@ -25,7 +25,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// OutcomeClass says what is known about a proposal that got no outcome.
+// OutcomeClass describes a proposal that got no outcome.
 type OutcomeClass int32
 
 const (
@@ -36,7 +36,7 @@ const (
 	OutcomeClass_OUTCOME_CLASS_NOT_APPLIED OutcomeClass = 2
 	// Perhaps in the log: ask again with the same id only.
 	OutcomeClass_OUTCOME_CLASS_UNKNOWN OutcomeClass = 3
-	// The leader will not take it whoever asks again (too large, past its deadline, malformed): refusal holds why.
+	// The leader will never accept it: it is too large, late or malformed. refusal holds the reason.
 	OutcomeClass_OUTCOME_CLASS_REFUSED OutcomeClass = 4
 )
 

@@ -44,6 +44,8 @@ type Envelope struct {
 	Kind        string `protobuf:"bytes,9,opt,name=kind,proto3" json:"kind,omitempty"`
 	KindVersion uint32 `protobuf:"varint,10,opt,name=kind_version,json=kindVersion,proto3" json:"kind_version,omitempty"`
 	Command     []byte `protobuf:"bytes,11,opt,name=command,proto3" json:"command,omitempty"`
+	// W3C trace context of the proposal, if it is traced. Apply ignores it.
+	Traceparent string `protobuf:"bytes,115,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
 	// Set by the leader.
 	Stamp *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=stamp,proto3" json:"stamp,omitempty"`
 	// A tenant's content, sealed under its zone's key; plain fields stay in command.
@@ -51,6 +53,10 @@ type Envelope struct {
 	// SHA-256 of the request behind an idempotency key. With it the outcome of what was done is kept for 24 hours, and the same id
 	// with another request is refused.
 	RequestSha256 []byte `protobuf:"bytes,14,opt,name=request_sha256,json=requestSha256,proto3" json:"request_sha256,omitempty"`
+	// IP address of the caller, for the audit event.
+	Source string `protobuf:"bytes,120,opt,name=source,proto3" json:"source,omitempty"`
+	// Resource that the caller's request named. The audit event uses it if the command changes nothing.
+	Resource      string `protobuf:"bytes,121,opt,name=resource,proto3" json:"resource,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -162,6 +168,13 @@ func (x *Envelope) GetCommand() []byte {
 	return nil
 }
 
+func (x *Envelope) GetTraceparent() string {
+	if x != nil {
+		return x.Traceparent
+	}
+	return ""
+}
+
 func (x *Envelope) GetStamp() *timestamppb.Timestamp {
 	if x != nil {
 		return x.Stamp
@@ -181,6 +194,20 @@ func (x *Envelope) GetRequestSha256() []byte {
 		return x.RequestSha256
 	}
 	return nil
+}
+
+func (x *Envelope) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+func (x *Envelope) GetResource() string {
+	if x != nil {
+		return x.Resource
+	}
+	return ""
 }
 
 // Outcome is what Apply answers: a reply or a fault, never both.
@@ -458,8 +485,8 @@ func (*Empty) Descriptor() ([]byte, []int) {
 	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{5}
 }
 
-// ChangeSchema brings one migration or change of the schema into force, on every controller at the same index. The leader
-// proposes it when an administrator has finalized the upgrade. A table that is made anew takes many of them.
+// ChangeSchema brings one migration or alteration into force, at the same index on every controller. The leader
+// proposes it once an administrator has finalized the upgrade. Rebuilding a table takes many of them.
 type ChangeSchema struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Number uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
@@ -572,7 +599,7 @@ var File_cluster_v1_envelope_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_envelope_proto_rawDesc = "" +
 	"\n" +
-	"\x19cluster/v1/envelope.proto\x12\x0ecsm.cluster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\x87\x04\n" +
+	"\x19cluster/v1/envelope.proto\x12\x0ecsm.cluster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xf6\x04\n" +
 	"\bEnvelope\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x16\n" +
 	"\x02id\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x02id\x126\n" +
@@ -585,10 +612,13 @@ const file_cluster_v1_envelope_proto_rawDesc = "" +
 	"\x04kind\x18\t \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\x04kind\x12!\n" +
 	"\fkind_version\x18\n" +
 	" \x01(\rR\vkindVersion\x12\"\n" +
-	"\acommand\x18\v \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\bR\acommand\x120\n" +
+	"\acommand\x18\v \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\bR\acommand\x12(\n" +
+	"\vtraceparent\x18s \x01(\tB\x06\xea\xe0\x18\x02\b@R\vtraceparent\x120\n" +
 	"\x05stamp\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\x05stamp\x12 \n" +
 	"\x06sealed\x18\r \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\bR\x06sealed\x12-\n" +
-	"\x0erequest_sha256\x18\x0e \x01(\fB\x06\xea\xe0\x18\x02\b R\rrequestSha256\"\xb8\x01\n" +
+	"\x0erequest_sha256\x18\x0e \x01(\fB\x06\xea\xe0\x18\x02\b R\rrequestSha256\x12\x1e\n" +
+	"\x06source\x18x \x01(\tB\x06\xea\xe0\x18\x02\b@R\x06source\x12#\n" +
+	"\bresource\x18y \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\bresource\"\xb8\x01\n" +
 	"\aOutcome\x12\x1e\n" +
 	"\x05reply\x18\x01 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80@R\x05reply\x12+\n" +
 	"\x05fault\x18\x02 \x01(\v2\x15.csm.cluster.v1.FaultR\x05fault\x12\x14\n" +

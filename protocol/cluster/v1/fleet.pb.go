@@ -1219,7 +1219,8 @@ func (x *RequestRenewalReply) GetStores() []string {
 	return nil
 }
 
-// CycleLinks asks a node to end its internode connections of before the last reload. One node of a cluster at a time.
+// CycleLinks asks a node to close its internode connections from before the last reload. One node of a cluster does so
+// at a time.
 type CycleLinks struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
@@ -1272,7 +1273,7 @@ func (x *CycleLinks) GetReason() string {
 	return ""
 }
 
-// CycleLinksReply is the wish: the index of the entry that made it.
+// CycleLinksReply identifies the request by the index of its entry.
 type CycleLinksReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Generation    uint64                 `protobuf:"varint,1,opt,name=generation,proto3" json:"generation,omitempty"`
@@ -1732,7 +1733,7 @@ func (x *AskProofs) GetTtlMs() int64 {
 	return 0
 }
 
-// AskProofsReply says who was asked; empty when nobody could be.
+// AskProofsReply names the neighbours that were asked, if any could be.
 type AskProofsReply struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Prober string                 `protobuf:"bytes,1,opt,name=prober,proto3" json:"prober,omitempty"`

@@ -24,7 +24,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// OfferKey keeps a private key until somebody takes it. Replies OfferedKey.
+// OfferKey stores a private key until it is taken. Replies OfferedKey.
 type OfferKey struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Tenant string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
@@ -273,7 +273,7 @@ func (x *DiscardKey) GetCertificateSha256() []byte {
 	return nil
 }
 
-// ExpireKeys deletes keys that were taken, and those that nobody took in time. Replies Empty.
+// ExpireKeys deletes keys that were taken or have expired. Replies Empty.
 type ExpireKeys struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields

@@ -281,7 +281,7 @@ type RotateDek struct {
 	Zone   string     `protobuf:"bytes,3,opt,name=zone,proto3" json:"zone,omitempty"`
 	Canary []byte     `protobuf:"bytes,4,opt,name=canary,proto3" json:"canary,omitempty"`
 	Wraps  []*DekWrap `protobuf:"bytes,5,rep,name=wraps,proto3" json:"wraps,omitempty"`
-	// Empty: nobody is removed.
+	// Empty if no recipient is removed.
 	RemoveRecipient string `protobuf:"bytes,6,opt,name=remove_recipient,json=removeRecipient,proto3" json:"remove_recipient,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache

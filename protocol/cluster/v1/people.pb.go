@@ -31,8 +31,10 @@ type AddAdmin struct {
 	Uid   string                 `protobuf:"bytes,2,opt,name=uid,proto3" json:"uid,omitempty"`
 	// SHA-256 of the client certificate handed out; replaces the ones before it.
 	CertificateSha256 []byte `protobuf:"bytes,3,opt,name=certificate_sha256,json=certificateSha256,proto3" json:"certificate_sha256,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Once role bindings are in force: leave the bindings of the name as they are.
+	KeepRoles     bool `protobuf:"varint,100,opt,name=keep_roles,json=keepRoles,proto3" json:"keep_roles,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AddAdmin) Reset() {
@@ -84,6 +86,13 @@ func (x *AddAdmin) GetCertificateSha256() []byte {
 		return x.CertificateSha256
 	}
 	return nil
+}
+
+func (x *AddAdmin) GetKeepRoles() bool {
+	if x != nil {
+		return x.KeepRoles
+	}
+	return false
 }
 
 // RevokeAdmin closes the door to an administrator, whatever certificates are still valid. Replies Empty.
@@ -140,7 +149,9 @@ type AddPerson struct {
 	// SHA-256 of the client certificate handed out.
 	CertificateSha256 []byte `protobuf:"bytes,4,opt,name=certificate_sha256,json=certificateSha256,proto3" json:"certificate_sha256,omitempty"`
 	// SHA-256 of its public key (SubjectPublicKeyInfo): each certificate of this key is let in.
-	KeySha256     []byte `protobuf:"bytes,5,opt,name=key_sha256,json=keySha256,proto3" json:"key_sha256,omitempty"`
+	KeySha256 []byte `protobuf:"bytes,5,opt,name=key_sha256,json=keySha256,proto3" json:"key_sha256,omitempty"`
+	// As in AddAdmin.
+	KeepRoles     bool `protobuf:"varint,100,opt,name=keep_roles,json=keepRoles,proto3" json:"keep_roles,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -210,6 +221,13 @@ func (x *AddPerson) GetKeySha256() []byte {
 	return nil
 }
 
+func (x *AddPerson) GetKeepRoles() bool {
+	if x != nil {
+		return x.KeepRoles
+	}
+	return false
+}
+
 // RenewPerson records the newest certificate of a person's key. Replies Empty.
 type RenewPerson struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
@@ -275,20 +293,24 @@ var File_cluster_v1_people_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_people_proto_rawDesc = "" +
 	"\n" +
-	"\x17cluster/v1/people.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"w\n" +
+	"\x17cluster/v1/people.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"\x96\x01\n" +
 	"\bAddAdmin\x12\x1a\n" +
 	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x04name\x12\x18\n" +
 	"\x03uid\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x03uid\x125\n" +
-	"\x12certificate_sha256\x18\x03 \x01(\fB\x06\xea\xe0\x18\x02\b R\x11certificateSha256\")\n" +
+	"\x12certificate_sha256\x18\x03 \x01(\fB\x06\xea\xe0\x18\x02\b R\x11certificateSha256\x12\x1d\n" +
+	"\n" +
+	"keep_roles\x18d \x01(\bR\tkeepRoles\")\n" +
 	"\vRevokeAdmin\x12\x1a\n" +
-	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x04name\"\xbb\x01\n" +
+	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x04name\"\xda\x01\n" +
 	"\tAddPerson\x12\x1a\n" +
 	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x04name\x12\x18\n" +
 	"\x03uid\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x03uid\x12\x1a\n" +
 	"\x04role\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x04role\x125\n" +
 	"\x12certificate_sha256\x18\x04 \x01(\fB\x06\xea\xe0\x18\x02\b R\x11certificateSha256\x12%\n" +
 	"\n" +
-	"key_sha256\x18\x05 \x01(\fB\x06\xea\xe0\x18\x02\b R\tkeySha256\"\x87\x01\n" +
+	"key_sha256\x18\x05 \x01(\fB\x06\xea\xe0\x18\x02\b R\tkeySha256\x12\x1d\n" +
+	"\n" +
+	"keep_roles\x18d \x01(\bR\tkeepRoles\"\x87\x01\n" +
 	"\vRenewPerson\x12\x1a\n" +
 	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x04name\x125\n" +
 	"\x12certificate_sha256\x18\x02 \x01(\fB\x06\xea\xe0\x18\x02\b R\x11certificateSha256\x12%\n" +

@@ -36,7 +36,9 @@ type SetRules struct {
 	// The newest version that the proposer knows, 0 for none. Apply refuses when there is another.
 	After uint32 `protobuf:"varint,5,opt,name=after,proto3" json:"after,omitempty"`
 	// Patterns of the names that nodes get by a template, beyond their own: "dns {node}.example", "uri …", "cn …".
-	Grants        []string `protobuf:"bytes,6,rep,name=grants,proto3" json:"grants,omitempty"`
+	Grants []string `protobuf:"bytes,6,rep,name=grants,proto3" json:"grants,omitempty"`
+	// The policy has no rules, so this version switches it off. It decides only the type of the audit event.
+	NoRules       bool `protobuf:"varint,120,opt,name=no_rules,json=noRules,proto3" json:"no_rules,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -113,6 +115,13 @@ func (x *SetRules) GetGrants() []string {
 	return nil
 }
 
+func (x *SetRules) GetNoRules() bool {
+	if x != nil {
+		return x.NoRules
+	}
+	return false
+}
+
 // RulesSet answers it.
 type RulesSet struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -162,14 +171,15 @@ var File_cluster_v1_rulebook_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_rulebook_proto_rawDesc = "" +
 	"\n" +
-	"\x19cluster/v1/rulebook.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"\xb6\x01\n" +
+	"\x19cluster/v1/rulebook.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"\xd1\x01\n" +
 	"\bSetRules\x12\x1e\n" +
 	"\x06tenant\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x06tenant\x12\x1a\n" +
 	"\x04kind\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x04kind\x12\x1a\n" +
 	"\x04name\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x04name\x12\x1c\n" +
 	"\x04text\x18\x04 \x01(\tB\b\xea\xe0\x18\x04\b\x80\x80\x02R\x04text\x12\x14\n" +
 	"\x05after\x18\x05 \x01(\rR\x05after\x12\x1e\n" +
-	"\x06grants\x18\x06 \x03(\tB\x06\xea\xe0\x18\x02\x10\x10R\x06grants\"$\n" +
+	"\x06grants\x18\x06 \x03(\tB\x06\xea\xe0\x18\x02\x10\x10R\x06grants\x12\x19\n" +
+	"\bno_rules\x18x \x01(\bR\anoRules\"$\n" +
 	"\bRulesSet\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversionBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
 

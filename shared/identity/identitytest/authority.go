@@ -28,8 +28,9 @@ type Authority struct {
 func New(t testing.TB, now time.Time) *Authority {
 	t.Helper()
 	a := &Authority{key: Key(t), t: t, now: now}
-	c := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "system CA"}, IsCA: true, BasicConstraintsValid: true,
-		KeyUsage: x509.KeyUsageCertSign, NotBefore: now.AddDate(0, 0, -1), NotAfter: now.AddDate(0, 0, 1)}
+	c := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "system CA"}, IsCA: true,
+		BasicConstraintsValid: true,
+		KeyUsage:              x509.KeyUsageCertSign, NotBefore: now.AddDate(0, 0, -1), NotAfter: now.AddDate(0, 0, 1)}
 	a.Root = a.create(c, c, a.key.Public())
 	return a
 }
@@ -65,7 +66,8 @@ func (a *Authority) Sign(id identity.ID, public crypto.PublicKey) *x509.Certific
 func (a *Authority) SignFor(id identity.ID, public crypto.PublicKey, from, to time.Time) *x509.Certificate {
 	var serial [15]byte
 	_, _ = rand.Read(serial[:]) // never fails (crypto/rand)
-	return a.create(&x509.Certificate{SerialNumber: new(big.Int).SetBytes(serial[:]), URIs: []*url.URL{id.URL()}, KeyUsage: x509.KeyUsageDigitalSignature,
+	return a.create(&x509.Certificate{SerialNumber: new(big.Int).SetBytes(serial[:]), URIs: []*url.URL{id.URL()},
+		KeyUsage:  x509.KeyUsageDigitalSignature,
 		NotBefore: from, NotAfter: to}, a.Root, public)
 }
 

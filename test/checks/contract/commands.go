@@ -7,7 +7,8 @@ import (
 
 var commandRules = Rules{
 	"runs": given, "min-args": least, "max-args": most, "words": accepted,
-	"takes": accepted, "repeatable": given, "comma-separated": given, "switch": given, "default": same, "short": kept, "alone": kept, "required": demanded, inherited: free,
+	"takes": accepted, "repeatable": given, "comma-separated": given, "switch": given, "default": same, "short": kept,
+	"alone": kept, "required": demanded, inherited: free,
 }
 
 // inherited marks a flag that every command below its own has too.
@@ -30,7 +31,7 @@ func compareCommands(was, now []Block) []Finding {
 	})
 }
 
-// inherit gives each command the flags of the commands above it, and says where each of these was declared.
+// inherit returns each command the flags of the commands above it, and says where each of these was declared.
 func inherit(blocks []Block) (out []Block, from map[string]string) {
 	declared, from := byName(blocks), map[string]string{}
 	for _, b := range blocks {

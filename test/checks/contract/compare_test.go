@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/checks/contract"
 )
 
-// change is an edit of a released text, and what must be found. An edit without findings is one that breaks nobody.
+// change is an edit of a released text with the expected findings. An edit without findings is compatible.
 type change struct {
 	what, old, new string
 	want           []string
@@ -50,7 +50,8 @@ func TestChangesOfCommandsAreNamed(t *testing.T) {
 	check(t, "commands.txt", commands, []change{
 		{"nothing", "csm", "csm", nil},
 		{"a command is gone", "csm ca list | runs; max-args 1; words all|own\n", "", []string{"csm ca list: gone"}},
-		{"a command with those below it is renamed", commands[strings.Index(commands, "csm ca\n"):], "csm authority\n", []string{"csm ca: gone"}},
+		{"a command with those below it is renamed", commands[strings.Index(commands, "csm ca\n"):], "csm authority\n",
+			[]string{"csm ca: gone"}},
 		{"a command no longer does anything itself", "list | runs; ", "list | ", []string{"csm ca list: no longer runs"}},
 		{"fewer arguments", "list | runs; max-args 1", "list | runs; max-args 0", []string{"csm ca list: max-args was 1, is 0"}},
 		{"an argument is needed", "list | runs;", "list | runs; min-args 1;", []string{"csm ca list: min-args was none, is 1"}},
@@ -60,11 +61,14 @@ func TestChangesOfCommandsAreNamed(t *testing.T) {
 		{"a flag moves up", "csm ca\ncsm ca chain | runs; min-args 1; max-args 1\n  --region | repeatable; comma-separated; short r\n",
 			"csm ca\n  --region | repeatable; comma-separated; short r; inherited\ncsm ca chain | runs; min-args 1; max-args 1\n", nil},
 		{"a flag of all commands is gone", "  --reason | inherited\n", "", []string{"csm --reason: gone"}},
-		{"a flag of all commands is one command's", "--reason | inherited", "--reason", []string{"csm ca --reason: gone", "csm ca chain --reason: gone", "csm ca list --reason: gone"}},
+		{"a flag of all commands is one command's", "--reason | inherited", "--reason",
+			[]string{"csm ca --reason: gone", "csm ca chain --reason: gone", "csm ca list --reason: gone"}},
 		{"a flag takes other values", "takes duration", "takes number", []string{"csm ca chain --rest: takes no longer has duration"}},
-		{"a flag takes fewer values", "--region | ", "--region | takes number; ", []string{"csm ca chain --region: takes was anything, is only number"}},
+		{"a flag takes fewer values", "--region | ", "--region | takes number; ",
+			[]string{"csm ca chain --region: takes was anything, is only number"}},
 		{"a flag takes more values", "takes duration; ", "", nil},
-		{"a flag is given once only", "repeatable; comma-separated; ", "", []string{"csm ca chain --region: no longer comma-separated", "csm ca chain --region: no longer repeatable"}},
+		{"a flag is given once only", "repeatable; comma-separated; ", "",
+			[]string{"csm ca chain --region: no longer comma-separated", "csm ca chain --region: no longer repeatable"}},
 		{"a flag has another default", "default 30s", "default 1m0s", []string{"csm ca chain --rest: default was 30s, is 1m0s"}},
 		{"a flag loses its letter", "; short r", "", []string{"csm ca chain --region: short was r, is none"}},
 		{"a flag gets a letter", "default 30s", "default 30s; short s", nil},
@@ -86,7 +90,8 @@ func TestChangesOfExitCodesAndConfigurationAreNamed(t *testing.T) {
 		{"a file is refused", "a.yaml", "a.yaml | refused mode: too short", []string{"examples a.yaml: is refused now: mode: too short"}},
 		{"a new key", "examples", "  new | type string\nexamples", nil},
 	})
-	check(t, "environment.txt", "environment\n  CSM_KEY\n", []change{{"a variable is gone", "CSM_KEY", "CSM_CLIENT_KEY", []string{"environment CSM_KEY: gone"}}})
+	check(t, "environment.txt", "environment\n  CSM_KEY\n",
+		[]change{{"a variable is gone", "CSM_KEY", "CSM_CLIENT_KEY", []string{"environment CSM_KEY: gone"}}})
 }
 
 const rest = `GET /v1/things
@@ -113,17 +118,21 @@ func TestChangesOfRESTAreNamed(t *testing.T) {
 		{"a method is gone", "POST /v1/things", "PUT /v1/things", []string{"POST /v1/things: gone"}},
 		{"a route needs a login", "GET /v1/things", "GET /v1/things | authenticated", []string{"GET /v1/things: is authenticated now"}},
 		{"a parameter is gone", "query size", "query pageSize", []string{"GET /v1/things query size: gone"}},
-		{"a parameter's range is tighter", "minimum 1; maximum 100", "minimum 2; maximum 50", []string{"GET /v1/things query size: maximum was 100, is 50", "GET /v1/things query size: minimum was 1, is 2"}},
+		{"a parameter's range is tighter", "minimum 1; maximum 100", "minimum 2; maximum 50",
+			[]string{"GET /v1/things query size: maximum was 100, is 50", "GET /v1/things query size: minimum was 1, is 2"}},
 		{"a parameter's range is wider", "minimum 1; maximum 100", "maximum 1000", nil},
 		{"a parameter's value is gone", "up|down", "up|random", []string{"POST /v1/things query order: enum no longer has down"}},
-		{"a new parameter is required", "  query order", "  query new | type string; required\n  query order", []string{"POST /v1/things query new: is new and required"}},
+		{"a new parameter is required", "  query order", "  query new | type string; required\n  query order",
+			[]string{"POST /v1/things query new: is new and required"}},
 		{"another status", "answer 201", "answer 202", []string{"POST /v1/things answer 201 application/json: gone"}},
-		{"a field is renamed both ways", "  name |", "  title |", []string{"answer Thing.name: gone", "request Thing.name: gone", "request Thing.title: is new and required"}},
+		{"a field is renamed both ways", "  name |", "  title |",
+			[]string{"answer Thing.name: gone", "request Thing.name: gone", "request Thing.title: is new and required"}},
 		{"a bound of a request is tighter", "maxLength 63", "maxLength 32", []string{"request Thing.name: maxLength was 63, is 32"}},
 		{"a field is no longer always answered", "63; required", "63", []string{"answer Thing.name: may be missing now"}},
 		{"a field must be sent", "string|null", "string|null; required", []string{"request Thing.note: is required now"}},
 		{"null may no longer be sent", "string|null", "string", []string{"request Thing.note: type no longer has null"}},
-		{"null is answered", "since | type string", "since | type string|null", []string{"answer Item.since: type was string, is string|null"}},
+		{"null is answered", "since | type string", "since | type string|null",
+			[]string{"answer Item.since: type was string, is string|null"}},
 		{"a field of an answer's part is gone", "  since | type string\n", "", []string{"answer Item.since: gone"}},
 		{"a value is never answered any more", "on|off", "on|standby", []string{"answer Item.state: enum no longer has off"}},
 		{"additions", "schema Item | type object; closed\n", "schema Item | type object; closed\n  new | type string; required\n", nil},
@@ -165,9 +174,11 @@ func TestChangesOfGoPackagesAreNamed(t *testing.T) {
   func New | type func(string) *fault.Error
 `, []change{
 		{"a function is gone", "func New", "func Make", []string{"shared/fault func New: gone"}},
-		{"another signature", "func(string)", "func(string, int)", []string{"shared/fault func New: type was func(string) *fault.Error, is func(string, int) *fault.Error"}},
+		{"another signature", "func(string)", "func(string, int)",
+			[]string{"shared/fault func New: type was func(string) *fault.Error, is func(string, int) *fault.Error"}},
 		{"a field is gone", "  type Error.Code | type fault.Code\n", "", []string{"shared/fault type Error.Code: gone"}},
-		{"an interface asks for more", "methods Check", "methods Check|More", []string{"shared/fault type Checker: methods was Check, is Check|More"}},
+		{"an interface asks for more", "methods Check", "methods Check|More",
+			[]string{"shared/fault type Checker: methods was Check, is Check|More"}},
 		{"a package is gone", "shared/fault", "shared/errors", []string{"shared/fault: gone"}},
 		{"a new function", "  func New", "  func More | type func()\n  func New", nil},
 	})

@@ -29,9 +29,10 @@ func Describe(tool, dir string) (map[string]string, error) {
 		return nil, err
 	}
 	var said bytes.Buffer
-	run := exec.Command("go", "run", "-tags", "contract", "-overlay", overlay, "./"+controller, scratch, dir, filepath.Join(tool, folder, "examples"))
+	run := exec.Command("go", "run", "-tags", "contract", "-overlay", overlay, "./"+controller, scratch, dir,
+		filepath.Join(tool, folder, "examples"))
 	run.Dir, run.Stdout, run.Stderr = dir, &said, &said
-	run.Env = append(os.Environ(), "GOFLAGS=-trimpath", "CGO_ENABLED=0") // as the Makefile builds, so that little is compiled anew
+	run.Env = append(os.Environ(), "GOFLAGS=-trimpath", "CGO_ENABLED=0") // as the Makefile builds, to reuse its cache
 	if err := run.Run(); err != nil {
 		return nil, fmt.Errorf("%s: %w\n%s", strings.Join(run.Args[:6], " "), err, said.String())
 	}

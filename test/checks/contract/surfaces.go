@@ -11,8 +11,11 @@ type Surface struct {
 	compare func(was, now []Block) []Finding
 }
 
-// Compare gives what the code of now took back or made stricter, sorted.
+// Compare returns what the code of now took back or made stricter, sorted.
 func (s Surface) Compare(was, now []Block) []Finding { return sorted(s.compare(was, now)) }
+
+// StoredOnceFinalized is the block of stored.txt that a release with audit events records. It has no refusals.
+const StoredOnceFinalized = "stored once finalized"
 
 // Surfaces are all kinds of promises.
 var Surfaces = []Surface{
@@ -39,7 +42,7 @@ var Surfaces = []Surface{
 		"Keep the old name as a wrapper around the new one, with a comment `Deprecated: use …`.",
 		plain(Rules{"type": same, "is": same, "methods": same, "generic": same})},
 	{"stored.txt", "texts that commands write into the replicated state",
-		"Each controller writes these texts itself, so controllers of different releases would store different states and report each other as damaged. Keep the text here, and word it anew where it is shown.",
+		"Each controller writes these texts itself, so controllers of different releases would store different states and report each other as damaged. Keep the text here, and word it again where it is shown.",
 		plain(Rules{})},
 }
 

@@ -38,16 +38,16 @@ type table struct {
 }
 
 var tables = []table{
-	{"rollouts", "rollouts.md", []string{"Code"}, []source{
+	{"rollouts", "guides/rollouts.md", []string{"Code"}, []source{
 		{"fleet/rollout/*.go", "", written},
 		{"fleet/ring/members.go", "ring-", regexp.MustCompile(`Doubt\{"([a-z-]+)"`)},
 		{"fleet/ring/weigh.go", "", regexp.MustCompile(`(?:say\(|HealthReason\{\{)"([a-z-]+)"`)},
 	}, []string{rollout.Paused, rollout.Halted, rollout.Aborting, "ring-joining", "ring-leaving", "ring-moving"},
 		[]string{"replica-down"}, // the gates count it: they know how many may be down
 		25},
-	{"rotations", "rotation.md", []string{"Gate", "Refused"}, []source{{"fleet/rotation/*.go", "", written}},
+	{"rotations", "guides/rotation.md", []string{"Gate", "Refused"}, []source{{"fleet/rotation/*.go", "", written}},
 		gates(rotation.All(), func(g rotation.Gate) string { return g.Code }), nil, 20},
-	{"the system CA", "rotation.md", []string{"System gate"}, []source{{"pki/systemca/*.go", "", written}},
+	{"the system CA", "guides/rotation.md", []string{"System gate"}, []source{{"pki/systemca/*.go", "", written}},
 		gates(systemca.All(), func(g systemca.Gate) string { return g.Code }), nil, 12},
 }
 

@@ -3,7 +3,6 @@ package layout
 
 import (
 	"os/exec"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -27,14 +26,11 @@ func imports(t *testing.T, field string, patterns ...string) map[string][]string
 	return all
 }
 
-// below are the packages of a controller that every feature stands on.
-var below = []string{"controller/platform/state", "controller/platform/rest", "controller/platform/cli", "controller/platform/cli/view", "controller/platform/cli/ringview", "controller/platform/feature"}
-
-func TestKitsImportNoFeature(t *testing.T) {
-	for kit, all := range imports(t, "Imports", "./controller/platform/rest", "./controller/platform/cli/...", "./controller/platform/feature") {
+func TestThePlatformImportsNoFeature(t *testing.T) {
+	for path, all := range imports(t, "Imports", "./controller/platform/...") {
 		for _, i := range all {
-			if name, ours := strings.CutPrefix(i, module+"controller/"); ours && !slices.Contains(below, "controller/"+name) {
-				t.Errorf("%s imports %s: let the feature add it", kit, name)
+			if name, ours := strings.CutPrefix(i, module+"controller/"); ours && !strings.HasPrefix(name, "platform/") {
+				t.Errorf("%s imports %s: let the feature add it", path, name)
 			}
 		}
 	}

@@ -62,7 +62,9 @@ func (b *bench) site(ctx context.Context) (s *site, err error) {
 			s.stop()
 		}
 	}()
-	dist, err := ring.Prepare(ctx, filepath.Join("build", "cassandra", ring.Version), true, func(what string) { fmt.Fprintf(os.Stderr, "  %s\n", what) })
+	dist, err := ring.Prepare(ctx, filepath.Join("build", "cassandra", ring.Version), true, func(what string) {
+		fmt.Fprintf(os.Stderr, "  %s\n", what)
+	})
 	if err != nil {
 		return s, err
 	}
@@ -85,7 +87,8 @@ func (b *bench) site(ctx context.Context) (s *site, err error) {
 	if err := b.authority(ctx, p, "P-384"); err != nil {
 		return s, err
 	}
-	if err := p.API.Do(ctx, http.MethodPost, filepath.Dir(clusterPath), map[string]string{"id": siteCluster, "authority": authorityID("P-384"), "cassandraName": siteCluster}, nil); err != nil {
+	if err := p.API.Do(ctx, http.MethodPost, filepath.Dir(clusterPath),
+		map[string]string{"id": siteCluster, "authority": authorityID("P-384"), "cassandraName": siteCluster}, nil); err != nil {
 		return s, err
 	}
 	for _, n := range s.ring.Nodes {
@@ -96,7 +99,8 @@ func (b *bench) site(ctx context.Context) (s *site, err error) {
 		}
 		dns, ips := a.Names("bench.example")
 		var token struct{ Token string }
-		if err := p.API.Do(ctx, http.MethodPost, clusterPath+"/joinTokens", map[string]any{"node": n.Name, "dns": dns, "ips": ips}, &token); err != nil {
+		if err := p.API.Do(ctx, http.MethodPost, clusterPath+"/joinTokens",
+			map[string]any{"node": n.Name, "dns": dns, "ips": ips}, &token); err != nil {
 			return s, err
 		}
 		if err := os.WriteFile(a.Token, []byte(token.Token+"\n"), 0o600); err != nil {
@@ -172,7 +176,8 @@ func (s *site) renewed(ctx context.Context, times int) (took []time.Duration, er
 		for _, a := range s.agents {
 			began := time.Now()
 			var r struct{ Generation uint64 }
-			if err := s.API.Do(ctx, http.MethodPost, clusterPath+"/nodes/"+a.Node.Name+":renew", map[string]string{"reason": "measured"}, &r); err != nil {
+			if err := s.API.Do(ctx, http.MethodPost, clusterPath+"/nodes/"+a.Node.Name+":renew",
+				map[string]string{"reason": "measured"}, &r); err != nil {
 				return nil, err
 			}
 			if err := s.wait(ctx, a, 2*time.Minute, "proven", r.Generation); err != nil {
@@ -191,7 +196,8 @@ func (b *bench) installs(ctx context.Context, s *site) error {
 	if err != nil {
 		return err
 	}
-	load := "P-384; asked over REST, key, request, certificate, PKCS#12, JKS and PEM stores, hot reload of Cassandra " + ring.Version + ", proved on both ports by itself and by a neighbour; three nodes, one at a time"
+	load := "P-384; asked over REST, key, request, certificate, PKCS#12, JKS and PEM stores, hot reload of Cassandra " +
+		ring.Version + ", proved on both ports by itself and by a neighbour; three nodes, one at a time"
 	b.add(figure{Name: "one full install with reload and proof, median", Value: took[len(took)/2].Seconds(), Unit: "s", Load: load})
 	b.add(figure{Name: "one full install with reload and proof, longest", Value: took[len(took)-1].Seconds(), Unit: "s", Load: load})
 	return nil
@@ -228,14 +234,19 @@ func (b *bench) idle(ctx context.Context, s *site) error {
 		if err != nil {
 			return err
 		}
-		resident, peak, together = max(resident, float64(own.Resident)/1e6), max(peak, float64(own.Peak)/1e6), max(together, float64(all.Resident)/1e6)
+		resident, peak, together = max(resident, float64(own.Resident)/1e6), max(peak, float64(own.Peak)/1e6), max(together,
+			float64(all.Resident)/1e6)
 		share = max(share, (all.CPU-before[i]).Seconds()/time.Since(began).Seconds()*100)
 	}
-	load := fmt.Sprintf("%.0f s idle in mode manage beside a running Cassandra, from %.0f s after its last move; the agent that took most of three", span.Seconds(), rest.Seconds())
+	load := fmt.Sprintf("%.0f s idle in mode manage beside a running Cassandra, from %.0f s after its last move; the agent that took most of three",
+		span.Seconds(), rest.Seconds())
 	b.add(figure{Name: "agent, resident", Value: resident, Unit: "MB", Goal: "< 30 MB", Holds: yes(resident < 30), Load: load})
-	b.add(figure{Name: "agent, resident at its highest", Value: peak, Unit: "MB", Load: "since its start: join, first install, one renewal"})
-	b.add(figure{Name: "agent and its reload helper, resident", Value: together, Unit: "MB", Load: load + "; shared pages of the one program count twice"})
-	b.add(figure{Name: "agent, CPU", Value: share, Unit: "% of one core", Goal: "< 0.1 %", Holds: yes(share < 0.1), Load: load + ", helper included; the kernel counts in steps of 10 ms"})
+	b.add(figure{Name: "agent, resident at its highest", Value: peak, Unit: "MB",
+		Load: "since its start: join, first install, one renewal"})
+	b.add(figure{Name: "agent and its reload helper, resident", Value: together, Unit: "MB",
+		Load: load + "; shared pages of the one program count twice"})
+	b.add(figure{Name: "agent, CPU", Value: share, Unit: "% of one core", Goal: "< 0.1 %", Holds: yes(share < 0.1),
+		Load: load + ", helper included; the kernel counts in steps of 10 ms"})
 	return nil
 }
 

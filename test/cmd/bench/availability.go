@@ -33,7 +33,8 @@ func (b *bench) availability(ctx context.Context) error {
 		return err
 	}
 	share := 100 * float64(sum.Due-sum.Missed) / float64(max(sum.Due, 1))
-	b.add(figure{Name: "requests answered that a healthy quorum could serve", Value: share, Unit: fmt.Sprintf("%% of %d", sum.Due), Goal: ">= 99.99 %", Holds: yes(share >= 99.99),
+	b.add(figure{Name: "requests answered that a healthy quorum could serve", Value: share,
+		Unit: fmt.Sprintf("%% of %d", sum.Due), Goal: ">= 99.99 %", Holds: yes(share >= 99.99),
 		Load: fmt.Sprintf("%s of generated faults, %d seeds, 7 clients at all controllers", length, sum.Seeds)})
 	return nil
 }

@@ -130,13 +130,15 @@ func (b *bench) copyState(ctx context.Context, p *controllers.Plane, c *controll
 		return "", err
 	}
 	all := time.Since(began)
-	b.add(figure{Name: "backup, written and read back", Value: written.Seconds(), Unit: "s", Goal: "< 60", Holds: yes(written < time.Minute), Load: load + fmt.Sprintf(", file of %.2f GiB", float64(v.Size)/(1<<30))})
-	b.add(figure{Name: "backup, verified: decrypted, restored for a trial, every page read", Value: (all - written).Seconds(), Unit: "s", Load: load})
+	b.add(figure{Name: "backup, written and read back", Value: written.Seconds(), Unit: "s", Goal: "< 60",
+		Holds: yes(written < time.Minute), Load: load + fmt.Sprintf(", file of %.2f GiB", float64(v.Size)/(1<<30))})
+	b.add(figure{Name: "backup, verified: decrypted, restored for a trial, every page read", Value: (all - written).Seconds(),
+		Unit: "s", Load: load})
 	return v.Location, nil
 }
 
-// fill puts rows with these numbers into the ledger of a controller that is stopped, by SQL: through the log it would take minutes, and what is
-// measured here depends on the rows and not on how they came.
+// fill puts rows with these numbers into the ledger of a controller that is stopped, by SQL: through the log it would
+// take minutes, and what is measured here depends on the rows and not on how they came.
 func fill(ctx context.Context, stateDir string, first, rows int) (size int64, err error) {
 	db, err := openState(stateDir)
 	if err != nil {
@@ -210,12 +212,14 @@ func (b *bench) deadMajority(ctx context.Context) error {
 		return err
 	}
 	err = controllers.Eventually(ctx, time.Minute, func() error {
-		return p.API.On(ctx, c.Address(9640), http.MethodPost, "/v1/tenants/default/clusters", map[string]any{"id": "after", "authority": "tenants/default/authorities/" + authorityID("P-384")}, nil)
+		return p.API.On(ctx, c.Address(9640), http.MethodPost, "/v1/tenants/default/clusters",
+			map[string]any{"id": "after", "authority": "tenants/default/authorities/" + authorityID("P-384")}, nil)
 	})
 	if err != nil {
 		return fmt.Errorf("%w\n%s", err, p.Tails(5))
 	}
-	b.add(figure{Name: "dead majority to serving: recover --dry-run, recover, run, first write", Value: time.Since(began).Seconds(), Unit: "s", Load: "two of three killed for good, small state"})
+	b.add(figure{Name: "dead majority to serving: recover --dry-run, recover, run, first write",
+		Value: time.Since(began).Seconds(), Unit: "s", Load: "two of three killed for good, small state"})
 	return nil
 }
 

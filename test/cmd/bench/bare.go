@@ -52,7 +52,8 @@ func serveBare(address string) error {
 	if err != nil {
 		return err
 	}
-	g := grpc.NewServer(grpc.Creds(credentials.NewTLS(&tls.Config{Certificates: []tls.Certificate{c}, ClientAuth: tls.RequireAnyClientCert, MinVersion: tls.VersionTLS13})))
+	g := grpc.NewServer(grpc.Creds(credentials.NewTLS(&tls.Config{Certificates: []tls.Certificate{c},
+		ClientAuth: tls.RequireAnyClientCert, MinVersion: tls.VersionTLS13})))
 	agentv1.RegisterAgentServiceServer(g, bareService{})
 	return g.Serve(l)
 }
@@ -62,7 +63,8 @@ func selfSigned() (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	c := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "bare"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour)}
+	c := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "bare"},
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour)}
 	der, err := x509.CreateCertificate(rand.Reader, c, c, &key.PublicKey, key)
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, err
 }
@@ -82,7 +84,8 @@ func (b *bench) bare(ctx context.Context) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
-	server, err := process.Start(process.Spec{Name: "bare", Path: self, Args: []string{"-bare", address}, Dir: b.work, Log: filepath.Join(b.work, "bare.log")})
+	server, err := process.Start(process.Spec{Name: "bare", Path: self, Args: []string{"-bare", address}, Dir: b.work,
+		Log: filepath.Join(b.work, "bare.log")})
 	if err != nil {
 		return 0, err
 	}

@@ -44,7 +44,8 @@ const (
 	keyStock = 32
 )
 
-// serverKeys asks for RSA-4096 certificates whose keys the controller makes: first with none prepared, then after a pause in which it prepares them.
+// serverKeys asks for RSA-4096 certificates whose keys the controller makes: first with none prepared, then after a
+// pause in which it prepares them.
 func (b *bench) serverKeys(ctx context.Context) error {
 	p, release, err := b.plane(ctx, "keys", 1)
 	if err != nil {
@@ -54,7 +55,8 @@ func (b *bench) serverKeys(ctx context.Context) error {
 	if err := b.authority(ctx, p, "P-384"); err != nil {
 		return err
 	}
-	body := map[string]any{"authority": authorityID("P-384"), "serverKey": string(algorithm.RSA4096), "subject": "bench", "dns": []string{"app.bench.example"}}
+	body := map[string]any{"authority": authorityID("P-384"), "serverKey": string(algorithm.RSA4096), "subject": "bench",
+		"dns": []string{"app.bench.example"}}
 	issue := func(ctx context.Context, _, _ int) error {
 		return p.API.Do(ctx, http.MethodPost, "/v1/tenants/default/certificates:issue", body, nil)
 	}
@@ -95,14 +97,15 @@ func (b *bench) serverKeys(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	b.add(figure{Name: "RSA-4096 certificate with a server-made key, p95", Value: ms(warm.p95), Unit: "ms", Goal: "< 2000 ms", Holds: yes(warm.p95 < 2*time.Second),
+	b.add(figure{Name: "RSA-4096 certificate with a server-made key, p95", Value: ms(warm.p95), Unit: "ms",
+		Goal: "< 2000 ms", Holds: yes(warm.p95 < 2*time.Second),
 		Load: fmt.Sprintf("%s, %d certificates after %s without requests", load, len(took), pause)})
 	return nil
 }
 
 const revoked = 100_000
 
-// revocations has a controller build and sign the list of a CA anew, each time from its state.
+// revocations has a controller build and sign the list of a CA again, each time from its state.
 func (b *bench) revocations(ctx context.Context) error {
 	var took []time.Duration
 	var size int
@@ -116,9 +119,11 @@ func (b *bench) revocations(ctx context.Context) error {
 			serial := make([]byte, 16)
 			_, _ = rand.Read(serial) // never fails (crypto/rand, Go 1.24)
 			serial[0] = 1
-			list.RevokedCertificateEntries = append(list.RevokedCertificateEntries, x509.RevocationListEntry{SerialNumber: new(big.Int).SetBytes(serial), RevocationTime: w.Log.Clock.Now(), ReasonCode: i % 2})
+			list.RevokedCertificateEntries = append(list.RevokedCertificateEntries,
+				x509.RevocationListEntry{SerialNumber: new(big.Int).SetBytes(serial), RevocationTime: w.Log.Clock.Now(), ReasonCode: i % 2})
 		}
-		if err := ledger.Inherit(ctx, w.Log, root.Name, root.Certificate, list, state.Proposal{Actor: "bench", Tenant: "default"}); err != nil {
+		if err := ledger.Inherit(ctx, w.Log, root.Name, root.Certificate, list,
+			state.Proposal{Actor: "bench", Tenant: "default"}); err != nil {
 			return err
 		}
 		for range 9 {
@@ -139,8 +144,11 @@ func (b *bench) revocations(ctx context.Context) error {
 		return fmt.Errorf("the list has %d bytes, too few for %d revocations", size, revoked)
 	}
 	slices.Sort(took)
-	b.add(figure{Name: fmt.Sprintf("revocation list of %d certificates, built and signed, longest of %d", revoked, len(took)), Value: ms(took[len(took)-1]), Unit: "ms", Goal: "< 1000 ms",
-		Holds: yes(took[len(took)-1] < time.Second), Load: fmt.Sprintf("read from the state of one voter, %.1f MB, signed by P-384 and ML-DSA-65; time of a processor", float64(size)/1e6)})
+	b.add(figure{Name: fmt.Sprintf("revocation list of %d certificates, built and signed, longest of %d", revoked, len(took)),
+		Value: ms(took[len(took)-1]), Unit: "ms", Goal: "< 1000 ms",
+		Holds: yes(took[len(took)-1] < time.Second),
+		Load: fmt.Sprintf("read from the state of one voter, %.1f MB, signed by P-384 and ML-DSA-65; time of a processor",
+			float64(size)/1e6)})
 	return nil
 }
 
@@ -151,12 +159,13 @@ const (
 
 // paths looks for the way from a leaf to the only trusted CA of a mesh, and for one to a CA that is not in it.
 func (b *bench) paths(ctx context.Context) error {
-	const all = meshCAs + 1 // nobody trusts the last one
+	const all = meshCAs + 1 // no node trusts the last one
 	keys, names := make([]crypto.Signer, all), make([]*x509.Certificate, all)
 	now, serial := time.Now(), int64(0)
 	template := func(i int) *x509.Certificate {
 		serial++
-		return &x509.Certificate{SerialNumber: big.NewInt(serial), Subject: pkix.Name{CommonName: fmt.Sprintf("CA %d", i)}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(time.Hour),
+		return &x509.Certificate{SerialNumber: big.NewInt(serial), Subject: pkix.Name{CommonName: fmt.Sprintf("CA %d", i)},
+			NotBefore: now.Add(-time.Hour), NotAfter: now.Add(time.Hour),
 			IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, SubjectKeyId: []byte{byte(i), 1}}
 	}
 	sign := func(t *x509.Certificate, of int, by int) (*validation.Certificate, *x509.Certificate, error) {
@@ -192,7 +201,9 @@ func (b *bench) paths(ctx context.Context) error {
 			mesh = append(mesh, cross)
 		}
 	}
-	leaf := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "leaf"}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(time.Hour), DNSNames: []string{"n1.example"}, KeyUsage: x509.KeyUsageDigitalSignature}
+	leaf := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "leaf"},
+		NotBefore: now.Add(-time.Hour), NotAfter: now.Add(time.Hour), DNSNames: []string{"n1.example"},
+		KeyUsage: x509.KeyUsageDigitalSignature}
 	target, _, err := sign(leaf, 0, 0)
 	if err != nil {
 		return err
@@ -204,7 +215,9 @@ func (b *bench) paths(ctx context.Context) error {
 		var took []time.Duration
 		for range 50 {
 			before := processor()
-			r := validation.Verify(ctx, validation.Query{Target: target, Chain: mesh, Anchors: anchors[x.anchor : x.anchor+1], At: now, Purpose: validation.AnyPurpose, Revocation: validation.NoRevocation})
+			r := validation.Verify(ctx,
+				validation.Query{Target: target, Chain: mesh, Anchors: anchors[x.anchor : x.anchor+1], At: now,
+					Purpose: validation.AnyPurpose, Revocation: validation.NoRevocation})
 			took = append(took, processor()-before)
 			if r.Valid != (x.what == "path") {
 				return fmt.Errorf("%s: the verdict is %v", x.what, r.Valid)
@@ -212,7 +225,8 @@ func (b *bench) paths(ctx context.Context) error {
 		}
 		slices.Sort(took)
 		longest := took[len(took)-1]
-		f := figure{Name: fmt.Sprintf("%s found among %d cross-certificates, longest of %d", x.what, len(mesh), len(took)), Value: ms(longest), Unit: "ms",
+		f := figure{Name: fmt.Sprintf("%s found among %d cross-certificates, longest of %d", x.what, len(mesh), len(took)),
+			Value: ms(longest), Unit: "ms",
 			Load: fmt.Sprintf("%d CAs that certified each other, P-384, one trusted; time of a processor", meshCAs)}
 		if x.what == "path" {
 			f.Goal, f.Holds = "< 100 ms", yes(longest < 100*time.Millisecond)
@@ -222,8 +236,8 @@ func (b *bench) paths(ctx context.Context) error {
 	return nil
 }
 
-// processor is the time that this process has had of a processor. What waits for nothing takes as long on a quiet machine, and other programs do not
-// disturb this figure.
+// processor is the time that this process has had of a processor. What waits for nothing takes as long on a quiet
+// machine, and other programs do not disturb this figure.
 func processor() time.Duration {
 	var u syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // fails for a bad address alone

@@ -31,7 +31,8 @@ func (b *bench) failover(ctx context.Context) error {
 	if b.short {
 		kills = 3
 	}
-	gaps, acked, lost, err := b.losses(ctx, p, kills, func(leader *controllers.Controller) { leader.Kill() }, (*controllers.Controller).Start)
+	gaps, acked, lost, err := b.losses(ctx, p, kills, func(leader *controllers.Controller) { leader.Kill() },
+		(*controllers.Controller).Start)
 	if err != nil {
 		return err
 	}
@@ -39,13 +40,15 @@ func (b *bench) failover(ctx context.Context) error {
 	p99 := gaps[(len(gaps)*99-1)/100].Seconds()
 	b.add(figure{Name: "leader killed to next certificate, p50", Value: gaps[len(gaps)/2].Seconds(), Unit: "s", Load: load})
 	b.add(figure{Name: "leader killed to next certificate, p99", Value: p99, Unit: "s", Goal: "< 1.8 s", Holds: yes(p99 < 1.8), Load: load})
-	b.add(figure{Name: "acknowledged certificates lost", Value: float64(lost), Unit: fmt.Sprintf("of %d, asked of each controller", acked), Goal: "0", Holds: yes(lost == 0), Load: load})
+	b.add(figure{Name: "acknowledged certificates lost", Value: float64(lost),
+		Unit: fmt.Sprintf("of %d, asked of each controller", acked), Goal: "0", Holds: yes(lost == 0), Load: load})
 	return nil
 }
 
-// losses takes the leader away again and again: how long until each next certificate, sorted, how many were acknowledged, and how many of them
-// a controller does not have at the end.
-func (b *bench) losses(ctx context.Context, p *controllers.Plane, times int, lose func(*controllers.Controller), restore func(*controllers.Controller) error) (gaps []time.Duration, acknowledged, lost int, err error) {
+// losses takes the leader away again and again: how long until each next certificate, sorted, how many were
+// acknowledged, and how many of them a controller does not have at the end.
+func (b *bench) losses(ctx context.Context, p *controllers.Plane, times int, lose func(*controllers.Controller),
+	restore func(*controllers.Controller) error) (gaps []time.Duration, acknowledged, lost int, err error) {
 	csrs, err := requests(elliptic.P384())
 	if err != nil {
 		return nil, 0, 0, err
@@ -95,7 +98,8 @@ func (b *bench) losses(ctx context.Context, p *controllers.Plane, times int, los
 	return gaps, len(acked), lost, err
 }
 
-// missing counts the certificates that a controller does not have. One that was just cut off may not have caught up, so its first read is linearizable.
+// missing counts the certificates that a controller does not have. One that was just cut off may not have caught up, so
+// its first read is linearizable.
 func missing(ctx context.Context, p *controllers.Plane, names []string) (n int, err error) {
 	for _, c := range p.Controllers {
 		query := "?consistency=linearizable"
@@ -113,7 +117,8 @@ func missing(ctx context.Context, p *controllers.Plane, names []string) (n int, 
 }
 
 // firstAfter has 8 clients ask the controllers that live until one request that began after the kill is answered.
-func (b *bench) firstAfter(ctx context.Context, controllers []*controllers.Controller, dead string, ask func(context.Context, string, int) error, died time.Time) (time.Duration, error) {
+func (b *bench) firstAfter(ctx context.Context, controllers []*controllers.Controller, dead string,
+	ask func(context.Context, string, int) error, died time.Time) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	var hosts []string

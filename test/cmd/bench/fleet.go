@@ -21,7 +21,7 @@ const (
 	fleetAgents = 500
 	// ringNodes is the size of each ring of the fleet; simAgents what one simulator runs: each agent holds two descriptors.
 	ringNodes, simAgents = 100, 5_000
-	// fleetRamp is how many agents join in a second, fleetReturn how many of a simulator that starts anew come back with full handshakes:
+	// fleetRamp is how many agents join in a second, fleetReturn how many of a simulator that starts again come back with full handshakes:
 	// they share the machine with the controllers.
 	fleetRamp, fleetReturn = 25, 45
 )
@@ -99,7 +99,8 @@ func (e *crowd) grow(ctx context.Context, dir string) error {
 func (e *crowd) lay(ctx context.Context, dir string, from, to int) error {
 	var rings []fleetsim.Ring
 	for first := from; first <= to; first += ringNodes {
-		r := fleetsim.Ring{Cluster: fmt.Sprintf("ring%d", first/ringNodes+1), First: first, Nodes: min(ringNodes, to-first+1), Datacenters: 2, Racks: 3}
+		r := fleetsim.Ring{Cluster: fmt.Sprintf("ring%d", first/ringNodes+1), First: first, Nodes: min(ringNodes, to-first+1),
+			Datacenters: 2, Racks: 3}
 		body := map[string]string{"id": r.Cluster, "authority": authorityID("P-384"), "cassandraName": r.Cluster, "region": "eu-west"}
 		if err := e.p.API.Do(ctx, http.MethodPost, filepath.Dir(clusterPath), body, nil); err != nil {
 			return err
@@ -271,9 +272,14 @@ func (e *crowd) cost(ctx context.Context) error {
 		return err
 	}
 	kb := float64(after.Resident-without.Resident) / float64(e.agents) / 1e3
-	load := fmt.Sprintf("%d simulated agents that observe, in rings of %d; three controllers in processes of their own; resident memory of all three, with every agent at rest for %.0f s less without any, each after a start", e.agents, ringNodes, (rest + span).Seconds())
-	e.b.add(figure{Name: "controllers' memory for an agent", Value: kb, Unit: "kB", Goal: "< 100 kB", Holds: yes(kb < 100), Peer: "bare mTLS stream", PeerValue: num(bare / 1e3), Load: load})
-	e.b.add(figure{Name: "controllers' CPU for an agent at rest", Value: (after.CPU - with.CPU).Seconds() / time.Since(began).Seconds() / float64(e.agents) * 1e6, Unit: "millionths of a core", Load: fmt.Sprintf("the same, over %.0f s from %.0f s after the last came", span.Seconds(), rest.Seconds())})
+	load := fmt.Sprintf("%d simulated agents that observe, in rings of %d; three controllers in processes of their own; resident memory of all three, with every agent at rest for %.0f s less without any, each after a start",
+		e.agents, ringNodes, (rest + span).Seconds())
+	e.b.add(figure{Name: "controllers' memory for an agent", Value: kb, Unit: "kB", Goal: "< 100 kB", Holds: yes(kb < 100),
+		Peer: "bare mTLS stream", PeerValue: num(bare / 1e3), Load: load})
+	e.b.add(figure{Name: "controllers' CPU for an agent at rest",
+		Value: (after.CPU - with.CPU).Seconds() / time.Since(began).Seconds() / float64(e.agents) * 1e6,
+		Unit:  "millionths of a core",
+		Load:  fmt.Sprintf("the same, over %.0f s from %.0f s after the last came", span.Seconds(), rest.Seconds())})
 	return nil
 }
 
@@ -297,7 +303,8 @@ func (e *crowd) word(ctx context.Context) error {
 	slices.Sort(took)
 	load := fmt.Sprintf("%d simulated agents with streams to three controllers; one command that changes what each is told (a freeze of all); until the agent has its new target", e.agents)
 	e.b.add(figure{Name: "one command to all agents, p99", Value: took[(len(took)*99-1)/100], Unit: "s", Load: load})
-	e.b.add(figure{Name: "one command to all agents, last", Value: took[len(took)-1], Unit: "s", Goal: "< 30 s", Holds: yes(took[len(took)-1] < 30), Load: load})
+	e.b.add(figure{Name: "one command to all agents, last", Value: took[len(took)-1], Unit: "s", Goal: "< 30 s",
+		Holds: yes(took[len(took)-1] < 30), Load: load})
 	return e.p.API.Do(ctx, http.MethodPost, "/v1/system:unfreeze", map[string]string{"reason": "a figure"}, nil)
 }
 
@@ -326,9 +333,11 @@ func (e *crowd) restart(ctx context.Context) error {
 	p99 := took[(len(took)*99-1)/100]
 	load := fmt.Sprintf("%d simulated agents with streams; SIGKILL of all three controllers, started at once; until each agent has a stream and its target", e.agents)
 	e.b.add(figure{Name: "restart of all controllers to agents healthy, p50", Value: took[len(took)/2], Unit: "s", Load: load})
-	e.b.add(figure{Name: "restart of all controllers to agents healthy, p99", Value: p99, Unit: "s", Goal: "< 30 s", Holds: yes(p99 < 30), Load: load})
+	e.b.add(figure{Name: "restart of all controllers to agents healthy, p99", Value: p99, Unit: "s", Goal: "< 30 s",
+		Holds: yes(p99 < 30), Load: load})
 	e.b.add(figure{Name: "restart of all controllers to agents healthy, last", Value: took[len(took)-1], Unit: "s", Load: load})
-	e.b.add(figure{Name: "restart of all controllers to agents healthy, CPU of the controllers", Value: spent.CPU.Seconds(), Unit: "s", Load: load})
+	e.b.add(figure{Name: "restart of all controllers to agents healthy, CPU of the controllers", Value: spent.CPU.Seconds(),
+		Unit: "s", Load: load})
 	return nil
 }
 
@@ -342,7 +351,8 @@ func (e *crowd) bundle(ctx context.Context) error {
 	}
 	at := time.Now()
 	var begun struct{ Name string }
-	if err := e.p.API.Do(ctx, http.MethodPost, rotations, map[string]string{"planHash": plan.Hash, "reason": "a figure"}, &begun); err != nil {
+	if err := e.p.API.Do(ctx, http.MethodPost, rotations, map[string]string{"planHash": plan.Hash, "reason": "a figure"},
+		&begun); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
@@ -364,6 +374,7 @@ func (e *crowd) bundle(ctx context.Context) error {
 	}
 	took := time.Since(at).Seconds()
 	e.b.add(figure{Name: "bundle change to all acknowledged", Value: took, Unit: "s", Goal: "< 30 s", Holds: yes(took < 30),
-		Load: fmt.Sprintf("%d simulated agents with streams to three controllers; a rotation of the system CA begins: until the controllers have on record that each agent verifies by the new root too, looked at every 2 s", e.agents)})
+		Load: fmt.Sprintf("%d simulated agents with streams to three controllers; a rotation of the system CA begins: until the controllers have on record that each agent verifies by the new root too, looked at every 2 s",
+			e.agents)})
 	return nil
 }

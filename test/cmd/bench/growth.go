@@ -15,8 +15,8 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
-// growth asks a controller the same about many certificates and about ten times as many. Nothing that gives one page may take longer because
-// there are more.
+// growth asks a controller the same about many certificates and about ten times as many. Nothing that gives one page
+// may take longer because there are more.
 func (b *bench) growth(ctx context.Context) error {
 	few := 100_000
 	if b.short {
@@ -30,7 +30,8 @@ func (b *bench) growth(ctx context.Context) error {
 	if err := b.authority(ctx, p, "P-384"); err != nil {
 		return err
 	}
-	if err := p.API.Do(ctx, http.MethodPost, filepath.Dir(clusterPath), map[string]string{"id": "c7", "authority": authorityID("P-384")}, nil); err != nil {
+	if err := p.API.Do(ctx, http.MethodPost, filepath.Dir(clusterPath),
+		map[string]string{"id": "c7", "authority": authorityID("P-384")}, nil); err != nil {
 		return err
 	}
 	c := p.Controllers[0]
@@ -72,8 +73,10 @@ func (b *bench) growth(ctx context.Context) error {
 func (b *bench) grown(questions []question, before, took []time.Duration, few, many int, things string) {
 	factor := float64(many) / float64(few)
 	for i, q := range questions {
-		b.add(figure{Name: fmt.Sprintf("%s, with %d %s", q.name, many, things), Value: ms(took[i]), Unit: "ms", Peer: fmt.Sprintf("with %d", few), PeerValue: num(ms(before[i])),
-			Goal: fmt.Sprintf("<= %.3g of peer", factor), Holds: yes(ms(took[i]) <= factor*ms(before[i])), Load: fmt.Sprintf("REST, pages of 100, median of %d", questionsAsked)})
+		b.add(figure{Name: fmt.Sprintf("%s, with %d %s", q.name, many, things), Value: ms(took[i]), Unit: "ms",
+			Peer: fmt.Sprintf("with %d", few), PeerValue: num(ms(before[i])),
+			Goal: fmt.Sprintf("<= %.3g of peer", factor), Holds: yes(ms(took[i]) <= factor*ms(before[i])),
+			Load: fmt.Sprintf("REST, pages of 100, median of %d", questionsAsked)})
 	}
 }
 
@@ -125,7 +128,8 @@ var fleetQuestions = []question{
 	{"plan of a rotation", "/v1/tenants/default/trustDomains/ring1/rotations:plan", map[string]string{"authority": nextAuthority}},
 }
 
-// nameAndRevoke gives the certificates that fill has made DNS names, each to ten of them, and puts one in a hundred on the revocation lists.
+// nameAndRevoke returns the certificates that fill has made DNS names, each to ten of them, and puts one in a hundred
+// on the revocation lists.
 func nameAndRevoke(ctx context.Context, stateDir string, first, rows int) error {
 	db, err := openState(stateDir)
 	if err != nil {
@@ -145,7 +149,7 @@ func nameAndRevoke(ctx context.Context, stateDir string, first, rows int) error 
 	return nil
 }
 
-// asked gives the median time of each question.
+// asked returns the median time of each question.
 func asked(ctx context.Context, p *controllers.Plane, questions []question) (out []time.Duration, err error) {
 	for _, q := range questions {
 		took := make([]time.Duration, questionsAsked)

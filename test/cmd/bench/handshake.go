@@ -26,10 +26,12 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 )
 
-// handshakes measures how often a client connects to the CQL port of a real Cassandra, whose chain and the client's are hybrid, beside a second Cassandra where
-// both are classical.
+// handshakes measures how often a client connects to the CQL port of a real Cassandra, whose chain and the client's are
+// hybrid, beside a second Cassandra where both are classical.
 func (b *bench) handshakes(ctx context.Context) error {
-	dist, err := ring.Prepare(ctx, filepath.Join("build", "cassandra", ring.Version), true, func(what string) { fmt.Fprintf(os.Stderr, "  %s\n", what) })
+	dist, err := ring.Prepare(ctx, filepath.Join("build", "cassandra", ring.Version), true, func(what string) {
+		fmt.Fprintf(os.Stderr, "  %s\n", what)
+	})
 	if err != nil {
 		return err
 	}
@@ -47,7 +49,9 @@ func (b *bench) handshakes(ctx context.Context) error {
 	var turns []turn
 	var results [2]result
 	for i, signatures := range []string{"hybrid", "classical"} {
-		r, err := ring.New(dist, ring.Options{Dir: filepath.Join(b.work, signatures), Cluster: signatures, Addresses: []netip.Addr{hosts.Host(i + 1)}, Formats: []string{"PEM"}})
+		r, err := ring.New(dist,
+			ring.Options{Dir: filepath.Join(b.work, signatures), Cluster: signatures,
+				Addresses: []netip.Addr{hosts.Host(i + 1)}, Formats: []string{"PEM"}})
 		if err != nil {
 			return err
 		}
@@ -61,7 +65,9 @@ func (b *bench) handshakes(ctx context.Context) error {
 		if err := r.Start(ctx); err != nil {
 			return err
 		}
-		turns = append(turns, turn{who: signatures, sum: &results[i], call: func(ctx context.Context, _, _ int) error { return greet(ctx, n, conf) }})
+		turns = append(turns, turn{who: signatures, sum: &results[i], call: func(ctx context.Context, _, _ int) error {
+			return greet(ctx, n, conf)
+		}})
 	}
 	for round := range 5 {
 		for _, t := range turns {
@@ -75,17 +81,22 @@ func (b *bench) handshakes(ctx context.Context) error {
 			}
 		}
 	}
-	load := fmt.Sprintf("%d clients, TLS 1.3, client certificate, no resumption, to the first answer of Cassandra %s on port 9042; clients on this machine", clients, ring.Version)
+	load := fmt.Sprintf("%d clients, TLS 1.3, client certificate, no resumption, to the first answer of Cassandra %s on port 9042; clients on this machine",
+		clients, ring.Version)
 	hybrid, classical := results[0], results[1]
-	b.add(figure{Name: "handshakes/s with Cassandra, hybrid chains", Value: hybrid.rate, Unit: "1/s", Load: load, Peer: "classical chains", PeerValue: num(classical.rate)})
-	b.add(figure{Name: "hybrid handshakes in the time of 100 classical ones", Value: 100 * hybrid.rate / classical.rate, Unit: "", Load: load})
-	b.add(figure{Name: "handshake with Cassandra, hybrid chains, p50", Value: ms(hybrid.p50), Unit: "ms", Load: load, Peer: "classical chains", PeerValue: num(ms(classical.p50))})
+	b.add(figure{Name: "handshakes/s with Cassandra, hybrid chains", Value: hybrid.rate, Unit: "1/s", Load: load,
+		Peer: "classical chains", PeerValue: num(classical.rate)})
+	b.add(figure{Name: "hybrid handshakes in the time of 100 classical ones", Value: 100 * hybrid.rate / classical.rate,
+		Unit: "", Load: load})
+	b.add(figure{Name: "handshake with Cassandra, hybrid chains, p50", Value: ms(hybrid.p50), Unit: "ms", Load: load,
+		Peer: "classical chains", PeerValue: num(ms(classical.p50))})
 	return nil
 }
 
 // equip makes an authority and writes the stores of a node. It gives what a client needs.
 func equip(ctx context.Context, p *controllers.Plane, n *ring.Node, signatures string) (*tls.Config, error) {
-	if err := p.API.Do(ctx, http.MethodPost, "/v1/tenants/default/authorities", map[string]any{"id": signatures, "signatures": signatures, "regions": p.Regions}, nil); err != nil {
+	if err := p.API.Do(ctx, http.MethodPost, "/v1/tenants/default/authorities",
+		map[string]any{"id": signatures, "signatures": signatures, "regions": p.Regions}, nil); err != nil {
 		return nil, err
 	}
 	anchors, err := roots(ctx, p, signatures)
@@ -101,8 +112,10 @@ func equip(ctx context.Context, p *controllers.Plane, n *ring.Node, signatures s
 		return nil, err
 	}
 	var c struct{ Chain string }
-	if err := p.API.Do(ctx, http.MethodPost, "/v1/tenants/default/certificates:issue", map[string]any{"authority": signatures, "profile": "server", "dns": []string{"n1.bench.example"},
-		"ips": []string{n.Address.String(), "127.0.0.1"}, "csr": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr}))}, &c); err != nil {
+	if err := p.API.Do(ctx, http.MethodPost, "/v1/tenants/default/certificates:issue",
+		map[string]any{"authority": signatures, "profile": "server", "dns": []string{"n1.bench.example"},
+			"ips": []string{n.Address.String(), "127.0.0.1"},
+			"csr": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr}))}, &c); err != nil {
 		return nil, err
 	}
 	pkcs8, err := x509.MarshalPKCS8PrivateKey(key)
@@ -122,7 +135,8 @@ func equip(ctx context.Context, p *controllers.Plane, n *ring.Node, signatures s
 	}
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(anchors)
-	return &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: pool, ServerName: n.Address.String(), MinVersion: tls.VersionTLS13}, nil
+	return &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: pool, ServerName: n.Address.String(),
+		MinVersion: tls.VersionTLS13}, nil
 }
 
 // greet connects and asks for Cassandra's options. A TLS 1.3 client learns only from the answer that its certificate was accepted.

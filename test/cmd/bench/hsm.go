@@ -58,7 +58,8 @@ func (b *bench) softToken(name string) (*rudehsm.Token, hsm.TokenConfig, error) 
 		return nil, hsm.TokenConfig{}, err
 	}
 	pin := filepath.Join(dir, "pin")
-	return token, hsm.TokenConfig{Name: name, Module: rudehsm.SoftHSM, Label: hsmLabel, PIN: config.Reference("file:" + pin), Environment: token.Env}, os.WriteFile(pin, []byte(hsmPIN), 0o600)
+	return token, hsm.TokenConfig{Name: name, Module: rudehsm.SoftHSM, Label: hsmLabel, PIN: config.Reference("file:" + pin),
+		Environment: token.Env}, os.WriteFile(pin, []byte(hsmPIN), 0o600)
 }
 
 // openTokens runs package hsm as a controller does, until close is called, and waits until each token is ready.
@@ -153,8 +154,9 @@ func buildRaw(ctx context.Context) (string, error) {
 
 // raw has rawsign sign for a phase.
 func (b *bench) raw(ctx context.Context, program string, token *rudehsm.Token, workers int, more ...string) (result, error) {
-	c := exec.CommandContext(ctx, program, append([]string{"-module", rudehsm.SoftHSM, "-label", token.Label, "-id", hex.EncodeToString(hsmKey),
-		"-workers", strconv.Itoa(workers), "-for", (b.phase() / 6).String()}, more...)...)
+	c := exec.CommandContext(ctx, program,
+		append([]string{"-module", rudehsm.SoftHSM, "-label", token.Label, "-id", hex.EncodeToString(hsmKey),
+			"-workers", strconv.Itoa(workers), "-for", (b.phase() / 6).String()}, more...)...)
 	c.Env = append(append(os.Environ(), token.Env...), "PIN="+token.PIN)
 	c.Stderr = os.Stderr
 	out, err := c.Output()
@@ -180,7 +182,8 @@ func (b *bench) besideRaw(workers int, ours, bare, verified result) {
 		result
 	}{{"raw PKCS#11 calls", bare}, {"raw calls and verification", verified}} {
 		add := func(what, unit string, value, other float64, goal string, holds bool) {
-			f := figure{Name: fmt.Sprintf("HSM signature, %d workers, %s", workers, what), Value: value, Unit: unit, Peer: peer.name, PeerValue: num(other),
+			f := figure{Name: fmt.Sprintf("HSM signature, %d workers, %s", workers, what), Value: value, Unit: unit,
+				Peer: peer.name, PeerValue: num(other),
 				Load: fmt.Sprintf("%d workers, SoftHSM, P-384 over SHA-384; the helper process and one verification included", workers)}
 			if goal != "" {
 				f.Goal, f.Holds = goal, yes(holds)

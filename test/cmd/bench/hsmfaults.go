@@ -27,11 +27,13 @@ var hsmDeaths = []struct{ name, rule string }{
 	{"it hangs", "* hang"},
 }
 
-// hsmSchedule is how a token misbehaves, one entry after the other. Logins are lost rarely: SoftHSM writes its token at each login, and the token is
-// lost when the process is killed meanwhile.
+// hsmSchedule is how a token misbehaves, one entry after the other. Logins are lost rarely: SoftHSM writes its token at
+// each login, and the token is lost when the process is killed meanwhile.
 var hsmSchedule = [][]string{
-	{"C_Sign return DEVICE_ERROR every=5"}, {"C_Sign garble every=7"}, {"C_SignInit logout every=100"}, {"C_Sign return SESSION_HANDLE_INVALID every=3"}, {"C_SignInit return KEY_HANDLE_INVALID every=3"},
-	{"C_Sign delay 50"}, {"C_Sign crash every=50"}, {"C_SignInit return USER_NOT_LOGGED_IN every=50"}, {"idle 1"}, {"sessions 2"}, {"C_Sign hang every=100"}, {"* return GENERAL_ERROR every=20"}, {"* return TOKEN_NOT_PRESENT"},
+	{"C_Sign return DEVICE_ERROR every=5"}, {"C_Sign garble every=7"}, {"C_SignInit logout every=100"},
+	{"C_Sign return SESSION_HANDLE_INVALID every=3"}, {"C_SignInit return KEY_HANDLE_INVALID every=3"},
+	{"C_Sign delay 50"}, {"C_Sign crash every=50"}, {"C_SignInit return USER_NOT_LOGGED_IN every=50"}, {"idle 1"},
+	{"sessions 2"}, {"C_Sign hang every=100"}, {"* return GENERAL_ERROR every=20"}, {"* return TOKEN_NOT_PRESENT"},
 }
 
 // hsmFaults measures what requests notice while one of two tokens with the same key dies, and while it misbehaves.
@@ -90,8 +92,9 @@ func (b *bench) hsmFaults(ctx context.Context) error {
 	}
 	n, failed, slowest := load.take()
 	served := 100 * float64(n-failed) / float64(n)
-	b.add(figure{Name: "HSM: signatures served while one of two tokens misbehaves", Value: served, Unit: "%", Goal: ">= 99.99 %", Holds: yes(served >= 99.99),
-		Load: fmt.Sprintf("%d signatures by 8 workers, %d failed, the slowest took %.0f ms; %d kinds of faults, %s each, the token was opened anew %d times; both have timeout %s",
+	b.add(figure{Name: "HSM: signatures served while one of two tokens misbehaves", Value: served, Unit: "%",
+		Goal: ">= 99.99 %", Holds: yes(served >= 99.99),
+		Load: fmt.Sprintf("%d signatures by 8 workers, %d failed, the slowest took %.0f ms; %d kinds of faults, %s each, the token was opened again %d times; both have timeout %s",
 			n, failed, ms(slowest), len(hsmSchedule), b.phase()/3, s.Status()[0].Opened-opened, hsmTimeout)})
 	return nil
 }
@@ -129,9 +132,12 @@ func (b *bench) hsmDeath(ctx context.Context, s *hsm.Tokens, token *rudehsm.Toke
 		return err
 	}
 	n, failed, slowest := load.take()
-	how := fmt.Sprintf("8 workers, two tokens with the same key, timeout %s; %d signatures, the slowest took %.0f ms", hsmTimeout, n, ms(slowest))
-	b.add(figure{Name: "HSM dies, " + name + ": out of the rotation after", Value: left.Seconds(), Unit: "s", Goal: "< 1 s", Holds: yes(left < time.Second), Load: how})
-	b.add(figure{Name: "HSM dies, " + name + ": failed requests", Value: float64(failed), Unit: "requests", Goal: "0", Holds: yes(failed == 0), Load: how})
+	how := fmt.Sprintf("8 workers, two tokens with the same key, timeout %s; %d signatures, the slowest took %.0f ms",
+		hsmTimeout, n, ms(slowest))
+	b.add(figure{Name: "HSM dies, " + name + ": out of the rotation after", Value: left.Seconds(), Unit: "s", Goal: "< 1 s",
+		Holds: yes(left < time.Second), Load: how})
+	b.add(figure{Name: "HSM dies, " + name + ": failed requests", Value: float64(failed), Unit: "requests", Goal: "0",
+		Holds: yes(failed == 0), Load: how})
 	b.add(figure{Name: "HSM dies, " + name + ": back by itself after the fault ended", Value: back.Seconds(), Unit: "s", Load: how})
 	return nil
 }

@@ -28,7 +28,8 @@ func (b *bench) hsmIssuing(ctx context.Context) error {
 		o.Env = func(n int) []string {
 			return append([]string{"PATH=" + b.bin + string(os.PathListSeparator) + os.Getenv("PATH")}, tokens[n-1].Env...) // csm-pkcs11 is in the folder
 		}
-		o.Extra += fmt.Sprintf("hsm: {tokens: [{name: hsm, module: %s, label: %s, pin: \"file:%s\"}]}\n", rudehsm.SoftHSM, hsmLabel, filepath.Join(tokens[0].Dir, "pin"))
+		o.Extra += fmt.Sprintf("hsm: {tokens: [{name: hsm, module: %s, label: %s, pin: \"file:%s\"}]}\n", rudehsm.SoftHSM,
+			hsmLabel, filepath.Join(tokens[0].Dir, "pin"))
 	})
 	if err != nil {
 		return err
@@ -41,7 +42,8 @@ func (b *bench) hsmIssuing(ctx context.Context) error {
 	for _, held := range []string{"any", "hsm"} {
 		// The tokens open while the controllers start.
 		if err := controllers.Eventually(ctx, time.Minute, func() error {
-			return p.API.Do(ctx, http.MethodPost, "/v1/tenants/default/authorities", map[string]any{"id": held, "algorithm": "P-384", "regions": p.Regions, "keyProtection": held}, nil)
+			return p.API.Do(ctx, http.MethodPost, "/v1/tenants/default/authorities",
+				map[string]any{"id": held, "algorithm": "P-384", "regions": p.Regions, "keyProtection": held}, nil)
 		}); err != nil {
 			return err
 		}
@@ -57,7 +59,8 @@ func (b *bench) hsmIssuing(ctx context.Context) error {
 		}
 	}
 	load := fmt.Sprintf("%d clients over REST, three fsynced voters, each with a SoftHSM token, and all clients on this machine, P-384", most)
-	b.add(figure{Name: "certificates/s, CA keys in SoftHSM", Value: hardware.rate, Unit: "1/s", Peer: "software keys, same controllers", PeerValue: num(software.rate),
+	b.add(figure{Name: "certificates/s, CA keys in SoftHSM", Value: hardware.rate, Unit: "1/s",
+		Peer: "software keys, same controllers", PeerValue: num(software.rate),
 		Goal: ">= 70 % of peer", Holds: yes(hardware.rate >= 0.7*software.rate), Load: load})
 	b.latency("P-384", most, ", CA keys in SoftHSM", hardware, load)
 	b.latency("P-384", most, ", software keys", software, load)

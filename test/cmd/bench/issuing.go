@@ -66,12 +66,14 @@ func (b *bench) phase() time.Duration {
 const most = 64
 
 // compare takes turns: three voters, one voter, the peer, and again.
-func (b *bench) compare(ctx context.Context, alg string, curve elliptic.Curve, three, one *controllers.Plane, peer *stepCA, csrs [][]byte) error {
+func (b *bench) compare(ctx context.Context, alg string, curve elliptic.Curve, three, one *controllers.Plane, peer *stepCA,
+	csrs [][]byte) error {
 	for _, clients := range []int{1, 16, most} {
 		var ours, alone, theirs, twice result
 		turns := []turn{{"three voters", &ours, issue(three, alg, csrs), spent(three)}}
 		if clients == most && alg == "P-384" {
-			if err := three.API.Do(ctx, http.MethodPost, "/v1/tenants/default/authorities", map[string]any{"id": "hybrid", "signatures": "hybrid", "regions": three.Regions}, nil); err != nil {
+			if err := three.API.Do(ctx, http.MethodPost, "/v1/tenants/default/authorities",
+				map[string]any{"id": "hybrid", "signatures": "hybrid", "regions": three.Regions}, nil); err != nil {
 				return err
 			}
 			turns = append(turns, turn{"three voters, hybrid", &twice, issueBy(three, "hybrid", csrs), spent(three)})
@@ -119,14 +121,16 @@ func (b *bench) compare(ctx context.Context, alg string, curve elliptic.Curve, t
 		}
 		b.add(f)
 		b.latency(alg, clients, "", ours, load)
-		cost := figure{Name: fmt.Sprintf("CPU for a certificate, %s, %d clients", alg, clients), Value: ms(ours.cpu), Unit: "ms", Load: load}
+		cost := figure{Name: fmt.Sprintf("CPU for a certificate, %s, %d clients", alg, clients), Value: ms(ours.cpu),
+			Unit: "ms", Load: load}
 		if alg == "P-256" {
 			b.latency(alg, clients, ", step-ca", theirs, load)
 			cost.Peer, cost.PeerValue = "step-ca", num(ms(theirs.cpu))
 		}
 		b.add(cost)
 		if twice.rate > 0 {
-			b.add(figure{Name: fmt.Sprintf("hybrid certificates/s, %d clients", clients), Value: twice.rate, Unit: "1/s", Load: load, Peer: "classical certificates, P-384", PeerValue: num(ours.rate),
+			b.add(figure{Name: fmt.Sprintf("hybrid certificates/s, %d clients", clients), Value: twice.rate, Unit: "1/s",
+				Load: load, Peer: "classical certificates, P-384", PeerValue: num(ours.rate),
 				Goal: ">= 75% of peer", Holds: yes(twice.rate >= 0.75*ours.rate)})
 		}
 		if clients == most {
@@ -225,11 +229,13 @@ func (b *bench) plane(ctx context.Context, name string, n int, more ...func(*con
 // authority makes a root and an issuer per region with one kind of key.
 func (b *bench) authority(ctx context.Context, p *controllers.Plane, alg string) error {
 	base := "/v1/tenants/default/authorities"
-	if err := p.API.Do(ctx, http.MethodPost, base, map[string]string{"id": authorityID(alg), "algorithm": alg, "signatures": "classical"}, nil); err != nil {
+	if err := p.API.Do(ctx, http.MethodPost, base,
+		map[string]string{"id": authorityID(alg), "algorithm": alg, "signatures": "classical"}, nil); err != nil {
 		return err
 	}
 	for _, c := range p.Controllers {
-		if err := p.API.Do(ctx, http.MethodPost, base+"/"+authorityID(alg)+"/issuers", map[string]string{"region": c.Region}, nil); err != nil {
+		if err := p.API.Do(ctx, http.MethodPost, base+"/"+authorityID(alg)+"/issuers", map[string]string{"region": c.Region},
+			nil); err != nil {
 			return err
 		}
 	}
@@ -259,12 +265,16 @@ func issue(p *controllers.Plane, alg string, csrs [][]byte) func(context.Context
 }
 
 func issueBy(p *controllers.Plane, authority string, csrs [][]byte) func(context.Context, int, int) error {
+	return issueThrough(p, p.API, authority, csrs)
+}
+
+func issueThrough(p *controllers.Plane, api *controllers.API, authority string, csrs [][]byte) func(context.Context, int, int) error {
 	bodies := make([][]byte, len(csrs))
 	for i, csr := range csrs {
 		bodies[i], _ = json.Marshal(bodyFor(authority, csr))
 	}
 	return func(ctx context.Context, client, i int) error {
 		host := p.Controllers[client%len(p.Controllers)].Address(9640)
-		return p.API.On(ctx, host, http.MethodPost, "/v1/tenants/default/certificates:issue", bodies[(client*37+i)%len(bodies)], nil)
+		return api.On(ctx, host, http.MethodPost, "/v1/tenants/default/certificates:issue", bodies[(client*37+i)%len(bodies)], nil)
 	}
 }

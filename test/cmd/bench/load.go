@@ -75,12 +75,14 @@ func summary(all []time.Duration, within time.Duration) (result, error) {
 		return result{}, fmt.Errorf("nothing was done in %s", within)
 	}
 	slices.Sort(all)
-	return result{rate: float64(len(all)) / within.Seconds(), p50: all[len(all)/2], p95: all[len(all)*95/100], p99: all[len(all)*99/100], done: len(all), took: all, within: within}, nil
+	return result{rate: float64(len(all)) / within.Seconds(), p50: all[len(all)/2], p95: all[len(all)*95/100],
+		p99: all[len(all)*99/100], done: len(all), took: all, within: within}, nil
 }
 
 // request makes a PKCS#10 request for a name; one key serves all, as making keys is not what is measured.
 func request(key crypto.Signer, name string) ([]byte, error) {
-	return x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: pkix.Name{CommonName: name}, DNSNames: []string{name}}, key)
+	return x509.CreateCertificateRequest(rand.Reader,
+		&x509.CertificateRequest{Subject: pkix.Name{CommonName: name}, DNSNames: []string{name}}, key)
 }
 
 // ceiling is how many times a second this machine can check a request, sign a certificate and verify it, and nothing else.
@@ -93,8 +95,9 @@ func ceiling(ctx context.Context, curve elliptic.Curve, d time.Duration) (float6
 	if err != nil {
 		return 0, err
 	}
-	parent := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "bench"}, IsCA: true, BasicConstraintsValid: true,
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), KeyUsage: x509.KeyUsageCertSign}
+	parent := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "bench"}, IsCA: true,
+		BasicConstraintsValid: true,
+		NotBefore:             time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), KeyUsage: x509.KeyUsageCertSign}
 	var serial atomic.Int64
 	r, err := drive(ctx, runtime.NumCPU(), d, func(context.Context, int, int) error {
 		req, err := x509.ParseCertificateRequest(csr)

@@ -61,8 +61,11 @@ func main() {
 	out := flag.String("out", "build/bench.json", "file for the figures")
 	flag.StringVar(&b.bin, "bin", "build/bin", "folder of the programs")
 	flag.BoolVar(&b.short, "short", false, "a tenth of the time: to see that it works, not to quote")
-	only := flag.String("only", "", "issue, failover, regions, agent, backup (or start: its first figures), report, observe, rotation, root, handshake, fleet, storm, upgrade, hsm, certificates, growth or faults, several with commas; all but start, root, storm and upgrade when empty")
-	flag.IntVar(&b.agents, "agents", 0, fmt.Sprintf("agents of the simulated fleet, in rings of %d (default %d), or of the ring whose root is replaced (%d)", ringNodes, fleetAgents, rootNodes))
+	only := flag.String("only", "",
+		"issue, tokens, failover, regions, agent, backup (or start: its first figures), report, observe, rotation, root, handshake, fleet, storm, upgrade, hsm, directory, tracing, certificates, login-flood, growth, forecast, anomalies, audit or faults, several with commas; all but start, root, storm and upgrade when empty")
+	flag.IntVar(&b.agents, "agents", 0,
+		fmt.Sprintf("agents of the simulated fleet, in rings of %d (default %d), or of the ring whose root is replaced (%d)",
+			ringNodes, fleetAgents, rootNodes))
 	bare := flag.String("bare", "", "be the server of bare streams that another of these measures, on this host:port")
 	flag.Parse()
 	if *bare != "" {
@@ -88,7 +91,35 @@ func (b *bench) run(ctx context.Context, only, out string) (err error) {
 		name string
 		run  func(context.Context) error
 	}
-	parts := []part{{"issue", b.issuing}, {"failover", b.failover}, {"regions", b.regions}, {"agent", b.agent}, {"backup", b.backup}, {"start", b.starts}, {"report", b.report}, {"observe", b.observe}, {"rotation", b.rotation}, {"root", b.root}, {"handshake", b.handshakes}, {"fleet", b.fleet}, {"storm", b.storm}, {"upgrade", b.upgrade}, {"hsm", b.hsm}, {"certificates", b.certificates}, {"growth", b.growth}, {"faults", b.availability}}
+	parts := []part{
+		{"issue", b.issuing},
+		{"tokens", b.tokens},
+		{"failover", b.failover},
+		{"regions", b.regions},
+		{"agent", b.agent},
+		{"backup", b.backup},
+		{"start", b.starts},
+		{"report", b.report},
+		{"observe", b.observe},
+		{"rotation", b.rotation},
+		{"root", b.root},
+		{"handshake", b.handshakes},
+		{"fleet", b.fleet},
+		{"storm", b.storm},
+		{"upgrade", b.upgrade},
+		{"hsm", b.hsm},
+		{"directory", b.directory},
+		{"tracing", b.tracing},
+		{"scan", b.scan},
+		{"certificates", b.certificates},
+		{"login-flood", b.loginFlood},
+		{"growth", b.growth},
+		{"retention", b.retention},
+		{"audit", b.auditLog},
+		{"compliance", b.compliance},
+		{"forecast", b.forecast}, {"anomalies", b.anomalies}, {"faults", b.availability},
+		{"web", b.web},
+	}
 	var wanted []string
 	if only != "" {
 		wanted = strings.Split(only, ",")

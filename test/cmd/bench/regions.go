@@ -13,8 +13,9 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/netlab"
 )
 
-// regions puts the controllers into hosts of their own, some way apart: how long until the next certificate when the region of the leader is
-// lost, and how many certificates a second are left of those that controllers beside each other issue.
+// regions puts the controllers into hosts of their own, some way apart: how long until the next certificate when the
+// region of the leader is lost, and how many certificates a second are left of those that controllers beside each other
+// issue.
 func (b *bench) regions(ctx context.Context) error {
 	names := []string{"eu-west", "us-east", "ap-south"}
 	l, err := netlab.New(append(slices.Clone(names), "office")...)
@@ -40,15 +41,19 @@ func (b *bench) regions(ctx context.Context) error {
 	if b.short {
 		losses = 3
 	}
-	gaps, acked, lost, err := b.losses(ctx, p, losses, func(leader *controllers.Controller) { l.Part(l.Hosts(leader.Region), l.Hosts()) }, func(*controllers.Controller) error { l.Heal(); return nil })
+	gaps, acked, lost, err := b.losses(ctx, p, losses, func(leader *controllers.Controller) {
+		l.Part(l.Hosts(leader.Region), l.Hosts())
+	}, func(*controllers.Controller) error { l.Heal(); return nil })
 	if err != nil {
 		return err
 	}
 	load := fmt.Sprintf("the region of the leader cut off %d times, 20 ms between three regions, 8 clients at the other two", losses)
 	p99 := gaps[(len(gaps)*99-1)/100].Seconds()
 	b.add(figure{Name: "leader's region lost to next certificate, p50", Value: gaps[len(gaps)/2].Seconds(), Unit: "s", Load: load})
-	b.add(figure{Name: "leader's region lost to next certificate, p99", Value: p99, Unit: "s", Goal: "< 4 s", Holds: yes(p99 < 4), Load: load})
-	b.add(figure{Name: "acknowledged certificates lost with a region", Value: float64(lost), Unit: fmt.Sprintf("of %d, asked of each controller", acked), Goal: "0", Holds: yes(lost == 0), Load: load})
+	b.add(figure{Name: "leader's region lost to next certificate, p99", Value: p99, Unit: "s", Goal: "< 4 s",
+		Holds: yes(p99 < 4), Load: load})
+	b.add(figure{Name: "acknowledged certificates lost with a region", Value: float64(lost),
+		Unit: fmt.Sprintf("of %d, asked of each controller", acked), Goal: "0", Holds: yes(lost == 0), Load: load})
 	return nil
 }
 

@@ -28,8 +28,8 @@ import (
 
 const reportNodes = 600
 
-// report measures the first-day report over 600 nodes: the real REST handler over TLS on the real state of one voter, into
-// which 600 agents have reported by hand. Each node has a leaf of its own and four anchors, two of which nobody uses.
+// report measures the first-day report over 600 nodes: the real REST handler over TLS on the real state of one voter,
+// with scripted agent reports. Each node has its own leaf and four anchors, two of them unused.
 func (b *bench) report(ctx context.Context) error {
 	var took []time.Duration
 	var size int
@@ -60,13 +60,14 @@ func (b *bench) report(ctx context.Context) error {
 		}
 	})
 	if err == nil && len(took) == 0 {
-		err = errors.New("the simulated estate could not be made")
+		err = errors.New("the simulated fleet could not be made")
 	}
 	if err != nil {
 		return err
 	}
 	slices.Sort(took)
-	load := fmt.Sprintf("REST over TLS, one voter in this process, %d nodes with 5 found certificates each; answer of %.1f MB; five reports", reportNodes, float64(size)/1e6)
+	load := fmt.Sprintf("REST over TLS, one voter in this process, %d nodes with 5 found certificates each; answer of %.1f MB; five reports",
+		reportNodes, float64(size)/1e6)
 	b.add(figure{Name: "first-day report over 600 simulated nodes, median", Value: took[len(took)/2].Seconds(), Unit: "s", Load: load})
 	b.add(figure{Name: "first-day report over 600 simulated nodes, longest", Value: took[len(took)-1].Seconds(), Unit: "s", Load: load})
 	return nil
@@ -103,7 +104,8 @@ func simulate(w *resttest.World) error {
 		return err
 	}
 	for i := range 4 {
-		c := &x509.Certificate{Subject: pkix.Name{CommonName: fmt.Sprintf("root %d", i)}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(1000 * 24 * time.Hour), IsCA: true, BasicConstraintsValid: true}
+		c := &x509.Certificate{Subject: pkix.Name{CommonName: fmt.Sprintf("root %d", i)}, NotBefore: now.Add(-time.Hour),
+			NotAfter: now.Add(1000 * 24 * time.Hour), IsCA: true, BasicConstraintsValid: true}
 		der, err := signed(c, c, rootKey, rootKey)
 		if err != nil {
 			return err
@@ -118,7 +120,8 @@ func simulate(w *resttest.World) error {
 		if err != nil {
 			return err
 		}
-		c := &x509.Certificate{Subject: pkix.Name{CommonName: fmt.Sprintf("n%d", i)}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(time.Duration(100+i) * 24 * time.Hour), IPAddresses: []net.IP{net.IPv4(10, 0, 0, 1)}}
+		c := &x509.Certificate{Subject: pkix.Name{CommonName: fmt.Sprintf("n%d", i)}, NotBefore: now.Add(-time.Hour),
+			NotAfter: now.Add(time.Duration(100+i) * 24 * time.Hour), IPAddresses: []net.IP{net.IPv4(10, 0, 0, 1)}}
 		der, err := signed(c, root, key, rootKey)
 		if err != nil {
 			return err

@@ -44,7 +44,8 @@ func (c change) begin(ctx context.Context) error {
 	if err := c.control.API.Do(ctx, http.MethodPost, c.path()+":plan", map[string]any{"authority": nextAuthority}, &plan); err != nil {
 		return err
 	}
-	return c.control.API.Do(ctx, http.MethodPost, c.path(), map[string]any{"authority": nextAuthority, "planHash": plan.Hash, "bake": "0s", "reason": "measured"}, nil)
+	return c.control.API.Do(ctx, http.MethodPost, c.path(),
+		map[string]any{"authority": nextAuthority, "planHash": plan.Hash, "bake": "0s", "reason": "measured"}, nil)
 }
 
 // now is the one rotation that there is.
@@ -71,7 +72,8 @@ func (c change) retire(ctx context.Context, except ...string) error {
 		if err := c.control.API.Do(ctx, http.MethodPost, "/v1/"+r.Name+":planRetire", map[string]any{}, &plan); err != nil {
 			return err
 		}
-		return c.control.API.Do(ctx, http.MethodPost, "/v1/"+r.Name+":retire", map[string]any{"planHash": plan.Hash, "except": except, "reason": "measured"}, nil)
+		return c.control.API.Do(ctx, http.MethodPost, "/v1/"+r.Name+":retire",
+			map[string]any{"planHash": plan.Hash, "except": except, "reason": "measured"}, nil)
 	})
 }
 
@@ -101,7 +103,8 @@ func (b *bench) root(ctx context.Context) error {
 	if err := p.API.Do(ctx, http.MethodPost, filepath.Dir(clusterPath), body, nil); err != nil {
 		return err
 	}
-	s, err := fleetsim.Over(p, dir, 1, fleetsim.Pace{Reload: 3 * time.Second, Ask: 20 * time.Millisecond, Handshake: 20 * time.Millisecond, Boot: time.Second}, r)
+	s, err := fleetsim.Over(p, dir, 1,
+		fleetsim.Pace{Reload: 3 * time.Second, Ask: 20 * time.Millisecond, Handshake: 20 * time.Millisecond, Boot: time.Second}, r)
 	if err != nil {
 		return err
 	}
@@ -136,7 +139,8 @@ func proven(ctx context.Context, p *controllers.Plane, r fleetsim.Ring) error {
 			}
 			NextPageToken string
 		}
-		if err := p.API.Do(ctx, http.MethodGet, filepath.Dir(clusterPath)+"/"+r.Cluster+"/nodes?pageSize=500&pageToken="+token, nil, &page); err != nil {
+		if err := p.API.Do(ctx, http.MethodGet, filepath.Dir(clusterPath)+"/"+r.Cluster+"/nodes?pageSize=500&pageToken="+token,
+			nil, &page); err != nil {
 			return err
 		}
 		for _, n := range page.Items {
@@ -192,7 +196,9 @@ func (e *crowd) replaced(ctx context.Context, c change) error {
 	if err != nil {
 		return err
 	}
-	load := fmt.Sprintf("%d simulated nodes in three data centres with three racks each, a reload takes 3 s, no rest between waves; three controllers, which used %.0f s of CPU", e.agents, (after.CPU - before.CPU).Seconds())
-	e.b.add(figure{Name: "root of a simulated ring replaced", Value: took.Minutes(), Unit: "min", Goal: "< 60 min", Holds: yes(took < time.Hour), Load: load})
+	load := fmt.Sprintf("%d simulated nodes in three data centres with three racks each, a reload takes 3 s, no rest between waves; three controllers, which used %.0f s of CPU",
+		e.agents, (after.CPU - before.CPU).Seconds())
+	e.b.add(figure{Name: "root of a simulated ring replaced", Value: took.Minutes(), Unit: "min", Goal: "< 60 min",
+		Holds: yes(took < time.Hour), Load: load})
 	return nil
 }

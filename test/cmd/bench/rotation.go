@@ -81,18 +81,20 @@ func (b *bench) rotation(ctx context.Context) error {
 }
 
 func (l *live) figures(name string, r workload.Report) {
-	load := fmt.Sprintf("three Cassandra %s, P-384, one controller; %d queries and %d new connections in %.0f s", ring.Version, r.Queries, r.Connections, r.Took.Seconds())
+	load := fmt.Sprintf("three Cassandra %s, P-384, one controller; %d queries and %d new connections in %.0f s",
+		ring.Version, r.Queries, r.Connections, r.Took.Seconds())
 	if name != "at rest" {
 		l.add(figure{Name: name, Value: r.Took.Seconds(), Unit: "s", Load: load})
 	}
-	l.add(figure{Name: name + ": failed queries and connections", Value: float64(r.Failed), Unit: "", Goal: "0", Holds: yes(r.Failed == 0), Load: load})
+	l.add(figure{Name: name + ": failed queries and connections", Value: float64(r.Failed), Unit: "", Goal: "0",
+		Holds: yes(r.Failed == 0), Load: load})
 	l.add(figure{Name: name + ": p99 of a query", Value: ms(r.P99), Unit: "ms", Load: load})
 	for text, n := range r.Errors {
 		fmt.Fprintf(os.Stderr, "  %d times %s\n", n, text)
 	}
 }
 
-// application gives the load a certificate of a CA and the roots of some.
+// application returns the load a certificate of a CA and the roots of some.
 func (l *live) application(ctx context.Context, ca string, trusted ...string) error {
 	key, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
 	if err != nil {
@@ -145,7 +147,8 @@ func (l *live) renewals(ctx context.Context) error {
 		return err
 	}
 	median := took[len(took)/2].Seconds()
-	load := fmt.Sprintf("P-384; asked over REST until proved on both ports by itself and by a neighbour, three Cassandra %s under load; %d renewals, one at a time", ring.Version, len(took))
+	load := fmt.Sprintf("P-384; asked over REST until proved on both ports by itself and by a neighbour, three Cassandra %s under load; %d renewals, one at a time",
+		ring.Version, len(took))
 	l.add(figure{Name: "one node renewed and proved, median", Value: median, Unit: "s", Goal: "< 6 s", Holds: yes(median < 6), Load: load})
 	l.add(figure{Name: "one node renewed and proved, longest", Value: took[len(took)-1].Seconds(), Unit: "s", Load: load})
 	return nil
@@ -198,7 +201,8 @@ func (l *live) reaches(ctx context.Context, phase phases.Phase) error {
 		if err != nil || r.Phase == phase {
 			return err
 		}
-		if slices.ContainsFunc(r.Reasons, func(x rotation.Reason) bool { return x.Code == "canary" || x.Code == "seen" }) && time.Since(l.reconnected) > time.Minute {
+		if slices.ContainsFunc(r.Reasons, func(x rotation.Reason) bool { return x.Code == "canary" || x.Code == "seen" }) &&
+			time.Since(l.reconnected) > time.Minute {
 			l.reconnected = time.Now()
 			if err := l.load.Reconnect(); err != nil {
 				return err

@@ -83,7 +83,8 @@ func startStepCA(ctx context.Context, work string) (*stepCA, error) {
 		return nil, err
 	}
 	address := fmt.Sprintf("127.0.0.1:%d", number)
-	c := exec.CommandContext(ctx, cli, "ca", "init", "--name", "bench", "--dns", "127.0.0.1", "--address", address, "--provisioner", "admin",
+	c := exec.CommandContext(ctx, cli, "ca", "init", "--name", "bench", "--dns", "127.0.0.1", "--address", address,
+		"--provisioner", "admin",
 		"--password-file", password, "--provisioner-password-file", password, "--deployment-type", "standalone")
 	c.Env = append(os.Environ(), "STEPPATH="+dir)
 	if out, err := c.CombinedOutput(); err != nil {
@@ -100,7 +101,8 @@ func startStepCA(ctx context.Context, work string) (*stepCA, error) {
 	}
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(root)
-	s.client = &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}, MaxIdleConnsPerHost: 128}}
+	s.client = &http.Client{Timeout: 20 * time.Second,
+		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}, MaxIdleConnsPerHost: 128}}
 	s.process, err = process.Start(process.Spec{Name: "step-ca", Path: server, Args: []string{config, "--password-file", password},
 		Env: []string{"STEPPATH=" + dir}, Dir: dir, Log: filepath.Join(dir, "log")})
 	if err != nil {

@@ -151,8 +151,9 @@ func hosts(ctx context.Context, p *controllers.Plane, n int) ([]*controllers.API
 	return all, nil
 }
 
-// rush renews all, so many at once, in no order. Who is told to come back does so when it was told.
-func rush(ctx context.Context, p *controllers.Plane, all []renewal, atOnce int, run string) (began time.Time, took time.Duration, err error) {
+// rush renews all certificates concurrently, in no order. A request that is told to retry does so at the given time.
+func rush(ctx context.Context, p *controllers.Plane, all []renewal, atOnce int,
+	run string) (began time.Time, took time.Duration, err error) {
 	host := p.Controllers[0].Address(9640)
 	clients, err := hosts(ctx, p, min(atOnce, stormHosts))
 	if err != nil {
@@ -191,7 +192,8 @@ func renew(ctx context.Context, c *controllers.API, host string, r *renewal, id 
 		if r.asked.IsZero() && (err == nil || said && p.Reason == "signer-busy") {
 			r.asked = time.Now()
 		}
-		if err == nil || said && p.Status != http.StatusServiceUnavailable && p.Status != http.StatusGatewayTimeout || ctx.Err() != nil || r.failed > 20 {
+		if err == nil || said && p.Status != http.StatusServiceUnavailable && p.Status != http.StatusGatewayTimeout ||
+			ctx.Err() != nil || r.failed > 20 {
 			r.done = time.Now()
 			return err
 		}
@@ -226,8 +228,8 @@ func throttle(ctx context.Context, p *controllers.Plane) error {
 	return p.Ready(ctx)
 }
 
-// judge says at which rate they were signed, and who was late: later than its turn by the nearest end, or than its first question
-// was answered, by more than stormSpare.
+// judge computes the signing rate and the late requests. A request is late if it was signed more than stormSpare after
+// both its turn by expiry and its first answer.
 func (b *bench) judge(all []renewal, began time.Time, took time.Duration, cpu float64) {
 	slices.SortFunc(all, func(x, y renewal) int { return x.ends.Compare(y.ends) })
 	late, failed, heard := 0, 0, time.Duration(0)
@@ -246,10 +248,15 @@ func (b *bench) judge(all []renewal, began time.Time, took time.Duration, cpu fl
 	}
 	slices.Sort(over)
 	rate := float64(len(all)) / took.Seconds()
-	load := fmt.Sprintf("%d renewals at once, in no order, P-384, over %d standing REST connections to one of three voters with signer.rate_limit %d; the last was heard for the first time after %.0f s; the controller took %.2f cores; %d times it was asked again since it was not heard or a quorum did not answer in time", len(all), stormHosts, stormRate, heard.Seconds(), cpu, failed)
-	b.add(figure{Name: "storm: renewals/s before a signer of 200/s", Value: rate, Unit: "1/s", Goal: ">= 180", Holds: yes(rate >= 0.9*stormRate), Load: load})
-	b.add(figure{Name: "storm: late although their turn could be in time", Value: float64(late), Unit: "renewals", Goal: "0", Holds: yes(late == 0),
-		Load: fmt.Sprintf("the same; late is more than %.0f s after the turn that the order of ends gives, or after the first answer", stormSpare.Seconds())})
-	b.add(figure{Name: "storm: after the turn that the order of ends gives, p99", Value: over[(len(over)*99-1)/100], Unit: "s", Load: "the same"})
+	load := fmt.Sprintf("%d renewals at once, in no order, P-384, over %d standing REST connections to one of three voters with signer.rate_limit %d; the last was heard for the first time after %.0f s; the controller took %.2f cores; %d times it was asked again since it was not heard or a quorum did not answer in time",
+		len(all), stormHosts, stormRate, heard.Seconds(), cpu, failed)
+	b.add(figure{Name: "storm: renewals/s before a signer of 200/s", Value: rate, Unit: "1/s", Goal: ">= 180",
+		Holds: yes(rate >= 0.9*stormRate), Load: load})
+	b.add(figure{Name: "storm: late although their turn could be in time", Value: float64(late), Unit: "renewals",
+		Goal: "0", Holds: yes(late == 0),
+		Load: fmt.Sprintf("the same; late is more than %.0f s after the turn that the order of ends gives, or after the first answer",
+			stormSpare.Seconds())})
+	b.add(figure{Name: "storm: after the turn that the order of ends gives, p99", Value: over[(len(over)*99-1)/100],
+		Unit: "s", Load: "the same"})
 	b.add(figure{Name: "storm: after the turn that the order of ends gives, last", Value: over[len(over)-1], Unit: "s", Load: "the same"})
 }

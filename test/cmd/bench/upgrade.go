@@ -25,7 +25,7 @@ import (
 )
 
 // upgrade replaces the controllers of the release one at a time, with a large ledger and under load. Then it
-// finalizes the upgrade: the table of certificates is made anew, and the leader is killed in the middle of that.
+// finalizes the upgrade: the table of certificates is made again, and the leader is killed in the middle of that.
 func (b *bench) upgrade(ctx context.Context) error {
 	rows := 1_000_000
 	if b.short {
@@ -40,7 +40,8 @@ func (b *bench) upgrade(ctx context.Context) error {
 		return err
 	}
 	defer r.Release()
-	p, err := controllers.Start(ctx, controllers.Options{Dir: b.work, Bin: old, Host: r.Host, Regions: []string{"eu-west", "us-east", "ap-south"}, Root: "none"})
+	p, err := controllers.Start(ctx,
+		controllers.Options{Dir: b.work, Bin: old, Host: r.Host, Regions: []string{"eu-west", "us-east", "ap-south"}, Root: "none"})
 	if p != nil {
 		defer p.Stop()
 	}
@@ -83,8 +84,9 @@ func (b *bench) upgrade(ctx context.Context) error {
 	if err := b.rebuilt(ctx, p, rows); err != nil {
 		return fmt.Errorf("%w\n%s", err, p.Tails(5))
 	}
-	b.add(figure{Name: "table of certificates made anew, its leader killed once", Value: time.Since(began).Seconds(), Unit: "s", Load: load})
-	b.addCalls("while the table is made anew", l, load)
+	b.add(figure{Name: "table of certificates made again, its leader killed once", Value: time.Since(began).Seconds(),
+		Unit: "s", Load: load})
+	b.addCalls("while the table is made again", l, load)
 	select {
 	case <-time.After(2 * b.phase()):
 	case <-ctx.Done():
@@ -95,7 +97,8 @@ func (b *bench) upgrade(ctx context.Context) error {
 	if err := p.API.Do(ctx, http.MethodPost, "/v1/system:verify", nil, &v); err != nil {
 		return err
 	}
-	b.add(figure{Name: "controllers with another state after it", Value: map[bool]float64{false: 1}[v.Consistent], Goal: "0", Holds: yes(v.Consistent), Load: load})
+	b.add(figure{Name: "controllers with another state after it", Value: map[bool]float64{false: 1}[v.Consistent],
+		Goal: "0", Holds: yes(v.Consistent), Load: load})
 	return nil
 }
 
@@ -183,7 +186,7 @@ func plant(ctx context.Context, p *controllers.Plane, rows int) error {
 	return p.Ready(ctx)
 }
 
-// copyOf gives a stopped controller the state of another one, under its own node id.
+// copyOf returns a stopped controller the state of another one, under its own node id.
 func copyOf(ctx context.Context, c *controllers.Controller, from string) error {
 	to, err := stateFile(c)
 	if err != nil {
@@ -265,7 +268,7 @@ func startCalls(ctx context.Context, clients int, pause time.Duration, call func
 
 func (l *calls) stop() { l.cancel(); l.wg.Wait() }
 
-// take gives what came since it was last called.
+// take returns what came since it was last called.
 func (l *calls) take() (took []time.Duration, failed int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -278,7 +281,8 @@ func (l *calls) take() (took []time.Duration, failed int) {
 func (b *bench) addCalls(when string, l *calls, load string) {
 	took, failed := l.take()
 	sort.Slice(took, func(i, j int) bool { return took[i] < took[j] })
-	b.add(figure{Name: "certificates failed " + when, Value: float64(failed), Unit: fmt.Sprintf("of %d", failed+len(took)), Goal: "0", Holds: yes(failed == 0), Load: load})
+	b.add(figure{Name: "certificates failed " + when, Value: float64(failed), Unit: fmt.Sprintf("of %d", failed+len(took)),
+		Goal: "0", Holds: yes(failed == 0), Load: load})
 	if n := len(took); n > 0 {
 		b.add(figure{Name: "certificate, p50 " + when, Value: took[n/2].Seconds() * 1000, Unit: "ms", Load: load})
 		b.add(figure{Name: "certificate, p99 " + when, Value: took[n*99/100].Seconds() * 1000, Unit: "ms", Load: load})

@@ -15,7 +15,8 @@ var regions = []string{"eu-west", "us-east", "ap-south"}
 
 // newPlane writes the configurations of three controllers, each in a region that is a loopback address here.
 func (d *demo) newPlane(host func(n int) netip.Addr) (err error) {
-	d.plane, err = controllers.New(controllers.Options{Dir: filepath.Join(d.dir, "controllers"), Bin: d.bin, Host: host, Regions: regions, Root: "none", Administrator: d})
+	d.plane, err = controllers.New(controllers.Options{Dir: filepath.Join(d.dir, "controllers"), Bin: d.bin, Host: host,
+		Regions: regions, Root: "none", Administrator: d})
 	return err
 }
 

@@ -87,6 +87,7 @@ var foundation = []scenario{
 	{"controllers", "three controllers in three regions form one quorum", startControllers},
 	{"authorities", "a root, and an issuing CA per region", makeAuthorities},
 	{"cluster", "a cluster, and a one-time join token per node", makeCluster},
+	{"web", "watch the rest in the web interface", openWeb},
 	{"observe", "an agent for each node joins and only looks", observe},
 	{"manage", "the agents write the stores before Cassandra's first start", manage},
 	{"ring", "a real Cassandra ring starts with these stores", startRing},
@@ -178,7 +179,9 @@ func prepare(ctx context.Context, d *demo) (string, error) {
 		return "", err
 	}
 	d.loopback = append(d.loopback, d.nodes)
-	d.ring, err = ring.New(dist, ring.Options{Dir: filepath.Join(d.dir, "cassandra"), Cluster: "demo", Addresses: addresses(d.nodes, len(d.datacenters)), Datacenters: d.datacenters})
+	d.ring, err = ring.New(dist,
+		ring.Options{Dir: filepath.Join(d.dir, "cassandra"), Cluster: "demo", Addresses: addresses(d.nodes, len(d.datacenters)),
+			Datacenters: d.datacenters})
 	if err != nil {
 		return "", err
 	}

@@ -19,7 +19,8 @@ func TestTheWholePath(t *testing.T) {
 	demonstrate(t, "renewal", "")
 }
 
-// TestARootIsChangedUnderLoad replaces the root of a real ring of two data centres while things break, with a load that must not lose a query.
+// TestARootIsChangedUnderLoad replaces the root of a real ring of two data centres while things break, with a load that
+// must not lose a query.
 func TestARootIsChangedUnderLoad(t *testing.T) {
 	if os.Getenv("CSM_TEST_FULL") == "" {
 		t.Skip("it takes minutes: `make test-full` runs it")

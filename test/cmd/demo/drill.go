@@ -86,7 +86,8 @@ func tellRotation(ctx context.Context, d *demo) bool {
 
 func (d *drill) control(ctx context.Context, _ *demo) (s string, err error) {
 	d.Control, err = d.killedNode(ctx, d.ring.Nodes[3])
-	return fmt.Sprintf("%d of %d queries and connections failed while it was away", d.Control.Failed, d.Control.Queries+d.Control.Connections), err
+	return fmt.Sprintf("%d of %d queries and connections failed while it was away", d.Control.Failed,
+		d.Control.Queries+d.Control.Connections), err
 }
 
 func (d *drill) plan(ctx context.Context, _ *demo) (string, error) {
@@ -117,7 +118,7 @@ func (d *drill) hash(ctx context.Context, args ...string) (string, error) {
 	return p.Hash, err
 }
 
-// wrongOrder starts with a plan that nobody has seen, and asks for the retire before the start.
+// wrongOrder starts with an unconfirmed plan, and asks for the retire before the start.
 func (d *drill) wrongOrder(ctx context.Context, _ *demo) (string, error) {
 	for _, args := range [][]string{
 		{"start", "--to", nextShort, "--plan", strings.Repeat("0", 16)},
@@ -140,7 +141,8 @@ func (d *drill) distribute(ctx context.Context, _ *demo) (string, error) {
 		return "", err
 	}
 	d.Began, d.began = time.Now(), d.marks()
-	started, err := mustJSON[rotation.Rotation](ctx, d.demo, "csm", "rotation", "start", "-c", clusterShort, "--to", nextShort, "--plan", hash, "--bake", "0s", "--reason", "drill")
+	started, err := mustJSON[rotation.Rotation](ctx, d.demo, "csm", "rotation", "start", "-c", clusterShort, "--to",
+		nextShort, "--plan", hash, "--bake", "0s", "--reason", "drill")
 	if err != nil {
 		return "", err
 	}
@@ -157,8 +159,9 @@ func (d *drill) distribute(ctx context.Context, _ *demo) (string, error) {
 		return "", err
 	}
 	d.saw("%s is back", leader.Name)
-	// Leaves before trust: whoever asks now is refused by the state itself.
-	if o, err := d.command(ctx, "csm", "rotation", "retire", "-c", clusterShort, "--plan", strings.Repeat("0", 16), "--reason", "drill"); err != nil || o.exit == 0 {
+	// The state itself refuses leaves before trust.
+	if o, err := d.command(ctx, "csm", "rotation", "retire", "-c", clusterShort, "--plan", strings.Repeat("0", 16),
+		"--reason", "drill"); err != nil || o.exit == 0 {
 		return "", errors.Join(err, errors.New("a retire was taken in phase distribute"))
 	}
 	return d.until(ctx, 10*time.Minute, "reissue", "reissued")
@@ -273,7 +276,8 @@ func (d *drill) clients(ctx context.Context, _ *demo) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	o, err := d.command(ctx, "csm", "rotation", "retire", "-c", clusterShort, "--plan", hash, "--except", "links", "--reason", "too early on purpose")
+	o, err := d.command(ctx, "csm", "rotation", "retire", "-c", clusterShort, "--plan", hash, "--except", "links",
+		"--reason", "too early on purpose")
 	switch {
 	case err != nil:
 		return "", err
@@ -306,7 +310,8 @@ func (d *drill) cycled(ctx context.Context, _ *demo) (string, error) {
 		}
 		return nil
 	})
-	return fmt.Sprintf("no connection from before the swap is left, and every client has come back, after %.1f s", time.Since(began).Seconds()), err
+	return fmt.Sprintf("no connection from before the swap is left, and every client has come back, after %.1f s",
+		time.Since(began).Seconds()), err
 }
 
 func (d *drill) retire(ctx context.Context, _ *demo) (string, error) {
@@ -314,7 +319,8 @@ func (d *drill) retire(ctx context.Context, _ *demo) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if _, err := d.must(ctx, "csm", "rotation", "retire", "-c", clusterShort, "--plan", hash, "--reason", "drill: every application has the new root"); err != nil {
+	if _, err := d.must(ctx, "csm", "rotation", "retire", "-c", clusterShort, "--plan", hash, "--reason",
+		"drill: every application has the new root"); err != nil {
 		return "", err
 	}
 	d.saw("retire")
@@ -344,7 +350,8 @@ func (d *drill) end(ctx context.Context, _ *demo) (string, error) {
 			return "", fmt.Errorf("%s serves %s, on disk is %s", n.Name, brief(served), brief(p.fingerprint()))
 		}
 		d.Proofs++
-		d.screen.note("%s serves %s, which leads to %s, its only anchor", n.Name, brief(served), brief(certificate.Hex(certificate.Fingerprint(p.anchors[0].Raw))))
+		d.screen.note("%s serves %s, which leads to %s, its only anchor", n.Name, brief(served),
+			brief(certificate.Hex(certificate.Fingerprint(p.anchors[0].Raw))))
 	}
 	pause(ctx, 3*time.Second)
 	all := d.since(d.began)
@@ -358,7 +365,8 @@ func (d *drill) end(ctx context.Context, _ *demo) (string, error) {
 		return "", err
 	}
 	if d.Outside.Failed > 0 || all.Wrong > 0 {
-		return "", fmt.Errorf("%d queries failed and %d were wrong outside of the time when a node was dead: %v", d.Outside.Failed, all.Wrong, d.Outside.Errors)
+		return "", fmt.Errorf("%d queries failed and %d were wrong outside of the time when a node was dead: %v",
+			d.Outside.Failed, all.Wrong, d.Outside.Errors)
 	}
 	return fmt.Sprintf("%d queries and %d new connections in %.0f s, 0 failed but while a node was dead: %d then, %d when the same node died without a rotation; %s",
 		all.Queries, all.Connections, d.Took.Seconds(), d.Killed.Failed, d.Control.Failed, short(d.demo, file)), nil

@@ -52,7 +52,8 @@ func onDisk(n *ring.Node) (pair, error) {
 	if !certificate.SameKey(p.leaf.PublicKey, p.key.Key.Public()) {
 		return p, fmt.Errorf("%s: the key in the keystore is not the leaf's", n.Name)
 	}
-	return p, certificate.VerifyChain(p.leaf, p.key.Chain[1:], p.anchors, time.Now(), x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth)
+	return p, certificate.VerifyChain(p.leaf, p.key.Chain[1:], p.anchors, time.Now(), x509.ExtKeyUsageServerAuth,
+		x509.ExtKeyUsageClientAuth)
 }
 
 func (p pair) fingerprint() string { return certificate.Hex(certificate.Fingerprint(p.leaf.Raw)) }

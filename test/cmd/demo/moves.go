@@ -27,7 +27,8 @@ type renewal struct {
 
 // askRenewal asks for a new certificate as a user does and waits for its end, good or bad.
 func (d *demo) askRenewal(ctx context.Context, node, reason string, wait time.Duration) (outcome, error) {
-	return d.command(ctx, "csm", "node", "renew", clusterShort+"/"+node, "--reason", reason, "--wait", "--timeout", wait.String(), "-o", "json")
+	return d.command(ctx, "csm", "node", "renew", clusterShort+"/"+node, "--reason", reason, "--wait", "--timeout",
+		wait.String(), "-o", "json")
 }
 
 // renew asks for a new certificate that has to be proved.
@@ -50,7 +51,8 @@ func (d *demo) renew(ctx context.Context, node, reason string) (renewal, error) 
 	if err != nil {
 		return renewal{}, err
 	}
-	r := renewal{node: node, format: a.Node.Format, before: before.fingerprint(), after: after.fingerprint(), took: took, load: d.load.Since(mark)}
+	r := renewal{node: node, format: a.Node.Format, before: before.fingerprint(), after: after.fingerprint(), took: took,
+		load: d.load.Since(mark)}
 	if r.before == r.after {
 		return r, fmt.Errorf("%s still holds %s", node, brief(r.before))
 	}
@@ -64,7 +66,8 @@ func (d *demo) proved(ctx context.Context, a *controllers.Agent, r *renewal) err
 		return err
 	}
 	if s.State != "proven" || s.Leaf != r.after {
-		return fmt.Errorf("the controllers hold %s for %s (%s), on disk is %s: %s", s.State, a.Node.Name, brief(s.Leaf), brief(r.after), s.Detail)
+		return fmt.Errorf("the controllers hold %s for %s (%s), on disk is %s: %s", s.State, a.Node.Name, brief(s.Leaf),
+			brief(r.after), s.Detail)
 	}
 	see, err := d.served(a.Node)
 	if err != nil {

@@ -23,7 +23,8 @@ type outage struct {
 
 // without takes another time away that lies within this one.
 func (o outage) without(x outage) outage {
-	out := outage{Queries: o.Queries - x.Queries, Connections: o.Connections - x.Connections, Failed: o.Failed - x.Failed, Wrong: o.Wrong - x.Wrong, Errors: map[string]uint64{}}
+	out := outage{Queries: o.Queries - x.Queries, Connections: o.Connections - x.Connections, Failed: o.Failed - x.Failed,
+		Wrong: o.Wrong - x.Wrong, Errors: map[string]uint64{}}
 	for text, n := range o.Errors {
 		if n -= x.Errors[text]; n > 0 {
 			out.Errors[text] = n
@@ -46,7 +47,8 @@ func (d *demo) since(from map[string]workload.Mark) outage {
 	out := outage{Errors: map[string]uint64{}}
 	for dc, l := range d.loads {
 		r := l.Since(from[dc])
-		out.Queries, out.Connections, out.Failed, out.Wrong = out.Queries+r.Queries, out.Connections+r.Connections, out.Failed+r.Failed, out.Wrong+r.Wrong
+		out.Queries, out.Connections, out.Failed, out.Wrong = out.Queries+r.Queries, out.Connections+r.Connections, out.Failed+
+			r.Failed, out.Wrong+r.Wrong
 		for text, n := range r.Errors {
 			out.Errors[text] += n
 		}

@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -34,6 +32,9 @@ func (d *demo) report(ctx context.Context) bool {
 	d.prove("agents open no port and stay small", d.agentReport())
 	d.prove("the state is the same on all controllers", d.checksum(ctx))
 	d.prove("one proof verified without us", d.openssl(ctx))
+	d.prove("a compliance report of the ring is written", d.complianceReport(ctx))
+	d.prove("a developer gets certificates for one application only", d.developer(ctx))
+	d.prove("the audit log of the whole run verifies offline", d.auditor(ctx))
 	lost := 0
 	for _, p := range d.proofs {
 		if p.err != nil {
@@ -105,7 +106,8 @@ func (d *demo) errorReport() error {
 			}
 		}
 	}
-	d.screen.text(fmt.Sprintf("  Cassandra's log %d ERROR by our passing probes, %d by the file that was spoiled on purpose", len(unexplained), meant))
+	d.screen.text(fmt.Sprintf("  Cassandra's log %d ERROR by our passing probes, %d by the file that was spoiled on purpose",
+		len(unexplained), meant))
 	if len(unexplained) > 0 {
 		return errors.New(strings.Join(unexplained, "\n"))
 	}
@@ -128,7 +130,8 @@ func (d *demo) agentReport() (err error) {
 				helper += h.Resident
 			}
 		}
-		d.screen.text(fmt.Sprintf("  agent of %s     %.1f MB resident (peak %.1f), its helper %.1f MB; %.1f s of CPU since its start; listens on %s", a.Node.Name,
+		d.screen.text(fmt.Sprintf("  agent of %s     %.1f MB resident (peak %.1f), its helper %.1f MB; %.1f s of CPU since its start; listens on %s",
+			a.Node.Name,
 			mb(u.Resident), mb(u.Peak), mb(helper), u.CPU.Seconds(), listening(open)))
 		if len(open) > 0 {
 			err = errors.Join(err, fmt.Errorf("the agent of %s listens on %v", a.Node.Name, open))
@@ -189,19 +192,17 @@ func indent(s string) string {
 	return "  " + strings.ReplaceAll(strings.TrimRight(s, "\n"), "\n", "\n  ")
 }
 
-// play leaves everything up for whoever wants to try.
+// play leaves everything running for the user to try.
 func (d *demo) play(ctx context.Context) {
-	wrapper := filepath.Join(d.dir, "csm")
-	script := fmt.Sprintf("#!/bin/sh\nCSM_CONFIG=%s exec %s \"$@\"\n", d.csmConfig(), filepath.Join(d.bin, "csm"))
-	if err := os.WriteFile(wrapper, []byte(script), 0o755); err != nil {
+	wrapper, err := d.wrapper("csm", d.csmConfig())
+	if err != nil {
 		d.screen.failed("%v", err)
 		return
 	}
-	if rel, err := filepath.Rel(must(os.Getwd()), wrapper); err == nil {
-		wrapper = rel
-	}
 	d.screen.title("It stays up until Ctrl-C. Three commands to try in another terminal:")
-	d.screen.text(fmt.Sprintf("  %[1]s status\n  %[1]s node renew %[2]s/%[3]s --wait\n  %[1]s certificate list --limit 10\n", wrapper, clusterShort, d.agents[1].Node.Name))
+	d.screen.text(fmt.Sprintf("  %[1]s status\n  %[1]s node renew %[2]s/%[3]s --wait\n  %[1]s certificate list --limit 10\n",
+		wrapper, clusterShort, d.agents[1].Node.Name))
+	d.screen.text(fmt.Sprintf("  For a new login link to the web interface: %s user link admin\n", wrapper))
 	d.screen.step("running; Ctrl-C stops all of it")
 	d.screen.watch(func() string {
 		r := d.load.Since(d.load.Begin())

@@ -5,7 +5,7 @@ package main
 // scenarios are what must not happen, each tried for real. Their order spreads the reloads over the nodes: an agent
 // reloads its Cassandra at most 6 times an hour.
 var scenarios = []scenario{
-	{"token", "a join token that was used lets nobody else in", usedToken},
+	{"token", "a join token that was used admits no second host", usedToken},
 	{"names", "a certificate with a wrong address comes back: refused before writing", wrongNames},
 	{"reload", "a reload that fails, while nodetool exits 0: rolled back", failedReload},
 	{"truncate", "a keystore cut off after a good reload: noticed and restored", truncated},

@@ -7,10 +7,11 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"os"
 	"strings"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
 // moment is when the agent is killed: seen returns what was seen, empty while it is not there yet.
@@ -58,7 +59,8 @@ func (d *demo) killAt(ctx context.Context, a *controllers.Agent, m moment) (stri
 	if err != nil {
 		return "", err
 	}
-	if _, err := d.must(ctx, "csm", "node", "renew", clusterShort+"/"+a.Node.Name, "--reason", "the agent will be killed at "+m.name); err != nil {
+	if _, err := d.must(ctx, "csm", "node", "renew", clusterShort+"/"+a.Node.Name, "--reason",
+		"the agent will be killed at "+m.name); err != nil {
 		return "", err
 	}
 	deadline, what := time.Now().Add(30*time.Second), ""

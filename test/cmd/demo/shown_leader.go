@@ -100,7 +100,8 @@ func leaderKilled(ctx context.Context, d *demo) (string, error) {
 	if err := d.allListed(ctx, acked); err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("%d acknowledged, all on all three controllers; %.1f s from the kill to the next certificate", len(acked), d.leaderOut.Seconds()), nil
+	return fmt.Sprintf("%d acknowledged, all on all three controllers; %.1f s from the kill to the next certificate",
+		len(acked), d.leaderOut.Seconds()), nil
 }
 
 // silence is the time from the kill to the first certificate that was asked for after it: only a new leader can have
@@ -177,8 +178,8 @@ func (d *demo) comeBack(ctx context.Context, cs ...*controllers.Controller) erro
 	})
 }
 
-// allListed asks every controller for its whole list and looks for each acknowledged certificate. One that has just started answers from its own
-// disk until it hears the leader, so it gets some time; what is lost never comes.
+// allListed asks every controller for its whole list and looks for each acknowledged certificate. One that has just
+// started answers from its own disk until it hears the leader, so it gets some time; what is lost never comes.
 func (d *demo) allListed(ctx context.Context, acked []issued) error {
 	for _, c := range d.plane.Controllers {
 		if err := controllers.Eventually(ctx, 20*time.Second, func() error { return d.lists(ctx, c, acked) }); err != nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
-// minority: two of three controllers are stopped. Nothing can be decided any more, and everybody is told so; Cassandra
-// and the files of the agents do not care.
+// minority stops two of three controllers. Every write is then refused with the reason. Cassandra and the agents' files
+// are unaffected.
 func minority(ctx context.Context, d *demo) (string, error) {
 	var before []pair
 	for _, a := range d.agents {
@@ -48,8 +48,8 @@ func minority(ctx context.Context, d *demo) (string, error) {
 	return fmt.Sprintf("%s; whole again %.1f s after the restart", saw, time.Since(began).Seconds()), nil
 }
 
-// withoutQuorum looks at what people and agents are told once the controller that is left has seen that it is alone. (A
-// write under way at that very moment is a 504: nobody can know yet whether it will be kept.)
+// withoutQuorum checks what users and agents are told once the last controller has noticed that it is alone. A write in
+// flight at that moment gets 504, because its outcome is unknown.
 func (d *demo) withoutQuorum(ctx context.Context, before []pair) (string, error) {
 	left := d.plane.Controllers[0]
 	err := controllers.Eventually(ctx, 30*time.Second, func() error {
@@ -85,7 +85,8 @@ func (d *demo) withoutQuorum(ctx context.Context, before []pair) (string, error)
 		return "", err
 	}
 	var p *controllers.Problem
-	err = d.plane.API.On(ctx, left.Address(9640), http.MethodPost, issuePath, issuanceapi.IssueBody{CSR: string(csr), Authority: authorityShort}, nil)
+	err = d.plane.API.On(ctx, left.Address(9640), http.MethodPost, issuePath,
+		issuanceapi.IssueBody{CSR: string(csr), Authority: authorityShort}, nil)
 	if !errors.As(err, &p) || p.Status != http.StatusServiceUnavailable || p.Remedy == "" {
 		return "", fmt.Errorf("REST answers %v, not a 503 with a remedy", err)
 	}
@@ -97,7 +98,8 @@ func (d *demo) withoutQuorum(ctx context.Context, before []pair) (string, error)
 			return "", err
 		}
 	}
-	return fmt.Sprintf("503, csm exits 5 and names who to start; agents keep their files and say they live until %s", before[0].leaf.NotAfter.UTC().Format(time.DateOnly)), nil
+	return fmt.Sprintf("503, csm exits 5 and names who to start; agents keep their files and say they live until %s",
+		before[0].leaf.NotAfter.UTC().Format(time.DateOnly)), nil
 }
 
 // saysUntilWhen checks that an agent kept its files, and that it knows without a controller how long they are good.
@@ -111,7 +113,8 @@ func (d *demo) saysUntilWhen(ctx context.Context, a *controllers.Agent, before p
 		return err
 	}
 	if until := now.leaf.NotAfter.UTC().Format(time.DateOnly); !strings.Contains(s.stdout, until) {
-		return fmt.Errorf("csm-agent status of %s does not say that the certificate lives until %s: %s %s", a.Node.Name, until, s.stdout, s.stderr)
+		return fmt.Errorf("csm-agent status of %s does not say that the certificate lives until %s: %s %s", a.Node.Name,
+			until, s.stdout, s.stderr)
 	}
 	return nil
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// wrongNames: somebody records a wrong address for a node. The controllers sign what is recorded; the agent knows which
-// addresses Cassandra uses and refuses the certificate before it writes a byte.
+// wrongNames records a wrong address for a node. The controllers sign it, but the agent knows Cassandra's addresses and
+// refuses the certificate before it writes anything.
 func wrongNames(ctx context.Context, d *demo) (string, error) {
 	a := d.agents[0]
 	before, err := onDisk(a.Node)
@@ -53,5 +53,6 @@ func wrongNames(ctx context.Context, d *demo) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("after the names were put right: %w", err)
 	}
-	return fmt.Sprintf("refused (%s), csm exits %d, no file touched; names put right, %s proved by %s", cut(move.Detail, 110), o.exit, brief(r.after), r.by), nil
+	return fmt.Sprintf("refused (%s), csm exits %d, no file touched; names put right, %s proved by %s", cut(move.Detail, 110),
+		o.exit, brief(r.after), r.by), nil
 }

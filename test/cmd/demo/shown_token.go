@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
-// usedToken: somebody finds the token of a node that has joined, and tries to join as that node.
+// usedToken tries to join as a node with the token that the node has already used.
 func usedToken(ctx context.Context, d *demo) (string, error) {
 	a := d.agents[0]
 	thief := controllers.NewAgent(filepath.Join(d.dir, "agents", "thief"), d.bin, a.Node)

@@ -59,7 +59,8 @@ func observe(ctx context.Context, d *demo) (string, error) {
 			return "", err
 		}
 		i := n.Instance
-		d.screen.note("%s found %s: listen %s, %s/%s, %s stores in %s, not there yet", a.Node.Name, i.ClusterName, i.ListenAddress, i.Datacenter, i.Rack, a.Node.Format, short(d, a.Node.Stores))
+		d.screen.note("%s found %s: listen %s, %s/%s, %s stores in %s, not there yet", a.Node.Name, i.ClusterName,
+			i.ListenAddress, i.Datacenter, i.Rack, a.Node.Format, short(d, a.Node.Stores))
 	}
 	return "nothing written", nil
 }
@@ -234,7 +235,8 @@ func startLoad(ctx context.Context, d *demo) (string, error) {
 	if r.Failed > 0 || r.Queries == 0 {
 		return "", fmt.Errorf("%d of %d queries failed at rest: %v", r.Failed, r.Queries, r.Errors)
 	}
-	return fmt.Sprintf("%.0f queries/s, %.1f new connections/s, 0 failed", float64(r.Queries)/r.Took.Seconds(), float64(r.Connections)/r.Took.Seconds()), ctx.Err()
+	return fmt.Sprintf("%.0f queries/s, %.1f new connections/s, 0 failed", float64(r.Queries)/r.Took.Seconds(),
+		float64(r.Connections)/r.Took.Seconds()), ctx.Err()
 }
 
 // startLoads starts a load for each data centre, which keeps to it when there are several.
@@ -275,7 +277,8 @@ func renewAll(ctx context.Context, d *demo) (string, error) {
 			continue
 		}
 		d.renewals = append(d.renewals, r)
-		d.screen.note("%s (%s) %s -> %s, %s by %s, %.1f s, %d queries, %d failed", r.node, r.format, brief(r.before), brief(r.after), r.proofs, r.by, r.took.Seconds(), r.load.Queries, r.load.Failed)
+		d.screen.note("%s (%s) %s -> %s, %s by %s, %.1f s, %d queries, %d failed", r.node, r.format, brief(r.before),
+			brief(r.after), r.proofs, r.by, r.took.Seconds(), r.load.Queries, r.load.Failed)
 		if r.load.Failed > 0 {
 			failed = errors.Join(failed, fmt.Errorf("%d queries failed while %s was renewed: %v", r.load.Failed, r.node, r.load.Errors))
 		}

@@ -77,7 +77,8 @@ func (d *demo) configure(ctx context.Context) error {
 	for _, c := range d.plane.Controllers {
 		servers = append(servers, "https://"+c.Address(9640))
 	}
-	args := []string{"context", "set", "demo", "--server", strings.Join(servers, ","), "--ca-pin", d.plane.API.Pin, "--cert", d.plane.AdminFile, "--key", d.plane.AdminFile}
+	args := []string{"context", "set", "demo", "--server", strings.Join(servers, ","), "--ca-pin", d.plane.API.Pin,
+		"--cert", d.plane.AdminFile, "--key", d.plane.AdminFile}
 	if _, err := d.must(ctx, "csm", args...); err != nil {
 		return err
 	}
@@ -131,7 +132,8 @@ func (d *demo) rootFile() string { return d.roots[0] }
 
 // makeCluster makes the cluster, and for each node a token that works once.
 func makeCluster(ctx context.Context, d *demo) (string, error) {
-	if _, err := d.must(ctx, "csm", "cluster", "create", clusterShort, "--ca", authorityShort, "--cassandra-name", d.ring.Cluster, "--region", regions[0]); err != nil {
+	if _, err := d.must(ctx, "csm", "cluster", "create", clusterShort, "--ca", authorityShort, "--cassandra-name",
+		d.ring.Cluster, "--region", regions[0]); err != nil {
 		return "", err
 	}
 	for _, a := range d.agents {

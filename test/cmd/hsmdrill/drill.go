@@ -107,9 +107,11 @@ func (d *drill) found(ctx context.Context, bin, dir string) (*x509.Certificate, 
 	if d.hosts, err = process.Claim(150, len(regions), 9640, 9641, 9642, 9643, 9644); err != nil {
 		return nil, err
 	}
-	d.plane, err = controllers.Start(ctx, controllers.Options{Dir: filepath.Join(dir, "controllers"), Bin: bin, Host: d.hosts.Host, Regions: regions, Root: "none",
-		Env:   func(n int) []string { return d.hsms[n-1].ClientEnv() },
-		Extra: fmt.Sprintf("hsm: {tokens: [{name: hsm, module: %s, label: %s, pin: \"file:%s\", timeout: 1s}]}\n", rudehsm.Client, label, pinFile)})
+	d.plane, err = controllers.Start(ctx,
+		controllers.Options{Dir: filepath.Join(dir, "controllers"), Bin: bin, Host: d.hosts.Host, Regions: regions, Root: "none",
+			Env: func(n int) []string { return d.hsms[n-1].ClientEnv() },
+			Extra: fmt.Sprintf("hsm: {tokens: [{name: hsm, module: %s, label: %s, pin: \"file:%s\", timeout: 1s}]}\n",
+				rudehsm.Client, label, pinFile)})
 	if err != nil {
 		return nil, err
 	}
@@ -191,13 +193,17 @@ func rules(lines ...string) func(context.Context, *networkHSM) error {
 }
 
 var events = []event{
-	{"its server is killed", 1, true, func(_ context.Context, h *networkHSM) error { h.Kill(); return nil }, func(_ context.Context, h *networkHSM) error { return h.Start() }},
-	{"it hangs", 0, true, func(_ context.Context, h *networkHSM) error { return h.Signal(syscall.SIGSTOP) }, func(_ context.Context, h *networkHSM) error { return h.Signal(syscall.SIGCONT) }},
+	{"its server is killed", 1, true, func(_ context.Context, h *networkHSM) error { h.Kill(); return nil },
+		func(_ context.Context, h *networkHSM) error { return h.Start() }},
+	{"it hangs", 0, true, func(_ context.Context, h *networkHSM) error { return h.Signal(syscall.SIGSTOP) },
+		func(_ context.Context, h *networkHSM) error { return h.Signal(syscall.SIGCONT) }},
 	{"each signature takes 200 ms", 2, false, rules("C_Sign delay 200"), rules()},
 	{"its server is restarted", 2, false, func(_ context.Context, h *networkHSM) error { h.Kill(); return h.Start() }, rules()},
 	{"it logs out again and again", 1, false, rules("C_SignInit logout every=5"), rules()},
 	{"each call fails", 0, true, rules("* return DEVICE_ERROR"), rules()},
-	{"it is replaced by an empty one, then restored from its backup", 1, false, func(_ context.Context, h *networkHSM) error { return h.empty() }, func(ctx context.Context, h *networkHSM) error { return h.restore(ctx) }},
+	{"it is replaced by an empty one, then restored from its backup", 1, false, func(_ context.Context, h *networkHSM) error {
+		return h.empty()
+	}, func(ctx context.Context, h *networkHSM) error { return h.restore(ctx) }},
 }
 
 // event has a fault happen under load, and watches what comes of it.
@@ -221,7 +227,8 @@ func (d *drill) event(ctx context.Context, e event) error {
 	d.check(err == nil, "it is back %s after the fault ended", took.Round(10*time.Millisecond))
 	time.Sleep(time.Second)
 	lost := d.load.failed.Load() - failed
-	d.check(lost == 0, "%d requests meanwhile, %d failed, the slowest took %s", d.load.sent.Load()-sent, lost, d.load.look().Round(time.Millisecond))
+	d.check(lost == 0, "%d requests meanwhile, %d failed, the slowest took %s", d.load.sent.Load()-sent, lost,
+		d.load.look().Round(time.Millisecond))
 	if lost > 0 {
 		d.say("          %v", d.load.last)
 	}

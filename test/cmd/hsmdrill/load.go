@@ -60,10 +60,11 @@ func startLoad(ctx context.Context, p *controllers.Plane, root *x509.Certificate
 	return l, nil
 }
 
-// ask gives the name of the CA that signed, after verifying the chain up to the root.
+// ask returns the name of the CA that signed, after verifying the chain up to the root.
 func ask(ctx context.Context, api *controllers.API, host string, csr []byte, root *x509.Certificate) (string, error) {
 	var made struct{ Chain string }
-	body := map[string]any{"authority": "prod", "profile": "application", "csr": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr}))}
+	body := map[string]any{"authority": "prod", "profile": "application",
+		"csr": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr}))}
 	if err := api.On(ctx, host, http.MethodPost, "/v1/tenants/default/certificates:issue", body, &made); err != nil {
 		return "", err
 	}
@@ -90,7 +91,7 @@ func (l *load) note(took time.Duration, issuer string, err error) {
 	l.issuers[issuer]++
 }
 
-// look gives the slowest request since the look before.
+// look returns the slowest request since the look before.
 func (l *load) look() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()

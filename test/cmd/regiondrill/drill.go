@@ -89,7 +89,8 @@ func (d *drill) run(ctx context.Context, bin, dir, cache string) error {
 		others := slices.DeleteFunc(slices.Clone(all), func(h *netlab.Host) bool { return h.Region == r })
 		d.lab.Shape(d.lab.Hosts(r), others, netlab.Link{Delay: oneWay})
 	}
-	d.plane, err = controllers.Start(ctx, controllers.Options{Dir: dir, Bin: bin, Place: d.lab.Host, From: d.lab.Host(2*len(regions) + 1), Regions: regions, Root: "lab"})
+	d.plane, err = controllers.Start(ctx,
+		controllers.Options{Dir: dir, Bin: bin, Place: d.lab.Host, From: d.lab.Host(2*len(regions) + 1), Regions: regions, Root: "lab"})
 	if err != nil {
 		return err
 	}
@@ -102,7 +103,8 @@ func (d *drill) run(ctx context.Context, bin, dir, cache string) error {
 	}
 	d.say("a real Cassandra runs with its agent, and its certificate is proved")
 	took, err := d.gathered(ctx, 4*time.Minute, regions, atHome)
-	d.check(err == nil, "the %d simulated agents are at the controllers of their own regions (waited %s)", len(regions)*simulated, took.Round(time.Second))
+	d.check(err == nil, "the %d simulated agents are at the controllers of their own regions (waited %s)",
+		len(regions)*simulated, took.Round(time.Second))
 	loading, stop := context.WithCancel(ctx)
 	defer stop()
 	if d.load, err = startLoad(loading, d.plane); err != nil {
@@ -219,7 +221,9 @@ func (d *drill) nothingLost(ctx context.Context) error {
 		wg.Go(func() {
 			for _, r := range part {
 				for _, c := range d.plane.Controllers {
-					if err := patient(ctx, func() error { return d.api().On(ctx, c.Address(9640), http.MethodGet, "/v1/"+r.name, nil, nil) }); err != nil {
+					if err := patient(ctx, func() error {
+						return d.api().On(ctx, c.Address(9640), http.MethodGet, "/v1/"+r.name, nil, nil)
+					}); err != nil {
 						missing.Add(1)
 					}
 				}
@@ -231,6 +235,8 @@ func (d *drill) nothingLost(ctx context.Context) error {
 	if err := patient(ctx, func() error { return d.api().Do(ctx, http.MethodPost, "/v1/system:verify", struct{}{}, &sums) }); err != nil {
 		return err
 	}
-	d.check(missing.Load() == 0 && sums.Consistent, "%d certificates were acknowledged, %d are missing at a controller; all hold the same state: %v", len(acknowledged), missing.Load(), sums.Consistent)
+	d.check(missing.Load() == 0 && sums.Consistent,
+		"%d certificates were acknowledged, %d are missing at a controller; all hold the same state: %v", len(acknowledged),
+		missing.Load(), sums.Consistent)
 	return nil
 }

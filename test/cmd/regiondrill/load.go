@@ -65,7 +65,8 @@ func startLoad(ctx context.Context, p *controllers.Plane) (*load, error) {
 
 func ask(ctx context.Context, api *controllers.API, host string, csr []byte) (string, error) {
 	var made struct{ Name string }
-	body := map[string]any{"authority": "root", "profile": "application", "csr": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr}))}
+	body := map[string]any{"authority": "root", "profile": "application",
+		"csr": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr}))}
 	err := api.On(ctx, host, http.MethodPost, "/v1/tenants/default/certificates:issue", body, &made)
 	return made.Name, err
 }

@@ -1,7 +1,8 @@
 //go:build linux
 
-// Command regiondrill is `make drill-region`: three regions 20 ms apart, a controller and simulated agents in each, and one real Cassandra. While
-// clients ask for certificates, the region of the leader loses its controllers, then another region is cut off with all that is in it.
+// Command regiondrill is `make drill-region`: three regions 20 ms apart, a controller and simulated agents in each, and
+// one real Cassandra. While clients ask for certificates, the region of the leader loses its controllers, then another
+// region is cut off with all that is in it.
 package main
 
 import (

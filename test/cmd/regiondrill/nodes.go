@@ -24,7 +24,8 @@ const simulated = 12
 func (d *drill) populate(ctx context.Context, bin, dir string) error {
 	for k, region := range regions {
 		cluster := "sim-" + region
-		if err := d.api().Do(ctx, http.MethodPost, "/v1/tenants/default/clusters", map[string]any{"id": cluster, "authority": "root", "cassandraName": cluster, "region": region}, nil); err != nil {
+		if err := d.api().Do(ctx, http.MethodPost, "/v1/tenants/default/clusters",
+			map[string]any{"id": cluster, "authority": "root", "cassandraName": cluster, "region": region}, nil); err != nil {
 			return err
 		}
 		host := d.lab.Hosts(region)[1]
@@ -59,7 +60,9 @@ func (d *drill) cassandra(ctx context.Context, region, bin, dir, cache string) e
 		return err
 	}
 	host := d.lab.Hosts(region)[1]
-	r, err := ring.New(dist, ring.Options{Dir: filepath.Join(dir, "cassandra"), Cluster: "real", Addresses: []netip.Addr{host.Address}, Datacenters: []string{region}})
+	r, err := ring.New(dist,
+		ring.Options{Dir: filepath.Join(dir, "cassandra"), Cluster: "real", Addresses: []netip.Addr{host.Address},
+			Datacenters: []string{region}})
 	if err != nil {
 		return err
 	}
@@ -67,7 +70,8 @@ func (d *drill) cassandra(ctx context.Context, region, bin, dir, cache string) e
 	n := r.Nodes[0]
 	n.Enter = host.Enter()
 	clusters := "/v1/tenants/default/clusters"
-	if err := d.api().Do(ctx, http.MethodPost, clusters, map[string]any{"id": "real", "authority": "root", "cassandraName": "real", "region": region}, nil); err != nil {
+	if err := d.api().Do(ctx, http.MethodPost, clusters,
+		map[string]any{"id": "real", "authority": "root", "cassandraName": "real", "region": region}, nil); err != nil {
 		return err
 	}
 	d.agent = controllers.NewAgent(filepath.Join(dir, "agent"), bin, n)
@@ -76,7 +80,8 @@ func (d *drill) cassandra(ctx context.Context, region, bin, dir, cache string) e
 	}
 	dns, ips := d.agent.Names("real.example")
 	var token struct{ Token string }
-	if err := d.api().Do(ctx, http.MethodPost, clusters+"/real/joinTokens", map[string]any{"node": n.Name, "dns": dns, "ips": ips}, &token); err != nil {
+	if err := d.api().Do(ctx, http.MethodPost, clusters+"/real/joinTokens",
+		map[string]any{"node": n.Name, "dns": dns, "ips": ips}, &token); err != nil {
 		return err
 	}
 	if err := os.WriteFile(d.agent.Token, []byte(token.Token+"\n"), 0o600); err != nil {
@@ -105,14 +110,16 @@ func (d *drill) node(ctx context.Context, within time.Duration, states ...string
 		if err := d.api().Do(ctx, http.MethodGet, "/v1/tenants/default/clusters/real/nodes/n1", nil, &v); err != nil {
 			return err
 		}
-		if len(v.Stores) == 0 || !v.Agent.Connected || slices.ContainsFunc(v.Stores, func(s struct{ State string }) bool { return !slices.Contains(states, s.State) }) {
+		if len(v.Stores) == 0 || !v.Agent.Connected ||
+			slices.ContainsFunc(v.Stores, func(s struct{ State string }) bool { return !slices.Contains(states, s.State) }) {
 			return fmt.Errorf("the real Cassandra is not %v: %s", states, v.Why)
 		}
 		return nil
 	})
 }
 
-// where counts the simulated agents of a region by the region of the controller at which their stream is open; "none" are those without one.
+// where counts the simulated agents of a region by the region of the controller at which their stream is open; "none"
+// are those without one.
 func (d *drill) where(ctx context.Context, region string) (map[string]int, error) {
 	agents, err := d.fleets[slices.Index(regions, region)].Agents(ctx)
 	out := map[string]int{}

@@ -18,8 +18,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// TestRevocationListsSurviveTheControllerThatMadeTheIssuer: certificates name several controllers, and when the one that made their issuer is
-// gone, the others serve the issuer's certificate and its lists, with what was revoked after that. openssl accepts each of them.
+// TestRevocationListsSurviveTheControllerThatMadeTheIssuer: certificates name several controllers, and when the one
+// that made their issuer is gone, the others serve the issuer's certificate and its lists, with what was revoked after
+// that. openssl accepts each of them.
 func TestRevocationListsSurviveTheControllerThatMadeTheIssuer(t *testing.T) {
 	t.Parallel()
 	w, dir := start(t), t.TempDir()
@@ -27,7 +28,8 @@ func TestRevocationListsSurviveTheControllerThatMadeTheIssuer(t *testing.T) {
 	w.must(err)
 	w.Controllers[0].Kill()
 	w.must(w.Wait(t.Context(), 2))
-	w.must(w.API.On(t.Context(), w.Controllers[1].Address(9640), http.MethodPost, "/v1/"+name+":revoke", map[string]string{"reason": "keyCompromise"}, nil))
+	w.must(w.API.On(t.Context(), w.Controllers[1].Address(9640), http.MethodPost, "/v1/"+name+":revoke",
+		map[string]string{"reason": "keyCompromise"}, nil))
 
 	var made struct{ PEM, Chain string }
 	w.must(w.API.On(t.Context(), w.Controllers[2].Address(9640), http.MethodGet, "/v1/"+name+"?consistency=linearizable", nil, &made))
@@ -49,7 +51,8 @@ func TestRevocationListsSurviveTheControllerThatMadeTheIssuer(t *testing.T) {
 		w.must(list.CheckSignatureFrom(issuer))
 		w.must(os.WriteFile(filepath.Join(dir, "issuer.pem"), certificate.EncodePEM(issuer), 0o600))
 		w.must(os.WriteFile(filepath.Join(dir, "list.pem"), pem.EncodeToMemory(&pem.Block{Type: "X509 CRL", Bytes: der}), 0o600))
-		verify := exec.Command("openssl", "verify", "-partial_chain", "-crl_check", "-CAfile", "issuer.pem", "-CRLfile", "list.pem", "leaf.pem")
+		verify := exec.Command("openssl", "verify", "-partial_chain", "-crl_check", "-CAfile", "issuer.pem", "-CRLfile",
+			"list.pem", "leaf.pem")
 		verify.Dir = dir
 		if out, err := verify.CombinedOutput(); err == nil || !strings.Contains(string(out), "certificate revoked") {
 			t.Errorf("with the list of %s: %v %s", url, err, out)

@@ -67,7 +67,8 @@ func (w world) hostOf(program, name string, env ...string) *host {
 		w.must(os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
 	h := &host{w: w, name: name, log: filepath.Join(dir, "agent.log"), stores: stores, dir: dir}
-	h.spec = process.Spec{Name: "agent of " + name, Path: program, Args: []string{"run", "--config", filepath.Join(dir, "agent.yaml")}, Env: env, Dir: dir, Log: h.log}
+	h.spec = process.Spec{Name: "agent of " + name, Path: program,
+		Args: []string{"run", "--config", filepath.Join(dir, "agent.yaml")}, Env: env, Dir: dir, Log: h.log}
 	h.start()
 	w.t.Cleanup(h.kill)
 	return h
@@ -85,7 +86,7 @@ func (h *host) kill() { h.runs.Kill() }
 
 func (h *host) path() string { return "/v1/tenants/default/clusters/prod/nodes/" + h.name }
 
-// await gives the node when it is as wanted.
+// await returns the node when it is as wanted.
 func (h *host) await(what string, want func(nodeView) bool) (v nodeView) {
 	h.w.t.Helper()
 	err := controllers.Eventually(h.w.t.Context(), 90*time.Second, func() error {

@@ -89,7 +89,8 @@ func TestAllFoldersAreLostAndTheSystemComesBackFromABackup(t *testing.T) {
 	w, _ := copies(t, "every: 1m, ")
 	ctx := t.Context()
 	w.scheduled()
-	w.must(w.API.Do(ctx, http.MethodPost, "/v1/tenants/default/clusters", map[string]any{"id": "prod", "authority": "tenants/default/authorities/root"}, nil))
+	w.must(w.API.Do(ctx, http.MethodPost, "/v1/tenants/default/clusters",
+		map[string]any{"id": "prod", "authority": "tenants/default/authorities/root"}, nil))
 	b := w.backup(w.Controllers[1])
 	pin := w.API.Pin
 	w.wipe(w.Controllers...)
@@ -102,7 +103,8 @@ func TestAllFoldersAreLostAndTheSystemComesBackFromABackup(t *testing.T) {
 	}
 	w.killed(first, "snapshot", "restore", b.Location, "--recovery-share", w.Recovery())
 	// A kill after the last step leaves a whole controller; before it, the same command begins again.
-	if out, err := first.Command(ctx, "snapshot", "restore", b.Location, "--recovery-share", w.Recovery()); err != nil && !strings.Contains(out, "already holds a controller") {
+	if out, err := first.Command(ctx, "snapshot", "restore", b.Location, "--recovery-share", w.Recovery()); err != nil &&
+		!strings.Contains(out, "already holds a controller") {
 		t.Fatalf("restore: %v\n%s", err, out)
 	}
 	w.must(first.Start())
@@ -110,7 +112,8 @@ func TestAllFoldersAreLostAndTheSystemComesBackFromABackup(t *testing.T) {
 
 	var cluster struct{ Name string }
 	w.must(w.API.Do(ctx, http.MethodGet, "/v1/tenants/default/clusters/prod", nil, &cluster))
-	w.must(w.API.Do(ctx, http.MethodPost, "/v1/tenants/default/clusters", map[string]any{"id": "next", "authority": "tenants/default/authorities/root"}, nil))
+	w.must(w.API.Do(ctx, http.MethodPost, "/v1/tenants/default/clusters",
+		map[string]any{"id": "next", "authority": "tenants/default/authorities/root"}, nil))
 	var sys struct {
 		CaPin   string
 		Applied uint64
@@ -124,5 +127,6 @@ func TestAllFoldersAreLostAndTheSystemComesBackFromABackup(t *testing.T) {
 	}
 	w.must(w.Wait(ctx, 3))
 	first.Kill()
-	w.must(w.API.Do(ctx, http.MethodPost, "/v1/tenants/default/clusters", map[string]any{"id": "last", "authority": "tenants/default/authorities/root"}, nil))
+	w.must(w.API.Do(ctx, http.MethodPost, "/v1/tenants/default/clusters",
+		map[string]any{"id": "last", "authority": "tenants/default/authorities/root"}, nil))
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
 )
 
-// TestTheScriptOfTheRootCeremonyLeadsToARing follows docs/ceremony.md as it stands, with media below a folder: from the key of the witness to a store
-// that an agent wrote and that openssl verifies against the new root.
+// TestTheScriptOfTheRootCeremonyLeadsToARing follows docs/guides/ceremony.md as it stands, with media below a folder:
+// from the key of the witness to a store that an agent wrote and that openssl verifies against the new root.
 func TestTheScriptOfTheRootCeremonyLeadsToARing(t *testing.T) {
 	t.Parallel()
 	w, c := under(t, "offline")
@@ -26,7 +26,7 @@ func TestTheScriptOfTheRootCeremonyLeadsToARing(t *testing.T) {
 		}
 	}
 	c.Words, c.Printed = map[string]string{"/media": media}, manual.ReadAloud
-	script, _, _ := strings.Cut(string(manual.Read(t, "ceremony.md")), "## What to keep")
+	script, _, _ := strings.Cut(string(manual.Read(t, "guides/ceremony.md")), "## What to keep")
 	for _, b := range manual.Page(script).Blocks("sh", "yaml") {
 		if b.Language == "yaml" {
 			w.must(os.WriteFile(filepath.Join(c.Dir, "root.yaml"), []byte(c.Fill(b.Text)), 0o600))
@@ -48,7 +48,8 @@ openssl x509 -in leaf.pem -outform DER > leaf.der
 openssl x509 -in above.pem -outform DER | cat leaf.der - | wc -c`, h.stores, media))
 	lines := strings.Fields(out)
 	size, err := strconv.Atoi(lines[len(lines)-1])
-	if !strings.Contains(out, "leaf.pem: OK") || !strings.Contains(out, "verify OK") || err != nil || size < 8<<10 || size > keystore.MaxSentChain {
+	if !strings.Contains(out, "leaf.pem: OK") || !strings.Contains(out, "verify OK") || err != nil || size < 8<<10 ||
+		size > keystore.MaxSentChain {
 		t.Errorf("%d bytes are sent: %s", size, out)
 	}
 }

@@ -29,7 +29,7 @@ type clocked struct {
 func startClocked(t *testing.T) *clocked {
 	t.Helper()
 	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("programs with another clock are compiled anew, with all that they import: `make test-full` does it")
+		t.Skip("programs with another clock are compiled again, with all that they import: `make test-full` does it")
 	}
 	bin, dir := t.TempDir(), t.TempDir()
 	t.Chdir("../../..")
@@ -70,7 +70,8 @@ func (c *clocked) write(at *controllers.Controller) {
 	id := fmt.Sprintf("made%d", c.made)
 	var made struct{ CreateTime time.Time }
 	c.must(controllers.Eventually(c.t.Context(), 60*time.Second, func() error {
-		err := c.API.On(c.t.Context(), at.Address(9640), http.MethodPost, "/v1/tenants/default/clusters", map[string]any{"id": id, "authority": "root", "cassandraName": "ring"}, nil)
+		err := c.API.On(c.t.Context(), at.Address(9640), http.MethodPost, "/v1/tenants/default/clusters",
+			map[string]any{"id": id, "authority": "root", "cassandraName": "ring"}, nil)
 		if p, ok := err.(*controllers.Problem); ok && p.Status == http.StatusConflict {
 			err = nil // done by a try whose answer was lost
 		}
@@ -199,7 +200,7 @@ func (c *clocked) agentIsSet(t *testing.T, by time.Duration) {
 	h.w.t = t
 	before := h.await("connected", func(v nodeView) bool { return v.Agent.Connected })
 	c.set("agent", by)
-	// The wish wakes the agent, which looks at its clock before it decides. A controller may notice before it does.
+	// The request wakes the agent, which checks its clock before it decides. A controller may notice first.
 	c.must(c.API.Do(t.Context(), http.MethodPost, h.path()+":renew", map[string]string{"reason": "test"}, nil))
 	h.await("let go", func(v nodeView) bool { return !v.Agent.Connected })
 	c.said(60*time.Second, h.log, "no stream")

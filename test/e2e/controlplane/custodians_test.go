@@ -87,7 +87,7 @@ func (w world) reseal(from, to string) {
 // Seals of the controllers before and after they have custodians.
 const sealedByBoth, sealedByCustodians = "seal: {type: file, also: [{type: custodians}]}", "seal: {type: custodians}"
 
-// TestOperatorsReplaceAndOpenTheKeysOfControllers does what docs/keys.md says.
+// TestOperatorsReplaceAndOpenTheKeysOfControllers does what docs/guides/keys.md says.
 func TestOperatorsReplaceAndOpenTheKeysOfControllers(t *testing.T) {
 	t.Parallel()
 	w := startWith(t, sealedByBoth+"\n")
@@ -102,8 +102,8 @@ func TestOperatorsReplaceAndOpenTheKeysOfControllers(t *testing.T) {
 	w.openTogether(ada)
 }
 
-// openTogether starts all controllers at once and sealed. Two of three people open them, although a controller is killed after the first share. No
-// share is left anywhere.
+// openTogether starts all controllers at once and sealed. Two of three people open them, although a controller is
+// killed after the first share. No share is left anywhere.
 func (w world) openTogether(ada person) {
 	t := w.t
 	bob, eve := w.person("bob", "admin"), w.person("eve", "viewer")
@@ -143,7 +143,8 @@ func (w world) openTogether(ada person) {
 	w.Controllers[1].Kill()
 	w.must(w.Controllers[1].Start())
 	w.must(w.Ready(t.Context()))
-	if out := bob.does("system", "unseal", "--share", share(shares, "3")); strings.Count(out, "2 of 2") != 2 || strings.Count(out, "1 of 2") != 1 {
+	if out := bob.does("system", "unseal", "--share", share(shares, "3")); strings.Count(out, "2 of 2") != 2 ||
+		strings.Count(out, "1 of 2") != 1 {
 		t.Errorf("the controller that was killed must begin again: %s", out)
 	}
 	ada.does("system", "unseal", "csm2", "--share", share(shares, "1"))
@@ -152,7 +153,8 @@ func (w world) openTogether(ada person) {
 	}
 	bob.refused("no controller waits", "system", "unseal", "--share", share(shares, "3"))
 	audit := ada.does("audit", "search", "--limit", "100")
-	for _, want := range []string{"share 1, 1 of 2 to open csm1", "share 3, 2 of 2 to open csm1", "2 custodians opened csm2", "csm1 started sealed", "csm1 refused a share"} {
+	for _, want := range []string{"share 1, 1 of 2 to open csm1", "share 3, 2 of 2 to open csm1", "2 custodians opened csm2",
+		"csm1 started sealed", "csm1 refused a share"} {
 		if !strings.Contains(audit, want) {
 			t.Errorf("the audit log lacks %q: %s", want, audit)
 		}
@@ -162,8 +164,8 @@ func (w world) openTogether(ada person) {
 	}
 }
 
-// replaceKeyPairs kills controllers while their key-encryption keys are replaced. Certificates are issued meanwhile, every controller opens its keys
-// after each kill, and in the end each has another pair.
+// replaceKeyPairs kills controllers while their key-encryption keys are replaced. Certificates are issued meanwhile,
+// every controller opens its keys after each kill, and in the end each has another pair.
 func (w world) replaceKeyPairs(ada person) {
 	t := w.t
 	pairs := func() map[string]string {

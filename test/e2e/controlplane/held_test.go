@@ -36,7 +36,8 @@ func rack(t *testing.T, token *rudehsm.Token) string {
 	if err := os.WriteFile(pin, []byte(token.PIN), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return fmt.Sprintf("hsm: {tokens: [{name: rack, module: %s, label: %s, pin: \"file:%s\", environment: [%s]}]}\n", rudehsm.Build(t), token.Label, pin, strings.Join(token.Env, ", "))
+	return fmt.Sprintf("hsm: {tokens: [{name: rack, module: %s, label: %s, pin: \"file:%s\", environment: [%s]}]}\n",
+		rudehsm.Build(t), token.Label, pin, strings.Join(token.Env, ", "))
 }
 
 // create makes an authority, as soon as every controller knows the schema for it.
@@ -50,7 +51,8 @@ func (w world) create(id, protection string, regions ...string) (a authorityView
 		w.t.Errorf("%+v", a)
 	}
 	for _, i := range a.Issuers { // neither SoftHSM nor Vault knows ML-DSA
-		if len(i.Keys) != 2 || i.Keys[0].Place != protection || i.Keys[1].Algorithm != "ML-DSA-65" || i.Keys[1].Place != "sealed-by-"+protection {
+		if len(i.Keys) != 2 || i.Keys[0].Place != protection || i.Keys[1].Algorithm != "ML-DSA-65" ||
+			i.Keys[1].Place != "sealed-by-"+protection {
 			w.t.Errorf("the keys of %s: %+v", i.Name, i.Keys)
 		}
 	}
@@ -60,12 +62,13 @@ func (w world) create(id, protection string, regions ...string) (a authorityView
 // issueBy asks a controller for a certificate of an authority.
 func (w world) issueBy(c *controllers.Controller, authority string) error {
 	var made struct{ Name string }
-	return w.API.On(w.t.Context(), c.Address(9640), http.MethodPost, "/v1/tenants/default/certificates:issue", map[string]string{"authority": authority, "csr": string(request(w.t, "shop.example"))}, &made)
+	return w.API.On(w.t.Context(), c.Address(9640), http.MethodPost, "/v1/tenants/default/certificates:issue",
+		map[string]string{"authority": authority, "csr": string(request(w.t, "shop.example"))}, &made)
 }
 
-// TestOneHSMServesAllControllers: only the HSM of the first controller holds keys. The others reach it through that controller, for certificates
-// and for revocation lists. Without it they say so. It also seals the key-encryption keys of all three. After the loss of all controllers a backup
-// of CSM and the HSM are enough.
+// TestOneHSMServesAllControllers: only the HSM of the first controller holds keys. The others reach it through that
+// controller, for certificates and for revocation lists. Without it they say so. It also seals the key-encryption keys
+// of all three. After the loss of all controllers a backup of CSM and the HSM are enough.
 func TestOneHSMServesAllControllers(t *testing.T) {
 	t.Parallel()
 	token := rudehsm.NewToken(t, "ca", "1234")
@@ -93,7 +96,8 @@ func TestOneHSMServesAllControllers(t *testing.T) {
 	w.must(again.Start())
 	w.must(w.Wait(t.Context(), 1))
 	w.must(controllers.Eventually(t.Context(), time.Minute, func() error { return w.issueBy(again, "prod") }))
-	w.must(w.API.Do(t.Context(), http.MethodPost, "/v1/tenants/default/authorities/prod/issuers", map[string]string{"region": "us-east"}, nil)) // the root signs
+	w.must(w.API.Do(t.Context(), http.MethodPost, "/v1/tenants/default/authorities/prod/issuers",
+		map[string]string{"region": "us-east"}, nil)) // the root signs
 }
 
 // signsOffline signs a certificate of the CA in the HSM without any controller.
@@ -102,7 +106,8 @@ func (w world) signsOffline(b backupView) {
 	dir := w.t.TempDir()
 	csr := filepath.Join(dir, "csr")
 	w.must(os.WriteFile(csr, []byte(request(w.t, "night.example")), 0o600))
-	args := []string{"offline", "issue", "--backup", strings.TrimPrefix(b.Location, "file://"), "--share", w.Recovery(), "--csr", csr, "--ca", "tenants/default/authorities/prod",
+	args := []string{"offline", "issue", "--backup", strings.TrimPrefix(b.Location, "file://"), "--share", w.Recovery(),
+		"--csr", csr, "--ca", "tenants/default/authorities/prod",
 		"--reason", "INC-4711", "--yes", "--out", filepath.Join(dir, "out"), "--entry", filepath.Join(dir, "entry")}
 	without := exec.CommandContext(w.t.Context(), filepath.Join(w.Bin, "csm-controller"), args...)
 	if out, err := without.CombinedOutput(); err == nil || !strings.Contains(string(out), "add --config") {
@@ -117,7 +122,8 @@ func (w world) signsOffline(b backupView) {
 func (w world) revokes(a authorityView) {
 	w.t.Helper()
 	var made struct{ Name, PEM, Chain string }
-	w.must(w.API.Do(w.t.Context(), http.MethodPost, "/v1/tenants/default/certificates:issue", map[string]string{"authority": "prod", "csr": request(w.t, "gone.example")}, &made))
+	w.must(w.API.Do(w.t.Context(), http.MethodPost, "/v1/tenants/default/certificates:issue",
+		map[string]string{"authority": "prod", "csr": request(w.t, "gone.example")}, &made))
 	w.must(w.API.Do(w.t.Context(), http.MethodPost, "/v1/"+made.Name+":revoke", map[string]string{"reason": "keyCompromise"}, nil))
 	chain, err := certificate.DecodePEM([]byte(made.Chain))
 	w.must(err)
@@ -147,18 +153,22 @@ func TestVaultSealsAndSigns(t *testing.T) {
 	if err := os.WriteFile(token, []byte(v.RootToken), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	w := startWith(t, fmt.Sprintf("seal: {type: vault, name: csm-seal}\nvault: {address: \"%s\", ca: %s, certificates: secret/csm/certificates, login: {method: token, secret: \"file:%s\"}}\n", v.Address, v.CA.Path(), token))
+	w := startWith(t, fmt.Sprintf("seal: {type: vault, name: csm-seal}\nvault: {address: \"%s\", ca: %s, certificates: secret/csm/certificates, login: {method: token, secret: \"file:%s\"}}\n",
+		v.Address, v.CA.Path(), token))
 	w.create("prod", "vault", "eu-west")
 	for _, c := range w.Controllers {
 		w.must(w.issueBy(c, "prod"))
 	}
 	v.Write("sys/mounts/pki", map[string]any{"type": "pki", "config": map[string]any{"max_lease_ttl": "87600h"}})
-	v.Write("pki/root/generate/internal", map[string]any{"common_name": "Corporate root", "key_type": "ec", "key_bits": 384, "ttl": "87600h"})
-	w.must(w.API.Do(t.Context(), http.MethodPost, "/v1/tenants/default/authorities", map[string]any{"id": "corp", "regions": []string{"eu-west"}, "parent": "vault:pki"}, nil))
+	v.Write("pki/root/generate/internal",
+		map[string]any{"common_name": "Corporate root", "key_type": "ec", "key_bits": 384, "ttl": "87600h"})
+	w.must(w.API.Do(t.Context(), http.MethodPost, "/v1/tenants/default/authorities",
+		map[string]any{"id": "corp", "regions": []string{"eu-west"}, "parent": "vault:pki"}, nil))
 	w.must(w.issueBy(w.Controllers[0], "corp"))
 	var issued struct{ Chain, Stored string }
 	v.Write("sys/mounts/secret", map[string]any{"type": "kv", "options": map[string]any{"version": "2"}})
-	w.must(w.API.Do(t.Context(), http.MethodPost, "/v1/tenants/default/certificates:issue", map[string]string{"authority": "corp", "csr": request(t, "shop.example"), "storeAs": "shop"}, &issued))
+	w.must(w.API.Do(t.Context(), http.MethodPost, "/v1/tenants/default/certificates:issue",
+		map[string]string{"authority": "corp", "csr": request(t, "shop.example"), "storeAs": "shop"}, &issued))
 	if issued.Stored != "vault://secret/csm/certificates/default/shop" {
 		t.Errorf("stored at %q", issued.Stored)
 	}

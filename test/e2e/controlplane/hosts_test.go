@@ -13,8 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 )
 
-// TestControllersInHostsOfTheirOwnOutliveALostRegion: three regions 20 ms apart; the one of the leader is cut off, refuses writes, and catches up
-// when it is back.
+// TestControllersInHostsOfTheirOwnOutliveALostRegion: three regions 20 ms apart; the one of the leader is cut off,
+// refuses writes, and catches up when it is back.
 func TestControllersInHostsOfTheirOwnOutliveALostRegion(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
@@ -48,7 +48,8 @@ func TestControllersInHostsOfTheirOwnOutliveALostRegion(t *testing.T) {
 		names = append(names, name)
 	}
 	var refused *controllers.Problem
-	if _, err := w.issue(t.Context(), old, request(t, "alone.example")); !errors.As(err, &refused) || refused.Status != http.StatusServiceUnavailable {
+	if _, err := w.issue(t.Context(), old, request(t, "alone.example")); !errors.As(err, &refused) ||
+		refused.Status != http.StatusServiceUnavailable {
 		t.Errorf("%s is alone and says %v", old.Name, err)
 	}
 	l.Heal()

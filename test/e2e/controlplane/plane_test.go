@@ -47,7 +47,9 @@ func startWith(t *testing.T, extra string) world {
 		t.Fatal(err)
 	}
 	t.Cleanup(r.Release)
-	return world{startIn(t, controllers.Options{Dir: t.TempDir(), Bin: bin, Host: r.Host, Regions: []string{"eu-west", "us-east", "ap-south"}, Root: "lab", Extra: extra}), t}
+	return world{startIn(t,
+		controllers.Options{Dir: t.TempDir(), Bin: bin, Host: r.Host, Regions: []string{"eu-west", "us-east", "ap-south"},
+			Root: "lab", Extra: extra}), t}
 }
 
 // startIn ends the control plane with the test, and shows its logs when the test has failed.
@@ -71,7 +73,8 @@ func startIn(t *testing.T, o controllers.Options) *controllers.Plane {
 // issue asks one controller for a certificate and gives its name.
 func (w world) issue(ctx context.Context, c *controllers.Controller, csr string) (string, error) {
 	var made struct{ Name string }
-	err := w.API.On(ctx, c.Address(9640), http.MethodPost, "/v1/tenants/default/certificates:issue", map[string]string{"authority": "root", "csr": csr}, &made)
+	err := w.API.On(ctx, c.Address(9640), http.MethodPost, "/v1/tenants/default/certificates:issue",
+		map[string]string{"authority": "root", "csr": csr}, &made)
 	return made.Name, err
 }
 
@@ -80,7 +83,8 @@ func (w world) everywhere(names []string) {
 	w.t.Helper()
 	for _, c := range w.Controllers {
 		for _, name := range names {
-			if err := w.API.On(w.t.Context(), c.Address(9640), http.MethodGet, "/v1/"+name+"?consistency=linearizable", nil, nil); err != nil {
+			if err := w.API.On(w.t.Context(), c.Address(9640), http.MethodGet, "/v1/"+name+"?consistency=linearizable", nil,
+				nil); err != nil {
 				w.t.Errorf("%s does not have the acknowledged %s: %v", c.Name, name, err)
 			}
 		}
@@ -97,7 +101,8 @@ func request(t *testing.T, name string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	der, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: pkix.Name{CommonName: name}, DNSNames: []string{name}}, key)
+	der, err := x509.CreateCertificateRequest(rand.Reader,
+		&x509.CertificateRequest{Subject: pkix.Name{CommonName: name}, DNSNames: []string{name}}, key)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,15 +19,17 @@ import (
 var planHash = regexp.MustCompile(`(?m)^plan:?\s+([0-9a-f]{16})`)
 
 func (w world) cluster(id string) error {
-	return w.API.Do(w.t.Context(), http.MethodPost, "/v1/tenants/default/clusters", map[string]any{"id": id, "authority": "tenants/default/authorities/root"}, nil)
+	return w.API.Do(w.t.Context(), http.MethodPost, "/v1/tenants/default/clusters",
+		map[string]any{"id": id, "authority": "tenants/default/authorities/root"}, nil)
 }
 
 // killed runs a command of csm-controller several times and kills it each time a little later.
 func (w world) killed(c *controllers.Controller, args ...string) {
 	w.t.Helper()
 	for _, after := range []time.Duration{30, 90, 150, 210, 270} {
-		p, err := process.Start(process.Spec{Name: args[0], Path: filepath.Join(w.Bin, "csm-controller"), Args: append(slices.Clone(args), "--config", c.Config),
-			Dir: w.t.TempDir(), Log: filepath.Join(w.t.TempDir(), "killed.log")})
+		p, err := process.Start(process.Spec{Name: args[0], Path: filepath.Join(w.Bin, "csm-controller"),
+			Args: append(slices.Clone(args), "--config", c.Config),
+			Dir:  w.t.TempDir(), Log: filepath.Join(w.t.TempDir(), "killed.log")})
 		w.must(err)
 		select {
 		case <-p.Done():
@@ -37,8 +39,8 @@ func (w world) killed(c *controllers.Controller, args ...string) {
 	}
 }
 
-// TestOneControllerGoesOnWhenTheMajorityIsGone: it says what may be lost, wants the hash of that, survives kills at any moment,
-// and whoever it shut out stays out until it joins anew under its old name.
+// Recovery says what may be lost and needs that plan's hash. It survives kills at any moment. An excluded controller
+// stays out until it joins again under its old name.
 func TestOneControllerGoesOnWhenTheMajorityIsGone(t *testing.T) {
 	t.Parallel()
 	w := start(t)
@@ -64,7 +66,7 @@ func TestOneControllerGoesOnWhenTheMajorityIsGone(t *testing.T) {
 		t.Fatalf("another plan was taken: %s", out)
 	}
 	w.killed(survivor, "recover", "--plan", hash)
-	// A kill after the last step leaves a controller that needs nobody any more; before it, the plan is still the same.
+	// A kill after the last step leaves a complete controller. Before that step, the plan stays the same.
 	if out, err := survivor.Command(ctx, "recover", "--plan", hash); err != nil && !strings.Contains(out, "the only controller") {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -77,7 +79,7 @@ func TestOneControllerGoesOnWhenTheMajorityIsGone(t *testing.T) {
 		t.Fatalf("clusters %+v", list)
 	}
 
-	w.must(second.Start()) // with its old folder: nobody follows it, and nobody lets it in
+	w.must(second.Start()) // with its old folder, it can neither lead nor rejoin
 	outside := func() error {
 		var sys struct{ State string }
 		if err := w.API.On(ctx, second.Address(9640), http.MethodGet, "/v1/system", nil, &sys); err != nil {

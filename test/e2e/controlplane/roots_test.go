@@ -37,19 +37,19 @@ func (c corporate) run(script string) string {
 	return c.Run(c.t, script)
 }
 
-// documented is the block of docs/roots.md that signs and installs.
+// documented is the block of docs/guides/roots.md that signs and installs.
 func documented(t *testing.T) string {
 	t.Helper()
-	for _, b := range manual.Read(t, "roots.md").Blocks("") {
+	for _, b := range manual.Read(t, "guides/roots.md").Blocks("") {
 		if strings.Contains(b.Text, "openssl x509 -req") {
 			return b.Text
 		}
 	}
-	t.Fatal("docs/roots.md shows no openssl")
+	t.Fatal("docs/guides/roots.md shows no openssl")
 	return ""
 }
 
-// TestARootElsewhereSignsOurIssuer: init under a root that is not ours, by the commands of docs/roots.md, to a store that an agent
+// TestARootElsewhereSignsOurIssuer: init under a root that is not ours, by the commands of docs/guides/roots.md, to a store that an agent
 // wrote and that openssl verifies against the root alone.
 func TestARootElsewhereSignsOurIssuer(t *testing.T) {
 	t.Parallel()
@@ -88,13 +88,16 @@ func under(t *testing.T, root string) (world, corporate) {
 		t.Fatal(err)
 	}
 	t.Cleanup(r.Release)
-	p := startIn(t, controllers.Options{Dir: t.TempDir(), Bin: bin, Host: r.Host, Regions: []string{"eu-west"}, Root: root, Extra: rack(t, rudehsm.NewToken(t, "ca", "1234"))})
+	p := startIn(t, controllers.Options{Dir: t.TempDir(), Bin: bin, Host: r.Host, Regions: []string{"eu-west"}, Root: root,
+		Extra: rack(t, rudehsm.NewToken(t, "ca", "1234"))})
 	w := world{p, t}
 	c := corporate{manual.Shell{Dir: t.TempDir(), Bin: bin}, t}
 	c.run(signed)
-	c.run(fmt.Sprintf("csm context set test --server https://%s --ca-pin %s --cert %s --key %s", p.Controllers[0].Address(9640), p.API.Pin, p.AdminFile, p.AdminFile))
+	c.run(fmt.Sprintf("csm context set test --server https://%s --ca-pin %s --cert %s --key %s",
+		p.Controllers[0].Address(9640), p.API.Pin, p.AdminFile, p.AdminFile))
 	// Nothing can be issued before the root has spoken.
-	if err := w.API.Do(t.Context(), http.MethodPost, "/v1/tenants/default/certificates:issue", map[string]string{"authority": "root", "csr": request(t, "early.example")}, nil); err == nil {
+	if err := w.API.Do(t.Context(), http.MethodPost, "/v1/tenants/default/certificates:issue",
+		map[string]string{"authority": "root", "csr": request(t, "early.example")}, nil); err == nil {
 		t.Error("a certificate was issued without an issuer")
 	}
 	return w, c

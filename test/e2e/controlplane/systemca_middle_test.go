@@ -17,8 +17,9 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
-// inTheMiddle are the tests of what happens in the middle of a rotation of the system CA to real programs. Each phase of the state machine is
-// tried in controller/pki/systemca; these try what is around it: files, listeners, the log, the commands of a host.
+// inTheMiddle are the tests of what happens in the middle of a rotation of the system CA to real programs. Each phase
+// of the state machine is tried in controller/pki/systemca; these try what is around it: files, listeners, the log, the
+// commands of a host.
 func inTheMiddle(t *testing.T) {
 	t.Helper()
 	if os.Getenv("CSM_TEST_FULL") == "" {
@@ -46,7 +47,7 @@ func (w world) connected(hosts ...*host) {
 	}
 }
 
-// finish gives the administrator a certificate of the root that stays, retires, and waits for the end.
+// finish returns the administrator a certificate of the root that stays, retires, and waits for the end.
 func (w world) finish(s succession) {
 	w.t.Helper()
 	s = w.until(s, "reissued", func(s succession) bool { return s.Phase == "reissued" })
@@ -58,8 +59,8 @@ func (w world) finish(s succession) {
 	w.until(s, "done", func(s succession) bool { return s.Phase == "done" })
 }
 
-// TestARotationOfTheSystemCAGoesOnWhateverBecomesOfItsControllers: all are killed in each phase, one is removed and joins anew, and all folders are
-// lost and come back from a backup of the phase.
+// TestARotationOfTheSystemCAGoesOnWhateverBecomesOfItsControllers: all are killed in each phase, one is removed and
+// joins again, and all folders are lost and come back from a backup of the phase.
 func TestARotationOfTheSystemCAGoesOnWhateverBecomesOfItsControllers(t *testing.T) {
 	inTheMiddle(t)
 	w, _ := copies(t, "")
@@ -83,7 +84,8 @@ func TestARotationOfTheSystemCAGoesOnWhateverBecomesOfItsControllers(t *testing.
 	w.must(w.Admit(ctx, lost)) // by the pin of the root before
 	w.must(w.Ready(ctx))
 	s = w.until(s, "the one that joined is there", func(s succession) bool {
-		return s.Phase == "reissued" && !s.waitsFor("controller-seen", "csm3") && !s.waitsFor("controller-leaf", "csm3") && len(s.Controllers) == 3
+		return s.Phase == "reissued" && !s.waitsFor("controller-seen", "csm3") && !s.waitsFor("controller-leaf", "csm3") &&
+			len(s.Controllers) == 3
 	})
 
 	b := w.backup(w.Controllers[0])
@@ -104,8 +106,8 @@ func TestARotationOfTheSystemCAGoesOnWhateverBecomesOfItsControllers(t *testing.
 	w.connected(n1, n2)
 }
 
-// TestABackupOfAnEarlierPhaseStrandsNoAgent: the backup is of distribute; the agents have moved since. Restored, the rotation is turned round, and
-// they go back with it.
+// TestABackupOfAnEarlierPhaseStrandsNoAgent: the backup is of distribute; the agents have moved since. Restored, the
+// rotation is turned round, and they go back with it.
 func TestABackupOfAnEarlierPhaseStrandsNoAgent(t *testing.T) {
 	inTheMiddle(t)
 	w, _ := copies(t, "")
@@ -144,8 +146,8 @@ func TestABackupOfAnEarlierPhaseStrandsNoAgent(t *testing.T) {
 	n1.await("connected by the root before", connected)
 }
 
-// TestOneControllerGoesOnWithARotationWhenTheMajorityIsGone: in reissue, with an agent away; recovered, it goes on alone, then with those that
-// join anew, to the end.
+// TestOneControllerGoesOnWithARotationWhenTheMajorityIsGone: in reissue, with an agent away; recovered, it goes on
+// alone, then with those that join again, to the end.
 func TestOneControllerGoesOnWithARotationWhenTheMajorityIsGone(t *testing.T) {
 	inTheMiddle(t)
 	w := start(t)
@@ -174,7 +176,9 @@ func TestOneControllerGoesOnWithARotationWhenTheMajorityIsGone(t *testing.T) {
 	w.must(w.Wait(ctx, 1))
 	n2.start()
 	w.connected(n1, n2)
-	s = w.until(s, "reissued, with the only controller there is", func(s succession) bool { return s.Phase == "reissued" && s.Agents.Moved == 2 })
+	s = w.until(s, "reissued, with the only controller there is", func(s succession) bool {
+		return s.Phase == "reissued" && s.Agents.Moved == 2
+	})
 	for _, c := range []*controllers.Controller{w.Controllers[0], w.Controllers[2]} {
 		if out, err := c.Command(ctx, "reset-identity", "--yes"); err != nil {
 			t.Fatalf("%v\n%s", err, out)
@@ -193,7 +197,8 @@ func TestControllersOfAnotherReleaseTakeOverInTheMiddleOfARotation(t *testing.T)
 	ctx := t.Context()
 	bin := t.TempDir()
 	const version = "v99.0.0-another"
-	build := exec.Command("go", "build", "-ldflags", "-X github.com/cassandra-security-manager/csm/shared/cli.Version="+version, "-o", bin+"/", "./controller/cmd/csm-controller")
+	build := exec.Command("go", "build", "-ldflags", "-X github.com/cassandra-security-manager/csm/shared/cli.Version="+version,
+		"-o", bin+"/", "./controller/cmd/csm-controller")
 	build.Dir, build.Env = "../../..", append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -216,7 +221,9 @@ func TestControllersOfAnotherReleaseTakeOverInTheMiddleOfARotation(t *testing.T)
 	n2.kill()
 	n2.await("away", func(v nodeView) bool { return !v.Agent.Connected })
 	w.must(w.verb(s, "resume", map[string]any{}))
-	s = w.until(s, "it waits for the agent that is away", func(s succession) bool { return s.Phase == "reissue" && s.waitsFor("agent-leaf", "n2") })
+	s = w.until(s, "it waits for the agent that is away", func(s succession) bool {
+		return s.Phase == "reissue" && s.waitsFor("agent-leaf", "n2")
+	})
 	lead, err := w.Leader(ctx)
 	w.must(err)
 	if lead == w.Controllers[0] { // the leader is one of the old ones or the new one: both ways are tried in the end
@@ -225,7 +232,9 @@ func TestControllersOfAnotherReleaseTakeOverInTheMiddleOfARotation(t *testing.T)
 	upgrade(lead)
 	n2.start()
 	s = w.until(s, "reissued", func(s succession) bool { return s.Phase == "reissued" && s.Agents.Moved == 2 })
-	last := w.Controllers[slices.IndexFunc(w.Controllers, func(c *controllers.Controller) bool { return c != w.Controllers[0] && c != lead })]
+	last := w.Controllers[slices.IndexFunc(w.Controllers, func(c *controllers.Controller) bool {
+		return c != w.Controllers[0] && c != lead
+	})]
 	upgrade(last)
 	w.finish(s)
 	w.connected(n1, n2)

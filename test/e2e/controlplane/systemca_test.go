@@ -92,8 +92,9 @@ func (w world) roots(path string) int {
 
 func connected(v nodeView) bool { return v.Agent.Connected }
 
-// TestTheSystemCAIsRotatedUnderControllersAndAgents goes through all phases with a leader and an agent killed, an agent that is away while the
-// new root is distributed, a join by the old pin, a rollback; then once more to the end, with an agent that is named and comes too late.
+// TestTheSystemCAIsRotatedUnderControllersAndAgents goes through all phases with a leader and an agent killed, an agent
+// that is away while the new root is distributed, a join by the old pin, a rollback; then once more to the end, with an
+// agent that is named and comes too late.
 func TestTheSystemCAIsRotatedUnderControllersAndAgents(t *testing.T) {
 	t.Parallel()
 	w := start(t)
@@ -142,7 +143,9 @@ func TestTheSystemCAIsRotatedUnderControllersAndAgents(t *testing.T) {
 
 	n3.kill()
 	n3.await("away", func(v nodeView) bool { return !v.Agent.Connected })
-	s = w.until(w.succeed("once more"), "all but one have moved", func(s succession) bool { return s.Phase == "reissue" && s.Agents.Moved == 3 && len(s.Reasons) == 1 })
+	s = w.until(w.succeed("once more"), "all but one have moved", func(s succession) bool {
+		return s.Phase == "reissue" && s.Agents.Moved == 3 && len(s.Reasons) == 1
+	})
 	away := "tenants/default/clusters/prod/nodes/n3"
 	w.must(w.verb(s, "resume", map[string]any{"except": []string{away}}))
 	s = w.until(s, "reissued", func(s succession) bool { return s.Phase == "reissued" })

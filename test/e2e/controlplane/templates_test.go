@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// example finds the files that docs/templates.md shows.
+// example finds the files that docs/guides/templates.md shows.
 var example = regexp.MustCompile("(?s)```yaml\n# (template|policy) ([a-z]+)\n(.*?)```")
 
 // TestTheTemplatesAndPoliciesOfTheDocumentWork sets each by csm, and issues by them: for an application, and for a node by its agent.
@@ -43,11 +43,11 @@ func TestTheTemplatesAndPoliciesOfTheDocumentWork(t *testing.T) {
 	csm(0, "context", "set", "lab", "--server", strings.Join(servers, ","), "--ca-pin", w.API.Pin, "--cert", admin, "--key", admin)
 	w.must(w.cluster("prod"))
 
-	text, err := os.ReadFile("../../../docs/templates.md")
+	text, err := os.ReadFile("../../../docs/guides/templates.md")
 	w.must(err)
 	found := example.FindAllStringSubmatch(string(text), -1)
 	if len(found) != 3 {
-		t.Fatalf("docs/templates.md has %d examples", len(found))
+		t.Fatalf("docs/guides/templates.md has %d examples", len(found))
 	}
 	file := filepath.Join(dir, "rule.yaml")
 	for _, m := range found {
@@ -66,7 +66,8 @@ func TestTheTemplatesAndPoliciesOfTheDocumentWork(t *testing.T) {
 	}
 	said := "DNS names must end in .corp.example (policy names, rule corporate-names)"
 	for _, dry := range [][]string{{"--dry-run"}, nil} {
-		if out := csm(3, append([]string{"certificate", "issue", "--ca", "root", "--csr", csr("a.example")}, dry...)...); !strings.Contains(out, said) {
+		if out := csm(3, append([]string{"certificate", "issue", "--ca", "root", "--csr", csr("a.example")},
+			dry...)...); !strings.Contains(out, said) {
 			t.Errorf("%v: %s", dry, out)
 		}
 	}
@@ -88,13 +89,16 @@ func TestTheTemplatesAndPoliciesOfTheDocumentWork(t *testing.T) {
 	}
 	h := w.host("n1")
 	h.installed()
-	if out := csm(0, "certificate", "list", "-o", "json", "--filter", "cluster=prod"); !strings.Contains(out, "n1.prod.db.example") || !strings.Contains(out, `"template": "ring"`) {
+	if out := csm(0, "certificate", "list", "-o", "json", "--filter", "cluster=prod"); !strings.Contains(out, "n1.prod.db.example") ||
+		!strings.Contains(out, `"template": "ring"`) {
 		t.Errorf("the node was issued %s", out)
 	}
 	h.renew()
 	// The template of the document leaves out the second signature: an agent installs that on the word of the controller alone.
-	verify := []string{"certificate", "verify", filepath.Join(dir, "leaf"), "--chain", filepath.Join(dir, "chain"), "--trust", filepath.Join(dir, "root")}
-	for name, args := range map[string][]string{"leaf": {"certificate", "show", h.installed().Stores[0].LeafSha256}, "chain": {"ca", "chain", "root"}, "root": {"ca", "chain", "root", "--anchors"}} {
+	verify := []string{"certificate", "verify", filepath.Join(dir, "leaf"), "--chain", filepath.Join(dir, "chain"),
+		"--trust", filepath.Join(dir, "root")}
+	for name, args := range map[string][]string{"leaf": {"certificate", "show", h.installed().Stores[0].LeafSha256},
+		"chain": {"ca", "chain", "root"}, "root": {"ca", "chain", "root", "--anchors"}} {
 		w.must(os.WriteFile(filepath.Join(dir, name), []byte(csm(0, args...)), 0o600))
 	}
 	if out := csm(3, verify...); !strings.Contains(out, "post-quantum signature") || !strings.Contains(out, "--alternative cas") {
@@ -107,7 +111,8 @@ func TestTheTemplatesAndPoliciesOfTheDocumentWork(t *testing.T) {
 	if out := csm(3, "policy", "set", "closed", "-f", file); !strings.Contains(out, "prod/n1: nothing is issued") {
 		t.Error(out)
 	}
-	if out := csm(10, "policy", "test", "closed", "-f", file); !strings.Contains(out, "closed/nobody") || !strings.Contains(out, "0 allowed, ") {
+	if out := csm(10, "policy", "test", "closed", "-f", file); !strings.Contains(out, "closed/nobody") ||
+		!strings.Contains(out, "0 allowed, ") {
 		t.Error(out)
 	}
 	if out := csm(10, "policy", "diff", "names", "-f", file); !strings.Contains(out, "-description: Names and keys of applications") {

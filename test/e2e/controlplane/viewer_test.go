@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestMonitoringLivesThroughARotationOfTheSystemCA: nobody touches the monitoring host. csm takes a certificate of the new root and its pin by
-// itself, which lets the root before retire, and goes on afterwards.
+// Without any change on the monitoring host, csm fetches a certificate and pin of the new root. The old root can then
+// retire, and monitoring continues.
 func TestMonitoringLivesThroughARotationOfTheSystemCA(t *testing.T) {
 	t.Parallel()
 	w, dir := start(t), t.TempDir()

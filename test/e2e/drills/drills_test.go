@@ -59,8 +59,9 @@ func startWith(t *testing.T, extra string, regions ...string) *world {
 	if err := os.Mkdir(filepath.Join(dir, "backups"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	p, err := controllers.Start(t.Context(), controllers.Options{Dir: dir, Bin: bin, Place: network.Host, From: network.Hosts("office")[0], Regions: regions, Root: "lab",
-		Extra: "backup: {to: \"file://" + filepath.Join(dir, "backups") + "\"}\n" + extra})
+	p, err := controllers.Start(t.Context(),
+		controllers.Options{Dir: dir, Bin: bin, Place: network.Host, From: network.Hosts("office")[0], Regions: regions, Root: "lab",
+			Extra: "backup: {to: \"file://" + filepath.Join(dir, "backups") + "\"}\n" + extra})
 	if p != nil {
 		t.Cleanup(func() {
 			if t.Failed() {
@@ -84,7 +85,8 @@ func (w *world) csm(args ...string) (out string, code int) {
 	for _, x := range w.Controllers {
 		servers = append(servers, "https://"+x.Address(9640))
 	}
-	c.Env = append(os.Environ(), "CSM_SERVER="+strings.Join(servers, ","), "CSM_CA_PIN="+w.API.Pin, "CSM_CERT="+w.AdminFile, "CSM_KEY="+w.AdminFile, "HOME="+w.Dir)
+	c.Env = append(os.Environ(), "CSM_SERVER="+strings.Join(servers, ","), "CSM_CA_PIN="+w.API.Pin, "CSM_CERT="+w.AdminFile,
+		"CSM_KEY="+w.AdminFile, "HOME="+w.Dir)
 	b, err := c.CombinedOutput()
 	if err != nil && c.ProcessState == nil {
 		w.t.Fatal(err)
@@ -153,7 +155,7 @@ func (w *world) writes(c *controllers.Controller, within time.Duration) {
 	}
 }
 
-// answers says whether a controller answers a request in time.
+// answers reports whether a controller answers a request in time.
 func (w *world) answers(c *controllers.Controller, method, path string, within time.Duration) bool {
 	ctx, cancel := context.WithTimeout(w.t.Context(), within)
 	defer cancel()
@@ -193,7 +195,9 @@ func TestDrills(t *testing.T) {
 	}{
 		{"without a backup nothing is risked", (*world).withoutBackup, false},
 		{"the leader is lost, and no write", func(w *world) { w.passes("leader-lost", "--for", "5s") }, false},
-		{"a region is cut off, and no write is lost", func(w *world) { w.passes("region-cut-off", "--region", "us-east", "--for", "5s") }, false},
+		{"a region is cut off, and no write is lost", func(w *world) {
+			w.passes("region-cut-off", "--region", "us-east", "--for", "5s")
+		}, false},
 		{"the leader hands over", func(w *world) { w.passes("leader-lost", "--hand-over", "--for", "1s") }, false},
 		{"a region falls silent", func(w *world) { w.passes("region-lost", "--region", "eu-west", "--for", "4s") }, true},
 		{"a region is not heard", func(w *world) { w.passes("one-way-partition", "--region", "us-east", "--for", "4s") }, true},
@@ -339,7 +343,8 @@ func TestATokenIsLostAndItsCAsSignByAnother(t *testing.T) {
 		t.Fatal(err)
 	}
 	// One HSM that every controller reaches by a connection of its own.
-	w := startWith(t, fmt.Sprintf("hsm: {tokens: [{name: rack, module: %s, label: %s, pin: \"file:%s\", environment: [%s]}]}\n", rudehsm.Build(t), token.Label, pin, strings.Join(token.Env, ", ")), regions...)
+	w := startWith(t, fmt.Sprintf("hsm: {tokens: [{name: rack, module: %s, label: %s, pin: \"file:%s\", environment: [%s]}]}\n",
+		rudehsm.Build(t), token.Label, pin, strings.Join(token.Env, ", ")), regions...)
 	w.backup()
 	w.refused(4, "there is no HSM token", "drill", "run", "hsm-token-lost", "--token", "csm1.other", "--dry-run")
 	if out, code := w.csm("ca", "create", "prod", "--region", "eu-west", "--key", "hsm"); code != 0 {

@@ -81,7 +81,7 @@ client_encryption_options:
 	n.Keystore, n.Truststore = filepath.Join(n.Dir, "conf", "keystore.jks"), filepath.Join(n.Dir, "conf", "truststore.jks")
 }
 
-// makeStores gives each node a self-signed certificate with keytool's defaults, and returns the certificates.
+// makeStores returns each node a self-signed certificate with keytool's defaults, and returns the certificates.
 func (m *machine) makeStores(commonName string) *x509.CertPool {
 	keytool := func(args ...string) {
 		args = append(args, "-storepass", "cassandra", "-noprompt", "-J-XX:TieredStopAtLevel=1")

@@ -28,15 +28,15 @@ const patience = 15 * time.Minute
 // ramp is how many agents start in a second: they share two cores with what they join.
 const ramp = 15
 
-// estate is three controllers and a simulated ring.
-type estate struct {
+// deployment is three controllers and a simulated ring.
+type deployment struct {
 	t        *testing.T
 	bin, dir string
 	p        *controllers.Plane
 	f        *fleetsim.Fleet
 }
 
-func (e *estate) must(err error) {
+func (e *deployment) must(err error) {
 	e.t.Helper()
 	if err == nil {
 		return
@@ -51,7 +51,7 @@ func (e *estate) must(err error) {
 }
 
 // begin runs three controllers and a ring whose nodes are all proved.
-func begin(t *testing.T, r fleetsim.Ring, pace fleetsim.Pace) *estate {
+func begin(t *testing.T, r fleetsim.Ring, pace fleetsim.Pace) *deployment {
 	t.Helper()
 	e := found(t, r, []string{"eu-west", "us-east", "ap-south"})
 	e.populate(r, pace, "")
@@ -82,9 +82,9 @@ func begin(t *testing.T, r fleetsim.Ring, pace fleetsim.Pace) *estate {
 }
 
 // found runs a controller in each region, and makes a cluster.
-func found(t *testing.T, r fleetsim.Ring, regions []string) *estate {
+func found(t *testing.T, r fleetsim.Ring, regions []string) *deployment {
 	t.Helper()
-	e := &estate{t: t, bin: programs.Dir(t), dir: t.TempDir()}
+	e := &deployment{t: t, bin: programs.Dir(t), dir: t.TempDir()}
 	hosts, err := process.Claim(150, 3, 9640, 9641, 9642, 9643, 9644)
 	e.must(err)
 	t.Cleanup(hosts.Release)
@@ -97,13 +97,14 @@ func found(t *testing.T, r fleetsim.Ring, regions []string) *estate {
 	for _, c := range e.p.Controllers {
 		servers = append(servers, "https://"+c.Address(9640))
 	}
-	e.csm("context", "set", "sim", "--server", strings.Join(servers, ","), "--ca-pin", e.p.API.Pin, "--cert", e.p.AdminFile, "--key", e.p.AdminFile, "--cluster", r.Cluster)
+	e.csm("context", "set", "sim", "--server", strings.Join(servers, ","), "--ca-pin", e.p.API.Pin, "--cert", e.p.AdminFile,
+		"--key", e.p.AdminFile, "--cluster", r.Cluster)
 	e.csm("cluster", "create", r.Cluster, "--ca", "root", "--cassandra-name", r.Cluster, "--region", regions[0])
 	return e
 }
 
 // populate lays out the ring and starts its agents.
-func (e *estate) populate(r fleetsim.Ring, pace fleetsim.Pace, mode string) {
+func (e *deployment) populate(r fleetsim.Ring, pace fleetsim.Pace, mode string) {
 	e.t.Helper()
 	nodes := filepath.Join(e.dir, "nodes")
 	e.must(os.Mkdir(nodes, 0o700))
@@ -117,13 +118,14 @@ func (e *estate) populate(r fleetsim.Ring, pace fleetsim.Pace, mode string) {
 }
 
 // proved counts the nodes whose certificate neighbours have proved.
-func (e *estate) proved(cluster string) (n int, err error) {
+func (e *deployment) proved(cluster string) (n int, err error) {
 	for token := ""; ; {
 		var page struct {
 			Items         []fleet.Node
 			NextPageToken string
 		}
-		if err := e.p.API.Do(e.t.Context(), http.MethodGet, "/v1/tenants/default/clusters/"+cluster+"/nodes?pageSize=500&pageToken="+token, nil, &page); err != nil {
+		if err := e.p.API.Do(e.t.Context(), http.MethodGet,
+			"/v1/tenants/default/clusters/"+cluster+"/nodes?pageSize=500&pageToken="+token, nil, &page); err != nil {
 			return 0, err
 		}
 		for _, v := range page.Items {
@@ -138,7 +140,7 @@ func (e *estate) proved(cluster string) (n int, err error) {
 }
 
 // csm runs the command line and gives what it printed.
-func (e *estate) csm(args ...string) string {
+func (e *deployment) csm(args ...string) string {
 	e.t.Helper()
 	c := exec.CommandContext(e.t.Context(), filepath.Join(e.bin, "csm"), args...)
 	c.Env = append(os.Environ(), "HOME="+e.dir)
@@ -158,7 +160,7 @@ type plan struct {
 }
 
 // plan waits until nothing would hold it: the members of a ring that has just started have yet to see each other.
-func (e *estate) plan(flags ...string) (p plan) {
+func (e *deployment) plan(flags ...string) (p plan) {
 	e.t.Helper()
 	e.must(controllers.Eventually(e.t.Context(), patience, func() error {
 		p = plan{}
@@ -174,7 +176,7 @@ func (e *estate) plan(flags ...string) (p plan) {
 }
 
 // roll runs a plan to its end and gives how long it took by the controllers' clock.
-func (e *estate) roll(p plan, flags ...string) time.Duration {
+func (e *deployment) roll(p plan, flags ...string) time.Duration {
 	e.t.Helper()
 	e.csm(append([]string{"rollout", "start", "--reason", "a test", "--plan", p.PlanHash, "--wait", "--timeout", "30m"}, flags...)...)
 	var page struct {
@@ -198,7 +200,7 @@ func (e *estate) roll(p plan, flags ...string) time.Duration {
 	return newest.EndTime.Sub(newest.CreateTime)
 }
 
-func (e *estate) planAll(r fleetsim.Ring, flags ...string) plan {
+func (e *deployment) planAll(r fleetsim.Ring, flags ...string) plan {
 	e.t.Helper()
 	p := e.plan(flags...)
 	n := 0
@@ -213,7 +215,7 @@ func (e *estate) planAll(r fleetsim.Ring, flags ...string) plan {
 
 // moved wants every agent to have its stream and to have moved so often.
 // moved waits until each agent counts so many moves: the controllers know of the last one before its agent has heard that they do.
-func (e *estate) moved(times int) {
+func (e *deployment) moved(times int) {
 	e.t.Helper()
 	e.must(controllers.Eventually(e.t.Context(), time.Minute, func() error {
 		agents, err := e.f.Agents(e.t.Context())
@@ -231,7 +233,8 @@ func (e *estate) moved(times int) {
 
 func TestASimulatedRingIsRenewedByAPlan(t *testing.T) {
 	r := fleetsim.Ring{Cluster: "sim", First: 1, Nodes: 4, Datacenters: 1, Racks: 1}
-	e := begin(t, r, fleetsim.Pace{Reload: 500 * time.Millisecond, Ask: 200 * time.Millisecond, Handshake: 10 * time.Millisecond, Boot: 200 * time.Millisecond})
+	e := begin(t, r, fleetsim.Pace{Reload: 500 * time.Millisecond, Ask: 200 * time.Millisecond,
+		Handshake: 10 * time.Millisecond, Boot: 200 * time.Millisecond})
 	flags := []string{"--width", "4", "--max-unavailable", "4", "--bake", "1s", "--canary", "0"}
 	p := e.planAll(r, flags...)
 	t.Logf("renewed in %s", e.roll(p, flags...).Round(time.Second))
@@ -244,14 +247,16 @@ func TestThePlanOfALargeRingSaysHowLongItTakes(t *testing.T) {
 		t.Skip("takes minutes; runs with make test-full")
 	}
 	r := fleetsim.Ring{Cluster: "sim", First: 1, Nodes: 600, Datacenters: 3, Racks: 1}
-	e := begin(t, r, fleetsim.Pace{Reload: 3 * time.Second, Ask: 500 * time.Millisecond, Handshake: 20 * time.Millisecond, Boot: time.Second})
+	e := begin(t, r, fleetsim.Pace{Reload: 3 * time.Second, Ask: 500 * time.Millisecond, Handshake: 20 * time.Millisecond,
+		Boot: time.Second})
 	flags := []string{"--width", "40", "--max-unavailable", "40", "--bake", "2s", "--canary", "0"}
 	some := flags
 	for k := range 60 {
 		some = append(some[:len(some):len(some)], "--node", fleetsim.Name(r.First+k*r.Datacenters))
 	}
 	first := e.plan(some...)
-	t.Logf("60 nodes first, which teach how long a move takes here: planned %.0f s, took %s", first.Seconds, e.roll(first, some...).Round(time.Second))
+	t.Logf("60 nodes first, which teach how long a move takes here: planned %.0f s, took %s", first.Seconds,
+		e.roll(first, some...).Round(time.Second))
 	all := e.planAll(r, flags...)
 	took := e.roll(all, flags...).Seconds()
 	off := (all.Seconds - took) / took

@@ -14,7 +14,7 @@ import (
 )
 
 // away says how many agents are open at a controller that is not of their data centre, or not open at all.
-func (e *estate) away(regions map[string]string) (n int, all map[string]fleetsim.Agent, err error) {
+func (e *deployment) away(regions map[string]string) (n int, all map[string]fleetsim.Agent, err error) {
 	agents, err := e.f.Agents(e.t.Context())
 	all = map[string]fleetsim.Agent{}
 	for _, a := range agents {
@@ -27,7 +27,7 @@ func (e *estate) away(regions map[string]string) (n int, all map[string]fleetsim
 }
 
 // home is the data centre of an agent's node, as fleetsim spreads them.
-func (e *estate) home(a fleetsim.Agent) string {
+func (e *deployment) home(a fleetsim.Agent) string {
 	var number int
 	if _, err := fmt.Sscanf(strings.TrimPrefix(a.Node, "n"), "%d", &number); err != nil {
 		e.t.Fatal(err)

@@ -11,15 +11,15 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
 )
 
-// TestTheWayFromAnOfflineRootToClients follows docs/authorities.md as it stands, and then connects each driver as docs/certificates.md tells. It is one
-// story, because starting Cassandra is most of the time.
+// TestTheWayFromAnOfflineRootToClients follows docs/guides/authorities.md as it stands, and then connects each driver
+// as docs/guides/certificates.md tells. It is one story, because starting Cassandra is most of the time.
 func TestTheWayFromAnOfflineRootToClients(t *testing.T) {
 	s := machine(t)
 	s.Printed = maps.Clone(manual.ReadAloud)
 	s.Printed["sha256:…"] = regexp.MustCompile(`pin of the system CA: +(sha256:[0-9a-f]{64})`)
 	s.Printed["9f2c01ab"] = regexp.MustCompile(`(?m)^([0-9a-f]{12}) .*CN=app`)
 	var served string
-	for _, b := range manual.Read(t, "authorities.md").Blocks("sh") {
+	for _, b := range manual.Read(t, "guides/authorities.md").Blocks("sh") {
 		served = s.Follow(t, b)
 	}
 	if strings.Count(served, ".pem: OK") != 2 || strings.Count(served, "valid: ") != 2 {

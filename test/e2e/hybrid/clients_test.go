@@ -16,10 +16,10 @@ import (
 
 const password = "changeit"
 
-// connect has each driver write and read a row with its snippet of docs/certificates.md. Without its certificate the port refuses it, and with another root it
-// refuses the port.
+// connect has each driver write and read a row with its snippet of docs/guides/certificates.md. Without its certificate
+// the port refuses it, and with another root it refuses the port.
 func connect(t *testing.T, s manual.Shell) {
-	section := manual.Read(t, "certificates.md").Section(t, "Connecting to Cassandra")
+	section := manual.Read(t, "guides/certificates.md").Section(t, "Connecting to Cassandra")
 	files(t, s, section)
 	tables(t, s, section.Blocks("ini")[0].Text)
 	for name, d := range drivers {
@@ -60,7 +60,8 @@ var distrusts = regexp.MustCompile(`(?i)unable to get local issuer certificate|s
 // asJKS turns commands and settings for PKCS#12 into those for JKS.
 var asJKS = strings.NewReplacer("--format pkcs12", "--format jks", "--format truststore", "--format truststore-jks", ".p12", ".jks")
 
-// files runs the commands of the page in the folder files, and those for PKCS#12 again for JKS. The folder others has the same, with the roots of another CA.
+// files runs the commands of the page in the folder files, and those for PKCS#12 again for JKS. The folder others has
+// the same, with the roots of another CA.
 func files(t *testing.T, s manual.Shell, section manual.Page) {
 	t.Helper()
 	s.Run(t, "mkdir files; echo "+password+" > files/store.pass; csm ca create other")

@@ -27,20 +27,22 @@ type driver struct {
 	language string
 	// certificate is what the snippet says of the application's certificate. Without it only the snippet as it stands is tried.
 	certificate *regexp.Regexp
-	// program writes the snippet into a folder, and gives the command that writes a row with it and reads it. Behind the command come the name of the client
-	// and the value of the row.
+	// program writes the snippet into a folder, and gives the command that writes a row with it and reads it. Behind
+	// the command come the name of the client and the value of the row.
 	program func(t *testing.T, dir, snippet string) (command string)
 	// unverified says that it accepts any server, which the page says too.
 	unverified bool
 }
 
 var drivers = map[string]driver{
-	"Go":            {"go", regexp.MustCompile(`CertPath: .*?, KeyPath: "[^"]*"`), ofGo, false},
-	"Python":        {"python", regexp.MustCompile(`(?m)^context.load_cert_chain.*$`), ofPython, false},
-	"Node":          {"js", regexp.MustCompile(`(?m)^ *cert: .*$`), ofNode, false},
-	"cqlsh":         {"ini", regexp.MustCompile(`(?m)^user(cert|key) .*\n`), ofCqlsh, true}, // its driver sets options of SSLContext, not verify_mode
-	"Java":          {"hocon", regexp.MustCompile(`(?m)^ *keystore-.*$`), ofJava, false},
-	"Java with JKS": {"hocon", nil, func(t *testing.T, dir, snippet string) string { return ofJava(t, dir, asJKS.Replace(snippet)) }, false},
+	"Go":     {"go", regexp.MustCompile(`CertPath: .*?, KeyPath: "[^"]*"`), ofGo, false},
+	"Python": {"python", regexp.MustCompile(`(?m)^context.load_cert_chain.*$`), ofPython, false},
+	"Node":   {"js", regexp.MustCompile(`(?m)^ *cert: .*$`), ofNode, false},
+	"cqlsh":  {"ini", regexp.MustCompile(`(?m)^user(cert|key) .*\n`), ofCqlsh, true}, // its driver sets options of SSLContext, not verify_mode
+	"Java":   {"hocon", regexp.MustCompile(`(?m)^ *keystore-.*$`), ofJava, false},
+	"Java with JKS": {"hocon", nil, func(t *testing.T, dir, snippet string) string {
+		return ofJava(t, dir, asJKS.Replace(snippet))
+	}, false},
 }
 
 func write(t *testing.T, dir, name, text string) string {
@@ -79,7 +81,8 @@ func python(t *testing.T, program string) string {
 }
 
 func ofCqlsh(t *testing.T, dir, snippet string) string {
-	return fmt.Sprintf("sh %s %s --cqlshrc %s", write(t, dir, "application.sh", use(t, "application.sh")), python(t, "cqlsh"), write(t, dir, "cqlshrc", snippet))
+	return fmt.Sprintf("sh %s %s --cqlshrc %s", write(t, dir, "application.sh", use(t, "application.sh")),
+		python(t, "cqlsh"), write(t, dir, "cqlshrc", snippet))
 }
 
 func ofJava(t *testing.T, dir, snippet string) string {
@@ -87,5 +90,6 @@ func ofJava(t *testing.T, dir, snippet string) string {
 	source, err := filepath.Abs("testdata/Application.java")
 	must(t, err)
 	write(t, dir, "application.conf", snippet)
-	return fmt.Sprintf("STORE_PASSWORD=%s %s -XX:TieredStopAtLevel=1 -cp '%s:%s' %s", password, java, dir, thirdparty.Jars(t, "org.apache.cassandra", "java-driver-core", javaDriver), source)
+	return fmt.Sprintf("STORE_PASSWORD=%s %s -XX:TieredStopAtLevel=1 -cp '%s:%s' %s", password, java, dir,
+		thirdparty.Jars(t, "org.apache.cassandra", "java-driver-core", javaDriver), source)
 }

@@ -27,7 +27,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// machine is the shell of somebody for whom the paths, names and ports of the pages are real. All that is started there ends with the test.
+// machine is a shell in which the paths, names and ports of the pages exist. Everything started in it ends with the
+// test.
 func machine(t *testing.T) manual.Shell {
 	t.Helper()
 	if testing.Short() {

@@ -69,7 +69,8 @@ func newHost(t *testing.T, ca *handmade.CA, n *ring.Node) *host {
 		t.Fatalf("%v %v", err, findings)
 	}
 	h.site = install.Site{Instance: i, Store: i.Stores[0]}
-	h.installer, err = install.New(install.Options{StateDir: filepath.Join(n.Dir, "agent"), Hold: filepath.Join(n.Dir, "HOLD"), Reloader: h})
+	h.installer, err = install.New(install.Options{StateDir: filepath.Join(n.Dir, "agent"), Hold: filepath.Join(n.Dir, "HOLD"),
+		Reloader: h})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +89,8 @@ func (h *host) move(ips ...net.IP) (install.Outcome, error) {
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	return h.installer.Run(h.t.Context(), install.Plan{Site: h.site, Claim: "test", Generation: h.generation, Key: key, Chain: chain, Anchors: anchors})
+	return h.installer.Run(h.t.Context(),
+		install.Plan{Site: h.site, Claim: "test", Generation: h.generation, Key: key, Chain: chain, Anchors: anchors})
 }
 
 func (h *host) renew() (install.Outcome, error) { return h.move(net.IP(h.node.Address.AsSlice())) }
@@ -109,7 +111,8 @@ func (h *host) neighbour(other *host) install.Neighbour {
 		for _, p := range ports {
 			r := probe.Probe(ctx, probe.Request{Kind: p.Kind, Address: p.Address.String(), Port: p.Port, Local: other.node.Address,
 				Certificate: &tls.Certificate{PrivateKey: ks.Key, Certificate: certificate.Raw(ks.Chain)}, ExpectLeaf: leaf})
-			out = append(out, &agentv1.Proof{Port: p.Proto(), Verdict: r.Verdict, ServedSha256: r.Served[:], Detail: r.Detail, Prober: other.node.Name})
+			out = append(out, &agentv1.Proof{Port: p.Proto(), Verdict: r.Verdict, ServedSha256: r.Served[:],
+				Detail: r.Detail, Prober: other.node.Name})
 		}
 		return out, nil
 	}
@@ -129,8 +132,8 @@ const (
 	rolledBack = agentv1.MoveOutcome_MOVE_OUTCOME_ROLLED_BACK
 )
 
-// estate is a real ring whose stores the installer wrote before the first start, under load.
-type estate struct {
+// deployment is a real ring whose stores the installer wrote before the first start, under load.
+type deployment struct {
 	hosts []*host
 	marks []ring.Mark // place in each node's log when it was up
 	load  *workload.Load
@@ -149,7 +152,7 @@ func TestInstallsOnARealRing(t *testing.T) {
 	t.Run("a JVM that stalls during the proof proves nothing", e.provesNothingWhileStalled)
 }
 
-func start(t *testing.T) *estate {
+func start(t *testing.T) *deployment {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("a real Cassandra ring is left out of -short runs")
@@ -165,12 +168,14 @@ func start(t *testing.T) *estate {
 		t.Fatal(err)
 	}
 	t.Cleanup(loopback.Release)
-	r, err := ring.New(dist, ring.Options{Dir: t.TempDir(), Cluster: "install-test", Addresses: []netip.Addr{loopback.Host(1), loopback.Host(2), loopback.Host(3)}})
+	r, err := ring.New(dist,
+		ring.Options{Dir: t.TempDir(), Cluster: "install-test",
+			Addresses: []netip.Addr{loopback.Host(1), loopback.Host(2), loopback.Host(3)}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(r.Kill)
-	e := &estate{}
+	e := &deployment{}
 	ca := handmade.New(t)
 	e.installFirst(t, ca, r)
 	if err := r.Start(ctx); err != nil {
@@ -192,7 +197,7 @@ func start(t *testing.T) *estate {
 }
 
 // installFirst writes the stores while Cassandra has never run.
-func (e *estate) installFirst(t *testing.T, ca *handmade.CA, r *ring.Ring) {
+func (e *deployment) installFirst(t *testing.T, ca *handmade.CA, r *ring.Ring) {
 	t.Helper()
 	for _, n := range r.Nodes {
 		h := newHost(t, ca, n)
@@ -203,7 +208,7 @@ func (e *estate) installFirst(t *testing.T, ca *handmade.CA, r *ring.Ring) {
 }
 
 // proveFirst proves what the nodes started with.
-func (e *estate) proveFirst(t *testing.T) {
+func (e *deployment) proveFirst(t *testing.T) {
 	t.Helper()
 	for _, h := range e.hosts {
 		e.marks = append(e.marks, h.node.Mark())
@@ -223,7 +228,7 @@ func spoiled(all int) int {
 }
 
 // noErrors says that nothing until now made Cassandra log an ERROR.
-func (e *estate) noErrors(t *testing.T) {
+func (e *deployment) noErrors(t *testing.T) {
 	t.Helper()
 	for i, h := range e.hosts {
 		if lines := h.node.Errors(e.marks[i]); len(lines) > 0 {
@@ -232,14 +237,14 @@ func (e *estate) noErrors(t *testing.T) {
 	}
 }
 
-func (e *estate) noQueryFailed(t *testing.T) {
+func (e *deployment) noQueryFailed(t *testing.T) {
 	t.Helper()
 	if all := e.load.Since(e.load.Begin()); all.Failed+all.Wrong > 0 || all.Queries == 0 {
 		t.Errorf("the load saw it: %+v", all)
 	}
 }
 
-func (e *estate) renewEach(t *testing.T) {
+func (e *deployment) renewEach(t *testing.T) {
 	for i, h := range e.hosts {
 		h.t = t
 		h.site.Neighbour = h.neighbour(e.hosts[(i+1)%len(e.hosts)])
@@ -252,7 +257,7 @@ func (e *estate) renewEach(t *testing.T) {
 	}
 }
 
-func (e *estate) refuseAWrongName(t *testing.T) {
+func (e *deployment) refuseAWrongName(t *testing.T) {
 	h := e.hosts[0]
 	h.t = t
 	before := h.installer.Facts(h.site)
@@ -263,7 +268,7 @@ func (e *estate) refuseAWrongName(t *testing.T) {
 	}
 }
 
-func (e *estate) rollBackABadReload(t *testing.T) {
+func (e *deployment) rollBackABadReload(t *testing.T) {
 	for _, h := range e.hosts[:spoiled(len(e.hosts))] {
 		h.t = t
 		before := h.installer.Facts(h.site)
@@ -283,7 +288,7 @@ func (e *estate) rollBackABadReload(t *testing.T) {
 	}
 }
 
-func (e *estate) restoreATruncatedStore(t *testing.T) {
+func (e *deployment) restoreATruncatedStore(t *testing.T) {
 	for _, h := range e.hosts[len(e.hosts)-spoiled(len(e.hosts)):] {
 		h.t = t
 		before, err := os.ReadFile(h.node.Keystore)
@@ -303,7 +308,7 @@ func (e *estate) restoreATruncatedStore(t *testing.T) {
 	}
 }
 
-func (e *estate) refuseWhileHeld(t *testing.T) {
+func (e *deployment) refuseWhileHeld(t *testing.T) {
 	h := e.hosts[2]
 	h.t = t
 	hold := filepath.Join(h.node.Dir, "HOLD")
@@ -317,7 +322,7 @@ func (e *estate) refuseWhileHeld(t *testing.T) {
 	}
 }
 
-func (e *estate) provesNothingWhileStalled(t *testing.T) {
+func (e *deployment) provesNothingWhileStalled(t *testing.T) {
 	if os.Getenv("CSM_TEST_FULL") == "" {
 		t.Skip("takes a minute; runs with make test-full")
 	}

@@ -47,7 +47,9 @@ func newPair(t *testing.T, ctx context.Context) *pair {
 	p := &pair{t: t, ca: handmade.New(t), conf: config.Defaults(), java: dist.Java}
 	p.conf.StateDir = t.TempDir()
 	for i := range 2 {
-		r, err := ring.New(dist, ring.Options{Dir: t.TempDir(), Cluster: fmt.Sprint("pair-", i), Addresses: []netip.Addr{loopback.Host(i + 1)}, Formats: []string{[]string{"PKCS12", "PEM"}[i]}})
+		r, err := ring.New(dist,
+			ring.Options{Dir: t.TempDir(), Cluster: fmt.Sprint("pair-", i), Addresses: []netip.Addr{loopback.Host(i + 1)},
+				Formats: []string{[]string{"PKCS12", "PEM"}[i]}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -63,7 +65,9 @@ func newPair(t *testing.T, ctx context.Context) *pair {
 			t.Fatal(err)
 		}
 		p.nodes = append(p.nodes, n)
-		p.conf.Cassandra = append(p.conf.Cassandra, config.Instance{Name: fmt.Sprint("i", i), Config: n.Config, JMX: config.JMX{Port: n.JMX, User: fmt.Sprint("csm", i), PasswordFile: password}})
+		p.conf.Cassandra = append(p.conf.Cassandra,
+			config.Instance{Name: fmt.Sprint("i", i), Config: n.Config,
+				JMX: config.JMX{Port: n.JMX, User: fmt.Sprint("csm", i), PasswordFile: password}})
 	}
 	for _, n := range p.nodes {
 		if err := n.WaitReady(ctx); err != nil {
@@ -159,7 +163,8 @@ func TestTwoCassandrasOfOneAgentAreReloadedEachWithItsOwnLogin(t *testing.T) {
 
 	for i, in := range p.conf.Cassandra {
 		if _, err := os.Stat(filepath.Join(p.conf.Folder(in), "nodetool", ".cassandra", "nodetool.history")); (err == nil) != (i == 0) {
-			t.Errorf("nodetool was to reload the first instance, with its history in the agent's folder, and no program the second: %s: %v", in.Name, err)
+			t.Errorf("nodetool was to reload the first instance, with its history in the agent's folder, and no program the second: %s: %v",
+				in.Name, err)
 		}
 	}
 
@@ -188,7 +193,8 @@ func (p *pair) withoutNodetool(ctx context.Context) {
 		p.conf.Cassandra[i].Reload = config.Reload{Way: "jmx", Java: p.java}
 	}
 	out, err := p.helper(ctx).Reloader(p.nodes[0].Config).Reload(ctx)
-	if err != nil || out.ExitCode != 1 || !strings.Contains(out.Stderr, "Invalid username or password") || strings.Contains(out.Stderr, "secret") {
+	if err != nil || out.ExitCode != 1 || !strings.Contains(out.Stderr, "Invalid username or password") ||
+		strings.Contains(out.Stderr, "secret") {
 		t.Errorf("our own client with a wrong password gave exit %d, %v: %s", out.ExitCode, err, out.Stderr)
 	}
 	p.conf.Cassandra[0].JMX.PasswordFile = filepath.Join(p.nodes[0].Dir, "jmx.password")
@@ -197,7 +203,8 @@ func (p *pair) withoutNodetool(ctx context.Context) {
 	for i := range p.nodes {
 		out, err := h.Reloader(p.nodes[i].Config).Reload(ctx)
 		if got := p.served(ctx, i); err != nil || out.ExitCode != 0 || got != fresh[i] {
-			t.Errorf("our own client at instance %d: exit %d, %v, it serves %x, not %x\n%s%s", i, out.ExitCode, err, got[:4], fresh[i][:4], out.Stdout, out.Stderr)
+			t.Errorf("our own client at instance %d: exit %d, %v, it serves %x, not %x\n%s%s", i, out.ExitCode, err,
+				got[:4], fresh[i][:4], out.Stdout, out.Stderr)
 		}
 		t.Logf("our own client reloads in %s", out.Took)
 	}

@@ -28,15 +28,15 @@ import (
 // patience bounds a wait that fails.
 const patience = 3 * time.Minute
 
-// estate is a ring in network namespaces with real controllers and agents.
-type estate struct {
+// deployment is a ring in network namespaces with real controllers and agents.
+type deployment struct {
 	t        *testing.T
 	bin, dir string
 	p        *controllers.Plane
 	agents   []*controllers.Agent
 }
 
-func (e *estate) must(err error) {
+func (e *deployment) must(err error) {
 	e.t.Helper()
 	if err == nil {
 		return
@@ -48,7 +48,7 @@ func (e *estate) must(err error) {
 }
 
 // csm runs the command line and gives what it printed.
-func (e *estate) csm(args ...string) string {
+func (e *deployment) csm(args ...string) string {
 	e.t.Helper()
 	c := exec.Command(filepath.Join(e.bin, "csm"), args...)
 	c.Env = append(os.Environ(), "HOME="+e.dir)
@@ -60,7 +60,7 @@ func (e *estate) csm(args ...string) string {
 	return out.String()
 }
 
-func (e *estate) until(name, what string, want func(fleet.Node) bool) (v fleet.Node) {
+func (e *deployment) until(name, what string, want func(fleet.Node) bool) (v fleet.Node) {
 	e.t.Helper()
 	e.must(controllers.Eventually(e.t.Context(), patience, func() error {
 		v = fleet.Node{}
@@ -83,7 +83,7 @@ func proved(v fleet.Node) bool {
 }
 
 // controllers run on addresses of the bridge.
-func (e *estate) controllers() {
+func (e *deployment) controllers() {
 	e.t.Helper()
 	programs.CopyTo(e.t, e.bin)
 	address := func(n int) netip.Addr { return netip.AddrFrom4([4]byte{10, 77, 0, byte(100 + n)}) }
@@ -91,7 +91,8 @@ func (e *estate) controllers() {
 		e.must(ip(fmt.Sprintf("addr add %s/24 dev br0", address(n))))
 	}
 	var err error
-	e.p, err = controllers.Start(e.t.Context(), controllers.Options{Dir: e.dir, Bin: e.bin, Host: address, Regions: []string{"eu-west", "us-east", "ap-south"}, Root: "lab"})
+	e.p, err = controllers.Start(e.t.Context(),
+		controllers.Options{Dir: e.dir, Bin: e.bin, Host: address, Regions: []string{"eu-west", "us-east", "ap-south"}, Root: "lab"})
 	if e.p != nil {
 		e.t.Cleanup(e.p.Stop)
 	}
@@ -100,19 +101,21 @@ func (e *estate) controllers() {
 	for _, c := range e.p.Controllers {
 		servers = append(servers, "https://"+c.Address(9640))
 	}
-	e.csm("context", "set", "links", "--server", strings.Join(servers, ","), "--ca-pin", e.p.API.Pin, "--cert", e.p.AdminFile, "--key", e.p.AdminFile)
+	e.csm("context", "set", "links", "--server", strings.Join(servers, ","), "--ca-pin", e.p.API.Pin, "--cert",
+		e.p.AdminFile, "--key", e.p.AdminFile)
 	e.csm("cluster", "create", "prod", "--ca", "root", "--cassandra-name", "links-command", "--region", "eu-west")
 }
 
 // enrolled is a ring whose stores CSM wrote before its first start.
-func (e *estate) enrolled() *ring.Ring {
+func (e *deployment) enrolled() *ring.Ring {
 	e.t.Helper()
 	r := inNamespaces(e.t, "links-command", "en")
 	for _, n := range r.Nodes {
 		a := controllers.NewAgent(filepath.Join(e.dir, "agents", n.Name), e.bin, n)
 		e.must(a.Write(e.p.Fleet("prod"), "manage"))
 		e.plain(a)
-		token := regexp.MustCompile(`csmt_[A-Za-z0-9_-]+`).FindString(e.csm("cluster", "join-command", "prod/"+n.Name, "--yes", "--ip", n.Address.String(), "--ip", "127.0.0.1", "--dns", n.Name+".links.example"))
+		token := regexp.MustCompile(`csmt_[A-Za-z0-9_-]+`).FindString(e.csm("cluster", "join-command", "prod/"+n.Name,
+			"--yes", "--ip", n.Address.String(), "--ip", "127.0.0.1", "--dns", n.Name+".links.example"))
 		e.must(os.WriteFile(a.Token, []byte(token+"\n"), 0o600))
 		e.must(a.Start())
 		e.t.Cleanup(a.Process.Kill)
@@ -130,7 +133,7 @@ func (e *estate) enrolled() *ring.Ring {
 }
 
 // plain lets an agent reload by nodetool itself: it knows by that how to list the ring and the streams.
-func (e *estate) plain(a *controllers.Agent) {
+func (e *deployment) plain(a *controllers.Agent) {
 	e.t.Helper()
 	text, err := os.ReadFile(a.Config)
 	e.must(err)
@@ -143,7 +146,7 @@ func TestTheCommandEndsOldLinksOfARealRing(t *testing.T) {
 	if os.Getenv("CSM_TEST_FULL") == "" {
 		t.Skip("three real Cassandras in network namespaces; runs with make test-full")
 	}
-	e := &estate{t: t, bin: t.TempDir(), dir: t.TempDir()}
+	e := &deployment{t: t, bin: t.TempDir(), dir: t.TempDir()}
 	e.controllers()
 	r := e.enrolled()
 	n := r.Nodes[0]
@@ -157,16 +160,18 @@ func TestTheCommandEndsOldLinksOfARealRing(t *testing.T) {
 	e.must(err)
 	v := e.until("n1", "to tell of old links", func(v fleet.Node) bool { return v.Links != nil && v.Links.Old > 0 })
 	t.Logf("%d connections live on the old leaf, with %v", v.Links.Old, v.Links.Peers)
-	if out := e.csm("node", "cycle-links", "prod/n1", "--dry-run"); !strings.Contains(out, "live on certificates of before") || !strings.Contains(out, "nothing was done") {
+	if out := e.csm("node", "cycle-links", "prod/n1", "--dry-run"); !strings.Contains(out, "still use certificates from before") ||
+		!strings.Contains(out, "nothing was done") {
 		t.Errorf("--dry-run says %s", out)
 	}
-	if now, err := table.Links(port); err != nil || !slices.ContainsFunc(before, func(l links.Link) bool { return slices.Contains(now, l) }) {
+	if now, err := table.Links(port); err != nil ||
+		!slices.ContainsFunc(before, func(l links.Link) bool { return slices.Contains(now, l) }) {
 		t.Errorf("--dry-run did something: %v %v", now, err)
 	}
 	began := time.Now()
-	out := e.csm("node", "cycle-links", "prod/n1", "--wait", "--timeout", "8m", "--reason", "leaf of before")
+	out := e.csm("node", "cycle-links", "prod/n1", "--wait", "--timeout", "8m", "--reason", "leaf from before")
 	t.Logf("%s after %s", strings.TrimSpace(out), time.Since(began).Round(time.Second))
-	if !strings.Contains(out, "no internode connection lives on certificates of before") {
+	if !strings.Contains(out, "no internode connection uses a certificate from before") {
 		t.Errorf("it says %s", out)
 	}
 	now, err := table.Links(port)

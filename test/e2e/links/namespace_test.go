@@ -15,7 +15,7 @@ import (
 
 const inNamespace = "CSM_LINKS_NAMESPACE"
 
-// The tests run in a network of their own that nobody else sees, where they may make interfaces and end connections.
+// The tests run in a private network namespace, where they may create interfaces and close connections.
 func TestMain(m *testing.M) {
 	if os.Getenv("CSM_TEST_FULL") == "" {
 		os.Exit(m.Run())
@@ -58,7 +58,8 @@ func enter() error {
 
 // host makes a network namespace with one address on the bridge.
 func host(name string, a netip.Addr) error {
-	return ip("netns add "+name, fmt.Sprintf("link add v%s type veth peer name eth0 netns %s", name, name), "link set v"+name+" master br0 up",
+	return ip("netns add "+name, fmt.Sprintf("link add v%s type veth peer name eth0 netns %s", name, name),
+		"link set v"+name+" master br0 up",
 		fmt.Sprintf("-n %s addr add %s/24 dev eth0", name, a), "-n "+name+" link set eth0 up", "-n "+name+" link set lo up")
 }
 

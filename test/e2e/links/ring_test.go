@@ -82,16 +82,17 @@ func (m *member) renew(ca *handmade.CA) {
 	}
 }
 
-// cycle goes on until the wish has come to its end, as the agent's goroutine does.
+// cycle runs until the request has finished, as the agent's goroutine does.
 func (m *member) cycle() (cut int) {
 	m.t.Helper()
 	for m.t.Context().Err() == nil {
-		v := links.View{Now: time.Now(), Wish: 1, Until: time.Now().Add(time.Hour), Memory: m.book.Memory(), Uncuttable: m.table.Cuttable()}
+		v := links.View{Now: time.Now(), Request: 1, Until: time.Now().Add(time.Hour), Memory: m.book.Memory(),
+			Uncuttable: m.table.Cuttable()}
 		v.Present, v.Unread = m.book.Look(m.port, v.Memory.Cut != nil)
 		v.Memory = m.book.Memory()
 		var err error
-		switch a := links.Decide(v); a.Do {
-		case links.End:
+		switch a := links.Decide(v); a.Step {
+		case links.CloseLinks:
 			var out string
 			if out, err = m.tool.(reload.Streamer).Netstats(m.t.Context()); err != nil {
 				break
@@ -99,13 +100,13 @@ func (m *member) cycle() (cut int) {
 			if busy, serr := links.Streaming(out); serr != nil || busy.Code != "" {
 				m.t.Fatalf("%+v %v", busy, serr)
 			}
-			if err = m.book.Begin(links.Cut{Wish: 1, Peer: a.Peer, Links: a.Links, At: time.Now()}); err != nil {
+			if err = m.book.Begin(links.Cut{Request: 1, Peer: a.Peer, Links: a.Links, At: time.Now()}); err != nil {
 				break
 			}
 			var n int
-			n, err = m.cutter.End(m.t.Context(), m.node.Config, a.Peer, a.Links)
+			n, err = m.cutter.CloseLinks(m.t.Context(), m.node.Config, a.Peer, a.Links)
 			cut += n
-		case links.Return:
+		case links.PeerReconnected:
 			m.t.Logf("%s: %s after %s", m.node.Name, a.Message, time.Since(v.Memory.Cut.At).Round(10*time.Millisecond))
 			err = m.book.Back()
 		case links.Finish:
@@ -114,7 +115,7 @@ func (m *member) cycle() (cut int) {
 			}
 			return cut
 		default:
-			time.Sleep(50 * time.Millisecond) // the kernel tells nobody that a connection was opened
+			time.Sleep(50 * time.Millisecond) // the kernel sends no event for a new connection
 		}
 		if err != nil {
 			m.t.Fatal(err)
@@ -215,7 +216,7 @@ func TestOldLinksOfARealRingAreCycledAndNoQueryFails(t *testing.T) {
 		}
 		for _, l := range before[m] {
 			if slices.Contains(now, l) {
-				t.Errorf("%s: %s of before the reload is left", m.node.Name, l)
+				t.Errorf("%s: %s from before the reload is left", m.node.Name, l)
 			}
 		}
 		if len(now) == 0 {
@@ -226,7 +227,8 @@ func TestOldLinksOfARealRingAreCycledAndNoQueryFails(t *testing.T) {
 		t.Error(err)
 	}
 	report := load.Since(load.Begin())
-	t.Logf("%d queries in %s, %d failed, %d wrong, p99 %s, max %s", report.Queries, report.Took.Round(time.Millisecond), report.Failed, report.Wrong, report.P99, report.Max)
+	t.Logf("%d queries in %s, %d failed, %d wrong, p99 %s, max %s", report.Queries, report.Took.Round(time.Millisecond),
+		report.Failed, report.Wrong, report.P99, report.Max)
 	if report.Failed > 0 || report.Wrong > 0 || report.Queries < 500 {
 		t.Errorf("%+v", report)
 	}

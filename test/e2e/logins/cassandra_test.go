@@ -26,7 +26,8 @@ func (w *world) cassandra() *x509.Certificate {
 	hosts, err := process.Claim(120, 1, ring.StoragePort, ring.NativePort)
 	w.must(err)
 	w.t.Cleanup(hosts.Release)
-	r, err := ring.New(dist, ring.Options{Dir: w.dir, Cluster: "logins", Addresses: []netip.Addr{hosts.Host(1)}, Passwords: true, PlaintextClients: true})
+	r, err := ring.New(dist,
+		ring.Options{Dir: w.dir, Cluster: "logins", Addresses: []netip.Addr{hosts.Host(1)}, Passwords: true, PlaintextClients: true})
 	w.must(err)
 	w.t.Cleanup(r.Kill)
 	w.node = r.Nodes[0]
@@ -60,10 +61,11 @@ func (w *world) superuser(ca *x509.Certificate) *gocql.Session {
 		return names
 	}
 	w.must(s.Query("CREATE ROLE csm_agent").ExecContext(w.t.Context()))
-	for _, grant := range regexp.MustCompile(`GRANT SELECT ON \S+ TO csm_agent`).FindAllString(document(w.t, "agent.md"), -1) {
+	for _, grant := range regexp.MustCompile(`GRANT SELECT ON \S+ TO csm_agent`).FindAllString(document(w.t, "guides/agent.md"), -1) {
 		w.must(s.Query(grant).ExecContext(w.t.Context()))
 	}
-	w.engine(map[string]any{"hosts": w.node.Address.String(), "port": ring.NativePort, "tls": true, "tls_server_name": w.node.Address.String(),
-		"pem_bundle": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: ca.Raw}))})
+	w.engine(map[string]any{"hosts": w.node.Address.String(), "port": ring.NativePort, "tls": true,
+		"tls_server_name": w.node.Address.String(),
+		"pem_bundle":      string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: ca.Raw}))})
 	return s
 }

@@ -23,12 +23,12 @@ func (w *world) lives() {
 	}
 	// Revoked early, as after an incident: one other takes its place.
 	w.vault.Write("sys/leases/revoke-prefix/database/creds/csm-prod", nil)
-	w.nobody()
+	w.awaitNoRoles()
 	if second := w.reads(); second == first {
 		w.t.Errorf("%s is back", first)
 	}
 	w.must(w.agent.Process.Stop(w.t.Context()))
-	w.nobody()
+	w.awaitNoRoles()
 }
 
 func TestLoginsOnARealCassandra(t *testing.T) {
@@ -73,12 +73,13 @@ func TestLoginsOnARealCassandra(t *testing.T) {
 
 	// A killed agent returns nothing; Vault ends its login by its time.
 	w.agent.Process.Kill()
-	w.nobody()
+	w.awaitNoRoles()
 
 	w.static(func(statement string) error { return superuser.Query(statement).ExecContext(t.Context()) })
 }
 
-// static has all agents use one user, whose password Vault replaces, and looks for its passwords in all files. execute runs a statement in Cassandra.
+// static has all agents use one user, whose password Vault replaces, and looks for its passwords in all files. execute
+// runs a statement in Cassandra.
 func (w *world) static(execute func(statement string) error) {
 	w.t.Helper()
 	for _, s := range statements(w.t) {
@@ -91,7 +92,8 @@ func (w *world) static(execute func(statement string) error) {
 	c := w.plane.Controllers[0]
 	b, err := os.ReadFile(c.Config)
 	w.must(err)
-	w.must(os.WriteFile(c.Config, bytes.Replace(b, []byte("database/creds/csm-prod"), []byte("database/static-creds/csm-static"), 1), 0o600))
+	w.must(os.WriteFile(c.Config,
+		bytes.Replace(b, []byte("database/creds/csm-prod"), []byte("database/static-creds/csm-static"), 1), 0o600))
 	c.Kill()
 	w.must(c.Start())
 	w.must(w.plane.Ready(w.t.Context()))

@@ -45,7 +45,7 @@ func (b *book) login(user, password string) bool {
 	return ok && p == password
 }
 
-// answer gives the driver of the plugin a ring of one node, and empty tables to all else.
+// answer returns the driver of the plugin a ring of one node, and empty tables to all else.
 func (b *book) answer(statement string, _ uint16) cqltest.Answer {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -58,8 +58,10 @@ func (b *book) answer(statement string, _ uint16) cqltest.Answer {
 		return cqltest.Answer{Columns: []cqltest.Column{{Name: "none", Type: cqltest.Int}}}
 	}
 	id, home := []byte("0123456789abcdef"), []byte{127, 0, 0, 1}
-	return cqltest.Answer{Columns: []cqltest.Column{{Name: "data_center", Type: cqltest.Varchar}, {Name: "rack", Type: cqltest.Varchar}, {Name: "host_id", Type: cqltest.UUID}, {Name: "schema_version", Type: cqltest.UUID},
-		{Name: "rpc_address", Type: cqltest.Inet}, {Name: "broadcast_address", Type: cqltest.Inet}, {Name: "release_version", Type: cqltest.Varchar}, {Name: "partitioner", Type: cqltest.Varchar}},
+	return cqltest.Answer{Columns: []cqltest.Column{{Name: "data_center", Type: cqltest.Varchar},
+		{Name: "rack", Type: cqltest.Varchar}, {Name: "host_id", Type: cqltest.UUID}, {Name: "schema_version", Type: cqltest.UUID},
+		{Name: "rpc_address", Type: cqltest.Inet}, {Name: "broadcast_address", Type: cqltest.Inet},
+		{Name: "release_version", Type: cqltest.Varchar}, {Name: "partitioner", Type: cqltest.Varchar}},
 		Rows: [][][]byte{{[]byte("dc1"), []byte("r1"), id, id, home, home, []byte("5.0.8"), []byte("x.RandomPartitioner")}}}
 }
 
@@ -83,11 +85,14 @@ func TestALoginFromVaultForAnAgent(t *testing.T) {
 	w.must(err)
 	t.Cleanup(func() { internode.Close() })
 	at := netip.MustParseAddrPort(s.Address())
-	w.node = &ring.Node{Name: "n1", Address: at.Addr(), Config: filepath.Join(w.dir, "cassandra.yaml"), Stores: filepath.Join(w.dir, "tls"), Nodetool: filepath.Join(w.dir, "nodetool")}
+	w.node = &ring.Node{Name: "n1", Address: at.Addr(), Config: filepath.Join(w.dir, "cassandra.yaml"),
+		Stores: filepath.Join(w.dir, "tls"), Nodetool: filepath.Join(w.dir, "nodetool")}
 	// An agent that cannot list the ring takes its host for a busy one, and looks later.
-	w.must(os.WriteFile(w.node.Nodetool, fmt.Appendf(nil, "#!/bin/sh\necho 'UN %s 1 KiB 1 100%% 30313233-3435-3637-3839-616263646566 r1'\n", at.Addr()), 0o755))
-	w.must(os.WriteFile(w.node.Config, fmt.Appendf(nil, "cluster_name: logins\nlisten_address: %[1]s\nrpc_address: %[1]s\nstorage_port: %d\nnative_transport_port: %d\nauthenticator: PasswordAuthenticator\n",
-		at.Addr(), netip.MustParseAddrPort(internode.Addr().String()).Port(), at.Port()), 0o600))
+	w.must(os.WriteFile(w.node.Nodetool,
+		fmt.Appendf(nil, "#!/bin/sh\necho 'UN %s 1 KiB 1 100%% 30313233-3435-3637-3839-616263646566 r1'\n", at.Addr()), 0o755))
+	w.must(os.WriteFile(w.node.Config,
+		fmt.Appendf(nil, "cluster_name: logins\nlisten_address: %[1]s\nrpc_address: %[1]s\nstorage_port: %d\nnative_transport_port: %d\nauthenticator: PasswordAuthenticator\n",
+			at.Addr(), netip.MustParseAddrPort(internode.Addr().String()).Port(), at.Port()), 0o600))
 	w.controllers()
 	w.engine(map[string]any{"hosts": at.Addr().String(), "port": at.Port()})
 	w.invite()
@@ -99,13 +104,14 @@ func TestALoginFromVaultForAnAgent(t *testing.T) {
 func TestAClusterThatHangsCostsNoOtherUseOfVault(t *testing.T) {
 	w := &world{t: t, dir: t.TempDir(), vault: vaulttest.Start(t)}
 	b := &book{roles: map[string]string{"cassandra": "cassandra"}}
-	s := &cqltest.Server{Authenticator: "org.apache.cassandra.auth.PasswordAuthenticator", Login: b.login, Answer: func(q string, level uint16) cqltest.Answer {
-		a := b.answer(q, level)
-		if made.MatchString(q) {
-			a.Late = 2 * time.Second
-		}
-		return a
-	}}
+	s := &cqltest.Server{Authenticator: "org.apache.cassandra.auth.PasswordAuthenticator", Login: b.login,
+		Answer: func(q string, level uint16) cqltest.Answer {
+			a := b.answer(q, level)
+			if made.MatchString(q) {
+				a.Late = 2 * time.Second
+			}
+			return a
+		}}
 	s.Start(t)
 	at := netip.MustParseAddrPort(s.Address())
 	w.engine(map[string]any{"hosts": at.Addr().String(), "port": at.Port()})

@@ -1,7 +1,7 @@
 //go:build linux
 
-// Package logins_test lets Vault make the logins by which agents read Cassandra: a real Vault with its own plugin, a real Cassandra that asks for
-// passwords, a csm-controller and a csm-agent.
+// Package logins_test lets Vault make the logins by which agents read Cassandra: a real Vault with its own plugin, a
+// real Cassandra that asks for passwords, a csm-controller and a csm-agent.
 package logins_test
 
 import (
@@ -54,7 +54,7 @@ func (w *world) eventually(what string, ask func() error) {
 	}
 }
 
-// controllers starts Vault, and a controller that logs in to it by the policy of docs/vault.md alone.
+// controllers starts Vault, and a controller that logs in to it by the policy of docs/guides/vault.md alone.
 func (w *world) controllers() {
 	w.t.Helper()
 	programs.CopyTo(w.t, w.dir)
@@ -69,9 +69,10 @@ func (w *world) controllers() {
 	w.must(err)
 	secret := filepath.Join(w.dir, "secret-id")
 	w.must(os.WriteFile(secret, []byte(w.vault.Write("auth/approle/role/csm/secret-id", nil).Data["secret_id"].(string)), 0o600))
-	w.plane, err = controllers.Start(w.t.Context(), controllers.Options{Dir: w.dir, Bin: w.dir, Host: hosts.Host, Regions: []string{"eu"}, Root: "lab",
-		Extra: fmt.Sprintf("vault: {address: \"%s\", ca: %s, login: {method: approle, role: %s, secret: \"file:%s\"}, cassandra_logins: [{cluster: prod, role: database/creds/csm-prod}]}\n",
-			w.vault.Address, w.vault.CA.Path(), id.Data["role_id"], secret)})
+	w.plane, err = controllers.Start(w.t.Context(),
+		controllers.Options{Dir: w.dir, Bin: w.dir, Host: hosts.Host, Regions: []string{"eu"}, Root: "lab",
+			Extra: fmt.Sprintf("vault: {address: \"%s\", ca: %s, login: {method: approle, role: %s, secret: \"file:%s\"}, cassandra_logins: [{cluster: prod, role: database/creds/csm-prod}]}\n",
+				w.vault.Address, w.vault.CA.Path(), id.Data["role_id"], secret)})
 	if w.plane != nil {
 		w.t.Cleanup(w.plane.Stop)
 	}
@@ -81,7 +82,8 @@ func (w *world) controllers() {
 // engine lets Vault make roles in Cassandra.
 func (w *world) engine(connection map[string]any) {
 	w.t.Helper()
-	maps.Copy(connection, map[string]any{"plugin_name": "cassandra-database-plugin", "protocol_version": 4, "connect_timeout": "10s", "username": "cassandra", "password": "cassandra", "allowed_roles": "csm-*"})
+	maps.Copy(connection, map[string]any{"plugin_name": "cassandra-database-plugin", "protocol_version": 4,
+		"connect_timeout": "10s", "username": "cassandra", "password": "cassandra", "allowed_roles": "csm-*"})
 	w.vault.Write("sys/mounts/database", map[string]any{"type": "database"})
 	w.vault.Write("database/config/prod", connection)
 	w.role("1h", "24h")
@@ -90,7 +92,8 @@ func (w *world) engine(connection map[string]any) {
 // role sets for how long the logins of the agents live.
 func (w *world) role(ttl, most string) {
 	w.t.Helper()
-	w.vault.Write("database/roles/csm-prod", map[string]any{"db_name": "prod", "default_ttl": ttl, "max_ttl": most, "creation_statements": statements(w.t)})
+	w.vault.Write("database/roles/csm-prod",
+		map[string]any{"db_name": "prod", "default_ttl": ttl, "max_ttl": most, "creation_statements": statements(w.t)})
 }
 
 // invite makes the cluster, and an agent that may join it and has no login of its own.
@@ -100,10 +103,13 @@ func (w *world) invite() {
 	w.must(w.agent.Write(w.plane.Fleet("prod"), "observe"))
 	b, err := os.ReadFile(w.agent.Config)
 	w.must(err)
-	w.must(os.WriteFile(w.agent.Config, []byte(strings.Replace(string(b), "    reload:", "    cql: {login: vault}\n    reload:", 1)), 0o600))
-	w.must(w.plane.API.Do(w.t.Context(), http.MethodPost, "/v1/tenants/default/clusters", map[string]any{"id": "prod", "authority": "root", "cassandraName": "logins"}, nil))
+	w.must(os.WriteFile(w.agent.Config,
+		[]byte(strings.Replace(string(b), "    reload:", "    cql: {login: vault}\n    reload:", 1)), 0o600))
+	w.must(w.plane.API.Do(w.t.Context(), http.MethodPost, "/v1/tenants/default/clusters",
+		map[string]any{"id": "prod", "authority": "root", "cassandraName": "logins"}, nil))
 	var token struct{ Token string }
-	w.must(w.plane.API.Do(w.t.Context(), http.MethodPost, "/v1/tenants/default/clusters/prod/joinTokens", map[string]any{"node": "n1", "ips": []string{w.node.Address.String()}}, &token))
+	w.must(w.plane.API.Do(w.t.Context(), http.MethodPost, "/v1/tenants/default/clusters/prod/joinTokens",
+		map[string]any{"node": "n1", "ips": []string{w.node.Address.String()}}, &token))
 	w.must(os.WriteFile(w.agent.Token, []byte(token.Token), 0o600))
 }
 
@@ -126,10 +132,10 @@ func document(t *testing.T, name string) string {
 // policy is that of the controllers in Vault.
 func policy(t *testing.T) string {
 	t.Helper()
-	_, rest, _ := strings.Cut(document(t, "vault.md"), "```hcl\n")
+	_, rest, _ := strings.Cut(document(t, "guides/vault.md"), "```hcl\n")
 	text, _, ok := strings.Cut(rest, "```")
 	if !ok {
-		t.Fatal("docs/vault.md has no policy")
+		t.Fatal("docs/guides/vault.md has no policy")
 	}
 	return text
 }
@@ -137,11 +143,11 @@ func policy(t *testing.T) string {
 // statements make a login.
 func statements(t *testing.T) (all []string) {
 	t.Helper()
-	for _, m := range regexp.MustCompile(`creation_statements="([^"]+)"`).FindAllStringSubmatch(document(t, "vault.md"), -1) {
+	for _, m := range regexp.MustCompile(`creation_statements="([^"]+)"`).FindAllStringSubmatch(document(t, "guides/vault.md"), -1) {
 		all = append(all, m[1])
 	}
 	if len(all) == 0 {
-		t.Fatal("docs/vault.md has no creation statements")
+		t.Fatal("docs/guides/vault.md has no creation statements")
 	}
 	return all
 }
@@ -196,8 +202,8 @@ func (w *world) reads() (role string) {
 	return role
 }
 
-// nobody waits until no role is left that Vault made.
-func (w *world) nobody() {
+// awaitNoRoles waits until no role created by Vault is left.
+func (w *world) awaitNoRoles() {
 	w.t.Helper()
 	w.eventually("the login ends", func() error {
 		if roles := w.lent(); len(roles) != 0 {

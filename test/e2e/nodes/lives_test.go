@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 )
@@ -21,12 +22,12 @@ func TestTheLivesOfNodesOnARealRing(t *testing.T) {
 	e := begin(t)
 	for _, part := range []struct {
 		name string
-		tell func(*estate)
+		tell func(*deployment)
 	}{
-		{"a host that is gone is replaced by another under its name", (*estate).replaced},
-		{"a host whose disks are empty is rebuilt and rejoins", (*estate).rebuilt},
-		{"an agent that lost its state folder beside a running Cassandra rejoins", (*estate).forgot},
-		{"a node that is decommissioned is proposed for removal and removed by a person", (*estate).decommissioned},
+		{"a host that is gone is replaced by another under its name", (*deployment).replaced},
+		{"a host whose disks are empty is rebuilt and rejoins", (*deployment).rebuilt},
+		{"an agent that lost its state folder beside a running Cassandra rejoins", (*deployment).forgot},
+		{"a node that is decommissioned is proposed for removal and removed by a person", (*deployment).decommissioned},
 	} {
 		if !t.Run(part.name, func(t *testing.T) { part.tell(e.as(t)) }) {
 			return
@@ -35,7 +36,7 @@ func TestTheLivesOfNodesOnARealRing(t *testing.T) {
 }
 
 // replaced: same name, new host id, new address, Cassandra started with -Dcassandra.replace_address_first_boot.
-func (e *estate) replaced() {
+func (e *deployment) replaced() {
 	old := e.r.Nodes[2]
 	before, err := e.node("n3")
 	e.must(err)
@@ -46,14 +47,19 @@ func (e *estate) replaced() {
 
 	n, err := e.r.Add(e.address(4), "dc1")
 	e.must(err)
-	out := e.planned("node", "replace", "prod/n3", "--ip", n.Address.String(), "--ip", "127.0.0.1", "--dns", "n3.lives.example", "--reason", "disk died")
-	if v := e.until("n3", "its old identity to end", func(v fleet.Node) bool { return v.State == fleet.Revoked }); strings.Contains(strings.Join(v.Names.IPs, " "), old.Address.String()) {
+	out := e.planned("node", "replace", "prod/n3", "--ip", n.Address.String(), "--ip", "127.0.0.1", "--dns",
+		"n3.lives.example", "--reason", "disk died")
+	if v := e.until("n3", "its old identity to end", func(v fleet.Node) bool {
+		return v.State == record.Revoked
+	}); strings.Contains(strings.Join(v.Names.IPs, " "), old.Address.String()) {
 		e.t.Errorf("the names are still those of the old host: %+v", v.Names)
 	}
 	e.enrol(n, e.secret(out))
 	e.agents["n3"] = e.agents[n.Name]
 	delete(e.agents, n.Name)
-	e.until("n3", "installed on the new host", func(v fleet.Node) bool { return v.Incarnation == 2 && v.State == fleet.Active && installed(v) })
+	e.until("n3", "installed on the new host", func(v fleet.Node) bool {
+		return v.Incarnation == 2 && v.State == record.Active && installed(v)
+	})
 	n.JVM = append(n.JVM, quick, "-Dcassandra.replace_address_first_boot="+old.Address.String())
 	e.must(n.Start())
 	e.must(n.WaitReady(e.t.Context()))
@@ -72,7 +78,7 @@ func (e *estate) replaced() {
 		return nil
 	}))
 	oldAgent.Process.Kill()
-	if v, err := e.node("n3"); err != nil || v.Incarnation != 2 || v.State != fleet.Active {
+	if v, err := e.node("n3"); err != nil || v.Incarnation != 2 || v.State != record.Active {
 		e.t.Errorf("the old host did something: %+v %v", v, err)
 	}
 
@@ -88,7 +94,7 @@ func (e *estate) replaced() {
 }
 
 // rebuilt: the same host and address with empty disks. A Cassandra that replaces its own address takes its old host id.
-func (e *estate) rebuilt() {
+func (e *deployment) rebuilt() {
 	n := e.r.Nodes[1]
 	before, err := e.node("n2")
 	e.must(err)
@@ -98,21 +104,21 @@ func (e *estate) rebuilt() {
 	e.must(e.r.Rebuild(n))
 	e.must(os.RemoveAll(e.agents["n2"].Dir))
 	e.enrol(n, e.token("node", "rejoin", "prod/n2"))
-	e.until("n2", "installed anew", func(v fleet.Node) bool {
-		return v.Incarnation == before.Incarnation+1 && v.State == fleet.Active && installed(v)
+	e.until("n2", "installed again", func(v fleet.Node) bool {
+		return v.Incarnation == before.Incarnation+1 && v.State == record.Active && installed(v)
 	})
 	n.JVM = append(n.JVM, quick, "-Dcassandra.replace_address_first_boot="+n.Address.String())
 	e.must(n.Start())
 	e.must(n.WaitReady(e.t.Context()))
 	e.status(e.r.Nodes[0], "UN", 3)
-	after := e.until("n2", "proved anew", proved)
+	after := e.until("n2", "proved again", proved)
 	if after.Instance.HostID != before.Instance.HostID || after.Stores[0].Leaf == before.Stores[0].Leaf {
 		e.t.Errorf("before %+v, after %+v", before, after)
 	}
 }
 
 // forgot: only the agent's state folder is gone; the files under the running Cassandra are those that CSM gave.
-func (e *estate) forgot() {
+func (e *deployment) forgot() {
 	before, err := e.node("n1")
 	e.must(err)
 	a := e.agents["n1"]
@@ -129,10 +135,11 @@ func (e *estate) forgot() {
 }
 
 // decommissioned: a fourth node comes and goes; it is n5, since the folder n4 is the host that replaced n3.
-func (e *estate) decommissioned() {
+func (e *deployment) decommissioned() {
 	n, err := e.r.Add(e.address(5), "dc1")
 	e.must(err)
-	e.enrol(n, e.token("cluster", "join-command", "prod/n5", "--yes", "--ip", n.Address.String(), "--ip", "127.0.0.1", "--dns", "n5.lives.example"))
+	e.enrol(n, e.token("cluster", "join-command", "prod/n5", "--yes", "--ip", n.Address.String(), "--ip", "127.0.0.1",
+		"--dns", "n5.lives.example"))
 	e.until("n5", "installed before the first start", installed)
 	n.JVM = append(n.JVM, quick)
 	e.must(n.Start())
@@ -153,7 +160,7 @@ func (e *estate) decommissioned() {
 	}
 	e.relist("n2", "n3")
 	v := e.until("n5", "proposed for removal", func(v fleet.Node) bool { _, is := e.proposal(v); return is })
-	if c, _ := e.proposal(v); v.State != fleet.Active || !strings.Contains(c.Remedy, "csm node remove prod/n5") {
+	if c, _ := e.proposal(v); v.State != record.Active || !strings.Contains(c.Remedy, "csm node remove prod/n5") {
 		e.t.Errorf("state %s, %+v", v.State, c)
 	}
 	for _, args := range [][]string{{"cluster", "get", "prod"}, {"node", "get", "prod/n5"}, {"node", "list"}} {
@@ -165,7 +172,7 @@ func (e *estate) decommissioned() {
 		e.t.Errorf("removed without a plan: %s", out)
 	}
 	e.planned("node", "remove", "prod/n5", "--reason", "decommissioned")
-	v = e.until("n5", "removed", func(v fleet.Node) bool { return v.State == fleet.Revoked })
+	v = e.until("n5", "removed", func(v fleet.Node) bool { return v.State == record.Revoked })
 	if c, is := e.proposal(v); is {
 		e.t.Errorf("still proposed: %s", c.Message)
 	}

@@ -47,7 +47,8 @@ func (s site) hogs(args string) {
 	s.t.Helper()
 	s.write("/etc/cassandra/hog.pl", hog, 0o644)
 	s.do("mkdir -p " + dropIn)
-	s.write(dropIn+"/hog.conf", "[Service]\nType=exec\nRestart=no\nExecStart=\nExecStart=/usr/bin/perl /etc/cassandra/hog.pl "+args+"\nExecPaths=/usr/bin/perl /usr/lib /usr/lib64\n", 0o644)
+	s.write(dropIn+"/hog.conf", "[Service]\nType=exec\nRestart=no\nExecStart=\nExecStart=/usr/bin/perl /etc/cassandra/hog.pl "+
+		args+"\nExecPaths=/usr/bin/perl /usr/lib /usr/lib64\n", 0o644)
 	s.do("systemctl daemon-reload && systemctl restart csm-agent")
 }
 

@@ -65,7 +65,8 @@ func TestAnHourUnderSystemd(t *testing.T) {
 	} {
 		if !t.Run(step.name, func(t *testing.T) { step.do(h.as(t)) }) {
 			for n := range 4 {
-				t.Logf("-- host %d\n%s", n+1, h.as(t).hosts[n+1].do("journalctl -u csm-agent -u csm-controller -o cat --no-pager | tail -12"))
+				t.Logf("-- host %d\n%s", n+1,
+					h.as(t).hosts[n+1].do("journalctl -u csm-agent -u csm-controller -o cat --no-pager | tail -12"))
 			}
 			return
 		}
@@ -118,10 +119,11 @@ func (h *hour) begin() {
 	h.trusted = roots
 	h.trusted.AddCert(h.root())
 	var err error
-	h.load, err = workload.Start(h.t.Context(), workload.Options{Hosts: []string{address(1), address(2), address(3)}, Replication: map[string]int{"datacenter1": 3},
-		TLS: func() *tls.Config {
-			return &tls.Config{Certificates: []tls.Certificate{own}, RootCAs: h.trusted}
-		}})
+	h.load, err = workload.Start(h.t.Context(),
+		workload.Options{Hosts: []string{address(1), address(2), address(3)}, Replication: map[string]int{"datacenter1": 3},
+			TLS: func() *tls.Config {
+				return &tls.Config{Certificates: []tls.Certificate{own}, RootCAs: h.trusted}
+			}})
 	h.must(err)
 	h.mark = h.load.Mark()
 }
@@ -147,7 +149,8 @@ func (h *hour) cassandra(n int) {
 	h.t.Helper()
 	s, dir := h.hosts[n], h.t.TempDir()
 	seed := `seeds: "` + address(1) + `"`
-	yaml := strings.NewReplacer(`seeds: "127.0.0.1"`, seed, "127.0.0.1", address(n), "initial_token: 0", fmt.Sprintf("initial_token: %d", (n-2)*(1<<61))).Replace(cassandraYAML)
+	yaml := strings.NewReplacer(`seeds: "127.0.0.1"`, seed, "127.0.0.1", address(n), "initial_token: 0",
+		fmt.Sprintf("initial_token: %d", (n-2)*(1<<61))).Replace(cassandraYAML)
 	s.write("/etc/cassandra/cassandra.yaml", yaml, 0o644)
 	node := &ring.Node{Name: fmt.Sprintf("n%d", n), Format: "PKCS12", Password: "changeit-1234", Address: netip.MustParseAddr(address(n)),
 		Keystore: filepath.Join(dir, "keystore.p12"), Truststore: filepath.Join(dir, "truststore.p12")}
@@ -176,7 +179,8 @@ func (h *hour) controllers() {
 	for n := 1; n <= 3; n++ {
 		servers = append(servers, "https://"+address(n)+":9640")
 	}
-	h.csm("context set prod --server " + strings.Join(servers, ",") + " --ca-pin " + h.pin + " --cert /root/alice.pem --key /root/alice.pem --cluster prod-eu && csm context use prod")
+	h.csm("context set prod --server " + strings.Join(servers, ",") + " --ca-pin " + h.pin +
+		" --cert /root/alice.pem --key /root/alice.pem --cluster prod-eu && csm context use prod")
 	s.until("csm status", has("healthy"))
 	h.admit(2)
 	h.admit(3)
@@ -192,7 +196,8 @@ func (h *hour) configured(n int, more string) {
 	if n > 1 {
 		peers = "join_peers: [" + address(1) + ":9642]\n"
 	}
-	h.hosts[n].write("/etc/csm/controller.yaml", fmt.Sprintf("name: csm%d\nregion: eu-west\nadvertise: %s\ndata_dir: /var/lib/csm\n%s%s", n, address(n), peers, more), 0o644)
+	h.hosts[n].write("/etc/csm/controller.yaml",
+		fmt.Sprintf("name: csm%d\nregion: eu-west\nadvertise: %s\ndata_dir: /var/lib/csm\n%s%s", n, address(n), peers, more), 0o644)
 }
 
 // admit lets a controller join by the lines that `csm system join-token` prints.
@@ -216,7 +221,8 @@ func (h *hour) backedUp() {
 	const missing = "backup"
 	operator := h.hosts[1]
 	h.agree(time.Minute, "no backup", []view{
-		{operator, "csm status", "0 10", []string{missing}}, {operator, "csm doctor", "10", []string{missing}}, {operator, "csm check", "1 2", []string{missing}},
+		{operator, "csm status", "0 10", []string{missing}}, {operator, "csm doctor", "10", []string{missing}},
+		{operator, "csm check", "1 2", []string{missing}},
 	})
 	for n := 1; n <= 3; n++ {
 		h.configured(n, "backup: {to: file:///var/backups/csm, every: 6h, keep: 30}\n")
@@ -307,7 +313,7 @@ func phase(want string) func(string) bool {
 	}
 }
 
-// restartApplications lets them connect anew each minute, as applications do now and then: a rotation looks whether they come back to the
+// restartApplications lets them connect again each minute, as applications do now and then: a rotation looks whether they come back to the
 // first node. The function ends it.
 func (h *hour) restartApplications() func() {
 	over, done := make(chan struct{}), make(chan struct{})
@@ -330,7 +336,8 @@ func (h *hour) restartApplications() func() {
 func (h *hour) costNothing() {
 	r := h.load.Since(h.mark)
 	h.load.Stop()
-	h.t.Logf("%d queries and %d new connections in %s: %d failed, p99 %s", r.Queries, r.Connections, r.Took.Round(time.Second), r.Failed, r.P99)
+	h.t.Logf("%d queries and %d new connections in %s: %d failed, p99 %s", r.Queries, r.Connections,
+		r.Took.Round(time.Second), r.Failed, r.P99)
 	if r.Failed > 0 || r.Wrong > 0 || r.Queries < 1000 {
 		h.t.Errorf("%d queries, %d failed, %d wrong: %v", r.Queries, r.Failed, r.Wrong, r.Errors)
 	}

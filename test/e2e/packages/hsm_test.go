@@ -78,7 +78,8 @@ func TestThePackagedHSMHelperSigns(t *testing.T) {
 	if err := os.WriteFile(pin, []byte(token.PIN), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	tokens, err := hsm.New(hsm.Config{Tokens: []hsm.TokenConfig{{Name: "a", Module: rudehsm.SoftHSM, Label: token.Label, PIN: config.Reference("file:" + pin), Environment: token.Env}}},
+	tokens, err := hsm.New(hsm.Config{Tokens: []hsm.TokenConfig{{Name: "a", Module: rudehsm.SoftHSM, Label: token.Label,
+		PIN: config.Reference("file:" + pin), Environment: token.Env}}},
 		slog.New(slog.NewTextHandler(t.Output(), nil)))
 	if err != nil {
 		t.Fatal(err)
@@ -103,7 +104,7 @@ const hsmSection = `hsm:
     - {name: rack-a, module: /opt/hsm/lib/libsofthsm2.so, label: issuing, pin: "file:/var/lib/csm/token.pin", environment: [SOFTHSM2_CONF=/etc/hsm/softhsm2.conf]}
 `
 
-// hsmDropIn is that of docs/packages.md.
+// hsmDropIn is that of docs/start/packages.md.
 const hsmDropIn = `[Service]
 SupplementaryGroups=hsm
 PrivateDevices=no

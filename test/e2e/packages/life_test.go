@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// The whole life of the packages on one machine, as docs/packages.md tells it. Each step needs the ones before.
+// The whole life of the packages on one machine, as docs/start/packages.md tells it. Each step needs the ones before.
 func TestLifeUnderSystemd(t *testing.T) {
 	if os.Getenv("CSM_TEST_PACKAGES") == "" {
 		t.Skip("boots a machine of its own as root; runs with make test-packages")
@@ -53,8 +53,10 @@ func installed(s site) {
 			s.t.Errorf("%s runs and belongs to no system", u)
 		}
 	}
-	for path, want := range map[string]string{"/var/lib/csm": "csm:csm 700", "/var/lib/csm-agent": "cassandra:cassandra 700", "/etc/cassandra/tls": "cassandra:cassandra 750",
-		"/etc/csm": "root:root 755", "/etc/csm/agent.yaml": "root:root 644", "/run/csm-agent/reload.sock": "cassandra:cassandra 600", "/run/csm-agent/links.sock": "cassandra:cassandra 600",
+	for path, want := range map[string]string{"/var/lib/csm": "csm:csm 700", "/var/lib/csm-agent": "cassandra:cassandra 700",
+		"/etc/cassandra/tls": "cassandra:cassandra 750",
+		"/etc/csm":           "root:root 755", "/etc/csm/agent.yaml": "root:root 644",
+		"/run/csm-agent/reload.sock": "cassandra:cassandra 600", "/run/csm-agent/links.sock": "cassandra:cassandra 600",
 		"/var/backups/csm": "csm:csm 700"} {
 		if got := s.do("stat -c '%U:%G %a' " + path); got != want {
 			s.t.Errorf("%s is %s, not %s", path, got, want)
@@ -110,7 +112,7 @@ func guarded(s site) {
 	for _, socket := range []string{"reload.sock", "links.sock"} {
 		s.do("runuser -u cassandra -- " + dial + socket)
 		if _, err := s.try("runuser -u nobody -- " + dial + socket); err == nil {
-			s.t.Error("anybody may use ", socket)
+			s.t.Error("any user may use ", socket)
 		}
 	}
 }
@@ -122,7 +124,8 @@ func cut(s site) {
 	for port, want := range map[string]string{"7000": `"cut":1`, "9042": "helper-refused"} {
 		s.do("systemd-run --quiet --unit hold-" + port + " perl /etc/cassandra/hold.pl " + port)
 		s.until("ss -tnH state established src 127.0.0.1:"+port+" dst 127.0.0.5 | wc -l", is("1"))
-		link := s.do(`ss -tneH state established src 127.0.0.1:` + port + ` dst 127.0.0.5 | sed -n 's/.*127.0.0.5:\([0-9]*\).* sk:\([0-9a-f]*\).*/\1 \2/p'`)
+		link := s.do(`ss -tneH state established src 127.0.0.1:` + port +
+			` dst 127.0.0.5 | sed -n 's/.*127.0.0.5:\([0-9]*\).* sk:\([0-9a-f]*\).*/\1 \2/p'`)
 		if out := s.do("runuser -u cassandra -- perl /etc/cassandra/ask.pl " + port + " " + link); !strings.Contains(out, want) {
 			s.t.Errorf("%s: %s", port, out)
 		}
@@ -132,7 +135,7 @@ func cut(s site) {
 		}
 		s.try("systemctl stop hold-" + port)
 	}
-	// The wish travels from the command to the agent and back.
+	// The request travels from the command to the agent and back.
 	s.do("csm node cycle-links n1 --dry-run && csm node cycle-links n1 --wait --timeout 100s")
 }
 
@@ -260,7 +263,8 @@ func registered(s site) {
 	}
 	s.do("runuser -u cassandra -- /opt/csm/csm-agent join && " + agent + "start && " + agent + "status")
 	s.until("csm node get n1 -o json", has(`"connected": true`))
-	if user := s.do("ps -o user= -p " + s.pid("csm-agent") + " 2>/dev/null || stat -c %U /proc/" + s.pid("csm-agent")); user != "cassandra" {
+	if user := s.do("ps -o user= -p " + s.pid("csm-agent") + " 2>/dev/null || stat -c %U /proc/" +
+		s.pid("csm-agent")); user != "cassandra" {
 		s.t.Error("the service runs as ", user)
 	}
 	s.do(agent + "stop")

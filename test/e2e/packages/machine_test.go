@@ -74,7 +74,8 @@ func bootWith(t *testing.T, network, binds []string) *machine {
 			t.Fatal(err)
 		}
 	}
-	if err := syscall.Mount("overlay", m.root, "overlay", 0, fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s", base, upper, work)); err != nil {
+	if err := syscall.Mount("overlay", m.root, "overlay", 0,
+		fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s", base, upper, work)); err != nil {
 		t.Fatal("mount: ", err)
 	}
 	t.Cleanup(func() { syscall.Unmount(m.root, syscall.MNT_DETACH) })
@@ -141,7 +142,8 @@ func (m *machine) try(script string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 	defer cancel()
 	c := exec.CommandContext(ctx, "nsenter", "-t", m.leader, "-m", "-p", "-n", "-i", "-u", "-C", "--", "sh", "-euc", script)
-	c.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "NO_COLOR=1", "DEBIAN_FRONTEND=noninteractive", "CSM_CONFIG=/root/csm.yaml"}
+	c.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "NO_COLOR=1", "DEBIAN_FRONTEND=noninteractive",
+		"CSM_CONFIG=/root/csm.yaml"}
 	out, err := c.CombinedOutput()
 	return string(out), err
 }

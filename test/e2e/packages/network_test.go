@@ -17,8 +17,8 @@ const (
 	inNetwork = "CSM_TEST_PACKAGES_NETWORK"
 )
 
-// inOwnNetwork runs the test once more in a network that nobody else sees, where its machines meet on a bridge. It reports whether this is
-// that run.
+// inOwnNetwork runs the test again in a private network namespace, where its machines share a bridge. It reports
+// whether this is that run.
 func inOwnNetwork(t *testing.T) bool {
 	t.Helper()
 	if os.Getenv(inNetwork) != "" {

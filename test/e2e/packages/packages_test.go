@@ -15,9 +15,12 @@ import (
 // want is what each package must hold besides pages and completions.
 var want = map[string][]string{
 	"csm": {"/usr/bin/csm"},
-	"csm-agent": {"/usr/bin/csm-agent", "/etc/csm/agent.yaml", "/usr/lib/systemd/system/csm-agent.service", "/usr/lib/systemd/system/csm-agent-reload.socket", "/usr/lib/systemd/system/csm-agent-reload@.service",
-		"/usr/lib/systemd/system/csm-agent-links.socket", "/usr/lib/systemd/system/csm-agent-links@.service", "/usr/lib/sysusers.d/csm-agent.conf"},
-	"csm-controller": {"/usr/bin/csm-controller", "/usr/bin/csm-pkcs11", "/etc/csm/controller.yaml", "/usr/lib/systemd/system/csm-controller.service",
+	"csm-agent": {"/usr/bin/csm-agent", "/etc/csm/agent.yaml", "/usr/lib/systemd/system/csm-agent.service",
+		"/usr/lib/systemd/system/csm-agent-reload.socket", "/usr/lib/systemd/system/csm-agent-reload@.service",
+		"/usr/lib/systemd/system/csm-agent-links.socket", "/usr/lib/systemd/system/csm-agent-links@.service",
+		"/usr/lib/sysusers.d/csm-agent.conf"},
+	"csm-controller": {"/usr/bin/csm-controller", "/usr/bin/csm-pkcs11", "/etc/csm/controller.yaml",
+		"/usr/lib/systemd/system/csm-controller.service",
 		"/usr/lib/sysusers.d/csm-controller.conf"},
 }
 
@@ -48,7 +51,8 @@ func TestEachDebHoldsItsFilesWithOwnersAndModes(t *testing.T) {
 			if owner != "root/root" {
 				t.Errorf("%s belongs to %s", path, owner)
 			}
-			switch expected := map[bool]string{true: "rwxr-xr-x", false: "rw-r--r--"}[kind == "d" || strings.HasPrefix(path, "/usr/bin/")]; {
+			switch expected := map[bool]string{true: "rwxr-xr-x", false: "rw-r--r--"}[kind == "d" ||
+				strings.HasPrefix(path, "/usr/bin/")]; {
 			case mode != expected:
 				t.Errorf("%s has mode %s", path, mode)
 			case kind == "-" && size == "0":
@@ -76,7 +80,8 @@ func TestEachRpmHoldsItsFilesAndScripts(t *testing.T) {
 	for _, name := range programs {
 		p := build(t, name, "rpm")
 		holds(t, name, "/usr/share/zsh/site-functions", strings.Fields(run(t, "rpm", "-qpl", p)))
-		for line := range strings.Lines(run(t, "rpm", "-qp", "--qf", "[%{FILEUSERNAME}/%{FILEGROUPNAME} %{FILEMODES:perms} %{FILENAMES}\n]", p)) {
+		for line := range strings.Lines(run(t, "rpm", "-qp", "--qf",
+			"[%{FILEUSERNAME}/%{FILEGROUPNAME} %{FILEMODES:perms} %{FILENAMES}\n]", p)) {
 			if !strings.HasPrefix(line, "root/root ") || !strings.Contains(line, "r-x ") && !strings.Contains(line, "-rw-r--r-- ") {
 				t.Errorf("owner or mode: %s", line)
 			}
@@ -101,12 +106,14 @@ func TestTheScriptsAreShell(t *testing.T) {
 }
 
 // exposure is the most that `systemd-analyze security` may find, in tenths: 0 is closed, 100 open.
-var exposure = map[string]int{"csm-agent.service": 18, "csm-agent-reload@.service": 18, "csm-agent-links@.service": 16, "csm-controller.service": 14}
+var exposure = map[string]int{"csm-agent.service": 18, "csm-agent-reload@.service": 18, "csm-agent-links@.service": 16,
+	"csm-controller.service": 14}
 
 func TestUnitsAreSoundAndClosed(t *testing.T) {
 	units := filepath.Join(unpacked(t), "usr/lib/systemd/system")
 	root := strings.TrimSuffix(units, "/usr/lib/systemd/system")
-	for _, u := range []string{"csm-agent.service", "csm-agent-reload.socket", "csm-agent-reload@.service", "csm-agent-links.socket", "csm-agent-links@.service", "csm-controller.service"} {
+	for _, u := range []string{"csm-agent.service", "csm-agent-reload.socket", "csm-agent-reload@.service",
+		"csm-agent-links.socket", "csm-agent-links@.service", "csm-controller.service"} {
 		run(t, "systemd-analyze", "verify", "--root="+root, "--man=no", filepath.Join(units, u))
 		if most, is := exposure[u]; is {
 			run(t, "systemd-analyze", "security", "--offline=yes", fmt.Sprintf("--threshold=%d", most), filepath.Join(units, u))
@@ -121,7 +128,8 @@ func TestAnUnsoundUnitIsFound(t *testing.T) {
 	if err := exec.Command("systemd-analyze", "verify", "--root="+root, "--man=no", unit).Run(); err == nil {
 		t.Error("a unit whose program is missing passed")
 	}
-	if err := exec.Command("systemd-analyze", "security", "--offline=yes", fmt.Sprintf("--threshold=%d", exposure["csm-agent.service"]), unit).Run(); err == nil {
+	if err := exec.Command("systemd-analyze", "security", "--offline=yes",
+		fmt.Sprintf("--threshold=%d", exposure["csm-agent.service"]), unit).Run(); err == nil {
 		t.Error("a unit with every capability passed")
 	}
 }

@@ -35,7 +35,7 @@ var writable = map[string][]string{
 	"csm-agent":      {"/var/lib/csm-agent", "/etc/cassandra/tls", "/tmp", "/var/tmp", "/dev/shm"},
 }
 
-// startsNothing sees the folders as the unit does, but as root: what is closed by mounts is closed for everybody.
+// startsNothing sees the folders as the unit does, but as root: mounts restrict root too.
 func startsNothing(s site, unit string) {
 	s.do("mkdir -p /opt/nfast/kmdata/local /opt/cloudhsm/run && systemctl restart " + unit)
 	process := s.pid(unit)

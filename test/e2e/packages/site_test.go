@@ -30,7 +30,7 @@ var holdScript string
 //go:embed files/ask.pl
 var askScript string
 
-// site is a machine with a controller, an agent and a real Cassandra, installed from packages as docs/packages.md says.
+// site is a machine with a controller, an agent and a real Cassandra, installed from packages as docs/start/packages.md says.
 type site struct {
 	*machine
 	t *testing.T
@@ -96,7 +96,8 @@ func (s site) system() {
 	s.write("/etc/csm/controller.yaml", "name: csm1\nregion: eu-west\nadvertise: 127.0.0.1\ndata_dir: /var/lib/csm\n", 0o644)
 	pin := s.do(`cd /var/lib/csm && runuser -u csm -- csm-controller init --admin alice --admin-out alice.pem --recovery-out recovery.key -o json 2>/dev/null | sed -n 's/.*"\(sha256:[0-9a-f]*\)".*/\1/p'`)
 	s.do("mv /var/lib/csm/alice.pem /root/ && systemctl start csm-controller")
-	s.do("csm context set prod --server https://127.0.0.1:9640 --ca-pin " + pin + " --cert /root/alice.pem --key /root/alice.pem --cluster prod-eu && csm context use prod")
+	s.do("csm context set prod --server https://127.0.0.1:9640 --ca-pin " + pin +
+		" --cert /root/alice.pem --key /root/alice.pem --cluster prod-eu && csm context use prod")
 	s.until("csm status", has("healthy"))
 	s.do("csm cluster create prod-eu --ca root --cassandra-name 'Prod EU' --region eu-west")
 }

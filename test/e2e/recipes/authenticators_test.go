@@ -27,7 +27,7 @@ import (
 )
 
 const (
-	page           = "authenticators.md"
+	page           = "guides/authenticators.md"
 	sharedIdentity = "spiffe://corp.example/cassandra"
 )
 
@@ -42,7 +42,8 @@ func (h *harness) session(n *ring.Node, client tls.Certificate) (*gocql.Session,
 	c.DisableInitialHostLookup, c.Metadata.CacheMode, c.Logger = true, gocql.Disabled, gocql.NewLogger(gocql.LogLevelNone)
 	c.Authenticator = gocql.PasswordAuthenticator{Username: "cassandra", Password: "cassandra", AllowedAuthenticators: []string{
 		"org.apache.cassandra.auth.PasswordAuthenticator", "org.apache.cassandra.auth.MutualTlsAuthenticator"}}
-	c.SslOpts = &gocql.SslOptions{EnableHostVerification: true, Config: &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{client}}}
+	c.SslOpts = &gocql.SslOptions{EnableHostVerification: true,
+		Config: &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{client}}}
 	s, err := c.CreateSession()
 	if err == nil {
 		h.t.Cleanup(func() { go s.Close() }) // it may never return
@@ -78,7 +79,8 @@ func (h *harness) internodeAccepts(n *ring.Node, c tls.Certificate) bool {
 }
 
 func (h *harness) internodeAuthenticator(identities ...string) string {
-	return strings.Replace(h.documented(page, "(?s)```yaml\n(internode_authenticator:.*?)```")[0], "IDENTITIES", strings.Join(identities, ","), 1)
+	return strings.Replace(h.documented(page, "(?s)```yaml\n(internode_authenticator:.*?)```")[0], "IDENTITIES",
+		strings.Join(identities, ","), 1)
 }
 
 func (h *harness) restartRing() {
@@ -180,7 +182,7 @@ func TestBothAuthenticatorsWorkAsDocumented(t *testing.T) {
 	if f := h.finds(n, "cql-login-refused"); !strings.HasSuffix(statements(1)[1], strings.SplitN(f.Remedy, "run: ", 2)[1]+";") {
 		t.Errorf("the remedy is not the documented statement: %s", f.Remedy)
 	}
-	h.execute(n, apps["dba"], append(statements(1), h.documented("agent.md", `GRANT SELECT ON \S+ TO csm_agent`)...)...)
+	h.execute(n, apps["dba"], append(statements(1), h.documented("guides/agent.md", `GRANT SELECT ON \S+ TO csm_agent`)...)...)
 	h.askAgents()
 	h.findsNo(n, "cql-login-refused")
 	var clients struct {

@@ -1,7 +1,7 @@
 //go:build linux
 
-// Package recipes_test follows docs/stores.md, docs/authenticators.md and the remedies of findings on a real Cassandra, with a
-// real controller and real agents. It takes minutes, so it runs only with CSM_TEST_FULL=1.
+// Package recipes_test follows docs/reference/stores.md, docs/guides/authenticators.md and the remedies of findings on
+// a real Cassandra, with a real controller and real agents. It takes minutes, so it runs only with CSM_TEST_FULL=1.
 package recipes_test
 
 import (
@@ -56,7 +56,8 @@ func newHarness(t *testing.T, formats ...string) *harness {
 		Formats: formats, Passwords: true})
 	h.must(err)
 	t.Cleanup(h.ring.Kill)
-	h.plane, err = controllers.Start(t.Context(), controllers.Options{Dir: h.dir, Bin: h.bin, Host: hosts.Host, Regions: []string{"eu"}, Root: "lab"})
+	h.plane, err = controllers.Start(t.Context(),
+		controllers.Options{Dir: h.dir, Bin: h.bin, Host: hosts.Host, Regions: []string{"eu"}, Root: "lab"})
 	if h.plane != nil {
 		t.Cleanup(h.plane.Stop)
 	}

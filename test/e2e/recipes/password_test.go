@@ -28,11 +28,11 @@ func managedNode(t *testing.T, format string) (*harness, *ring.Node) {
 	return h, n
 }
 
-// runKeytool runs the keytool commands of docs/stores.md.
+// runKeytool runs the keytool commands of docs/reference/stores.md.
 func (h *harness) runKeytool(n *ring.Node, password string) {
 	h.t.Helper()
 	values := strings.NewReplacer("KEYSTORE", n.Keystore, "TRUSTSTORE", n.Truststore, "ALIAS", keystore.Alias)
-	for _, line := range h.documented("stores.md", `(?m)^ +keytool (-\w+passwd .*)$`) {
+	for _, line := range h.documented("reference/stores.md", `(?m)^ +keytool (-\w+passwd .*)$`) {
 		args := append(strings.Fields(values.Replace(line)), "-new", password)
 		switch {
 		case args[0] == "-storepasswd":

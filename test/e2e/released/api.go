@@ -33,12 +33,12 @@ type Node struct {
 	} `json:"stores"`
 }
 
-// Proved says whether a neighbour has seen the certificate that the node installed last.
+// Proved reports whether a neighbour has seen the certificate that the node installed last.
 func (n Node) Proved() bool {
 	return len(n.Store) == 1 && n.Store[0].State == "proven" && n.Store[0].LeafSha256 != "" && n.Store[0].Installed == n.Store[0].Generation
 }
 
-// List gives the nodes of a ring.
+// List returns the nodes of a ring.
 func (s *System) List(ctx context.Context, r fleetsim.Ring) ([]Node, error) {
 	var page struct{ Items []Node }
 	err := s.API.Do(ctx, http.MethodGet, "/v1/tenants/default/clusters/"+r.Cluster+"/nodes?pageSize=500", nil, &page)
@@ -51,7 +51,8 @@ func Request(name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	der, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: pkix.Name{CommonName: name}, DNSNames: []string{name}}, key)
+	der, err := x509.CreateCertificateRequest(rand.Reader,
+		&x509.CertificateRequest{Subject: pkix.Name{CommonName: name}, DNSNames: []string{name}}, key)
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der})), err
 }
 
@@ -65,7 +66,7 @@ func (s *System) RequestFile(name string) (string, error) {
 	return path, os.WriteFile(path, []byte(request), 0o600)
 }
 
-// history is what a system still has to tell years later, whoever is connected to it.
+// history lists what a system must still show years later.
 var history = []string{
 	"/v1/system/auditEntries?pageSize=500",
 	"/v1/system/backups",

@@ -58,7 +58,7 @@ func add(t *tar.Writer, dir, path string, e fs.DirEntry) error {
 	case e.IsDir():
 		h.Typeflag = tar.TypeDir
 		return t.WriteHeader(h)
-	case !info.Mode().IsRegular(): // sockets are made anew
+	case !info.Mode().IsRegular(): // sockets are created again
 		return nil
 	}
 	content, err := os.ReadFile(path)
@@ -114,9 +114,10 @@ func extract(t *tar.Reader, h *tar.Header, dir string) error {
 		content = bytes.ReplaceAll(content, []byte(home), []byte(dir))
 	}
 	// The raft log lies in segments of 64 MiB that are mostly zeros: a hole costs no disk.
-	if err := errors.Join(os.WriteFile(path, bytes.TrimRight(content, "\x00"), fs.FileMode(h.Mode)), os.Truncate(path, int64(len(content)))); err != nil {
+	if err := errors.Join(os.WriteFile(path, bytes.TrimRight(content, "\x00"), fs.FileMode(h.Mode)),
+		os.Truncate(path, int64(len(content)))); err != nil {
 		return err
 	}
-	// Agents tell by the time of a file whether somebody has touched it.
+	// Agents detect a changed file by its time.
 	return os.Chtimes(path, h.ModTime, h.ModTime)
 }

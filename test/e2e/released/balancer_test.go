@@ -24,20 +24,22 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 )
 
-// balance starts HAProxy with the configuration of docs/upgrading.md, at an address beside those of the controllers.
+// balance starts HAProxy with the configuration of docs/guides/upgrading.md, at an address beside those of the controllers.
 func balance(t *testing.T, hosts *process.Range, at int) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(root, "docs", "upgrading.md"))
+	text, err := os.ReadFile(filepath.Join(root, "docs", "guides/upgrading.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, block, found := strings.Cut(string(text), "```haproxy\n")
 	config, _, ended := strings.Cut(block, "```")
 	if !found || !ended {
-		t.Fatal("docs/upgrading.md has no configuration of HAProxy")
+		t.Fatal("docs/guides/upgrading.md has no configuration of HAProxy")
 	}
 	config = strings.ReplaceAll(config, "bind :", "bind "+hosts.Host(at).String()+":")
-	config = regexp.MustCompile(`csm(\d)\.example\.net`).ReplaceAllStringFunc(config, func(name string) string { return hosts.Host(int(name[3] - '0')).String() })
+	config = regexp.MustCompile(`csm(\d)\.example\.net`).ReplaceAllStringFunc(config, func(name string) string {
+		return hosts.Host(int(name[3] - '0')).String()
+	})
 	dir := t.TempDir()
 	file, log := filepath.Join(dir, "haproxy.cfg"), filepath.Join(dir, "haproxy.log")
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
@@ -117,7 +119,8 @@ func (c *client) do(ctx context.Context, by http.RoundTripper, method, path stri
 		c.sent[during]++
 		if err != nil {
 			c.failed[during]++
-			c.why = append(c.why, fmt.Sprintf("%s: %s %s after %s: %v", during, method, path, time.Since(began).Round(time.Millisecond), err))
+			c.why = append(c.why, fmt.Sprintf("%s: %s %s after %s: %v", during, method, path,
+				time.Since(began).Round(time.Millisecond), err))
 		}
 		c.mu.Unlock()
 		if err == nil || tries == 10 {
@@ -138,7 +141,8 @@ func (c *client) work(ctx context.Context, by http.RoundTripper, name string) er
 		var made struct{ Name, State string }
 		for _, step := range []func() error{
 			func() error {
-				return c.do(ctx, by, http.MethodPost, "/v1/tenants/default/certificates:issue", map[string]string{"authority": "root", "csr": csr}, &made)
+				return c.do(ctx, by, http.MethodPost, "/v1/tenants/default/certificates:issue",
+					map[string]string{"authority": "root", "csr": csr}, &made)
 			},
 			func() error {
 				return c.do(ctx, by, http.MethodGet, "/v1/"+made.Name+"?consistency=linearizable", nil, &made)
@@ -164,8 +168,8 @@ func (c *client) work(ctx context.Context, by http.RoundTripper, name string) er
 	return nil
 }
 
-// TestAnUpgradeBehindABalancerIsNotNoticed replaces the controllers one at a time, as `csm upgrade plan` says, then back and there again, and
-// finalizes the upgrade, while clients and agents go through HAProxy.
+// TestAnUpgradeBehindABalancerIsNotNoticed replaces the controllers one at a time, as `csm upgrade plan` says, then
+// back and there again, and finalizes the upgrade, while clients and agents go through HAProxy.
 func TestAnUpgradeBehindABalancerIsNotNoticed(t *testing.T) {
 	t.Parallel()
 	if os.Getenv("CSM_TEST_FULL") == "" {
@@ -177,15 +181,17 @@ func TestAnUpgradeBehindABalancerIsNotNoticed(t *testing.T) {
 	}
 	t.Cleanup(hosts.Release)
 	dir := t.TempDir()
-	p, err := controllers.Start(t.Context(), controllers.Options{Dir: dir, Bin: old(t, released.First), Host: hosts.Host, Regions: []string{"eu-west", "us-east", "ap-south"}, Root: "lab",
-		Extra: "backup: {to: \"file://" + t.TempDir() + "\"}\n"})
+	p, err := controllers.Start(t.Context(),
+		controllers.Options{Dir: dir, Bin: old(t, released.First), Host: hosts.Host,
+			Regions: []string{"eu-west", "us-east", "ap-south"}, Root: "lab",
+			Extra: "backup: {to: \"file://" + t.TempDir() + "\"}\n"})
 	if p != nil {
 		t.Cleanup(p.Stop)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &mixed{estate: &estate{System: &released.System{Plane: p, CSM: today(t)}, t: t}, of: map[string]string{}}
+	m := &mixed{deployment: &deployment{System: &released.System{Plane: p, CSM: today(t)}, t: t}, of: map[string]string{}}
 	m.csm("context", "set", "test", "--server", m.Servers(), "--ca-pin", p.API.Pin, "--cert", p.AdminFile, "--key", p.AdminFile)
 	const balancer = 4
 	balance(t, hosts, balancer)
@@ -193,7 +199,9 @@ func TestAnUpgradeBehindABalancerIsNotNoticed(t *testing.T) {
 	one := p.API.Client.Transport.(*http.Transport)
 	two := one.Clone()
 	two.ForceAttemptHTTP2 = true
-	m.must(controllers.Eventually(t.Context(), 15*time.Second, func() error { return c.attempt(t.Context(), two, http.MethodGet, "/v1/system", "x", nil, nil) }))
+	m.must(controllers.Eventually(t.Context(), 15*time.Second, func() error {
+		return c.attempt(t.Context(), two, http.MethodGet, "/v1/system", "x", nil, nil)
+	}))
 	agents := m.joinedAt(hosts, hosts.Host(balancer).String()+":9641")
 
 	ctx, stop := context.WithCancel(t.Context())
@@ -240,7 +248,8 @@ func TestAnUpgradeBehindABalancerIsNotNoticed(t *testing.T) {
 // joinedAt lets an agent of the release and one of today join at an address. The function that it gives lets both renew.
 func (m *mixed) joinedAt(hosts *process.Range, address string) (renew func()) {
 	m.t.Helper()
-	m.must(m.API.Do(m.t.Context(), http.MethodPost, "/v1/tenants/default/clusters", map[string]any{"id": "real", "authority": "root", "cassandraName": "ring"}, nil))
+	m.must(m.API.Do(m.t.Context(), http.MethodPost, "/v1/tenants/default/clusters",
+		map[string]any{"id": "real", "authority": "root", "cassandraName": "ring"}, nil))
 	fleet, names := m.Fleet("real"), []string{"n1", "n2"}
 	fleet.Controllers = []string{address}
 	for i, bin := range []string{old(m.t, released.First), today(m.t)} {
@@ -249,7 +258,8 @@ func (m *mixed) joinedAt(hosts *process.Range, address string) (renew func()) {
 		a := controllers.NewAgent(filepath.Join(dir, "agent"), bin, n)
 		m.must(a.Write(fleet, "manage"))
 		var token struct{ Token string }
-		m.must(m.API.Do(m.t.Context(), http.MethodPost, "/v1/tenants/default/clusters/real/joinTokens", map[string]any{"node": names[i], "ips": []string{n.Address.String(), "127.0.0.1"}}, &token))
+		m.must(m.API.Do(m.t.Context(), http.MethodPost, "/v1/tenants/default/clusters/real/joinTokens",
+			map[string]any{"node": names[i], "ips": []string{n.Address.String(), "127.0.0.1"}}, &token))
 		m.must(os.WriteFile(a.Token, []byte(token.Token+"\n"), 0o600))
 		m.must(a.Start())
 		m.t.Cleanup(a.Process.Kill)

@@ -55,7 +55,8 @@ func (s *System) SignCeremonyCRL(ctx context.Context, number int, now time.Time)
 	if err := os.WriteFile(request, text, 0o600); err != nil {
 		return err
 	}
-	return s.ceremonySession(ctx, "sign", "--share", s.ceremonyFile("alice.share"), "--share", s.ceremonyFile("bob.share"), "--crl", request)
+	return s.ceremonySession(ctx, "sign", "--share", s.ceremonyFile("alice.share"), "--share", s.ceremonyFile("bob.share"),
+		"--crl", request)
 }
 
 // ceremonySession runs one session with the hash of the plan, and verifies the folder.

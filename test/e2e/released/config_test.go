@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
 )
 
-// TestConfigurationsOfTheReleaseAreGood lets both programs check each file: the release shows that the file was good, today that it still is.
-// The files with every key hold all that the release knew, since an unknown key is an error.
+// TestConfigurationsOfTheReleaseAreGood lets both programs check each file: the release shows that the file was good,
+// today that it still is. The files with every key hold all that the release knew, since an unknown key is an error.
 func TestConfigurationsOfTheReleaseAreGood(t *testing.T) {
 	t.Parallel()
 	withReleasedPrograms(t, checkConfigurations)
@@ -29,7 +29,8 @@ func checkConfigurations(t *testing.T, release released.Release) {
 			program = "csm-agent"
 		}
 		for who, bin := range map[string]string{"the release": old(t, release), "today": today(t)} {
-			if out, err := exec.CommandContext(t.Context(), filepath.Join(bin, program), "config", "check", f).CombinedOutput(); err != nil {
+			if out, err := exec.CommandContext(t.Context(), filepath.Join(bin, program), "config", "check",
+				f).CombinedOutput(); err != nil {
 				t.Errorf("%s refuses %s: %v\n%s", who, f, err, out)
 			}
 		}

@@ -62,7 +62,8 @@ func (m *mixed) plan() (p planned) {
 // follow upgrades the controllers as the plan says: the one that leads comes last.
 func (m *mixed) follow(bin string) {
 	m.t.Helper()
-	if out, code := m.said("upgrade", "plan"); code != 10 || !regexp.MustCompile(`mend first: there is no verified backup`).MatchString(out) {
+	if out, code := m.said("upgrade", "plan"); code != 10 ||
+		!regexp.MustCompile(`mend first: there is no verified backup`).MatchString(out) {
 		m.t.Errorf("without a backup: exit code %d\n%s", code, out)
 	}
 	m.csm("backup", "create", "--wait")
@@ -80,7 +81,8 @@ func (m *mixed) follow(bin string) {
 			if (c == leads) != (i == len(m.Controllers)-1) {
 				m.t.Errorf("controller %d in the plan is %s, and %s leads", i+1, c.Name, leads.Name)
 			}
-			if out, code := m.said("system", "finalize-upgrade", "--reason", "too early", "--dry-run"); i > 0 && (code != 3 || !regexp.MustCompile(name+`.* run an older release`).MatchString(out)) {
+			if out, code := m.said("system", "finalize-upgrade", "--reason", "too early", "--dry-run"); i > 0 &&
+				(code != 3 || !regexp.MustCompile(name+`.* run an older release`).MatchString(out)) {
 				m.t.Errorf("finalizing while %s is old: exit code %d\n%s", name, code, out)
 			}
 			m.replace(c, bin)
@@ -92,7 +94,7 @@ func (m *mixed) follow(bin string) {
 	}
 }
 
-// finalize gives the word: the dry run shows what opens, and the hash that the command wants.
+// finalize returns the word: the dry run shows what opens, and the hash that the command wants.
 func (m *mixed) finalize() {
 	m.t.Helper()
 	if p := m.plan(); p.State != "waiting" || len(p.Opens) == 0 || len(p.Copies) != 1 || p.Copies[0].Table != "certificates" {
@@ -104,7 +106,8 @@ func (m *mixed) finalize() {
 		m.t.Fatalf("exit code %d\n%s", code, out)
 	}
 	for range 2 { // once more changes nothing
-		if out, code = m.said("system", "finalize-upgrade", "--reason", "it stays", "--plan", hash[1], "--wait", "--timeout", "2m"); code != 0 {
+		if out, code = m.said("system", "finalize-upgrade", "--reason", "it stays", "--plan", hash[1], "--wait", "--timeout",
+			"2m"); code != 0 {
 			m.t.Fatalf("exit code %d\n%s", code, out)
 		}
 	}

@@ -29,7 +29,7 @@ var All = []Release{First, Second}
 // Name is the short form of the commit.
 func (r Release) Name() string { return string(r[:7]) }
 
-// Programs gives the folder with the programs of the release. The first call builds them out of the history of the repository at
+// Programs returns the folder with the programs of the release. The first call builds them out of the history of the repository at
 // root; they stay in its build folder, named by the commit.
 func (r Release) Programs(ctx context.Context, root string) (string, error) {
 	bin, err := filepath.Abs(filepath.Join(root, "build", "released", r.Name()))

@@ -19,7 +19,7 @@ import (
 
 // mixed is a quorum whose controllers are of two builds.
 type mixed struct {
-	*estate
+	*deployment
 	// of says which build each controller runs.
 	of map[string]string
 	// stage counts the calls of changes.
@@ -35,7 +35,7 @@ func TestControllersAreReplacedOneByOne(t *testing.T) {
 
 func replaceControllers(t *testing.T, release released.Release) {
 	before, after := old(t, release), today(t)
-	m := &mixed{estate: unpack(t, release, before), of: map[string]string{}}
+	m := &mixed{deployment: unpack(t, release, before), of: map[string]string{}}
 	m.start()
 	m.issuers()
 	for _, c := range m.Controllers {
@@ -86,7 +86,7 @@ func (m *mixed) works() {
 	m.consistent()
 }
 
-// waits says whether a controller of today knows changes of the schema that are not in force.
+// waits reports whether a controller of today knows changes of the schema that are not in force.
 func (m *mixed) waits(c *controllers.Controller) bool {
 	m.t.Helper()
 	var u struct{ Opens []string }
@@ -97,7 +97,8 @@ func (m *mixed) waits(c *controllers.Controller) bool {
 // changed finalizes the upgrade and waits until the schema is the new one.
 func (m *mixed) changed(c *controllers.Controller) {
 	m.t.Helper()
-	m.must(m.API.On(m.t.Context(), c.Address(9640), http.MethodPost, "/v1/system:finalizeUpgrade", map[string]string{"reason": "test"}, nil))
+	m.must(m.API.On(m.t.Context(), c.Address(9640), http.MethodPost, "/v1/system:finalizeUpgrade",
+		map[string]string{"reason": "test"}, nil))
 	m.must(controllers.Eventually(m.t.Context(), patience, func() error {
 		if m.waits(c) {
 			return errors.New("the schema is still that of the release")
@@ -106,8 +107,8 @@ func (m *mixed) changed(c *controllers.Controller) {
 	}))
 }
 
-// goesBack puts the program of the release on the folder of one controller. It goes on if nothing new is in force, and is refused with what to
-// do if something is.
+// goesBack puts the program of the release on the folder of one controller. It goes on if nothing new is in force, and
+// is refused with what to do if something is.
 func (m *mixed) goesBack(c *controllers.Controller, before, after string, may bool) {
 	m.t.Helper()
 	m.stop(c)

@@ -30,7 +30,8 @@ var (
 )
 
 // Pace of the simulated Cassandras: they cost these tests nothing.
-var Pace = fleetsim.Pace{Reload: 50 * time.Millisecond, Ask: 20 * time.Millisecond, Handshake: 5 * time.Millisecond, Boot: 100 * time.Millisecond}
+var Pace = fleetsim.Pace{Reload: 50 * time.Millisecond, Ask: 20 * time.Millisecond, Handshake: 5 * time.Millisecond,
+	Boot: 100 * time.Millisecond}
 
 // System is the control plane of the fixture and its command line.
 type System struct {
@@ -41,8 +42,8 @@ type System struct {
 	hosts *process.Range
 }
 
-// New writes the configuration of the fixture's controllers into dir; bin holds their programs. It waits until nobody else on this machine
-// uses the fixture's addresses.
+// New writes the configuration of the fixture's controllers into dir. bin holds their programs. It waits until the
+// fixture's addresses are free.
 func New(ctx context.Context, dir, bin string, now func() time.Time) (*System, error) {
 	hosts, err := claim(ctx)
 	if err != nil {
@@ -52,7 +53,8 @@ func New(ctx context.Context, dir, bin string, now func() time.Time) (*System, e
 	if err := os.MkdirAll(backups, 0o700); err != nil {
 		return nil, err
 	}
-	p, err := controllers.New(controllers.Options{Dir: dir, Bin: bin, Host: hosts.Host, Regions: []string{"eu-west", "us-east", "ap-south"}, Root: "lab",
+	p, err := controllers.New(controllers.Options{Dir: dir, Bin: bin, Host: hosts.Host,
+		Regions: []string{"eu-west", "us-east", "ap-south"}, Root: "lab",
 		Extra: "backup: {to: \"file://" + backups + "\", keep: 3}\n", Now: now})
 	return &System{Plane: p, CSM: bin, hosts: hosts}, err
 }
@@ -110,7 +112,8 @@ func (s *System) Servers() string {
 // Enrol makes clusters for rings, and folders with a join token for each node.
 func (s *System) Enrol(ctx context.Context, rings ...fleetsim.Ring) error {
 	for _, r := range rings {
-		if _, err := s.Run(ctx, "cluster", "create", r.Cluster, "--ca", "root", "--cassandra-name", r.Cluster, "--region", "eu-west"); err != nil {
+		if _, err := s.Run(ctx, "cluster", "create", r.Cluster, "--ca", "root", "--cassandra-name", r.Cluster, "--region",
+			"eu-west"); err != nil {
 			return err
 		}
 	}

@@ -24,7 +24,7 @@ func TestTodayGoesOnWithWhatTheReleaseStored(t *testing.T) {
 // TestTheFixtureOpensInYears is the same in a thousand days, when the issuing CAs of the fixture have ended too.
 func TestTheFixtureOpensInYears(t *testing.T) {
 	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("programs with another clock are compiled anew, with all that they import: `make test-full` does it")
+		t.Skip("programs with another clock are compiled again, with all that they import: `make test-full` does it")
 	}
 	const late = 1000 * 24 * time.Hour
 	bin := t.TempDir()
@@ -45,7 +45,7 @@ func TestTheFixtureOpensInYears(t *testing.T) {
 }
 
 // goesOn opens everything in the fixture and changes something in each part.
-func (e *estate) goesOn() {
+func (e *deployment) goesOn() {
 	e.t.Helper()
 	e.start()
 	e.consistent()
@@ -54,7 +54,8 @@ func (e *estate) goesOn() {
 	for i, c := range e.Controllers {
 		e.signs(c, []string{"root", "next", "next"}[i])
 	}
-	e.csm("certificate", "revoke", strings.TrimSpace(e.csm("certificate", "search", "shop.example", "-o", "name")), "--reason", "the CA of the release signs one more list")
+	e.csm("certificate", "revoke", strings.TrimSpace(e.csm("certificate", "search", "shop.example", "-o", "name")),
+		"--reason", "the CA of the release signs one more list")
 	e.copied()
 	if e.release != released.First {
 		e.appliesRules()
@@ -66,7 +67,7 @@ func (e *estate) goesOn() {
 }
 
 // remembers wants everything that the release told of its history.
-func (e *estate) remembers() {
+func (e *deployment) remembers() {
 	e.t.Helper()
 	before, err := e.Written()
 	e.must(err)
@@ -78,7 +79,7 @@ func (e *estate) remembers() {
 }
 
 // copied reads the backup of the release to its end.
-func (e *estate) copied() {
+func (e *deployment) copied() {
 	e.t.Helper()
 	var list struct{ Items []struct{ Name string } }
 	e.must(e.API.Do(e.t.Context(), http.MethodGet, "/v1/system/backups", nil, &list))
@@ -89,7 +90,7 @@ func (e *estate) copied() {
 }
 
 // appliesRules issues by the template of the release, and is refused by its policy.
-func (e *estate) appliesRules() {
+func (e *deployment) appliesRules() {
 	e.t.Helper()
 	issue := func(name string) (string, error) {
 		csr, err := e.RequestFile(name)
@@ -107,7 +108,7 @@ func (e *estate) appliesRules() {
 }
 
 // continuesCeremony verifies the ceremony folder of the release and signs with its shares.
-func (e *estate) continuesCeremony() {
+func (e *deployment) continuesCeremony() {
 	e.t.Helper()
 	e.must(e.SignCeremonyCRL(e.t.Context(), 2, e.now()))
 }

@@ -25,8 +25,8 @@ type write struct {
 	body map[string]any
 }
 
-// writes are changes of all kinds; n sets their names apart from earlier ones. Every controller decides each of them by its own program: what the
-// programs decide differently shows in the checksums.
+// writes are changes of all kinds; n sets their names apart from earlier ones. Every controller decides each of them by
+// its own program: what the programs decide differently shows in the checksums.
 func (m *mixed) writes(n int) []write {
 	const tenant, fresh = "/v1/tenants/default", "/v1/tenants/default/clusters/fresh"
 	ca, cluster := fmt.Sprint("ca", n), fmt.Sprint("cluster", n)
@@ -44,7 +44,8 @@ func (m *mixed) writes(n int) []write {
 		{fresh + "/nodes/n00033:suspend", why},
 		{tenant + ":freeze", why}, {tenant + ":unfreeze", why},
 		{"/v1/system:freeze", why}, {"/v1/system:unfreeze", why},
-		{"/v1/system:grace", map[string]any{"reason": "test", "until": m.now().Add(time.Hour).UTC().Format(time.RFC3339)}}, {"/v1/system:endGrace", why},
+		{"/v1/system:grace", map[string]any{"reason": "test", "until": m.now().Add(time.Hour).UTC().Format(time.RFC3339)}},
+		{"/v1/system:endGrace", why},
 		{"/v1/system/controllerJoinTokens", map[string]any{"ttl": "1h"}},
 		{here + ":release", why},
 		// Not at once: a controller of the release that misses the suspension keeps a stream that the state counts as ended.
@@ -59,7 +60,9 @@ func (m *mixed) changes() {
 	for i, w := range m.writes(m.stage) {
 		c := m.Controllers[i%len(m.Controllers)]
 		// A controller may be milliseconds behind the one that made what this write is about.
-		if err := controllers.Eventually(m.t.Context(), 10*time.Second, func() error { return m.API.On(m.t.Context(), c.Address(9640), http.MethodPost, w.path, w.body, nil) }); err != nil {
+		if err := controllers.Eventually(m.t.Context(), 10*time.Second, func() error {
+			return m.API.On(m.t.Context(), c.Address(9640), http.MethodPost, w.path, w.body, nil)
+		}); err != nil {
 			m.t.Errorf("%s at %s, in stage %d: %v", w.path, c.Name, m.stage, err)
 		}
 	}
@@ -88,7 +91,8 @@ func (m *mixed) stranger() string {
 	m.t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
 	m.must(err)
-	c := &x509.Certificate{SerialNumber: big.NewInt(m.now().UnixNano()), Subject: pkix.Name{CommonName: "others"}, NotBefore: m.now().Add(-time.Hour), NotAfter: m.now().Add(1000 * time.Hour),
+	c := &x509.Certificate{SerialNumber: big.NewInt(m.now().UnixNano()), Subject: pkix.Name{CommonName: "others"},
+		NotBefore: m.now().Add(-time.Hour), NotAfter: m.now().Add(1000 * time.Hour),
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}
 	der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
 	m.must(err)

@@ -20,7 +20,7 @@ import (
 )
 
 // rotatedWithout takes one host of three away, agent and all, and changes the root of the ring to the CA next without it, to the end.
-func rotatedWithout(t *testing.T) (*estate, *ring.Node) {
+func rotatedWithout(t *testing.T) (*deployment, *ring.Node) {
 	t.Helper()
 	if os.Getenv("CSM_TEST_FULL") == "" {
 		t.Skip("takes minutes; runs with make test-full")
@@ -37,9 +37,10 @@ func rotatedWithout(t *testing.T) (*estate, *ring.Node) {
 	e.csm("rotation", "set-aside", "prod/"+away.Name, "--reason", "its board is broken", "--yes")
 	e.follow(load, phases.Reissued)
 	r := load.Since(mark)
-	t.Logf("reissued without %s in %s, under %d queries and %d new connections: %d failed, p99 %s\n%s", away.Name, time.Since(began).Round(time.Second), r.Queries, r.Connections, r.Failed, r.P99, e.csm("rotation", "explain"))
+	t.Logf("reissued without %s in %s, under %d queries and %d new connections: %d failed, p99 %s\n%s", away.Name,
+		time.Since(began).Round(time.Second), r.Queries, r.Connections, r.Failed, r.P99, e.csm("rotation", "explain"))
 	for what := range r.Errors {
-		if !strings.Contains(what, away.Address.String()) { // a driver dials who is down again and again
+		if !strings.Contains(what, away.Address.String()) { // a driver keeps dialling a node that is down
 			t.Errorf("beside the host that is away: %s", what)
 		}
 	}
@@ -53,7 +54,7 @@ func rotatedWithout(t *testing.T) (*estate, *ring.Node) {
 			retire = append(retire, "--except", x.Node)
 		}
 	}
-	e.must(controllers.Eventually(t.Context(), patience, func() error { // connections of before are ended one node after the other
+	e.must(controllers.Eventually(t.Context(), patience, func() error { // old connections are closed node by node
 		time.Sleep(time.Second)
 		out, said, err := e.run(append(retire, "--dry-run")...)
 		if hash := shownPlan.FindStringSubmatch(out + said); hash != nil {
@@ -66,7 +67,8 @@ func rotatedWithout(t *testing.T) (*estate, *ring.Node) {
 	}))
 	e.must(controllers.Eventually(t.Context(), patience, func() error {
 		time.Sleep(time.Second)
-		if out := e.csm("rotation", "list", "-o", "json"); !slices.ContainsFunc(listed(t, out), func(r rotation.Rotation) bool { return r.Phase == phases.Done }) {
+		if out := e.csm("rotation", "list", "-o", "json"); !slices.ContainsFunc(listed(t, out),
+			func(r rotation.Rotation) bool { return r.Phase == phases.Done }) {
 			return errors.New(out)
 		}
 		return nil
@@ -74,7 +76,7 @@ func rotatedWithout(t *testing.T) (*estate, *ring.Node) {
 	return e, away
 }
 
-func (e *estate) rotateTo(ca string) {
+func (e *deployment) rotateTo(ca string) {
 	e.t.Helper()
 	var plan rotation.RotationPlan
 	e.must(json.Unmarshal([]byte(e.csm("rotation", "plan", "--to", ca, "-o", "json")), &plan))
@@ -90,7 +92,7 @@ func TestARotationGoesOnWithoutAHostThatIsSetAside(t *testing.T) {
 	old, next := e.root("root"), e.root("next")
 	renewed := func(n *ring.Node) error {
 		if trusted := install.Trusted(e.store(n)); slices.ContainsFunc(trusted, old.Equal) || !slices.ContainsFunc(trusted, next.Equal) {
-			return fmt.Errorf("%s trusts %d CAs, that of before: %v", n.Name, len(trusted), slices.ContainsFunc(trusted, old.Equal))
+			return fmt.Errorf("%s trusts %d CAs, that from before: %v", n.Name, len(trusted), slices.ContainsFunc(trusted, old.Equal))
 		}
 		return nil
 	}

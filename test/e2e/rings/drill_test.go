@@ -26,12 +26,13 @@ func TestADrillOnARingOfOnesOwn(t *testing.T) {
 		t.Fatalf("a drill went without a word: %v %s%s", err, out, said)
 	}
 
-	other := e.loadOf("mine_0", e.root("root")) // somebody's
+	other := e.loadOf("mine_0", e.root("root")) // another user's keyspace
 	out, said, err = e.run(append(drill, "--keyspace", "mine", "--dry-run")...)
 	e.must(err)
 	hash := shownPlan.FindStringSubmatch(out + said)
 	out, said, err = e.run(append(drill, "--keyspace", "mine", "--plan", hash[1])...)
-	if err == nil || !strings.Contains(said, "no keyspace that it has not made") || strings.Contains(e.csm("rotation", "list"), "distribute") {
+	if err == nil || !strings.Contains(said, "no keyspace that it has not made") ||
+		strings.Contains(e.csm("rotation", "list"), "distribute") {
 		t.Fatalf("a drill takes the keyspace of another: %v %s%s", err, out, said)
 	}
 	if r := other.Since(other.Begin()); r.Failed > 0 || r.Queries == 0 {
@@ -46,8 +47,9 @@ func TestADrillOnARingOfOnesOwn(t *testing.T) {
 	if len(p.Clients) != 1 || !strings.Contains(p.Clients[0].Detail, "load.rollouts.example") {
 		t.Fatalf("clients %v", p.Clients)
 	}
-	if _, said, err := e.run(append(drill, "--except", "nobody", "--dry-run")...); err == nil || !strings.Contains(said, `no client "nobody"`) {
-		t.Fatalf("nobody is named: %v %s", err, said)
+	if _, said, err := e.run(append(drill, "--except", "nobody", "--dry-run")...); err == nil ||
+		!strings.Contains(said, `no client "nobody"`) {
+		t.Fatalf("no client is named: %v %s", err, said)
 	}
 	report := filepath.Join(e.dir, "drill.json")
 	e.planned(append(drill, "--out", report, "--except", p.Clients[0].Name)...)
@@ -60,10 +62,12 @@ func TestADrillOnARingOfOnesOwn(t *testing.T) {
 		Rest, During []struct{ Queries, Connections, Failed, Wrong uint64 }
 	}
 	e.must(json.Unmarshal(b, &r))
-	if r.Phase != "done" || len(r.Rest) != 1 || len(r.During) != 1 || r.Rest[0].Queries < 100 || r.During[0].Failed > 0 || float64(r.During[0].Queries) < 20*r.Seconds {
+	if r.Phase != "done" || len(r.Rest) != 1 || len(r.During) != 1 || r.Rest[0].Queries < 100 || r.During[0].Failed > 0 ||
+		float64(r.During[0].Queries) < 20*r.Seconds {
 		t.Errorf("%+v", r)
 	}
-	if left := e.csm("certificate", "search", "csm-drill.prod", "-o", "json"); strings.Contains(left, `"active"`) || !strings.Contains(left, `"revoked"`) {
+	if left := e.csm("certificate", "search", "csm-drill.prod", "-o", "json"); strings.Contains(left, `"active"`) ||
+		!strings.Contains(left, `"revoked"`) {
 		t.Errorf("the drill's certificates: %s", left)
 	}
 	for _, n := range e.r.Nodes {

@@ -19,8 +19,8 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
 )
 
-// TestARingMovesToACAInHSMsUnderLoad: each region has an HSM. The ring leaves a CA whose keys are in the state for one whose keys are in them, then
-// renews its certificates while the HSM of its own region is away.
+// TestARingMovesToACAInHSMsUnderLoad: each region has an HSM. The ring leaves a CA whose keys are in the state for one
+// whose keys are in them, then renews its certificates while the HSM of its own region is away.
 func TestARingMovesToACAInHSMsUnderLoad(t *testing.T) {
 	if os.Getenv("CSM_TEST_FULL") == "" {
 		t.Skip("takes minutes; runs with make test-full")
@@ -64,7 +64,7 @@ func TestARingMovesToACAInHSMsUnderLoad(t *testing.T) {
 }
 
 // startable waits until the agents have told of the whole ring and a rotation could start. It gives the hash of its plan.
-func (e *estate) startable(to string) string {
+func (e *deployment) startable(to string) string {
 	e.t.Helper()
 	var p rotation.RotationPlan
 	e.must(controllers.Eventually(e.t.Context(), patience, func() error {
@@ -81,7 +81,7 @@ func (e *estate) startable(to string) string {
 }
 
 // retirable waits until nothing needs the old CA any more.
-func (e *estate) retirable() {
+func (e *deployment) retirable() {
 	e.t.Helper()
 	e.must(controllers.Eventually(e.t.Context(), 2*patience, func() error {
 		var p rotation.RetirePlan

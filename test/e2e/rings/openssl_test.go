@@ -18,7 +18,7 @@ import (
 
 // corporate is a CA as many a ring has one: a folder, a configuration file, and the command `openssl ca`.
 type corporate struct {
-	e    *estate
+	e    *deployment
 	dir  string
 	root *x509.Certificate
 	made int
@@ -50,7 +50,7 @@ keyUsage = critical, keyCertSign, cRLSign
 subjectKeyIdentifier = hash
 `
 
-func (e *estate) corporate() *corporate {
+func (e *deployment) corporate() *corporate {
 	e.t.Helper()
 	c := &corporate{e: e, dir: filepath.Join(e.dir, "corporate")}
 	e.must(os.MkdirAll(filepath.Join(c.dir, "issued"), 0o700))
@@ -58,7 +58,8 @@ func (e *estate) corporate() *corporate {
 		e.must(os.WriteFile(filepath.Join(c.dir, name), []byte(text), 0o600))
 	}
 	c.openssl("ecparam", "-name", "secp384r1", "-genkey", "-noout", "-out", c.file("root.key"))
-	c.openssl("req", "-x509", "-new", "-config", c.file("ca.conf"), "-extensions", "root", "-key", c.file("root.key"), "-sha384", "-days", "3650", "-out", c.file("root.pem"))
+	c.openssl("req", "-x509", "-new", "-config", c.file("ca.conf"), "-extensions", "root", "-key", c.file("root.key"),
+		"-sha384", "-days", "3650", "-out", c.file("root.pem"))
 	c.root = c.read("root.pem")[0]
 	return c
 }
@@ -86,11 +87,13 @@ func (c *corporate) leaf(name, address string) cassandratest.Leaf {
 	c.e.t.Helper()
 	c.made++
 	base := fmt.Sprintf("%s-%d", name, c.made)
-	ext := "basicConstraints = CA:FALSE\nkeyUsage = critical, digitalSignature\nextendedKeyUsage = serverAuth, clientAuth\nsubjectAltName = IP:" + address + ", IP:127.0.0.1\n"
+	ext := "basicConstraints = CA:FALSE\nkeyUsage = critical, digitalSignature\nextendedKeyUsage = serverAuth, clientAuth\nsubjectAltName = IP:" +
+		address + ", IP:127.0.0.1\n"
 	c.e.must(os.WriteFile(c.file(base+".ext"), []byte(ext), 0o600))
 	c.openssl("ecparam", "-name", "secp384r1", "-genkey", "-noout", "-out", c.file(base+".key"))
 	c.openssl("req", "-new", "-config", c.file("ca.conf"), "-key", c.file(base+".key"), "-subj", "/CN="+name, "-out", c.file(base+".csr"))
-	c.openssl("ca", "-batch", "-notext", "-config", c.file("ca.conf"), "-extfile", c.file(base+".ext"), "-in", c.file(base+".csr"), "-out", c.file(base+".pem"))
+	c.openssl("ca", "-batch", "-notext", "-config", c.file("ca.conf"), "-extfile", c.file(base+".ext"), "-in",
+		c.file(base+".csr"), "-out", c.file(base+".pem"))
 	return cassandratest.Leaf{Key: c.key(base + ".key"), Chain: c.read(base + ".pem")}
 }
 

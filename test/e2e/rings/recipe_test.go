@@ -27,7 +27,7 @@ import (
 // the rest to the defaults of keytool and openssl. That gives a root of X.509 v1, leaves without the names of their hosts, the
 // root in each keystore too, and PKCS#12 in files named .jks.
 type recipe struct {
-	e            *estate
+	e            *deployment
 	dir, keytool string
 	root         *x509.Certificate
 }
@@ -42,14 +42,15 @@ OU = TestCluster
 CN = rootCa
 `
 
-func (e *estate) recipe() *recipe {
+func (e *deployment) recipe() *recipe {
 	e.t.Helper()
 	tools, err := ring.Setup(e.t.Context(), false, func(string) {})
 	e.must(err)
 	r := &recipe{e: e, dir: filepath.Join(e.dir, "recipe"), keytool: filepath.Join(filepath.Dir(tools.Java), "keytool")}
 	e.must(os.MkdirAll(r.dir, 0o700))
 	e.must(os.WriteFile(filepath.Join(r.dir, "rootCa.conf"), []byte(recipeConf), 0o600))
-	r.run("openssl", "req", "-config", "rootCa.conf", "-new", "-x509", "-nodes", "-keyout", "rootCa.key", "-out", "rootCa.crt", "-days", "365")
+	r.run("openssl", "req", "-config", "rootCa.conf", "-new", "-x509", "-nodes", "-keyout", "rootCa.key", "-out",
+		"rootCa.crt", "-days", "365")
 	r.root = r.read("rootCa.crt")[0]
 	return r
 }
@@ -76,24 +77,28 @@ func (r *recipe) read(name string) []*x509.Certificate {
 func (r *recipe) equip(n *ring.Node) {
 	r.e.t.Helper()
 	key := []string{"-keystore", n.Keystore, "-storepass", n.Password, "-alias", n.Name}
-	r.run(r.keytool, append([]string{"-genkeypair", "-keyalg", "RSA", "-validity", "365", "-dname", "CN=" + n.Name + ", OU=TestCluster, O=YourCompany, C=US"}, key...)...)
+	r.run(r.keytool, append([]string{"-genkeypair", "-keyalg", "RSA", "-validity", "365", "-dname",
+		"CN=" + n.Name + ", OU=TestCluster, O=YourCompany, C=US"}, key...)...)
 	r.run(r.keytool, append([]string{"-certreq", "-file", n.Name + ".csr"}, key...)...)
 	r.sign(n.Name)
 	for _, store := range []string{n.Keystore, n.Truststore} {
-		r.run(r.keytool, "-importcert", "-noprompt", "-keystore", store, "-storepass", n.Password, "-alias", "rootCa", "-file", "rootCa.crt")
+		r.run(r.keytool, "-importcert", "-noprompt", "-keystore", store, "-storepass", n.Password, "-alias", "rootCa",
+			"-file", "rootCa.crt")
 	}
 	r.run(r.keytool, append([]string{"-importcert", "-noprompt", "-file", n.Name + ".crt"}, key...)...)
 }
 
 func (r *recipe) sign(name string) {
 	r.e.t.Helper()
-	r.run("openssl", "x509", "-req", "-CA", "rootCa.crt", "-CAkey", "rootCa.key", "-in", name+".csr", "-out", name+".crt", "-days", "365", "-CAcreateserial")
+	r.run("openssl", "x509", "-req", "-CA", "rootCa.crt", "-CAkey", "rootCa.key", "-in", name+".csr", "-out", name+".crt",
+		"-days", "365", "-CAcreateserial")
 }
 
 // client is what an application has. It checks the chain of a node and no host name, because these certificates have none.
 func (r *recipe) client(roots ...*x509.Certificate) *tls.Config {
 	r.e.t.Helper()
-	r.run("openssl", "req", "-new", "-newkey", "rsa:2048", "-nodes", "-subj", "/O=YourCompany/CN=client", "-keyout", "client.key", "-out", "client.csr")
+	r.run("openssl", "req", "-new", "-newkey", "rsa:2048", "-nodes", "-subj", "/O=YourCompany/CN=client", "-keyout",
+		"client.key", "-out", "client.csr")
 	r.sign("client")
 	own, err := tls.LoadX509KeyPair(filepath.Join(r.dir, "client.crt"), filepath.Join(r.dir, "client.key"))
 	r.e.must(err)
@@ -108,7 +113,7 @@ func (r *recipe) client(roots ...*x509.Certificate) *tls.Config {
 }
 
 // withoutNames configures a node as the recipe's certificates need it: they do not name their hosts.
-func (e *estate) withoutNames(n *ring.Node) {
+func (e *deployment) withoutNames(n *ring.Node) {
 	e.t.Helper()
 	conf, err := os.ReadFile(n.Config)
 	e.must(err)
@@ -152,7 +157,7 @@ func adoptAndRenew(t *testing.T, size int) {
 }
 
 // observed lets agents look that may change nothing.
-func (e *estate) observed() {
+func (e *deployment) observed() {
 	e.t.Helper()
 	before := map[string][]byte{}
 	for _, n := range e.r.Nodes {
@@ -170,7 +175,7 @@ func (e *estate) observed() {
 }
 
 // adopted spreads trust first and then takes the leaves over.
-func (e *estate) adopted(load *workload.Load) {
+func (e *deployment) adopted(load *workload.Load) {
 	e.t.Helper()
 	e.planned("cluster", "onboard", "prod", "--reason", "trust first")
 	for _, n := range e.r.Nodes {
@@ -195,7 +200,7 @@ func (e *estate) adopted(load *workload.Load) {
 	}
 }
 
-func (e *estate) renewed() {
+func (e *deployment) renewed() {
 	e.t.Helper()
 	hash := planHash.FindStringSubmatch(e.csm("rollout", "plan", "--bake", "0s"))
 	if hash == nil {
@@ -205,12 +210,13 @@ func (e *estate) renewed() {
 }
 
 // costsNothing does something and fails if a query did meanwhile.
-func (e *estate) costsNothing(load *workload.Load, what string, do func()) {
+func (e *deployment) costsNothing(load *workload.Load, what string, do func()) {
 	e.t.Helper()
 	mark, began := load.Mark(), time.Now()
 	do()
 	r := load.Since(mark)
-	e.t.Logf("%s in %s under %d queries and %d new connections: %d failed, p99 %s", what, time.Since(began).Round(time.Second), r.Queries, r.Connections, r.Failed, r.P99)
+	e.t.Logf("%s in %s under %d queries and %d new connections: %d failed, p99 %s", what, time.Since(began).Round(time.Second),
+		r.Queries, r.Connections, r.Failed, r.P99)
 	if r.Failed > 0 || r.Wrong > 0 || r.Queries < 200 {
 		e.t.Errorf("%s: %d queries, %d failed, %d wrong: %v", what, r.Queries, r.Failed, r.Wrong, r.Errors)
 	}

@@ -38,12 +38,12 @@ const (
 	prod = "/v1/tenants/default/clusters/prod"
 	// patience bounds a wait that fails.
 	patience = 5 * time.Minute
-	// quick lets a ring settle within seconds: nobody else is on this machine.
+	// quick lets a ring settle within seconds, which is safe on a test machine.
 	quick = "-Dcassandra.ring_delay_ms=5000"
 )
 
-// estate is a ring with its controllers and agents.
-type estate struct {
+// deployment is a ring with its controllers and agents.
+type deployment struct {
 	t        *testing.T
 	p        *controllers.Plane
 	r        *ring.Ring
@@ -51,7 +51,7 @@ type estate struct {
 	agents   map[string]*controllers.Agent
 }
 
-func (e *estate) must(err error) {
+func (e *deployment) must(err error) {
 	e.t.Helper()
 	if err == nil {
 		return
@@ -64,21 +64,21 @@ func (e *estate) must(err error) {
 
 // lay runs three controllers and lays out a ring of three that has never been started. Without formats its nodes have those of
 // package ring.
-func lay(t *testing.T, formats ...string) *estate {
+func lay(t *testing.T, formats ...string) *deployment {
 	t.Helper()
 	return layUnder(t, controllers.Options{}, formats...)
 }
 
 // layUnder is lay with more options for the controllers.
-func layUnder(t *testing.T, o controllers.Options, formats ...string) *estate {
+func layUnder(t *testing.T, o controllers.Options, formats ...string) *deployment {
 	t.Helper()
 	return layRing(t, 3, o, formats...)
 }
 
 // layRing is layUnder for a ring of up to three nodes.
-func layRing(t *testing.T, size int, o controllers.Options, formats ...string) *estate {
+func layRing(t *testing.T, size int, o controllers.Options, formats ...string) *deployment {
 	t.Helper()
-	e := &estate{t: t, bin: programs.Dir(t), dir: t.TempDir(), agents: map[string]*controllers.Agent{}}
+	e := &deployment{t: t, bin: programs.Dir(t), dir: t.TempDir(), agents: map[string]*controllers.Agent{}}
 	dist, err := ring.Prepare(t.Context(), "../../../build/cassandra/"+ring.Version, false, func(s string) { t.Log(s) })
 	if err != nil {
 		t.Fatal(err)
@@ -93,7 +93,9 @@ func layRing(t *testing.T, size int, o controllers.Options, formats ...string) *
 		t.Fatal(err)
 	}
 	t.Cleanup(addresses.Release)
-	if e.r, err = ring.New(dist, ring.Options{Dir: filepath.Join(e.dir, "ring"), Cluster: "rollouts", Formats: formats, Addresses: []netip.Addr{hosts.Host(1), hosts.Host(2), hosts.Host(3)}[:size]}); err != nil {
+	if e.r, err = ring.New(dist,
+		ring.Options{Dir: filepath.Join(e.dir, "ring"), Cluster: "rollouts", Formats: formats,
+			Addresses: []netip.Addr{hosts.Host(1), hosts.Host(2), hosts.Host(3)}[:size]}); err != nil {
 		t.Fatal(err)
 	}
 	o.Dir, o.Bin, o.Host, o.Regions, o.Root = e.dir, e.bin, addresses.Host, []string{"eu-west", "us-east", "ap-south"}, "lab"
@@ -109,7 +111,8 @@ func layRing(t *testing.T, size int, o controllers.Options, formats ...string) *
 	for _, c := range e.p.Controllers {
 		servers = append(servers, "https://"+c.Address(9640))
 	}
-	e.csm("context", "set", "rollouts", "--server", strings.Join(servers, ","), "--ca-pin", e.p.API.Pin, "--cert", e.p.AdminFile, "--key", e.p.AdminFile, "--cluster", "prod")
+	e.csm("context", "set", "rollouts", "--server", strings.Join(servers, ","), "--ca-pin", e.p.API.Pin, "--cert",
+		e.p.AdminFile, "--key", e.p.AdminFile, "--cluster", "prod")
 	e.csm("cluster", "create", "prod", "--ca", "root", "--cassandra-name", e.r.Cluster, "--region", "eu-west")
 	for _, n := range e.r.Nodes {
 		n.JVM = append(n.JVM, quick)
@@ -118,20 +121,22 @@ func layRing(t *testing.T, size int, o controllers.Options, formats ...string) *
 }
 
 // begin lets the nodes of that ring get their first stores from CSM, and starts them.
-func begin(t *testing.T) *estate {
+func begin(t *testing.T) *deployment {
 	t.Helper()
 	e := lay(t)
 	e.equip()
 	return e
 }
 
-func (e *estate) equip() {
+func (e *deployment) equip() {
 	e.t.Helper()
 	for _, n := range e.r.Nodes {
 		e.enrol(n)
 	}
 	for _, n := range e.r.Nodes {
-		e.until(n.Name, "installed before the first start", func(v fleet.Node) bool { return len(v.Stores) == 1 && v.Stores[0].Installed > 0 })
+		e.until(n.Name, "installed before the first start", func(v fleet.Node) bool {
+			return len(v.Stores) == 1 && v.Stores[0].Installed > 0
+		})
 	}
 	e.must(e.r.Start(e.t.Context()))
 	for _, n := range e.r.Nodes {
@@ -148,15 +153,16 @@ var (
 	planHash = regexp.MustCompile(`--plan ([0-9a-f]{16})`)
 )
 
-func (e *estate) enrol(n *ring.Node) {
+func (e *deployment) enrol(n *ring.Node) {
 	e.t.Helper()
 	e.enrolAs("manage", n)
 }
 
 // enrolAs starts the agent of a node in a mode.
-func (e *estate) enrolAs(mode string, n *ring.Node) {
+func (e *deployment) enrolAs(mode string, n *ring.Node) {
 	e.t.Helper()
-	token := secret.FindString(e.csm("cluster", "join-command", "prod/"+n.Name, "--yes", "--ip", n.Address.String(), "--ip", "127.0.0.1", "--dns", n.Name+".rollouts.example"))
+	token := secret.FindString(e.csm("cluster", "join-command", "prod/"+n.Name, "--yes", "--ip", n.Address.String(), "--ip",
+		"127.0.0.1", "--dns", n.Name+".rollouts.example"))
 	a := controllers.NewAgent(filepath.Join(e.dir, "agents", n.Name), e.bin, n)
 	e.must(os.MkdirAll(a.Dir, 0o700))
 	e.must(os.WriteFile(a.Token, []byte(token+"\n"), 0o600))
@@ -167,7 +173,7 @@ func (e *estate) enrolAs(mode string, n *ring.Node) {
 }
 
 // csm runs the command line and gives what it printed.
-func (e *estate) csm(args ...string) string {
+func (e *deployment) csm(args ...string) string {
 	e.t.Helper()
 	out, said, err := e.run(args...)
 	if err != nil {
@@ -176,7 +182,7 @@ func (e *estate) csm(args ...string) string {
 	return out
 }
 
-func (e *estate) run(args ...string) (out, said string, err error) {
+func (e *deployment) run(args ...string) (out, said string, err error) {
 	c := exec.CommandContext(e.t.Context(), filepath.Join(e.bin, "csm"), args...)
 	c.Env = append(os.Environ(), "HOME="+e.dir)
 	var o, s bytes.Buffer
@@ -185,14 +191,14 @@ func (e *estate) run(args ...string) (out, said string, err error) {
 	return o.String(), s.String(), err
 }
 
-func (e *estate) node(name string) (v fleet.Node) {
+func (e *deployment) node(name string) (v fleet.Node) {
 	e.t.Helper()
 	e.must(e.p.API.Do(e.t.Context(), http.MethodGet, prod+"/nodes/"+name, nil, &v))
 	return v
 }
 
 // until waits until a node is as wanted.
-func (e *estate) until(name, what string, want func(fleet.Node) bool) {
+func (e *deployment) until(name, what string, want func(fleet.Node) bool) {
 	e.t.Helper()
 	e.must(controllers.Eventually(e.t.Context(), patience, func() error {
 		var v fleet.Node
@@ -206,20 +212,23 @@ func (e *estate) until(name, what string, want func(fleet.Node) bool) {
 }
 
 // load keeps the ring busy with a certificate of its CA, and trusts these roots.
-func (e *estate) load(roots ...*x509.Certificate) *workload.Load { return e.loadOf("load", roots...) }
+func (e *deployment) load(roots ...*x509.Certificate) *workload.Load {
+	return e.loadOf("load", roots...)
+}
 
 // loadOf names the keyspace.
-func (e *estate) loadOf(keyspace string, roots ...*x509.Certificate) *workload.Load {
+func (e *deployment) loadOf(keyspace string, roots ...*x509.Certificate) *workload.Load {
 	e.t.Helper()
 	conf := e.client("root", roots...)
-	l, err := workload.Start(e.t.Context(), workload.Options{Hosts: e.r.Hosts(), Keyspace: keyspace, TLS: func() *tls.Config { return conf }})
+	l, err := workload.Start(e.t.Context(),
+		workload.Options{Hosts: e.r.Hosts(), Keyspace: keyspace, TLS: func() *tls.Config { return conf }})
 	e.must(err)
 	e.t.Cleanup(l.Stop)
 	return l
 }
 
-// client gives an application a certificate of a CA of this estate, and these roots to trust.
-func (e *estate) client(ca string, roots ...*x509.Certificate) *tls.Config {
+// client gives an application a certificate from one of this deployment's CAs, and the roots to trust.
+func (e *deployment) client(ca string, roots ...*x509.Certificate) *tls.Config {
 	e.t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
 	e.must(err)
@@ -236,8 +245,8 @@ func (e *estate) client(ca string, roots ...*x509.Certificate) *tls.Config {
 	return &tls.Config{Certificates: []tls.Certificate{{PrivateKey: key, Certificate: certificate.Raw(chain)}}, RootCAs: pool(roots...)}
 }
 
-// root is the root of a CA of this estate.
-func (e *estate) root(ca string) *x509.Certificate {
+// root returns the root of one of this deployment's CAs.
+func (e *deployment) root(ca string) *x509.Certificate {
 	e.t.Helper()
 	var is struct {
 		Issuers []struct{ Kind, PEM string }
@@ -279,7 +288,8 @@ func TestARenewalOfTheWholeRingUnderLoadCostsNoQuery(t *testing.T) {
 		e.must(err)
 	}
 	took, r := time.Since(began), load.Since(mark)
-	t.Logf("renewed in %s under %d queries and %d new connections: %d failed, p99 %s", took.Round(time.Second), r.Queries, r.Connections, r.Failed, r.P99)
+	t.Logf("renewed in %s under %d queries and %d new connections: %d failed, p99 %s", took.Round(time.Second), r.Queries,
+		r.Connections, r.Failed, r.P99)
 	if r.Failed > 0 || r.Wrong > 0 || r.Queries < 500 {
 		t.Errorf("%d queries, %d failed, %d wrong: %v", r.Queries, r.Failed, r.Wrong, r.Errors)
 	}

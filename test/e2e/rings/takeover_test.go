@@ -30,7 +30,7 @@ import (
 )
 
 // store reads a node's configuration as its agent does.
-func (e *estate) store(n *ring.Node) *cassandra.Store {
+func (e *deployment) store(n *ring.Node) *cassandra.Store {
 	e.t.Helper()
 	i, findings, err := cassandra.Options{Roots: []string{n.Stores}}.Read(n.Config)
 	e.must(err)
@@ -40,15 +40,15 @@ func (e *estate) store(n *ring.Node) *cassandra.Store {
 	return i.Stores[0]
 }
 
-// TestTheLeavesOfAnotherCAAreTakenOverUnderLoad adopts a real ring that lives by a CA of somebody else: trust first, then a
-// rotation replaces its leaves, node by node, and the anchors of others stay.
+// The test adopts a real ring that uses another CA. It adds trust first, and then a rotation replaces the leaves node
+// by node. Other CAs' anchors stay.
 func TestTheLeavesOfAnotherCAAreTakenOverUnderLoad(t *testing.T) {
 	if os.Getenv("CSM_TEST_FULL") == "" {
 		t.Skip("takes minutes; runs with make test-full")
 	}
 	e := lay(t)
 	ca := e.corporate()
-	var others []*x509.Certificate // anchors that nobody remembers the reason of
+	var others []*x509.Certificate // leftover anchors of unknown purpose
 	for _, name := range []string{"unknown-1", "unknown-2", "unknown-3"} {
 		others = append(others, cassandratest.NewCA(t, name).Root)
 	}
@@ -95,11 +95,13 @@ func TestTheLeavesOfAnotherCAAreTakenOverUnderLoad(t *testing.T) {
 	}
 	var retire rotation.RetirePlan
 	e.must(json.Unmarshal([]byte(e.csm("rotation", "retire", "--dry-run", "-o", "json")), &retire))
-	if out, said, err := e.run("rotation", "retire", "--plan", retire.Hash, "--except", "links", "--reason", "nothing is withdrawn", "--wait", "--timeout", "4m"); err != nil {
+	if out, said, err := e.run("rotation", "retire", "--plan", retire.Hash, "--except", "links", "--reason",
+		"nothing is withdrawn", "--wait", "--timeout", "4m"); err != nil {
 		t.Fatalf("%v: %s%s\n%s", err, said, out, e.csm("rotation", "explain"))
 	}
 	r := load.Since(mark)
-	t.Logf("taken over in %s under %d queries and %d new connections: %d failed, p99 %s", time.Since(began).Round(time.Second), r.Queries, r.Connections, r.Failed, r.P99)
+	t.Logf("taken over in %s under %d queries and %d new connections: %d failed, p99 %s", time.Since(began).Round(time.Second),
+		r.Queries, r.Connections, r.Failed, r.P99)
 	if r.Failed > 0 || r.Wrong > 0 || r.Queries < 500 {
 		t.Errorf("%d queries, %d failed, %d wrong: %v", r.Queries, r.Failed, r.Wrong, r.Errors)
 	}
@@ -118,7 +120,7 @@ func TestTheLeavesOfAnotherCAAreTakenOverUnderLoad(t *testing.T) {
 }
 
 // chainsTo says why the leaf of a node's store is not of a root.
-func (e *estate) chainsTo(n *ring.Node, root *x509.Certificate) error {
+func (e *deployment) chainsTo(n *ring.Node, root *x509.Certificate) error {
 	c, err := install.Certificate(e.store(n))
 	if err != nil {
 		return err
@@ -131,12 +133,13 @@ func (e *estate) chainsTo(n *ring.Node, root *x509.Certificate) error {
 		}
 		chain = append(chain, i)
 	}
-	_, err = c.Leaf.Verify(x509.VerifyOptions{Roots: pool(root), Intermediates: pool(chain...), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+	_, err = c.Leaf.Verify(x509.VerifyOptions{Roots: pool(root), Intermediates: pool(chain...),
+		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	return err
 }
 
 // takeOver starts a take-over of a ring whose leaves are all another CA's.
-func (e *estate) takeOver(bake string) {
+func (e *deployment) takeOver(bake string) {
 	e.t.Helper()
 	var plan rotation.RotationPlan
 	e.must(json.Unmarshal([]byte(e.csm("rotation", "plan", "--to", "root", "-o", "json")), &plan))
@@ -148,7 +151,7 @@ func (e *estate) takeOver(bake string) {
 
 // thereAndBack takes the whole ring over, then turns round under load: each node serves the leaf that it had before again, and every
 // anchor stays where it was.
-func (e *estate) thereAndBack(load *workload.Load, anchors []*x509.Certificate) {
+func (e *deployment) thereAndBack(load *workload.Load, anchors []*x509.Certificate) {
 	e.t.Helper()
 	before, files := map[string][]byte{}, map[string][]byte{}
 	for _, n := range e.r.Nodes {
@@ -162,8 +165,9 @@ func (e *estate) thereAndBack(load *workload.Load, anchors []*x509.Certificate) 
 		if err := e.chainsTo(n, e.root("root")); err != nil {
 			e.t.Errorf("%s: %v", n.Name, err)
 		}
-		if held, _ := filepath.Glob(filepath.Join(e.dir, "agents", n.Name, "state", "*", "install", "node", "original-*", "keystore")); len(held) != 1 {
-			e.t.Errorf("%s keeps %v of the leaf of before", n.Name, held)
+		if held, _ := filepath.Glob(filepath.Join(e.dir, "agents", n.Name, "state", "*", "install", "node", "original-*",
+			"keystore")); len(held) != 1 {
+			e.t.Errorf("%s keeps %v of the leaf from before", n.Name, held)
 		}
 	}
 
@@ -172,7 +176,8 @@ func (e *estate) thereAndBack(load *workload.Load, anchors []*x509.Certificate) 
 	e.t.Logf("%s%s%s", said, out, e.csm("rotation", "explain"))
 	e.must(err)
 	r := load.Since(mark)
-	e.t.Logf("turned round in %s; there and back under %d queries and %d new connections: %d failed, p99 %s", time.Since(turned).Round(time.Second), r.Queries, r.Connections, r.Failed, r.P99)
+	e.t.Logf("turned round in %s; there and back under %d queries and %d new connections: %d failed, p99 %s",
+		time.Since(turned).Round(time.Second), r.Queries, r.Connections, r.Failed, r.P99)
 	if r.Failed > 0 || r.Wrong > 0 || r.Queries < 200 {
 		e.t.Errorf("%d queries, %d failed, %d wrong: %v", r.Queries, r.Failed, r.Wrong, r.Errors)
 	}
@@ -181,7 +186,7 @@ func (e *estate) thereAndBack(load *workload.Load, anchors []*x509.Certificate) 
 			e.t.Errorf("%s serves %x, before it was %x", n.Name, got[:6], before[n.Name][:6])
 		}
 		if !bytes.Equal(e.keystore(n), files[n.Name]) {
-			e.t.Errorf("the keystore of %s is not the one of before", n.Name)
+			e.t.Errorf("the keystore of %s is not the one from before", n.Name)
 		}
 		for _, want := range anchors {
 			if !slices.ContainsFunc(install.Trusted(e.store(n)), want.Equal) {
@@ -196,7 +201,7 @@ func (e *estate) thereAndBack(load *workload.Load, anchors []*x509.Certificate) 
 }
 
 // forgotten waits until no agent keeps anything of another CA any more.
-func (e *estate) forgotten() {
+func (e *deployment) forgotten() {
 	e.t.Helper()
 	e.must(controllers.Eventually(e.t.Context(), patience, func() error {
 		if held, _ := filepath.Glob(filepath.Join(e.dir, "agents", "*", "state", "*", "install", "node", "original*")); len(held) > 0 {
@@ -207,18 +212,19 @@ func (e *estate) forgotten() {
 }
 
 // served is the fingerprint of the leaf that a node serves to applications.
-func (e *estate) served(n *ring.Node) []byte {
+func (e *deployment) served(n *ring.Node) []byte {
 	e.t.Helper()
 	c, err := install.Certificate(e.store(n))
 	e.must(err)
-	conn, err := tls.Dial("tcp", netip.AddrPortFrom(n.Address, ring.NativePort).String(), &tls.Config{Certificates: []tls.Certificate{*c}, InsecureSkipVerify: true}) // what it serves is looked at, whoever signed it
+	conn, err := tls.Dial("tcp", netip.AddrPortFrom(n.Address, ring.NativePort).String(),
+		&tls.Config{Certificates: []tls.Certificate{*c}, InsecureSkipVerify: true}) // inspect the served certificate without verifying it
 	e.must(err)
 	defer conn.Close()
 	sum := sha256.Sum256(conn.ConnectionState().PeerCertificates[0].Raw)
 	return sum[:]
 }
 
-func (e *estate) keystore(n *ring.Node) []byte {
+func (e *deployment) keystore(n *ring.Node) []byte {
 	e.t.Helper()
 	data, err := os.ReadFile(e.store(n).KeystorePath)
 	e.must(err)
@@ -226,7 +232,7 @@ func (e *estate) keystore(n *ring.Node) []byte {
 }
 
 // follow waits for a phase. Applications whose connections are older than the canary's leaf are waited for, so they are restarted.
-func (e *estate) follow(load *workload.Load, to phases.Phase) {
+func (e *deployment) follow(load *workload.Load, to phases.Phase) {
 	e.t.Helper()
 	var connected time.Time
 	e.must(controllers.Eventually(e.t.Context(), 2*patience, func() error {
@@ -256,7 +262,7 @@ func pool(all ...*x509.Certificate) *x509.CertPool {
 var shownPlan = regexp.MustCompile(`plan ([0-9a-f]{16})`)
 
 // planned runs a grave command with --dry-run, and then with the hash of its plan.
-func (e *estate) planned(args ...string) {
+func (e *deployment) planned(args ...string) {
 	e.t.Helper()
 	out, said, err := e.run(append(args, "--dry-run")...)
 	e.must(err)

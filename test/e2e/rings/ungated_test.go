@@ -27,9 +27,9 @@ const (
 	gateOfActive = `if !m.counts() || !m.Active || who`
 )
 
-// TestAMemberWhoseAgentMayNotActHoldsARotationAndWouldBeCutOff runs one rotation of a ring of three; the agent of one only
-// observes. It is held, and the ring serves. Then the controllers are started from a build without that gate, and the outage that it prevents
-// is there; with the gate back the rotation turns round, and the ring is whole again.
+// TestAMemberWhoseAgentMayNotActHoldsARotationAndWouldBeCutOff runs one rotation of a ring of three; the agent of one
+// only observes. It is held, and the ring serves. Then the controllers are started from a build without that gate, and
+// the outage that it prevents is there; with the gate back the rotation turns round, and the ring is whole again.
 func TestAMemberWhoseAgentMayNotActHoldsARotationAndWouldBeCutOff(t *testing.T) {
 	if os.Getenv("CSM_TEST_FULL") == "" {
 		t.Skip("takes minutes; runs with make test-full")
@@ -78,12 +78,15 @@ func TestAMemberWhoseAgentMayNotActHoldsARotationAndWouldBeCutOff(t *testing.T) 
 		return err
 	}))
 	lost := load.Since(mark)
-	t.Logf("without the gate: %d of %d queries and new connections failed since the restart: %v; its log: %v", lost.Failed, lost.Queries, lost.Errors, tail(refusals(away), 1))
+	t.Logf("without the gate: %d of %d queries and new connections failed since the restart: %v; its log: %v", lost.Failed,
+		lost.Queries, lost.Errors, tail(refusals(away), 1))
 
 	e.controllers(e.bin)
 	e.csm("rotation", "rollback", "--reason", "a member is cut off", "--yes")
 	for _, n := range e.r.Nodes[:2] {
-		e.until(n.Name, "serving a leaf of the CA before", func(v fleet.Node) bool { return proved(v) && e.chainsTo(n, e.root("root")) == nil })
+		e.until(n.Name, "serving a leaf of the CA before", func(v fleet.Node) bool {
+			return proved(v) && e.chainsTo(n, e.root("root")) == nil
+		})
 	}
 	e.restart(away) // it has given up, or is about to
 	e.must(away.WaitReady(t.Context()))
@@ -92,19 +95,20 @@ func TestAMemberWhoseAgentMayNotActHoldsARotationAndWouldBeCutOff(t *testing.T) 
 
 // refusals are what a node's log says of peers whose certificates it does not trust, or who do not trust its own.
 func refusals(n *ring.Node) []string {
-	return slices.Concat(n.Lines(ring.Mark(0), "PKIX path"), n.Lines(ring.Mark(0), "Failed to handshake with peer"), n.Lines(ring.Mark(0), "SSLHandshakeException"))
+	return slices.Concat(n.Lines(ring.Mark(0), "PKIX path"), n.Lines(ring.Mark(0), "Failed to handshake with peer"),
+		n.Lines(ring.Mark(0), "SSLHandshakeException"))
 }
 
 func tail(lines []string, n int) []string { return lines[max(0, len(lines)-n):] }
 
-func (e *estate) rotation() (r rotation.Rotation) {
+func (e *deployment) rotation() (r rotation.Rotation) {
 	e.t.Helper()
 	e.must(json.Unmarshal([]byte(e.csm("rotation", "explain", "-o", "json")), &r))
 	return r
 }
 
 // held waits until a rotation of the ring waits in its first phase for one node; only: for nothing of any other.
-func (e *estate) held(code, node string, only bool) {
+func (e *deployment) held(code, node string, only bool) {
 	e.t.Helper()
 	e.must(controllers.Eventually(e.t.Context(), patience, func() error {
 		time.Sleep(time.Second)
@@ -120,14 +124,14 @@ func (e *estate) held(code, node string, only bool) {
 	}))
 }
 
-func (e *estate) restart(n *ring.Node) {
+func (e *deployment) restart(n *ring.Node) {
 	e.t.Helper()
 	n.Kill()
 	e.must(n.Start())
 }
 
 // controllers starts all controllers again from another folder of programs.
-func (e *estate) controllers(bin string) {
+func (e *deployment) controllers(bin string) {
 	e.t.Helper()
 	for _, c := range e.p.Controllers {
 		c.Kill()
@@ -140,7 +144,7 @@ func (e *estate) controllers(bin string) {
 }
 
 // without builds a controller in which one text of a source is another; the tree stays as it is.
-func (e *estate) without(file, old, other string) string {
+func (e *deployment) without(file, old, other string) string {
 	e.t.Helper()
 	file, err := filepath.Abs(filepath.Join("../../..", file))
 	e.must(err)

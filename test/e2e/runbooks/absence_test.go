@@ -71,9 +71,11 @@ func (x *absence) must(err error) {
 // stopped is a node whose Cassandra does not run: files alone, as before its first start.
 func stopped(t *testing.T, dir, name string, ip netip.Addr) *ring.Node {
 	t.Helper()
-	n := &ring.Node{Name: name, Dir: dir, Address: ip, Config: filepath.Join(dir, "cassandra.yaml"), Stores: filepath.Join(dir, "tls"), Nodetool: "/bin/false"}
+	n := &ring.Node{Name: name, Dir: dir, Address: ip, Config: filepath.Join(dir, "cassandra.yaml"),
+		Stores: filepath.Join(dir, "tls"), Nodetool: "/bin/false"}
 	n.Keystore, n.Truststore = filepath.Join(n.Stores, "keystore.p12"), filepath.Join(n.Stores, "truststore.p12")
-	stores := fmt.Sprintf("  store_type: PKCS12\n  keystore: %s\n  keystore_password: changeit-1\n  truststore: %s\n  truststore_password: changeit-1\n", n.Keystore, n.Truststore)
+	stores := fmt.Sprintf("  store_type: PKCS12\n  keystore: %s\n  keystore_password: changeit-1\n  truststore: %s\n  truststore_password: changeit-1\n",
+		n.Keystore, n.Truststore)
 	if err := os.MkdirAll(n.Stores, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -109,11 +111,11 @@ func (x *absence) member() (m member, err error) {
 	return m, err
 }
 
-// TestASystemThatWasOffFor400DaysComesBack: the system is made in the past by programs built with a shifted clock (test/harness/clock); what
-// comes back are the programs as they are shipped, by docs/runbooks/long-absence.md.
+// TestASystemThatWasOffFor400DaysComesBack: the system is made in the past by programs built with a shifted clock
+// (test/harness/clock); what comes back are the programs as they are shipped, by docs/runbooks/long-absence.md.
 func TestASystemThatWasOffFor400DaysComesBack(t *testing.T) {
 	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("programs with another clock are compiled anew, with all that they import: `make test-full` does it")
+		t.Skip("programs with another clock are compiled again, with all that they import: `make test-full` does it")
 	}
 	today, past, dir := programs.Dir(t), must[string](t)(shifted()), t.TempDir()
 	x := made400DaysAgo(t, dir, past)
@@ -138,10 +140,13 @@ func made400DaysAgo(t *testing.T, dir, past string) *absence {
 	name, value, _ := strings.Cut(clock.Shift(-away), "=")
 	t.Setenv(name, value)
 	p := found(t, controllers.Options{Dir: dir, Bin: past, Now: func() time.Time { return time.Now().Add(-away) }})
-	x := &absence{operator: operator{t: t, p: p}, dir: dir, fleet: p.Fleet("prod"), node: stopped(t, filepath.Join(dir, "n1"), "n1", p.Host(4))}
-	x.must(p.API.Do(t.Context(), http.MethodPost, "/v1/tenants/default/clusters", map[string]string{"id": "prod", "authority": "root", "cassandraName": "ring"}, nil))
+	x := &absence{operator: operator{t: t, p: p}, dir: dir, fleet: p.Fleet("prod"),
+		node: stopped(t, filepath.Join(dir, "n1"), "n1", p.Host(4))}
+	x.must(p.API.Do(t.Context(), http.MethodPost, "/v1/tenants/default/clusters",
+		map[string]string{"id": "prod", "authority": "root", "cassandraName": "ring"}, nil))
 	var token struct{ Token string }
-	x.must(p.API.Do(t.Context(), http.MethodPost, prod+"/joinTokens", map[string]any{"node": "n1", "dns": []string{"n1.example"}, "ips": []string{x.node.Address.String(), "127.0.0.1"}}, &token))
+	x.must(p.API.Do(t.Context(), http.MethodPost, prod+"/joinTokens",
+		map[string]any{"node": "n1", "dns": []string{"n1.example"}, "ips": []string{x.node.Address.String(), "127.0.0.1"}}, &token))
 	if err := os.MkdirAll(filepath.Join(dir, "agent"), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -170,7 +175,8 @@ func (x *absence) controllersComeBack(today string) {
 	x.expect("csm status --verify", 0)
 	for _, c := range x.p.Controllers {
 		x.must(controllers.Eventually(ctx, 20*time.Second, func() error {
-			if end := time.Unix(int64(x.metric(c, "csm_system_identity_not_after_timestamp_seconds")), 0); time.Until(end) < 20*24*time.Hour {
+			if end := time.Unix(int64(x.metric(c, "csm_system_identity_not_after_timestamp_seconds")),
+				0); time.Until(end) < 20*24*time.Hour {
 				return fmt.Errorf("the identity of %s ends at %s", c.Name, end)
 			}
 			return nil
@@ -183,7 +189,8 @@ func (x *absence) agentComesBack(today string) {
 	x.t.Helper()
 	x.start(today)
 	x.must(controllers.Eventually(x.t.Context(), 60*time.Second, func() error {
-		if log := process.Tail(x.agent.Log(), 40); !strings.Contains(log, "has expired and was not renewed") || !strings.Contains(log, "csm system grace") {
+		if log := process.Tail(x.agent.Log(), 40); !strings.Contains(log, "has expired and was not renewed") ||
+			!strings.Contains(log, "csm system grace") {
 			return fmt.Errorf("the agent was not refused, or not told why: %s", log)
 		}
 		return nil

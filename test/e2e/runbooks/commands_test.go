@@ -49,7 +49,7 @@ func TestEveryRunbookIsRehearsed(t *testing.T) {
 	}
 	for book := range commands(t) {
 		if name := strings.TrimSuffix(book, ".md"); name != "README" && !slices.Contains(rehearsed, name) {
-			t.Errorf("nobody rehearses %s", book)
+			t.Errorf("no test rehearses %s", book)
 		}
 	}
 }

@@ -42,10 +42,12 @@ func TestTheRunbooksOfHSMs(t *testing.T) {
 	}
 	rudehsm.UseHelper(t)
 	bin, dir := programs.Dir(t), t.TempDir()
-	o := operator{t, found(t, controllers.Options{Dir: dir, Bin: bin, Extra: "backup: {to: \"file://" + t.TempDir() + "\"}\n"}), bin, nil, t}
+	o := operator{t, found(t, controllers.Options{Dir: dir, Bin: bin, Extra: "backup: {to: \"file://" + t.TempDir() + "\"}\n"}),
+		bin, nil, t}
 	o.context()
 	o.expect("csm backup create --wait", 0, "ready")
-	h := hsms{operator: o, pin: filepath.Join(dir, "token.pin"), a: rudehsm.NewToken(t, "prod", "1234"), b: rudehsm.NewToken(t, "prod", "1234")}
+	h := hsms{operator: o, pin: filepath.Join(dir, "token.pin"), a: rudehsm.NewToken(t, "prod", "1234"),
+		b: rudehsm.NewToken(t, "prod", "1234")}
 	h.enter("1234")
 	h.equip(0, "rack-a", h.a)
 	h.expect("csm ca create prod --region eu-west --key hsm", 0, "eu-west-1")
@@ -97,7 +99,7 @@ func (h hsms) restart(n int) {
 // objects is the folder in which a token keeps its keys.
 func objects(t *rudehsm.Token) string { return filepath.Join(t.Dir, "tokens") }
 
-// copy gives a token the keys of another one, as the tools of a vendor do.
+// copy returns a token the keys of another one, as the tools of a vendor do.
 func (h hsms) copy(from, to *rudehsm.Token) {
 	h.t.Helper()
 	h.must(os.RemoveAll(objects(to)))
@@ -121,7 +123,8 @@ func (h hsms) issues() {
 		if !c.Running() {
 			continue
 		}
-		if code, out := h.csm(fmt.Sprintf("csm certificate issue --csr %s/app.csr --ca prod --server https://%s", h.p.Dir, c.Address(9640))); code != 0 {
+		if code, out := h.csm(fmt.Sprintf("csm certificate issue --csr %s/app.csr --ca prod --server https://%s", h.p.Dir,
+			c.Address(9640))); code != 0 {
 			h.t.Errorf("%s signs nothing: %s", c.Name, out)
 		}
 	}
@@ -161,7 +164,8 @@ func (h hsms) revocationLate() {
 	}
 	h.expect(fmt.Sprintf("csm certificate revoke --key %s/app.csr --why superseded --yes", h.p.Dir), 0)
 	h.expect("csm ca crl prod", 5, "could not be signed")
-	h.expect("csm doctor", 10, "no valid revocation list of tenants/default/authorities/prod/issuers/eu-west-1", "runbooks/revocation-late.md")
+	h.expect("csm doctor", 10, "no valid revocation list of tenants/default/authorities/prod/issuers/eu-west-1",
+		"runbooks/revocation-late.md")
 	for _, token := range []*rudehsm.Token{h.a, h.b} {
 		token.Rules.Set()
 	}

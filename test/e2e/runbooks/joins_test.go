@@ -24,7 +24,8 @@ func joinsThatWait(o operator) {
 	if err := os.WriteFile(root, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: ca.Root().Raw}), 0o600); err != nil {
 		o.t.Fatal(err)
 	}
-	o.expect("csm trust anchor-add prod-eu --file "+root+" --owner 'PKI team' --reason 'ring of today' --expires 720h --network 10.1.0.0/16 --first-nodes 2", 0)
+	o.expect("csm trust anchor-add prod-eu --file "+root+
+		" --owner 'PKI team' --reason 'ring of today' --expires 720h --network 10.1.0.0/16 --first-nodes 2", 0)
 	waits := regexp.MustCompile(`(?m)^(\S+)\s+prod-eu/(n[89])\s+pending`)
 	for name, number := range map[string]int{"n8": 5, "n9": 6} {
 		a := o.agent(name, number)
@@ -58,7 +59,7 @@ func joinsThatWait(o operator) {
 			o.expect("csm request deny "+found[1]+" --reason 'not ours' --yes", 0, "denied")
 			o.heardOf(a, "denied this join", "not ours")
 			o.expect("csm node get prod-eu/n9", 4)
-			<-a.Process.Done() // who is refused ends
+			<-a.Process.Done() // a refused agent exits
 		}
 	}
 	for _, name := range []string{"n7", "n8"} { // their agents are gone, which the next rehearsal would be told of

@@ -24,7 +24,8 @@ func (o operator) agent(name string, number int) *controllers.Agent {
 	if code, _ := o.csm("csm cluster get prod-eu"); code != 0 {
 		o.expect("csm cluster create prod-eu --ca root --cassandra-name ring", 0, "prod-eu")
 	}
-	a := controllers.NewAgent(filepath.Join(o.p.Dir, name, "agent"), o.bin, stopped(o.t, filepath.Join(o.p.Dir, name), name, o.p.Host(number)))
+	a := controllers.NewAgent(filepath.Join(o.p.Dir, name, "agent"), o.bin,
+		stopped(o.t, filepath.Join(o.p.Dir, name), name, o.p.Host(number)))
 	if err := a.Write(o.p.Fleet("prod-eu"), "manage"); err != nil {
 		o.t.Fatal(err)
 	}
@@ -89,7 +90,8 @@ func (o operator) later(line string, code int, words ...string) {
 func (o operator) n7() *controllers.Agent {
 	o.t.Helper()
 	a := o.agent("n7", 4)
-	o.paste(a, o.expect("csm cluster join-command prod-eu/n7 --dns n7.example --ip 127.0.0.1 --ip "+a.Node.Address.String(), 0, "csm-agent join"))
+	o.paste(a, o.expect("csm cluster join-command prod-eu/n7 --dns n7.example --ip 127.0.0.1 --ip "+a.Node.Address.String(),
+		0, "csm-agent join"))
 	o.run(a)
 	return a
 }
@@ -107,7 +109,8 @@ func agentNotHeard(o operator) {
 		o := o
 		o.t = t
 		o.onlyInFullRun() // programs with another clock take minutes to compile
-		o.later("csm doctor", 10, "no controller hears the agent", "next: run `csm-agent doctor` on the node", "runbooks/agent-not-heard.md")
+		o.later("csm doctor", 10, "no controller hears the agent", "next: run `csm-agent doctor` on the node",
+			"runbooks/agent-not-heard.md")
 		o.later("csm check agents", 1, "CSM WARNING")
 	})
 	o.node(a, "csm-agent doctor", 0, "the agent does not run", "start csm-agent")
@@ -129,7 +132,7 @@ func agentNotHeard(o operator) {
 	a.Process.Kill()
 }
 
-// identityConflict: the machine of n7 is cloned with its state folder; later somebody comes with its token.
+// identityConflict clones n7's machine with its state folder, and later reuses its token.
 func identityConflict(o operator) {
 	o.t.Helper()
 	a := controllers.NewAgent(filepath.Join(o.p.Dir, "n7", "agent"), o.bin, stopped(o.t, filepath.Join(o.p.Dir, "n7"), "n7", o.p.Host(4)))
@@ -206,7 +209,8 @@ func (o operator) clone(a *controllers.Agent) *process.Process {
 		o.t.Fatal(err)
 	}
 	p, err := process.Start(process.Spec{Name: "the clone", Path: "unshare", Dir: dir, Log: filepath.Join(dir, "agent.log"),
-		Args: []string{"--mount", "sh", "-c", `mount --bind "$1" /etc && exec "$2" run --config "$3"`, "sh", etc, filepath.Join(o.bin, "csm-agent"), file}})
+		Args: []string{"--mount", "sh", "-c", `mount --bind "$1" /etc && exec "$2" run --config "$3"`, "sh", etc,
+			filepath.Join(o.bin, "csm-agent"), file}})
 	if err != nil {
 		o.t.Fatal(err)
 	}

@@ -82,7 +82,9 @@ func begin(t *testing.T) operator {
 	}
 	bin, dir := programs.Dir(t), t.TempDir()
 	mount(t, filepath.Join(dir, "csm2", "data"), smallDisk)
-	o := operator{t, found(t, controllers.Options{Dir: dir, Bin: bin, Extra: "backup: {to: \"file://" + filepath.Join(dir, "backups") + "\", keep: 3}\n"}), bin, nil, t}
+	o := operator{t, found(t,
+		controllers.Options{Dir: dir, Bin: bin, Extra: "backup: {to: \"file://" + filepath.Join(dir, "backups") + "\", keep: 3}\n"}),
+		bin, nil, t}
 	o.context()
 	return o
 }
@@ -116,7 +118,8 @@ func (o operator) context() {
 	for _, c := range o.p.Controllers {
 		servers = append(servers, "https://"+c.Address(9640))
 	}
-	o.expect(fmt.Sprintf("csm context set drill --server %s --ca-pin %s --cert %s --key %s", strings.Join(servers, ","), o.p.API.Pin, o.p.AdminFile, o.p.AdminFile), 0)
+	o.expect(fmt.Sprintf("csm context set drill --server %s --ca-pin %s --cert %s --key %s", strings.Join(servers, ","),
+		o.p.API.Pin, o.p.AdminFile, o.p.AdminFile), 0)
 }
 
 // JoinToken makes csm3's token as the runbook says.

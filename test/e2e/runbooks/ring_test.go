@@ -25,8 +25,8 @@ import (
 // old is how long ago the certificates of the ring were made: they live 90 days, and end within hours.
 const old = 90*24*time.Hour - 12*time.Hour
 
-// estate is a system of three controllers and a real ring of two nodes.
-type estate struct {
+// deployment is a system of three controllers and a real ring of two nodes.
+type deployment struct {
 	*absence
 	ring   *ring.Ring
 	agents []*controllers.Agent
@@ -35,12 +35,12 @@ type estate struct {
 // ofARing are the runbooks of a ring, one story.
 var ofARing = []struct {
 	name     string
-	rehearse func(*estate, *testing.T)
+	rehearse func(*deployment, *testing.T)
 }{
-	{"certificate-expired", (*estate).certificateExpired},
-	{"proof-fails", (*estate).proofFails},
-	{"store-contested", (*estate).storeContested},
-	{"ca-compromised", (*estate).caCompromised},
+	{"certificate-expired", (*deployment).certificateExpired},
+	{"proof-fails", (*deployment).proofFails},
+	{"store-contested", (*deployment).storeContested},
+	{"ca-compromised", (*deployment).caCompromised},
 }
 
 // TestTheRunbooksOfARing: the certificates of a ring end today, then a proof fails, then another tool writes a store.
@@ -57,7 +57,7 @@ func TestTheRunbooksOfARing(t *testing.T) {
 }
 
 // madeLongAgo: controllers and agents of the past wrote the stores; the ring starts on them today, and so do controllers of today.
-func madeLongAgo(t *testing.T) *estate {
+func madeLongAgo(t *testing.T) *deployment {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	t.Cleanup(cancel)
@@ -66,18 +66,21 @@ func madeLongAgo(t *testing.T) *estate {
 	name, value, _ := strings.Cut(clock.Shift(-old), "=")
 	t.Setenv(name, value)
 	p := found(t, controllers.Options{Dir: dir, Bin: past, Now: func() time.Time { return time.Now().Add(-old) }})
-	e := &estate{absence: &absence{operator: operator{t, p, past, nil, t}, dir: dir}}
+	e := &deployment{absence: &absence{operator: operator{t, p, past, nil, t}, dir: dir}}
 	e.context()
 	e.expect("csm cluster create prod-eu --ca root --cassandra-name ring", 0)
 	var err error
-	e.ring, err = ring.New(dist, ring.Options{Dir: filepath.Join(dir, "ring"), Cluster: "ring", Addresses: []netip.Addr{p.Host(4), p.Host(5)}, Formats: []string{"PKCS12", "PEM"}})
+	e.ring, err = ring.New(dist,
+		ring.Options{Dir: filepath.Join(dir, "ring"), Cluster: "ring", Addresses: []netip.Addr{p.Host(4), p.Host(5)},
+			Formats: []string{"PKCS12", "PEM"}})
 	e.must(err)
 	t.Cleanup(e.ring.Kill)
 	for i, n := range e.ring.Nodes {
 		n.Name = fmt.Sprint("n", 7+i)
 		a := controllers.NewAgent(filepath.Join(dir, n.Name, "agent"), past, n)
 		e.must(a.Write(p.Fleet("prod-eu"), "manage"))
-		e.paste(a, e.expect(fmt.Sprintf("csm cluster join-command prod-eu/%s --dns %s.example --ip %s --ip 127.0.0.1", n.Name, n.Name, n.Address), 0))
+		e.paste(a, e.expect(fmt.Sprintf("csm cluster join-command prod-eu/%s --dns %s.example --ip %s --ip 127.0.0.1",
+			n.Name, n.Name, n.Address), 0))
 		e.run(a)
 		a.Process.Kill()
 	}
@@ -100,20 +103,22 @@ func madeLongAgo(t *testing.T) *estate {
 	return e
 }
 
-// certificateExpired: the certificates end within the day, because somebody froze the ring and forgot it.
-func (e *estate) certificateExpired(t *testing.T) {
+// certificateExpired lets the certificates expire within a day, under a forgotten freeze.
+func (e *deployment) certificateExpired(t *testing.T) {
 	e.t = t
 	e.planned("csm cluster freeze prod-eu --reason 'INC-4711'")
 	for _, a := range e.agents {
 		e.run(a)
 	}
-	out := e.expect("csm doctor -c prod-eu", 10, "prod-eu/n7, prod-eu/n8", "runbooks/certificate-expired.md", "next: csm emergency reissue -c prod-eu --dry-run")
+	out := e.expect("csm doctor -c prod-eu", 10, "prod-eu/n7, prod-eu/n8", "runbooks/certificate-expired.md",
+		"next: csm emergency reissue -c prod-eu --dry-run")
 	if !strings.HasPrefix(out, "critical prod-eu/n7: do NOT restart Cassandra on ") {
 		t.Errorf("the first line is not the first rule: %s", out)
 	}
 	e.operator.until(e.p.Controllers[0], `csm_certificates_expiring\{[^}]*window="24h"\}`, is(2))
 	e.expect("csm check expiry", 2, "CSM CRITICAL")
-	if out := e.operator.node(e.agents[0], "csm-agent doctor", 10, "DO NOT RESTART"); !strings.HasPrefix(strings.SplitN(out, "\n", 3)[1], "DO NOT RESTART") {
+	if out := e.operator.node(e.agents[0], "csm-agent doctor", 10,
+		"DO NOT RESTART"); !strings.HasPrefix(strings.SplitN(out, "\n", 3)[1], "DO NOT RESTART") {
 		t.Errorf("the first rule does not come first: %s", out)
 	}
 	e.expect("csm why prod-eu/n7", 0, "frozen")
@@ -126,7 +131,7 @@ func (e *estate) certificateExpired(t *testing.T) {
 }
 
 // settled: both nodes have new certificates that are proved.
-func (e *estate) settled() {
+func (e *deployment) settled() {
 	e.t.Helper()
 	e.expect("csm check agents expiry", 0)
 	e.expect("csm doctor", 0)
@@ -134,7 +139,7 @@ func (e *estate) settled() {
 
 // proofFails: something spoils the keystore whenever a new one is loaded, so that no neighbour accepts the node, until a person puts it
 // right; what is put back loads well.
-func (e *estate) proofFails(t *testing.T) {
+func (e *deployment) proofFails(t *testing.T) {
 	e.t = t
 	a := e.agents[0]
 	before := e.sum("csm_agent_rollbacks_total")
@@ -142,7 +147,8 @@ func (e *estate) proofFails(t *testing.T) {
 	if code, out := e.csm("csm node renew prod-eu/n7 --wait --timeout 3m"); code == 0 {
 		t.Errorf("a renewal that is spoiled went well: %s", out)
 	}
-	e.expect("csm doctor", 10, "prod-eu/n7: the last install of store", "was rolled back", "runbooks/proof-fails.md", "next: `csm why prod-eu/n7`")
+	e.expect("csm doctor", 10, "prod-eu/n7: the last install of store", "was rolled back", "runbooks/proof-fails.md",
+		"next: `csm why prod-eu/n7`")
 	if after := e.sum("csm_agent_rollbacks_total"); after <= before {
 		t.Errorf("%v rollbacks, then %v", before, after)
 	}
@@ -156,7 +162,7 @@ func (e *estate) proofFails(t *testing.T) {
 }
 
 // spoil cuts the keystore off before each second reload while the trap is there: those of new files, not those of a rollback.
-func (e *estate) spoil(a *controllers.Agent) {
+func (e *deployment) spoil(a *controllers.Agent) {
 	e.t.Helper()
 	e.must(os.WriteFile(a.Reload, fmt.Appendf(nil, `#!/bin/sh
 if [ -e %[1]s.sprung ]; then rm %[1]s.sprung; elif [ -e %[1]s ]; then : >%[1]s.sprung; truncate -s 100 %[2]s; fi
@@ -166,7 +172,7 @@ exec %[3]s reloadssl
 }
 
 // sum is a counter over its labels, of the controller that counts most; there may be none yet.
-func (e *estate) sum(name string) (most float64) {
+func (e *deployment) sum(name string) (most float64) {
 	e.t.Helper()
 	for _, c := range e.p.Controllers {
 		most = max(most, e.total(c, name))
@@ -175,7 +181,7 @@ func (e *estate) sum(name string) (most float64) {
 }
 
 // storeContested: another tool puts files of its own CA in the place of ours, again and again.
-func (e *estate) storeContested(t *testing.T) {
+func (e *deployment) storeContested(t *testing.T) {
 	e.t = t
 	a, tool := e.agents[0], handmade.New(t)
 	e.must(e.ring.WaitUp(t.Context()))
@@ -183,7 +189,8 @@ func (e *estate) storeContested(t *testing.T) {
 	e.heardOf(a, "restored")
 	e.settled()
 	tool.Equip(a.Node)
-	e.expect("csm doctor", 10, "critical prod-eu/n7: another tool writes store", "runbooks/store-contested.md", "next: stop the other tool, then run `csm-agent release`")
+	e.expect("csm doctor", 10, "critical prod-eu/n7: another tool writes store", "runbooks/store-contested.md",
+		"next: stop the other tool, then run `csm-agent release`")
 	e.expect("csm check agents", 2, "CSM CRITICAL")
 	e.expect("csm node get prod-eu/n7", 0, "contested")
 	e.operator.node(a, "csm-agent doctor", 10, "another tool writes its files")
@@ -202,7 +209,7 @@ func (e *estate) storeContested(t *testing.T) {
 }
 
 // caCompromised: the CA of the ring may be in other hands; in the end no node trusts it any more.
-func (e *estate) caCompromised(t *testing.T) {
+func (e *deployment) caCompromised(t *testing.T) {
 	e.t = t
 	for _, a := range e.agents {
 		if a.Process == nil {
@@ -217,7 +224,8 @@ func (e *estate) caCompromised(t *testing.T) {
 	e.expect("csm trust list", 0, "prod-eu")
 	e.expect("csm ca create root-2028 --region eu-west", 0)
 	ask := " -c prod-eu --to root-2028 --emergency"
-	plan := e.expect("csm rotation plan"+ask, 0, "EMERGENCY", "gives up", "[by-hand]", "retire: by itself", "a node needs the old anchor as long as one live peer serves a leaf of it")
+	plan := e.expect("csm rotation plan"+ask, 0, "EMERGENCY", "gives up", "[by-hand]", "retire: by itself",
+		"a node needs the old anchor as long as one live peer serves a leaf of it")
 	hash := regexp.MustCompile(`plan ([0-9a-f]{16})`).FindStringSubmatch(plan)
 	if hash == nil {
 		t.Fatalf("no plan: %s", plan)

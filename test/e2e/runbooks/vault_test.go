@@ -31,7 +31,7 @@ func TestTheRunbookOfVault(t *testing.T) {
 	w.t = t
 	v.Write("sys/mounts/transit", map[string]any{"type": "transit"})
 	v.Write("transit/keys/csm-seal", nil)
-	v.Write("sys/policies/acl/csm", map[string]any{"policy": manual.Read(t, "vault.md").Blocks("hcl")[0].Text})
+	v.Write("sys/policies/acl/csm", map[string]any{"policy": manual.Read(t, "guides/vault.md").Blocks("hcl")[0].Text})
 	v.Write("sys/auth/approle", map[string]any{"type": "approle"})
 	v.Write("auth/approle/role/csm", map[string]any{"role_id": "csm", "token_policies": "csm", "token_no_default_policy": true})
 	w.newSecretID()
@@ -96,7 +96,8 @@ func (w withVault) rotated() {
 	w.must(w.p.Controllers[2].Stop(w.t.Context()))
 	w.expect("csm vault rewrap", 8, "retire none")
 	w.start(2)
-	w.expect("csm vault rewrap", 0, "transit/keys/csm-seal/config min_decryption_version=2", "transit/keys/csm-keys/config min_decryption_version=2")
+	w.expect("csm vault rewrap", 0, "transit/keys/csm-seal/config min_decryption_version=2",
+		"transit/keys/csm-keys/config min_decryption_version=2")
 	keep(2)
 	w.planned("csm ca renew prod/eu-west-1 --reason test") // copies the keys, whose signers are cached from before the rewrap
 	for n := range w.p.Controllers {

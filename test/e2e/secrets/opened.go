@@ -51,7 +51,8 @@ func Open(ctx context.Context, data, controller string, seal keyring.SealConfig)
 	if err != nil {
 		return o, err
 	}
-	db, err := sql.Open("sqlite", "file:"+filepath.Join(data, "state", string(bytes.TrimSpace(generation)), "state.db")+"?_pragma=query_only(1)&_pragma=busy_timeout(5000)")
+	db, err := sql.Open("sqlite", "file:"+filepath.Join(data, "state", string(bytes.TrimSpace(generation)), "state.db")+
+		"?_pragma=query_only(1)&_pragma=busy_timeout(5000)")
 	if err != nil {
 		return o, err
 	}
@@ -126,7 +127,7 @@ func openKEK(path string, seal keyring.SealConfig) (*keyset.Handle, error) {
 	return insecurecleartextkeyset.Read(keyset.NewBinaryReader(bytes.NewReader(plain.Reveal())))
 }
 
-// rawKey gives the bytes of the key in a key set of one.
+// rawKey returns the bytes of the key in a key set of one.
 func rawKey(h *keyset.Handle) ([]byte, error) {
 	e, err := h.Primary()
 	if err != nil {

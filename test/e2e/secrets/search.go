@@ -52,7 +52,7 @@ func (f *Finder) add(x form) {
 
 func hash(v uint64) uint64 { return v * 0x9e3779b97f4a7c15 >> 44 }
 
-// Find gives the names of the secrets in data, sorted.
+// Find returns the names of the secrets in data, sorted.
 func (f *Finder) Find(data []byte) []string {
 	found := map[string]bool{}
 	for i := 0; i+least <= len(data); i++ {
@@ -78,8 +78,8 @@ func (f *Finder) Find(data []byte) []string {
 	return out
 }
 
-// formsOf gives a value raw, in hex and in base64 as it stands at each of the three alignments. Each long form is searched for by halves: a
-// line end of PEM falls into one of them only, and half a secret is a find too.
+// formsOf returns a value raw, in hex and in base64 as it stands at each of the three alignments. Each long form is
+// searched for by halves: a line end of PEM falls into one of them only, and half a secret is a find too.
 func formsOf(v []byte) (out [][]byte) {
 	backwards := slices.Clone(v) // as math/big keeps a number in memory
 	slices.Reverse(backwards)

@@ -71,7 +71,8 @@ func TestSecretsStaySecret(t *testing.T) {
 			t.Errorf("nothing was found that %+v allows: remove it", e)
 		}
 	}
-	for _, place := range []string{"file csm1/data/state/", "file csm1/data/raft/", "file csm3/data/snapshots/", "csm node get", "memory of csm1"} {
+	for _, place := range []string{"file csm1/data/state/", "file csm1/data/raft/", "file csm3/data/snapshots/",
+		"csm node get", "memory of csm1"} {
 		if !slices.ContainsFunc(keys(seen), func(p string) bool { return strings.HasPrefix(p, place) }) {
 			t.Errorf("%s does not hold the name that it must: would a secret be seen there? %v", place, keys(seen))
 		}
@@ -132,9 +133,12 @@ func (w *world) opened(i int) {
 // ask collects what the controllers tell administrators and monitoring.
 func (w *world) ask(said map[string][]byte) {
 	w.t.Helper()
-	w.csm("context", "set", "prod", "--server", "https://"+w.Controllers[0].Address(9640), "--ca-pin", w.API.Pin, "--cert", w.AdminFile, "--key", w.AdminFile, "--cluster", "prod")
-	for _, args := range []string{"status", "doctor", "system controllers", "ca list", "ca get root", "cluster list", "cluster get prod", "cluster join-tokens", "node list", "node get n1",
-		"node moves n1", "certificate list", "request list", "rollout list", "rotation list", "trust list", "backup list", "audit search", "whoami", "context list"} {
+	w.csm("context", "set", "prod", "--server", "https://"+w.Controllers[0].Address(9640), "--ca-pin", w.API.Pin, "--cert",
+		w.AdminFile, "--key", w.AdminFile, "--cluster", "prod")
+	for _, args := range []string{"status", "doctor", "system controllers", "ca list", "ca get root", "cluster list",
+		"cluster get prod", "cluster join-tokens", "node list", "node get n1",
+		"node moves n1", "certificate list", "request list", "rollout list", "rotation list", "trust list", "backup list",
+		"audit search", "whoami", "context list"} {
 		said["csm "+args] = w.csm(append(strings.Fields(args), "-o", "json")...)
 	}
 	for _, c := range w.Controllers {

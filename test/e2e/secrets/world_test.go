@@ -159,7 +159,8 @@ func (w *world) use() {
 func (w *world) takeKey() {
 	w.t.Helper()
 	var made struct{ Name string }
-	w.post("/v1/tenants/default/certificates:issue", map[string]any{"authority": "root", "serverKey": "P-384", "dns": []string{"app.example"}}, &made)
+	w.post("/v1/tenants/default/certificates:issue",
+		map[string]any{"authority": "root", "serverKey": "P-384", "dns": []string{"app.example"}}, &made)
 	var taken struct{ PrivateKey string }
 	w.post("/v1/"+made.Name+":takeKey", map[string]any{}, &taken)
 	k, err := keyOfPEM([]byte(taken.PrivateKey))
@@ -174,12 +175,16 @@ func (w *world) join(token string) {
 	w.must(err)
 	w.write(filepath.Join(w.agent, "tls", ".keep"), "")
 	w.write(filepath.Join(w.agent, "join.token"), token+"\n")
-	w.write(filepath.Join(w.agent, "cassandra.yaml"), fmt.Sprintf("cluster_name: ring\nendpoint_snitch: SimpleSnitch\nlisten_address: 127.0.0.1\nstorage_port: %d\nstart_native_transport: false\n"+
-		"server_encryption_options: {internode_encryption: all, require_client_auth: true, store_type: PKCS12, keystore: %[2]s/tls/keystore, keystore_password: %[3]s, truststore: %[2]s/tls/truststore, truststore_password: %[3]s}\n",
-		internode, w.agent, password))
-	w.write(filepath.Join(w.agent, "agent.yaml"), fmt.Sprintf("controllers: [%s]\npin: %s\ncluster: prod\njoin: {method: token, file: %[3]s/join.token}\nmode: manage\nstate_dir: %[3]s/state\nhold_file: %[3]s/HOLD\n"+
-		"cassandra: [{config: %[3]s/cassandra.yaml, store_roots: [%[3]s/tls], reload: {command: [/bin/true]}}]\nlog: {level: debug}\n", strings.Join(w.Fleet("prod").Controllers, ", "), w.API.Pin, w.agent))
-	w.runs, err = process.Start(process.Spec{Name: "agent", Path: filepath.Join(w.Bin, "csm-agent"), Args: []string{"run", "--config", filepath.Join(w.agent, "agent.yaml")}, Dir: w.agent, Log: filepath.Join(w.agent, "agent.log")})
+	w.write(filepath.Join(w.agent, "cassandra.yaml"),
+		fmt.Sprintf("cluster_name: ring\nendpoint_snitch: SimpleSnitch\nlisten_address: 127.0.0.1\nstorage_port: %d\nstart_native_transport: false\n"+
+			"server_encryption_options: {internode_encryption: all, require_client_auth: true, store_type: PKCS12, keystore: %[2]s/tls/keystore, keystore_password: %[3]s, truststore: %[2]s/tls/truststore, truststore_password: %[3]s}\n",
+			internode, w.agent, password))
+	w.write(filepath.Join(w.agent, "agent.yaml"),
+		fmt.Sprintf("controllers: [%s]\npin: %s\ncluster: prod\njoin: {method: token, file: %[3]s/join.token}\nmode: manage\nstate_dir: %[3]s/state\nhold_file: %[3]s/HOLD\n"+
+			"cassandra: [{config: %[3]s/cassandra.yaml, store_roots: [%[3]s/tls], reload: {command: [/bin/true]}}]\nlog: {level: debug}\n",
+			strings.Join(w.Fleet("prod").Controllers, ", "), w.API.Pin, w.agent))
+	w.runs, err = process.Start(process.Spec{Name: "agent", Path: filepath.Join(w.Bin, "csm-agent"),
+		Args: []string{"run", "--config", filepath.Join(w.agent, "agent.yaml")}, Dir: w.agent, Log: filepath.Join(w.agent, "agent.log")})
 	w.must(err)
 	w.t.Cleanup(w.runs.Kill)
 	w.must(controllers.Eventually(w.t.Context(), time.Minute, func() error {
@@ -218,7 +223,7 @@ func (w *world) backup() {
 	}))
 }
 
-// tapped gives an administrator a certificate over the controller's socket, and returns what went over it.
+// tapped returns an administrator a certificate over the controller's socket, and returns what went over it.
 func (w *world) tapped(c *controllers.Controller, name, out string) []byte {
 	w.t.Helper()
 	socket := filepath.Join(c.Data(), "admin.sock")

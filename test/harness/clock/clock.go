@@ -83,7 +83,7 @@ var testHand = func() *int64 {
 `
 )
 
-// Build builds packages into a folder. The first build compiles everything anew; the cache keeps it.
+// Build builds packages into a folder. The first build compiles everything again; the cache keeps it.
 func Build(dir string, packages ...string) error {
 	root, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {

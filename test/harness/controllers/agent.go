@@ -49,7 +49,8 @@ func (a *Agent) Write(f Fleet, mode string) error {
 	if err := os.MkdirAll(a.State, 0o700); err != nil {
 		return err
 	}
-	reload := fmt.Sprintf("reload: {command: [%s], ring: [%s, status], netstats: [%s, netstats]}", a.Reload, a.Node.Nodetool, a.Node.Nodetool)
+	reload := fmt.Sprintf("reload: {command: [%s], ring: [%s, status], netstats: [%s, netstats]}", a.Reload, a.Node.Nodetool,
+		a.Node.Nodetool)
 	if a.Plain {
 		reload = fmt.Sprintf("jmx: {port: %d}", a.Node.JMX)
 	}

@@ -1,7 +1,8 @@
 //go:build linux
 
-// Package controllers runs a control plane of real csm-controller programs, one per region, for tests, the demonstration and benchmarks: on
-// loopback addresses, or each in a host of its own (test/harness/netlab). It does what the README tells an administrator to do: init, join by token, approve.
+// Package controllers runs a control plane of real csm-controller programs, one per region, for tests, the
+// demonstration and benchmarks: on loopback addresses, or each in a host of its own (test/harness/netlab). It does what
+// the README tells an administrator to do: init, join by token, approve.
 package controllers
 
 import (
@@ -179,7 +180,7 @@ func (c *Controller) Start() (err error) {
 // Use lets the controller's next start take the program of another folder.
 func (c *Controller) Use(bin string) { c.bin = bin }
 
-// Admin gives an administrator a new certificate at the door that needs none: the socket in the data folder.
+// Admin returns an administrator a new certificate at the door that needs none: the socket in the data folder.
 func (c *Controller) Admin(ctx context.Context, name, file string) error {
 	out, err := c.command(ctx, "admin", "add", name, "--config", c.Config, "--out", file)
 	if err != nil {
@@ -200,7 +201,7 @@ func (p *Plane) LoginAt(file string, now func() time.Time) (err error) {
 	return err
 }
 
-// Kill ends the controller with SIGKILL, if it was started. Nobody waits for it any more.
+// Kill ends the controller with SIGKILL, if it was started, and stops waiting for it.
 func (c *Controller) Kill() {
 	if c.process != nil {
 		c.process.Kill()
@@ -216,7 +217,7 @@ func (c *Controller) Stop(ctx context.Context) error {
 	return c.process.Stop(ctx)
 }
 
-// Running says whether its process lives.
+// Running reports whether its process lives.
 func (c *Controller) Running() bool { return c.process != nil && c.process.Running() }
 
 // Usage of its process.
@@ -247,7 +248,8 @@ func (p *Plane) Recovery() string { return filepath.Join(p.Dir, "recovery.key") 
 
 func (c *Controller) command(ctx context.Context, args ...string) (string, error) {
 	log := filepath.Join(c.dir, args[0]+".log")
-	proc, err := process.Start(process.Spec{Name: c.Name + " " + args[0], Path: filepath.Join(c.bin, "csm-controller"), Args: args, Dir: c.dir, Log: log, Network: c.network})
+	proc, err := process.Start(process.Spec{Name: c.Name + " " + args[0], Path: filepath.Join(c.bin, "csm-controller"),
+		Args: args, Dir: c.dir, Log: log, Network: c.network})
 	if err != nil {
 		return "", err
 	}
@@ -360,7 +362,7 @@ func (p *Plane) Fleet(cluster string) Fleet {
 	return f
 }
 
-// Leader gives the controller that leads. One that has just started may not know yet, so it is asked for up to 15 s.
+// Leader returns the controller that leads. One that has just started may not know yet, so it is asked for up to 15 s.
 func (p *Plane) Leader(ctx context.Context) (*Controller, error) {
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()

@@ -27,7 +27,7 @@ import (
 // version of the Cassandra that is simulated.
 const version = "5.0.8"
 
-// ring is what its members share: who is up, and which signatures were found good.
+// ring holds what its members share: which are up, and which signatures were verified.
 type ring struct {
 	Ring
 	hosts   map[string]*host // by address
@@ -62,7 +62,7 @@ func newHost(s Spec, r *ring, number int) *host {
 	return &host{spec: s, ring: r, number: number, random: rand.New(rand.NewPCG(s.Seed, uint64(number)))}
 }
 
-// draw gives a number in [0, 1): the agent's pauses are drawn from it too.
+// draw returns a number in [0, 1): the agent's pauses are drawn from it too.
 func (h *host) draw() float64 {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -95,7 +95,7 @@ func (h *host) read() (*cassandra.Instance, []cassandra.Finding, error) {
 	return i, findings, err
 }
 
-// detect says whether Cassandra is up. It starts when every member of its ring has its stores.
+// detect reports whether Cassandra is up. It starts when every member of its ring has its stores.
 func (h *host) detect(context.Context, *cassandra.Instance) cassandra.Presence {
 	h.mu.Lock()
 	up, stored, inst, boots := h.up, h.stored, h.inst, h.boots
@@ -207,7 +207,8 @@ func (h *host) ask(q probe.Request) probe.Result {
 	if !up {
 		return probe.Result{Verdict: agentv1.Verdict_VERDICT_DOWN, Detail: "connection refused"}
 	}
-	r := probe.Result{Verdict: agentv1.Verdict_VERDICT_ACCEPTED, Served: served, Chain: chain, Asked: true, TLS: tls.VersionTLS13, Detail: "accepted"}
+	r := probe.Result{Verdict: agentv1.Verdict_VERDICT_ACCEPTED, Served: served, Chain: chain, Asked: true,
+		TLS: tls.VersionTLS13, Detail: "accepted"}
 	if len(q.Roots) > 0 {
 		if r.Anchor = h.ring.vouched.leads(chain, q.Roots); r.Anchor == nil {
 			r.Untrusted = "the chain leads to none of the anchors"
@@ -258,7 +259,8 @@ func (r *ring) list() string {
 		up := h.up
 		h.mu.Unlock()
 		_, rack := r.place(n)
-		fmt.Fprintf(&b, "%sN  %s  104.5 KiB  16  ?  00000000-0000-4000-8000-%012x  %s\n", map[bool]string{true: "U", false: "D"}[up], Address(n), n, rack)
+		fmt.Fprintf(&b, "%sN  %s  104.5 KiB  16  ?  00000000-0000-4000-8000-%012x  %s\n",
+			map[bool]string{true: "U", false: "D"}[up], Address(n), n, rack)
 	}
 	r.status, r.listed = b.String(), r.up
 	return r.status

@@ -40,7 +40,8 @@ func TokensOf(p *controllers.Plane) Tokens {
 	return func(ctx context.Context, cluster, node string, ip netip.Addr) (string, error) {
 		var made struct{ Token string }
 		for {
-			err := p.API.Do(ctx, http.MethodPost, "/v1/tenants/default/clusters/"+cluster+"/joinTokens", map[string]any{"node": node, "ips": []string{ip.String()}}, &made)
+			err := p.API.Do(ctx, http.MethodPost, "/v1/tenants/default/clusters/"+cluster+"/joinTokens",
+				map[string]any{"node": node, "ips": []string{ip.String()}}, &made)
 			var refused *controllers.Problem
 			if !errors.As(err, &refused) || !again(refused) {
 				return made.Token, err
@@ -54,10 +55,11 @@ func TokensOf(p *controllers.Plane) Tokens {
 	}
 }
 
-// again says whether the same may be asked again: one administrator may ask so often in a second, a quorum may be too busy, and a
-// token whose answer was lost is shown to nobody.
+// again reports whether a request may be retried: after the rate limit, a busy quorum, or a token whose answer was
+// lost.
 func again(p *controllers.Problem) bool {
-	return p.Status == http.StatusTooManyRequests || p.Status == http.StatusServiceUnavailable || p.Status == http.StatusGatewayTimeout || p.Reason == "token-shown"
+	return p.Status == http.StatusTooManyRequests || p.Status == http.StatusServiceUnavailable ||
+		p.Status == http.StatusGatewayTimeout || p.Reason == "token-shown"
 }
 
 // Start starts the program of folder bin over a fleet that is laid out. Its agents are meant to be on hosts of their own: here they get
@@ -78,7 +80,8 @@ func StartIn(h *netlab.Host, s Spec, bin string) (*Fleet, error) {
 	if h != nil {
 		network = h.Namespace
 	}
-	p, err := process.Start(process.Spec{Name: "fleetsim", Network: network, Path: "nice", Args: []string{"-n", "4", filepath.Join(bin, "fleetsim"), name}, Env: []string{"GOGC=400"}, Dir: s.Dir, Log: name + ".log"})
+	p, err := process.Start(process.Spec{Name: "fleetsim", Network: network, Path: "nice",
+		Args: []string{"-n", "4", filepath.Join(bin, "fleetsim"), name}, Env: []string{"GOGC=400"}, Dir: s.Dir, Log: name + ".log"})
 	return &Fleet{s, p, h}, err
 }
 

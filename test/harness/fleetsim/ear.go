@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/decide"
 )
 
 // Agent is how one agent is, as it logs itself.
@@ -43,14 +43,14 @@ func (e *ear) now() Agent {
 	return e.stat
 }
 
-func (e *ear) did(a node.Action, err error) {
-	if a.Do != node.Install && a.Do != node.Prove {
+func (e *ear) did(a decide.Action, err error) {
+	if a.Do != decide.Install && a.Do != decide.Prove {
 		return
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	switch {
-	case err == nil && a.Do == node.Prove:
+	case err == nil && a.Do == decide.Prove:
 		e.stat.Proved++
 		return
 	case err == nil:

@@ -19,6 +19,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/agent/node/decide"
 )
 
 // Sim is the fleet in this process.
@@ -91,7 +92,8 @@ func (s *Sim) run(ctx context.Context, a *agent) error {
 		return nil
 	}
 	conf := s.spec.config(a.ring.Ring, a.number)
-	dialer := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(s.spec.source(a.number), 0)), Timeout: 20 * time.Second, KeepAlive: -1}
+	dialer := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(s.spec.source(a.number), 0)),
+		Timeout: 20 * time.Second, KeepAlive: -1}
 	n, err := node.Open(node.Options{Config: conf, Instance: conf.Cassandra[0], Reloader: a.host, Clock: clockwork.NewRealClock(),
 		Logger:  slog.New(&listening{ear: a.ear, to: s.Log.WithAttrs([]slog.Attr{slog.String("node", Name(a.number))})}),
 		Install: install.Options{Probe: a.probe}, Read: a.read, Probe: a.probe, Detect: a.detect, Links: noLinks{}, Survey: a.survey,
@@ -100,7 +102,7 @@ func (s *Sim) run(ctx context.Context, a *agent) error {
 		Dialer: func(ctx context.Context, address string) (net.Conn, error) {
 			return dialer.DialContext(ctx, "tcp", address)
 		},
-		Notify: func(_ string, did node.Action, err error) { a.ear.did(did, err) }})
+		Notify: func(_ string, did decide.Action, err error) { a.ear.did(did, err) }})
 	if err != nil {
 		return err
 	}

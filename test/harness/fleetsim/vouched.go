@@ -23,7 +23,7 @@ func newVouched() *vouched {
 	return &vouched{known: map[[2][32]byte]bool{}, kept: map[[32]byte]*x509.Certificate{}}
 }
 
-// same gives the copies that are kept.
+// same returns the copies that are kept.
 func (v *vouched) same(all []*x509.Certificate) []*x509.Certificate {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -38,7 +38,7 @@ func (v *vouched) same(all []*x509.Certificate) []*x509.Certificate {
 	return out
 }
 
-// leads gives the root that a chain leads to; nil when there is none, or the leaf has expired.
+// leads returns the root that a chain leads to; nil when there is none, or the leaf has expired.
 func (v *vouched) leads(chain, roots []*x509.Certificate) *x509.Certificate {
 	if len(chain) == 0 || time.Now().After(chain[0].NotAfter) {
 		return nil

@@ -106,7 +106,8 @@ func (a *CA) Equip(n *ring.Node) [32]byte {
 	case "PEM":
 		var pkcs8 []byte
 		pkcs8, err = x509.MarshalPKCS8PrivateKey(key)
-		ks = append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: pkcs8}), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Raw})...)
+		ks = append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: pkcs8}),
+			pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Raw})...)
 		ts = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.cert.Raw})
 	}
 	if err != nil {
@@ -130,10 +131,14 @@ func (a *CA) jks(key crypto.Signer, cert *x509.Certificate, password []byte) (ks
 	}
 	entry := jks.Certificate{Type: "X509", Content: cert.Raw}
 	k, t := jks.New(), jks.New()
-	if err := k.SetPrivateKeyEntry("node", jks.PrivateKeyEntry{CreationTime: time.Now(), PrivateKey: pkcs8, CertificateChain: []jks.Certificate{entry}}, password); err != nil {
+	if err := k.SetPrivateKeyEntry("node",
+		jks.PrivateKeyEntry{CreationTime: time.Now(), PrivateKey: pkcs8, CertificateChain: []jks.Certificate{entry}},
+		password); err != nil {
 		return nil, nil, err
 	}
-	if err := t.SetTrustedCertificateEntry("root", jks.TrustedCertificateEntry{CreationTime: time.Now(), Certificate: jks.Certificate{Type: "X509", Content: a.cert.Raw}}); err != nil {
+	if err := t.SetTrustedCertificateEntry("root",
+		jks.TrustedCertificateEntry{CreationTime: time.Now(),
+			Certificate: jks.Certificate{Type: "X509", Content: a.cert.Raw}}); err != nil {
 		return nil, nil, err
 	}
 	var kb, tb bytes.Buffer

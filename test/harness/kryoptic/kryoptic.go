@@ -1,5 +1,6 @@
-// Package kryoptic gives tests a token of PKCS#11 3.2 that makes post-quantum keys, which SoftHSM does not. It is built from its crate at the first
-// use, which takes minutes, so only tests behind CSM_TEST_FULL use it. They fail where it cannot be built.
+// Package kryoptic gives tests a token of PKCS#11 3.2 that makes post-quantum keys, which SoftHSM does not. It is built
+// from its crate at the first use, which takes minutes, so only tests behind CSM_TEST_FULL use it. They fail where it
+// cannot be built.
 package kryoptic
 
 import (
@@ -72,7 +73,8 @@ var build = sync.OnceValues(func() (string, error) {
 		return "", err
 	}
 	if out, err := exec.Command("bash", filepath.Join(work, "build.sh"), dir).CombinedOutput(); err != nil {
-		return "", fmt.Errorf("building kryoptic (apt-get install cargo clang libclang-dev libsqlite3-dev pkg-config perl): %w\n%s", err, out[max(0, len(out)-4000):])
+		return "", fmt.Errorf("building kryoptic (apt-get install cargo clang libclang-dev libsqlite3-dev pkg-config perl): %w\n%s",
+			err, out[max(0, len(out)-4000):])
 	}
 	return filepath.Join(dir, "libkryoptic_pkcs11.so"), nil
 })

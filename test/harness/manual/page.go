@@ -1,4 +1,5 @@
-// Package manual follows the pages of docs as their readers do: it takes the code blocks as they stand, puts the reader's own words in, and runs them.
+// Package manual follows the pages of docs as their readers do: it takes the code blocks as they stand, puts the
+// reader's own words in, and runs them.
 package manual
 
 import (
@@ -20,7 +21,7 @@ type Block struct {
 	Language, Text string
 }
 
-// Read gives a page by its name below docs.
+// Read returns a page by its name below docs.
 func Read(t testing.TB, name string) Page {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("../../../docs", name)) // tests are three folders deep

@@ -75,13 +75,15 @@ func (s Shell) Run(t testing.TB, script string) string {
 
 var repeat = regexp.MustCompile("Repeat this .*until .*?(?:`([a-z]+)`)?:$")
 
-// Follow runs a block of the page. If its intro says so, it is repeated until its exit code is 0 and it prints the word that the intro ends with.
+// Follow runs a block of the page. If its intro says so, it is repeated until its exit code is 0 and it prints the word
+// that the intro ends with.
 func (s Shell) Follow(t testing.TB, b Block) string {
 	t.Helper()
 	out, code := s.Try(t, b.Text)
 	if again := repeat.FindStringSubmatch(b.Intro); again != nil {
 		wanted := regexp.MustCompile(`\b` + again[1] + `\b`)
-		for end := time.Now().Add(patience); (code != 0 || !wanted.MatchString(out)) && time.Now().Before(end); out, code = s.Try(t, b.Text) {
+		for end := time.Now().Add(patience); (code != 0 || !wanted.MatchString(out)) &&
+			time.Now().Before(end); out, code = s.Try(t, b.Text) {
 			time.Sleep(100 * time.Millisecond)
 		}
 		if !wanted.MatchString(out) {

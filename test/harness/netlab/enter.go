@@ -14,9 +14,9 @@ import (
 // entered is set in the environment of a program that Enter ran again.
 const entered = "CSM_LAB_ENTERED"
 
-// Enter lets a user who is not root make labs: it runs this program again as root of a user namespace, which sees loopback and its labs as
-// its whole network, and exits as that one does. main or TestMain calls it first. The system must let the user open /dev/net/tun and make
-// user namespaces.
+// Enter lets a user without root create labs. It runs this program again as root of a user namespace, whose network is
+// loopback and the labs, and exits with its code. Call it first in main or TestMain. The system must allow /dev/net/tun
+// and user namespaces.
 func Enter() {
 	if os.Getenv(entered) != "" {
 		if err := assign("lo", loopback, 8); err != nil {
@@ -51,6 +51,7 @@ func again(args ...string) *exec.Cmd {
 	}
 	c := exec.Command("/proc/self/exe", args...)
 	c.Env = append(os.Environ(), entered+"=1")
-	c.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET, UidMappings: id(os.Getuid()), GidMappings: id(os.Getgid()), Pdeathsig: syscall.SIGKILL}
+	c.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET,
+		UidMappings: id(os.Getuid()), GidMappings: id(os.Getgid()), Pdeathsig: syscall.SIGKILL}
 	return c
 }

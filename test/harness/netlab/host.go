@@ -89,7 +89,7 @@ func tun() (*os.File, error) {
 	return os.NewFile(uintptr(fd), "/dev/net/tun"), nil
 }
 
-// assign gives an interface an address and starts it.
+// assign returns an interface an address and starts it.
 func assign(name string, address netip.Addr, bits int) error {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

@@ -90,7 +90,8 @@ func TestARoundTripTakesTheDelayOfBothDirections(t *testing.T) {
 func TestCutsOfEveryShapeHealAtOnce(t *testing.T) {
 	l := start(t, "eu", "us", "ap", "ap")
 	eu, us, ap, second := l.Host(1), l.Host(2), l.Host(3), l.Host(4)
-	links := map[string]net.Conn{"eu-us": dial(t, eu, echo(t, us)), "eu-ap": dial(t, eu, echo(t, ap)), "ap-ap": dial(t, second, ap.Address.String()+":7000")}
+	links := map[string]net.Conn{"eu-us": dial(t, eu, echo(t, us)), "eu-ap": dial(t, eu, echo(t, ap)),
+		"ap-ap": dial(t, second, ap.Address.String()+":7000")}
 	for _, c := range []struct {
 		name string
 		cut  func()

@@ -31,7 +31,8 @@ type transit struct {
 }
 
 func newTransit() *transit {
-	return &transit{changed: make(chan struct{}, 1), closed: make(chan struct{}), buffers: sync.Pool{New: func() any { return new([maxPacket]byte) }}}
+	return &transit{changed: make(chan struct{}, 1), closed: make(chan struct{}),
+		buffers: sync.Pool{New: func() any { return new([maxPacket]byte) }}}
 }
 
 func (t *transit) send(data []byte, from, to *Host, due time.Time) {
@@ -54,7 +55,7 @@ func (t *transit) send(data []byte, from, to *Host, due time.Time) {
 // grain is how much too early a packet may arrive: those that are due together take one wake-up.
 const grain = 200 * time.Microsecond
 
-// next gives a packet that is due, or how long nothing is.
+// next returns a packet that is due, or how long nothing is.
 func (t *transit) next(now time.Time) (*packet, time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -17,7 +17,7 @@ var next atomic.Uint32
 
 func init() { next.Store(uint32(os.Getpid()*37) % (last - first)) }
 
-// Listen opens a port of 127.0.0.1 that nobody uses and that this process has not been given before.
+// Listen opens a free port of 127.0.0.1 that this process has not used before.
 func Listen() (net.Listener, error) {
 	var err error
 	for range last - first {
@@ -30,7 +30,7 @@ func Listen() (net.Listener, error) {
 	return nil, fmt.Errorf("no free port from %d to %d: %w", first, last, err)
 }
 
-// Free gives the number of such a port, closed.
+// Free returns the number of such a port, closed.
 func Free() (int, error) {
 	l, err := Listen()
 	if err != nil {

@@ -21,7 +21,8 @@ type Range struct {
 // keeps other tests and demonstrations on this machine away from them until Release.
 func Claim(first byte, hosts int, ports ...int) (*Range, error) {
 	for x := int(first); x < 255; x++ {
-		lock, err := os.OpenFile(filepath.Join(os.TempDir(), fmt.Sprintf("csm-loopback-%d-%d.lock", os.Getuid(), x)), os.O_CREATE|os.O_RDWR, 0o600)
+		lock, err := os.OpenFile(filepath.Join(os.TempDir(), fmt.Sprintf("csm-loopback-%d-%d.lock", os.Getuid(), x)),
+			os.O_CREATE|os.O_RDWR, 0o600)
 		if err != nil {
 			return nil, fmt.Errorf("claiming loopback addresses: %w", err)
 		}

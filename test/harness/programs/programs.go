@@ -86,7 +86,12 @@ func Build(ctx context.Context, source, dir string) error {
 // process opens, but not what a compiler reads that the test starts.
 func DependOnSources(root string) error {
 	for _, name := range []string{"go.mod", "agent", "controller", "protocol", "shared", "test"} {
-		err := filepath.WalkDir(filepath.Join(root, name), func(_ string, _ fs.DirEntry, err error) error { return err })
+		err := filepath.WalkDir(filepath.Join(root, name), func(_ string, d fs.DirEntry, err error) error {
+			if err == nil && d.Name() == "node_modules" {
+				return fs.SkipDir
+			}
+			return err
+		})
 		if err != nil {
 			return err
 		}

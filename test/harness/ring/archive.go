@@ -99,15 +99,16 @@ func (d *Distribution) record(ctx context.Context, n *Node) error {
 	return errors.Join(os.Rename(d.toolArchive()+".new", d.toolArchive()), os.Rename(d.archive()+".new", d.archive()))
 }
 
-// selfSigned gives a lone node a certificate that only it trusts.
+// selfSigned returns a lone node a certificate that only it trusts.
 func selfSigned(n *Node) error {
 	key, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
 	if err != nil {
 		return err
 	}
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: n.Name}, NotBefore: time.Now().Add(-time.Minute), NotAfter: time.Now().Add(time.Hour),
-		IsCA: true, BasicConstraintsValid: true, IPAddresses: []net.IP{n.Address.AsSlice(), net.IPv4(127, 0, 0, 1)},
+		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: n.Name}, NotBefore: time.Now().Add(-time.Minute),
+		NotAfter: time.Now().Add(time.Hour),
+		IsCA:     true, BasicConstraintsValid: true, IPAddresses: []net.IP{n.Address.AsSlice(), net.IPv4(127, 0, 0, 1)},
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {

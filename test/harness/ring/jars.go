@@ -87,7 +87,8 @@ func (d *Distribution) download(ctx context.Context) error {
 		"org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies", "-DincludeScope=runtime", "-DoutputDirectory="+lib)
 	c.Env = append(os.Environ(), "JAVA_HOME="+filepath.Dir(filepath.Dir(d.Java)))
 	if out, err := c.CombinedOutput(); err != nil {
-		return fmt.Errorf("fetch Cassandra %s through Maven (is the network, or a mirror in ~/.m2/settings.xml, there?): %w\n%s", d.Release.Version, err, tail(string(out), 10))
+		return fmt.Errorf("fetch Cassandra %s through Maven (is the network, or a mirror in ~/.m2/settings.xml, there?): %w\n%s",
+			d.Release.Version, err, tail(string(out), 10))
 	}
 	if err := seal(lib); err != nil {
 		return err

@@ -75,8 +75,8 @@ func (n *Node) Start() error {
 // Command is the command line that runs Cassandra, for a test that starts it in another way.
 func (n *Node) Command() ([]string, error) { return n.dist.daemonArgs(n, false) }
 
-// daemonArgs is the whole command line; record makes the class archive instead of using it. Class data sharing needs the same class path each time, so the path never
-// depends on the node, and the rack file is named by a property.
+// daemonArgs is the whole command line; record makes the class archive instead of using it. Class data sharing needs
+// the same class path each time, so the path never depends on the node, and the rack file is named by a property.
 func (d *Distribution) daemonArgs(n *Node, record bool) ([]string, error) {
 	jamm, err := d.jamm()
 	if err != nil {
@@ -96,7 +96,8 @@ func (d *Distribution) daemonArgs(n *Node, record bool) ([]string, error) {
 	}
 	args = append(args,
 		"-Dcassandra-foreground=yes", "-Dcassandra.config=file://"+n.Config, "-Dcassandra-rackdc.properties=file://"+n.rackdc(),
-		"-Dcassandra.storagedir="+filepath.Join(n.Dir, "data"), "-Dcassandra.logdir="+filepath.Join(n.Dir, "logs"), "-Djava.io.tmpdir="+n.Dir, // a killed JVM leaves its native libraries there
+		"-Dcassandra.storagedir="+filepath.Join(n.Dir, "data"), "-Dcassandra.logdir="+filepath.Join(n.Dir, "logs"),
+		"-Djava.io.tmpdir="+n.Dir, // a killed JVM leaves its native libraries there
 		"-Dlogback.configurationFile=file:"+filepath.Join(d.Dir, "logback.xml"), fmt.Sprintf("-Dcassandra.jmx.local.port=%d", n.JMX),
 		"-Dcassandra.ring_delay_ms=20000", "-Dcassandra.skip_wait_for_gossip_to_settle=0", "-Dcassandra.memtable.row_overhead_size=180")
 	return append(append(args, n.JVM...), "-cp", d.classpath(), "org.apache.cassandra.service.CassandraDaemon"), nil

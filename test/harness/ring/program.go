@@ -13,7 +13,8 @@ import (
 // Compile compiles a Java source file into a folder, for the runtimes of all releases. It sees none of Cassandra's classes: they differ
 // from release to release, and a program reaches them by reflection.
 func (t Tools) Compile(ctx context.Context, source, classes string) error {
-	out, err := exec.CommandContext(ctx, filepath.Join(filepath.Dir(t.Java), "javac"), "--release", "11", "-d", classes, source).CombinedOutput()
+	out, err := exec.CommandContext(ctx, filepath.Join(filepath.Dir(t.Java), "javac"), "--release", "11", "-d", classes,
+		source).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("compile %s: %w\n%s", source, err, tail(string(out), 10))
 	}
@@ -22,8 +23,10 @@ func (t Tools) Compile(ctx context.Context, source, classes string) error {
 
 // Program runs a compiled class with this release's classes and Java, and returns what it printed.
 func (d *Distribution) Program(ctx context.Context, classes, main string, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, d.java, append([]string{"@" + filepath.Join(d.Dir, d.Release.arguments()), "-XX:TieredStopAtLevel=1", "-Xmx256m",
-		"-Dlogback.configurationFile=file:" + filepath.Join(d.Dir, "logback-tools.xml"), "-cp", classes + ":" + d.classpath(), main}, args...)...)
+	cmd := exec.CommandContext(ctx, d.java,
+		append([]string{"@" + filepath.Join(d.Dir, d.Release.arguments()), "-XX:TieredStopAtLevel=1", "-Xmx256m",
+			"-Dlogback.configurationFile=file:" + filepath.Join(d.Dir, "logback-tools.xml"), "-cp", classes + ":" + d.classpath(), main},
+			args...)...)
 	out, err := cmd.Output()
 	var exit *exec.ExitError
 	if errors.As(err, &exit) {

@@ -139,7 +139,7 @@ func (r *Ring) node(address netip.Addr, datacenter, token string) (*Node, error)
 	return n, r.write(n, token)
 }
 
-// Rebuild removes all that a node has that does not run, as a host has nothing that was set up anew; it bootstraps when it is
+// Rebuild removes all that a node has that does not run, as a host has nothing that was set up again; it bootstraps when it is
 // started.
 func (r *Ring) Rebuild(n *Node) error {
 	if n.Running() {
@@ -162,7 +162,8 @@ func (r *Ring) write(n *Node, token string) error {
 		"Cluster": r.Cluster, "Token": token, "Address": n.Address, "StoragePort": StoragePort, "NativePort": NativePort,
 		"Seed":      netip.AddrPortFrom(r.Addresses[0], StoragePort),
 		"Passwords": r.Passwords, "PlaintextClients": r.PlaintextClients,
-		"Format": n.Format, "DiskAccessMode": !strings.HasPrefix(r.dist.Release.Version, "4."), "Keystore": n.Keystore, "Truststore": n.Truststore, "Password": n.Password,
+		"Format": n.Format, "DiskAccessMode": !strings.HasPrefix(r.dist.Release.Version, "4."), "Keystore": n.Keystore,
+		"Truststore": n.Truststore, "Password": n.Password,
 	})
 	if err != nil {
 		return err

@@ -34,12 +34,13 @@ func startRing(t *testing.T, ca *handmade.CA) (*ring.Ring, [][32]byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	loopback, err := process.Claim(20, 4, ring.StoragePort, ring.NativePort) // one more for who comes later
+	loopback, err := process.Claim(20, 4, ring.StoragePort, ring.NativePort) // one more for a node that joins later
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(loopback.Release)
-	r, err := ring.New(dist, ring.Options{Dir: t.TempDir(), Cluster: "ring-test", Addresses: []netip.Addr{loopback.Host(1), loopback.Host(2), loopback.Host(3)}})
+	r, err := ring.New(dist,
+		ring.Options{Dir: t.TempDir(), Cluster: "ring-test", Addresses: []netip.Addr{loopback.Host(1), loopback.Host(2), loopback.Host(3)}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,7 +147,8 @@ func (w *world) isReadAsItIs(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v %v", err, findings)
 		}
-		if len(i.Stores) != 1 || !i.Stores[0].Manageable || i.Stores[0].KeystorePath != n.Keystore || i.Rack != n.Rack || i.Datacenter != n.Datacenter || i.Listen != n.Address {
+		if len(i.Stores) != 1 || !i.Stores[0].Manageable || i.Stores[0].KeystorePath != n.Keystore || i.Rack != n.Rack ||
+			i.Datacenter != n.Datacenter || i.Listen != n.Address {
 			t.Errorf("%s is read as %+v with stores %+v", n.Name, i.Findings, i.Stores)
 		}
 	}

@@ -33,7 +33,8 @@ func Setup(ctx context.Context, install bool, say func(string)) (Tools, error) {
 	if err == nil || !install || os.Getuid() != 0 {
 		return t, err
 	}
-	for _, args := range [][]string{{"update", "-qq"}, append([]string{"install", "-y", "--no-install-recommends"}, strings.Fields(packages)...)} {
+	for _, args := range [][]string{{"update", "-qq"},
+		append([]string{"install", "-y", "--no-install-recommends"}, strings.Fields(packages)...)} {
 		say("apt-get " + strings.Join(args, " "))
 		c := exec.CommandContext(ctx, "apt-get", args...)
 		c.Env = append(os.Environ(), "DEBIAN_FRONTEND=noninteractive")
@@ -54,7 +55,8 @@ func find() (Tools, error) {
 		missing = append(missing, "Maven")
 	}
 	if missing != nil {
-		return t, fmt.Errorf("%s not found: install with\n  sudo apt-get update && sudo apt-get install -y %s", strings.Join(missing, " and "), packages)
+		return t, fmt.Errorf("%s not found: install with\n  sudo apt-get update && sudo apt-get install -y %s",
+			strings.Join(missing, " and "), packages)
 	}
 	t.Limits = limits()
 	return t, nil

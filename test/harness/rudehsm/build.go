@@ -19,7 +19,8 @@ const SoftHSM = "/usr/lib/softhsm/libsofthsm2.so"
 //go:embed *.c *.h
 var source embed.FS
 
-var flags = []string{"-std=c11", "-D_POSIX_C_SOURCE=200809L", "-Wall", "-Wextra", "-Werror", "-O2", "-g", "-fPIC", "-shared", "-fvisibility=hidden"}
+var flags = []string{"-std=c11", "-D_POSIX_C_SOURCE=200809L", "-Wall", "-Wextra", "-Werror", "-O2", "-g", "-fPIC",
+	"-shared", "-fvisibility=hidden"}
 
 // Build returns the path of the module, for the client under test to load. It compiles the module unless the user's
 // cache folder has it. The test fails if gcc or SoftHSM is missing.

@@ -28,7 +28,8 @@ var helper = sync.OnceValue(func() error {
 		return err
 	}
 	dir := filepath.Join(cache, "csm-test", fmt.Sprintf("bin-%x", crc32.ChecksumIEEE(module))) // checkouts do not share it
-	c := exec.Command("go", "build", "-o", filepath.Join(dir, "csm-pkcs11"), "github.com/cassandra-security-manager/csm/controller/cmd/csm-pkcs11")
+	c := exec.Command("go", "build", "-o", filepath.Join(dir, "csm-pkcs11"),
+		"github.com/cassandra-security-manager/csm/controller/cmd/csm-pkcs11")
 	c.Env = append(os.Environ(), "CGO_ENABLED=1")
 	if out, err := c.CombinedOutput(); err != nil {
 		return fmt.Errorf("building csm-pkcs11 (it needs gcc): %w\n%s", err, out)

@@ -14,8 +14,8 @@ import (
 // Client is p11-kit's module that reaches a token over a socket, as the client of a network HSM does.
 const Client = "/usr/lib/x86_64-linux-gnu/pkcs11/p11-kit-client.so"
 
-// Network is a token behind a server of its own. The server alone opens the token's files: SoftHSM writes them at each login, and a process that is
-// killed meanwhile spoils the token.
+// Network is a token behind a server of its own. The server alone opens the token's files: SoftHSM writes them at each
+// login, and a process that is killed meanwhile spoils the token.
 type Network struct {
 	*Token
 	socket, module string
@@ -49,8 +49,9 @@ func (n *Network) Start() (err error) {
 	if err := os.RemoveAll(n.socket); err != nil { // a killed server leaves it
 		return err
 	}
-	n.server, err = process.Start(process.Spec{Name: "p11-kit server", Path: "p11-kit", Args: []string{"server", "-f", "-n", n.socket, "--provider", n.module, "pkcs11:token=" + n.Label},
-		Env: n.Env, Dir: n.Dir, Log: filepath.Join(n.Dir, "server.log")})
+	n.server, err = process.Start(process.Spec{Name: "p11-kit server", Path: "p11-kit",
+		Args: []string{"server", "-f", "-n", n.socket, "--provider", n.module, "pkcs11:token=" + n.Label},
+		Env:  n.Env, Dir: n.Dir, Log: filepath.Join(n.Dir, "server.log")})
 	return err
 }
 

@@ -33,7 +33,8 @@ func newClient(t *testing.T) client {
 	if err := os.WriteFile(c.input, digest, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := c.command("--login", "--pin", c.PIN, "--keypairgen", "--key-type", "EC:secp384r1", "--id", "01").CombinedOutput(); err != nil {
+	if out, err := c.command("--login", "--pin", c.PIN, "--keypairgen", "--key-type", "EC:secp384r1", "--id",
+		"01").CombinedOutput(); err != nil {
 		t.Fatalf("generating a key: %v\n%s", err, out)
 	}
 	return c
@@ -49,7 +50,8 @@ func (c client) command(args ...string) *exec.Cmd {
 }
 
 func (c client) sign() *exec.Cmd {
-	return c.command("--login", "--pin", c.PIN, "--sign", "--mechanism", "ECDSA", "--id", "01", "--input-file", c.input, "--output-file", c.signature)
+	return c.command("--login", "--pin", c.PIN, "--sign", "--mechanism", "ECDSA", "--id", "01", "--input-file", c.input,
+		"--output-file", c.signature)
 }
 
 func (c client) verify() *exec.Cmd {

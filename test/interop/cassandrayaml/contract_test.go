@@ -42,7 +42,7 @@ func compare(t *testing.T, r ring.Release) {
 	if err := dist.Compile(ctx, "ReadConfig.java", dir); err != nil {
 		t.Fatal(err)
 	}
-	// Whether a keystore exists decides what `optional` is where nobody wrote it.
+	// If `optional` is not set, the existence of a keystore decides it.
 	for _, name := range []string{"ks", "ts"} {
 		write(t, filepath.Join(dir, name), "")
 	}
@@ -73,7 +73,9 @@ func same(t *testing.T, r ring.Release, path string, theirs map[string]string) {
 	dir := filepath.Dir(path)
 	i, findings, err := cassandra.Options{Roots: []string{dir}, Proc: running(t, r, path), WorkDir: dir}.Read(path)
 	if why, refused := theirs["refused"]; refused {
-		if err == nil && !slices.ContainsFunc(findings, func(f cassandra.Finding) bool { return f.Severity == cassandra.Error && f.Line > 0 }) {
+		if err == nil && !slices.ContainsFunc(findings, func(f cassandra.Finding) bool {
+			return f.Severity == cassandra.Error && f.Line > 0
+		}) {
 			t.Errorf("Cassandra refuses this (%.300s), and the agent says nothing: %+v", why, findings)
 		}
 		return
@@ -106,8 +108,9 @@ func running(t *testing.T, r ring.Release, path string) string {
 	if err := os.Mkdir(filepath.Join(proc, "1"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	write(t, filepath.Join(proc, "1", "cmdline"), strings.Join([]string{"java", "-Dcassandra.config=file://" + path, "-cp", "apache-cassandra-" + r.Version + ".jar",
-		"org.apache.cassandra.service.CassandraDaemon"}, "\x00"))
+	write(t, filepath.Join(proc, "1", "cmdline"),
+		strings.Join([]string{"java", "-Dcassandra.config=file://" + path, "-cp", "apache-cassandra-" + r.Version + ".jar",
+			"org.apache.cassandra.service.CassandraDaemon"}, "\x00"))
 	return proc
 }
 
@@ -119,7 +122,8 @@ func reading(i *cassandra.Instance) map[string]string {
 		"authenticator": i.Authenticator, "internode_authenticator": i.InternodeAuthenticator,
 		"server_encryption_options.internode_encryption": i.Internode.Mode,
 	}
-	for name, s := range map[string]*cassandra.Section{"server_encryption_options.": &i.Internode, "client_encryption_options.": &i.Client} {
+	for name, s := range map[string]*cassandra.Section{"server_encryption_options.": &i.Internode,
+		"client_encryption_options.": &i.Client} {
 		out[name+"enabled"] = fmt.Sprint(s.Enabled)
 		out[name+"optional"] = fmt.Sprint(s.Optional || s.Fallback)
 		out[name+"require_client_auth"] = s.ClientAuth

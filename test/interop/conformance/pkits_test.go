@@ -1,7 +1,8 @@
 // Package conformance runs public suites of path validation against shared/validation and prints the score of each: `make conformance`.
 //
-// The certificates and cases of NIST's PKITS come with Go. Its revocation lists, which Go leaves out, stand in testdata/pkits-crls.pem, each below
-// the name of its file in the suite; as works of the United States Government they are in the public domain (17 U.S.C. 105).
+// The certificates and cases of NIST's PKITS come with Go. Its revocation lists, which Go leaves out, stand in
+// testdata/pkits-crls.pem, each below the name of its file in the suite; as works of the United States Government they
+// are in the public domain (17 U.S.C. 105).
 package conformance
 
 import (
@@ -82,8 +83,10 @@ func readPKITS(t *testing.T) pkits {
 
 // reasons are the checks that may refuse an invalid path, by the section of the suite: a verdict that is right for a wrong reason is wrong.
 var reasons = map[string]string{
-	"4.1": "signature", "4.2": "validity", "4.3": "issuer", "4.4": "revocation", "4.5": "revocation signature ca", "4.6": "ca path-length", "4.7": "ca revocation", "4.8": "policies",
-	"4.9": "policies", "4.10": "policies", "4.11": "policies", "4.12": "policies", "4.13": "names", "4.14": "revocation", "4.15": "revocation", "4.16": "extensions",
+	"4.1": "signature", "4.2": "validity", "4.3": "issuer", "4.4": "revocation", "4.5": "revocation signature ca",
+	"4.6": "ca path-length", "4.7": "ca revocation", "4.8": "policies",
+	"4.9": "policies", "4.10": "policies", "4.11": "policies", "4.12": "policies", "4.13": "names", "4.14": "revocation",
+	"4.15": "revocation", "4.16": "extensions",
 }
 
 func TestPKITS(t *testing.T) {
@@ -106,8 +109,10 @@ func TestPKITS(t *testing.T) {
 
 // query is one case. All certificates of the suite are at hand, so that each path must be found among those of others.
 func (p pkits) query(c pkitsCase) validation.Query {
-	q := validation.Query{At: time.Date(2012, 6, 1, 0, 0, 0, 0, time.UTC), Revocation: validation.RevocationOfAll, Target: p.certs[c.CertPath[len(c.CertPath)-1]],
-		Anchors: []*validation.Certificate{p.certs[c.CertPath[0]]}, ExplicitPolicy: c.InitialExplicitPolicy, InhibitMapping: c.InitialPolicyMappingInhibit, InhibitAny: c.InitialAnyPolicyInhibit}
+	q := validation.Query{At: time.Date(2012, 6, 1, 0, 0, 0, 0, time.UTC), Revocation: validation.RevocationOfAll,
+		Target:  p.certs[c.CertPath[len(c.CertPath)-1]],
+		Anchors: []*validation.Certificate{p.certs[c.CertPath[0]]}, ExplicitPolicy: c.InitialExplicitPolicy,
+		InhibitMapping: c.InitialPolicyMappingInhibit, InhibitAny: c.InitialAnyPolicyInhibit}
 	for _, name := range slices.Sorted(maps.Keys(p.certs)) {
 		if name != "TrustAnchorRootCertificate.crt" {
 			q.Chain = append(q.Chain, p.certs[name])

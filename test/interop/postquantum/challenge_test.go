@@ -28,7 +28,7 @@ func (openRing) Open(_ context.Context, _ string, b []byte) (keyring.Secret, err
 	return keyring.NewSecret(bytes.Clone(b)), nil
 }
 
-// TestOpenSSLProvesAKeyOfMLKEM answers as docs/postquantum.md says for programs that ask over REST.
+// TestOpenSSLProvesAKeyOfMLKEM answers as docs/guides/postquantum.md says for programs that ask over REST.
 func TestOpenSSLProvesAKeyOfMLKEM(t *testing.T) {
 	if !full() {
 		t.Skip("CSM_TEST_FULL=1 fetches an OpenSSL 3.5")

@@ -48,7 +48,8 @@ func TestCSMAndOpenSSLVerifyEachOther(t *testing.T) {
 		case w[0] == "certificate":
 			thirdparty.Run(t, dir, program, "verify", "-check_ss_sig", "-CAfile", w[2], w[1])
 		case w[0] == "revocation":
-			if out := thirdparty.Run(t, dir, program, "crl", "-noout", "-verify", "-CAfile", w[2], "-in", w[1]); !strings.Contains(out, "verify OK") {
+			if out := thirdparty.Run(t, dir, program, "crl", "-noout", "-verify", "-CAfile", w[2], "-in",
+				w[1]); !strings.Contains(out, "verify OK") {
 				t.Errorf("%s: %s", w[1], out)
 			}
 		case w[0] == "request":
@@ -59,10 +60,12 @@ func TestCSMAndOpenSSLVerifyEachOther(t *testing.T) {
 	}
 	made, names := t.TempDir(), []string{"ML-DSA-44", "ML-DSA-65", "ML-DSA-87", "SLH-DSA-SHA2-192s", "SLH-DSA-SHAKE-256f"}
 	for _, name := range names {
-		thirdparty.Run(t, made, program, "req", "-x509", "-newkey", name, "-nodes", "-keyout", "key.pem", "-out", name+".crt", "-outform", "DER", "-subj", "/CN="+name)
+		thirdparty.Run(t, made, program, "req", "-x509", "-newkey", name, "-nodes", "-keyout", "key.pem", "-out",
+			name+".crt", "-outform", "DER", "-subj", "/CN="+name)
 		thirdparty.Run(t, made, program, "pkcs8", "-topk8", "-nocrypt", "-in", "key.pem", "-outform", "DER", "-out", name+".key")
 		thirdparty.Run(t, made, program, "req", "-new", "-key", "key.pem", "-subj", "/CN="+name, "-outform", "DER", "-out", name+".csr")
-		thirdparty.Run(t, made, "sh", "-euc", `touch index.txt; echo 01 > number; printf '[ca]\ndefault_ca=d\n[d]\ndatabase=index.txt\ncrlnumber=number\ndefault_md=default\ndefault_crl_days=30\n' > ca.cnf
+		thirdparty.Run(t, made, "sh", "-euc",
+			`touch index.txt; echo 01 > number; printf '[ca]\ndefault_ca=d\n[d]\ndatabase=index.txt\ncrlnumber=number\ndefault_md=default\ndefault_crl_days=30\n' > ca.cnf
 "$0" x509 -inform DER -in "$1.crt" -out ca.pem
 "$0" ca -config ca.cnf -gencrl -keyfile key.pem -cert ca.pem -out list.pem
 "$0" crl -in list.pem -outform DER -out "$1.crl"`, program, name)

@@ -55,7 +55,8 @@ func generate(t *testing.T, k algorithm.Key) crypto.Signer {
 }
 
 func template(name string, ca bool) *x509.Certificate {
-	c := &x509.Certificate{SerialNumber: big.NewInt(7), Subject: pkix.Name{CommonName: name}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(30 * 24 * time.Hour),
+	c := &x509.Certificate{SerialNumber: big.NewInt(7), Subject: pkix.Name{CommonName: name},
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(30 * 24 * time.Hour),
 		BasicConstraintsValid: true, IsCA: ca, KeyUsage: x509.KeyUsageDigitalSignature}
 	if ca {
 		c.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
@@ -88,7 +89,8 @@ func (f *folder) root(name string, s certificate.Signing) *x509.Certificate {
 
 func (f *folder) revocation(name string, root *x509.Certificate, s certificate.Signing) {
 	f.t.Helper()
-	list, err := certificate.CreateList(&x509.RevocationList{Number: big.NewInt(1), ThisUpdate: time.Now(), NextUpdate: time.Now().Add(time.Hour),
+	list, err := certificate.CreateList(&x509.RevocationList{Number: big.NewInt(1), ThisUpdate: time.Now(),
+		NextUpdate:                time.Now().Add(time.Hour),
 		RevokedCertificateEntries: []x509.RevocationListEntry{{SerialNumber: big.NewInt(9), RevocationTime: time.Now()}}}, root, s)
 	f.write(name+".crl", list, err)
 	f.add("revocation", name+".crl", name+".crt")
@@ -114,7 +116,8 @@ func (f *folder) key(name string, key crypto.Signer) {
 func ours(t *testing.T) string {
 	t.Helper()
 	f := &folder{t: t, dir: t.TempDir()}
-	for _, k := range []algorithm.Key{algorithm.MLDSA44, algorithm.MLDSA65, algorithm.MLDSA87, algorithm.SLHDSASHA2192s, algorithm.SLHDSASHA2256s, algorithm.SLHDSASHAKE128f, algorithm.CompositeMLDSA65P384} {
+	for _, k := range []algorithm.Key{algorithm.MLDSA44, algorithm.MLDSA65, algorithm.MLDSA87, algorithm.SLHDSASHA2192s,
+		algorithm.SLHDSASHA2256s, algorithm.SLHDSASHAKE128f, algorithm.CompositeMLDSA65P384} {
 		name := string(k)
 		if k == algorithm.CompositeMLDSA65P384 {
 			name = "composite"
@@ -126,7 +129,8 @@ func ours(t *testing.T) string {
 			continue
 		}
 		f.revocation(name, root, certificate.Signing{Key: signer})
-		request, err := certificate.CreateRequest(&x509.CertificateRequest{Subject: pkix.Name{CommonName: name}, DNSNames: []string{"app.example"}}, signer)
+		request, err := certificate.CreateRequest(&x509.CertificateRequest{Subject: pkix.Name{CommonName: name},
+			DNSNames: []string{"app.example"}}, signer)
 		f.write(name+".csr", request, err)
 		f.add("request", name+".csr", "")
 	}
@@ -230,7 +234,8 @@ func TestCSMVerifiesWhatBouncyCastleMakes(t *testing.T) {
 	dir := t.TempDir()
 	names := []string{"ML-DSA-44", "ML-DSA-65", "ML-DSA-87", "SLH-DSA-SHA2-128F", "SLH-DSA-SHAKE-128F", "MLDSA65-ECDSA-P384-SHA512"}
 	if full() {
-		names = append(names, "SLH-DSA-SHA2-192F", "SLH-DSA-SHA2-256F", "SLH-DSA-SHAKE-192F", "SLH-DSA-SHAKE-256F", "SLH-DSA-SHA2-128S", "SLH-DSA-SHA2-192S", "SLH-DSA-SHA2-256S", "SLH-DSA-SHAKE-128S", "SLH-DSA-SHAKE-192S", "SLH-DSA-SHAKE-256S")
+		names = append(names, "SLH-DSA-SHA2-192F", "SLH-DSA-SHA2-256F", "SLH-DSA-SHAKE-192F", "SLH-DSA-SHAKE-256F",
+			"SLH-DSA-SHA2-128S", "SLH-DSA-SHA2-192S", "SLH-DSA-SHA2-256S", "SLH-DSA-SHAKE-128S", "SLH-DSA-SHAKE-192S", "SLH-DSA-SHAKE-256S")
 	}
 	castle(t, append([]string{"make", dir}, names...)...)
 	theirs(t, dir, len(names))
@@ -266,7 +271,9 @@ func TestCSMReadsKeystoresOfJava25(t *testing.T) {
 	for _, k := range all {
 		name := string(k)
 		keytool := func(args ...string) {
-			thirdparty.Run(t, dir, java, append([]string{"-m", "java.base/sun.security.tools.keytool.Main", "-keystore", name + ".p12", "-storepass", "changeit", "-alias", "a"}, args...)...)
+			thirdparty.Run(t, dir, java,
+				append([]string{"-m", "java.base/sun.security.tools.keytool.Main", "-keystore", name + ".p12", "-storepass",
+					"changeit", "-alias", "a"}, args...)...)
 		}
 		keytool("-genkeypair", "-keyalg", "ML-DSA", "-groupname", name, "-dname", "CN=app")
 		keytool("-certreq", "-file", name+".csr")
@@ -299,10 +306,12 @@ func TestCSMReadsKeystoresOfJava25(t *testing.T) {
 func TestCSMReadsKeysAndSignaturesOfNode(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	all := []algorithm.Key{algorithm.MLDSA44, algorithm.MLDSA65, algorithm.MLDSA87, algorithm.SLHDSASHA2128f, algorithm.SLHDSASHA2192f, algorithm.SLHDSASHA2256f, algorithm.SLHDSASHAKE128f,
+	all := []algorithm.Key{algorithm.MLDSA44, algorithm.MLDSA65, algorithm.MLDSA87, algorithm.SLHDSASHA2128f,
+		algorithm.SLHDSASHA2192f, algorithm.SLHDSASHA2256f, algorithm.SLHDSASHAKE128f,
 		algorithm.SLHDSASHAKE192f, algorithm.SLHDSASHAKE256f, algorithm.MLKEM512, algorithm.MLKEM768, algorithm.MLKEM1024}
 	if full() {
-		all = append(all, algorithm.SLHDSASHA2128s, algorithm.SLHDSASHA2192s, algorithm.SLHDSASHA2256s, algorithm.SLHDSASHAKE128s, algorithm.SLHDSASHAKE192s, algorithm.SLHDSASHAKE256s)
+		all = append(all, algorithm.SLHDSASHA2128s, algorithm.SLHDSASHA2192s, algorithm.SLHDSASHA2256s,
+			algorithm.SLHDSASHAKE128s, algorithm.SLHDSASHAKE192s, algorithm.SLHDSASHAKE256s)
 	}
 	args := []string{"make", dir}
 	for _, k := range all {

@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/interop/stores"
 )
 
-// sample is one store as somebody has it, with what cassandra.yaml says of it.
+// sample is one real-world store with its settings in cassandra.yaml.
 type sample struct {
 	name     string
 	format   keystore.Format

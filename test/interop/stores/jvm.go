@@ -68,7 +68,8 @@ func Start(t testing.TB) *JVM {
 		t.Fatal(err)
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	c := exec.CommandContext(ctx, tools.Java, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-Dlogback.configurationFile=file:"+quiet,
+	c := exec.CommandContext(ctx, tools.Java, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m",
+		"-Dlogback.configurationFile=file:"+quiet,
 		"-Dfile.encoding=UTF-8", "-cp", filepath.Join(d.Dir, "lib", "*"), program)
 	in, err1 := c.StdinPipe()
 	out, err2 := c.StdoutPipe()

@@ -69,7 +69,8 @@ func (m *maker) must(err error) {
 func (m *maker) sign(subject pkix.Name, ca bool, parent *x509.Certificate, pub crypto.PublicKey, by crypto.Signer) *x509.Certificate {
 	m.t.Helper()
 	m.n++
-	c := &x509.Certificate{SerialNumber: big.NewInt(m.n), Subject: subject, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(1, 0, 0), IsCA: ca, BasicConstraintsValid: true}
+	c := &x509.Certificate{SerialNumber: big.NewInt(m.n), Subject: subject, NotBefore: time.Now().Add(-time.Hour),
+		NotAfter: time.Now().AddDate(1, 0, 0), IsCA: ca, BasicConstraintsValid: true}
 	if parent == nil {
 		parent = c
 	}
@@ -119,7 +120,8 @@ func (m *maker) run(name string, args ...string) {
 func (m *maker) openssl(secret string, args ...string) []byte {
 	m.t.Helper()
 	out := m.path()
-	m.run("openssl", append([]string{"pkcs12", "-export", "-in", m.pem(m.leaf), "-inkey", m.keyPEM(m.key), "-certfile", m.pem(m.issuer), "-out", out, "-passout", "pass:" + secret}, args...)...)
+	m.run("openssl", append([]string{"pkcs12", "-export", "-in", m.pem(m.leaf), "-inkey", m.keyPEM(m.key), "-certfile",
+		m.pem(m.issuer), "-out", out, "-passout", "pass:" + secret}, args...)...)
 	return m.read(out)
 }
 
@@ -128,7 +130,8 @@ func (m *maker) keytool(kind, secret string, commands ...[]string) []byte {
 	m.t.Helper()
 	out := m.path()
 	for _, c := range commands {
-		m.run(m.jvm.Keytool, slices.Concat([]string{"-J-XX:TieredStopAtLevel=1", "-J-Dfile.encoding=UTF-8"}, c, []string{"-noprompt", "-keystore", out, "-storetype", kind, "-storepass", secret})...)
+		m.run(m.jvm.Keytool, slices.Concat([]string{"-J-XX:TieredStopAtLevel=1", "-J-Dfile.encoding=UTF-8"}, c,
+			[]string{"-noprompt", "-keystore", out, "-storetype", kind, "-storepass", secret})...)
 	}
 	return m.read(out)
 }
@@ -145,6 +148,7 @@ func generating(alias, kind string) []string {
 func (m *maker) selfSigned(args ...string) string {
 	m.t.Helper()
 	out := m.path()
-	m.run("openssl", append([]string{"req", "-x509", "-nodes", "-keyout", m.path(), "-out", out, "-days", "300", "-subj", "/CN=odd"}, args...)...)
+	m.run("openssl", append([]string{"req", "-x509", "-nodes", "-keyout", m.path(), "-out", out, "-days", "300", "-subj", "/CN=odd"},
+		args...)...)
 	return out
 }

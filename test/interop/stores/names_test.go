@@ -22,9 +22,12 @@ import (
 )
 
 // uris are what package certificate takes as names of a certificate.
-var uris = []string{"spiffe://abc.csm/node/default/prod/n1", "https://a.example/x", "https://a:99/x", "https://a_b/x", "https://1a.b.3c/x", "https://a.123/x", "https://1/x", "https://10.0.0.1/x",
-	"https://10.0.0.300/x", "https://[::1]/x", "https://u@a/x", "https://a-/x", "https://-a/x", "https://a~b/x", "https://a!b/x", "https://a;b/x", "https://a:/x", "https://a./x", "https://a/?x=|", "https://a/?x=^y",
-	"https://a/?x={y}", "https://a/?x=\"y", "https://a/?x=`", "https://a/?x=\\y", "https://a/?x=<y>", "https://a/[b]", "https://a/?a=[b]", "https://a/#[b]", "https://a?x=[b]", "https://a/%7Cx", "urn:cassandra:x", "urn:a:b?x",
+var uris = []string{"spiffe://abc.csm/node/default/prod/n1", "https://a.example/x", "https://a:99/x", "https://a_b/x",
+	"https://1a.b.3c/x", "https://a.123/x", "https://1/x", "https://10.0.0.1/x",
+	"https://10.0.0.300/x", "https://[::1]/x", "https://u@a/x", "https://a-/x", "https://-a/x", "https://a~b/x",
+	"https://a!b/x", "https://a;b/x", "https://a:/x", "https://a./x", "https://a/?x=|", "https://a/?x=^y",
+	"https://a/?x={y}", "https://a/?x=\"y", "https://a/?x=`", "https://a/?x=\\y", "https://a/?x=<y>", "https://a/[b]",
+	"https://a/?a=[b]", "https://a/#[b]", "https://a?x=[b]", "https://a/%7Cx", "urn:cassandra:x", "urn:a:b?x",
 	"urn:x:[a]", "urn:x:a|b", "urn:x:", "cassandra://prod/role:1;2", "https://a/#b"}
 
 func TestJavaHidesTheNamesOfACertificateForTheURIsThatWeKnow(t *testing.T) {
@@ -45,7 +48,8 @@ func TestJavaHidesTheNamesOfACertificateForTheURIsThatWeKnow(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "n1"}, NotAfter: time.Now().Add(time.Hour), DNSNames: []string{"localhost"}, URIs: []*url.URL{u}}
+		c := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "n1"},
+			NotAfter: time.Now().Add(time.Hour), DNSNames: []string{"localhost"}, URIs: []*url.URL{u}}
 		der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
 		if err != nil {
 			t.Fatal(err)
@@ -56,7 +60,8 @@ func TestJavaHidesTheNamesOfACertificateForTheURIsThatWeKnow(t *testing.T) {
 	if err := os.WriteFile(file, certificate.EncodeDER(all...), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := exec.CommandContext(t.Context(), tools.Java, "-XX:TieredStopAtLevel=1", "-Xmx128m", "loader/Names.java", file).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), tools.Java, "-XX:TieredStopAtLevel=1", "-Xmx128m", "loader/Names.java",
+		file).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

@@ -50,7 +50,8 @@ func TestOfSeveralKeysTheSameIsTaken(t *testing.T) {
 		sameKeys(t, j, s)
 		if n%20 == 1 {
 			out := m.path()
-			m.run(j.Keytool, "-importkeystore", "-srckeystore", m.file(s.data), "-srcstorepass", password, "-destkeystore", out, "-deststoretype", "PKCS12", "-deststorepass", password)
+			m.run(j.Keytool, "-importkeystore", "-srckeystore", m.file(s.data), "-srcstorepass", password, "-destkeystore",
+				out, "-deststoretype", "PKCS12", "-deststorepass", password)
 			sameKeys(t, j, p12(s.name+" as PKCS12", m.read(out)))
 		}
 	}

@@ -109,7 +109,8 @@ func TestNoInstallTakesTrustAway(t *testing.T) {
 		}{
 			{install.Plan{Generation: 1, Anchors: []*x509.Certificate{ours.Root}}, []*x509.Certificate{ours.Root}},
 			{install.Plan{Generation: 2, Anchors: []*x509.Certificate{ours.Root, next.Root}}, []*x509.Certificate{ours.Root, next.Root}},
-			{install.Plan{Generation: 3, Anchors: []*x509.Certificate{next.Root}, Shrink: true, Withdraw: [][32]byte{certificate.Fingerprint(ours.Root.Raw)}}, []*x509.Certificate{next.Root}},
+			{install.Plan{Generation: 3, Anchors: []*x509.Certificate{next.Root}, Shrink: true,
+				Withdraw: [][32]byte{certificate.Fingerprint(ours.Root.Raw)}}, []*x509.Certificate{next.Root}},
 		} {
 			step.plan.Site = site
 			if o, err := i.Run(t.Context(), step.plan); err != nil {
@@ -118,7 +119,8 @@ func TestNoInstallTakesTrustAway(t *testing.T) {
 			want := slices.Concat(before, stores.Fingerprints(step.want...))
 			slices.Sort(want)
 			if after := seen(); !slices.Equal(after, want) {
-				t.Errorf("%s as %s, generation %d: Cassandra trusted %v and trusts %v, want %v", how, f, step.plan.Generation, before, after, want)
+				t.Errorf("%s as %s, generation %d: Cassandra trusted %v and trusts %v, want %v", how, f,
+					step.plan.Generation, before, after, want)
 			}
 		}
 	}

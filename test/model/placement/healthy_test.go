@@ -30,7 +30,7 @@ func nodes(t *rapid.T) (out []*placement.Node) {
 	return out
 }
 
-// deal gives each node its tokens.
+// deal returns each node its tokens.
 func deal(t *rapid.T, ring []*placement.Node) {
 	how := rapid.SampledFrom([]string{"1", "16", "256", "uneven", "in blocks", "in turns"}).Draw(t, "tokens")
 	random := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
@@ -62,7 +62,8 @@ func deal(t *rapid.T, ring []*placement.Node) {
 
 // keyspace draws how the table that is read is replicated, and data centres that there no longer are.
 func keyspace(t *rapid.T, ring []*placement.Node) placement.Keyspace {
-	k := placement.Keyspace{Strategy: rapid.SampledFrom([]string{placement.Simple, placement.Simple, placement.Topology, placement.Topology, placement.Everywhere, placement.Local}).Draw(t, "strategy"),
+	k := placement.Keyspace{Strategy: rapid.SampledFrom([]string{placement.Simple, placement.Simple, placement.Topology,
+		placement.Topology, placement.Everywhere, placement.Local}).Draw(t, "strategy"),
 		Factors: map[string]placement.Factor{}}
 	factor := func(of string) placement.Factor {
 		f := placement.Factor{All: rapid.SampledFrom([]int{1, 2, 3, 3, 3, 5}).Draw(t, "replicas of "+of)}
@@ -76,7 +77,8 @@ func keyspace(t *rapid.T, ring []*placement.Node) placement.Keyspace {
 		k.Factors[""] = factor("all")
 	case placement.Topology:
 		for _, dc := range append(datacentres(ring), "gone") {
-			if rapid.IntRange(0, 3).Draw(t, "replicated to "+dc) > 0 && (dc != "gone" || len(k.Factors) == 0 || rapid.IntRange(0, 4).Draw(t, "gone") == 0) {
+			if rapid.IntRange(0, 3).Draw(t, "replicated to "+dc) > 0 &&
+				(dc != "gone" || len(k.Factors) == 0 || rapid.IntRange(0, 4).Draw(t, "gone") == 0) {
 				k.Factors[dc] = factor(dc)
 			}
 		}
@@ -191,7 +193,7 @@ func TestARingWithOneNodeDownIsHeldWhereAQueryCouldFail(t *testing.T) {
 			}
 		}
 		if len(gossip) == 0 {
-			t.Error("nobody says that it is down")
+			t.Error("no message says that it is down")
 		}
 		if (len(fails) > 0) != (len(quorum) > 0) {
 			t.Errorf("fails: %s; held for: %s", strings.Join(fails, ", "), strings.Join(quorum, ", "))

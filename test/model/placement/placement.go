@@ -79,7 +79,7 @@ func New(nodes []*Node, k Keyspace) *Ring {
 	return r
 }
 
-// inOrder is SimpleStrategy.calculateNaturalReplicas; with no factor it is everybody.
+// inOrder is SimpleStrategy.calculateNaturalReplicas. Without a factor it returns all nodes.
 func (r *Ring) inOrder(around []int) (out []replica) {
 	f := r.factor()
 	for _, o := range around {
@@ -143,8 +143,8 @@ func (r *Ring) factor() (f Factor) {
 	return f
 }
 
-// Answers says whether a coordinator in a data centre can read a range at a level now: ConsistencyLevel.blockFor of the live replicas, one
-// of them full.
+// Answers reports whether a coordinator in a data centre can read a range at a level now: ConsistencyLevel.blockFor of
+// the live replicas, one of them full.
 func (r *Ring) Answers(x Range, level cql.Consistency, dc string) bool {
 	local := level == cql.LocalQuorum
 	live, full := 0, 0
@@ -172,7 +172,7 @@ func (r *Ring) At(token int64) Range {
 	return r.ranges[i%len(r.ranges)]
 }
 
-// Serves says whether an application that reads at a level in a data centre gets each range now.
+// Serves reports whether an application that reads at a level in a data centre gets each range now.
 func (r *Ring) Serves(level cql.Consistency, dc string) bool {
 	return !slices.ContainsFunc(r.ranges, func(x Range) bool { return !r.Answers(x, level, dc) })
 }

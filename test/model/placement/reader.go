@@ -32,7 +32,8 @@ func (r Reader) Query(_ context.Context, statement string, level cql.Consistency
 	self := r.Ring.Nodes[r.Self]
 	switch {
 	case strings.Contains(statement, "FROM system.local"):
-		return []cql.Row{{"host_id": HostID(r.Self), "data_center": []byte(self.DC), "partitioner": []byte("org.apache.cassandra.dht.Murmur3Partitioner"), "tokens": texts(self.Tokens)}}, false, nil
+		return []cql.Row{{"host_id": HostID(r.Self), "data_center": []byte(self.DC),
+			"partitioner": []byte("org.apache.cassandra.dht.Murmur3Partitioner"), "tokens": texts(self.Tokens)}}, false, nil
 	case strings.Contains(statement, "FROM system.peers_v2"):
 		return r.peers(statement), false, nil
 	case strings.Contains(statement, "FROM system_schema.keyspaces"):
@@ -48,7 +49,8 @@ func (r Reader) peers(statement string) (rows []cql.Row) {
 		if i == r.Self || strings.Contains(statement, "WHERE") && !strings.Contains(statement, fmt.Sprintf("'10.0.%d.%d'", i>>8, i&255)) {
 			continue
 		}
-		rows = append(rows, cql.Row{"peer": address(i), "peer_port": cqltest.Number(7000), "host_id": HostID(i), "data_center": []byte(n.DC), "tokens": texts(n.Tokens)})
+		rows = append(rows, cql.Row{"peer": address(i), "peer_port": cqltest.Number(7000), "host_id": HostID(i),
+			"data_center": []byte(n.DC), "tokens": texts(n.Tokens)})
 	}
 	return rows
 }

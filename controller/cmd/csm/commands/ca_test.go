@@ -10,7 +10,7 @@ func TestASecondIssuerSaysWhosePlaceItTakesAndHowToGoBack(t *testing.T) {
 	u := newUser(t)
 	first := u.ok(u.run("ca", "create", "root-2028", "--region", "eu"))
 	if strings.Contains(first.err, "in the place of") {
-		t.Errorf("the first issuer takes nobody's place: %s", first.err)
+		t.Errorf("the first issuer takes no issuer's place: %s", first.err)
 	}
 	again := u.ok(u.run("ca", "create-issuer", "root-2028", "--region", "eu"))
 	_, undo, found := strings.Cut(again.err, "`csm ")
@@ -37,10 +37,12 @@ func TestRevocationListsAreShownAndPrintedForPrograms(t *testing.T) {
 			t.Errorf("%s prints %d lists, want %d", args, got, want)
 		}
 	}
-	if one := u.ok(u.run("ca", "crl", "internal/eu-1", "--build")).out; strings.Contains(one, "root") || !strings.Contains(one, "internal/eu-1/0") {
+	if one := u.ok(u.run("ca", "crl", "internal/eu-1", "--build")).out; strings.Contains(one, "root") ||
+		!strings.Contains(one, "internal/eu-1/0") {
 		t.Errorf("it built %s", one)
 	}
-	if names := u.ok(u.run("ca", "crl", "internal/root", "-o", "name")).out; names != "tenants/default/authorities/internal/issuers/root/crls/0\ntenants/default/authorities/internal/issuers/root/crls/0-delta\n" {
+	if names := u.ok(u.run("ca", "crl", "internal/root", "-o",
+		"name")).out; names != "tenants/default/authorities/internal/issuers/root/crls/0\ntenants/default/authorities/internal/issuers/root/crls/0-delta\n" {
 		t.Errorf("the names are %q", names)
 	}
 	for _, name := range []string{"none", "internal/none"} {

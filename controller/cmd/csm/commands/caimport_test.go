@@ -29,7 +29,8 @@ func ringCA(t *testing.T, now time.Time) (dir string, key []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "ring CA"}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(90000 * time.Hour), IsCA: true, BasicConstraintsValid: true}
+	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "ring CA"},
+		NotBefore: now.Add(-time.Hour), NotAfter: now.Add(90000 * time.Hour), IsCA: true, BasicConstraintsValid: true}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, k.Public(), k)
 	if err != nil {
 		t.Fatal(err)
@@ -46,7 +47,8 @@ func ringCA(t *testing.T, now time.Time) (dir string, key []byte) {
 			t.Fatal(err)
 		}
 	}
-	cmd := exec.Command("openssl", "pkcs8", "-topk8", "-v2", "aes-256-cbc", "-inform", "DER", "-in", "plain.der", "-passout", "file:pass", "-out", "ca.key")
+	cmd := exec.Command("openssl", "pkcs8", "-topk8", "-v2", "aes-256-cbc", "-inform", "DER", "-in", "plain.der",
+		"-passout", "file:pass", "-out", "ca.key")
 	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -57,7 +59,8 @@ func ringCA(t *testing.T, now time.Time) (dir string, key []byte) {
 func TestTheCAOfARingIsImportedAndItsKeyIsNeverSeen(t *testing.T) {
 	u := newUser(t)
 	dir, key := ringCA(t, u.w.Log.Clock.Now())
-	args := []string{"ca", "import", "ring", "--key", filepath.Join(dir, "ca.key"), "--chain", filepath.Join(dir, "ca.pem"), "--region", "eu"}
+	args := []string{"ca", "import", "ring", "--key", filepath.Join(dir, "ca.key"), "--chain", filepath.Join(dir, "ca.pem"),
+		"--region", "eu"}
 	if r := u.exits(2, u.run(args...)); !strings.Contains(r.err, "--key-password-file") {
 		t.Error(r.err)
 	}
@@ -100,7 +103,8 @@ func TestAnIssuingCAIsRenewedAndRekeyedByItsPlan(t *testing.T) {
 			t.Errorf("%s: %s", x.verb, r.out)
 		}
 	}
-	if r := u.run("ca", "renew", "internal/root", "--reason", "audit", "--dry-run"); r.code == 0 || !strings.Contains(r.err, "csm rotation plan --to") {
+	if r := u.run("ca", "renew", "internal/root", "--reason", "audit", "--dry-run"); r.code == 0 ||
+		!strings.Contains(r.err, "csm rotation plan --to") {
 		t.Errorf("%d %s", r.code, r.err)
 	}
 }

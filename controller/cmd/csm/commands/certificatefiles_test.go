@@ -85,19 +85,22 @@ func TestACertificateComesWithAKeyThatCSMMade(t *testing.T) {
 	finger := certificate.Hex(certificate.Fingerprint(pair.Certificate[0]))
 	u.says(2, u.run("certificate", "take-key", finger, "--out", out), "never replaces a file")
 	u.says(3, u.run("certificate", "take-key", finger, "--out", out+".2"), "taken by ada on 2026-03-01T12:00:00Z")
-	u.says(0, u.run("audit", "search"), "TakeKey", "private key of")
+	u.says(0, u.run("audit", "search"), "key.export", "private key of")
 
 	// Try several users and formats. No mistake may lose the key.
 	u.says(2, u.run(append(issue, "--format", "pkcs12", "--out", out+".p12")...), "--password-file")
-	u.says(2, u.run(append(issue, "--format", "pkcs12", "--out", out+".p12", "--password-file", u.file("short", "abc\n"))...), "six characters")
+	u.says(2, u.run(append(issue, "--format", "pkcs12", "--out", out+".p12", "--password-file", u.file("short", "abc\n"))...),
+		"six characters")
 	u.says(2, u.run(append(issue, "--csr", out)...), "one of --csr, --server-key and --key")
-	u.says(2, u.run("certificate", "issue", "--server-key", "P-384", "--ca", "internal", "--validity", "1h", "--dns", "x.example"), "validity")
+	u.says(2, u.run("certificate", "issue", "--server-key", "P-384", "--ca", "internal", "--validity", "1h", "--dns", "x.example"),
+		"validity")
 	if all := u.ok(u.run("certificate", "list-keys", "-o", "name")).out; all != "" {
 		t.Errorf("keys are left of what was refused: %s", all)
 	}
 	store := out + ".p12"
 	u.ok(u.run(append(issue, "--format", "pkcs12", "--out", store, "--alias", "app", "--password-file", u.file("pass", "changeit\r\n"))...))
-	if k, err := keystore.DecodeKeyStore(keystore.PKCS12, u.read(store), []byte("changeit")); err != nil || k.Alias != "app" || len(k.Chain) != 2 {
+	if k, err := keystore.DecodeKeyStore(keystore.PKCS12, u.read(store), []byte("changeit")); err != nil ||
+		k.Alias != "app" || len(k.Chain) != 2 {
 		t.Errorf("%+v, %v", k, err)
 	}
 }
@@ -159,7 +162,8 @@ func TestAKeyThatWaitsIsTakenByOnePerson(t *testing.T) {
 func TestACertificateIsExportedForOtherSoftware(t *testing.T) {
 	u := newUser(t)
 	out := filepath.Join(u.env["HOME"], "app.pem")
-	u.ok(u.run("certificate", "issue", "--server-key", "P-384", "--ca", "internal", "--dns", "app.example", "--validity", "24h", "--out", out))
+	u.ok(u.run("certificate", "issue", "--server-key", "P-384", "--ca", "internal", "--dns", "app.example", "--validity",
+		"24h", "--out", out))
 	pair, err := tls.LoadX509KeyPair(out, out)
 	if err != nil {
 		t.Fatal(err)
@@ -193,14 +197,17 @@ func TestACertificateIsExportedForOtherSoftware(t *testing.T) {
 	for _, what := range [][]string{{"certificate", "export", finger}, {"ca", "export", "internal"}} {
 		file := out + "." + what[0]
 		u.ok(u.run(append(what, "--format", "truststore-jks", "--password-file", pass, "--out", file)...))
-		if anchors, err := keystore.DecodeTrustStore(keystore.JKS, u.read(file), []byte("changeit")); err != nil || len(anchors) != 1 || !anchors[0].IsCA {
+		if anchors, err := keystore.DecodeTrustStore(keystore.JKS, u.read(file), []byte("changeit")); err != nil ||
+			len(anchors) != 1 || !anchors[0].IsCA {
 			t.Errorf("%v: %v", what, err)
 		}
 	}
 	u.says(2, export("--format", "pkcs12", "--password-file", pass, "--out", out+".x"), "--key")
-	u.says(2, export("--format", "pkcs12", "--key", u.w.AdaKey, "--password-file", pass, "--out", out+".x"), "does not hold the private key")
+	u.says(2, export("--format", "pkcs12", "--key", u.w.AdaKey, "--password-file", pass, "--out", out+".x"),
+		"does not hold the private key")
 	u.says(2, export("--format", "pkcs12", "--key", out+".jks", "--password-file", pass, "--out", out+".x"), "--key-password-file")
-	u.says(2, export("--format", "pkcs12", "--key", out+".jks", "--key-password-file", u.file("wrong", "nottheone"), "--password-file", pass, "--out", out+".x"), "does not open")
+	u.says(2, export("--format", "pkcs12", "--key", out+".jks", "--key-password-file", u.file("wrong", "nottheone"),
+		"--password-file", pass, "--out", out+".x"), "does not open")
 	u.ok(export("--format", "pem", "--key", out+".jks", "--key-password-file", pass, "--out", out+".again"))
 	u.says(2, export("--format", "p12"), "pkcs12")
 	u.w.Pass(25 * time.Hour)

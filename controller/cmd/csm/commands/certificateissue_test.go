@@ -18,8 +18,10 @@ import (
 
 func TestIssueTellsWhatChangedAndSendsTheRequestAlone(t *testing.T) {
 	u, dir := newUser(t), t.TempDir()
-	cmd := exec.Command("openssl", "req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "app.key", "-out", "app.csr",
-		"-subj", "/OU=Payments/CN=web/emailAddress=web@example", "-addext", "subjectAltName=DNS:web.example", "-addext", "extendedKeyUsage=serverAuth,clientAuth")
+	cmd := exec.Command("openssl", "req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes",
+		"-keyout", "app.key", "-out", "app.csr",
+		"-subj", "/OU=Payments/CN=web/emailAddress=web@example", "-addext", "subjectAltName=DNS:web.example", "-addext",
+		"extendedKeyUsage=serverAuth,clientAuth")
 	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -37,11 +39,13 @@ func TestIssueTellsWhatChangedAndSendsTheRequestAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, more := range [][]string{{"--dry-run"}, {"--out", out}} {
-		r := u.ok(u.run(append([]string{"certificate", "issue", "--csr", file, "--ca", "internal", "--validity", "45d", "-o", "json"}, more...)...))
+		r := u.ok(u.run(append([]string{"certificate", "issue", "--csr", file, "--ca", "internal", "--validity", "45d", "-o", "json"},
+			more...)...))
 		var v struct {
 			Changes []struct{ Field, Asked string }
 		}
-		if err := json.Unmarshal([]byte(r.out), &v); err != nil || len(v.Changes) != 1 || v.Changes[0].Asked != "emailAddress=web@example" ||
+		if err := json.Unmarshal([]byte(r.out), &v); err != nil || len(v.Changes) != 1 ||
+			v.Changes[0].Asked != "emailAddress=web@example" ||
 			!strings.Contains(r.err, "changed: subject: emailAddress=web@example was left out") {
 			t.Errorf("%v: %s\n%s", err, r.out, r.err)
 		}
@@ -54,7 +58,8 @@ func TestIssueTellsWhatChangedAndSendsTheRequestAlone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := certificate.Describe(chain[0]); d.Subject != "CN=web,OU=Payments,O=default" || len(d.ExtKeyUsage) != 2 || !d.NotAfter.Equal(u.w.Log.Clock.Now().Add(45*24*time.Hour).UTC().Truncate(time.Second)) {
+	if d := certificate.Describe(chain[0]); d.Subject != "CN=web,OU=Payments,O=default" || len(d.ExtKeyUsage) != 2 ||
+		!d.NotAfter.Equal(u.w.Log.Clock.Now().Add(45*24*time.Hour).UTC().Truncate(time.Second)) {
 		t.Errorf("%+v", d)
 	}
 	u.exits(2, u.run("certificate", "issue", "--csr", file, "--ca", "internal", "--validity", "soon"))
@@ -88,7 +93,8 @@ func TestAKeyThatCannotSignARequestIsProvedByAChallenge(t *testing.T) {
 			t.Fatal(err)
 		}
 		d := certificate.Describe(chain[0])
-		if d.Subject != "CN=inbox,O=default" || len(d.ExtKeyUsage) != 0 || chain[0].KeyUsage != x509.KeyUsageKeyEncipherment || algorithm.Name(certificate.KeyOf(chain[0])) != string(k) {
+		if d.Subject != "CN=inbox,O=default" || len(d.ExtKeyUsage) != 0 || chain[0].KeyUsage != x509.KeyUsageKeyEncipherment ||
+			algorithm.Name(certificate.KeyOf(chain[0])) != string(k) {
 			t.Errorf("%+v", d)
 		}
 	}

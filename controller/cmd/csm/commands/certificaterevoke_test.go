@@ -64,7 +64,8 @@ func TestEveryCertificateOfAKeyIsRevoked(t *testing.T) {
 	file, one := u.issued(csr)
 	_, two := u.issued(csr)
 	_, other := u.issued(u.w.CSR("other.example"))
-	if r := u.ok(u.run("certificate", "revoke", "--key", file, "--why", "keyCompromise", "--yes")); !strings.Contains(r.out, "2 certificates") {
+	if r := u.ok(u.run("certificate", "revoke", "--key", file, "--why", "keyCompromise", "--yes")); !strings.Contains(r.out,
+		"2 certificates") {
 		t.Errorf("%s", r.out)
 	}
 	if u.reason(one) != "keyCompromise" || u.reason(two) != "keyCompromise" || u.reason(other) != nil {
@@ -110,7 +111,8 @@ func TestALongListIsPrintedPageByPage(t *testing.T) {
 		u.issued(u.w.CSR("app.example"))
 	}
 	all := u.ok(u.run("certificate", "list", "--limit", "0", "-o", "jsonl")).out
-	if n := strings.Count(all, "\n"); n < 4 || strings.Count(u.ok(u.run("certificate", "list", "--limit", "2", "-o", "jsonl")).out, "\n") != 2 {
+	if n := strings.Count(all, "\n"); n < 4 ||
+		strings.Count(u.ok(u.run("certificate", "list", "--limit", "2", "-o", "jsonl")).out, "\n") != 2 {
 		t.Errorf("%d lines: %s", n, all)
 	}
 	for line := range strings.Lines(all) {

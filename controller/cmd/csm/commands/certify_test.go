@@ -44,10 +44,12 @@ func TestOneAuthoritySignsAnotherByHandAndInOneStep(t *testing.T) {
 	if err != nil || len(chain) != 3 {
 		t.Fatalf("%d certificates, %v", len(chain), err)
 	}
-	if r := u.run("certificate", "issue", "--ca", "team", "--csr", u.save("n2.csr", u.w.CSR("n2.other.example"))); r.code != 3 || !strings.Contains(r.err, "does not permit") {
+	if r := u.run("certificate", "issue", "--ca", "team", "--csr", u.save("n2.csr", u.w.CSR("n2.other.example"))); r.code != 3 ||
+		!strings.Contains(r.err, "does not permit") {
 		t.Errorf("a name that the second level excludes: exit %d, %s", r.code, r.err)
 	}
-	if r := u.run("ca", "create", "deep", "--region", "eu", "--parent", "ca:team/eu-1"); r.code != 3 || !strings.Contains(r.err, "--levels") {
+	if r := u.run("ca", "create", "deep", "--region", "eu", "--parent", "ca:team/eu-1"); r.code != 3 ||
+		!strings.Contains(r.err, "--levels") {
 		t.Errorf("a fourth level: exit %d, %s", r.code, r.err)
 	}
 	u.exits(4, u.run("ca", "get", "deep"))
@@ -61,7 +63,8 @@ func TestOneAuthoritySignsAnotherByHandAndInOneStep(t *testing.T) {
 
 	root := u.save("root.pem", u.ok(u.run("ca", "chain", "internal", "--anchors")).out)
 	cross, err := certificate.DecodePEM([]byte(u.ok(u.run("ca", "cross-sign", "corp", "--certificate", root, "--path-length", "1")).out))
-	if err != nil || len(cross) != 2 || !strings.Contains(cross[0].Subject.CommonName, "internal") || !strings.Contains(cross[0].Issuer.CommonName, "corp") {
+	if err != nil || len(cross) != 2 || !strings.Contains(cross[0].Subject.CommonName, "internal") ||
+		!strings.Contains(cross[0].Issuer.CommonName, "corp") {
 		t.Fatalf("the cross-certificate: %v, %v", cross, err)
 	}
 

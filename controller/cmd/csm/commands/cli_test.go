@@ -121,7 +121,8 @@ func TestTheFirstClusterByHand(t *testing.T) {
 	u.golden("status", u.ok(u.run("status")).out)
 	u.golden("certificate_list_system", u.ok(u.run("certificate", "list", "--system")).out)
 	u.ok(u.run("events"))
-	if names := u.ok(u.run("node", "list", "-o", "name")).out; names != "tenants/default/clusters/prod-eu/nodes/n7\ntenants/default/clusters/prod-eu/nodes/n8\n" {
+	if names := u.ok(u.run("node", "list", "-o",
+		"name")).out; names != "tenants/default/clusters/prod-eu/nodes/n7\ntenants/default/clusters/prod-eu/nodes/n8\n" {
 		t.Errorf("%q", names)
 	}
 }
@@ -289,7 +290,8 @@ func TestTheCAOfARingIsRegisteredShownAndRemoved(t *testing.T) {
 	if err := os.WriteFile(root, u.w.ForeignCA(), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	add := []string{"trust", "anchor-add", "prod", "--file", root, "--owner", "PKI team", "--expires", "720h", "--dns", "*.example", "--network", "10.0.0.0/8", "--first-nodes", "2"}
+	add := []string{"trust", "anchor-add", "prod", "--file", root, "--owner", "PKI team", "--expires", "720h", "--dns",
+		"*.example", "--network", "10.0.0.0/8", "--first-nodes", "2"}
 	u.exits(2, u.run(add...)) // no reason
 	add = append(add, "--reason", "ring of today")
 	u.exits(2, u.run(append(add, "--network", "10.0.0.0/99")...))
@@ -351,7 +353,8 @@ func TestAClusterIsLetGoWithAHandOverFile(t *testing.T) {
 		Nodes   []struct{ Name string }
 		Anchors []struct{ PEM string }
 	}
-	if err := json.Unmarshal(b, &h); err != nil || len(h.Nodes) != 1 || len(h.Anchors) != 1 || !strings.Contains(h.Anchors[0].PEM, "BEGIN CERTIFICATE") {
+	if err := json.Unmarshal(b, &h); err != nil || len(h.Nodes) != 1 || len(h.Anchors) != 1 ||
+		!strings.Contains(h.Anchors[0].PEM, "BEGIN CERTIFICATE") {
 		t.Errorf("%s, %v", b, err)
 	}
 	if out := u.ok(u.run("cluster", "get", "prod", "-o", "json")).out; !strings.Contains(out, `"state": "released"`) {
@@ -401,7 +404,8 @@ func TestControllersJoinByTokenAndApproval(t *testing.T) {
 func TestNamesAreCompleted(t *testing.T) {
 	u := newUser(t)
 	u.w.Join(u.w.Cluster("prod"), "n1")
-	for want, args := range map[string][]string{"prod/n1": {"node", "get", ""}, "prod": {"node", "list", "-c", ""}, "internal": {"ca", "get", ""}, "csm1": {"system", "remove", ""}} {
+	for want, args := range map[string][]string{"prod/n1": {"node", "get", ""}, "prod": {"node", "list", "-c", ""},
+		"internal": {"ca", "get", ""}, "csm1": {"system", "remove", ""}} {
 		if r := u.ok(u.run(append([]string{"__complete"}, args...)...)); !strings.HasPrefix(r.out, want+"\n") {
 			t.Errorf("%v: %q", args, r.out)
 		}
@@ -413,7 +417,8 @@ func TestEachCommandHasHelpWithAnExample(t *testing.T) {
 	root := commands.Root()
 	for _, noun := range root.Commands() {
 		for _, c := range append(noun.Commands(), noun) {
-			if c.Name() == "help" || c.Name() == "completion" || c.Parent().Name() == "completion" || c.Name() == "version" || c.HasSubCommands() {
+			if c.Name() == "help" || c.Name() == "completion" || c.Parent().Name() == "completion" || c.Name() == "version" ||
+				c.HasSubCommands() {
 				continue
 			}
 			if c.Example == "" || c.Short == "" {
@@ -447,7 +452,8 @@ func TestAMistypedTenantOrClusterIsNeverWell(t *testing.T) {
 
 func TestCheckSpeaksNagiosAndNothingElse(t *testing.T) {
 	u := newUser(t)
-	if r := u.exits(0, u.run("check", "quorum", "freeze")); r.err != "" || !strings.HasPrefix(r.out, "CSM OK - all is well | voters=1;1:;1:;0;1 freezes=0") {
+	if r := u.exits(0, u.run("check", "quorum", "freeze")); r.err != "" ||
+		!strings.HasPrefix(r.out, "CSM OK - all is well | voters=1;1:;1:;0;1 freezes=0") {
 		t.Errorf("%q %q", r.out, r.err)
 	}
 	u.w.Quorum.Lose()
@@ -455,7 +461,8 @@ func TestCheckSpeaksNagiosAndNothingElse(t *testing.T) {
 		t.Errorf("%q %q", r.out, r.err)
 	}
 	u.exits(2, u.run("check", "--server", "https://127.0.0.1:1"))
-	for _, wrong := range [][]string{{"check", "moon"}, {"check", "--moon"}, {"check", "--context", "nothing"}, {"check", "--ca-pin", "sha256:" + strings.Repeat("00", 32)}} {
+	for _, wrong := range [][]string{{"check", "moon"}, {"check", "--moon"}, {"check", "--context", "nothing"},
+		{"check", "--ca-pin", "sha256:" + strings.Repeat("00", 32)}} {
 		if r := u.exits(3, u.run(wrong...)); r.err != "" || !strings.HasPrefix(r.out, "CSM UNKNOWN - ") {
 			t.Errorf("%v: %q %q", wrong, r.out, r.err)
 		}
@@ -467,10 +474,13 @@ func TestTheDoctorNamesTheNextCommand(t *testing.T) {
 	if r := u.exits(0, u.run("doctor")); r.out != "" || !strings.Contains(r.err, "no problems found") {
 		t.Errorf("%q %q", r.out, r.err)
 	}
-	u.ok(u.run("system", "freeze", "--reason", "x", "--plan", strings.Fields(u.ok(u.run("system", "freeze", "--reason", "x", "--dry-run")).err)[1][:16]))
+	u.ok(u.run("system", "freeze", "--reason", "x", "--plan",
+		strings.Fields(u.ok(u.run("system", "freeze", "--reason", "x", "--dry-run")).err)[1][:16]))
 	u.w.Quorum.Lose()
 	r := u.exits(10, u.run("doctor"))
-	if !strings.HasPrefix(r.out, "critical system: the controllers have no quorum") || !strings.Contains(r.out, "next: csm system unfreeze") || !strings.Contains(r.out, "not-ready") && !strings.Contains(r.out, "leader: ") {
+	if !strings.HasPrefix(r.out, "critical system: the controllers have no quorum") ||
+		!strings.Contains(r.out, "next: csm system unfreeze") ||
+		!strings.Contains(r.out, "not-ready") && !strings.Contains(r.out, "leader: ") {
 		t.Errorf("%s", r.out)
 	}
 	r = u.exits(10, u.run("doctor", "--server", "https://127.0.0.1:1", "-o", "json"))
@@ -496,7 +506,8 @@ func TestAGraceIsGivenShownAndTakenBack(t *testing.T) {
 	if u.w.Grace.Open() {
 		t.Error("the grace was not taken back")
 	}
-	if r := u.ok(u.run("audit", "search", "--filter", "resource=system/grace", "-o", "name")); strings.Count(r.out, "system/auditEntries/") != 2 {
+	if r := u.ok(u.run("audit", "search", "--filter", "resource=system/grace", "-o", "name")); strings.Count(r.out,
+		"system/auditEntries/") != 2 {
 		t.Errorf("%s", r.out)
 	}
 }
@@ -509,7 +520,8 @@ func TestAnEmergencyNeedsThePlanAndSaysWhoIsLeftOut(t *testing.T) {
 	plan := u.ok(u.run("emergency", "reissue", "-c", "prod", "--reason", "x", "--dry-run"))
 	hash := strings.TrimSuffix(strings.Fields(plan.err)[1], ":")
 	u.exits(6, u.run("emergency", "reissue", "-c", "prod", "--reason", "x", "--plan", "0000"))
-	if r := u.exits(8, u.run("emergency", "reissue", "-c", "prod", "--reason", "x", "--plan", hash, "--each", "1s")); !strings.Contains(r.out, "failed") || !strings.Contains(r.err, "Do NOT restart") {
+	if r := u.exits(8, u.run("emergency", "reissue", "-c", "prod", "--reason", "x", "--plan", hash, "--each",
+		"1s")); !strings.Contains(r.out, "failed") || !strings.Contains(r.err, "Do NOT restart") {
 		t.Errorf("%s %s", r.out, r.err)
 	}
 }

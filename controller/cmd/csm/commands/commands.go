@@ -4,15 +4,29 @@ package commands
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/access/accesscli"
+	"github.com/cassandra-security-manager/csm/controller/access/approval/approvalcli"
+	"github.com/cassandra-security-manager/csm/controller/access/directory/directorycli"
+	"github.com/cassandra-security-manager/csm/controller/access/login/logincli"
+	"github.com/cassandra-security-manager/csm/controller/access/tenant/tenantcli"
+	"github.com/cassandra-security-manager/csm/controller/audit/auditcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/adoptcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationcli"
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivecli"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/compliancecli"
+	"github.com/cassandra-security-manager/csm/controller/inventory/forecast/forecastcli"
+	"github.com/cassandra-security-manager/csm/controller/inventory/inventorycli"
+	"github.com/cassandra-security-manager/csm/controller/inventory/report/reportcli"
+	"github.com/cassandra-security-manager/csm/controller/inventory/scan/scancli"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmcli"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/keyringcli"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaultcli"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup/backupcli"
 	"github.com/cassandra-security-manager/csm/controller/ops/drill/drillcli"
+	"github.com/cassandra-security-manager/csm/controller/ops/notify/notifycli"
+	"github.com/cassandra-security-manager/csm/controller/ops/servicelevel/servicelevelcli"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/systemcli"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/authoritycli"
 	"github.com/cassandra-security-manager/csm/controller/pki/ceremony/ceremonycli"
@@ -20,25 +34,31 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/offline/offlinecli"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/rulescli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
 )
 
 // Root returns the csm command with all its subcommands.
 func Root() *cobra.Command {
-	return cli.Root(
+	root := cli.Root(
 		systemcli.Status,
 		systemcli.Doctor,
 		systemcli.Check,
 		systemcli.System,
 		systemcli.Upgrade,
-		systemcli.Events,
-		systemcli.Audit,
-		fleetcli.Tenant,
+		auditcli.Events,
+		auditcli.Command,
+		tenantcli.Command,
+		approvalcli.Command,
 		adoptcli.Cluster,
 		fleetcli.Node,
 		fleetcli.Why,
 		fleetcli.Trust,
 		fleetcli.Request,
-		fleetcli.App,
+		accesscli.App(fleetcli.AppClients),
+		accesscli.Access,
+		accesscli.Role,
+		accesscli.Group,
+		directorycli.Command,
 		fleetcli.Emergency,
 		rolloutcli.Command,
 		rotationcli.Command,
@@ -46,12 +66,30 @@ func Root() *cobra.Command {
 		rulescli.Template,
 		rulescli.Policy,
 		authoritycli.Command,
+		notifycli.Command,
+		reportcli.Command,
 		backupcli.Command,
+		jobscli.Command,
+		archivecli.Command,
 		drillcli.Command,
 		ceremonycli.Command,
 		hsmcli.Command,
 		vaultcli.Command,
 		keyringcli.Command,
 		offlinecli.Command,
+		servicelevelcli.Command,
+		scancli.Command,
+		inventorycli.Command,
+		forecastcli.Command,
+		compliancecli.Command,
+		compliancecli.FindingCommand,
+		logincli.Login,
+		logincli.Logout,
+		logincli.Account,
+		logincli.User,
+		logincli.Session,
+		logincli.APIKey,
 	)
+	group(root)
+	return root
 }

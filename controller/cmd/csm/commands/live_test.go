@@ -58,7 +58,8 @@ func (u user) ring() {
 		a.Install()
 		agents = append(agents, a)
 		id := []byte(strings.Repeat(string(rune('a'+i)), 16))
-		v.Members = append(v.Members, &agentv1.RingMember{HostId: id, Address: []byte{10, 0, 0, byte(i + 1)}, Up: true, State: agentv1.RingState_RING_STATE_NORMAL})
+		v.Members = append(v.Members,
+			&agentv1.RingMember{HostId: id, Address: []byte{10, 0, 0, byte(i + 1)}, Up: true, State: agentv1.RingState_RING_STATE_NORMAL})
 	}
 	for _, last := range []bool{true, false} { // the node is up first, then goes down
 		v.Members[2].Up = last
@@ -79,7 +80,8 @@ func TestAFollowedRolloutIsToldInLinesUntilAPersonStopsIt(t *testing.T) {
 	u.begun("rollout")
 	pause := func() { u.ok(u.run("rollout", "pause", "-c", "prod", "--reason", "pager")) }
 	r := u.exits(9, u.following(1, pause, "rollout", "status", "-c", "prod", "--wait"))
-	for _, want := range []string{"on prod: running\n", "Z  waits: prod/n3 is down as its peers see it  [member-down]\n", "Z  stop: csm rollout pause renew-", "on prod: paused: pager (ada)\n", "Z  go on: csm rollout resume renew-"} {
+	for _, want := range []string{"on prod: running\n", "Z  waits: prod/n3 is down as its peers see it  [member-down]\n",
+		"Z  stop: csm rollout pause renew-", "on prod: paused: pager (ada)\n", "Z  go on: csm rollout resume renew-"} {
 		if !strings.Contains(r.out, want) {
 			t.Errorf("%q is not in\n%s", want, r.out)
 		}
@@ -116,19 +118,22 @@ func TestAFollowedRotationSaysInTheSameWordsWhatItWaitsFor(t *testing.T) {
 	const words = "n3 is down: what it will trust when it starts is not known"
 	pause := func() { u.ok(u.run("rotation", "pause", "-c", "prod", "--reason", "pager")) }
 	r := u.exits(9, u.following(1, pause, "rotation", "status", "-c", "prod", "--wait"))
-	for _, want := range []string{"on prod: running, phase distribute\n", "waits: " + words + "  [up]\n", "Z  n3: down\n", "Z  stop: csm rotation pause ", "on prod: paused, phase distribute\n"} {
+	for _, want := range []string{"on prod: running, phase distribute\n", "waits: " + words + "  [up]\n", "Z  n3: down\n",
+		"Z  stop: csm rotation pause ", "on prod: paused, phase distribute\n"} {
 		if !strings.Contains(r.out, want) {
 			t.Errorf("%q is not in\n%s", want, r.out)
 		}
 	}
 	u.ok(u.run("rotation", "resume", "-c", "prod", "--reason", "over", "--yes"))
-	explained, why, status := u.ok(u.run("rotation", "explain", "-c", "prod")), u.ok(u.run("why", "prod/n3")), u.ok(u.run("rotation", "status", "-c", "prod"))
+	explained, why, status := u.ok(u.run("rotation", "explain", "-c", "prod")), u.ok(u.run("why",
+		"prod/n3")), u.ok(u.run("rotation", "status", "-c", "prod"))
 	for name, out := range map[string]string{"explain": explained.out, "why": why.out, "status": status.out} {
 		if !strings.Contains(out, words) {
 			t.Errorf("%s uses other words:\n%s", name, out)
 		}
 	}
-	for _, want := range []string{"→ distribute now  · reissue", "dc1/r1  ", "↓ n3 down", "  do:  start it, or set it aside", "back:  csm rotation rollback "} {
+	for _, want := range []string{"→ distribute now  · reissue", "dc1/r1  ", "↓ n3 down", "  do:  start it, or set it aside",
+		"back:  csm rotation rollback "} {
 		if !strings.Contains(status.out, want) {
 			t.Errorf("%q is not in the picture:\n%s", want, status.out)
 		}
@@ -158,7 +163,9 @@ func TestAViewOutlivesTheControllerThatItAsked(t *testing.T) {
 	u := newUser(t)
 	u.ring()
 	u.begun("rollout")
-	first := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { u.w.Handler.ServeHTTP(renamed{w}, r) }))
+	first := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		u.w.Handler.ServeHTTP(renamed{w}, r)
+	}))
 	first.TLS, first.EnableHTTP2 = u.w.Server.TLS.Clone(), true
 	first.StartTLS()
 	defer first.Close()
@@ -177,11 +184,13 @@ func TestAViewSaysWhenNoControllerAnswersAndWhenItIsInterrupted(t *testing.T) {
 	u.ring()
 	u.begun("rollout")
 	u.w.Quorum.Lose()
-	if r := u.exits(9, u.run("rollout", "status", "-c", "prod", "--wait", "--timeout", "500ms")); !strings.Contains(r.out, "no controller answers") {
+	if r := u.exits(9, u.run("rollout", "status", "-c", "prod", "--wait", "--timeout", "500ms")); !strings.Contains(r.out,
+		"no controller answers") {
 		t.Errorf("%s", r.out)
 	}
 	seen := func(printed string) bool { return strings.Contains(printed, "no controller answers") }
-	if r := u.exits(130, u.runUntil(t.Context(), seen, "rollout", "status", "-c", "prod", "--wait")); !strings.Contains(r.err, "csm rollout status renew-") || !strings.Contains(r.err, "goes on where it runs") {
+	if r := u.exits(130, u.runUntil(t.Context(), seen, "rollout", "status", "-c", "prod", "--wait")); !strings.Contains(r.err,
+		"csm rollout status renew-") || !strings.Contains(r.err, "continues there") {
 		t.Errorf("%s", r.err)
 	}
 }

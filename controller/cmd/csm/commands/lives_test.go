@@ -23,7 +23,8 @@ func TestANodeIsReplacedByItsPlanAndRejoinsByOneLine(t *testing.T) {
 	u := newUser(t)
 	u.w.Join(u.w.Cluster("prod"), "n1")
 	again := u.ok(u.run("node", "rejoin", "prod/n1"))
-	if !strings.Contains(again.out, "csmt_") || !strings.Contains(again.out, "csm-agent") || !strings.Contains(again.out, "/etc/csm/agent.yaml || install") {
+	if !strings.Contains(again.out, "csmt_") || !strings.Contains(again.out, "csm-agent") ||
+		!strings.Contains(again.out, "/etc/csm/agent.yaml || install") {
 		t.Errorf("rejoin prints %s", again.out)
 	}
 	if out := u.ok(u.run("node", "get", "prod/n1", "-o", "json")).out; !strings.Contains(out, `"state": "active"`) {
@@ -48,7 +49,8 @@ func TestATenantIsFrozenUntilATimeAndEveryoneSeesIt(t *testing.T) {
 	u := newUser(t)
 	u.w.Join(u.w.Cluster("prod"), "n1")
 	u.planned("tenant", "freeze", "default", "--reason", "audit", "--until", "2099-01-31T18:00:00Z")
-	for _, args := range [][]string{{"tenant", "get"}, {"cluster", "get", "prod"}, {"node", "get", "prod/n1"}, {"status"}, {"why", "prod/n1"}, {"node", "list"}} {
+	for _, args := range [][]string{{"tenant", "get"}, {"cluster", "get", "prod"}, {"node", "get", "prod/n1"}, {"status"},
+		{"why", "prod/n1"}, {"node", "list"}} {
 		r := u.run(args...)
 		if all := r.out + r.err; !strings.Contains(all, "audit") || !strings.Contains(all, "frozen") && !strings.Contains(all, "freeze") {
 			t.Errorf("%v does not show it: %s", args, all)

@@ -55,16 +55,18 @@ func TestAViewerChecksAndChangesNothing(t *testing.T) {
 		t.Error(out)
 	}
 	u.w.Cluster("prod")
-	for _, args := range [][]string{{"status"}, {"check"}, {"node", "list", "-c", "prod"}, {"get", "tenants/default/authorities"}, {"ca", "list"}, {"certificate", "list"}} {
+	for _, args := range [][]string{{"status"}, {"check"}, {"node", "list", "-c", "prod"},
+		{"get", "tenants/default/authorities"}, {"ca", "list"}, {"certificate", "list"}} {
 		u.ok(u.run(args...))
 	}
 	if r := u.run("doctor"); r.code != 0 && r.code != 10 || strings.Contains(r.out, "permission") {
 		t.Errorf("doctor: %d %s %s", r.code, r.out, r.err)
 	}
-	for _, args := range [][]string{{"cluster", "create", "x", "--ca", "internal"}, {"system", "join-token", "--reason", "x"}, {"status", "--verify"}, {"backup", "list"},
+	for _, args := range [][]string{{"cluster", "create", "x", "--ca", "internal"}, {"system", "join-token", "--reason", "x"},
+		{"status", "--verify"}, {"backup", "list"},
 		{"cluster", "join-command", "n1", "-c", "prod", "--dns", "n1.example", "--dry-run"}} {
 		r := u.exits(3, u.run(args...))
-		if !strings.Contains(r.err, "lacks the permission") || !strings.Contains(r.err, "csm-controller admin add") {
+		if !strings.Contains(r.err, "lacks the permission") || !strings.Contains(r.err, "csm access explain") {
 			t.Errorf("%v: %s", args, r.err)
 		}
 	}

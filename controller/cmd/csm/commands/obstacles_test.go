@@ -103,7 +103,8 @@ func TestABlockedStoreIsNamedByThePlanAndEndsTheWait(t *testing.T) {
 	u := newUser(t)
 	u.runningRing(func(a *resttest.Agent) {
 		a.Install()
-		a.Instance.Findings = []*agentv1.Finding{{Code: "outside-roots", Severity: "error", Message: "outside", Remedy: remedy, Blocks: true}}
+		a.Instance.Findings = []*agentv1.Finding{{Code: "outside-roots", Severity: "error", Message: "outside",
+			Remedy: remedy, Blocks: true}}
 	})
 	u.explains(u.run("doctor"), remedy, "renews nothing")
 	u.explains(u.exits(9, u.run("node", "renew", "prod/n1", "--wait")), "waits for an operator", remedy)

@@ -26,7 +26,8 @@ func TestTheFirstDayReportNamesBlockersAndEndsWithTen(t *testing.T) {
 		t.Fatal(err)
 	}
 	make := func(name string, life time.Duration, ca bool, by *x509.Certificate) *x509.Certificate {
-		c := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-time.Hour).Truncate(time.Second), NotAfter: now.Add(life).Truncate(time.Second), IsCA: ca,
+		c := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name},
+			NotBefore: now.Add(-time.Hour).Truncate(time.Second), NotAfter: now.Add(life).Truncate(time.Second), IsCA: ca,
 			BasicConstraintsValid: true, IPAddresses: []net.IP{net.ParseIP("10.0.0.1")}}
 		if by == nil {
 			by = c
@@ -40,20 +41,24 @@ func TestTheFirstDayReportNamesBlockersAndEndsWithTen(t *testing.T) {
 	}
 	root := make("corporate root", 400*24*time.Hour, true, nil)
 	one, two := u.w.Join(cluster, "n1"), u.w.Join(cluster, "n2")
-	one.Instance.Findings = []*agentv1.Finding{{Code: "kubernetes-volume", Severity: "error", Message: "keystore is a link of a Kubernetes secret volume", Remedy: "copy it", Store: "node", Blocks: true, Line: 7}}
+	one.Instance.Findings = []*agentv1.Finding{{Code: "kubernetes-volume", Severity: "error",
+		Message: "keystore is a link of a Kubernetes secret volume", Remedy: "copy it", Store: "node", Blocks: true, Line: 7}}
 	one.Instance.ConfigPath = "/etc/cassandra/cassandra.yaml"
 	one.Foreign(make("n1", 90*24*time.Hour, false, root).Raw, root.Raw)
 	two.Foreign(make("n2", 10*24*time.Hour, false, root).Raw, root.Raw)
 
 	u.golden("cluster_readiness", u.exits(10, u.run("cluster", "readiness", "prod", "-o", "wide")).out)
 	var r readiness.Report
-	if err := json.Unmarshal([]byte(u.exits(10, u.run("cluster", "readiness", "prod", "-o", "json")).out), &r); err != nil || r.Total != 2 || r.Ready != 1 || r.Blockers != 1 {
+	if err := json.Unmarshal([]byte(u.exits(10, u.run("cluster", "readiness", "prod", "-o", "json")).out), &r); err != nil ||
+		r.Total != 2 || r.Ready != 1 || r.Blockers != 1 {
 		t.Fatalf("%+v %v", r, err)
 	}
-	if out := u.exits(10, u.run("cluster", "readiness", "prod", "--severity", "blocker")).out; !strings.Contains(out, "kubernetes-volume") || strings.Contains(out, "shared-key") {
+	if out := u.exits(10, u.run("cluster", "readiness", "prod", "--severity", "blocker")).out; !strings.Contains(out,
+		"kubernetes-volume") || strings.Contains(out, "shared-key") {
 		t.Errorf("--severity blocker shows %s", out)
 	}
-	if out := u.exits(10, u.run("cluster", "readiness", "prod", "--node", "n2")).out; strings.Contains(out, "kubernetes-volume") || !strings.Contains(out, "near-expiry") {
+	if out := u.exits(10, u.run("cluster", "readiness", "prod", "--node", "n2")).out; strings.Contains(out, "kubernetes-volume") ||
+		!strings.Contains(out, "near-expiry") {
 		t.Errorf("--node n2 shows %s", out)
 	}
 	u.exits(4, u.run("cluster", "readiness", "nothing"))

@@ -28,7 +28,9 @@ func TestARolloutIsPlannedStartedExplainedStoppedAndListed(t *testing.T) {
 			t.Errorf("%q is not in the plan:\n%s", want, plan.out)
 		}
 	}
-	if out := u.ok(u.run("rollout", "plan", "-c", "prod", "--window", "Mon-Fri 01:00-05:00", "--window", "Sat 00:00-24:00", "--node", "n1,n2")).out; !strings.Contains(out, "--node n1 --node n2 --window 'Mon-Fri 01:00-05:00' --window 'Sat 00:00-24:00' --reason") {
+	if out := u.ok(u.run("rollout", "plan", "-c", "prod", "--window", "Mon-Fri 01:00-05:00", "--window", "Sat 00:00-24:00",
+		"--node", "n1,n2")).out; !strings.Contains(out,
+		"--node n1 --node n2 --window 'Mon-Fri 01:00-05:00' --window 'Sat 00:00-24:00' --reason") {
 		t.Errorf("how to start it: %s", out)
 	}
 	line := startLine.FindStringSubmatch(plan.out)
@@ -43,7 +45,8 @@ func TestARolloutIsPlannedStartedExplainedStoppedAndListed(t *testing.T) {
 	u.ok(u.run(append(start, "--plan", line[2], "--dry-run")...))
 	u.exits(4, u.run("rollout", "explain", "-c", "prod")) // --dry-run began nothing
 	began := u.ok(u.run(append(start, "--plan", line[2])...))
-	if !strings.Contains(began.out, "running") || !strings.Contains(began.out, "stop:  csm rollout pause renew-") || !strings.Contains(began.out, "dc1/r1") {
+	if !strings.Contains(began.out, "running") || !strings.Contains(began.out, "stop:  csm rollout pause renew-") ||
+		!strings.Contains(began.out, "dc1/r1") {
 		t.Errorf("start prints %s", began.out)
 	}
 	u.exits(3, u.run(append(start, "--plan", line[2])...)) // one at a time
@@ -68,13 +71,15 @@ func TestARolloutIsPlannedStartedExplainedStoppedAndListed(t *testing.T) {
 	if !strings.Contains(list.out, "aborted") || !strings.Contains(list.out, "enough") {
 		t.Errorf("list prints %s", list.out)
 	}
-	if out := u.ok(u.run("rollout", "list", "-c", "prod", "-o", "name")).out; !strings.HasPrefix(out, "tenants/default/clusters/prod/rollouts/renew-") {
+	if out := u.ok(u.run("rollout", "list", "-c", "prod", "-o", "name")).out; !strings.HasPrefix(out,
+		"tenants/default/clusters/prod/rollouts/renew-") {
 		t.Errorf("names: %s", out)
 	}
 	if out := u.ok(u.run("__complete", "rollout", "status", "-c", "prod", "")).out; !strings.Contains(out, "renew-") {
 		t.Errorf("completion offers %s", out)
 	}
-	if out := u.ok(u.run("rollout", "status", "-c", "prod", "-o", "json")).out; !strings.Contains(out, `"phase": "gone"`) || !strings.Contains(out, `"planHash"`) {
+	if out := u.ok(u.run("rollout", "status", "-c", "prod", "-o", "json")).out; !strings.Contains(out, `"phase": "gone"`) ||
+		!strings.Contains(out, `"planHash"`) {
 		t.Errorf("json: %s", out)
 	}
 }

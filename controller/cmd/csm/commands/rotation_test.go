@@ -15,13 +15,15 @@ func TestAnEmergencyRotationSaysWhatItGivesUp(t *testing.T) {
 		return u.run(append(append([]string{"rotation", "plan"}, ask...), more...)...)
 	}
 	r := u.exits(3, plan()) // no agent reports a ring
-	for _, want := range []string{"EMERGENCY: root of prod", "retire: by itself", "[width]", "[canary]", "[seen]", "[by-hand]", "risk:", "no pair can lose it before the last leaf is proved"} {
+	for _, want := range []string{"EMERGENCY: root of prod", "retire: by itself", "[width]", "[canary]", "[seen]",
+		"[by-hand]", "risk:", "no pair can lose it before the last leaf is proved"} {
 		if !strings.Contains(r.out, want) {
 			t.Errorf("not %q in: %s", want, r.out)
 		}
 	}
-	if r := u.exits(3, plan("--keep", "by-hand,seen")); strings.Contains(r.out, "[by-hand]") || strings.Contains(r.out, "[seen]") || !strings.Contains(r.out, "[canary]") || !strings.Contains(r.out, "retire: by hand") {
-		t.Errorf("what is kept is given up: %s", r.out)
+	if r := u.exits(3, plan("--keep", "by-hand,seen")); strings.Contains(r.out, "[by-hand]") ||
+		strings.Contains(r.out, "[seen]") || !strings.Contains(r.out, "[canary]") || !strings.Contains(r.out, "retire: by hand") {
+		t.Errorf("the kept value is given up: %s", r.out)
 	}
 	u.exits(2, plan("--keep", "trust-proved"))
 	u.exits(2, u.run("rotation", "plan", "-c", "prod", "--to", "root-2028", "--keep", "seen"))

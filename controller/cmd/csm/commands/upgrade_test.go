@@ -15,8 +15,10 @@ func TestAnUpgradeIsPlannedAndFinalized(t *testing.T) {
 		t.Errorf("nothing to finalize: %+v", r)
 	}
 	since := u.w.Log.Clock.Now().Add(-2 * time.Hour)
-	u.w.Quorum.Upgrades(consensus.Upgrade{Phase: consensus.UpgradeRolling, Pending: []int{310, 401}, Behind: []string{"csm1"}, Since: since})
-	if r := u.exits(3, u.run("system", "finalize-upgrade", "--reason", "it stays", "--dry-run")); !strings.Contains(r.err, "csm1 run an older release") {
+	u.w.Quorum.Upgrades(consensus.Upgrade{Phase: consensus.UpgradeRolling, Pending: []int{310, 401}, Behind: []string{"csm1"},
+		Since: since})
+	if r := u.exits(3, u.run("system", "finalize-upgrade", "--reason", "it stays", "--dry-run")); !strings.Contains(r.err,
+		"csm1 run an older release") {
 		t.Errorf("csm1 is behind: %+v", r)
 	}
 	u.w.Quorum.Upgrades(consensus.Upgrade{Phase: consensus.UpgradeWaiting, Pending: []int{310, 401}, Since: since})
@@ -29,7 +31,8 @@ func TestAnUpgradeIsPlannedAndFinalized(t *testing.T) {
 	if !found || !strings.Contains(dry.err, "opens hybrid CAs") || !strings.Contains(dry.err, "copies the table certificates") {
 		t.Fatalf("the dry run: %+v", dry)
 	}
-	if r := u.ok(u.run("system", "finalize-upgrade", "--reason", "it stays", "--plan", strings.Fields(hash)[0])); !strings.Contains(r.out, "is being finalized") {
+	if r := u.ok(u.run("system", "finalize-upgrade", "--reason", "it stays", "--plan", strings.Fields(hash)[0])); !strings.Contains(r.out,
+		"is being finalized") {
 		t.Errorf("%+v", r)
 	}
 }

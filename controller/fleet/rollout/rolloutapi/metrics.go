@@ -15,18 +15,19 @@ var (
 )
 
 func (d Deps) metrics() feature.Metrics {
-	return feature.Metrics{Descs: []*prometheus.Desc{rolloutPhase, rolloutGates}, Collect: func(ctx context.Context, to chan<- prometheus.Metric) error {
-		all, err := d.Rollouts.InProgress(ctx)
-		for _, t := range all {
-			feature.Gauge(to, rolloutPhase, time.Since(t.Since).Seconds(), t.Cluster, t.State)
-			said := map[string]bool{}
-			for _, r := range t.Awaits {
-				if !said[r.Code] {
-					feature.Gauge(to, rolloutGates, 1, t.Cluster, r.Code)
+	return feature.Metrics{Descs: []*prometheus.Desc{rolloutPhase, rolloutGates},
+		Collect: func(ctx context.Context, to chan<- prometheus.Metric) error {
+			all, err := d.Rollouts.InProgress(ctx)
+			for _, t := range all {
+				feature.Gauge(to, rolloutPhase, time.Since(t.Since).Seconds(), t.Cluster, t.State)
+				said := map[string]bool{}
+				for _, r := range t.Awaits {
+					if !said[r.Code] {
+						feature.Gauge(to, rolloutGates, 1, t.Cluster, r.Code)
+					}
+					said[r.Code] = true
 				}
-				said[r.Code] = true
 			}
-		}
-		return err
-	}}
+			return err
+		}}
 }

@@ -29,10 +29,13 @@ const pause = 100 * time.Millisecond
 
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Routes: d.routes, Metrics: []feature.Metrics{d.metrics()}, Loops: []feature.Loop{{Name: "carry on rollouts", Leader: true, Every: time.Second, Rest: pause, Sparing: true, Wake: []string{ring.LookSignal}, Run: d.Rollouts.Watch}}}
+	return feature.Feature{Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
+		Loops: []feature.Loop{{Name: "carry on rollouts", Leader: true, Every: time.Second, Rest: pause, Sparing: true,
+			Wake: []string{ring.LookSignal}, Run: d.Rollouts.Watch}}}
 }
 
 func (d Deps) routes(a *rest.API) {
 	s := &api{a, d}
 	s.rollouts()
+	s.plans()
 }

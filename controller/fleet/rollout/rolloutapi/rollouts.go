@@ -82,7 +82,9 @@ func (b RolloutBody) spec(cluster string) (rollout.Spec, error) {
 func (s *api) rollouts() {
 	tags := []string{"rollouts"}
 	const base = "/v1/tenants/{tenant}/clusters/{cluster}/rollouts"
-	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listRollouts", Method: http.MethodGet, Path: base, Tags: tags, Summary: "List the newest 1000 rollouts of a cluster; use - as the cluster for all clusters"}), "rollout:list",
+	rest.Handle(s.API, s.Watchable(rest.Filtered(huma.Operation{OperationID: "listRollouts", Method: http.MethodGet,
+		Path: base, Tags: tags, Summary: "List the newest 1000 rollouts of a cluster; use - as the cluster for all clusters"})),
+		"rollout:list",
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath
 			rest.List
@@ -90,23 +92,26 @@ func (s *api) rollouts() {
 			if err := rest.PlainList(in.List, "rollouts"); err != nil {
 				return nil, err
 			}
-			all, err := s.Rollouts.List(ctx, in.ClusterPath.Name(), 1000)
+			all, err := s.visibleRollouts(ctx, in.ClusterPath.Name())
 			return rest.Listed(ctx, s.API, in.List, all, err, rolloutOf, func(r rollout.Rollout) string { return r.Name })
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "getRollout", Method: http.MethodGet, Path: base + "/{rollout}", Tags: tags, Summary: "Get a rollout: its waves, each node's phase, what it waits for and what comes next"}, "rollout:get",
+	rest.Handle(s.API, huma.Operation{OperationID: "getRollout", Method: http.MethodGet, Path: base + "/{rollout}",
+		Tags: tags, Summary: "Get a rollout: its waves, each node's phase, what it waits for and what comes next"}, "rollout:get",
 		func(ctx context.Context, in *struct {
 			RolloutPath
 			rest.Read
 		}) (*rest.One[Rollout], error) {
 			return s.oneRollout(ctx, in.name())
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "explainRollout", Method: http.MethodGet, Path: base + "/{rollout}:explain", Tags: tags, Summary: "Explain what a rollout waits for, since when, and what to do"}, "rollout:get",
+	rest.Handle(s.API, huma.Operation{OperationID: "explainRollout", Method: http.MethodGet, Path: base + "/{rollout}:explain",
+		Tags: tags, Summary: "Explain what a rollout waits for, since when, and what to do"}, "rollout:get",
 		func(ctx context.Context, in *struct {
 			RolloutPath
 			rest.Read
 		}) (*rest.Body[Explanation], error) {
 			r, err := s.Rollouts.Get(ctx, in.name())
-			return &rest.Body[Explanation]{Body: Explanation{Name: r.Name, State: r.State, Note: r.Note, Awaits: r.Awaits, Since: r.AwaitsSince, Next: r.Next}}, err
+			return &rest.Body[Explanation]{Body: Explanation{Name: r.Name, State: r.State, Note: r.Note, Awaits: r.Awaits,
+				Since: r.AwaitsSince, Next: r.Next}}, err
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "planRollout", Method: http.MethodPost, Path: base + ":plan", Tags: tags,
 		Summary: "Show the waves of a rollout, and how long it takes; nothing is changed or stored"}, "rollout:plan",
@@ -127,7 +132,8 @@ func (s *api) rollouts() {
 			}
 			return &rest.Body[Plan]{Body: Plan{p, s.risks(ctx, p)}}, nil
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "startRollout", Method: http.MethodPost, Path: base + ":start", Tags: tags, DefaultStatus: http.StatusCreated,
+	rest.Handle(s.API, huma.Operation{OperationID: "startRollout", Method: http.MethodPost, Path: base + ":start",
+		Tags: tags, DefaultStatus: http.StatusCreated,
 		Summary: "Start a planned rollout; refused as stale when the plan is outdated"}, "rollout:start",
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath
@@ -139,7 +145,8 @@ func (s *api) rollouts() {
 	s.rolloutVerb(rollout.Pause, "Let no further node begin; what is on the move ends")
 	s.rolloutVerb(rollout.Resume, "Let a paused or halted rollout go on; what failed is tried again")
 	s.rolloutVerb(rollout.AbortIt, "End a rollout: what has not begun is taken back, what moved stays")
-	s.rolloutVerb(rollout.Rollback, "Take a rollout back: the nodes that moved move again, in reverse order, to a leaf of the authority that signed for them before")
+	s.rolloutVerb(rollout.Rollback,
+		"Take a rollout back: the nodes that moved move again, in reverse order, to a leaf of the authority that signed for them before")
 }
 
 // Plan is a plan with its risks, which are no part of its hash.
@@ -188,7 +195,9 @@ func (s *api) startRollout(ctx context.Context, cluster string, b RolloutStart) 
 }
 
 func (s *api) rolloutVerb(verb, summary string) {
-	rest.Handle(s.API, huma.Operation{OperationID: verb + "Rollout", Method: http.MethodPost, Path: "/v1/tenants/{tenant}/clusters/{cluster}/rollouts/{rollout}:" + verb, Tags: []string{"rollouts"}, Summary: summary}, "rollout:"+verb,
+	rest.Handle(s.API, huma.Operation{OperationID: verb + "Rollout", Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}/rollouts/{rollout}:" + verb, Tags: []string{"rollouts"}, Summary: summary},
+		"rollout:"+verb,
 		func(ctx context.Context, in *struct {
 			RolloutPath
 			rest.Created
@@ -209,6 +218,19 @@ func (s *api) rolloutVerb(verb, summary string) {
 			}
 			return s.oneRollout(ctx, in.name())
 		})
+}
+
+// visibleRollouts returns the newest rollouts of each part of a cluster's name that the caller may see.
+func (s *api) visibleRollouts(ctx context.Context, cluster string) (all []rollout.Rollout, err error) {
+	reach, err := rest.ReachOf(ctx, "rollout:list")
+	for _, part := range reach.Within(cluster) {
+		some, err := s.Rollouts.List(ctx, part, 1000)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, some...)
+	}
+	return all, err
 }
 
 func (s *api) oneRollout(ctx context.Context, name string) (*rest.One[Rollout], error) {

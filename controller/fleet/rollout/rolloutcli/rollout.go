@@ -21,12 +21,15 @@ import (
 
 // Command is the noun rollout.
 func Command(a *cli.App) *cobra.Command {
-	c := cli.Group("rollout", "Change the nodes of a cluster in waves", rolloutPlan(a), rolloutStart(a), rolloutStatus(a), rolloutExplain(a), rolloutList(a),
-		rolloutVerb(a, "pause", "Let no further node begin; what is on the move ends", "  csm rollout pause --reason 'pager went off'", "no further node begins", "what is on the move ends"),
-		rolloutVerb(a, "resume", "Let a paused or halted rollout go on; what failed is tried again", "  csm rollout resume --reason 'disk of n3 is replaced' --wait", "further nodes begin as the plan says", "nodes that failed are tried again"),
-		rolloutVerb(a, "abort", "End a rollout: what has not begun is taken back, what moved stays", "  csm rollout abort renew-1841 --reason 'wrong window' --yes", "what has not begun is taken back", "what moved keeps its new certificate"),
-		rolloutVerb(a, "rollback", "Take a rollout back: nodes that moved get a leaf of the authority from before", "  csm rollout rollback renew-1841 --reason 'clients complain' --wait",
-			"what has not begun is taken back", "the nodes that moved move once more, in reverse order: a new key and leaf of the authority that signed before; keys of before are not used again"))
+	c := cli.Group("rollout", "Change the nodes of a cluster in waves", rolloutPlan(a), rolloutStart(a), rolloutStatus(a),
+		rolloutExplain(a), rolloutList(a),
+		rolloutVerb(a, "pause", "Let no further node begin; what is on the move ends", "  csm rollout pause --reason 'pager went off'"),
+		rolloutVerb(a, "resume", "Let a paused or halted rollout go on; what failed is tried again",
+			"  csm rollout resume --reason 'disk of n3 is replaced' --wait"),
+		rolloutVerb(a, "abort", "End a rollout: what has not begun is taken back, what moved stays",
+			"  csm rollout abort renew-1841 --reason 'wrong window' --yes"),
+		rolloutVerb(a, "rollback", "Take a rollout back: nodes that moved get a leaf of the authority from before",
+			"  csm rollout rollback renew-1841 --reason 'clients complain' --wait"))
 	c.Example = "  csm rollout plan -c prod-eu\n  csm rollout start -c prod-eu --plan HASH --reason 'yearly' --wait\n  csm rollout explain"
 	return c
 }
@@ -54,8 +57,9 @@ func (f *rolloutFlags) add(c *cobra.Command) {
 }
 
 func (f *rolloutFlags) body() (map[string]any, error) {
-	b := map[string]any{"kind": f.kind, "nodes": f.nodes, "width": f.width, "canary": f.canary, "bake": f.bake, "maxUnavailable": f.maxUnavailable,
-		"failureBudget": f.failureBudget, "windows": f.windows, "blackouts": f.blackouts}
+	b := map[string]any{"kind": f.kind, "nodes": f.nodes, "width": f.width, "canary": f.canary, "bake": f.bake,
+		"maxUnavailable": f.maxUnavailable,
+		"failureBudget":  f.failureBudget, "windows": f.windows, "blackouts": f.blackouts}
 	if f.at != "" {
 		t, err := time.Parse(time.RFC3339, f.at)
 		if err != nil {
@@ -74,7 +78,8 @@ func (f *rolloutFlags) body() (map[string]any, error) {
 // again is the command line that starts the plan: the flags that were given, and the hash.
 func again(c *cobra.Command, cluster, hash string) string {
 	out := "csm rollout start -c " + resource.Last(cluster)
-	for _, name := range []string{"kind", "node", "width", "canary", "bake", "max-unavailable", "failure-budget", "window", "blackout", "at"} {
+	for _, name := range []string{"kind", "node", "width", "canary", "bake", "max-unavailable", "failure-budget", "window",
+		"blackout", "at"} {
 		f := c.Flags().Lookup(name)
 		if f == nil || !f.Changed {
 			continue
@@ -175,12 +180,14 @@ func planText(p planView, now time.Time, start string) string {
 	for _, w := range p.Waves {
 		nodes += len(w.Nodes)
 	}
-	fmt.Fprintf(&b, "%s of %d nodes of %s in %d waves, %d at once; about %s, until %s if nothing holds it\n", p.Kind, nodes, resource.Last(p.Cluster), len(p.Waves), p.Width,
+	fmt.Fprintf(&b, "%s of %d nodes of %s in %d waves, %d at once; about %s, until %s if nothing holds it\n", p.Kind, nodes,
+		resource.Last(p.Cluster), len(p.Waves), p.Width,
 		ui.Span(time.Duration(p.Seconds*float64(time.Second))), p.EndTime.UTC().Format("2006-01-02 15:04 UTC"))
 	for i, w := range p.Waves {
 		fmt.Fprintf(&b, "wave %d  %s: %s\n", i+1, w.Title, w.Why)
 		for _, n := range w.Nodes {
-			fmt.Fprintf(&b, "  %-20s %-16s %s\n", cli.Short(n.Node), strings.Trim(n.Datacenter+"/"+n.Rack, "/"), strings.Join(n.Stores, ", "))
+			fmt.Fprintf(&b, "  %-20s %-16s %s\n", cli.Short(n.Node), strings.Trim(n.Datacenter+"/"+n.Rack, "/"),
+				strings.Join(n.Stores, ", "))
 		}
 	}
 	for _, l := range p.Left {
@@ -222,9 +229,11 @@ func rolloutStart(a *cli.App) *cobra.Command {
 		}
 		switch {
 		case s.Plan == "":
-			return fault.New(fault.Refused, "plan-needed", "a rollout needs the hash of its plan").Do("check it with `csm rollout plan`, then %s", again(c, cluster, "HASH"))
+			return fault.New(fault.Refused, "plan-needed", "a rollout needs the hash of its plan").
+				Do("check it with `csm rollout plan`, then %s", again(c, cluster, "HASH"))
 		case len(s.Plan) < 12 || !strings.HasPrefix(p.PlanHash, s.Plan):
-			return fault.New(fault.Stale, "plan-hash", "the plan %s is not what would be done now (%s)", s.Plan, p.PlanHash[:16]).Do("check it again with `csm rollout plan`")
+			return fault.New(fault.Stale, "plan-hash", "the plan %s is not what would be done now (%s)", s.Plan, p.PlanHash[:16]).
+				Do("check it again with `csm rollout plan`")
 		}
 		body["planHash"], body["reason"] = p.PlanHash, s.Reason
 		ans, err := s.Post(cluster+"/rollouts:start", body)
@@ -248,7 +257,8 @@ func afterRollout(s *cli.Session, raw json.RawMessage, want string) error {
 }
 
 func rolloutStatus(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "status [ROLLOUT]", Short: "Show a rollout: racks, the phase of each node, and what it waits for", Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rolloutNames(a, cmd) }),
+	c := &cobra.Command{Use: "status [ROLLOUT]", Short: "Show a rollout: racks, the phase of each node, and what it waits for",
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rolloutNames(a, cmd) }),
 		Long:    "Without a name the command shows the newest rollout of the cluster. With --wait it shows progress until the rollout ends (exit codes: csm rollout start).",
 		Example: "  csm rollout status\n  csm rollout status renew-1841 --wait --timeout 2h\n  csm rollout status -o json | jq '.awaits'"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
@@ -261,7 +271,8 @@ func rolloutStatus(a *cli.App) *cobra.Command {
 }
 
 func rolloutExplain(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "explain [ROLLOUT]", Short: "Explain what a rollout waits for, since when, and what to do", Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rolloutNames(a, cmd) }),
+	c := &cobra.Command{Use: "explain [ROLLOUT]", Short: "Explain what a rollout waits for, since when, and what to do",
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rolloutNames(a, cmd) }),
 		Example: "  csm rollout explain\n  csm rollout explain renew-1841 -o json"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		r, _, err := rollout(s, args)
@@ -291,7 +302,8 @@ func explainText(r RolloutView, now time.Time) string {
 }
 
 func rolloutList(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "list", Short: "List the rollouts of a cluster, or of all", Args: cobra.NoArgs, Example: "  csm rollout list\n  csm rollout list -c prod-eu -o json"}
+	c := &cobra.Command{Use: "list", Short: "List the rollouts of a cluster, or of all", Args: cobra.NoArgs,
+		Example: "  csm rollout list\n  csm rollout list -c prod-eu -o json"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		cluster := s.TenantName() + "/clusters/-"
 		if s.Target.Cluster != "" {
@@ -304,10 +316,12 @@ func rolloutList(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "ROLLOUT"}, {Name: "CLUSTER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "PROVED"}, {Name: "FAILED"}, {Name: "BEGAN"}, {Name: "NOTE"}}}
+		t := &ui.Table{Columns: []ui.Column{{Name: "ROLLOUT"}, {Name: "CLUSTER"}, {Name: "STATE", Style: cli.StateStyle},
+			{Name: "PROVED"}, {Name: "FAILED"}, {Name: "BEGAN"}, {Name: "NOTE"}}}
 		for _, r := range items {
 			n := r.phases()
-			t.Add(cli.Short(r.Name), resource.Last(r.Spec.Cluster), r.State, fmt.Sprintf("%d/%d", n["proved"], n["all"]), fmt.Sprint(n["failed"]), s.Ago(r.CreateTime), r.Note)
+			t.Add(cli.Short(r.Name), resource.Last(r.Spec.Cluster), r.State, fmt.Sprintf("%d/%d", n["proved"], n["all"]),
+				fmt.Sprint(n["failed"]), s.Ago(r.CreateTime), r.Note)
 		}
 		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
 	})
@@ -324,8 +338,9 @@ func (r RolloutView) phases() map[string]int {
 	return n
 }
 
-func rolloutVerb(a *cli.App, verb, summary, example string, effects ...string) *cobra.Command {
-	c := &cobra.Command{Use: verb + " [ROLLOUT]", Short: summary, Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rolloutNames(a, cmd) }), Example: example,
+func rolloutVerb(a *cli.App, verb, summary, example string) *cobra.Command {
+	c := &cobra.Command{Use: verb + " [ROLLOUT]", Short: summary, Args: cobra.MaximumNArgs(1),
+		ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rolloutNames(a, cmd) }), Example: example,
 		Long: "Without a name the command uses the newest one of the cluster."}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if err := s.NeedReason(); err != nil {
@@ -335,12 +350,11 @@ func rolloutVerb(a *cli.App, verb, summary, example string, effects ...string) *
 		if err != nil {
 			return err
 		}
-		if verb != "pause" { // whoever wants it to stop is not asked
-			if err := s.Confirm(cli.Change{Verb: verb, Name: r.Name, Etag: r.ETag, Effects: effects}); err != nil {
-				return err
-			}
+		post := s.PostConfirmed
+		if verb == "pause" { // stopping needs no confirmation
+			post = s.Post
 		}
-		ans, err := s.Post(r.Name+":"+verb, map[string]any{"reason": s.Reason})
+		ans, err := post(r.Name+":"+verb, map[string]any{"reason": s.Reason})
 		if err != nil || s.DryRun {
 			return err
 		}
@@ -370,7 +384,8 @@ func rollout(s *cli.Session, args []string) (r RolloutView, raw json.RawMessage,
 		}
 	}
 	if r.Name == "" {
-		return r, nil, fault.New(fault.NotFound, "no-rollout", "%s has had no rollout", resource.Last(cluster)).Do("plan one with `csm rollout plan -c %s`", resource.Last(cluster))
+		return r, nil, fault.New(fault.NotFound, "no-rollout", "%s has had no rollout", resource.Last(cluster)).
+			Do("plan one with `csm rollout plan -c %s`", resource.Last(cluster))
 	}
 	return cli.Read[RolloutView](s, r.Name, nil)
 }

@@ -30,7 +30,8 @@ func followRollout(s *cli.Session, r RolloutView, raw json.RawMessage, want stri
 		View: func(time.Time) ringview.View { return r.picture() },
 		Over: func() bool { return r.over() },
 		Running: func() error {
-			return fault.New(fault.Running, "still-running", "%s is %s%s", cli.Short(name), r.State, firstAwait(r)).Do("%s; see `%s`", r.Outlook(), again)
+			return fault.New(fault.Running, "still-running", "%s is %s%s", cli.Short(name), r.State, firstAwait(r)).
+				Do("%s; see `%s`", r.Outlook(), again)
 		}})
 	if err != nil {
 		return err
@@ -59,7 +60,7 @@ func (r RolloutView) over() bool {
 // stuck reports whether it waits for an obstacle that ends --wait. The controller lists obstacles first.
 func (r RolloutView) stuck() bool { return len(r.Awaits) > 0 && cli.EndsWait(r.Awaits[0].Obstacle) }
 
-// Outlook says whether the rollout continues by itself, or else what it needs.
+// Outlook reports whether the rollout continues by itself, or else what it needs.
 func (r RolloutView) Outlook() string {
 	for _, w := range r.Awaits {
 		passes := !w.Until.IsZero() || slices.Contains([]string{"told", "moving", "other-moves", "aborting"}, w.Code)
@@ -78,20 +79,24 @@ func (r RolloutView) ended(want string) error {
 	switch {
 	case r.State == "done" || r.State == want:
 		if n := r.phases()["failed"]; n > 0 && r.State != "aborted" {
-			return fault.New(fault.Partial, "partly-done", "%s is %s: %s", cli.Short(r.Name), r.State, r.Note).Do("see which with `csm rollout status %s`", cli.Short(r.Name))
+			return fault.New(fault.Partial, "partly-done", "%s is %s: %s", cli.Short(r.Name), r.State, r.Note).
+				Do("see which with `csm rollout status %s`", cli.Short(r.Name))
 		}
 		return nil
 	case r.State != "paused" && r.State != "halted" && r.stuck():
 		return cli.NeedsOperator(r.Name, r.Awaits[0].Message, r.Awaits[0].Remedy)
 	case r.State == "paused":
-		return fault.New(fault.Running, "paused", "%s is paused: %s", cli.Short(r.Name), r.Note).Do("`csm rollout resume %s`", cli.Short(r.Name))
+		return fault.New(fault.Running, "paused", "%s is paused: %s", cli.Short(r.Name), r.Note).
+			Do("`csm rollout resume %s`", cli.Short(r.Name))
 	}
-	return fault.New(fault.Internal, r.State, "%s is %s: %s", cli.Short(r.Name), r.State, r.Note).Do("see `csm rollout explain %s`", cli.Short(r.Name))
+	return fault.New(fault.Internal, r.State, "%s is %s: %s", cli.Short(r.Name), r.State, r.Note).
+		Do("see `csm rollout explain %s`", cli.Short(r.Name))
 }
 
 // picture of a rollout.
 func (r RolloutView) picture() ringview.View {
-	v := ringview.View{Title: cli.Short(r.Name) + " on " + resource.Last(r.Spec.Cluster), State: r.State, Since: r.StateTime, Note: r.Note, Waits: r.Waits(), Next: r.Next,
+	v := ringview.View{Title: cli.Short(r.Name) + " on " + resource.Last(r.Spec.Cluster), State: r.State, Since: r.StateTime,
+		Note: r.Note, Waits: r.Waits(), Next: r.Next,
 		Until: r.ExpectedEnd, What: "the end", More: cli.Hand("", "rollout", "explain", r.Name, "").Command}
 	for _, w := range r.Waves {
 		for _, x := range w.Nodes {
@@ -122,7 +127,8 @@ func (r RolloutView) picture() ringview.View {
 }
 
 func (n RolloutNodeView) drawn() ringview.Node {
-	return ringview.Node{Name: resource.Last(n.Node), Datacenter: n.Datacenter, Rack: n.Rack, Phase: n.Phase, Since: n.Since, Detail: n.Detail}
+	return ringview.Node{Name: resource.Last(n.Node), Datacenter: n.Datacenter, Rack: n.Rack, Phase: n.Phase, Since: n.Since,
+		Detail: n.Detail}
 }
 
 // Waits are the reasons as the server says them.

@@ -1,12 +1,12 @@
-// Package phases names the way of a change of CA, which rotations of a ring and of the system CA share: distribute, reissue, reissued, retire,
-// done, and back.
+// Package phases names the phases that rotations of a ring and of the system CA share: distribute, reissue, reissued,
+// retire, done, and those of a rollback.
 package phases
 
 // Phase of a rotation.
 type Phase string
 
-// The phases. Reissued waits for a person. Undoing gives the leaves back under the CA before, withdrawing takes the new anchors
-// out after that.
+// The phases. Reissued waits for an operator. Undoing reissues leaves from the old CA, and Withdrawing then removes the
+// new anchors.
 const (
 	Distribute  Phase = "distribute"
 	Reissue     Phase = "reissue"
@@ -18,13 +18,13 @@ const (
 	RolledBack  Phase = "rolled-back"
 )
 
-// Ended says whether nothing follows.
+// Ended reports whether nothing follows.
 func (p Phase) Ended() bool { return p == Done || p == RolledBack }
 
-// Undo says whether the rotation is on its way back.
+// Undo reports whether the phase belongs to a rollback.
 func (p Phase) Undo() bool { return p == Undoing || p == Withdrawing || p == RolledBack }
 
-// Number orders the phases for the metric: 0 none, 1 to 5 forward, negative on the way back.
+// Number returns the phase's value in the metric: 0 for none, 1 to 5 forward, negative in a rollback.
 func (p Phase) Number() int {
 	switch p {
 	case Distribute:

@@ -11,7 +11,8 @@ func TestEachPhaseSaysWhetherItEndsOrTurnsBack(t *testing.T) {
 		ended, undo bool
 		number      int
 	}{
-		phases.Distribute: {false, false, 1}, phases.Reissue: {false, false, 2}, phases.Reissued: {false, false, 3}, phases.Retire: {false, false, 4}, phases.Done: {true, false, 5},
+		phases.Distribute: {false, false, 1}, phases.Reissue: {false, false, 2}, phases.Reissued: {false, false, 3},
+		phases.Retire: {false, false, 4}, phases.Done: {true, false, 5},
 		phases.Undoing: {false, true, -1}, phases.Withdrawing: {false, true, -2}, phases.RolledBack: {true, true, -3},
 	} {
 		if p.Ended() != want.ended || p.Undo() != want.undo || p.Number() != want.number {

@@ -23,10 +23,12 @@ type api struct {
 
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Routes: d.routes, Metrics: []feature.Metrics{d.metrics()}, Loops: []feature.Loop{{Name: "carry on rotations", Leader: true, Every: time.Second, Sparing: true, Run: d.Rotations.Watch}}}
+	return feature.Feature{Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
+		Loops: []feature.Loop{{Name: "carry on rotations", Leader: true, Every: time.Second, Sparing: true, Run: d.Rotations.Watch}}}
 }
 
 func (d Deps) routes(a *rest.API) {
 	s := &api{a, d}
 	s.rotations()
+	s.plans()
 }

@@ -28,7 +28,7 @@ func rotationOf(r rotation.Rotation) Rotation {
 	return Rotation{Rotation: r, ETag: rest.Etag(r.Revision)}
 }
 
-// RotationPlan is a plan with its risks, which are no part of its hash.
+// RotationPlan is a plan with its risks, which are not part of its hash.
 type RotationPlan struct {
 	rotation.RotationPlan
 	Risks []readiness.Risk `json:"risks,omitempty" doc:"what the new certificates would break; the rotation fails on a node with a blocker"`
@@ -45,26 +45,27 @@ func (p RotationPath) name() string { return p.TrustDomainPath.Name() + "/rotati
 // RotationBody says to which CA.
 type RotationBody struct {
 	Authority string `json:"authority" minLength:"1" maxLength:"256" doc:"authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA's, the take-over"`
-	// Emergency is for a CA whose key may be in other hands.
+	// Emergency is for a CA whose key may be compromised.
 	Emergency bool     `json:"emergency,omitempty" doc:"what the plan lists under relaxed is given up, and the old CA is withdrawn by itself"`
 	Keep      []string `json:"keep,omitempty" maxItems:"16" doc:"with emergency: what is not given up all the same" enum:"width,canary,seen,by-hand"`
 }
 
 func (b RotationBody) wanted(p fleetapi.TrustDomainPath) rotation.Wanted {
-	return rotation.Wanted{Cluster: cluster(p), Authority: rest.FullName(p.Tenant, "authority", b.Authority), Emergency: b.Emergency, Keep: b.Keep}
+	return rotation.Wanted{Cluster: cluster(p), Authority: rest.FullName(p.Tenant, "authority", b.Authority),
+		Emergency: b.Emergency, Keep: b.Keep}
 }
 
-// RotationStart begins a plan that was looked at.
+// RotationStart starts a confirmed plan.
 type RotationStart struct {
 	RotationBody
 	PlanHash string `json:"planHash" minLength:"64" maxLength:"64" doc:"of rotations:plan for the same body"`
 	Bake     string `json:"bake,omitempty" doc:"rest between two waves; default 1m, in an emergency none" example:"10m"`
 	Reason   string `json:"reason" minLength:"1" maxLength:"1024"`
-	// Except is asked for where nobody can tell who speaks CQL to the ring.
+	// Except is required if the ring's CQL clients are unknown.
 	Except []string `json:"except,omitempty" maxItems:"1000" doc:"clients that may break, as the plan names them"`
 }
 
-// RotationControl is why, and who is not waited for.
+// RotationControl holds the reason, and the clients that the rotation stops waiting for.
 type RotationControl struct {
 	rest.Why
 	Except []string `json:"except,omitempty" maxItems:"1000" doc:"with resume: clients that are not waited for any more, as the reasons name them; on the way back of a take-over leaf-NODE lets a node keep our certificate"`
@@ -87,7 +88,8 @@ type RotationRetire struct {
 func (s *api) rotations() {
 	tags := []string{"rotations"}
 	const base = "/v1/tenants/{tenant}/trustDomains/{trustDomain}/rotations"
-	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listRotations", Method: http.MethodGet, Path: base, Tags: tags, Summary: "List the rotations of a trust domain, without members and timelines"}), "rotation:list",
+	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listRotations", Method: http.MethodGet, Path: base,
+		Tags: tags, Summary: "List the rotations of a trust domain, without members and timelines"}), "rotation:list",
 		func(ctx context.Context, in *struct {
 			fleetapi.TrustDomainPath
 			rest.List
@@ -98,7 +100,8 @@ func (s *api) rotations() {
 			all, err := s.Rotations.List(ctx, in.Name())
 			return rest.Listed(ctx, s.API, in.List, all, err, rotationOf, func(r rotation.Rotation) string { return r.Name })
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "getRotation", Method: http.MethodGet, Path: base + "/{rotation}", Tags: tags, Summary: "Get a rotation: phase, open checks, nodes and timeline"}, "rotation:get",
+	rest.Handle(s.API, huma.Operation{OperationID: "getRotation", Method: http.MethodGet, Path: base + "/{rotation}",
+		Tags: tags, Summary: "Get a rotation: phase, open checks, nodes and timeline"}, "rotation:get",
 		func(ctx context.Context, in *struct {
 			RotationPath
 			rest.Read
@@ -112,7 +115,11 @@ func (s *api) rotations() {
 			fleetapi.TrustDomainPath
 			Body RotationBody
 		}) (*rest.Body[RotationPlan], error) {
-			p, err := s.Rotations.Plan(ctx, in.Body.wanted(in.TrustDomainPath))
+			w := in.Body.wanted(in.TrustDomainPath)
+			if err := rest.Authorize(ctx, "authority:get", w.Authority); err != nil {
+				return nil, err
+			}
+			p, err := s.Rotations.Plan(ctx, w)
 			if err != nil {
 				return nil, err
 			}
@@ -122,8 +129,9 @@ func (s *api) rotations() {
 			}
 			return &rest.Body[RotationPlan]{Body: RotationPlan{p, s.Readiness.Risks(ctx, change, s.Clock.Now())}}, nil
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "startRotation", Method: http.MethodPost, Path: base, Tags: tags, DefaultStatus: http.StatusCreated,
-		Summary: "Start a planned rotation; refused as stale when the plan is outdated"}, "rotation:start",
+	rest.Handle(s.API, huma.Operation{OperationID: "startRotation", Method: http.MethodPost, Path: base, Tags: tags,
+		DefaultStatus: http.StatusCreated,
+		Summary:       "Start a planned rotation; refused as stale when the plan is outdated"}, "rotation:start",
 		func(ctx context.Context, in *struct {
 			fleetapi.TrustDomainPath
 			rest.Created
@@ -134,7 +142,7 @@ func (s *api) rotations() {
 	s.rotationVerb("pause", "Let no further node begin; what is on the move ends")
 	s.rotationVerb("resume", "Let a paused or halted rotation go on")
 	s.rotationVerb("rollback", "Turn round: leaves of the CA before again, then the new anchors go. Until the retire begins")
-	s.rotationHands(tags, base+"/{rotation}")
+	s.operatorRoutes(tags, base+"/{rotation}")
 }
 
 // cluster is the one behind the trust domain.
@@ -158,8 +166,11 @@ func (s *api) startRotation(ctx context.Context, p fleetapi.TrustDomainPath, b R
 		bake = d
 	}
 	w := b.wanted(p)
-	if w.Emergency { // it retires by itself: who may not do that by hand may not start it
-		if err := s.Guard.Allowed(ctx, rest.Actor(ctx), "rotation:retire", p.Name()+"/rotations"); err != nil {
+	if err := rest.Authorize(ctx, "authority:get", w.Authority); err != nil {
+		return nil, err
+	}
+	if w.Emergency { // an emergency retires by itself, so starting one needs that permission
+		if err := rest.Authorize(ctx, "rotation:retire", p.Name()+"/rotations"); err != nil {
 			return nil, err
 		}
 	}
@@ -167,7 +178,8 @@ func (s *api) startRotation(ctx context.Context, p fleetapi.TrustDomainPath, b R
 }
 
 func (s *api) rotationVerb(verb, summary string) {
-	rest.Handle(s.API, huma.Operation{OperationID: verb + "Rotation", Method: http.MethodPost, Path: "/v1/tenants/{tenant}/trustDomains/{trustDomain}/rotations/{rotation}:" + verb,
+	rest.Handle(s.API, huma.Operation{OperationID: verb + "Rotation", Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/trustDomains/{trustDomain}/rotations/{rotation}:" + verb,
 		Tags: []string{"rotations"}, Summary: summary}, "rotation:"+verb,
 		func(ctx context.Context, in *struct {
 			RotationPath
@@ -182,8 +194,8 @@ func (s *api) rotationVerb(verb, summary string) {
 		})
 }
 
-// rotationHands are what a person does by hand only: leave a member out, and withdraw the CA before.
-func (s *api) rotationHands(tags []string, base string) {
+// operatorRoutes registers the steps that only an operator takes: setting a member aside, and retiring the old CA.
+func (s *api) operatorRoutes(tags []string, base string) {
 	rest.Handle(s.API, huma.Operation{OperationID: "setAsideRotation", Method: http.MethodPost, Path: base + ":setAside", Tags: tags,
 		Summary: "Skip a node that is down, until it is up again"}, "rotation:setAside",
 		func(ctx context.Context, in *struct {
@@ -198,7 +210,8 @@ func (s *api) rotationHands(tags []string, base string) {
 			return oneRotation(r, err)
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "planRetireRotation", Method: http.MethodPost, Path: base + ":planRetire", Tags: tags,
-		Summary: "Show what withdrawing the old CA would do, which clients would lose access, and what blocks it; nothing is changed or stored"}, "rotation:get",
+		Summary: "Show what withdrawing the old CA would do, which clients would lose access, and what blocks it; nothing is changed or stored"},
+		"rotation:get",
 		func(ctx context.Context, in *struct{ RotationPath }) (*rest.Body[rotation.RetirePlan], error) {
 			p, err := s.Rotations.PlanRetire(ctx, in.name())
 			return &rest.Body[rotation.RetirePlan]{Body: p}, err

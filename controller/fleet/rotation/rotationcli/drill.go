@@ -28,7 +28,7 @@ type drillAsk struct {
 	except                                  []string
 }
 
-// drillSite is where the load of a drill goes: the addresses of CQL by data centre.
+// drillSite holds the CQL addresses of a drill's load, by data centre.
 type drillSite struct {
 	hosts map[string][]string
 	port  int
@@ -36,7 +36,7 @@ type drillSite struct {
 
 func (d drillSite) datacenters() []string { return slices.Sorted(maps.Keys(d.hosts)) }
 
-// DrillRotation is the verb rotation of the noun drill.
+// DrillRotation returns the command `csm drill rotation`.
 func DrillRotation(a *cli.App) *cobra.Command {
 	var q drillAsk
 	c := &cobra.Command{Use: "rotation", Short: "Rotate the CA of a ring under a test load, and count failed queries", Args: cobra.NoArgs,
@@ -57,7 +57,7 @@ func DrillRotation(a *cli.App) *cobra.Command {
 	f.StringVar(&q.user, "cql-user", "", "Cassandra user, if logins are required")
 	f.StringVar(&q.passwordFile, "cql-password-file", "", "file with the password of the Cassandra user; - for stdin")
 	f.BoolVar(&q.retire, "retire", false, "also withdraw the old CA when all checks pass; this cannot be undone")
-	f.StringSliceVar(&q.except, "except", nil, "with --retire: clients that may lose access, as named by `csm rotation retire`")
+	f.StringSliceVar(&q.except, "except", nil, "with --retire: clients that may lose access, as named by 'csm rotation retire'")
 	f.StringVar(&q.out, "out", "", "write the report to this file as JSON")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		if err := q.check(); err != nil {
@@ -77,7 +77,8 @@ func DrillRotation(a *cli.App) *cobra.Command {
 		if s.DryRun {
 			s.Say("%s", strings.TrimRight(p.about(), "\n"))
 		}
-		if err := s.Confirm(cli.Change{Verb: "drill a rotation of", Name: p.Cluster, Etag: p.Hash, Grave: true, Effects: q.effects(site, p)}); err != nil || s.DryRun {
+		if err := s.Confirm(cli.Change{Verb: "drill a rotation of", Name: p.Cluster, Etag: p.Hash, Grave: true,
+			Effects: q.effects(site, p)}); err != nil || s.DryRun {
 			return err
 		}
 		if err := s.NeedReason(); err != nil {
@@ -102,9 +103,11 @@ var keyspaceName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,39}$`)
 func (q drillAsk) check() error {
 	switch {
 	case !keyspaceName.MatchString(q.keyspace):
-		return fault.New(fault.Invalid, "bad-keyspace", "%.60q cannot begin a keyspace's name", q.keyspace).Do("use up to 40 small letters, digits and underscores, a letter first")
+		return fault.New(fault.Invalid, "bad-keyspace", "%.60q cannot begin a keyspace's name", q.keyspace).
+			Do("use up to 40 small letters, digits and underscores, a letter first")
 	case q.rate < 1 || q.rate > 100_000 || q.replicas < 1 || q.rest < 0:
-		return fault.New(fault.Invalid, "bad-load", "no load can be made of a rate of %d, %d replicas and %s of rest", q.rate, q.replicas, q.rest).Do("use 1 to 100000 queries a second, 1 replica or more")
+		return fault.New(fault.Invalid, "bad-load", "no load can be made of a rate of %d, %d replicas and %s of rest",
+			q.rate, q.replicas, q.rest).Do("use 1 to 100000 queries a second, 1 replica or more")
 	case len(q.except) > 0 && !q.retire:
 		return fault.New(fault.Invalid, "bad-exceptions", "--except needs a retire").Do("add --retire, or leave --except out")
 	case q.passwordFile != "" && q.user == "":
@@ -113,8 +116,8 @@ func (q drillAsk) check() error {
 	return nil
 }
 
-// known refuses exceptions that the plan does not name: the retire would refuse them when the rest is done. What was only seen comes and
-// goes.
+// known refuses exceptions that the plan does not name, because the retire would refuse them at the end. Clients that
+// were only seen are not checked, because they change often.
 func (q drillAsk) known(p rotationPlanView) error {
 	for _, x := range q.except {
 		switch {
@@ -127,14 +130,16 @@ func (q drillAsk) known(p rotationPlanView) error {
 	return nil
 }
 
-// drillable refuses what no drill can be made of, and finds where the load goes.
+// drillable checks that a drill is possible, and finds the addresses for its load.
 func drillable(s *cli.Session, p rotationPlanView) (drillSite, error) {
 	none := drillSite{}
 	switch {
 	case len(p.Blockers) > 0:
-		return none, fault.New(fault.Refused, "rotation-blocked", "the rotation would be refused: %s", p.Blockers[0].Message).Do("%s", p.Blockers[0].Remedy)
+		return none, fault.New(fault.Refused, "rotation-blocked", "the rotation would be refused: %s", p.Blockers[0].Message).
+			Do("%s", p.Blockers[0].Remedy)
 	case p.Kind == "takeover":
-		return none, fault.New(fault.Refused, "drill-kind", "the leaves of %s are of another CA, so its nodes take no client certificate of ours yet", resource.Last(p.Cluster)).
+		return none, fault.New(fault.Refused, "drill-kind",
+			"the leaves of %s are of another CA, so its nodes take no client certificate of ours yet", resource.Last(p.Cluster)).
 			Do("take it over by `csm rotation`, and drill the next change")
 	}
 	nodes, _, _, err := cli.List[view.Node](s, p.Cluster+"/nodes", nil, 0)
@@ -149,7 +154,8 @@ func drillable(s *cli.Session, p rotationPlanView) (drillSite, error) {
 					continue
 				}
 				if site.port = cmp.Or(site.port, port.Port); site.port != port.Port {
-					return none, fault.New(fault.Refused, "drill-ports", "the nodes take CQL on different ports (%d and %d)", site.port, port.Port)
+					return none, fault.New(fault.Refused, "drill-ports", "the nodes take CQL on different ports (%d and %d)",
+						site.port, port.Port)
 				}
 				dc := n.Instance.Datacenter
 				site.hosts[dc] = append(site.hosts[dc], port.Address)
@@ -157,16 +163,19 @@ func drillable(s *cli.Session, p rotationPlanView) (drillSite, error) {
 		}
 	}
 	if len(site.hosts) == 0 {
-		return none, fault.New(fault.Refused, "no-cql", "no running node of %s tells of a CQL port with TLS", resource.Last(p.Cluster)).Do("see `csm node get NODE`: a drill needs client_encryption_options")
+		return none, fault.New(fault.Refused, "no-cql", "no running node of %s tells of a CQL port with TLS", resource.Last(p.Cluster)).
+			Do("see `csm node get NODE`: a drill needs client_encryption_options")
 	}
 	return site, nil
 }
 
 // effects are what a person agrees to.
 func (q drillAsk) effects(site drillSite, p rotationPlanView) []string {
-	out := []string{fmt.Sprintf("the ring changes from %s to %s, for real: %d members", resource.Last(p.AuthorityBefore), resource.Last(p.AuthorityAfter), len(p.Members))}
+	out := []string{fmt.Sprintf("the ring changes from %s to %s, for real: %d members", resource.Last(p.AuthorityBefore),
+		resource.Last(p.AuthorityAfter), len(p.Members))}
 	for i, dc := range site.datacenters() {
-		out = append(out, fmt.Sprintf("keyspace %s is made on %s (%d nodes, %d replicas), takes %d queries a second, and is removed at the end", q.named(i), dc, len(site.hosts[dc]), q.replication(site, dc), q.rate))
+		out = append(out, fmt.Sprintf("keyspace %s is made on %s (%d nodes, %d replicas), takes %d queries a second, and is removed at the end",
+			q.named(i), dc, len(site.hosts[dc]), q.replication(site, dc), q.rate))
 	}
 	if q.retire {
 		return append(out, "the old CA is withdrawn at the end: there is no way back from there")
@@ -193,12 +202,12 @@ type drillReport struct {
 	Timeline []drillMoment `json:"timeline"`
 }
 
-// drillLoad is what the application of one data centre saw.
+// drillLoad holds the results of the load in one data centre.
 type drillLoad struct {
 	Datacenter  string `json:"datacenter"`
 	Queries     uint64 `json:"queries"`
 	Connections uint64 `json:"connections"`
-	// Failed counts errors of queries and connections, and the reads that did not give what was written (Wrong).
+	// Failed counts failed queries and connections, and reads that returned wrong data (Wrong).
 	Failed    uint64            `json:"failed"`
 	Wrong     uint64            `json:"wrong"`
 	P99Millis float64           `json:"p99Millis"`
@@ -218,13 +227,15 @@ func (r drillReport) failed() (n uint64) {
 }
 
 func (r drillReport) table() *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "DATACENTER"}, {Name: "WHEN"}, {Name: "QUERIES"}, {Name: "CONNECTIONS"}, {Name: "FAILED"}, {Name: "P99"}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "DATACENTER"}, {Name: "WHEN"}, {Name: "QUERIES"}, {Name: "CONNECTIONS"},
+		{Name: "FAILED"}, {Name: "P99"}}}
 	for _, part := range []struct {
 		when  string
 		loads []drillLoad
 	}{{"at rest", r.Rest}, {"during", r.During}} {
 		for _, l := range part.loads {
-			t.Add(l.Datacenter, part.when, fmt.Sprint(l.Queries), fmt.Sprint(l.Connections), fmt.Sprint(l.Failed), fmt.Sprintf("%.1f ms", l.P99Millis))
+			t.Add(l.Datacenter, part.when, fmt.Sprint(l.Queries), fmt.Sprint(l.Connections), fmt.Sprint(l.Failed),
+				fmt.Sprintf("%.1f ms", l.P99Millis))
 		}
 	}
 	return t

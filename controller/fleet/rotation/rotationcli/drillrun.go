@@ -28,11 +28,11 @@ import (
 )
 
 const (
-	// drillOpen is how long the ring may take to answer the first query of a drill at all replicas.
+	// drillOpen is how long all replicas may take to answer a drill's first query.
 	drillOpen = time.Minute
-	// drillReconnect is the least between two times that the load connects anew because a gate waits for clients.
+	// drillReconnect is the shortest time between two reconnections of the load while a gate waits for clients.
 	drillReconnect = time.Minute
-	// drillCertificate is the life of the load's certificates.
+	// drillCertificate is the lifetime of the load's certificates.
 	drillCertificate = "24h"
 )
 
@@ -55,7 +55,7 @@ type drill struct {
 
 func (d *drill) run() (err error) {
 	ctx := d.Cmd.Context()
-	if d.ask.out != "" { // before anything changes, and with what an earlier drill has left in it
+	if d.ask.out != "" { // check the report file before anything changes, and keep its content
 		f, err := os.OpenFile(d.ask.out, os.O_CREATE|os.O_WRONLY, 0o644)
 		if err != nil {
 			return fault.Wrap(err, fault.Invalid, "no-file", "the report cannot be written").Do("name another file with --out")
@@ -79,7 +79,8 @@ func (d *drill) run() (err error) {
 		err = told
 	}
 	if n := d.report.failed(); err == nil && n > 0 {
-		err = fault.New(fault.Internal, "drill-failed", "%d queries and connections failed", n).Do("see the errors in the report (-o json, or --out FILE), and what went on then in its timeline")
+		err = fault.New(fault.Internal, "drill-failed", "%d queries and connections failed", n).
+			Do("see the errors in the report (-o json, or --out FILE), and what went on then in its timeline")
 	}
 	return err
 }
@@ -90,8 +91,8 @@ func (d *drill) saw(format string, args ...any) {
 	d.Say("%s  %s", m.Time.Format("15:04:05"), m.What)
 }
 
-// certify gives the load a certificate of a CA, with a key that never leaves this process. It trusts both CAs, as an application must
-// before its ring changes.
+// certify gets the load a certificate from a CA. The key stays in this process. The load trusts both CAs, as an
+// application must before a rotation.
 func (d *drill) certify(authority string) error {
 	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
 	if err != nil {
@@ -105,8 +106,9 @@ func (d *drill) certify(authority string) error {
 	if err != nil {
 		return err
 	}
-	ans, err := d.Post(d.TenantName()+"/certificates:issue", map[string]any{"csr": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr})),
-		"authority": authority, "validity": drillCertificate})
+	ans, err := d.Post(d.TenantName()+"/certificates:issue",
+		map[string]any{"csr": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr})),
+			"authority": authority, "validity": drillCertificate})
 	if err != nil {
 		return err
 	}
@@ -123,7 +125,8 @@ func (d *drill) certify(authority string) error {
 	if err != nil {
 		return err
 	}
-	d.conf.Store(&tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{{PrivateKey: key, Certificate: certificate.Raw(chain)}}, RootCAs: roots})
+	d.conf.Store(&tls.Config{MinVersion: tls.VersionTLS12,
+		Certificates: []tls.Certificate{{PrivateKey: key, Certificate: certificate.Raw(chain)}}, RootCAs: roots})
 	return nil
 }
 
@@ -149,11 +152,14 @@ func (d *drill) roots() (*x509.CertPool, error) {
 func (d *drill) open(ctx context.Context) error {
 	for i, dc := range d.site.datacenters() {
 		within, cancel := context.WithTimeout(ctx, drillOpen)
-		l, err := workload.Start(within, workload.Options{Hosts: d.site.hosts[dc], Port: d.site.port, Keyspace: d.ask.named(i), Own: true, Datacenter: dc, Rate: d.ask.rate,
-			Replication: map[string]int{dc: d.ask.replication(d.site, dc)}, User: d.ask.user, Password: d.password, TLS: d.conf.Load})
+		l, err := workload.Start(within,
+			workload.Options{Hosts: d.site.hosts[dc], Port: d.site.port, Keyspace: d.ask.named(i), Own: true, Datacenter: dc,
+				Rate:        d.ask.rate,
+				Replication: map[string]int{dc: d.ask.replication(d.site, dc)}, User: d.ask.user, Password: d.password, TLS: d.conf.Load})
 		cancel()
 		if errors.Is(err, workload.ErrKeyspace) {
-			return fault.Wrap(err, fault.Refused, "keyspace-exists", "the drill takes no keyspace that it has not made").Do("give another beginning: --keyspace; or remove %s, if an earlier drill has left it", d.ask.named(i))
+			return fault.Wrap(err, fault.Refused, "keyspace-exists", "the drill takes no keyspace that it has not made").
+				Do("give another beginning: --keyspace; or remove %s, if an earlier drill has left it", d.ask.named(i))
 		}
 		if err != nil {
 			return fault.Wrap(err, fault.Unavailable, "no-load", "data centre %s takes no load of this drill", dc).
@@ -176,7 +182,8 @@ func (d *drill) open(ctx context.Context) error {
 func (d *drill) since() (out []drillLoad) {
 	for i, l := range d.loads {
 		r := l.Since(d.began[i])
-		out = append(out, drillLoad{Datacenter: d.site.datacenters()[i], Queries: r.Queries, Connections: r.Connections, Failed: r.Failed, Wrong: r.Wrong,
+		out = append(out, drillLoad{Datacenter: d.site.datacenters()[i], Queries: r.Queries, Connections: r.Connections,
+			Failed: r.Failed, Wrong: r.Wrong,
 			P99Millis: float64(r.P99.Microseconds()) / 1000, Errors: r.Errors})
 	}
 	return out
@@ -210,7 +217,7 @@ func (d *drill) rotate(ctx context.Context) error {
 	if r, err = d.follow(ctx, r, "reissued"); err != nil {
 		return err
 	}
-	// The load renews as applications do: the retire waits for it.
+	// The load renews like any application, because the retire waits for it.
 	if err := d.certify(d.plan.AuthorityAfter); err != nil {
 		return err
 	}
@@ -227,15 +234,16 @@ func (d *drill) rotate(ctx context.Context) error {
 	return err
 }
 
-// agreed gives the hash of the plan of now, in which the load's own certificate stands too. Anything else that has come since a person
-// agreed makes it another plan.
+// agreed returns the current plan's hash, which includes the load's own certificate. Any other change since the
+// operator's confirmation is an error.
 func (d *drill) agreed() (string, error) {
 	p, _, _, err := planRotation(d.Session, d.ask.rotationAsk)
 	if err != nil {
 		return "", err
 	}
 	if !slices.Equal(d.gist(p), d.gist(d.plan)) {
-		return "", fault.New(fault.Stale, "plan-hash", "members, anchors or applications are others now than when the drill was agreed to").Do("check the plan again with --dry-run; the ring was not changed")
+		return "", fault.New(fault.Stale, "plan-hash", "members, anchors or applications are others now than when the drill was agreed to").
+			Do("check the plan again with --dry-run; the ring was not changed")
 	}
 	return p.Hash, nil
 }
@@ -248,7 +256,7 @@ func (d *drill) gist(p rotationPlanView) []string {
 	}
 	for _, x := range p.Clients {
 		mine := slices.ContainsFunc(d.own, func(id string) bool { return strings.HasPrefix(id, x.Name) })
-		if !mine && !strings.HasPrefix(x.Name, "seen-") { // who was only seen comes and goes
+		if !mine && !strings.HasPrefix(x.Name, "seen-") { // seen clients change often
 			out = append(out, "client "+x.Name)
 		}
 	}
@@ -256,7 +264,8 @@ func (d *drill) gist(p rotationPlanView) []string {
 	return out
 }
 
-// follow waits for a phase. A load whose connections a gate waits for connects anew, as an application is restarted.
+// follow waits for a phase. If a gate waits for the load's connections, the load reconnects like a restarted
+// application.
 func (d *drill) follow(ctx context.Context, r rotationView, want string) (rotationView, error) {
 	for {
 		if x, _, err := cli.ReadIn[rotationView](ctx, d.Session, r.Name, nil); err == nil {
@@ -283,7 +292,7 @@ func (d *drill) follow(ctx context.Context, r rotationView, want string) (rotati
 	}
 }
 
-// waitedFor lets the load connect anew when clients are waited for.
+// waitedFor reconnects the load if a gate waits for clients.
 func (d *drill) waitedFor(reasons []rotationReason) error {
 	i := slices.IndexFunc(reasons, func(r rotationReason) bool { return r.Code == "canary" || r.Code == "seen" })
 	if i < 0 || d.Now().Sub(d.reconnected) < drillReconnect {
@@ -299,7 +308,7 @@ func (d *drill) reconnect(why string) error {
 			return fault.Wrap(err, fault.Unavailable, "no-load", "the test load failed to reconnect")
 		}
 	}
-	d.saw("the load connects anew: %s", why)
+	d.saw("the load reconnects: %s", why)
 	return nil
 }
 
@@ -326,7 +335,8 @@ func (d *drill) retire(ctx context.Context, r rotationView) error {
 		if err := ask(d.Session, r.Name+":planRetire", nil, &raw, &p); err != nil && !fault.Is(err, fault.Unavailable) {
 			return err
 		} else if err == nil && d.clear(p.Reasons) {
-			_, err := d.Post(r.Name+":retire", map[string]any{"planHash": p.Hash, "except": named(d.Session, d.ask.except), "reason": d.Reason})
+			_, err := d.Post(r.Name+":retire",
+				map[string]any{"planHash": p.Hash, "except": named(d.Session, d.ask.except), "reason": d.Reason})
 			if err == nil {
 				d.saw("retired")
 			}
@@ -348,7 +358,7 @@ func (d *drill) retire(ctx context.Context, r rotationView) error {
 	}
 }
 
-// clear says whether the retire may be asked for: no gate is closed but, maybe, for what was named. The state asks them all again.
+// clear reports whether all gates are open, apart from the named exceptions. Apply checks them again.
 func (d *drill) clear(reasons []rotationReason) bool {
 	return !slices.ContainsFunc(reasons, func(r rotationReason) bool {
 		return !slices.Contains(d.ask.except, r.Node) && !slices.Contains(d.ask.except, r.Code)
@@ -368,18 +378,20 @@ func (d *drill) close() error {
 		l.Stop()
 	}
 	if left != nil {
-		return fault.New(fault.Partial, "keyspaces-left", "keyspaces of the drill could not be removed: %s", strings.Join(left, ", ")).Do("remove them with DROP KEYSPACE")
+		return fault.New(fault.Partial, "keyspaces-left", "keyspaces of the drill could not be removed: %s", strings.Join(left, ", ")).
+			Do("remove them with DROP KEYSPACE")
 	}
 	return nil
 }
 
-// revokeCertificates revokes the load's certificates, also when the drill was interrupted: a later retire would wait for whoever has one. What
-// cannot be revoked ends within a day.
+// revokeCertificates revokes the load's certificates, also after an interruption, because a later retire would wait for
+// them. Any that remain expire within a day.
 func (d *drill) revokeCertificates() (failed error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(d.Cmd.Context()), drillOpen)
 	defer cancel()
 	for _, id := range d.own {
-		q := cli.Call{Method: http.MethodPost, Path: "/v1/" + d.TenantName() + "/certificates/" + id + ":revoke", Body: map[string]any{"reason": "cessationOfOperation"}}
+		q := cli.Call{Method: http.MethodPost, Path: "/v1/" + d.TenantName() + "/certificates/" + id + ":revoke",
+			Body: map[string]any{"reason": "cessationOfOperation"}}
 		if _, err := d.Client.Do(ctx, q); err != nil {
 			d.Say("the drill's certificate %.8s stays valid for up to %s: %v", id, drillCertificate, err)
 			failed = fault.New(fault.Partial, "not-revoked", "a certificate of the drill was not revoked").
@@ -406,10 +418,12 @@ func (d *drill) tell() error {
 	}
 	note := "no rotation began"
 	if d.report.Rotation != "" {
-		note = fmt.Sprintf("%s is in phase %s after %.0f s, with %d failures", cli.Short(d.report.Rotation), d.report.Phase, d.report.Seconds, d.report.failed())
+		note = fmt.Sprintf("%s is in phase %s after %.0f s, with %d failures", cli.Short(d.report.Rotation), d.report.Phase,
+			d.report.Seconds, d.report.failed())
 	}
 	if d.report.Phase == "reissued" {
-		note += "\nthe old CA is trusted still; withdraw it: " + cli.Hand("", "rotation", "retire", d.report.Rotation, "--dry-run").Command + "\nor turn round: " + cli.Hand("", "rotation", "rollback", d.report.Rotation, cli.ReasonFlag).Command
+		note += "\nthe old CA is trusted still; withdraw it: " + cli.Hand("", "rotation", "retire", d.report.Rotation,
+			"--dry-run").Command + "\nor turn round: " + cli.Hand("", "rotation", "rollback", d.report.Rotation, cli.ReasonFlag).Command
 	}
 	return d.Print(ui.View{Object: raw, Table: d.report.table(), Note: note})
 }

@@ -22,11 +22,14 @@ import (
 
 // Command is the noun rotation.
 func Command(a *cli.App) *cobra.Command {
-	c := cli.Group("rotation", "Replace the CA of a running ring", rotationPlan(a), rotationStart(a), rotationStatus(a), rotationExplain(a), rotationList(a),
-		rotationVerb(a, "pause", "Let no further node begin; what is on the move ends", "  csm rotation pause -c prod-eu --reason 'pager went off'", "no further node begins", "what is on the move ends"),
-		rotationVerb(a, "resume", "Let a paused or halted rotation go on", "  csm rotation resume -c prod-eu --reason 'disk of n3 is replaced' --wait", "further nodes begin when the gates hold", "nodes that failed are tried again"),
-		rotationVerb(a, "rollback", "Turn round: leaves of the CA before again, then the new anchors go", "  csm rotation rollback -c prod-eu --reason 'clients complain' --wait",
-			"nodes that serve a leaf of the new CA get one of the CA before, wave by wave", "when all are proved, the new anchors go", "keys of before are not used again"),
+	c := cli.Group("rotation", "Replace the CA of a running ring", rotationPlan(a), rotationStart(a), rotationStatus(a),
+		rotationExplain(a), rotationList(a),
+		rotationVerb(a, "pause", "Let no further node begin; what is on the move ends",
+			"  csm rotation pause -c prod-eu --reason 'pager went off'"),
+		rotationVerb(a, "resume", "Let a paused or halted rotation go on",
+			"  csm rotation resume -c prod-eu --reason 'disk of n3 is replaced' --wait"),
+		rotationVerb(a, "rollback", "Turn round: leaves of the CA before again, then the new anchors go",
+			"  csm rotation rollback -c prod-eu --reason 'clients complain' --wait"),
 		rotationSetAside(a), rotationRetire(a))
 	c.Example = "  csm rotation plan -c prod-eu --to root-2027\n  csm rotation start -c prod-eu --to root-2027 --plan HASH --reason 'yearly' --wait\n  csm rotation explain -c prod-eu\n" +
 		"  csm rotation retire -c prod-eu --dry-run\n  csm rotation retire -c prod-eu --plan HASH --reason 'all clients have the new root' --wait\n" +
@@ -92,7 +95,7 @@ type rotationView struct {
 	}
 }
 
-// rotations is the collection of a cluster's rotations.
+// rotations returns the path of a cluster's rotations.
 func rotations(s *cli.Session) (string, error) {
 	if onSystem(s) {
 		return systemRotations, nil
@@ -124,7 +127,8 @@ func rotation(s *cli.Session, args []string) (r rotationView, raw json.RawMessag
 				}
 			}
 			if name == "" {
-				return r, nil, fault.New(fault.NotFound, "no-rotation", "%s has no rotation", resource.Last(resource.Parent(c))).Do("make one: `csm rotation plan%s`", systemFlag(s))
+				return r, nil, fault.New(fault.NotFound, "no-rotation", "%s has no rotation", resource.Last(resource.Parent(c))).
+					Do("make one: `csm rotation plan%s`", systemFlag(s))
 			}
 		}
 		name = c + "/" + name
@@ -147,7 +151,7 @@ func (q rotationAsk) body(s *cli.Session) map[string]any {
 	return b
 }
 
-// words are the flags again, for the command that does what a plan says.
+// words returns the flags for the command that carries out a plan.
 func (q rotationAsk) words() string {
 	out := "--to " + q.to
 	if q.emergency {
@@ -171,7 +175,7 @@ func planRotation(s *cli.Session, q rotationAsk) (p rotationPlanView, raw json.R
 	return
 }
 
-// ask posts a question that changes nothing, with and without --dry-run.
+// ask posts a request that changes nothing, so it also runs under --dry-run.
 func ask(s *cli.Session, path string, body any, raw *json.RawMessage, v any) error {
 	ctx, cancel := s.Global.Context(s.Cmd.Context())
 	defer cancel()
@@ -206,9 +210,11 @@ func rotationPlan(a *cli.App) *cobra.Command {
 
 func rotationTo(a *cli.App, c *cobra.Command, q *rotationAsk) {
 	c.Flags().StringVar(&q.to, "to", "", "CA that signs the new certificates")
-	c.Flags().BoolVar(&q.emergency, "emergency", false, "the old CA is compromised: skip the checks that the plan lists, and withdraw the CA without asking")
+	c.Flags().BoolVar(&q.emergency, "emergency", false,
+		"the old CA is compromised: skip the checks that the plan lists, and withdraw the CA without asking")
 	c.Flags().StringSliceVar(&q.keep, "keep", nil, "with --emergency: checks to keep (width, canary, seen, by-hand)")
-	_ = c.RegisterFlagCompletionFunc("keep", cobra.FixedCompletions([]string{"width", "canary", "seen", "by-hand"}, cobra.ShellCompDirectiveNoFileComp))
+	_ = c.RegisterFlagCompletionFunc("keep",
+		cobra.FixedCompletions([]string{"width", "canary", "seen", "by-hand"}, cobra.ShellCompDirectiveNoFileComp))
 	_ = c.RegisterFlagCompletionFunc("to", func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		return a.AuthorityNames(cmd), cobra.ShellCompDirectiveNoFileComp
 	})
@@ -221,18 +227,20 @@ func (p rotationPlanView) text(q rotationAsk) string {
 			slices.ContainsFunc(p.Holds, func(r rotationReason) bool { return r.Obstacle != "" }) {
 			out += "it cannot finish until you have done what the lines above say\n"
 		}
-		out += fmt.Sprintf("to do it: csm rotation start -c %s %s --reason '…' --plan %s\n", resource.Last(p.Cluster), q.words(), p.Hash[:16])
+		out += fmt.Sprintf("to do it: csm rotation start -c %s %s --reason '…' --plan %s\n", resource.Last(p.Cluster),
+			q.words(), p.Hash[:16])
 	}
 	return out
 }
 
-// about says what it would do, without how to do it.
+// about describes the plan, without the command that starts it.
 func (p rotationPlanView) about() string {
 	var b strings.Builder
 	if p.Emergency {
 		b.WriteString("EMERGENCY: ")
 	}
-	fmt.Fprintf(&b, "%s of %s: from %s to %s; %d members\n", p.Kind, resource.Last(p.Cluster), resource.Last(p.AuthorityBefore), resource.Last(p.AuthorityAfter), len(p.Members))
+	fmt.Fprintf(&b, "%s of %s: from %s to %s; %d members\n", p.Kind, resource.Last(p.Cluster),
+		resource.Last(p.AuthorityBefore), resource.Last(p.AuthorityAfter), len(p.Members))
 	for _, x := range p.Phases {
 		fmt.Fprintf(&b, "  %s\n", x)
 	}
@@ -274,13 +282,15 @@ func reasonLines(what string, reasons []rotationReason) string {
 	return b.String()
 }
 
-// planned compares the hash that was given with that of the plan of now.
+// planned compares the given hash with that of the current plan.
 func planned(s *cli.Session, hash, look string) error {
 	switch {
 	case s.Plan == "":
-		return fault.New(fault.Refused, "plan-needed", "this needs the hash of its plan").Do("check the plan with `%s`, then add --plan HASH", look)
+		return fault.New(fault.Refused, "plan-needed", "this needs the hash of its plan").
+			Do("check the plan with `%s`, then add --plan HASH", look)
 	case len(s.Plan) < 12 || !strings.HasPrefix(hash, s.Plan):
-		return fault.New(fault.Stale, "plan-hash", "the plan %s is not what would be done now (%.16s)", s.Plan, hash).Do("check the plan again with `%s`", look)
+		return fault.New(fault.Stale, "plan-hash", "the plan %s is not what would be done now (%.16s)", s.Plan, hash).
+			Do("check the plan again with `%s`", look)
 	}
 	return nil
 }
@@ -322,7 +332,8 @@ func rotationStart(a *cli.App) *cobra.Command {
 }
 
 func rotationStatus(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "status [ROTATION]", Short: "Show a rotation: its phase, its nodes, and what it waits for", Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rotationNames(a, cmd) }),
+	c := &cobra.Command{Use: "status [ROTATION]", Short: "Show a rotation: its phase, its nodes, and what it waits for",
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rotationNames(a, cmd) }),
 		Long:    "Without a name the command shows the newest rotation of the cluster. With --wait it shows progress until the rotation ends or needs you (exit codes: csm rotation start).",
 		Example: "  csm rotation status -c prod-eu\n  csm rotation status -c prod-eu --wait --timeout 2h\n  csm rotation status -c prod-eu -o json | jq '.reasons'"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
@@ -334,7 +345,7 @@ func rotationStatus(a *cli.App) *cobra.Command {
 	})
 }
 
-// afterRotation prints a rotation, or follows it with --wait; want is the phase that it is to come to.
+// afterRotation prints a rotation. With --wait, it follows the rotation to the phase want.
 func afterRotation(s *cli.Session, raw json.RawMessage, want string) error {
 	var r rotationView
 	if err := cli.Decode(raw, &r); err != nil {
@@ -346,12 +357,15 @@ func afterRotation(s *cli.Session, raw json.RawMessage, want string) error {
 	return s.Print(ui.View{Object: raw, Text: r.text(s.Now()), Name: func(any) string { return r.Name }})
 }
 
-// needsAPerson says whether nothing goes on before somebody retires it, or says what becomes of the applications that hold an emergency.
-func (r rotationView) needsAPerson() bool {
-	return r.Phase == "reissued" && (!slices.Contains(r.Relaxed, "by-hand") || slices.ContainsFunc(r.Reasons, func(x rotationReason) bool { return x.Code == "clients" }))
+// needsOperator reports whether the rotation waits for an operator to retire it, or to decide about applications that
+// block an emergency.
+func (r rotationView) needsOperator() bool {
+	return r.Phase == "reissued" &&
+		(!slices.Contains(r.Relaxed, "by-hand") ||
+			slices.ContainsFunc(r.Reasons, func(x rotationReason) bool { return x.Code == "clients" }))
 }
 
-// text is the picture, with what is proved of each store.
+// text returns the picture of the ring and each store's proofs.
 func (r rotationView) text(now time.Time) string {
 	var b strings.Builder
 	b.WriteString(rolloutcli.PictureText(r.picture(nil), now))
@@ -365,14 +379,16 @@ func (r rotationView) text(now time.Time) string {
 			if m.SetAside != "" {
 				where += ", set aside"
 			}
-			fmt.Fprintf(&b, "  %-16s %-8s %-10s leaf %-8s trusts new CA on %d of %d ports\n", m.Name, st.Name, where, st.Leaf, len(st.Trusts), len(st.Trusts)+len(st.Unproved))
+			fmt.Fprintf(&b, "  %-16s %-8s %-10s leaf %-8s trusts new CA on %d of %d ports\n", m.Name, st.Name, where,
+				st.Leaf, len(st.Trusts), len(st.Trusts)+len(st.Unproved))
 		}
 	}
 	return b.String()
 }
 
 func rotationExplain(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "explain [ROTATION]", Short: "Explain what a rotation waits for and what to do, with its history", Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rotationNames(a, cmd) }),
+	c := &cobra.Command{Use: "explain [ROTATION]", Short: "Explain what a rotation waits for and what to do, with its history",
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rotationNames(a, cmd) }),
 		Example: "  csm rotation explain -c prod-eu\n  csm rotation explain -c prod-eu -o json"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		r, raw, err := rotation(s, args)
@@ -388,7 +404,8 @@ func rotationExplain(a *cli.App) *cobra.Command {
 }
 
 func rotationList(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "list", Short: "List the rotations of a cluster", Args: cobra.NoArgs, Example: "  csm rotation list -c prod-eu\n  csm rotation list -c prod-eu -o json"}
+	c := &cobra.Command{Use: "list", Short: "List the rotations of a cluster", Args: cobra.NoArgs,
+		Example: "  csm rotation list -c prod-eu\n  csm rotation list -c prod-eu -o json"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		base, err := rotations(s)
 		if err != nil {
@@ -398,16 +415,19 @@ func rotationList(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "ROTATION"}, {Name: "KIND"}, {Name: "PHASE"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "FROM"}, {Name: "TO"}, {Name: "BEGAN"}, {Name: "REASON"}}}
+		t := &ui.Table{Columns: []ui.Column{{Name: "ROTATION"}, {Name: "KIND"}, {Name: "PHASE"},
+			{Name: "STATE", Style: cli.StateStyle}, {Name: "FROM"}, {Name: "TO"}, {Name: "BEGAN"}, {Name: "REASON"}}}
 		for _, r := range items {
-			t.Add(resource.Last(r.Name), r.Kind, r.Phase, r.State, resource.Last(r.AuthorityBefore), resource.Last(r.AuthorityAfter), s.Ago(r.CreateTime), r.Reason)
+			t.Add(resource.Last(r.Name), r.Kind, r.Phase, r.State, resource.Last(r.AuthorityBefore),
+				resource.Last(r.AuthorityAfter), s.Ago(r.CreateTime), r.Reason)
 		}
 		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
 	})
 }
 
-func rotationVerb(a *cli.App, verb, summary, example string, effects ...string) *cobra.Command {
-	c := &cobra.Command{Use: verb + " [ROTATION]", Short: summary, Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rotationNames(a, cmd) }), Example: example,
+func rotationVerb(a *cli.App, verb, summary, example string) *cobra.Command {
+	c := &cobra.Command{Use: verb + " [ROTATION]", Short: summary, Args: cobra.MaximumNArgs(1),
+		ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rotationNames(a, cmd) }), Example: example,
 		Long: "Without a name the command uses the newest one of the cluster."}
 	except := []string{}
 	switch verb {
@@ -427,15 +447,11 @@ func rotationVerb(a *cli.App, verb, summary, example string, effects ...string) 
 		if err != nil {
 			return err
 		}
-		if verb != "pause" { // whoever wants it to stop is not asked
-			if onSystem(s) {
-				effects = systemEffects[verb]
-			}
-			if err := s.Confirm(cli.Change{Verb: verb, Name: r.Name, Etag: r.ETag, Effects: effects}); err != nil {
-				return err
-			}
+		post := s.PostConfirmed
+		if verb == "pause" { // stopping needs no confirmation
+			post = s.Post
 		}
-		ans, err := s.Post(r.Name+":"+verb, map[string]any{"reason": s.Reason, "except": named(s, except)})
+		ans, err := post(r.Name+":"+verb, map[string]any{"reason": s.Reason, "except": named(s, except)})
 		if err != nil || s.DryRun {
 			return err
 		}

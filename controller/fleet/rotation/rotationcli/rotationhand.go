@@ -14,7 +14,8 @@ import (
 )
 
 func rotationSetAside(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "set-aside MEMBER", Short: "Skip a node that is down, until it is up again", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
+	c := &cobra.Command{Use: "set-aside MEMBER", Short: "Skip a node that is down, until it is up again",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
 		Long: "MEMBER is a node, or the host id of a node that CSM does not know. Only a node that is down can be skipped. When it is up again, the rotation includes it\n" +
 			"again: its agent updates the truststore first and then the certificate, if possible before Cassandra starts (check with `csm-agent ensure`).",
 		Example: "  csm rotation set-aside prod-eu/n7 --reason 'board is broken, INC-4711' --yes"}
@@ -23,7 +24,8 @@ func rotationSetAside(a *cli.App) *cobra.Command {
 			return err
 		}
 		if onSystem(s) {
-			return fault.New(fault.Invalid, "not-a-ring", "a rotation of the system CA has no members to skip").Do("name agents and administrators with `csm rotation resume --system --except`")
+			return fault.New(fault.Invalid, "not-a-ring", "a rotation of the system CA has no members to skip").
+				Do("name agents and administrators with `csm rotation resume --system --except`")
 		}
 		if c, _, ok := strings.Cut(args[0], "/"); ok && !strings.HasPrefix(args[0], "tenants/") {
 			s.Target.Cluster = c
@@ -36,15 +38,11 @@ func rotationSetAside(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := s.Confirm(cli.Change{Verb: "set-aside", Name: args[0], Etag: r.ETag, Effects: []string{m.Name + " no longer holds the phase while it is down",
-			"if it starts with old files it may be cut off from its peers until its agent has brought them up to date"}}); err != nil {
-			return err
-		}
 		body := map[string]any{"member": m.HostID, "incarnation": m.Incarnation, "reason": s.Reason}
 		if m.Node != "" {
 			body["member"] = m.Node
 		}
-		ans, err := s.Post(r.Name+":setAside", body)
+		ans, err := s.PostConfirmed(r.Name+":setAside", body)
 		if err != nil || s.DryRun {
 			return err
 		}
@@ -71,7 +69,8 @@ type retirePlanView struct {
 
 func rotationRetire(a *cli.App) *cobra.Command {
 	var except []string
-	c := &cobra.Command{Use: "retire [ROTATION]", Short: "Withdraw the old CA; this cannot be undone", Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rotationNames(a, cmd) }),
+	c := &cobra.Command{Use: "retire [ROTATION]", Short: "Withdraw the old CA; this cannot be undone",
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rotationNames(a, cmd) }),
 		Long: "--dry-run shows the plan: which trust anchors are removed, which clients would lose access, and what blocks the step. --except names clients that may lose access.\n" +
 			"--except links accepts that internode connections from before the change stay open, where a host cannot list or close them.\n" +
 			"Exit code 3 when a check fails, 6 when the plan is outdated.",
@@ -110,7 +109,8 @@ func rotationRetire(a *cli.App) *cobra.Command {
 
 func (p retirePlanView) text() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "retire of %s: %d anchors go from the truststores of %d members, a canary first\n", resource.Last(p.Rotation), len(p.WithdrawSha256), len(p.Members))
+	fmt.Fprintf(&b, "retire of %s: %d anchors go from the truststores of %d members, a canary first\n",
+		resource.Last(p.Rotation), len(p.WithdrawSha256), len(p.Members))
 	for _, x := range p.WithdrawSha256 {
 		fmt.Fprintf(&b, "  anchor %s\n", x)
 	}
@@ -118,6 +118,7 @@ func (p retirePlanView) text() string {
 		fmt.Fprintf(&b, "client:  %s: %s\n", x.Name, x.Detail)
 	}
 	b.WriteString(reasonLines("closed", p.Reasons))
-	fmt.Fprintf(&b, "plan %s\nthere is no way back from a retire; to do it: the same command with --plan %s --reason '…' instead of --dry-run\n", p.Hash[:16], p.Hash[:16])
+	fmt.Fprintf(&b, "plan %s\nthere is no way back from a retire; to do it: the same command with --plan %s --reason '…' instead of --dry-run\n",
+		p.Hash[:16], p.Hash[:16])
 	return b.String()
 }

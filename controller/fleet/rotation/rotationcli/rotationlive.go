@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// followRotation shows a rotation until a person is needed or it ends. want is the phase that it is to come to.
+// followRotation shows a rotation until it ends, needs an operator, or reaches the phase want.
 func followRotation(s *cli.Session, r rotationView, raw json.RawMessage, want string) error {
 	name := r.Name
 	again := cli.Hand("", "rotation", "status", name, "--wait").Command
@@ -50,14 +50,14 @@ func followRotation(s *cli.Session, r rotationView, raw json.RawMessage, want st
 	return r.ended(want)
 }
 
-// holds remembers since when each reason holds: gates are asked anew each time, and do not know it.
+// holds records when each reason first appeared, because the gates keep no history.
 type holds struct {
 	began  time.Time
 	looked bool
 	since  map[string]time.Time
 }
 
-// look notes since when each of the reasons of now holds. What held at the first look may have held for long.
+// look records the start of each current reason. A reason at the first look may be much older.
 func (h *holds) look(reasons []rotationReason, now time.Time) {
 	if !h.looked {
 		h.looked, now = true, h.began
@@ -76,7 +76,7 @@ func (h *holds) look(reasons []rotationReason, now time.Time) {
 	}
 }
 
-// readWaves are those of the phase, nil when none are under way.
+// readWaves returns the running waves of the phase, or nil.
 func readWaves(s *cli.Session, ctx context.Context, r rotationView) (*rolloutcli.RolloutView, error) {
 	if r.Rollout == "" || !r.EndTime.IsZero() {
 		return nil, nil
@@ -97,13 +97,13 @@ func (r rotationReason) sentence() string { return strings.TrimSpace(r.Node + " 
 
 // over: a person is needed, or it has ended.
 func (r rotationView) over() bool {
-	return !r.EndTime.IsZero() || r.State == "halted" || r.State == "paused" || r.needsAPerson() || r.stuck()
+	return !r.EndTime.IsZero() || r.State == "halted" || r.State == "paused" || r.needsOperator() || r.stuck()
 }
 
 // stuck reports whether its waves wait for an obstacle that ends --wait.
 func (r rotationView) stuck() bool { return len(r.Reasons) > 0 && cli.EndsWait(r.Reasons[0].Obstacle) }
 
-// outlook says whether the rotation continues by itself, or else what it needs.
+// outlook reports whether the rotation continues by itself, or else what it needs.
 func (r rotationView) outlook(waves *rolloutcli.RolloutView) string {
 	switch {
 	case len(r.Reasons) == 0:
@@ -114,18 +114,21 @@ func (r rotationView) outlook(waves *rolloutcli.RolloutView) string {
 	return strings.TrimSuffix("it continues when that has ended: "+r.Reasons[0].Remedy, ": ")
 }
 
-// ended is how a command ends that waited for it to come to a phase.
+// ended returns the result of a command that waited for the phase want.
 func (r rotationView) ended(want string) error {
 	name := cli.Short(r.Name)
 	switch {
 	case r.State == "paused":
-		return fault.New(fault.Running, "paused", "%s is paused in phase %s", name, r.Phase).Do("`%s`", cli.Hand("", "rotation", "resume", r.Name, cli.ReasonFlag).Command)
+		return fault.New(fault.Running, "paused", "%s is paused in phase %s", name, r.Phase).
+			Do("`%s`", cli.Hand("", "rotation", "resume", r.Name, cli.ReasonFlag).Command)
 	case r.State == "halted":
-		return fault.New(fault.Internal, "rotation-halted", "%s is halted%s", name, r.firstReason()).Do("see `csm rotation explain`, then `csm rotation resume` or `csm rotation rollback`")
+		return fault.New(fault.Internal, "rotation-halted", "%s is halted%s", name, r.firstReason()).
+			Do("see `csm rotation explain`, then `csm rotation resume` or `csm rotation rollback`")
 	case r.stuck():
 		return cli.NeedsOperator(r.Name, r.Reasons[0].Message, r.Reasons[0].Remedy)
 	case r.Phase == "rolled-back" && want != r.Phase:
-		return fault.New(fault.Internal, "rolled-back", "%s was rolled back", name).Do("see why: `%s`", cli.Hand("", "rotation", "explain", r.Name, "").Command)
+		return fault.New(fault.Internal, "rolled-back", "%s was rolled back", name).
+			Do("see why: `%s`", cli.Hand("", "rotation", "explain", r.Name, "").Command)
 	}
 	return nil
 }
@@ -136,10 +139,12 @@ var (
 	phasesBack    = []string{"undo-reissue", "undo-distribute", "rolled-back"}
 )
 
-// picture of a rotation, with the waves of its phase if they are known.
+// picture returns the ring view of a rotation, with its waves if they are known.
 func (r rotationView) picture(waves *rolloutcli.RolloutView) ringview.View {
-	v := ringview.View{Title: cli.Short(r.Name) + " on " + resource.Last(r.Cluster), About: resource.Last(r.AuthorityBefore) + " → " + resource.Last(r.AuthorityAfter) + " (" + r.Kind + ")",
-		State: r.State, Since: r.PhaseTime, Steps: r.steps(), Waits: r.waits(waves), Next: r.Next, Hands: r.hands(), More: cli.Hand("", "rotation", "explain", r.Name, "").Command}
+	v := ringview.View{Title: cli.Short(r.Name) + " on " + resource.Last(r.Cluster),
+		About: resource.Last(r.AuthorityBefore) + " → " + resource.Last(r.AuthorityAfter) + " (" + r.Kind + ")",
+		State: r.State, Since: r.PhaseTime, Steps: r.steps(), Waits: r.waits(waves), Next: r.Next, Hands: r.hands(),
+		More: cli.Hand("", "rotation", "explain", r.Name, "").Command}
 	if r.Kind == "system" {
 		v.Title = cli.Short(r.Name) + " of the system CA"
 	}
@@ -183,7 +188,7 @@ func (r rotationView) steps() (out []ringview.Step) {
 	return out
 }
 
-// drawn is a member as the picture shows it: what is wrong with it, what it does, or whether this phase is proved of it.
+// drawn returns a member's cell in the picture: its problem, its current move, or its proof.
 func (r rotationView) drawn(m rotationMember, moving map[string]rolloutcli.RolloutNodeView) ringview.Node {
 	w, in := moving[m.Node]
 	n := ringview.Node{Name: m.Name, Datacenter: m.Datacenter, Rack: m.Rack, Phase: "pending"}
@@ -214,7 +219,7 @@ func (r rotationView) drawn(m rotationMember, moving map[string]rolloutcli.Rollo
 	return n
 }
 
-// proves says whether of a member all is proved that this phase asks for.
+// proves reports whether a member has all proofs that this phase requires.
 func (r rotationView) proves(m rotationMember) bool {
 	if len(m.Stores) == 0 {
 		return false
@@ -238,7 +243,7 @@ func (r rotationView) proves(m rotationMember) bool {
 	return true
 }
 
-// waits are the reasons of the gates. That waves are under way is told by what those wait for.
+// waits returns the reasons of the gates. Running waves are shown by their own reasons.
 func (r rotationView) waits(waves *rolloutcli.RolloutView) (out []ringview.Wait) {
 	for _, x := range r.Reasons {
 		if x.Code == "waves" && waves != nil && len(waves.Awaits) > 0 {
@@ -265,7 +270,7 @@ func (r rotationView) hands() (out []ringview.Hand) {
 	switch {
 	case r.State == "paused" || r.State == "halted":
 		out = append(out, cli.Hand("go on", "rotation", "resume", r.Name, cli.ReasonFlag))
-	case r.needsAPerson():
+	case r.needsOperator():
 		out = append(out, cli.Hand("go on", "rotation", "retire", r.Name, "--dry-run"))
 	default:
 		out = append(out, cli.Hand("stop", "rotation", "pause", r.Name, cli.ReasonFlag))

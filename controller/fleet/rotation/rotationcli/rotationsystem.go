@@ -14,24 +14,18 @@ import (
 // systemRotations is the collection of the rotations of the system CA.
 const systemRotations = "system/authorities/system/rotations"
 
-// onSystem says whether a command is about the root of the system CA (--system).
+// onSystem reports whether the command has --system.
 func onSystem(s *cli.Session) bool {
 	on, _ := s.Cmd.Flags().GetBool("system")
 	return on
 }
 
-// systemFlag is what tells them from those of rings on the command line.
+// systemFlag returns the flag to repeat in suggested commands.
 func systemFlag(s *cli.Session) string {
 	if onSystem(s) {
 		return " --system"
 	}
 	return ""
-}
-
-// systemEffects are what a person is told before a verb.
-var systemEffects = map[string][]string{
-	"resume":   {"controllers and agents go on when the gates hold"},
-	"rollback": {"controllers, then agents, take identities of the root before again", "when all are proved, the new root leaves every verifier"},
 }
 
 type identityView struct {
@@ -51,7 +45,8 @@ type systemPlanView struct {
 
 func (p systemPlanView) text() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "system CA: a new root after %s; %d controllers, %d agents (%d away), %d administrators\n", resource.Last(p.AuthorityBefore), len(p.Controllers), p.Agents, p.AwayTotal, len(p.Administrators))
+	fmt.Fprintf(&b, "system CA: a new root after %s; %d controllers, %d agents (%d away), %d administrators\n",
+		resource.Last(p.AuthorityBefore), len(p.Controllers), p.Agents, p.AwayTotal, len(p.Administrators))
 	for _, x := range p.Phases {
 		fmt.Fprintf(&b, "  %s\n", x)
 	}
@@ -71,7 +66,8 @@ func (p systemPlanView) text() string {
 
 func planSystem(s *cli.Session, q rotationAsk) (p systemPlanView, raw json.RawMessage, err error) {
 	if q.to != "" || q.emergency || len(q.keep) > 0 {
-		return p, nil, fault.New(fault.Invalid, "not-a-ring", "the root of the system CA is made by the start: there is nothing to choose").Do("leave --to, --emergency and --keep out")
+		return p, nil, fault.New(fault.Invalid, "not-a-ring", "the root of the system CA is made by the start: there is nothing to choose").
+			Do("leave --to, --emergency and --keep out")
 	}
 	return p, raw, ask(s, systemRotations+":plan", nil, &raw, &p)
 }
@@ -105,7 +101,8 @@ func startSystem(s *cli.Session, q rotationAsk, bake string, except []string) er
 	return afterRotation(s, ans.Body, "done")
 }
 
-// named are who is not waited for, by full name: a node as cluster/node, an administrator by name. In a ring's rotation they are names of clients.
+// named expands the exceptions to full names: nodes as cluster/node, and administrators. In a ring's rotation they are
+// client names.
 func named(s *cli.Session, names []string) []string {
 	out := append([]string{}, names...)
 	for i, n := range out {
@@ -121,7 +118,7 @@ func named(s *cli.Session, names []string) []string {
 	return out
 }
 
-// identities is who stands how in a rotation of the system CA.
+// identities lists the progress of each identity in a rotation of the system CA.
 func (r rotationView) identities() string {
 	if r.Kind != "system" {
 		return ""
@@ -143,7 +140,8 @@ func (r rotationView) identities() string {
 		fmt.Fprintf(&b, "  %-28s identity %-8s%s\n", strings.TrimPrefix(x.Name, "system/"), x.Leaf, trusts)
 	}
 	if t := r.Agents; t.Total > 0 {
-		fmt.Fprintf(&b, "  agents: %d of %d moved, %d hold the root that stays, %d connected, %d not waited for\n", t.Moved, t.Total, t.Trusting, t.Connected, t.Named)
+		fmt.Fprintf(&b, "  agents: %d of %d moved, %d hold the root that stays, %d connected, %d not waited for\n", t.Moved,
+			t.Total, t.Trusting, t.Connected, t.Named)
 	}
 	return b.String()
 }

@@ -22,7 +22,8 @@ func recordedComesBack(t *testing.T, b *book) {
 	if !bytes.Equal(got.DER, c.Der) || got.Name != name || got.Node != c.Node || got.Cluster != "tenants/default/clusters/prod" ||
 		got.Incarnation != 7 || got.Store != "node" || got.Zone != "z" || got.Actor != "tester" || got.RequestID != c.RequestId ||
 		got.NotAfter.UnixMilli() != c.NotAfterMs || got.RenewAt.UnixMilli() != c.RenewAtMs || got.State != ledger.Active ||
-		got.Issuer != c.Issuer || got.Serial != fmt.Sprintf("%x", c.Serial) || len(got.Names.DNS) != 1 || !got.CreateTime.Equal(b.Now().UTC()) {
+		got.Issuer != c.Issuer || got.Serial != fmt.Sprintf("%x", c.Serial) || len(got.Names.DNS) != 1 ||
+		!got.CreateTime.Equal(b.Now().UTC()) {
 		t.Errorf("recorded %+v, read %+v", c, got)
 	}
 	b.Advance(48 * time.Hour)

@@ -17,7 +17,8 @@ const (
 
 func (b *book) seen(path string) ledger.Seen {
 	b.n++
-	c := der(b.t, b.n, "found "+strings.ToValidUTF8(path, ""), []string{"old.example"}, nil, b.Now().Add(24*time.Hour).Truncate(time.Second))
+	c := der(b.t, b.n, "found "+strings.ToValidUTF8(path, ""), []string{"old.example"}, nil,
+		b.Now().Add(24*time.Hour).Truncate(time.Second))
 	return ledger.Seen{DER: c.Raw, Path: path, Entry: "0", Format: "PEM", Owner: "cassandra", Mode: 0o640}
 }
 
@@ -65,7 +66,8 @@ func scans(t *testing.T, b *book) {
 	first := b.found(ledger.FoundFilter{Node: foundNode}, 0)[0].SeenTime
 	b.Advance(time.Hour)
 	b.report(foundNode, z)
-	if got := b.found(ledger.FoundFilter{Node: foundNode}, 0)[0]; !got.SeenTime.Equal(first) || string(got.DER) != string(z.DER) || got.Mode != 0o640 {
+	if got := b.found(ledger.FoundFilter{Node: foundNode}, 0)[0]; !got.SeenTime.Equal(first) ||
+		string(got.DER) != string(z.DER) || got.Mode != 0o640 {
 		t.Errorf("an unchanged scan was written again: %v, %v", got.SeenTime, first)
 	}
 	b.report(foundNode)

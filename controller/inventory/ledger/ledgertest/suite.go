@@ -53,7 +53,7 @@ func Run(t *testing.T, factory func(t *testing.T) *Fixture) {
 		"pages neither skip nor repeat while rows are added":         pages,
 		"a page token fits one query only":                           tokens,
 		"a revocation is final and says when it was":                 revocation,
-		"a certificate that nobody recorded is not found":            unknown,
+		"an unrecorded certificate is not found":                     unknown,
 		"a graver reason replaces a milder one":                      graverReason,
 		"a key revoked as compromised gets no new certificate":       compromisedKeys,
 		"certificates are found by their key":                        byKey,
@@ -83,7 +83,8 @@ func der(t *testing.T, n int, cn string, dns []string, uris []string, end time.T
 	t.Helper()
 	serial, err := certificate.Serial(rand.Reader)
 	check(t, err)
-	tmpl := &x509.Certificate{SerialNumber: serial, Subject: pkix.Name{CommonName: cn}, DNSNames: dns, NotBefore: end.Add(-90 * 24 * time.Hour), NotAfter: end}
+	tmpl := &x509.Certificate{SerialNumber: serial, Subject: pkix.Name{CommonName: cn}, DNSNames: dns,
+		NotBefore: end.Add(-90 * 24 * time.Hour), NotAfter: end}
 	for _, u := range uris {
 		p, err := url.Parse(u)
 		check(t, err)
@@ -114,7 +115,8 @@ func (b *book) command(change func(*clusterv1.RecordCertificate)) *clusterv1.Rec
 	c := &clusterv1.RecordCertificate{RequestId: fmt.Sprint("r", b.n), Scope: "tenants/default/clusters/prod/nodes/n1", Tenant: "default",
 		Der: x.Raw, Serial: x.SerialNumber.Bytes(), Subject: x.Subject.String(), Issuer: "tenants/default/authorities/a/issuers/eu-1",
 		Names:    []*clusterv1.CertificateName{{Kind: "dns", Value: host}, {Kind: "cn", Value: x.Subject.CommonName}},
-		Template: "node", Node: "tenants/default/clusters/prod/nodes/n1", Incarnation: 1, Store: "node", KeySha256: key[:], Algorithm: "P-256",
+		Template: "node", Node: "tenants/default/clusters/prod/nodes/n1", Incarnation: 1, Store: "node", KeySha256: key[:],
+		Algorithm:   "P-256",
 		NotBeforeMs: x.NotBefore.UnixMilli(), NotAfterMs: end.UnixMilli(), RenewAtMs: end.Add(-time.Hour).UnixMilli()}
 	if change != nil {
 		change(c)

@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// local is the service of this controller, called like that of another one.
+// local calls this controller's service like a remote one.
 type local struct{ Service }
 
 func (l local) HSMTokens(ctx context.Context, r *clusterv1.HSMTokensRequest, _ ...grpc.CallOption) (*clusterv1.HSMTokensResponse, error) {
@@ -28,11 +28,12 @@ func (l local) HSMTest(ctx context.Context, r *clusterv1.HSMTestRequest, _ ...gr
 	return l.Service.HSMTest(ctx, r)
 }
 
-func (l local) HSMActivate(ctx context.Context, r *clusterv1.HSMActivateRequest, _ ...grpc.CallOption) (*clusterv1.HSMActivateResponse, error) {
+func (l local) HSMActivate(ctx context.Context, r *clusterv1.HSMActivateRequest,
+	_ ...grpc.CallOption) (*clusterv1.HSMActivateResponse, error) {
 	return l.Service.HSMActivate(ctx, r)
 }
 
-// administered is what administrators ask of the tokens of any controller.
+// administered holds the calls that administrators can make to any controller's tokens.
 type administered interface {
 	HSMTokens(context.Context, *clusterv1.HSMTokensRequest, ...grpc.CallOption) (*clusterv1.HSMTokensResponse, error)
 	HSMKeys(context.Context, *clusterv1.HSMKeysRequest, ...grpc.CallOption) (*clusterv1.HSMKeysResponse, error)
@@ -47,7 +48,7 @@ func (p *Peers) reach(ctx context.Context, controller string, own *hsm.Tokens) (
 	return p.client(ctx, controller)
 }
 
-// of finds the controller of a token: names of both may have dots, so the known controllers decide.
+// of finds a token's controller. Both names may contain dots, so it matches the known controllers.
 func (p *Peers) of(ctx context.Context, name string, own *hsm.Tokens) (administered, string, error) {
 	all, err := p.members.Members(ctx)
 	if err != nil {
@@ -59,7 +60,8 @@ func (p *Peers) of(ctx context.Context, name string, own *hsm.Tokens) (administe
 			return a, token, err
 		}
 	}
-	return nil, "", fault.New(fault.NotFound, "no-token", "there is no token %.127q", name).Do("list them with `csm hsm list`: a name is CONTROLLER.TOKEN")
+	return nil, "", fault.New(fault.NotFound, "no-token", "there is no token %.127q", name).
+		Do("list them with `csm hsm list`: a name is CONTROLLER.TOKEN")
 }
 
 // Tokens describes the tokens of all controllers. One that does not answer is listed as such.
@@ -81,7 +83,8 @@ func (p *Peers) Tokens(ctx context.Context, own *hsm.Tokens) (out []Token, err e
 		mu.Lock()
 		defer mu.Unlock()
 		if err != nil {
-			out = append(out, Token{Name: "system/tokens/" + m.Name, Controller: m.Name, State: "unreachable", Problem: fault.FromGRPC(err).Error()})
+			out = append(out, Token{Name: "system/tokens/" + m.Name, Controller: m.Name, State: "unreachable",
+				Problem: fault.FromGRPC(err).Error()})
 		}
 		for _, t := range r.GetTokens() {
 			out = append(out, tokenOf(m.Name, t))

@@ -2,8 +2,10 @@
 package hsmapi
 
 import (
+	"context"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -11,11 +13,16 @@ import (
 
 // Deps are the packages behind the routes.
 type Deps struct {
-	Tokens *hsm.Tokens
-	Peers  *Peers
+	Env feature.Env
+	// Requiring returns the authorities whose keys must have a protection.
+	Requiring func(context.Context, keyring.Protection) ([]string, error)
+	Tokens    *hsm.Tokens
+	Peers     *Peers
 	// Recorder writes down what the tokens do.
 	Recorder *hsmlog.Recorder
 	Store    *state.Store
+	// Unsealed reports whether this controller may use keys.
+	Unsealed func() bool
 }
 
 type api struct {
@@ -25,10 +32,12 @@ type api struct {
 
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
-	f := feature.Feature{Routes: d.routes}
+	f := feature.Feature{Diagnose: d.diagnose,
+		Permissions: permissions, Routes: d.routes, Peers: d.servePeers}
 	if d.Tokens != nil { // the OpenAPI document is made without
 		f.Metrics = []feature.Metrics{d.metrics()}
-		f.Loops = []feature.Loop{{Name: "keep the HSM tokens open", Run: d.Tokens.Run}, {Name: "record the operations of HSMs and Vault", Run: d.Recorder.Run}}
+		f.Loops = []feature.Loop{{Name: "keep the HSM tokens open", Run: d.Tokens.Run},
+			{Name: "record the operations of HSMs and Vault", Run: d.Recorder.Run}}
 	}
 	return f
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Members are what the way to other controllers needs of the quorum.
+// Members is the part of the quorum that Peers needs.
 type Members interface {
 	Members(ctx context.Context) ([]consensus.Member, error)
 	Dial(ctx context.Context, name string) (grpc.ClientConnInterface, error)
@@ -34,7 +34,7 @@ type Peers struct {
 
 var _ hsm.Peers = (*Peers)(nil)
 
-// NewPeers is the way from a controller to the others.
+// NewPeers returns a controller's connection to the tokens of the others.
 func NewPeers(self, region string, m Members) *Peers {
 	return &Peers{self: self, region: region, members: m, holders: map[string]string{}}
 }
@@ -45,7 +45,7 @@ const askTimeout = 3 * time.Second
 // findTimeout bounds a search by one controller, which takes several signatures.
 const findTimeout = 10 * time.Second
 
-// others are the other controllers, first the one that used the key last, then those of this region.
+// others returns the other controllers: first the last one to use the key, then those of this region.
 func (p *Peers) others(ctx context.Context, public []byte) ([]consensus.Member, error) {
 	all, err := p.members.Members(ctx)
 	if err != nil {
@@ -83,7 +83,7 @@ func (p *Peers) Sign(ctx context.Context, r wire.SignRequest) ([]byte, error) {
 		return nil, err
 	}
 	err = fault.New(fault.Unavailable, "no-token", "no other controller")
-	var byToken error // what a token said tells more than that the last controller has none
+	var byToken error // a token's error is more useful than "no token" from the last controller
 	for _, m := range all {
 		c, cerr := p.client(ctx, m.Name)
 		if cerr != nil {
@@ -91,8 +91,9 @@ func (p *Peers) Sign(ctx context.Context, r wire.SignRequest) ([]byte, error) {
 			continue
 		}
 		soon, cancel := context.WithTimeout(ctx, askTimeout)
-		out, cerr := c.HSMSign(soon, &clusterv1.HSMSignRequest{Public: r.Key.Public, Id: r.Key.ID, Digest: r.Digest, Hash: uint32(r.Hash), Pss: r.PSS,
-			Sealed: r.Key.Sealed, Purpose: purposeOf(ctx)})
+		out, cerr := c.HSMSign(soon,
+			&clusterv1.HSMSignRequest{Public: r.Key.Public, Id: r.Key.ID, Digest: r.Digest, Hash: uint32(r.Hash), Pss: r.PSS,
+				Sealed: r.Key.Sealed, Purpose: purposeOf(ctx)})
 		cancel()
 		if cerr == nil {
 			p.mu.Lock()
@@ -145,7 +146,8 @@ func (p *Peers) Find(ctx context.Context, uri string, publics [][]byte) (wire.Ke
 
 // Generate implements hsm.Peers.
 func (p *Peers) Generate(ctx context.Context, region string, r wire.GenerateRequest) (made wire.Generated, err error) {
-	none := fault.New(fault.Unavailable, "no-token", "no controller has an HSM that works").Do("name one in hsm.tokens of a controller.yaml, and see `csm hsm list`")
+	none := fault.New(fault.Unavailable, "no-token", "no controller has an HSM that works").
+		Do("name one in hsm.tokens of a controller.yaml, and see `csm hsm list`")
 	if region == p.region {
 		return made, none
 	}
@@ -161,7 +163,8 @@ func (p *Peers) Generate(ctx context.Context, region string, r wire.GenerateRequ
 		if err != nil {
 			continue
 		}
-		out, err := c.HSMGenerate(ctx, &clusterv1.HSMGenerateRequest{Id: r.ID, Label: r.Label, Algorithm: r.Algorithm, Purpose: purposeOf(ctx)})
+		out, err := c.HSMGenerate(ctx,
+			&clusterv1.HSMGenerateRequest{Id: r.ID, Label: r.Label, Algorithm: r.Algorithm, Purpose: purposeOf(ctx)})
 		if err == nil {
 			return wire.Generated{Public: out.GetPublic(), Sealed: out.GetSealed()}, nil
 		}

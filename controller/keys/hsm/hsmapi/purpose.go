@@ -7,7 +7,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// purposeOf takes the purpose of a call along to the controller whose token does the work, and records it.
+// purposeOf encodes a call's purpose for the controller that does and records the work.
 func purposeOf(ctx context.Context) *clusterv1.KeyPurpose {
 	p := keyring.PurposeOf(ctx)
 	return &clusterv1.KeyPurpose{Actor: p.Actor, Key: p.Key, Object: string(p.Object), Serial: p.Serial}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
@@ -19,8 +20,12 @@ type Service struct {
 	clusterv1.UnimplementedHSMServiceServer
 	Tokens *hsm.Tokens
 	Open   func() bool
-	// Uses is the record of this controller's tokens. It is called only while Open is true.
-	Uses func() keyring.UseLog
+	// Uses is the record of this controller's tokens.
+	Uses keyring.UseLog
+}
+
+func (d Deps) servePeers(r grpc.ServiceRegistrar) {
+	clusterv1.RegisterHSMServiceServer(r, Service{Tokens: d.Tokens, Open: d.Unsealed, Uses: d.Recorder})
 }
 
 func (s Service) open() error {
@@ -30,7 +35,7 @@ func (s Service) open() error {
 	return nil
 }
 
-// elsewhere gives a fault that the asking controller understands: what the token said goes along as text.
+// elsewhere converts a token's error to a fault for the calling controller.
 func elsewhere(err error) error {
 	p := (*wire.Problem)(nil)
 	if f := (*fault.Error)(nil); !errors.As(err, &f) && errors.As(err, &p) {
@@ -51,7 +56,7 @@ func (s Service) HSMSign(ctx context.Context, r *clusterv1.HSMSignRequest) (*clu
 	sig, err := s.Tokens.SignHere(withPurpose(ctx, r.GetPurpose()),
 		wire.SignRequest{Key: key, Digest: r.GetDigest(), Hash: uint(r.GetHash()), PSS: r.GetPss()})
 	if err == nil && r.GetPurpose().GetObject() == string(keyring.Certificate) {
-		err = s.Uses().Flush(ctx) // the other controller hands the certificate out, and this one may crash
+		err = s.Uses.Flush(ctx) // the other controller hands the certificate out, and this one may crash
 	}
 	if err != nil {
 		return nil, elsewhere(err)
@@ -76,7 +81,7 @@ func (s Service) HSMGenerate(ctx context.Context, r *clusterv1.HSMGenerateReques
 	made, err := s.Tokens.GenerateHere(withPurpose(ctx, r.GetPurpose()),
 		wire.GenerateRequest{ID: r.GetId(), Label: r.GetLabel(), Algorithm: r.GetAlgorithm()})
 	if err == nil {
-		err = s.Uses().Flush(ctx)
+		err = s.Uses.Flush(ctx)
 	}
 	return &clusterv1.HSMGenerateResponse{Public: made.Public, Sealed: made.Sealed}, elsewhere(err)
 }
@@ -85,9 +90,13 @@ func (s Service) HSMGenerate(ctx context.Context, r *clusterv1.HSMGenerateReques
 func (s Service) HSMTokens(context.Context, *clusterv1.HSMTokensRequest) (*clusterv1.HSMTokensResponse, error) {
 	out := &clusterv1.HSMTokensResponse{}
 	for _, t := range s.Tokens.Status() {
-		out.Tokens = append(out.Tokens, &clusterv1.HSMToken{Name: t.Name, State: string(t.State), Since: timestamppb.New(t.Since), Problem: t.Problem[:min(len(t.Problem), 1024)], Profile: t.Profile,
-			Label: t.Info.Label, Serial: t.Info.Serial, Manufacturer: t.Info.Manufacturer, Model: t.Info.Model, Firmware: t.Info.Firmware, Sessions: uint32(t.Info.Sessions),
-			Load: uint32(t.Load), Operations: t.Done, Failed: t.Failed, Opened: t.Opened, Mechanisms: wire.Mechanisms(t.Info.Mechanisms)})
+		out.Tokens = append(out.Tokens,
+			&clusterv1.HSMToken{Name: t.Name, State: string(t.State), Since: timestamppb.New(t.Since),
+				Problem: t.Problem[:min(len(t.Problem), 1024)], Profile: t.Profile,
+				Label: t.Info.Label, Serial: t.Info.Serial, Manufacturer: t.Info.Manufacturer, Model: t.Info.Model,
+				Firmware: t.Info.Firmware, Sessions: uint32(t.Info.Sessions),
+				Load: uint32(t.Load), Operations: t.Done, Failed: t.Failed, Opened: t.Opened,
+				Mechanisms: wire.Mechanisms(t.Info.Mechanisms)})
 	}
 	return out, nil
 }
@@ -97,7 +106,8 @@ func (s Service) HSMKeys(ctx context.Context, r *clusterv1.HSMKeysRequest) (*clu
 	keys, more, err := s.Tokens.Keys(ctx, r.GetToken())
 	out := &clusterv1.HSMKeysResponse{More: more}
 	for _, k := range keys {
-		out.Keys = append(out.Keys, &clusterv1.HSMKey{Id: k.ID, Label: k.Label, Public: k.Public, Extractable: k.Extractable, Secret: k.Secret})
+		out.Keys = append(out.Keys,
+			&clusterv1.HSMKey{Id: k.ID, Label: k.Label, Public: k.Public, Extractable: k.Extractable, Secret: k.Secret})
 	}
 	return out, elsewhere(err)
 }
@@ -105,15 +115,17 @@ func (s Service) HSMKeys(ctx context.Context, r *clusterv1.HSMKeysRequest) (*clu
 // HSMTest has one token sign.
 func (s Service) HSMTest(ctx context.Context, r *clusterv1.HSMTestRequest) (*clusterv1.HSMTestResponse, error) {
 	ctx = withPurpose(ctx, r.GetPurpose())
-	m, err := s.Tokens.Test(ctx, r.GetToken(), int(min(r.GetWorkers(), 256)), min(time.Duration(r.GetDurationMs())*time.Millisecond, testAtMost))
+	m, err := s.Tokens.Test(ctx, r.GetToken(), int(min(r.GetWorkers(), 256)),
+		min(time.Duration(r.GetDurationMs())*time.Millisecond, testAtMost))
 	if err == nil && m.Signatures == 0 {
 		err = m.Err
 	}
-	return &clusterv1.HSMTestResponse{Algorithm: string(m.Algorithm), Signatures: uint64(m.Signatures), Failed: uint64(m.Failed), TookUs: m.Took.Microseconds(),
+	return &clusterv1.HSMTestResponse{Algorithm: string(m.Algorithm), Signatures: uint64(m.Signatures),
+		Failed: uint64(m.Failed), TookUs: m.Took.Microseconds(),
 		P50Us: m.P50.Microseconds(), P99Us: m.P99.Microseconds()}, elsewhere(err)
 }
 
-// testAtMost bounds a measurement: it takes time from real signatures.
+// testAtMost limits a measurement, which competes with real signatures.
 const testAtMost = 30 * time.Second
 
 // HSMActivate opens a token that refused its PIN.

@@ -41,8 +41,10 @@ type Token struct {
 }
 
 func tokenOf(controller string, t *clusterv1.HSMToken) Token {
-	return Token{Name: tokenName(controller, t.GetName()), Controller: controller, State: t.GetState(), StateTime: t.GetSince().AsTime(), Problem: t.GetProblem(), Profile: t.GetProfile(),
-		Label: t.GetLabel(), Serial: t.GetSerial(), Manufacturer: t.GetManufacturer(), Model: t.GetModel(), Firmware: t.GetFirmware(), Sessions: int(t.GetSessions()), Load: int(t.GetLoad()),
+	return Token{Name: tokenName(controller, t.GetName()), Controller: controller, State: t.GetState(),
+		StateTime: t.GetSince().AsTime(), Problem: t.GetProblem(), Profile: t.GetProfile(),
+		Label: t.GetLabel(), Serial: t.GetSerial(), Manufacturer: t.GetManufacturer(), Model: t.GetModel(),
+		Firmware: t.GetFirmware(), Sessions: int(t.GetSessions()), Load: int(t.GetLoad()),
 		Operations: t.GetOperations(), Failed: t.GetFailed(), Opened: t.GetOpened(), Mechanisms: t.GetMechanisms()}
 }
 
@@ -57,7 +59,7 @@ type TokenKey struct {
 	Extractable bool   `json:"extractable" doc:"true: it can leave the token; CSM makes no such key"`
 }
 
-// TokenOperation is one thing that a token, or Vault, did with a key of a CA.
+// TokenOperation is one use of a CA key in a token or in Vault.
 type TokenOperation struct {
 	Time      time.Time `json:"time"`
 	Operation string    `json:"operation" doc:"sign, generate, find, test, rewrap, or share N: a custodian handed in a share of the PIN"`
@@ -114,7 +116,8 @@ type TokenPath struct {
 func (s *api) tokens() {
 	tags := []string{"hsm"}
 	const base = "/v1/system/tokens"
-	rest.Handle(s.API, huma.Operation{OperationID: "listTokens", Method: http.MethodGet, Path: base, Tags: tags, Summary: "List the HSM tokens of all controllers, as they are now"}, "token:list",
+	rest.Handle(s.API, huma.Operation{OperationID: "listTokens", Method: http.MethodGet, Path: base, Tags: tags,
+		Summary: "List the HSM tokens of all controllers, as they are now"}, "token:list",
 		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[Token], error) {
 			if err := rest.PlainList(in.List, "tokens"); err != nil {
 				return nil, err
@@ -130,7 +133,8 @@ func (s *api) tokens() {
 				return page, next, nil
 			})
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "getToken", Method: http.MethodGet, Path: base + "/{token}", Tags: tags, Summary: "Get an HSM token"}, "token:get",
+	rest.Handle(s.API, huma.Operation{OperationID: "getToken", Method: http.MethodGet, Path: base + "/{token}", Tags: tags,
+		Summary: "Get an HSM token"}, "token:get",
 		func(ctx context.Context, in *struct {
 			TokenPath
 			rest.Read
@@ -150,9 +154,10 @@ func (s *api) tokens() {
 	s.tokenWork(base, tags)
 }
 
-// tokenContent serves what a token holds, and what it did.
+// tokenContent serves a token's keys and operations.
 func (s *api) tokenContent(base string, tags []string) {
-	rest.Handle(s.API, huma.Operation{OperationID: "listTokenOperations", Method: http.MethodGet, Path: base + "/{token}/operations", Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "listTokenOperations", Method: http.MethodGet,
+		Path: base + "/{token}/operations", Tags: tags,
 		Summary: "List the operations of the last 90 days, the newest first: of a token, or of Vault under the name vault"}, "token:get",
 		func(ctx context.Context, in *struct {
 			TokenPath
@@ -175,7 +180,8 @@ func (s *api) tokenContent(base string, tags []string) {
 			More  bool       `json:"more" doc:"the token holds more keys than are listed"`
 		}
 	}
-	rest.Handle(s.API, huma.Operation{OperationID: "listTokenKeys", Method: http.MethodGet, Path: base + "/{token}/keys", Tags: tags, Summary: "List the private keys of a token, those of other programs too, and the AES keys of CSM"}, "token:get",
+	rest.Handle(s.API, huma.Operation{OperationID: "listTokenKeys", Method: http.MethodGet, Path: base + "/{token}/keys",
+		Tags: tags, Summary: "List the private keys of a token, those of other programs too, and the AES keys of CSM"}, "token:get",
 		func(ctx context.Context, in *struct{ TokenPath }) (*keyList, error) {
 			c, token, err := s.Peers.of(ctx, in.Token, s.Tokens)
 			if err != nil {
@@ -221,12 +227,14 @@ func (s *api) tokenWork(base string, tags []string) {
 			if err != nil {
 				return nil, err
 			}
-			r, err := c.HSMTest(ctx, &clusterv1.HSMTestRequest{Token: token, Workers: uint32(in.Body.Workers), DurationMs: last.Milliseconds(),
-				Purpose: &clusterv1.KeyPurpose{Actor: rest.Actor(ctx)}})
+			r, err := c.HSMTest(ctx,
+				&clusterv1.HSMTestRequest{Token: token, Workers: uint32(in.Body.Workers), DurationMs: last.Milliseconds(),
+					Purpose: &clusterv1.KeyPurpose{Actor: rest.Actor(ctx)}})
 			if err != nil {
 				return nil, fault.FromGRPC(err)
 			}
-			return &rest.One[TokenTest]{Body: TokenTest{Algorithm: r.GetAlgorithm(), Signatures: r.GetSignatures(), Failed: r.GetFailed(), P50: float64(r.GetP50Us()) / 1000, P99: float64(r.GetP99Us()) / 1000,
+			return &rest.One[TokenTest]{Body: TokenTest{Algorithm: r.GetAlgorithm(), Signatures: r.GetSignatures(),
+				Failed: r.GetFailed(), P50: float64(r.GetP50Us()) / 1000, P99: float64(r.GetP99Us()) / 1000,
 				Rate: float64(r.GetSignatures()) / max(float64(r.GetTookUs())/1e6, 1e-6)}}, nil
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "activateToken", Method: http.MethodPost, Path: base + "/{token}:activate", Tags: tags,

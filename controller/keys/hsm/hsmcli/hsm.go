@@ -27,7 +27,8 @@ type tokenView struct {
 
 // Command is the noun hsm.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("hsm", "HSMs that hold the keys of CAs", list(a), keys(a), operations(a), test(a), bench(a), activate(a), cli.Group("profile", "Profiles of kinds of HSMs", profileList(), profileCheck()))
+	return cli.Group("hsm", "HSMs that hold the keys of CAs", list(a), keys(a), operations(a), test(a), bench(a),
+		activate(a), cli.Group("profile", "Profiles of kinds of HSMs", profileList(), profileCheck()))
 }
 
 func names(a *cli.App) func(*cobra.Command) []string {
@@ -39,21 +40,25 @@ func names(a *cli.App) func(*cobra.Command) []string {
 func path(token string) string { return "system/tokens/" + strings.TrimPrefix(token, "system/tokens/") }
 
 func list(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "list", Aliases: []string{"status"}, Short: "List the HSM tokens of all controllers and their state", Args: cobra.NoArgs, Example: "  csm hsm list\n  csm hsm list -o wide"}
+	c := &cobra.Command{Use: "list", Aliases: []string{"status"}, Short: "List the HSM tokens of all controllers and their state",
+		Args: cobra.NoArgs, Example: "  csm hsm list\n  csm hsm list -o wide"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		items, raws, doc, err := cli.List[tokenView](s, "system/tokens", nil, 0)
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "TOKEN"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SINCE"}, {Name: "SIGNATURES", Right: true}, {Name: "FAILED", Right: true}, {Name: "LOAD", Right: true},
-			{Name: "MODEL"}, {Name: "PROBLEM"}, {Name: "LABEL", Wide: true}, {Name: "SERIAL", Wide: true}, {Name: "FIRMWARE", Wide: true}, {Name: "PROFILE", Wide: true}, {Name: "SESSIONS", Wide: true, Right: true},
+		t := &ui.Table{Columns: []ui.Column{{Name: "TOKEN"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SINCE"},
+			{Name: "SIGNATURES", Right: true}, {Name: "FAILED", Right: true}, {Name: "LOAD", Right: true},
+			{Name: "MODEL"}, {Name: "PROBLEM"}, {Name: "LABEL", Wide: true}, {Name: "SERIAL", Wide: true},
+			{Name: "FIRMWARE", Wide: true}, {Name: "PROFILE", Wide: true}, {Name: "SESSIONS", Wide: true, Right: true},
 			{Name: "OPENED", Wide: true, Right: true}, {Name: "MECHANISMS", Wide: true}}}
 		for _, i := range items {
 			since := ""
 			if !i.StateTime.IsZero() {
 				since = s.Ago(i.StateTime)
 			}
-			t.Add(resource.Last(i.Name), i.State, since, fmt.Sprint(i.Operations), fmt.Sprint(i.Failed), fmt.Sprint(i.Load), i.Model, i.Problem, i.Label, i.Serial, i.Firmware, i.Profile,
+			t.Add(resource.Last(i.Name), i.State, since, fmt.Sprint(i.Operations), fmt.Sprint(i.Failed), fmt.Sprint(i.Load),
+				i.Model, i.Problem, i.Label, i.Serial, i.Firmware, i.Profile,
 				fmt.Sprint(i.Sessions), fmt.Sprint(i.Opened), strings.Join(i.Mechanisms, ","))
 		}
 		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
@@ -61,7 +66,8 @@ func list(a *cli.App) *cobra.Command {
 }
 
 func keys(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "keys TOKEN", Short: "List the private keys in a token", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(names(a)), Example: "  csm hsm keys csm1.rack-a"}
+	c := &cobra.Command{Use: "keys TOKEN", Short: "List the private keys in a token", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: a.CompleteWith(names(a)), Example: "  csm hsm keys csm1.rack-a"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		ans, err := s.Get(path(args[0])+"/keys", nil)
 		if err != nil {
@@ -77,7 +83,8 @@ func keys(a *cli.App) *cobra.Command {
 		if err := cli.Decode(ans.Body, &v); err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "LABEL"}, {Name: "ALGORITHM"}, {Name: "ID"}, {Name: "PUBLIC KEY SHA256"}, {Name: "CAN LEAVE"}}}
+		t := &ui.Table{Columns: []ui.Column{{Name: "LABEL"}, {Name: "ALGORITHM"}, {Name: "ID"}, {Name: "PUBLIC KEY SHA256"},
+			{Name: "CAN LEAVE"}}}
 		for _, k := range v.Items {
 			leave := "no"
 			if k.Extractable {
@@ -106,8 +113,10 @@ func measure(s *cli.Session, token string, body map[string]any) error {
 	if err := json.Unmarshal(ans.Body, &v); err != nil {
 		return err
 	}
-	t := &ui.Table{Columns: []ui.Column{{Name: "TOKEN"}, {Name: "KEY"}, {Name: "SIGNATURES", Right: true}, {Name: "FAILED", Right: true}, {Name: "A SECOND", Right: true}, {Name: "P50 MS", Right: true}, {Name: "P99 MS", Right: true}}}
-	t.Add(resource.Last(token), v.Algorithm, fmt.Sprint(v.Signatures), fmt.Sprint(v.Failed), fmt.Sprintf("%.0f", v.Rate), fmt.Sprintf("%.2f", v.P50Ms), fmt.Sprintf("%.2f", v.P99Ms))
+	t := &ui.Table{Columns: []ui.Column{{Name: "TOKEN"}, {Name: "KEY"}, {Name: "SIGNATURES", Right: true},
+		{Name: "FAILED", Right: true}, {Name: "A SECOND", Right: true}, {Name: "P50 MS", Right: true}, {Name: "P99 MS", Right: true}}}
+	t.Add(resource.Last(token), v.Algorithm, fmt.Sprint(v.Signatures), fmt.Sprint(v.Failed), fmt.Sprintf("%.0f", v.Rate),
+		fmt.Sprintf("%.2f", v.P50Ms), fmt.Sprintf("%.2f", v.P99Ms))
 	if err := s.Print(ui.View{Object: ans.Body, Table: t}); err != nil || v.Failed == 0 {
 		return err
 	}
@@ -125,8 +134,10 @@ func test(a *cli.App) *cobra.Command {
 func bench(a *cli.App) *cobra.Command {
 	var workers int
 	span := cli.Span(5 * time.Second)
-	c := &cobra.Command{Use: "bench TOKEN", Short: "Measure how many signatures a second a token makes", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(names(a)),
-		Long: "The signatures take capacity from certificates that are issued meanwhile.", Example: "  csm hsm bench csm1.rack-a --workers 8 --for 10s"}
+	c := &cobra.Command{Use: "bench TOKEN", Short: "Measure how many signatures a second a token makes",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(names(a)),
+		Long:    "The signatures take capacity from certificates that are issued meanwhile.",
+		Example: "  csm hsm bench csm1.rack-a --workers 8 --for 10s"}
 	c.Flags().IntVar(&workers, "workers", 4, "signatures at once")
 	c.Flags().Var(&span, "for", "duration, at most 30s")
 	return a.Run(c, func(s *cli.Session, args []string) error {
@@ -136,9 +147,12 @@ func bench(a *cli.App) *cobra.Command {
 
 func activate(a *cli.App) *cobra.Command {
 	var file string
-	c := &cobra.Command{Use: "activate TOKEN", Short: "Open a locked token: hand in your share of its PIN, or try the configured PIN once more", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(names(a)),
+	c := &cobra.Command{Use: "activate TOKEN",
+		Short: "Open a locked token: hand in your share of its PIN, or try the configured PIN once more",
+		Args:  cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(names(a)),
 		Long: "A wrong PIN is tried once, also across restarts, because tokens lock themselves. A changed PIN file is noticed without this\n" +
-			"command. Where custodians hold the PIN, each of them logs in and hands in one share, all within 15 minutes.", Example: "  csm hsm activate csm1.rack-a --share share-2.txt\n  csm hsm activate csm1.rack-a"}
+			"command. Where custodians hold the PIN, each of them logs in and hands in one share, all within 15 minutes.",
+		Example: "  csm hsm activate csm1.rack-a --share share-2.txt\n  csm hsm activate csm1.rack-a"}
 	c.Flags().StringVar(&file, "share", "", "file with your share, - for stdin")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		body, note := map[string]any{}, "the configured PIN is tried once more; see `csm hsm list`"
@@ -167,31 +181,34 @@ func activate(a *cli.App) *cobra.Command {
 }
 
 func profileList() *cobra.Command {
-	return &cobra.Command{Use: "list", Short: "List the built-in profiles (works offline)", Args: cobra.NoArgs, Example: "  csm hsm profile list", RunE: func(c *cobra.Command, _ []string) error {
-		t := &ui.Table{Columns: []ui.Column{{Name: "PROFILE"}, {Name: "HSM"}, {Name: "VENDOR"}, {Name: "SESSIONS", Right: true}, {Name: "TIMEOUT", Right: true}}}
-		var all []profile.Profile
-		for _, name := range profile.Names() {
-			p, err := profile.Read(name)
-			if err != nil {
-				return err
+	return &cobra.Command{Use: "list", Short: "List the built-in profiles (works offline)", Args: cobra.NoArgs,
+		Example: "  csm hsm profile list", RunE: func(c *cobra.Command, _ []string) error {
+			t := &ui.Table{Columns: []ui.Column{{Name: "PROFILE"}, {Name: "HSM"}, {Name: "VENDOR"},
+				{Name: "SESSIONS", Right: true}, {Name: "TIMEOUT", Right: true}}}
+			var all []profile.Profile
+			for _, name := range profile.Names() {
+				p, err := profile.Read(name)
+				if err != nil {
+					return err
+				}
+				all = append(all, p)
+				t.Add(name, p.Name, p.Vendor, fmt.Sprint(p.Sessions), p.Timeout.String())
 			}
-			all = append(all, p)
-			t.Add(name, p.Name, p.Vendor, fmt.Sprint(p.Sessions), p.Timeout.String())
-		}
-		return ui.Of(c).Print(ui.View{Object: all, Table: t})
-	}}
+			return ui.Of(c).Print(ui.View{Object: all, Table: t})
+		}}
 }
 
 func profileCheck() *cobra.Command {
-	return &cobra.Command{Use: "check FILE", Short: "Check a profile of your own (works offline)", Args: cobra.ExactArgs(1), Example: "  csm hsm profile check my-hsm.yaml", RunE: func(c *cobra.Command, args []string) error {
-		file, err := filepath.Abs(args[0])
-		if err != nil {
-			return err
-		}
-		p, err := profile.Read(file)
-		if err != nil {
-			return err
-		}
-		return ui.Of(c).Print(ui.View{Object: p, Note: "the profile of " + p.Name + " is good"})
-	}}
+	return &cobra.Command{Use: "check FILE", Short: "Check a profile of your own (works offline)", Args: cobra.ExactArgs(1),
+		Example: "  csm hsm profile check my-hsm.yaml", RunE: func(c *cobra.Command, args []string) error {
+			file, err := filepath.Abs(args[0])
+			if err != nil {
+				return err
+			}
+			p, err := profile.Read(file)
+			if err != nil {
+				return err
+			}
+			return ui.Of(c).Print(ui.View{Object: p, Note: "the profile of " + p.Name + " is good"})
+		}}
 }

@@ -16,10 +16,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Records is the migration since which uses are recorded.
+// From schema Records on, uses are recorded.
 const Records = 750
 
-// purposes is the alteration since which a record names the CA and the certificate.
+// From schema purposes on, a record names the CA and the certificate.
 const purposes = 850
 
 const purposesSchema = `
@@ -47,7 +47,7 @@ CREATE TABLE hsm_uses (
 const (
 	// keepFor is how long a record stays.
 	keepFor = 90 * 24 * time.Hour
-	// pruneAtMost bounds what one command removes: more than it may add, so that the table cannot outgrow its age.
+	// pruneAtMost limits what one command deletes. It exceeds what a command adds, so that pruning keeps up.
 	pruneAtMost = 2 * atMost
 	// pruneMore is how many more records than it added a command looks at, since the alteration purposes.
 	pruneMore = 100
@@ -111,7 +111,7 @@ type Use struct {
 	keyring.Purpose
 }
 
-// List gives the last operations of a token, the newest first.
+// List returns the last operations of a token, the newest first.
 func List(ctx context.Context, q state.Querier, token string, limit int) ([]Use, error) {
 	named, err := state.InForce(ctx, q, purposes)
 	if err != nil {

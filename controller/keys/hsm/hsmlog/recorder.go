@@ -24,11 +24,11 @@ import (
 )
 
 const (
-	// every is how often operations are recorded that no certificate waits for: each command is an entry of the audit log.
-	// After a failure it is tried again after retry.
+	// every is the interval for recording operations that no certificate waits for. After a failure, the pause is
+	// retry.
 	every = 10 * time.Second
 	retry = time.Second
-	// waitingAtMost bounds what waits while there is no quorum. The operations beyond it are counted, not kept.
+	// waitingAtMost limits the operations that wait for a quorum. Further ones are only counted.
 	waitingAtMost = 200_000
 )
 
@@ -68,7 +68,7 @@ func (r *Recorder) note(token, mechanism string, u hsm.Use) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	// Half of the room is for certificates alone: one may be handed out as soon as the quorum is back.
+	// Half of the space is reserved for certificates, which may be handed out as soon as the quorum is back.
 	if len(r.waiting) >= waitingAtMost || len(r.waiting) >= waitingAtMost/2 && u.Object != keyring.Certificate {
 		r.lost++
 		return
@@ -145,7 +145,7 @@ func (r *Recorder) Flush(ctx context.Context) error {
 	return nil
 }
 
-// notRecorded is Unavailable whatever became of the record: the caller has changed nothing, and may try again.
+// notRecorded is always Unavailable: the caller has changed nothing and may retry.
 func notRecorded(err error) error {
 	return fault.Wrap(err, fault.Unavailable, "use-not-recorded", "the use of the HSM or of Vault could not be recorded")
 }
@@ -175,8 +175,8 @@ func (r *Recorder) send(ctx context.Context, target int) error {
 	return nil
 }
 
-// withoutValues keeps the deadline of a request and nothing else of it. A batch belongs to many requests, and a dry run
-// among them must not make it a dry run.
+// withoutValues keeps only a request's deadline. A batch serves many requests, and one dry run must not make it a dry
+// run.
 type withoutValues struct{ context.Context }
 
 func (withoutValues) Value(any) any { return nil }
@@ -190,6 +190,7 @@ func (r *Recorder) next() {
 	if r.lost > 0 {
 		reason += fmt.Sprintf("; %d more were not recorded while there was no quorum", r.lost)
 	}
-	r.sending = state.Proposal{ID: rand.Text(), Actor: r.controller, Reason: reason, Command: &clusterv1.RecordHSMUses{Uses: slices.Clone(r.waiting[:n])}}
+	r.sending = state.Proposal{ID: rand.Text(), Actor: r.controller, Reason: reason,
+		Command: &clusterv1.RecordHSMUses{Uses: slices.Clone(r.waiting[:n])}}
 	r.waiting, r.lost = slices.Delete(r.waiting, 0, n), 0
 }

@@ -48,7 +48,8 @@ type vaultKeys struct {
 	recorder *Recorder
 }
 
-func (v vaultKeys) Generate(ctx context.Context, region string, k algorithm.Key, id []byte, label string) (crypto.PublicKey, []byte, error) {
+func (v vaultKeys) Generate(ctx context.Context, region string, k algorithm.Key, id []byte,
+	label string) (crypto.PublicKey, []byte, error) {
 	record := v.recorder.StartVault()
 	public, sealed, err := v.Holder.Generate(ctx, region, k, id, label)
 	record(keyUse(ctx, "generate", public, sealed), err)

@@ -65,7 +65,8 @@ func (t *token) match(s pkcs11.SessionHandle, private []pkcs11.ObjectHandle, pub
 }
 
 // ofType keeps the keys of one CKA_KEY_TYPE. Some tokens answer a mechanism of another type like a broken token.
-func (t *token) ofType(s pkcs11.SessionHandle, keys []pkcs11.ObjectHandle, want *pkcs11.Attribute) (out []pkcs11.ObjectHandle, _ *wire.Problem) {
+func (t *token) ofType(s pkcs11.SessionHandle, keys []pkcs11.ObjectHandle,
+	want *pkcs11.Attribute) (out []pkcs11.ObjectHandle, _ *wire.Problem) {
 	for _, h := range keys {
 		typ, p := t.attribute(s, h, want.Type)
 		if p != nil {

@@ -22,8 +22,8 @@ var curves = map[algorithm.Key]struct {
 	algorithm.P521: {elliptic.P521(), []byte{0x06, 0x05, 0x2b, 0x81, 0x04, 0x00, 0x23}},
 }
 
-// generate makes a key pair whose private half cannot leave the token. A first try whose answer was lost left its key under the same id: that one
-// is given then.
+// generate creates a key pair whose private half cannot leave the token. If an earlier attempt left a key with the same
+// ID, it returns that key.
 func (t *token) generate(r wire.GenerateRequest) (public []byte, p *wire.Problem) {
 	if len(r.ID) == 0 {
 		return nil, refused("a new key needs an id")
@@ -61,12 +61,14 @@ func (t *token) pair(s pkcs11.SessionHandle, r wire.GenerateRequest) (pkcs11.Obj
 		mech = mlDSAKeyPairGen
 		public = append(public, pkcs11.NewAttribute(parameterSet, set))
 	} else if algorithm.Key(r.Algorithm) == algorithm.RSA4096 {
-		public = append(public, pkcs11.NewAttribute(pkcs11.CKA_MODULUS_BITS, 4096), pkcs11.NewAttribute(pkcs11.CKA_PUBLIC_EXPONENT, []byte{1, 0, 1}))
+		public = append(public, pkcs11.NewAttribute(pkcs11.CKA_MODULUS_BITS, 4096),
+			pkcs11.NewAttribute(pkcs11.CKA_PUBLIC_EXPONENT, []byte{1, 0, 1}))
 	} else {
 		return 0, refused("%s keys are not made in tokens", r.Algorithm)
 	}
 	private := []*pkcs11.Attribute{
-		pkcs11.NewAttribute(pkcs11.CKA_TOKEN, true), pkcs11.NewAttribute(pkcs11.CKA_PRIVATE, true), pkcs11.NewAttribute(pkcs11.CKA_SIGN, true),
+		pkcs11.NewAttribute(pkcs11.CKA_TOKEN, true), pkcs11.NewAttribute(pkcs11.CKA_PRIVATE, true),
+		pkcs11.NewAttribute(pkcs11.CKA_SIGN, true),
 		pkcs11.NewAttribute(pkcs11.CKA_SENSITIVE, true), pkcs11.NewAttribute(pkcs11.CKA_EXTRACTABLE, false),
 		pkcs11.NewAttribute(pkcs11.CKA_LABEL, r.Label), pkcs11.NewAttribute(pkcs11.CKA_ID, r.ID),
 	}

@@ -20,8 +20,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
-// private finds the private key of a public one. Labels and ids may be double, or those of an older key after a token was restored from a
-// backup, so each candidate must prove itself. The handle is kept until the next login.
+// private finds the private key for a public one. Labels and IDs can be duplicated, or belong to an older key after a
+// restore, so each candidate must prove itself by a signature. The handle is cached until the next login.
 func (t *token) private(s pkcs11.SessionHandle, k wire.Key, public crypto.PublicKey) (pkcs11.ObjectHandle, *wire.Problem) {
 	t.mu.Lock()
 	known, ok := t.keys[string(k.Public)]
@@ -69,8 +69,9 @@ func (t *token) candidates(s pkcs11.SessionHandle, id []byte, public crypto.Publ
 	return out, nil
 }
 
-// proven is the first candidate that signs for the public key. If none does, a refusal says more than "missing".
-func (t *token) proven(s pkcs11.SessionHandle, candidates []pkcs11.ObjectHandle, public crypto.PublicKey) (pkcs11.ObjectHandle, *wire.Problem) {
+// proven returns the first candidate that signs for the public key. If none does, it prefers a refusal to "missing".
+func (t *token) proven(s pkcs11.SessionHandle, candidates []pkcs11.ObjectHandle,
+	public crypto.PublicKey) (pkcs11.ObjectHandle, *wire.Problem) {
 	why := &wire.Problem{Class: wire.Missing, Text: "the token does not hold this key"}
 	for _, h := range candidates {
 		switch same, p := t.proves(s, h, public); {
@@ -101,7 +102,7 @@ func keyType(public crypto.PublicKey) *pkcs11.Attribute {
 	return pkcs11.NewAttribute(pkcs11.CKA_KEY_TYPE, pkcs11.CKK_RSA)
 }
 
-// idsOf are the ids of the token's public keys that equal this one: a key that another program made has an id of its choice.
+// idsOf returns the IDs of the token's public keys that equal this one. Other programs choose their own IDs.
 func (t *token) idsOf(s pkcs11.SessionHandle, public crypto.PublicKey) (ids [][]byte, _ *wire.Problem) {
 	var forms []*pkcs11.Attribute
 	switch k := public.(type) {
@@ -223,7 +224,7 @@ func (t *token) attribute(s pkcs11.SessionHandle, h pkcs11.ObjectHandle, typ uin
 	return a[0].Value, nil
 }
 
-// attributes are those that the object has. They are asked for one by one: a token answers a list with one unknown attribute by an error.
+// attributes reads an object's attributes one by one, because a token rejects a whole list if one attribute is unknown.
 func (t *token) attributes(s pkcs11.SessionHandle, h pkcs11.ObjectHandle, types ...uint) (out []*pkcs11.Attribute) {
 	for _, typ := range types {
 		if a, err := t.ctx.GetAttributeValue(s, h, []*pkcs11.Attribute{pkcs11.NewAttribute(typ, nil)}); err == nil {

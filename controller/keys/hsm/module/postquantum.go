@@ -23,7 +23,7 @@ const (
 // parameterSets are the CKP_ML_DSA_… numbers.
 var parameterSets = map[algorithm.Key]uint{algorithm.MLDSA44: 1, algorithm.MLDSA65: 2, algorithm.MLDSA87: 3}
 
-// holds says whether the token itself makes keys of an algorithm and signs with them.
+// holds reports whether the token itself makes keys of an algorithm and signs with them.
 func (t *token) holds(k algorithm.Key) bool {
 	if !k.PostQuantum() {
 		return true
@@ -52,8 +52,8 @@ func (t *token) postQuantumPublic(s pkcs11.SessionHandle, h pkcs11.ObjectHandle)
 	return nil
 }
 
-// generateSealed makes a key of a kind that the token does not know. It leaves this process encrypted by an AES key of its own, which never leaves
-// the token; only where that key is can anything be signed.
+// generateSealed generates a key of a kind that the token does not support. The key leaves this process encrypted by
+// its own AES key, which stays in the token. Signing therefore needs that token.
 func (t *token) generateSealed(r wire.GenerateRequest) (public, sealed []byte, p *wire.Problem) {
 	if t.request.KeyWrap == 0 && !slices.Contains(t.mechanisms(), pkcs11.CKM_AES_GCM) {
 		return nil, nil, refused("the token knows neither %s nor AES-GCM, by which it could encrypt such a key", r.Algorithm)
@@ -74,7 +74,8 @@ func (t *token) generateSealed(r wire.GenerateRequest) (public, sealed []byte, p
 	return public, sealed, p
 }
 
-// signSealed signs by a key that the token had encrypted. The opened key stays in this process until the token forgets its login.
+// signSealed signs with a key that the token has encrypted. The decrypted key stays in this process until the login
+// ends.
 func (t *token) signSealed(r wire.SignRequest) ([]byte, *wire.Problem) {
 	t.mu.Lock()
 	known, logins := t.keys[string(r.Key.Public)], t.logins

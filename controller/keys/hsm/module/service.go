@@ -116,8 +116,8 @@ func (s *Service) Keys(r wire.KeysRequest, out *wire.Keys) error {
 	return nil
 }
 
-// Check has the token work: a key that it has signed with signs once more and is verified, a different one each time; a token without such a
-// key gives random bytes.
+// Check tests the token. It signs with a different known key each time and verifies the result. Without a known key, it
+// asks for random bytes.
 func (s *Service) Check(_ wire.CheckRequest, out *wire.Checked) error {
 	t := s.current()
 	if out.Problem = closed; t != nil {

@@ -78,12 +78,16 @@ var rsaHashes = map[crypto.Hash]struct {
 	prefix         []byte
 	mechanism, mgf uint
 }{
-	crypto.SHA256: {[]byte{0x30, 0x31, 0x30, 0x0d, 0x06, 0x09, 0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x02, 0x01, 0x05, 0x00, 0x04, 0x20}, pkcs11.CKM_SHA256, pkcs11.CKG_MGF1_SHA256},
-	crypto.SHA384: {[]byte{0x30, 0x41, 0x30, 0x0d, 0x06, 0x09, 0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x02, 0x02, 0x05, 0x00, 0x04, 0x30}, pkcs11.CKM_SHA384, pkcs11.CKG_MGF1_SHA384},
-	crypto.SHA512: {[]byte{0x30, 0x51, 0x30, 0x0d, 0x06, 0x09, 0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x02, 0x03, 0x05, 0x00, 0x04, 0x40}, pkcs11.CKM_SHA512, pkcs11.CKG_MGF1_SHA512},
+	crypto.SHA256: {[]byte{0x30, 0x31, 0x30, 0x0d, 0x06, 0x09, 0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x02, 0x01, 0x05,
+		0x00, 0x04, 0x20}, pkcs11.CKM_SHA256, pkcs11.CKG_MGF1_SHA256},
+	crypto.SHA384: {[]byte{0x30, 0x41, 0x30, 0x0d, 0x06, 0x09, 0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x02, 0x02, 0x05,
+		0x00, 0x04, 0x30}, pkcs11.CKM_SHA384, pkcs11.CKG_MGF1_SHA384},
+	crypto.SHA512: {[]byte{0x30, 0x51, 0x30, 0x0d, 0x06, 0x09, 0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x02, 0x03, 0x05,
+		0x00, 0x04, 0x40}, pkcs11.CKM_SHA512, pkcs11.CKG_MGF1_SHA512},
 }
 
-func (t *token) operate(s pkcs11.SessionHandle, key pkcs11.ObjectHandle, public crypto.PublicKey, m *pkcs11.Mechanism, data []byte) ([]byte, *wire.Problem) {
+func (t *token) operate(s pkcs11.SessionHandle, key pkcs11.ObjectHandle, public crypto.PublicKey, m *pkcs11.Mechanism,
+	data []byte) ([]byte, *wire.Problem) {
 	if err := t.ctx.SignInit(s, []*pkcs11.Mechanism{m}, key); err != nil {
 		return nil, problem("C_SignInit", err)
 	}
@@ -105,11 +109,11 @@ func (t *token) operate(s pkcs11.SessionHandle, key pkcs11.ObjectHandle, public 
 	return out, nil
 }
 
-// question is what a key signs to show which one it is.
+// question is the digest that a key signs to identify itself.
 var question = sha512.Sum384([]byte("csm: which key is this?"))
 
-// proves says whether a private key in the token is the one of this public key. A wrong signature is asked for once more: a token that errs
-// now and then still holds the key.
+// proves reports whether a private key in the token matches this public key. It retries one wrong signature, because a
+// token with a rare fault still holds the key.
 func (t *token) proves(s pkcs11.SessionHandle, key pkcs11.ObjectHandle, public crypto.PublicKey) (same bool, p *wire.Problem) {
 	for range 2 {
 		if same, p = t.proof(s, key, public); same || p != nil {

@@ -30,9 +30,9 @@ type token struct {
 	logins int
 	// refused is set when the token refused the PIN. No session tries it again, because tokens lock themselves.
 	refused *wire.Problem
-	// anchor is a session that does nothing: with the last session of a process the login ends.
+	// anchor is an idle session. The login would end with the process's last session.
 	anchor pkcs11.SessionHandle
-	// keys are the private keys that proved themselves or were opened since, by their SubjectPublicKeyInfo.
+	// keys holds the private keys that were verified or decrypted since the login, by SubjectPublicKeyInfo.
 	keys map[string]key
 }
 
@@ -48,7 +48,7 @@ type session struct {
 	open   bool
 }
 
-// Every session may write: some tokens know no others.
+// All sessions are read-write, because some tokens support no others.
 const sessionFlags = pkcs11.CKF_SERIAL_SESSION | pkcs11.CKF_RW_SESSION
 
 // open loads the library and logs in.
@@ -72,7 +72,9 @@ func open(r wire.OpenRequest) (*token, *wire.Opened) {
 		return nil, &wire.Opened{Problem: p}
 	}
 	if info.Flags&pkcs11.CKF_USER_PIN_FINAL_TRY != 0 {
-		return nil, &wire.Opened{Problem: &wire.Problem{Class: wire.Locked, Text: fmt.Sprintf("token %q locks itself at the next wrong PIN: log in once with the vendor's tool, then activate it again", r.Label)}}
+		return nil, &wire.Opened{Problem: &wire.Problem{Class: wire.Locked,
+			Text: fmt.Sprintf("token %q locks itself at the next wrong PIN: log in once with the vendor's tool, then activate it again",
+				r.Label)}}
 	}
 	if p := t.login(0); p != nil {
 		return nil, &wire.Opened{Problem: p}
@@ -164,8 +166,8 @@ const tries = 4
 // firstBackoff is the pause after a throttled call. It doubles with each try.
 const firstBackoff = 10 * time.Millisecond
 
-// with runs do in a session. What a token may forget is restored, and do is run again; a session after an error is closed, because an
-// operation may still be active in it.
+// with runs do in a session. If the token has lost the session or the login, it restores them and runs do again. It
+// closes a session after an error, because an operation may still be active in it.
 func (t *token) with(do func(h pkcs11.SessionHandle) *wire.Problem) *wire.Problem {
 	s := <-t.idle
 	defer func() { t.idle <- s }()
@@ -224,8 +226,8 @@ func (t *token) ready(s *session) *wire.Problem {
 	return nil
 }
 
-// loggedInSince says whether private objects could be seen all the time since a login. A token that was logged out does not say so when it is
-// searched: it finds nothing.
+// loggedInSince reports whether a login has lasted without a break. A search in a logged-out token finds nothing,
+// without an error.
 func (t *token) loggedInSince(login int) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package profile holds what is known of kinds of HSMs: how many calls they take, what their errors mean, which attributes keys need. A further
-// kind is one YAML file.
+// Package profile describes kinds of HSMs: how many calls they take, what their errors mean, and which attributes keys
+// need. A new kind is one YAML file.
 package profile
 
 import (
@@ -19,26 +19,26 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Profile is what is known of a kind of HSM.
+// Profile describes a kind of HSM.
 type Profile struct {
 	// Name and Vendor are for people.
 	Name   string `yaml:"name" json:"name"`
 	Vendor string `yaml:"vendor" json:"vendor"`
-	// Sessions that the token works on at once; more of them only wait inside it.
+	// Sessions is how many calls the token processes at once.
 	Sessions int `yaml:"sessions"`
 	// Timeout after which a call counts as lost.
 	Timeout time.Duration `yaml:"timeout"`
 	// Throttled are error codes by which the HSM says that it is busy: the call is made again after a pause, on the same token.
 	Throttled []string `yaml:"throttled"`
-	// PrivateKey and PublicKey are attributes of new keys, over the defaults: true, false, or omit.
+	// PrivateKey and PublicKey override the default attributes of new keys: true, false, or omit.
 	PrivateKey map[string]string `yaml:"private_key"`
 	PublicKey  map[string]string `yaml:"public_key"`
-	// KeyWrap is the number of the mechanism of AES key wrap with padding (RFC 5649) by which C_Encrypt encrypts keys, for tokens whose AES-GCM is
-	// not that of PKCS#11. Without it they are encrypted by AES-GCM.
+	// KeyWrap is the number of the mechanism of AES key wrap with padding (RFC 5649) by which C_Encrypt encrypts keys,
+	// for tokens whose AES-GCM is not that of PKCS#11. Without it they are encrypted by AES-GCM.
 	KeyWrap uint `yaml:"key_wrap"`
 	// TokenMakesIV is for tokens that choose the IV of AES-GCM and take only zeros from the caller.
 	TokenMakesIV bool `yaml:"token_makes_iv"`
-	// Environment of the vendor's library, NAME=value; the configuration of the token goes before it.
+	// Environment of the vendor's library, as NAME=value. The token's configuration takes precedence.
 	Environment []string `yaml:"environment"`
 	// Notes are quirks that the operator should know, each with its source.
 	Notes []Note `yaml:"notes"`
@@ -66,8 +66,10 @@ func Names() (out []string) {
 const MaxSessions = 256
 
 // attributeNames are those that a profile may set.
-var attributeNames = map[string]uint{"CKA_TOKEN": 0x1, "CKA_PRIVATE": 0x2, "CKA_SENSITIVE": 0x103, "CKA_ENCRYPT": 0x104, "CKA_DECRYPT": 0x105, "CKA_WRAP": 0x106, "CKA_UNWRAP": 0x107,
-	"CKA_SIGN": 0x108, "CKA_SIGN_RECOVER": 0x109, "CKA_VERIFY": 0x10a, "CKA_VERIFY_RECOVER": 0x10b, "CKA_DERIVE": 0x10c, "CKA_EXTRACTABLE": 0x162, "CKA_MODIFIABLE": 0x170}
+var attributeNames = map[string]uint{"CKA_TOKEN": 0x1, "CKA_PRIVATE": 0x2, "CKA_SENSITIVE": 0x103, "CKA_ENCRYPT": 0x104,
+	"CKA_DECRYPT": 0x105, "CKA_WRAP": 0x106, "CKA_UNWRAP": 0x107,
+	"CKA_SIGN": 0x108, "CKA_SIGN_RECOVER": 0x109, "CKA_VERIFY": 0x10a, "CKA_VERIFY_RECOVER": 0x10b, "CKA_DERIVE": 0x10c,
+	"CKA_EXTRACTABLE": 0x162, "CKA_MODIFIABLE": 0x170}
 
 // Read reads a built-in profile, or a file when the name is an absolute path. Without a name it is that of softhsm, whose values suit
 // any token.
@@ -75,14 +77,16 @@ func Read(name string) (Profile, error) {
 	if filepath.IsAbs(name) {
 		text, err := readFile(name)
 		if err != nil {
-			return Profile{}, fault.Wrap(err, fault.Invalid, "no-profile", "the HSM profile %.200q cannot be read", name).Do("check its path and owner")
+			return Profile{}, fault.Wrap(err, fault.Invalid, "no-profile", "the HSM profile %.200q cannot be read", name).
+				Do("check its path and owner")
 		}
 		return parse(name, text)
 	}
 	name = cmp.Or(name, "softhsm")
 	text, err := known.ReadFile("known/" + name + ".yaml")
 	if err != nil {
-		return Profile{}, fault.New(fault.Invalid, "no-profile", "there is no HSM profile %.80q", name).Do("use one of %s, or the absolute path of your own", strings.Join(Names(), ", "))
+		return Profile{}, fault.New(fault.Invalid, "no-profile", "there is no HSM profile %.80q", name).
+			Do("use one of %s, or the absolute path of your own", strings.Join(Names(), ", "))
 	}
 	return parse(name, text)
 }
@@ -115,14 +119,16 @@ var attributeValues = map[string]string{
 // Check implements config.Checker.
 func (p *Profile) Check(out *config.Problems) {
 	if p.Sessions < 1 || p.Sessions > MaxSessions {
-		out.Add("sessions", fmt.Sprintf("sessions is %d, not 1 to %d", p.Sessions, MaxSessions), "write how many calls the token takes at once")
+		out.Add("sessions", fmt.Sprintf("sessions is %d, not 1 to %d", p.Sessions, MaxSessions),
+			"write how many calls the token takes at once")
 	}
 	if p.Timeout < 100*time.Millisecond || p.Timeout > time.Minute {
 		out.Add("timeout", fmt.Sprintf("timeout is %s, not 100ms to 1m", p.Timeout), "write 'timeout: 10s'")
 	}
 	for i, code := range p.Throttled {
 		if _, known := wire.CodeOf(code); !known {
-			out.Add(fmt.Sprintf("throttled[%d]", i), fmt.Sprintf("%.60q is no error code of PKCS#11", code), "write it like CKR_FUNCTION_FAILED")
+			out.Add(fmt.Sprintf("throttled[%d]", i), fmt.Sprintf("%.60q is no error code of PKCS#11", code),
+				"write it like CKR_FUNCTION_FAILED")
 		}
 	}
 	for i, e := range p.Environment {

@@ -10,7 +10,7 @@ type Class int
 
 // The classes.
 const (
-	// Failover: the token or the way to it is broken. Another token does the work, and this one is opened anew.
+	// Failover means that the token or its connection is broken. Another token does the work, and this one is reopened.
 	Failover Class = iota
 	// Again: the session or a handle is stale. The same call in a new session may work.
 	Again
@@ -20,7 +20,7 @@ const (
 	Locked
 	// Missing: the token works and does not hold the key.
 	Missing
-	// Refused: the token works and will not do this, however often it is asked.
+	// Refused means that the token works but will never do this.
 	Refused
 	// Busy: the token works and throttles calls. Which codes mean this depends on its profile.
 	Busy
@@ -167,8 +167,10 @@ var mechanisms = []struct {
 	number uint
 	name   string
 }{
-	{0x0000, "CKM_RSA_PKCS_KEY_PAIR_GEN"}, {0x0001, "CKM_RSA_PKCS"}, {0x000d, "CKM_RSA_PKCS_PSS"}, {0x1040, "CKM_EC_KEY_PAIR_GEN"}, {0x1041, "CKM_ECDSA"}, {0x1087, "CKM_AES_GCM"},
-	{0x001c, "CKM_ML_DSA_KEY_PAIR_GEN"}, {0x001d, "CKM_ML_DSA"}, {0x002d, "CKM_SLH_DSA_KEY_PAIR_GEN"}, {0x002e, "CKM_SLH_DSA"}, {0x000f, "CKM_ML_KEM_KEY_PAIR_GEN"}, {0x0017, "CKM_ML_KEM"},
+	{0x0000, "CKM_RSA_PKCS_KEY_PAIR_GEN"}, {0x0001, "CKM_RSA_PKCS"}, {0x000d, "CKM_RSA_PKCS_PSS"},
+	{0x1040, "CKM_EC_KEY_PAIR_GEN"}, {0x1041, "CKM_ECDSA"}, {0x1087, "CKM_AES_GCM"},
+	{0x001c, "CKM_ML_DSA_KEY_PAIR_GEN"}, {0x001d, "CKM_ML_DSA"}, {0x002d, "CKM_SLH_DSA_KEY_PAIR_GEN"},
+	{0x002e, "CKM_SLH_DSA"}, {0x000f, "CKM_ML_KEM_KEY_PAIR_GEN"}, {0x0017, "CKM_ML_KEM"},
 }
 
 // Mechanisms names those of a token's mechanisms that matter to CSM.

@@ -18,10 +18,11 @@ func (p Pipes) Write(b []byte) (int, error) { return p.Writer.Write(b) }
 // Close closes both.
 func (p Pipes) Close() error { return errors.Join(p.Reader.Close(), p.Writer.Close()) }
 
-// Line carries one call at a time, in the format of net/rpc. The goroutine that calls also reads the answer, and the one that reads a call answers
-// it: rpc.Client and rpc.Server.ServeConn give both to another goroutine, and waking it costs more than the pipes.
+// Line carries one call at a time, in the format of net/rpc. The calling goroutine reads the answer itself, and the
+// reading goroutine answers itself. rpc.Client and rpc.Server.ServeConn hand over to other goroutines, which costs more
+// than the pipes.
 //
-// It is also the codec with which rpc.Server.ServeRequest answers.
+// A Line is also the codec for rpc.Server.ServeRequest.
 type Line struct {
 	Pipes
 	in     *gob.Decoder

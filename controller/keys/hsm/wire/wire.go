@@ -1,7 +1,7 @@
-// Package wire is what csm-controller and its helper csm-pkcs11 say to each other: calls of net/rpc, in gob, over pipes that only they
-// hold. Both programs are installed together; Version refuses a helper of another release.
+// Package wire is the protocol between csm-controller and its helper csm-pkcs11: net/rpc calls in gob, over private
+// pipes. The programs are installed together, and Version rejects a helper of another release.
 //
-// A call never fails as a call: what went wrong in the token stands in the answer, with the number that the PKCS#11 module gave.
+// A token's error is not an RPC error. It is part of the answer, with its PKCS#11 code.
 package wire
 
 import "fmt"
@@ -60,7 +60,8 @@ type Key struct {
 	// Public is the SubjectPublicKeyInfo in DER.
 	Public []byte
 	ID     []byte
-	// Sealed is the private key itself, where the token does not know its kind: encrypted by the AES key with this ID, which the token holds.
+	// Sealed is the private key itself if the token does not support its kind. It is encrypted by the token's AES key
+	// with this ID.
 	Sealed []byte
 }
 
@@ -80,7 +81,7 @@ type Signature struct {
 	Bytes   []byte
 }
 
-// GenerateRequest asks for a new key pair. Again with the same ID it gives the key that there is in the token.
+// GenerateRequest asks for a new key pair. A repeat with the same ID returns the existing key.
 type GenerateRequest struct {
 	ID    []byte
 	Label string
@@ -158,7 +159,7 @@ type CheckRequest struct{}
 // Checked answers it.
 type Checked struct{ Problem *Problem }
 
-// Problem is why a token did not do what it was asked.
+// Problem explains why a token call failed.
 type Problem struct {
 	// Function of PKCS#11 that failed, "C_Sign"; empty when the helper itself refused.
 	Function string

@@ -29,7 +29,8 @@ type KEK struct {
 }
 
 func kekOf(s keyring.KEKStatus) KEK {
-	v := KEK{Name: keyring.KEKs + s.Name, State: "open", StateTime: s.SealedSince, SHA256: keyring.Fingerprint(s.Public), Seals: append([]string{}, s.Seals...), Custodians: s.Custodians,
+	v := KEK{Name: keyring.KEKs + s.Name, State: "open", StateTime: s.SealedSince, SHA256: keyring.Fingerprint(s.Public),
+		Seals: append([]string{}, s.Seals...), Custodians: s.Custodians,
 		Have: s.Have, Need: s.Need, Problem: s.Problem, Rotating: !s.Asked.IsZero(), RotateTime: s.Renewed}
 	switch {
 	case s.Name == keyring.RecoveryRecipient:
@@ -49,7 +50,7 @@ type Custodians struct {
 	CreateTime time.Time `json:"createTime"`
 }
 
-// Unsealing says how far the custodians of a controller are.
+// Unsealing shows how many shares a sealed controller has received.
 type Unsealing struct {
 	Controller string `json:"controller"`
 	Have       int    `json:"have" doc:"shares that were given"`
@@ -60,7 +61,8 @@ type Unsealing struct {
 func (s *api) keks() {
 	tags := []string{"keys"}
 	rest.Handle(s.API, huma.Operation{OperationID: "listKeks", Method: http.MethodGet, Path: "/v1/system/keks", Tags: tags,
-		Summary: "List the key encryption keys of the controllers and of the recovery share, what opens them, and which are sealed"}, "kek:list",
+		Summary: "List the key encryption keys of the controllers and of the recovery share, what opens them, and which are sealed"},
+		"kek:list",
 		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[KEK], error) {
 			if err := rest.PlainList(in.List, "keks"); err != nil {
 				return nil, err
@@ -75,7 +77,8 @@ func (s *api) keks() {
 				return page, next, nil
 			})
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "rotateKeks", Method: http.MethodPost, Path: "/v1/system/keks:rotate", Tags: tags, DefaultStatus: http.StatusAccepted,
+	rest.Handle(s.API, huma.Operation{OperationID: "rotateKeks", Method: http.MethodPost, Path: "/v1/system/keks:rotate",
+		Tags: tags, DefaultStatus: http.StatusAccepted,
 		Summary: "Have controllers replace their key encryption keys. Each does it by itself, as soon as it is open"}, "kek:rotate",
 		func(ctx context.Context, in *struct {
 			rest.Created
@@ -86,7 +89,8 @@ func (s *api) keks() {
 		}) (*struct{}, error) {
 			return nil, rest.Effect(s.Keyring.RotateKEKs(ctx, in.Body.Controllers, rest.Actor(ctx), in.Body.Reason))
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "replaceRecoveryKey", Method: http.MethodPost, Path: "/v1/system/keks/recovery:replace", Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "replaceRecoveryKey", Method: http.MethodPost,
+		Path: "/v1/system/keks/recovery:replace", Tags: tags,
 		Summary: "Replace the recovery share. Only the public half of the new one is sent"}, "kek:replace",
 		func(ctx context.Context, in *struct {
 			rest.Created
@@ -101,17 +105,22 @@ func (s *api) keks() {
 
 func (s *api) custodians() {
 	tags := []string{"keys"}
-	rest.Handle(s.API, huma.Operation{OperationID: "getCustodians", Method: http.MethodGet, Path: "/v1/" + keyring.CustodiansName, Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "getCustodians", Method: http.MethodGet,
+		Path: "/v1/" + keyring.CustodiansName, Tags: tags,
 		Summary: "Get the custodians who together open controllers"}, "custodians:get",
 		func(ctx context.Context, _ *struct{ rest.Read }) (*rest.One[Custodians], error) {
 			c, since, err := s.Keyring.NamedCustodians(ctx)
 			if err == nil && c.Set == "" {
-				err = fault.New(fault.NotFound, "no-custodians", "no custodians are named").Do("make their shares: `csm key custodians replace`")
+				err = fault.New(fault.NotFound, "no-custodians", "no custodians are named").
+					Do("make their shares: `csm key custodians replace`")
 			}
-			return &rest.One[Custodians]{Body: Custodians{Name: keyring.CustodiansName, Set: c.Set, Need: c.Need, Of: c.Of, CreateTime: since}}, err
+			return &rest.One[Custodians]{Body: Custodians{Name: keyring.CustodiansName, Set: c.Set, Need: c.Need, Of: c.Of,
+				CreateTime: since}}, err
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "replaceCustodians", Method: http.MethodPost, Path: "/v1/" + keyring.CustodiansName + ":replace", Tags: tags,
-		Summary: "Name the custodians who together open controllers. Only the public half of their key is sent, never a share"}, "custodians:replace",
+	rest.Handle(s.API, huma.Operation{OperationID: "replaceCustodians", Method: http.MethodPost,
+		Path: "/v1/" + keyring.CustodiansName + ":replace", Tags: tags,
+		Summary: "Name the custodians who together open controllers. Only the public half of their key is sent, never a share"},
+		"custodians:replace",
 		func(ctx context.Context, in *struct {
 			rest.Created
 			Body struct {
@@ -123,12 +132,16 @@ func (s *api) custodians() {
 			}
 		}) (*struct{}, error) {
 			b := in.Body
-			return nil, rest.Effect(s.Keyring.SetCustodians(ctx, keyring.Custodians{Set: b.Set, Need: b.Need, Of: b.Of, Public: b.Public}, rest.Actor(ctx), b.Reason))
+			return nil, rest.Effect(s.Keyring.SetCustodians(ctx,
+				keyring.Custodians{Set: b.Set, Need: b.Need, Of: b.Of, Public: b.Public}, rest.Actor(ctx), b.Reason))
 		})
-	// Nothing can be signed while every controller is sealed, so an identity that ends meanwhile cannot be renewed. The share is what counts.
-	rest.Handle(s.API, rest.TakesExpired(huma.Operation{OperationID: "unsealController", Method: http.MethodPost, Path: "/v1/system/controllers/{controller}:unseal", Tags: tags,
+	// While all controllers are sealed, an expiring client certificate cannot be renewed. The share is the real
+	// credential here.
+	rest.Handle(s.API, rest.TakesExpired(huma.Operation{OperationID: "unsealController", Method: http.MethodPost,
+		Path: "/v1/system/controllers/{controller}:unseal", Tags: tags,
 		Summary:     "Give the share of a custodian to a sealed controller. With the last one that it needs, it opens",
-		Description: "Any controller passes the share on. With validateOnly it is only checked, also by a controller that is open. A client certificate is taken up to 180 days after its end."}), "controller:unseal",
+		Description: "Any controller passes the share on. With validateOnly it is only checked, also by a controller that is open. A client certificate is taken up to 180 days after its end."}),
+		"controller:unseal",
 		func(ctx context.Context, in *struct {
 			Controller string `path:"controller" maxLength:"63"`
 			rest.Created
@@ -137,6 +150,7 @@ func (s *api) custodians() {
 			}
 		}) (*rest.One[Unsealing], error) {
 			p, err := s.give(ctx, in.Controller, rest.Actor(ctx), in.Body.Share, in.ValidateOnly)
-			return &rest.One[Unsealing]{Body: Unsealing{Controller: resource.Controller(in.Controller), Have: p.Have, Need: p.Need, Open: p.Open}}, err
+			return &rest.One[Unsealing]{Body: Unsealing{Controller: resource.Controller(in.Controller), Have: p.Have,
+				Need: p.Need, Open: p.Open}}, err
 		})
 }

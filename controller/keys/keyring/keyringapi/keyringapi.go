@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/localkek"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -18,6 +19,7 @@ import (
 // Deps are the packages behind the routes.
 type Deps struct {
 	Keyring *keyring.Keyring
+	Jobs    *jobs.Jobs
 	// Keeper is that of this controller.
 	Keeper  *localkek.Keeper
 	Members Members
@@ -32,12 +34,15 @@ type api struct {
 
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
-	f := feature.Feature{Routes: func(a *rest.API) {
-		s := &api{a, d}
-		s.keys()
-		s.keks()
-		s.custodians()
-	}}
+	f := feature.Feature{Conditions: d.conditions,
+		Permissions: permissions, Peers: d.servePeers, Routes: func(a *rest.API) {
+			s := &api{a, d}
+			s.keys()
+			s.keks()
+			s.custodians()
+			s.plans()
+		}}
+	f.Jobs = []jobs.Kind{d.rotationJob()}
 	if d.Keeper != nil { // the OpenAPI document is made without
 		f.Loops = []feature.Loop{{Name: "look after the key encryption key", Run: d.Keeper.Run}}
 	}
@@ -56,7 +61,8 @@ type DataKey struct {
 }
 
 func keyOf(k keyring.DataKey) DataKey {
-	v := DataKey{Name: "system/deks/" + k.ID, UID: k.ID, State: k.State, CreateTime: k.CreateTime, Scope: k.Scope, Recipients: k.Recipients, Keys: k.Keys}
+	v := DataKey{Name: "system/deks/" + k.ID, UID: k.ID, State: k.State, CreateTime: k.CreateTime, Scope: k.Scope,
+		Recipients: k.Recipients, Keys: k.Keys}
 	if v.Scope == "" {
 		v.Scope = "system"
 	}
@@ -72,7 +78,8 @@ type Rotated struct {
 
 func (s *api) keys() {
 	tags := []string{"keys"}
-	rest.Handle(s.API, huma.Operation{OperationID: "listDataKeys", Method: http.MethodGet, Path: "/v1/system/deks", Tags: tags, Summary: "List the data encryption keys"}, "dek:list",
+	rest.Handle(s.API, huma.Operation{OperationID: "listDataKeys", Method: http.MethodGet, Path: "/v1/system/deks",
+		Tags: tags, Summary: "List the data encryption keys"}, "dek:list",
 		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[DataKey], error) {
 			if err := rest.PlainList(in.List, "deks"); err != nil {
 				return nil, err
@@ -88,7 +95,8 @@ func (s *api) keys() {
 			})
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "rotateDataKeys", Method: http.MethodPost, Path: "/v1/system/deks:rotate", Tags: tags,
-		Summary: "Replace the data encryption keys of the system and of all tenants, or of one tenant, and encrypt every signing key anew"}, "dek:rotate",
+		Summary: "Replace the data encryption keys of the system and of all tenants, or of one tenant, and re-encrypt every signing key"},
+		"dek:rotate",
 		func(ctx context.Context, in *struct {
 			rest.Created
 			Body struct {
@@ -99,21 +107,12 @@ func (s *api) keys() {
 			if in.ValidateOnly {
 				return &rest.One[Rotated]{}, nil
 			}
-			rotate := func() (keyring.Rotation, error) { return s.Keyring.Rotate(ctx, "", rest.Actor(ctx), in.Body.Reason) }
-			if in.Body.Tenant != "" {
-				rotate = func() (keyring.Rotation, error) {
-					return s.Keyring.RotateTenant(ctx, in.Body.Tenant, rest.Actor(ctx), in.Body.Reason)
-				}
-			}
-			r, err := rotate()
-			out := Rotated{Resealed: r.Resealed}
-			if err == nil && s.RewrapInVault != nil {
-				out.Rewrapped, out.VaultProblem = s.RewrapInVault(ctx, in.Body.Tenant, rest.Actor(ctx), in.Body.Reason)
-			}
+			out, err := s.rotate(ctx, in.Body.Tenant, in.Body.Reason)
 			return &rest.One[Rotated]{Body: out}, err
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "shredTenant", Method: http.MethodPost, Path: "/v1/tenants/{tenant}:shred", Tags: tags,
-		Summary: "Destroy the data encryption keys of a tenant: its keys in the state cannot be used any more. Keys in an HSM or in Vault stay. This cannot be undone"}, "tenant:shred",
+		Summary: "Destroy the data encryption keys of a tenant: its keys in the state cannot be used any more. Keys in an HSM or in Vault stay. This cannot be undone"},
+		"tenant:shred",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			rest.Created
@@ -122,7 +121,9 @@ func (s *api) keys() {
 			}
 		}) (*struct{}, error) {
 			if in.ValidateOnly {
-				return nil, s.known(ctx, in.Tenant)
+				if err := s.known(ctx, in.Tenant); err != nil {
+					return nil, err
+				}
 			}
 			return nil, s.Keyring.Shred(ctx, in.Tenant, rest.Actor(ctx), in.Body.Reason)
 		})
@@ -130,8 +131,8 @@ func (s *api) keys() {
 
 // known refuses a tenant without anything to shred.
 func (s *api) known(ctx context.Context, tenant string) error {
-	n, err := s.Keyring.KeysOf(ctx, tenant)
-	if err == nil && n == 0 {
+	found, err := s.Keyring.Shreddable(ctx, tenant)
+	if err == nil && !found {
 		err = fault.New(fault.NotFound, "no-dek", "the tenant %.63q has no signing key that CSM encrypts", tenant).
 			Do("see `csm key list`; shredding does not reach keys in an HSM or in Vault")
 	}

@@ -11,24 +11,24 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Members are the way to the other controllers.
+// Members reaches the other controllers.
 type Members interface {
 	Dial(ctx context.Context, name string) (grpc.ClientConnInterface, error)
 }
 
-// Service takes shares that custodians gave to other controllers. Keeper gives that of this one; nil while it starts.
-type Service struct {
+// unsealService takes shares that custodians gave to other controllers.
+type unsealService struct {
 	clusterv1.UnimplementedUnsealServiceServer
-	Keeper func() *localkek.Keeper
+	keeper *localkek.Keeper
+}
+
+func (d Deps) servePeers(r grpc.ServiceRegistrar) {
+	clusterv1.RegisterUnsealServiceServer(r, unsealService{keeper: d.Keeper})
 }
 
 // GiveShare hands a share to the keeper.
-func (s Service) GiveShare(ctx context.Context, r *clusterv1.GiveShareRequest) (*clusterv1.GiveShareResponse, error) {
-	k := s.Keeper()
-	if k == nil {
-		return nil, fault.New(fault.Unavailable, "starting", "the controller is starting").Do("try again")
-	}
-	p, err := k.Give(ctx, r.GetActor(), r.GetShare(), r.GetDryRun())
+func (s unsealService) GiveShare(ctx context.Context, r *clusterv1.GiveShareRequest) (*clusterv1.GiveShareResponse, error) {
+	p, err := s.keeper.Give(ctx, r.GetActor(), r.GetShare(), r.GetDryRun())
 	return &clusterv1.GiveShareResponse{Have: uint32(p.Have), Need: uint32(p.Need), Open: p.Open}, err
 }
 

@@ -35,7 +35,8 @@ func sealedKEK(t *testing.T) (*keyring.KEK, []string) {
 		}
 	}
 	dir := t.TempDir()
-	k, err := keyring.CreateKEK(filepath.Join(dir, "kek"), keyring.FileSealer{Path: filepath.Join(dir, "master")}, &keyring.CustodianSealer{})
+	k, err := keyring.CreateKEK(filepath.Join(dir, "kek"), keyring.FileSealer{Path: filepath.Join(dir, "master")},
+		&keyring.CustodianSealer{})
 	must(err)
 	p, err := pair.New()
 	must(err)

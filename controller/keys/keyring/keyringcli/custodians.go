@@ -25,7 +25,8 @@ type custodiansView struct {
 const custodiansPath = "system/custodians"
 
 func custodiansGet(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "get", Short: "Show how many shares open a controller, and when they were made", Args: cobra.NoArgs, Example: "  csm key custodians get"}
+	c := &cobra.Command{Use: "get", Short: "Show how many shares open a controller, and when they were made",
+		Args: cobra.NoArgs, Example: "  csm key custodians get"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		v, raw, err := cli.Read[custodiansView](s, custodiansPath, nil)
 		if err != nil {
@@ -54,34 +55,39 @@ func custodiansReplace(a *cli.App) *cobra.Command {
 		if err != nil && !fault.Is(err, fault.NotFound) {
 			return err
 		}
-		if old.Set != "" {
-			if err := s.Confirm(cli.Change{Verb: "replace", Name: custodiansPath, Effects: []string{"the shares of the set " + set(old.Set) + " open no controller any more"}}); err != nil {
-				return err
-			}
-		}
 		shares, public, err := newShares(need, of)
 		if err != nil {
 			return err
 		}
 		id := shares[0].Set()
+		body := map[string]any{"set": id, "need": need, "of": of, "public": public, "reason": s.Reason}
+		if old.Set != "" {
+			if err := s.ConfirmPost(custodiansPath+":replace", body); err != nil {
+				return err
+			}
+		}
 		if !s.DryRun { // on disk before a controller needs them
 			if _, err := writeShares(dir, shares); err != nil {
 				return err
 			}
 		}
-		_, err = s.Post(custodiansPath+":replace", map[string]any{"set": id, "need": need, "of": of, "public": public, "reason": s.Reason})
+		_, err = s.Post(custodiansPath+":replace", body)
 		if err != nil {
-			s.Say("the new shares in %s may not be in force: compare the set %s with `csm key custodians get`, and remove them if it is another", dir, set(id))
+			s.Say("the new shares in %s may not be in force: compare the set %s with `csm key custodians get`, and remove them if it is another",
+				dir, set(id))
 			return err
 		}
 		if s.DryRun {
 			return nil
 		}
-		s.Say("wrote %d shares of the set %s to %s; %d of them open a controller. Give each custodian one, and remove the files here", of, set(id), dir, need)
+		s.Say("wrote %d shares of the set %s to %s; %d of them open a controller. Give each custodian one, and remove the files here",
+			of, set(id), dir, need)
 		if !s.Wait {
 			return printKEKs(s, "a controller uses the new shares when it shows their set; keep older ones until then")
 		}
-		if err := await(s, "still opened by other shares", func(k kekView) bool { return k.Custodians == "" || k.Custodians == id }); err != nil {
+		if err := await(s, "still opened by other shares", func(k kekView) bool {
+			return k.Custodians == "" || k.Custodians == id
+		}); err != nil {
 			return err
 		}
 		return printKEKs(s, "")

@@ -17,7 +17,8 @@ import (
 func split() *cobra.Command {
 	var need, of int
 	var dir string
-	c := &cobra.Command{Use: "split [FILE]", Short: "Split a secret among custodians: a PIN, or the recovery share (works offline)", Args: cobra.MaximumNArgs(1),
+	c := &cobra.Command{Use: "split [FILE]", Short: "Split a secret among custodians: a PIN, or the recovery share (works offline)",
+		Args:    cobra.MaximumNArgs(1),
 		Long:    "Reads the secret from the file or from stdin, and writes one file for each custodian. Fewer than --need of them learn nothing about it.",
 		Example: "  csm key split csm-recovery.key --need 3 --of 5 --out-dir shares\n  csm key split --need 2 --of 3 --out-dir pin-shares"}
 	c.Flags().IntVar(&need, "need", 3, "shares that give the secret back")
@@ -38,7 +39,9 @@ func split() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return g.Print(ui.View{Object: files, Note: fmt.Sprintf("wrote %d shares, %d of them give the secret back. Give each custodian one, and remove the files here", of, need)})
+		return g.Print(ui.View{Object: files,
+			Note: fmt.Sprintf("wrote %d shares, %d of them give the secret back. Give each custodian one, and remove the files here",
+				of, need)})
 	}
 	return c
 }
@@ -47,7 +50,8 @@ func writeShares(dir string, shares []shamir.Share) (files []string, err error) 
 	for _, s := range shares {
 		file := filepath.Join(dir, fmt.Sprintf("share-%d.txt", s.Number))
 		if err := atomicfile.Create(file, []byte(s.String()+"\n"), 0o600); err != nil {
-			return files, fault.Wrap(err, fault.Invalid, "share-file", "cannot write %s", file).Do("choose an empty folder that exists, with --out-dir")
+			return files, fault.Wrap(err, fault.Invalid, "share-file", "cannot write %s", file).
+				Do("choose an empty folder that exists, with --out-dir")
 		}
 		files = append(files, file)
 	}
@@ -55,7 +59,8 @@ func writeShares(dir string, shares []shamir.Share) (files []string, err error) 
 }
 
 func join() *cobra.Command {
-	c := &cobra.Command{Use: "join FILE...", Short: "Print a secret that was split among custodians (works offline)", Args: cobra.MinimumNArgs(2),
+	c := &cobra.Command{Use: "join FILE...", Short: "Print a secret that was split among custodians (works offline)",
+		Args:    cobra.MinimumNArgs(2),
 		Example: "  csm key join share-1.txt share-4.txt share-5.txt > csm-recovery.key"}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		g := ui.Of(c)

@@ -23,11 +23,13 @@ type kekView struct {
 }
 
 func kek(a *cli.App) *cobra.Command {
-	return cli.Group("kek", "Key-encryption keys: one key pair for each controller, and that of the recovery share", kekList(a), kekRotate(a))
+	return cli.Group("kek", "Key-encryption keys: one key pair for each controller, and that of the recovery share",
+		kekList(a), kekRotate(a))
 }
 
 func kekList(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "list", Short: "List the key-encryption keys, what opens each, and which controllers are sealed", Args: cobra.NoArgs, Example: "  csm key kek list\n  csm key kek list -o wide"}
+	c := &cobra.Command{Use: "list", Short: "List the key-encryption keys, what opens each, and which controllers are sealed",
+		Args: cobra.NoArgs, Example: "  csm key kek list\n  csm key kek list -o wide"}
 	return a.Run(c, func(s *cli.Session, _ []string) error { return printKEKs(s, "") })
 }
 
@@ -36,7 +38,8 @@ func printKEKs(s *cli.Session, note string) error {
 	if err != nil {
 		return err
 	}
-	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "OPENED BY"}, {Name: "SHARES", Right: true}, {Name: "SHARE SET"}, {Name: "REPLACED"}, {Name: "PROBLEM"}, {Name: "PUBLIC KEY SHA256", Wide: true}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "OPENED BY"},
+		{Name: "SHARES", Right: true}, {Name: "SHARE SET"}, {Name: "REPLACED"}, {Name: "PROBLEM"}, {Name: "PUBLIC KEY SHA256", Wide: true}}}
 	for _, k := range items {
 		shares, replaced := "", ""
 		if k.Need > 0 {
@@ -57,9 +60,11 @@ func printKEKs(s *cli.Session, note string) error {
 func set(id string) string { return id[:min(len(id), 8)] }
 
 func kekRotate(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "rotate [CONTROLLER...]", Short: "Replace the key-encryption keys, of all controllers or of some", ValidArgsFunction: a.CompleteWith(a.ControllerNames),
+	c := &cobra.Command{Use: "rotate [CONTROLLER...]", Short: "Replace the key-encryption keys, of all controllers or of some",
+		ValidArgsFunction: a.CompleteWith(a.ControllerNames),
 		Long: "Each controller makes a new key pair, every data encryption key is encrypted to it, and the controller forgets the old pair. Requests go on meanwhile. A controller\n" +
-			"that is sealed or stopped does it later. Backups that exist open with the recovery share only afterwards.", Example: "  csm key kek rotate --reason yearly --wait\n  csm key kek rotate csm1"}
+			"that is sealed or stopped does it later. Backups that exist open with the recovery share only afterwards.",
+		Example: "  csm key kek rotate --reason yearly --wait\n  csm key kek rotate csm1"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if _, err := s.Post("system/keks:rotate", map[string]any{"controllers": args, "reason": s.Reason}); err != nil || s.DryRun {
 			return err
@@ -76,7 +81,7 @@ func kekRotate(a *cli.App) *cobra.Command {
 	})
 }
 
-// await asks for the keys until it is so, or --timeout is over.
+// await polls the keys until the condition holds or --timeout has passed.
 func await(s *cli.Session, what string, so func(kekView) bool) error {
 	ctx, cancel := s.Global.Context(s.Cmd.Context())
 	defer cancel()
@@ -104,7 +109,8 @@ func await(s *cli.Session, what string, so func(kekView) bool) error {
 			if s.Cmd.Context().Err() != nil {
 				return s.Cmd.Context().Err()
 			}
-			return fault.New(fault.Running, "still-running", "%s: %s", what, said).Do("it goes on without this command; see `csm key kek list`")
+			return fault.New(fault.Running, "still-running", "%s: %s", what, said).
+				Do("it goes on without this command; see `csm key kek list`")
 		case <-time.After(300 * time.Millisecond):
 		}
 	}

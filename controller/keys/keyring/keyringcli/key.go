@@ -21,7 +21,8 @@ type keyView struct {
 
 // Command is the noun key.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("key", "Keys that encrypt private keys and secrets in the system's state", list(a), rotate(a), shred(a), kek(a), custodians(a), recovery(a), split(), join())
+	return cli.Group("key", "Keys that encrypt private keys and secrets in the system's state", list(a), rotate(a),
+		shred(a), kek(a), custodians(a), recovery(a), split(), join())
 }
 
 func list(a *cli.App) *cobra.Command {
@@ -32,7 +33,8 @@ func list(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "KEY"}, {Name: "ENCRYPTS"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "CREATED"}, {Name: "SIGNING KEYS", Right: true}, {Name: "OPENED BY", Right: true}}}
+		t := &ui.Table{Columns: []ui.Column{{Name: "KEY"}, {Name: "ENCRYPTS"}, {Name: "STATE", Style: cli.StateStyle},
+			{Name: "CREATED"}, {Name: "SIGNING KEYS", Right: true}, {Name: "OPENED BY", Right: true}}}
 		for _, k := range items {
 			t.Add(resource.Last(k.Name), k.Scope, k.State, s.Ago(k.CreateTime), fmt.Sprint(k.Keys), fmt.Sprint(k.Recipients))
 		}
@@ -41,8 +43,10 @@ func list(a *cli.App) *cobra.Command {
 }
 
 func rotate(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "rotate [TENANT]", Short: "Replace the data encryption keys, of all tenants or of one", Args: cobra.MaximumNArgs(1),
-		Long: "Requests go on meanwhile. Retired keys stay, because older content and backups need them.", Example: "  csm key rotate --reason yearly\n  csm key rotate acme"}
+	c := &cobra.Command{Use: "rotate [TENANT]", Short: "Replace the data encryption keys, of all tenants or of one",
+		Args:    cobra.MaximumNArgs(1),
+		Long:    "Requests go on meanwhile. Retired keys stay, because older content and backups need them.",
+		Example: "  csm key rotate --reason yearly\n  csm key rotate acme"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		body := map[string]any{"reason": s.Reason}
 		if len(args) > 0 {

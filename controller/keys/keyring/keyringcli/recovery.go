@@ -17,7 +17,8 @@ func recovery(a *cli.App) *cobra.Command {
 }
 
 func recoveryCheck(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "check FILE", Short: "Check that a recovery share opens this system; the share stays on this machine", Args: cobra.ExactArgs(1), Example: "  csm key recovery check csm-recovery.key"}
+	c := &cobra.Command{Use: "check FILE", Short: "Check that a recovery share opens this system; the share stays on this machine",
+		Args: cobra.ExactArgs(1), Example: "  csm key recovery check csm-recovery.key"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		line, err := s.ReadInput(args[0])
 		if err != nil {
@@ -37,7 +38,8 @@ func recoveryCheck(a *cli.App) *cobra.Command {
 				return s.Print(ui.View{Object: map[string]any{"opens": true}, Text: "this share opens the system\n"})
 			}
 		}
-		return fault.New(fault.Refused, "wrong-recovery-share", "this share does not open the system as it is now").Do("it may open backups from before it was replaced; look for the newest share")
+		return fault.New(fault.Refused, "wrong-recovery-share", "this share does not open the system as it is now").
+			Do("it may open backups from before it was replaced; look for the newest share")
 	})
 }
 
@@ -48,9 +50,6 @@ func recoveryReplace(a *cli.App) *cobra.Command {
 		Example: "  csm key recovery replace --out csm-recovery-2.key --reason 'a custodian left'\n  csm key split csm-recovery-2.key --need 3 --of 5"}
 	c.Flags().StringVar(&out, "out", "csm-recovery.key", "file for the new share")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		if err := s.Confirm(cli.Change{Verb: "replace", Name: recoveryName, Effects: []string{"the present recovery share opens only backups that were made before"}}); err != nil {
-			return err
-		}
 		p, err := pair.New()
 		if err != nil {
 			return err
@@ -60,18 +59,23 @@ func recoveryReplace(a *cli.App) *cobra.Command {
 			return err
 		}
 		defer clear(line)
+		body := map[string]any{"public": p.Public(), "reason": s.Reason}
+		if err := s.ConfirmPost(recoveryName+":replace", body); err != nil {
+			return err
+		}
 		if !s.DryRun { // on disk before anything is encrypted to it
 			if err := atomicfile.Create(out, append(line, '\n'), 0o600); err != nil {
 				return fault.Wrap(err, fault.Invalid, "recovery-file", "cannot write %s", out).Do("choose another place with --out")
 			}
 		}
-		if _, err := s.Post(recoveryName+":replace", map[string]any{"public": p.Public(), "reason": s.Reason}); err != nil {
+		if _, err := s.Post(recoveryName+":replace", body); err != nil {
 			s.Say("the share in %s may not be in force: `csm key recovery check %s` tells", out, out)
 			return err
 		}
 		if s.DryRun {
 			return nil
 		}
-		return s.Print(ui.View{Object: map[string]any{"file": out}, Text: "the new recovery share is in " + out + ": carry it away from this machine\n"})
+		return s.Print(ui.View{Object: map[string]any{"file": out},
+			Text: "the new recovery share is in " + out + ": carry it away from this machine\n"})
 	})
 }

@@ -1,8 +1,8 @@
-// Package localkek looks after the key encryption key of one controller while it runs: it opens the key with its custodians, seals it to new ones,
-// replaces it when asked, and tells the state how it stands.
+// Package localkek maintains a running controller's key encryption key. It opens the key with the custodians' shares,
+// seals it to new custodians, replaces it on request, and reports its status to the state.
 //
-// It refuses a share that does not belong to the custodians of this key, and a second one of the same person. It keeps this invariant: a share is
-// in memory only, for at most custody.GatherFor, and the audit log has an entry for each before it counts.
+// It refuses a share of other custodians, and a second share from the same person. A share is only in memory, for at
+// most shamir.GatherFor, and it is audited before it counts.
 package localkek
 
 import (
@@ -48,9 +48,9 @@ type Keeper struct {
 	Store      Store
 	Clock      clockwork.Clock
 	Logger     *slog.Logger
-	// Outside are the kinds of seals that may be out of reach at the start and come back: Vault, an HSM. They are tried again.
+	// Outside lists the kinds of seals that may be unreachable at startup, Vault and HSMs. They are retried.
 	Outside []string
-	// refused is what one of them said instead of opening the key: it is not asked again, because an HSM locks itself after some wrong PINs.
+	// refused holds a seal's refusal. That seal is not retried, because an HSM locks after a few wrong PINs.
 	refused error
 
 	// giving is held while a share is judged, recorded and counted, and while the shares are reported.
@@ -65,8 +65,8 @@ type Progress struct {
 	Open bool
 }
 
-// Give takes the share of a custodian; actor is his identity. With the last one that is needed the key opens. A dry run only says whether the
-// share is good, and works on an open key, too.
+// Give accepts a share from the custodian actor. The last required share opens the key. A dry run only checks the
+// share, and also works on an open key.
 func (k *Keeper) Give(ctx context.Context, actor, line string, dryRun bool) (Progress, error) {
 	k.giving.Lock()
 	defer k.giving.Unlock()
@@ -74,14 +74,16 @@ func (k *Keeper) Give(ctx context.Context, actor, line string, dryRun bool) (Pro
 	if dryRun {
 		return p, err
 	}
-	entry := &clusterv1.GiveCustodianShare{Controller: k.Controller, Share: uint32(share.Number), Have: uint32(p.Have + 1), Need: uint32(p.Need)}
+	entry := &clusterv1.GiveCustodianShare{Controller: k.Controller, Share: uint32(share.Number), Have: uint32(p.Have + 1),
+		Need: uint32(p.Need)}
 	if share.Number > 0 {
 		entry.Set = share.Set()
 	}
 	if err != nil {
 		f := fault.From(err)
 		entry.RefusedReason, entry.RefusedMessage = f.Reason, f.Message
-		if _, lost := k.Quorum.Propose(ctx, state.Proposal{Command: entry, Actor: actor, Reason: k.Controller + " refused a share"}); !fault.HasReason(lost, f.Reason) {
+		if _, lost := k.Quorum.Propose(ctx,
+			state.Proposal{Command: entry, Actor: actor, Reason: k.Controller + " refused a share"}); !fault.HasReason(lost, f.Reason) {
 			k.Logger.Warn("a refused share is not in the audit log", "actor", actor, "refused", err, "error", lost)
 		}
 		return p, err
@@ -108,13 +110,14 @@ func (k *Keeper) Give(ctx context.Context, actor, line string, dryRun bool) (Pro
 	return p, k.opened(ctx, "system", fmt.Sprintf("%d custodians opened %s", have, k.Controller))
 }
 
-// judge says whether a share can be taken.
+// judge reports whether a share can be taken.
 func (k *Keeper) judge(actor, line string, dryRun bool) (share shamir.Share, p Progress, err error) {
 	c, ok := k.KEK.Custodians()
 	p = Progress{Have: k.shares.Have(k.Clock.Now()), Need: c.Need, Open: !k.KEK.Sealed()}
 	switch {
 	case !ok:
-		return share, p, fault.New(fault.Refused, "no-custodians", "the key encryption key of %s is not sealed to custodians", k.Controller).
+		return share, p, fault.New(fault.Refused, "no-custodians", "the key encryption key of %s is not sealed to custodians",
+			k.Controller).
 			Do("`csm key kek list` shows what opens each controller")
 	case p.Open && !dryRun:
 		return share, p, isOpen(k.Controller)
@@ -128,8 +131,8 @@ func (k *Keeper) judge(actor, line string, dryRun bool) (share shamir.Share, p P
 	return share, p, k.shares.Check(k.Clock.Now(), actor, share)
 }
 
-// OpenHere takes all shares at once, from somebody who has the files of this controller in hand: he could open the key without it. It needs no
-// quorum, and no identity that is still valid.
+// OpenHere accepts all shares at once from a local administrator, who could open the key file directly. It needs
+// neither a quorum nor a valid identity.
 func (k *Keeper) OpenHere(ctx context.Context, actor string, lines []string) error {
 	k.giving.Lock()
 	defer k.giving.Unlock()
@@ -153,17 +156,17 @@ func isOpen(controller string) error {
 	return fault.New(fault.Conflict, "kek-open", "%s is open", controller).Do("keep the share for the next start; --dry-run checks it")
 }
 
-// tell reports, and leaves it to Run when that fails.
+// tell reports the key's status. Run retries after a failure.
 func (k *Keeper) tell(ctx context.Context, actor, reason string, problem error) {
 	if err := k.report(ctx, actor, reason, problem); err != nil {
 		k.Logger.Debug("the state of the key encryption key is not reported yet", "error", err)
 	}
 }
 
-// orphaned is the age at which the replacement of a recovery share is finished by the leader: the controller that was asked does it at once.
+// orphaned is the age at which the leader finishes an interrupted replacement of the recovery share.
 const orphaned = 30 * time.Second
 
-// How long Run rests: when all is well, while something is to be tried again, and before every controller runs this release.
+// The pauses of Run: when idle, before a retry, and during an upgrade.
 const (
 	rest  = time.Minute
 	soon  = 5 * time.Second
@@ -199,18 +202,18 @@ func (k *Keeper) known(ctx context.Context) (known bool, err error) {
 	return known, err
 }
 
-// keep does what is due, and reports what came of it.
+// keep does what is due and reports the result.
 func (k *Keeper) keep(ctx context.Context) error {
 	var problem error
 	if k.KEK.Sealed() {
 		problem = k.retry(ctx)
 	}
 	if k.KEK.Sealed() {
-		k.standBack(ctx)
+		k.yieldLeadership(ctx)
 	} else {
 		problem = k.tend(ctx)
 	}
-	k.giving.Lock() // a share counts a moment after the state has heard of it
+	k.giving.Lock() // a share counts just after the state has recorded it
 	defer k.giving.Unlock()
 	if err := k.report(ctx, "system", "", problem); err != nil {
 		return err
@@ -256,8 +259,8 @@ func (k *Keeper) retry(ctx context.Context) error {
 	return err
 }
 
-// standBack gives leadership to a controller that is open: a sealed leader signs no revocation lists.
-func (k *Keeper) standBack(ctx context.Context) {
+// yieldLeadership transfers leadership to an unsealed controller, because a sealed leader cannot sign revocation lists.
+func (k *Keeper) yieldLeadership(ctx context.Context) {
 	if !k.Quorum.IsLeader() {
 		return
 	}
@@ -270,7 +273,9 @@ func (k *Keeper) standBack(ctx context.Context) {
 		return
 	}
 	for _, m := range now.Members {
-		open := slices.ContainsFunc(all, func(s keyring.KEKStatus) bool { return s.Name == m.Name && len(s.Seals) > 0 && s.SealedSince.IsZero() })
+		open := slices.ContainsFunc(all, func(s keyring.KEKStatus) bool {
+			return s.Name == m.Name && len(s.Seals) > 0 && s.SealedSince.IsZero()
+		})
 		if !open || !m.Voter || !m.Reachable || m.Name == k.Controller {
 			continue
 		}
@@ -281,7 +286,7 @@ func (k *Keeper) standBack(ctx context.Context) {
 	}
 }
 
-// report tells the state how the key stands, if it does not know.
+// report records the key's status in the state if it has changed.
 func (k *Keeper) report(ctx context.Context, actor, reason string, problem error) error {
 	now := &clusterv1.ReportKek{Controller: k.Controller, Seals: k.KEK.Seals(), Sealed: k.KEK.Sealed()}
 	now.Custodians = k.KEK.Set()
@@ -301,7 +306,8 @@ func (k *Keeper) report(ctx context.Context, actor, reason string, problem error
 		return nil
 	}
 	s := all[i]
-	if slices.Equal(s.Seals, now.Seals) && s.Custodians == now.Custodians && s.SealedSince.IsZero() != now.Sealed && s.Have == int(now.Have) && s.Need == int(now.Need) && s.Problem == now.Problem {
+	if slices.Equal(s.Seals, now.Seals) && s.Custodians == now.Custodians && s.SealedSince.IsZero() != now.Sealed &&
+		s.Have == int(now.Have) && s.Need == int(now.Need) && s.Problem == now.Problem {
 		return nil
 	}
 	if problem != nil {
@@ -314,7 +320,7 @@ func (k *Keeper) report(ctx context.Context, actor, reason string, problem error
 	return err
 }
 
-// explain says why a controller reports without a person who did something.
+// explain returns the audit reason for a report that no operator caused.
 func explain(before keyring.KEKStatus, now *clusterv1.ReportKek) string {
 	switch {
 	case now.Sealed && before.SealedSince.IsZero():

@@ -16,7 +16,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/shamir"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -51,7 +50,8 @@ func (w world) start(sealers ...keyring.Sealer) (k *localkek.Keeper, stop func()
 	_ = kek.Open()
 	ring := keyring.New(w.log.Store, w.log, kek, "csm1")
 	_ = ring.Unseal(w.Context())
-	k = &localkek.Keeper{Controller: "csm1", KEK: kek, Ring: ring, Quorum: alone{w.log}, Store: w.log.Store, Clock: w.log.Clock, Logger: slog.New(slog.DiscardHandler), Outside: []string{"vault"}}
+	k = &localkek.Keeper{Controller: "csm1", KEK: kek, Ring: ring, Quorum: alone{w.log}, Store: w.log.Store,
+		Clock: w.log.Clock, Logger: slog.New(slog.DiscardHandler), Outside: []string{"vault"}}
 	ctx, cancel := context.WithCancel(w.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- k.Run(ctx) }()
@@ -149,7 +149,8 @@ func TestTwoCustodiansOpenAControllerAndEverythingElseIsRefused(t *testing.T) {
 	give := func(k *localkek.Keeper, actor, line, reason string, have int, open bool) {
 		t.Helper()
 		p, err := k.Give(t.Context(), actor, line, false)
-		if reason != "" && !fault.HasReason(err, reason) || reason == "" && (err != nil || p != localkek.Progress{Have: have, Need: 2, Open: open}) {
+		if reason != "" && !fault.HasReason(err, reason) ||
+			reason == "" && (err != nil || p != localkek.Progress{Have: have, Need: 2, Open: open}) {
 			t.Errorf("%s: %+v %v", actor, p, err)
 		}
 	}
@@ -181,17 +182,16 @@ func TestTwoCustodiansOpenAControllerAndEverythingElseIsRefused(t *testing.T) {
 	w.until(func(s keyring.KEKStatus) bool { return s.SealedSince.IsZero() && s.Need == 0 })
 	stop()
 
-	entries, _, err := w.log.Store.Audit(t.Context(), state.AuditFilter{}, state.AuditPage{})
-	w.must(err)
 	var told []string
-	for _, e := range entries {
+	for _, e := range w.log.Events(t) {
 		line := e.Actor + ": " + e.Reason
-		if e.Fault != nil {
-			line += ": " + e.Fault.Reason
+		if e.Code != "" {
+			line += ": " + e.Code
 		}
 		told = append(told, line)
 	}
-	for _, want := range []string{"system: csm1 started sealed", "ada: csm1 refused a share: other-share", "bob: csm1 refused a share: share-used", "bob: share 2, 2 of 2 to open csm1",
+	for _, want := range []string{"system: csm1 started sealed", "ada: csm1 refused a share: other-share",
+		"bob: csm1 refused a share: share-used", "bob: share 2, 2 of 2 to open csm1",
 		"system: the shares given to csm1 expired, or it started again", "system: 2 custodians opened csm1"} {
 		if !strings.Contains(strings.Join(told, "\n"), want) {
 			t.Errorf("the audit log lacks %q:\n%s", want, strings.Join(told, "\n"))

@@ -1,8 +1,10 @@
-// Package ownkey verifies what the keys of our own CAs have just signed. Such a key signs again and again, so multiples of its public key are
-// computed once: a P-384 signature is then verified in less than a third of the time that crypto/ecdsa takes. P-256, which has assembly there, gains nothing.
+// Package ownkey verifies fresh signatures of our own CAs. A CA key signs often, so the multiples of its public key are
+// precomputed. That verifies a P-384 signature in less than a third of the time of crypto/ecdsa. P-256 has assembly
+// there and gains nothing.
 //
-// It accepts exactly what crypto/ecdsa accepts; a test compares them. Other kinds of keys go to package algorithm, and so does every key in
-// FIPS 140-3 mode, because the arithmetic is outside of the module. Nothing here is secret, so nothing takes constant time.
+// It accepts exactly what crypto/ecdsa accepts, and a test compares them. Package algorithm verifies other keys, and
+// all keys in FIPS 140-3 mode, because this arithmetic is outside the module. It handles no secrets, so it is not
+// constant-time.
 package ownkey
 
 import (
@@ -15,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
-// mostKeys is how many keys have a table, each of 420 kB. With more of them all begin anew.
+// mostKeys is how many keys have a table of 420 kB. One more key clears all tables.
 const mostKeys = 64
 
 var tables struct {
@@ -23,7 +25,7 @@ var tables struct {
 	of map[string]func() *table
 }
 
-// Verify says whether sig is the signature of a public key over a digest, made as crypto.Signer makes it with these options.
+// Verify reports whether sig is the signature of a public key over a digest, made as crypto.Signer makes it with these options.
 func Verify(public crypto.PublicKey, digest, sig []byte, opts crypto.SignerOpts) bool {
 	if k, ok := public.(*ecdsa.PublicKey); ok && k.Curve == elliptic.P384() && !fips140.Enabled() {
 		if t := tableOf(k); t != nil {
@@ -33,7 +35,7 @@ func Verify(public crypto.PublicKey, digest, sig []byte, opts crypto.SignerOpts)
 	return algorithm.Verify(public, digest, sig, opts)
 }
 
-// tableOf gives nil for a key that is none.
+// tableOf returns nil for a key that is none.
 func tableOf(k *ecdsa.PublicKey) *table {
 	point, err := k.Bytes()
 	if err != nil {

@@ -47,8 +47,10 @@ func TestItAcceptsWhatCryptoAccepts(t *testing.T) {
 			flipped[len(flipped)/2] ^= 1
 			mirrored := new(big.Int).Sub(n, s) // as good as s
 			sum := new(big.Int).Add(r, n)
-			for name, sig := range map[string][]byte{"good": good, "flipped": flipped, "mirrored": encode(r, mirrored), "swapped": encode(s, r), "r too large": encode(sum, s),
-				"s too large": encode(r, new(big.Int).Add(s, n)), "r zero": encode(new(big.Int), s), "s zero": encode(r, new(big.Int)), "negative": encode(new(big.Int).Neg(r), s),
+			for name, sig := range map[string][]byte{"good": good, "flipped": flipped, "mirrored": encode(r, mirrored),
+				"swapped": encode(s, r), "r too large": encode(sum, s),
+				"s too large": encode(r, new(big.Int).Add(s, n)), "r zero": encode(new(big.Int), s),
+				"s zero": encode(r, new(big.Int)), "negative": encode(new(big.Int).Neg(r), s),
 				"longer": append(append([]byte{}, good...), 0), "shorter": good[:len(good)-1], "empty": nil} {
 				for _, public := range []*ecdsa.PublicKey{&k.PublicKey, &other.PublicKey} {
 					want := ecdsa.VerifyASN1(public, digest, sig)
@@ -109,7 +111,8 @@ func BenchmarkVerify(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	for name, verify := range map[string]func(crypto.PublicKey, []byte, []byte, crypto.SignerOpts) bool{"ownkey": Verify, "crypto": algorithm.Verify} {
+	for name, verify := range map[string]func(crypto.PublicKey, []byte, []byte, crypto.SignerOpts) bool{"ownkey": Verify,
+		"crypto": algorithm.Verify} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
 				if !verify(&k.PublicKey, digest[:], sig, crypto.SHA384) {

@@ -1,5 +1,6 @@
-// Package pair makes the key pairs that encrypt other keys: those of controllers, of the recovery share, and of the custodians. Each is an HPKE
-// pair (RFC 9180: DHKEM(P-384, HKDF-SHA384), HKDF-SHA384, AES-256-GCM) in a key set of tink.
+// Package pair makes the key pairs that encrypt other keys: those of controllers, of the recovery share, and of the
+// custodians. Each is an HPKE pair (RFC 9180: DHKEM(P-384, HKDF-SHA384), HKDF-SHA384, AES-256-GCM) in a key set of
+// tink.
 //
 // It holds no state, so csm makes pairs with it without a controller: then only the public half is sent.
 package pair
@@ -93,8 +94,8 @@ func (p *Pair) Decrypt(ciphertext, context []byte) ([]byte, error) {
 	return d.Decrypt(ciphertext, context)
 }
 
-// Encrypt encrypts a short secret to a public key set. With another context it does not open. A public half that is none has the reason
-// "bad-kek".
+// Encrypt encrypts a short secret to a public key set. Decryption needs the same context. An invalid public key has the
+// reason "bad-kek".
 func Encrypt(public, secret, context []byte) ([]byte, error) {
 	e, err := encrypter(public)
 	if err != nil {
@@ -156,5 +157,6 @@ func ParseShare(line []byte) (*Pair, error) {
 			return p, nil
 		}
 	}
-	return nil, fault.New(fault.Invalid, "bad-recovery-share", "this is not a recovery share").Do("it is one line beginning with %s", sharePrefix)
+	return nil, fault.New(fault.Invalid, "bad-recovery-share", "this is not a recovery share").
+		Do("it is one line beginning with %s", sharePrefix)
 }

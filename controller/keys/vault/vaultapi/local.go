@@ -34,10 +34,11 @@ type Local struct {
 }
 
 func noVault(controller string) error {
-	return fault.New(fault.NotFound, "no-vault", "the controller %s has no Vault", controller).Do("set vault.address in its controller.yaml")
+	return fault.New(fault.NotFound, "no-vault", "the controller %s has no Vault", controller).
+		Do("set vault.address in its controller.yaml")
 }
 
-// describe gives the message and the remedy of an error, short enough for the protocol. Both are empty for nil.
+// describe returns the message and the remedy of an error, short enough for the protocol. Both are empty for nil.
 func describe(err error) (problem, remedy string) {
 	f := fault.From(err)
 	if f == nil {
@@ -52,7 +53,8 @@ func (l *Local) status() *clusterv1.VaultStatusResponse {
 		return &clusterv1.VaultStatusResponse{}
 	}
 	s := l.Client.Status()
-	out := &clusterv1.VaultStatusResponse{Address: s.Address, LoginMethod: s.LoginMethod, State: string(s.State), Since: timestamppb.New(s.Since)}
+	out := &clusterv1.VaultStatusResponse{Address: s.Address, LoginMethod: s.LoginMethod, State: string(s.State),
+		Since: timestamppb.New(s.Since)}
 	if s.Problem != nil {
 		out.Problem, out.Remedy = describe(s.Problem)
 	}

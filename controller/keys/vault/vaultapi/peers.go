@@ -14,38 +14,29 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Service answers other controllers. Local returns nil while this controller starts.
-type Service struct {
+// service answers other controllers.
+type service struct {
 	clusterv1.UnimplementedVaultServiceServer
-	Local func() *Local
+	local *Local
 }
 
-func starting() error {
-	return fault.New(fault.Unavailable, "starting", "the controller is starting").Do("try again")
+func (d Deps) servePeers(r grpc.ServiceRegistrar) {
+	clusterv1.RegisterVaultServiceServer(r, service{local: d.Local})
 }
 
 // VaultStatus reports the last known state.
-func (s Service) VaultStatus(context.Context, *clusterv1.VaultStatusRequest) (*clusterv1.VaultStatusResponse, error) {
-	if l := s.Local(); l != nil {
-		return l.status(), nil
-	}
-	return nil, starting()
+func (s service) VaultStatus(context.Context, *clusterv1.VaultStatusRequest) (*clusterv1.VaultStatusResponse, error) {
+	return s.local.status(), nil
 }
 
 // VaultTest tries the login, the seal and each key.
-func (s Service) VaultTest(ctx context.Context, r *clusterv1.VaultTestRequest) (*clusterv1.VaultTestResponse, error) {
-	if l := s.Local(); l != nil {
-		return l.test(ctx, r)
-	}
-	return nil, starting()
+func (s service) VaultTest(ctx context.Context, r *clusterv1.VaultTestRequest) (*clusterv1.VaultTestResponse, error) {
+	return s.local.test(ctx, r)
 }
 
 // VaultReseal rewraps the key-encryption key.
-func (s Service) VaultReseal(_ context.Context, r *clusterv1.VaultResealRequest) (*clusterv1.VaultResealResponse, error) {
-	if l := s.Local(); l != nil {
-		return l.reseal(r)
-	}
-	return nil, starting()
+func (s service) VaultReseal(_ context.Context, r *clusterv1.VaultResealRequest) (*clusterv1.VaultResealResponse, error) {
+	return s.local.reseal(r)
 }
 
 // self is this controller, called like another one.
@@ -59,7 +50,8 @@ func (s self) VaultTest(ctx context.Context, r *clusterv1.VaultTestRequest, _ ..
 	return s.local.test(ctx, r)
 }
 
-func (s self) VaultReseal(_ context.Context, r *clusterv1.VaultResealRequest, _ ...grpc.CallOption) (*clusterv1.VaultResealResponse, error) {
+func (s self) VaultReseal(_ context.Context, r *clusterv1.VaultResealRequest,
+	_ ...grpc.CallOption) (*clusterv1.VaultResealResponse, error) {
 	return s.local.reseal(r)
 }
 

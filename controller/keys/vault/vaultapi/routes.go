@@ -81,11 +81,11 @@ func (s *api) routes() {
 }
 
 // statusOf asks a controller. State is empty if it has no Vault.
-func (s *api) statusOf(ctx context.Context, controller string) Vault {
+func (d Deps) statusOf(ctx context.Context, controller string) Vault {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	var r *clusterv1.VaultStatusResponse
-	c, err := s.reach(ctx, controller)
+	c, err := d.reach(ctx, controller)
 	if err == nil {
 		r, err = c.VaultStatus(ctx, &clusterv1.VaultStatusRequest{})
 	}

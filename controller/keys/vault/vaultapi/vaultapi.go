@@ -22,6 +22,7 @@ type Members interface {
 
 // Deps are the packages behind the routes.
 type Deps struct {
+	Env feature.Env
 	// Local is nil when only the OpenAPI document is made.
 	Local   *Local
 	Members Members
@@ -34,7 +35,8 @@ type api struct {
 
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
-	f := feature.Feature{Routes: func(a *rest.API) { (&api{a, d}).routes() }}
+	f := feature.Feature{Diagnose: d.diagnose,
+		Permissions: permissions, Routes: func(a *rest.API) { (&api{a, d}).routes() }, Peers: d.servePeers}
 	if d.Local != nil && d.Local.Client != nil {
 		f.Metrics = []feature.Metrics{metrics(d.Local.Client)}
 	}

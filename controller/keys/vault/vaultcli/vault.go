@@ -74,7 +74,8 @@ func test(a *cli.App) *cobra.Command {
 	c.Flags().BoolVar(&retry, "retry-login", false, "send a secret ID once more that Vault has refused")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if retry && len(args) == 0 {
-			return fault.New(fault.Invalid, "one-controller", "--retry-login needs a controller, because each failed login counts towards Vault's lock").
+			return fault.New(fault.Invalid, "one-controller",
+				"--retry-login needs a controller, because each failed login counts towards Vault's lock").
 				Do("name one: csm vault test CONTROLLER --retry-login")
 		}
 		checks, err := runTests(s, args, retry)
@@ -176,12 +177,13 @@ func rewrap(a *cli.App) *cobra.Command {
 		if err := s.Print(view); err != nil || len(failed) == 0 {
 			return err
 		}
-		return fault.New(fault.Partial, "not-rewrapped", "%d of %d keys may still need an old version: retire none", len(failed), len(result.Items)).
+		return fault.New(fault.Partial, "not-rewrapped", "%d of %d keys may still need an old version: retire none",
+			len(failed), len(result.Items)).
 			Do("%s", cmp.Or(failed[0].Remedy, "correct the problems above, then run the command again"))
 	})
 }
 
-// retirement gives the commands that retire the versions that no item needs.
+// retirement returns the commands that retire the versions that no item needs.
 func retirement(items []rewrappedView) string {
 	if len(items) == 0 {
 		return "Vault encrypts nothing for CSM"

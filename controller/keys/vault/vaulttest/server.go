@@ -60,7 +60,8 @@ func start(t testing.TB, dir string, storage map[string]any) *Server {
 	s.Address = "https://" + listen
 	config, err := json.Marshal(map[string]any{
 		"storage": storage, "api_addr": s.Address, "cluster_addr": "https://" + cluster, "disable_mlock": true, "log_level": "warn",
-		"listener": map[string]any{"tcp": map[string]any{"address": listen, "cluster_address": cluster, "tls_cert_file": cert, "tls_key_file": key}},
+		"listener": map[string]any{"tcp": map[string]any{"address": listen, "cluster_address": cluster, "tls_cert_file": cert,
+			"tls_key_file": key}},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -91,14 +92,18 @@ func (s *Server) Restart() {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	s.process, err = process.Start(process.Spec{Name: "vault", Path: path, Args: []string{"server", "-config", s.config()}, Log: filepath.Join(s.dir, "log")})
+	s.process, err = process.Start(process.Spec{Name: "vault", Path: path, Args: []string{"server", "-config", s.config()},
+		Log: filepath.Join(s.dir, "log")})
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	root := s.Root()
-	if err := s.process.Settle(ctx, 20*time.Millisecond, func() bool { _, err := root.Sys().SealStatusWithContext(ctx); return err == nil }); err != nil {
+	if err := s.process.Settle(ctx, 20*time.Millisecond, func() bool {
+		_, err := root.Sys().SealStatusWithContext(ctx)
+		return err == nil
+	}); err != nil {
 		s.t.Fatal(err)
 	}
 	if s.keys == nil {
@@ -160,7 +165,10 @@ func (s *Server) Unseal() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	if err := s.process.Settle(ctx, 10*time.Millisecond, func() bool { _, err := root.Auth().Token().LookupSelfWithContext(ctx); return err == nil }); err != nil {
+	if err := s.process.Settle(ctx, 10*time.Millisecond, func() bool {
+		_, err := root.Auth().Token().LookupSelfWithContext(ctx)
+		return err == nil
+	}); err != nil {
 		s.t.Fatal(err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 // Deps are the packages behind the routes.
 type Deps struct {
+	Env     feature.Env
 	Backups *backup.Backups
 }
 
@@ -19,7 +20,14 @@ type api struct {
 
 // Feature returns the routes, metrics and background loop for backups.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Routes: d.routes, Metrics: []feature.Metrics{d.metrics()}, Loops: []feature.Loop{{Name: "make backups", Run: d.Backups.Run}}}
+	return feature.Feature{
+		Permissions: permissions,
+		Routes:      d.routes,
+		Conditions:  d.conditions,
+		Metrics:     []feature.Metrics{d.metrics()},
+		Loops:       []feature.Loop{{Name: "make backups", Run: d.Backups.Run}},
+		Jobs:        d.Backups.JobKinds(),
+	}
 }
 
 func (d Deps) routes(a *rest.API) {

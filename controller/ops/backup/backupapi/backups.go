@@ -34,8 +34,10 @@ type Backup struct {
 }
 
 func backupOf(b backup.Backup) Backup {
-	return Backup{Name: resource.Backup(b.ID), UID: b.ID, ETag: rest.Etag(b.Revision), Revision: b.Revision, CreateTime: b.Created, State: b.State, Controller: b.Controller,
-		Location: b.Location, Index: b.Index, Size: b.Size, SHA256: hex.EncodeToString(b.SHA256), Version: b.Version, Scheduled: b.Scheduled,
+	return Backup{Name: resource.Backup(b.ID), UID: b.ID, ETag: rest.Etag(b.Revision), Revision: b.Revision,
+		CreateTime: b.Created, State: b.State, Controller: b.Controller,
+		Location: b.Location, Index: b.Index, Size: b.Size, SHA256: hex.EncodeToString(b.SHA256), Version: b.Version,
+		Scheduled:  b.Scheduled,
 		VerifyTime: b.Verified, Problem: b.Problem}
 }
 
@@ -69,15 +71,17 @@ func (s *api) backups() {
 				return page, next, nil
 			})
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "getBackup", Method: http.MethodGet, Path: base + "/{backup}", Tags: tags, Summary: "Get a backup"}, "backup:get",
+	rest.Handle(s.API, huma.Operation{OperationID: "getBackup", Method: http.MethodGet, Path: base + "/{backup}",
+		Tags: tags, Summary: "Get a backup"}, "backup:get",
 		func(ctx context.Context, in *struct {
 			Path
 			rest.Read
 		}) (*rest.One[Backup], error) {
 			return one(s.Backups.Get(ctx, in.Backup))
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "createBackup", Method: http.MethodPost, Path: base, Tags: tags, DefaultStatus: http.StatusAccepted,
-		Summary: "Create a backup on the controller that answers, and verify it"}, "backup:create",
+	rest.Handle(s.API, huma.Operation{OperationID: "createBackup", Method: http.MethodPost, Path: base, Tags: tags,
+		DefaultStatus: http.StatusAccepted,
+		Summary:       "Create a backup on the controller that answers, and verify it"}, "backup:create",
 		func(ctx context.Context, in *struct {
 			rest.Created
 			Body struct {
@@ -86,13 +90,15 @@ func (s *api) backups() {
 		}) (*rest.One[Backup], error) {
 			if in.ValidateOnly {
 				if s.Backups.Folder == "" {
-					return nil, fault.New(fault.Refused, "no-backup-folder", "%s has no folder for backups", s.Name).Do("set backup.to in its controller.yaml")
+					return nil, fault.New(fault.Refused, "no-backup-folder", "%s has no folder for backups", s.Name).
+						Do("set backup.to in its controller.yaml")
 				}
 				return &rest.One[Backup]{}, nil
 			}
 			return one(s.Backups.Create(ctx, rest.Actor(ctx), in.Body.Reason))
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "verifyBackup", Method: http.MethodPost, Path: base + "/{backup}:verify", Tags: tags, DefaultStatus: http.StatusAccepted,
+	rest.Handle(s.API, huma.Operation{OperationID: "verifyBackup", Method: http.MethodPost, Path: base + "/{backup}:verify",
+		Tags: tags, DefaultStatus: http.StatusAccepted,
 		Summary: "Verify a backup on the controller that answers; verifyTime is set when it has finished"}, "backup:verify",
 		func(ctx context.Context, in *struct {
 			Path

@@ -8,7 +8,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 )
 
-var lastVerified = feature.Desc("csm_backup_last_verified_timestamp_seconds", "When a backup was last read back whole, anywhere in the system; 0 when that never happened.")
+var lastVerified = feature.Desc("csm_backup_last_verified_timestamp_seconds",
+	"When a backup was last read back whole, anywhere in the system; 0 when that never happened.")
 
 func (d Deps) metrics() feature.Metrics {
 	return feature.Metrics{Descs: []*prometheus.Desc{lastVerified}, Collect: func(ctx context.Context, to chan<- prometheus.Metric) error {

@@ -33,30 +33,24 @@ func names(a *cli.App, cmd *cobra.Command) []string {
 }
 
 func table(s *cli.Session, items []backupView) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "BACKUP"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "CREATED"}, {Name: "VERIFIED"}, {Name: "SIZE", Right: true}, {Name: "CONTROLLER"},
-		{Name: "PROBLEM"}, {Name: "INDEX", Wide: true, Right: true}, {Name: "SHA256", Wide: true}, {Name: "LOCATION", Wide: true}, {Name: "VERSION", Wide: true}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "BACKUP"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "CREATED"},
+		{Name: "VERIFIED"}, {Name: "SIZE", Right: true}, {Name: "CONTROLLER"},
+		{Name: "PROBLEM"}, {Name: "INDEX", Wide: true, Right: true}, {Name: "SHA256", Wide: true},
+		{Name: "LOCATION", Wide: true}, {Name: "VERSION", Wide: true}}}
 	for _, b := range items {
 		verified := "never"
 		if !b.VerifyTime.IsZero() {
 			verified = s.Ago(b.VerifyTime)
 		}
-		t.Add(resource.Last(b.Name), b.State, s.Ago(b.CreateTime), verified, bytesOf(b.Size), b.Controller, b.Problem, fmt.Sprint(b.Index), b.SHA256, b.Location, b.Version)
+		t.Add(resource.Last(b.Name), b.State, s.Ago(b.CreateTime), verified, cli.Bytes(b.Size), b.Controller, b.Problem,
+			fmt.Sprint(b.Index), b.SHA256, b.Location, b.Version)
 	}
 	return t
 }
 
-func bytesOf(n int64) string {
-	switch {
-	case n >= 1<<30:
-		return fmt.Sprintf("%.1f GiB", float64(n)/(1<<30))
-	case n >= 1<<20:
-		return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20))
-	}
-	return fmt.Sprintf("%d KiB", (n+1023)/1024)
-}
-
 func list(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "list", Short: "List backups, newest first", Args: cobra.NoArgs, Example: "  csm backup list\n  csm backup list -o wide"}
+	c := &cobra.Command{Use: "list", Short: "List backups, newest first", Args: cobra.NoArgs,
+		Example: "  csm backup list\n  csm backup list -o wide"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		items, raws, doc, err := cli.List[backupView](s, "system/backups", nil, 0)
 		if err != nil {
@@ -87,7 +81,8 @@ func create(a *cli.App) *cobra.Command {
 }
 
 func verify(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "verify BACKUP", Short: "Verify a backup: decrypt it and restore it as a test", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return names(a, cmd) }),
+	c := &cobra.Command{Use: "verify BACKUP", Short: "Verify a backup: decrypt it and restore it as a test",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return names(a, cmd) }),
 		Long:    "The controller that answers must be able to read the file. No recovery share is needed: each controller can open the backups of its system.",
 		Example: "  csm backup verify 20261122t043000z-1842 --wait"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
@@ -108,7 +103,8 @@ func follow(s *cli.Session, raw json.RawMessage, b backupView, since time.Time) 
 	was := b.Revision
 	for s.Wait && !s.DryRun {
 		if b.State == "failed" || b.Revision > was && b.Problem != "" {
-			return fault.New(fault.Internal, "backup-failed", "%s: %s", resource.Last(b.Name), b.Problem).Do("the log of %s says more; earlier backups are untouched", b.Controller)
+			return fault.New(fault.Internal, "backup-failed", "%s: %s", resource.Last(b.Name), b.Problem).
+				Do("the log of %s says more; earlier backups are untouched", b.Controller)
 		}
 		if b.State == "ready" && b.VerifyTime.After(since) {
 			break

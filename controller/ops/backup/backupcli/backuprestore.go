@@ -13,7 +13,8 @@ import (
 // restore returns the command that prints restore instructions. It does not restore: that needs stopped controllers,
 // the recovery share and an operator on each host, so csm-controller does it.
 func restore(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "restore BACKUP", Short: "Print the commands that restore a backup", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return names(a, cmd) }),
+	c := &cobra.Command{Use: "restore BACKUP", Short: "Print the commands that restore a backup", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return names(a, cmd) }),
 		Long: "A restore starts on one machine with an empty data folder and the recovery share. The other controllers join afterwards.\n" +
 			"This command changes nothing, because a restore replaces the controllers that it would ask.",
 		Example: "  csm backup restore 20261122t043000z-1842"}

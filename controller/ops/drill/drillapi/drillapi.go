@@ -8,17 +8,21 @@ import (
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
+	"google.golang.org/grpc"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/drill"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Deps are the packages behind the routes.
 type Deps struct {
 	Drills *drill.Drills
+	// Member is this controller's part in drills.
+	Member *drill.Member
 }
 
 type api struct {
@@ -28,12 +32,15 @@ type api struct {
 
 // Feature returns the routes, metrics and background loops for drills.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Routes: d.routes, Metrics: []feature.Metrics{d.metrics()}, Loops: []feature.Loop{
-		{Name: "run drills", Run: d.Drills.Coordinate},
-		{Name: "run scheduled drills", Leader: true, Every: time.Minute, Run: d.Drills.RunDue},
-		{Name: "end drills whose controller was lost", Every: 3 * time.Second, Run: d.Drills.Tidy},
-	}}
+	return feature.Feature{Conditions: d.conditions,
+		Permissions: permissions, Routes: d.routes, Peers: d.servePeers, Metrics: []feature.Metrics{d.metrics()}, Loops: []feature.Loop{
+			{Name: "run drills", Run: d.Drills.Coordinate},
+			{Name: "run scheduled drills", Leader: true, Every: time.Minute, Run: d.Drills.RunDue},
+			{Name: "end drills whose controller was lost", Every: 3 * time.Second, Run: d.Drills.Tidy},
+		}}
 }
+
+func (d Deps) servePeers(r grpc.ServiceRegistrar) { clusterv1.RegisterDrillServiceServer(r, d.Member) }
 
 // Drill is one kind of drill.
 type Drill struct {
@@ -56,8 +63,8 @@ func one(r drill.Run, err error) (*rest.One[DrillRun], error) {
 	return &rest.One[DrillRun]{ETag: out.ETag, Body: out}, err
 }
 
-// Wish is the request body that configures a run.
-type Wish struct {
+// DrillRequest is the request body that configures a run.
+type DrillRequest struct {
 	Controller string `json:"controller,omitempty" maxLength:"63" doc:"that fails; default: the leader"`
 	Region     string `json:"region,omitempty" maxLength:"128" doc:"that fails"`
 	Token      string `json:"token,omitempty" maxLength:"127" doc:"HSM token that is lost, CONTROLLER.TOKEN"`
@@ -66,13 +73,14 @@ type Wish struct {
 	HandOver   bool   `json:"handOver,omitempty" doc:"leader-lost: the leader only hands over"`
 }
 
-func (w Wish) scenario(name string) (drill.Scenario, error) {
+func (w DrillRequest) scenario(name string) (drill.Scenario, error) {
 	d, err := rest.Span("for", w.For)
 	if err != nil {
 		return drill.Scenario{}, err
 	}
 	delay, err := rest.Span("delay", w.Delay)
-	return drill.Scenario{Drill: name, Controller: w.Controller, Region: w.Region, Token: w.Token, FaultMs: d.Milliseconds(), DelayMs: delay.Milliseconds(), HandOver: w.HandOver}, err
+	return drill.Scenario{Drill: name, Controller: w.Controller, Region: w.Region, Token: w.Token, FaultMs: d.Milliseconds(),
+		DelayMs: delay.Milliseconds(), HandOver: w.HandOver}, err
 }
 
 const base = "/v1/system/drills"
@@ -95,7 +103,8 @@ func (d Deps) routes(a *rest.API) {
 		r, err := s.Drills.Get(ctx, resource.Last(name))
 		return runOf(r), err
 	})
-	rest.Handle(s.API, huma.Operation{OperationID: "listDrills", Method: http.MethodGet, Path: base, Tags: tags, Summary: "List the drills, each with its last run"}, "drill:list",
+	rest.Handle(s.API, huma.Operation{OperationID: "listDrills", Method: http.MethodGet, Path: base, Tags: tags,
+		Summary: "List the drills, each with its last run"}, "drill:list",
 		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[Drill], error) {
 			if err := rest.PlainList(in.List, "drills"); err != nil {
 				return nil, err
@@ -115,7 +124,8 @@ func (d Deps) routes(a *rest.API) {
 				return d
 			}, func(k drill.Kind) string { return k.Name })
 		})
-	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listDrillRuns", Method: http.MethodGet, Path: base + "/{drill}/runs", Tags: tags,
+	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listDrillRuns", Method: http.MethodGet,
+		Path: base + "/{drill}/runs", Tags: tags,
 		Summary: "List the runs of a drill, or with - of all drills"}), "drillRun:list",
 		func(ctx context.Context, in *struct {
 			Path
@@ -133,7 +143,8 @@ func (d Deps) routes(a *rest.API) {
 			}
 			return rest.Listed(ctx, s.API, in.List, of, err, runOf, func(r drill.Run) string { return r.ID })
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "getDrillRun", Method: http.MethodGet, Path: base + "/{drill}/runs/{run}", Tags: tags, Summary: "Get a run of a drill with its report"}, "drillRun:get",
+	rest.Handle(s.API, huma.Operation{OperationID: "getDrillRun", Method: http.MethodGet, Path: base + "/{drill}/runs/{run}",
+		Tags: tags, Summary: "Get a run of a drill with its report"}, "drillRun:get",
 		func(ctx context.Context, in *struct {
 			RunPath
 			rest.Read
@@ -148,7 +159,7 @@ func (s *api) changes(tags []string) {
 		Summary: "Show what a drill would do, and what blocks it; nothing is changed or stored"}, "drillRun:plan",
 		func(ctx context.Context, in *struct {
 			Path
-			Body Wish
+			Body DrillRequest
 		}) (*rest.Body[drill.DrillPlan], error) {
 			scenario, err := in.Body.scenario(in.Drill)
 			if err != nil {
@@ -157,13 +168,14 @@ func (s *api) changes(tags []string) {
 			p, err := s.Drills.Plan(ctx, scenario)
 			return &rest.Body[drill.DrillPlan]{Body: p}, err
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "startDrillRun", Method: http.MethodPost, Path: base + "/{drill}/runs", Tags: tags, DefaultStatus: http.StatusAccepted,
+	rest.Handle(s.API, huma.Operation{OperationID: "startDrillRun", Method: http.MethodPost, Path: base + "/{drill}/runs",
+		Tags: tags, DefaultStatus: http.StatusAccepted,
 		Summary: "Run a planned drill, whose fault the controllers simulate; refused as stale when the plan is outdated"}, "drillRun:start",
 		func(ctx context.Context, in *struct {
 			Path
 			rest.Created
 			Body struct {
-				Wish
+				DrillRequest
 				PlanHash string `json:"planHash" minLength:"64" maxLength:"64" doc:"of runs:plan"`
 				Reason   string `json:"reason" minLength:"1" maxLength:"1024"`
 			}
@@ -178,13 +190,14 @@ func (s *api) changes(tags []string) {
 			}
 			return one(r, err)
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "scheduleDrill", Method: http.MethodPost, Path: base + "/{drill}:schedule", Tags: tags, DefaultStatus: http.StatusNoContent,
+	rest.Handle(s.API, huma.Operation{OperationID: "scheduleDrill", Method: http.MethodPost, Path: base + "/{drill}:schedule",
+		Tags: tags, DefaultStatus: http.StatusNoContent,
 		Summary: "Run a harmless drill again and again, or never again"}, "drill:schedule",
 		func(ctx context.Context, in *struct {
 			Path
 			rest.Created
 			Body struct {
-				Wish
+				DrillRequest
 				Every  string `json:"every,omitempty" maxLength:"16" doc:"time between two runs, 1h to 366d; without it the drill runs no more"`
 				Reason string `json:"reason" minLength:"1" maxLength:"1024"`
 			}
@@ -199,7 +212,8 @@ func (s *api) changes(tags []string) {
 			}
 			return nil, rest.Effect(s.Drills.Schedule(ctx, scenario, every, in.Body.Reason, rest.Actor(ctx)))
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "abortDrillRun", Method: http.MethodPost, Path: base + "/{drill}/runs/{run}:abort", Tags: tags, DefaultStatus: http.StatusAccepted,
+	rest.Handle(s.API, huma.Operation{OperationID: "abortDrillRun", Method: http.MethodPost,
+		Path: base + "/{drill}/runs/{run}:abort", Tags: tags, DefaultStatus: http.StatusAccepted,
 		Summary: "Abort a drill: what fails is put back at once"}, "drillRun:abort",
 		func(ctx context.Context, in *struct {
 			RunPath

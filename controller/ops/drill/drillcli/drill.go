@@ -78,7 +78,8 @@ func Command(a *cli.App) *cobra.Command {
 
 func list(a *cli.App) *cobra.Command {
 	var runs bool
-	c := &cobra.Command{Use: "list", Short: "List the drills, each with its last run", Args: cobra.NoArgs, Example: "  csm drill list\n  csm drill list --runs"}
+	c := &cobra.Command{Use: "list", Short: "List the drills, each with its last run", Args: cobra.NoArgs,
+		Example: "  csm drill list\n  csm drill list --runs"}
 	c.Flags().BoolVar(&runs, "runs", false, "list all runs, newest first")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		if runs {
@@ -92,7 +93,8 @@ func list(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "DRILL"}, {Name: "LAST RUN"}, {Name: "RESULT", Style: cli.StateStyle}, {Name: "RECOVERY", Right: true}, {Name: "EVERY"}, {Name: "WHAT HAPPENS"}}}
+		t := &ui.Table{Columns: []ui.Column{{Name: "DRILL"}, {Name: "LAST RUN"}, {Name: "RESULT", Style: cli.StateStyle},
+			{Name: "RECOVERY", Right: true}, {Name: "EVERY"}, {Name: "WHAT HAPPENS"}}}
 		for _, k := range items {
 			when, state := "never", ""
 			if k.LastRun != nil {
@@ -118,7 +120,8 @@ func listRuns(s *cli.Session) error {
 	}
 	slices.Reverse(items) // the id begins with the time
 	slices.Reverse(raws)
-	t := &ui.Table{Columns: []ui.Column{{Name: "RUN"}, {Name: "DRILL"}, {Name: "TARGET"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "STARTED"}, {Name: "RECOVERY", Right: true}, {Name: "REASON"}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "RUN"}, {Name: "DRILL"}, {Name: "TARGET"},
+		{Name: "STATE", Style: cli.StateStyle}, {Name: "STARTED"}, {Name: "RECOVERY", Right: true}, {Name: "REASON"}}}
 	for _, r := range items {
 		t.Add(r.UID, r.Scenario.Drill, r.Scenario.target(), r.State, s.Ago(r.CreateTime), r.recovery(), r.Reason)
 	}
@@ -145,7 +148,8 @@ func newest(s *cli.Session, args []string, running bool) (r runView, raw json.Ra
 }
 
 func report(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "report [RUN]", Short: "Show the report of a run; the newest one by default", Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return names(a, cmd) }),
+	c := &cobra.Command{Use: "report [RUN]", Short: "Show the report of a run; the newest one by default",
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return names(a, cmd) }),
 		Example: "  csm drill report\n  csm drill report 20261222t090000z-1842 -o json"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		r, raw, err := newest(s, args, false)
@@ -162,7 +166,8 @@ func names(a *cli.App, cmd *cobra.Command) []string {
 
 func (r runView) text(s *cli.Session) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s of %s: %s\n  started %s by %s: %s\n", r.Scenario.Drill, r.Scenario.target(), r.State, s.At(r.CreateTime), r.Actor, r.Reason)
+	fmt.Fprintf(&b, "%s of %s: %s\n  started %s by %s: %s\n", r.Scenario.Drill, r.Scenario.target(), r.State,
+		s.At(r.CreateTime), r.Actor, r.Reason)
 	if r.Scenario.Drill != "restore" && !r.Scenario.HandOver {
 		b.WriteString("  the fault is simulated inside the controllers\n")
 	}
@@ -174,7 +179,8 @@ func (r runView) text(s *cli.Session) string {
 		if x.Away {
 			how = "until writes were acknowledged again after the fault"
 		}
-		fmt.Fprintf(&b, "  %-14s %8s  %s (%d of %d writes acknowledged through %s)\n", x.Region, seconds(x.RecoveryMs), how, x.Acknowledged, x.Sent, x.Controller)
+		fmt.Fprintf(&b, "  %-14s %8s  %s (%d of %d writes acknowledged through %s)\n", x.Region, seconds(x.RecoveryMs), how,
+			x.Acknowledged, x.Sent, x.Controller)
 	}
 	if len(r.Report.Regions) > 0 {
 		fmt.Fprintf(&b, "  acknowledged writes lost: %d\n", r.Report.Lost)
@@ -207,13 +213,15 @@ func schedule(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		_, err := s.Post("system/drills/"+args[0]+":schedule", map[string]any{"every": every.String(), "region": region, "reason": s.Reason})
+		_, err := s.Post("system/drills/"+args[0]+":schedule",
+			map[string]any{"every": every.String(), "region": region, "reason": s.Reason})
 		return err
 	})
 }
 
 func abort(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "abort [RUN]", Short: "Abort the running drill: everything is put back at once", Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return names(a, cmd) }),
+	c := &cobra.Command{Use: "abort [RUN]", Short: "Abort the running drill: everything is put back at once",
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return names(a, cmd) }),
 		Example: "  csm drill abort --reason 'real trouble elsewhere'"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if err := s.NeedReason(); err != nil {

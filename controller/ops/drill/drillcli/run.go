@@ -34,13 +34,14 @@ func run(a *cli.App) *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&region, "region", "", "region that fails")
 	f.StringVar(&controller, "controller", "", "controller that fails (default: the leader)")
-	f.StringVar(&token, "token", "", "HSM token that is lost, as `csm hsm list` names it: CONTROLLER.TOKEN")
+	f.StringVar(&token, "token", "", "HSM token that is lost, as 'csm hsm list' names it: CONTROLLER.TOKEN")
 	f.Var(&lasts, "for", "how long it fails, 1s to 1m")
 	f.Var(&delay, "delay", "slow-link: how late each message comes, up to 500ms (default 100ms)")
 	f.BoolVar(&handOver, "hand-over", false, "leader-lost: the leader hands over, and nothing fails")
 	a.Run(c, func(s *cli.Session, args []string) error {
 		path := "system/drills/" + args[0] + "/runs"
-		body := map[string]any{"controller": controller, "region": region, "token": token, "for": lasts.String(), "delay": delay.String(), "handOver": handOver}
+		body := map[string]any{"controller": controller, "region": region, "token": token, "for": lasts.String(),
+			"delay": delay.String(), "handOver": handOver}
 		p, err := plan(s, path, body)
 		if err != nil {
 			return err
@@ -52,7 +53,8 @@ func run(a *cli.App) *cobra.Command {
 			}
 			return fault.New(fault.Refused, b.Reason, "the drill would not be safe now: %s", b.Message).Do("%s", b.Remedy)
 		}
-		if err := s.Confirm(cli.Change{Verb: "run " + p.Scenario.Drill + " on", Name: p.Scenario.target(), Etag: p.Hash, Grave: true, Effects: p.Effects}); err != nil || s.DryRun {
+		if err := s.Confirm(cli.Change{Verb: "run " + p.Scenario.Drill + " on", Name: p.Scenario.target(), Etag: p.Hash,
+			Grave: true, Effects: p.Effects}); err != nil || s.DryRun {
 			return err
 		}
 		if err := s.NeedReason(); err != nil {
@@ -114,5 +116,6 @@ func follow(s *cli.Session, raw json.RawMessage, headline, want string) error {
 	if r.Report != nil && len(r.Report.Problems) > 0 {
 		why = strings.Join(r.Report.Problems, "; ")
 	}
-	return fault.New(fault.Internal, "drill-"+r.State, "the drill was %s: %s", r.State, why).Do("see `csm drill report %s` and `csm status`", r.UID)
+	return fault.New(fault.Internal, "drill-"+r.State, "the drill was %s: %s", r.State, why).
+		Do("see `csm drill report %s` and `csm status`", r.UID)
 }

@@ -57,7 +57,8 @@ func (s *Simulator) Begin(run string, f Fault, lasts time.Duration) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if l := s.now.Load(); l != nil {
-		return fault.New(fault.Conflict, "fault-runs", "the drill %s simulates a fault here", l.run).Do("wait until it has ended, or abort it: `csm drill abort`")
+		return fault.New(fault.Conflict, "fault-runs", "the drill %s simulates a fault here", l.run).
+			Do("wait until it has ended, or abort it: `csm drill abort`")
 	}
 	l := &lease{Fault: f, run: run, ended: make(chan struct{})}
 	l.timer = time.AfterFunc(lasts, func() { s.end(l) })

@@ -185,7 +185,8 @@ func TestAFaultEndsByItself(t *testing.T) {
 	if err := s.Begin("run", Fault{DiskFull: true, Token: "a", Clock: -time.Hour}, 100*time.Millisecond); err != nil {
 		t.Fatal(err)
 	}
-	if off := time.Until(s.Clock().Now()); !s.DiskFull() || !s.TokenLost("a") || s.TokenLost("b") || s.Fails() != "run" || off > -59*time.Minute {
+	if off := time.Until(s.Clock().Now()); !s.DiskFull() || !s.TokenLost("a") || s.TokenLost("b") || s.Fails() != "run" ||
+		off > -59*time.Minute {
 		t.Errorf("it does not fail as it should: the clock is off by %v", off)
 	}
 	if err := s.Begin("second", Fault{}, time.Second); !fault.HasReason(err, "fault-runs") {

@@ -22,13 +22,13 @@ type Check struct {
 	Remedy string `json:"remedy,omitempty" doc:"what to do when it is not ok"`
 }
 
-// Health is the answer of /livez and /readyz.
+// Health is the response of /livez and /readyz.
 type Health struct {
 	OK     bool    `json:"ok"`
 	Checks []Check `json:"checks,omitempty" doc:"with verbose"`
 }
 
-// Version is the answer of /v1/version.
+// Version is the response of /v1/version.
 type Version struct {
 	cli.Build
 	API         string `json:"api" doc:"version of this API"`
@@ -37,67 +37,74 @@ type Version struct {
 	TrustDomain string `json:"trustDomain"`
 }
 
-// healthAnswer is a Health under its status.
-type healthAnswer struct {
+// healthResponse is a Health with its HTTP status.
+type healthResponse struct {
 	Status int
 	Body   Health
 }
 
-// staleAfter is how old the state may be, and lagging how many entries behind, for a controller that calls itself ready.
+// A controller is ready while its state is at most staleAfter old and at most maxLag entries behind.
 const (
 	staleAfter = 10 * time.Second
-	lagging    = 10_000
+	maxLag     = 10_000
 )
 
-func (s *api) health() {
-	type verbose struct {
+func (s *api) healthRoutes() {
+	type probe struct {
 		Verbose string `query:"verbose" doc:"list each check"`
 	}
-	rest.Handle(s.API, huma.Operation{OperationID: "livez", Method: http.MethodGet, Path: "/livez", Tags: []string{"health"},
-		Summary: "Liveness of this controller"}, "",
-		func(context.Context, *verbose) (*rest.Body[Health], error) {
+	rest.Handle(s.API, huma.Operation{OperationID: "livez", Method: http.MethodGet, Path: "/livez",
+		Tags:    []string{"health"},
+		Summary: "Liveness of this controller"}, rest.Public,
+		func(context.Context, *probe) (*rest.Body[Health], error) {
 			return &rest.Body[Health]{Body: Health{OK: true}}, nil
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "readyz", Method: http.MethodGet, Path: "/readyz", Tags: []string{"health"},
-		Summary:     "Readiness of this controller: leader, lag, keys, disk, clock",
-		Description: "200 when it can, 503 when it cannot. With verbose both list every check; without it the 503 is a problem document that names the first one that failed."}, "",
-		func(_ context.Context, in *verbose) (*healthAnswer, error) {
+	rest.Handle(s.API, huma.Operation{OperationID: "readyz", Method: http.MethodGet, Path: "/readyz",
+		Tags:    []string{"health"},
+		Summary: "Readiness of this controller: leader, lag, keys, disk, clock",
+		Description: "200 if the controller is ready, 503 if not. With verbose, both list every check. Without it, the " +
+			"503 is a problem document that names the first failed check."}, rest.Public,
+		func(_ context.Context, in *probe) (*healthResponse, error) {
 			h := Health{OK: true, Checks: s.checks()}
-			out := &healthAnswer{Status: http.StatusOK}
-			every := in.Verbose != "" && in.Verbose != "false"
+			out := &healthResponse{Status: http.StatusOK}
+			verbose := in.Verbose != "" && in.Verbose != "false"
 			for _, c := range h.Checks {
 				if c.OK {
 					continue
 				}
-				if !every {
+				if !verbose {
 					return nil, fault.New(fault.Unavailable, "not-ready", "%s: %s", c.Name, c.Detail).Do("%s", c.Remedy)
 				}
 				h.OK, out.Status = false, http.StatusServiceUnavailable
 			}
-			if !every {
+			if !verbose {
 				h.Checks = nil
 			}
 			out.Body = h
 			return out, nil
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "version", Method: http.MethodGet, Path: "/v1/version", Tags: []string{"health"},
-		Summary: "Get the version of the controller that answers"}, "",
+	rest.Handle(s.API, huma.Operation{OperationID: "version", Method: http.MethodGet, Path: "/v1/version",
+		Tags:    []string{"health"},
+		Summary: "Get the version of the controller that answers"}, rest.Public,
 		func(context.Context, *struct{}) (*rest.Body[Version], error) {
-			return &rest.Body[Version]{Body: Version{Build: cli.BuildInfo(), API: "v1", Controller: s.Name, Region: s.Region, TrustDomain: s.TrustDomain}}, nil
+			return &rest.Body[Version]{Body: Version{Build: cli.BuildInfo(), API: "v1", Controller: s.Name,
+				Region: s.Region, TrustDomain: s.TrustDomain}}, nil
 		})
 }
 
-// checks look at this controller alone and ask nobody: a probe each second costs nothing.
+// checks use only local data, so a probe every second is cheap.
 func (s *api) checks() []Check {
 	h := s.Members.Health()
 	checks := []Check{leaderCheck(h), lagCheck(h)}
 	if s.Stopping != nil && s.Stopping() {
-		checks = append([]Check{{Name: "running", Detail: "this controller stops", Remedy: "use another controller, until it has been started again"}}, checks...)
+		checks = append([]Check{{Name: "running", Detail: "this controller is shutting down",
+			Remedy: "use another controller until this one has restarted"}}, checks...)
 	}
 	if s.Unsealed != nil {
 		c := Check{Name: "keys", OK: s.Unsealed(), Detail: "unsealed"}
 		if !c.OK {
-			c.Detail, c.Remedy = "the keys are sealed", "`csm key kek list` shows what opens them; a new controller must be approved first: csm system approve"
+			c.Detail, c.Remedy = "the keys are sealed",
+				"`csm key kek list` shows what opens them; a new controller must be approved first: csm system approve"
 		}
 		checks = append(checks, c)
 	}
@@ -107,12 +114,12 @@ func (s *api) checks() []Check {
 func leaderCheck(h consensus.Health) Check {
 	c := Check{Name: "leader", OK: true, Detail: "follows " + h.Leader}
 	switch {
-	case h.ShutOut != nil:
-		c.OK, c.Detail, c.Remedy = false, h.ShutOut.Message, h.ShutOut.Remedy
+	case h.Excluded != nil:
+		c.OK, c.Detail, c.Remedy = false, h.Excluded.Message, h.Excluded.Remedy
 	case h.Moved != nil && h.Age > staleAfter:
 		c.Name, c.OK, c.Detail, c.Remedy = "address", false, h.Moved.Message, h.Moved.Remedy
 	case h.Age == consensus.AgeUnknown:
-		c.OK, c.Detail, c.Remedy = false, "no leader has been heard since the start", noLeaderRemedy
+		c.OK, c.Detail, c.Remedy = false, "no contact with a leader since startup", noLeaderRemedy
 	case h.Age > staleAfter:
 		c.OK, c.Detail, c.Remedy = false, "the state is "+cli.Span(h.Age)+" old: no leader, or cut off", noLeaderRemedy
 	case h.Leader == "":
@@ -121,12 +128,14 @@ func leaderCheck(h consensus.Health) Check {
 	return c
 }
 
-const noLeaderRemedy = "`csm status` on any controller says which ones are missing; start them, or mend the network on port 9642"
+const noLeaderRemedy = "`csm status` on any controller shows which ones are missing; start them, or repair the network " +
+	"on port 9642"
 
 func lagCheck(h consensus.Health) Check {
-	c := Check{Name: "applied", OK: h.Lag <= lagging, Detail: fmt.Sprintf("index %d, %d behind the leader", h.Applied, h.Lag)}
+	c := Check{Name: "applied", OK: h.Lag <= maxLag,
+		Detail: fmt.Sprintf("index %d, %d behind the leader", h.Applied, h.Lag)}
 	if !c.OK {
-		c.Remedy = "wait: it catches up by itself; if the number does not fall, look at the disk of this controller"
+		c.Remedy = "wait until it has caught up; if the number does not fall, check this controller's disk"
 	}
 	return c
 }
@@ -145,7 +154,8 @@ func clockCheck(h consensus.Health) Check {
 	case h.ClockWrong != nil:
 		c.OK, c.Detail, c.Remedy = false, h.ClockWrong.Message, h.ClockWrong.Remedy
 	case h.ClockAhead > consensus.MaxClockOffset:
-		c.Detail = "the clock of the state is " + cli.Span(h.ClockAhead) + " ahead: writes are dated with it until this clock has caught up"
+		c.Detail = "the clock of the state is " + cli.Span(h.ClockAhead) + " ahead: writes are dated with it until " +
+			"this clock has caught up"
 	}
 	return c
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 )
 
-var graceUntil = feature.Desc("csm_renewal_grace_until_timestamp_seconds", "When the exception ends by which agents renew long expired identities; absent when there is none.")
+var graceUntil = feature.Desc("csm_renewal_grace_until_timestamp_seconds",
+	"When the grace period for long-expired agent identities ends; absent when there is none.")
 
 var agentsAhead = feature.Desc("csm_state_agents_ahead",
 	"Agents that this controller refuses because they have seen a later state than it has.")

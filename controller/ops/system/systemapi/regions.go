@@ -10,39 +10,40 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/placement"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/region"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Region is what the controllers of a region can do together, as the controller that answers sees it.
+// Region is what the controllers of a region can do together, as the responding controller sees it.
 type Region struct {
 	Name  string `json:"name"`
-	State string `json:"state" enum:"issuing,writing,read-only,unreachable" doc:"issuing: it signs certificates; writing: it takes writes, and reaches no key of an issuing CA; read-only: it reaches no leader; unreachable: none of its controllers answers the one that answers here"`
-	// Since outlives a change of the leader and the restart of a controller: the controllers tell each other.
-	Since       time.Time         `json:"stateTime" doc:"since when"`
-	Controllers int               `json:"controllers"`
-	Answering   int               `json:"answering" doc:"controllers that answer"`
-	Voters      int               `json:"voters"`
-	Agents      int               `json:"agents" doc:"agents that are connected to its controllers"`
-	Leader      string            `json:"leader,omitempty" doc:"the leader, if it is one of its controllers"`
-	LeaderRTTMs float64           `json:"leaderRttMs" doc:"shortest round trip of its controllers to the leader; negative when unknown"`
-	Conditions  []fleet.Condition `json:"conditions" doc:"what it has lost, while others have it"`
+	State string `json:"state" enum:"issuing,writing,read-only,unreachable" doc:"issuing: it signs certificates; writing: it takes writes, and reaches no key of an issuing CA; read-only: it reaches no leader; unreachable: none of its controllers is reachable"`
+	// Since survives restarts and changes of leader, because the controllers exchange it.
+	Since       time.Time          `json:"stateTime" doc:"when it entered this state"`
+	Controllers int                `json:"controllers"`
+	Answering   int                `json:"answering" doc:"controllers that answer"`
+	Voters      int                `json:"voters"`
+	Agents      int                `json:"agents" doc:"agents that are connected to its controllers"`
+	Leader      string             `json:"leader,omitempty" doc:"the leader, if it is one of its controllers"`
+	LeaderRTTMs float64            `json:"leaderRttMs" doc:"shortest round trip of its controllers to the leader; negative when unknown"`
+	Conditions  []health.Condition `json:"conditions" doc:"what it cannot do although other regions can"`
 }
 
-// regions sums the controllers up.
-func (s *api) regions(ctx context.Context, members []consensus.MemberStatus) ([]Region, error) {
-	agents, err := s.Fleet.AgentsByController(ctx)
+// regions summarises the controllers by region.
+func (d Deps) regions(ctx context.Context, members []consensus.MemberStatus) ([]Region, error) {
+	agents, err := d.Fleet.AgentsByController(ctx)
 	if err != nil {
 		return nil, err
 	}
 	out := []Region{}
-	for _, r := range s.Members.Regions() {
-		v := Region{Name: resource.Region(r.Name), State: string(r.Ability), Since: r.Since.UTC(), Controllers: r.Controllers, Answering: r.Answering, LeaderRTTMs: -1}
+	for _, r := range d.Members.Regions() {
+		v := Region{Name: resource.Region(r.Name), State: string(r.Ability), Since: r.Since.UTC(),
+			Controllers: r.Controllers, Answering: r.Answering, LeaderRTTMs: -1}
 		if r.Leader != "" {
 			v.Leader = resource.Controller(r.Leader)
 		}
@@ -59,12 +60,12 @@ func (s *api) regions(ctx context.Context, members []consensus.MemberStatus) ([]
 		}
 		out = append(out, v)
 	}
-	lostAbilities(out)
+	addRegionConditions(out)
 	return out, nil
 }
 
-// lostAbilities gives each region that can do less than another one a condition.
-func lostAbilities(all []Region) {
+// addRegionConditions adds a condition to each region that can do less than another one.
+func addRegionConditions(all []Region) {
 	best := region.None
 	for _, r := range all {
 		if a := region.Ability(r.State); best.Less(a) {
@@ -73,53 +74,60 @@ func lostAbilities(all []Region) {
 	}
 	for k := range all {
 		r := &all[k]
-		r.Conditions = []fleet.Condition{}
+		r.Conditions = []health.Condition{}
 		if a := region.Ability(r.State); a.Less(best) {
-			c := fleet.Condition{Type: "region-" + r.State, Severity: "warning", Resource: r.Name, Since: r.Since}
+			c := health.Condition{Type: "region-" + r.State, Severity: "warning", Resource: r.Name, Since: r.Since}
 			name := resource.Last(r.Name)
 			switch a {
 			case region.None:
-				c.Message, c.Remedy = "no controller of region "+name+" answers", "start csm-controller there, or mend the network on port 9642"
+				c.Message, c.Remedy = "no controller of region "+name+" answers",
+					"start csm-controller there, or repair the network on port 9642"
 			case region.Read:
-				c.Message, c.Remedy = "region "+name+" takes no writes: its controllers reach no leader", "mend the network on port 9642 between "+name+" and the other regions"
+				c.Message, c.Remedy = "region "+name+" takes no writes: its controllers reach no leader",
+					"repair the network on port 9642 between "+name+" and the other regions"
 			case region.Write:
-				c.Message, c.Remedy = "region "+name+" cannot sign certificates: it reaches no key of an issuing CA", "`csm hsm list` shows the HSMs, `csm key kek list` the sealed controllers"
+				c.Message, c.Remedy = "region "+name+" cannot sign certificates: it reaches no key of an issuing CA",
+					"`csm hsm list` shows the HSMs, `csm key kek list` the sealed controllers"
 			}
 			r.Conditions = append(r.Conditions, c)
 		}
 	}
 }
 
-// regionConditions are for the whole system: what regions lost, apart from controllers that do not answer, which are problems of their own, and
-// voters that stand so that one region can stop writes.
-func regionConditions(all []Region, members []consensus.MemberStatus) (out []fleet.Condition) {
+// regionConditions report impaired regions, and voters placed so that the loss of one region would stop writes. They
+// leave out unreachable regions, whose controllers have their own conditions.
+func regionConditions(all []Region, members []consensus.MemberStatus) (out []health.Condition) {
 	for _, r := range all {
 		if r.State != string(region.None) {
 			out = append(out, r.Conditions...)
 		}
 	}
 	var voters []placement.Controller
-	may := map[string]bool{}
+	voterRegions := map[string]bool{}
 	for _, m := range members {
 		if m.Voter {
 			voters = append(voters, placement.Controller{ID: m.ID, Region: m.Region, Lost: !m.Reachable})
 		}
 		if m.Voter || m.State == "non-voter" {
-			may[m.Region] = true
+			voterRegions[m.Region] = true
 		}
 	}
 	critical := placement.Survives(voters)
 	if len(all) < 2 || len(critical) == 0 {
 		return out
 	}
-	c := fleet.Condition{Type: "voters-critical", Severity: "info", Resource: "system",
-		Message: fmt.Sprintf("the loss of region %s would stop writes: too many of the %d voters are there", strings.Join(critical, " or "), len(voters)),
-		Remedy:  "add a controller in a third region: csm system join-token"}
+	c := health.Condition{Type: "voters-critical", Severity: "info", Resource: "system",
+		Message: fmt.Sprintf("the loss of region %s would stop writes: too many of the %d voters are there",
+			strings.Join(critical, " or "), len(voters)),
+		Remedy: "add a controller in a third region: csm system join-token"}
 	if n := answering(voters); n < len(voters) {
-		c.Message = fmt.Sprintf("the loss of region %s would stop writes: only %d of the %d voters answer", strings.Join(critical, " or "), n, len(voters))
+		c.Message = fmt.Sprintf("the loss of region %s would stop writes: only %d of the %d voters answer",
+			strings.Join(critical, " or "), n, len(voters))
 	}
-	if len(may) > 2 {
-		c.Severity, c.Remedy = "warning", "bring the controllers back that do not answer; votes move by themselves when controllers of three regions have been well for a while"
+	if len(voterRegions) > 2 {
+		c.Severity, c.Remedy = "warning",
+			"restart the unreachable controllers; votes move automatically once controllers of three regions have been "+
+				"healthy for a while"
 	}
 	return append(out, c)
 }
@@ -142,7 +150,8 @@ func (s *api) regionRoutes() {
 		return s.regions(ctx, st.Members)
 	}
 	tags := []string{"controllers"}
-	rest.Handle(s.API, huma.Operation{OperationID: "listRegions", Method: http.MethodGet, Path: "/v1/system/regions", Tags: tags, Summary: "List regions of controllers: what each can do now, and since when"}, "region:list",
+	rest.Handle(s.API, huma.Operation{OperationID: "listRegions", Method: http.MethodGet, Path: "/v1/system/regions",
+		Tags: tags, Summary: "List regions of controllers: what each can do now, and since when"}, "region:list",
 		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[Region], error) {
 			if err := rest.PlainList(in.List, "regions"); err != nil {
 				return nil, err
@@ -152,12 +161,14 @@ func (s *api) regionRoutes() {
 				return nil, err
 			}
 			name := func(r Region) string { return r.Name }
-			return rest.Paged(ctx, s.API, in.List, func(r Region) Region { return r }, func(token string) ([]Region, string, error) {
-				page, next := rest.SlicePage(rest.ByName(all, name), name, in.Size(), token)
-				return page, next, nil
-			})
+			return rest.Paged(ctx, s.API, in.List, func(r Region) Region { return r },
+				func(token string) ([]Region, string, error) {
+					page, next := rest.SlicePage(rest.ByName(all, name), name, in.Size(), token)
+					return page, next, nil
+				})
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "getRegion", Method: http.MethodGet, Path: "/v1/system/regions/{region}", Tags: tags, Summary: "Get a region of controllers"}, "region:get",
+	rest.Handle(s.API, huma.Operation{OperationID: "getRegion", Method: http.MethodGet, Path: "/v1/system/regions/{region}",
+		Tags: tags, Summary: "Get a region of controllers"}, "region:get",
 		func(ctx context.Context, in *struct {
 			Region string `path:"region" maxLength:"63"`
 			rest.Read
@@ -168,7 +179,8 @@ func (s *api) regionRoutes() {
 			}
 			k := slices.IndexFunc(all, func(r Region) bool { return r.Name == resource.Region(in.Region) })
 			if k < 0 {
-				return nil, fault.New(fault.NotFound, "no-region", "no controller is in region %.80q", in.Region).Do("`csm status` lists the regions")
+				return nil, fault.New(fault.NotFound, "no-region", "no controller is in region %.80q",
+					in.Region).Do("`csm status` lists the regions")
 			}
 			return &rest.One[Region]{Body: all[k]}, nil
 		})

@@ -9,8 +9,9 @@ import (
 )
 
 func TestARegionThatCanDoLessThanAnotherSaysWhatToDo(t *testing.T) {
-	all := []Region{{Name: "system/regions/ap", State: "unreachable"}, {Name: "system/regions/eu", State: "issuing"}, {Name: "system/regions/me", State: "writing"}, {Name: "system/regions/us", State: "read-only"}}
-	lostAbilities(all)
+	all := []Region{{Name: "system/regions/ap", State: "unreachable"}, {Name: "system/regions/eu", State: "issuing"},
+		{Name: "system/regions/me", State: "writing"}, {Name: "system/regions/us", State: "read-only"}}
+	addRegionConditions(all)
 	for _, r := range all {
 		if want := r.State != "issuing"; want != (len(r.Conditions) == 1) {
 			t.Errorf("%s: %+v", r.Name, r.Conditions)
@@ -19,7 +20,7 @@ func TestARegionThatCanDoLessThanAnotherSaysWhatToDo(t *testing.T) {
 		}
 	}
 	without := []Region{{State: "writing"}, {State: "writing"}}
-	if lostAbilities(without); len(without[0].Conditions) > 0 {
+	if addRegionConditions(without); len(without[0].Conditions) > 0 {
 		t.Errorf("a system without a CA lost nothing: %+v", without)
 	}
 }
@@ -37,7 +38,8 @@ func TestVotersThatOneRegionCanStopAreNamed(t *testing.T) {
 		regions := map[string]bool{}
 		add := func(words, state string, votes bool) {
 			for k, r := range strings.Fields(words) {
-				m := consensus.MemberStatus{ID: fmt.Sprint(state, k), Region: strings.TrimSuffix(r, "-"), State: state, Voter: votes, Reachable: !strings.HasSuffix(r, "-")}
+				m := consensus.MemberStatus{ID: fmt.Sprint(state, k), Region: strings.TrimSuffix(r, "-"), State: state,
+					Voter: votes, Reachable: !strings.HasSuffix(r, "-")}
 				members = append(members, m)
 				regions[m.Region] = true
 			}

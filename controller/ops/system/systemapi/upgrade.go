@@ -11,26 +11,27 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/ops/upgrade"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )
 
-// Schema tells what changes of the schema bring and cost; *state.Store is one.
+// Schema describes what schema changes enable and cost. *state.Store implements it.
 type Schema interface {
 	Opens(numbers []int) []string
 	Copies(ctx context.Context, numbers []int) ([]state.TableCopy, error)
 }
 
-// longUpgrade is how long an upgrade may stand still before it is a warning: until then the way back is worth more.
+// longUpgrade is the age at which an unfinished upgrade is a warning. Until then, being able to roll back is worth more.
 const longUpgrade = 7 * 24 * time.Hour
 
-// upgradeConditions tell how far an upgrade is. Pure.
-func upgradeConditions(u consensus.Upgrade, now time.Time) []fleet.Condition {
-	c := fleet.Condition{Type: "upgrade-" + u.Phase, Severity: "info", Resource: upgrade.Name, Since: u.Since, Remedy: "csm upgrade plan"}
+// upgradeConditions report the progress of an upgrade.
+func upgradeConditions(u consensus.Upgrade, now time.Time) []health.Condition {
+	c := health.Condition{Type: "upgrade-" + u.Phase, Severity: "info", Resource: upgrade.Name, Since: u.Since,
+		Remedy: "csm upgrade plan"}
 	began := ""
 	if !u.Since.IsZero() {
 		began = ", since " + cli.Span(max(now.Sub(u.Since), 0))
@@ -46,7 +47,8 @@ func upgradeConditions(u consensus.Upgrade, now time.Time) []fleet.Condition {
 	case consensus.UpgradeRolling:
 		c.Message = "an upgrade is under way" + began + missing
 	case consensus.UpgradeWaiting:
-		c.Message, c.Remedy = "the upgrade waits to be finalized"+began+": until then the old release can be installed again, and what is new stays closed",
+		c.Message, c.Remedy = "the upgrade waits to be finalized"+began+": until then the old release can be installed "+
+			"again, and new features are not available",
 			"csm system finalize-upgrade --reason REASON --dry-run"
 	case consensus.UpgradeFinalizing:
 		c.Message = "the upgrade is being finalized: the schema of the state changes" + missing
@@ -56,12 +58,13 @@ func upgradeConditions(u consensus.Upgrade, now time.Time) []fleet.Condition {
 	if !u.Since.IsZero() && now.Sub(u.Since) >= longUpgrade {
 		c.Severity = "warning"
 	}
-	return []fleet.Condition{c}
+	return []health.Condition{c}
 }
 
-func (s *api) upgrade() {
+func (s *api) upgradeRoutes() {
 	tags := []string{"system"}
-	rest.Handle(s.API, huma.Operation{OperationID: "getUpgrade", Method: http.MethodGet, Path: "/v1/" + upgrade.Name, Tags: tags, Summary: "Get the plan of an upgrade, and how far it is"}, "upgrade:get",
+	rest.Handle(s.API, huma.Operation{OperationID: "getUpgrade", Method: http.MethodGet, Path: "/v1/" + upgrade.Name,
+		Tags: tags, Summary: "Get the plan and the progress of an upgrade"}, "upgrade:get",
 		func(ctx context.Context, in *struct {
 			rest.Read
 			Version string `query:"version" maxLength:"64" doc:"release to be installed, as in v1.2.3; default: the newest one that a controller runs"`
@@ -72,9 +75,11 @@ func (s *api) upgrade() {
 			}
 			return s.planOf(ctx, u, in.Version)
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "finalizeUpgrade", Method: http.MethodPost, Path: "/v1/system:finalizeUpgrade", Tags: tags,
-		Summary:     "Open what the new release brings; the old one cannot be installed afterwards",
-		Description: "Refused while a controller runs the old release or does not answer. Once more it changes nothing. With validateOnly=true it answers what would open."}, "system:finalizeUpgrade",
+	rest.Handle(s.API, huma.Operation{OperationID: "finalizeUpgrade", Method: http.MethodPost,
+		Path: "/v1/system:finalizeUpgrade", Tags: tags,
+		Summary: "Enable the new release's features; the old release cannot be installed afterwards",
+		Description: "Refused while a controller runs the old release or does not answer. Repeating it changes " +
+			"nothing. With validateOnly=true it returns what it would enable."}, "system:finalizeUpgrade",
 		func(ctx context.Context, in *struct {
 			rest.Created
 			Body struct {
@@ -89,18 +94,20 @@ func (s *api) upgrade() {
 		})
 }
 
-// planOf makes the plan out of what this controller knows of the others.
+// planOf builds the plan from this controller's view of the others.
 func (s *api) planOf(ctx context.Context, u consensus.Upgrade, version string) (*rest.Body[upgrade.UpgradePlan], error) {
 	st, err := s.Members.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	f := upgrade.Facts{Now: s.Clock.Now(), Version: version, Quorum: st.Quorum, Phase: u.Phase, Since: u.Since, Opens: s.Schema.Opens(u.Pending)}
+	f := upgrade.Facts{Now: s.Clock.Now(), Version: version, Quorum: st.Quorum, Phase: u.Phase, Since: u.Since,
+		Opens: s.Schema.Opens(u.Pending)}
 	for _, m := range st.Members {
 		if m.State == "pending" || m.State == "approved" {
-			continue // it joins, and runs what it was installed with
+			continue // not yet a member
 		}
-		f.Controllers = append(f.Controllers, upgrade.Controller{Name: m.Name, Version: m.Version, Leader: m.Name == st.Leader, Voter: m.Voter, Reachable: m.Reachable,
+		f.Controllers = append(f.Controllers, upgrade.Controller{Name: m.Name, Version: m.Version,
+			Leader: m.Name == st.Leader, Voter: m.Voter, Reachable: m.Reachable,
 			Lag: m.Lag, Clock: m.ClockOffset, DiskFree: m.DiskFree, Behind: slices.Contains(u.Behind, m.Name)})
 	}
 	copies, err := s.Schema.Copies(ctx, u.Pending)
@@ -110,8 +117,8 @@ func (s *api) planOf(ctx context.Context, u consensus.Upgrade, version string) (
 	for _, c := range copies {
 		f.Copies = append(f.Copies, upgrade.UpgradeCopy{Table: c.Table, Rows: c.Rows, Bytes: c.Bytes})
 	}
-	if s.Backups != nil {
-		if f.Backup, err = s.Backups.LastVerified(ctx); err != nil {
+	if s.LastBackup != nil {
+		if f.Backup, err = s.LastBackup(ctx); err != nil {
 			return nil, err
 		}
 	}

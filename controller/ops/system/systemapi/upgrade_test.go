@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 )
 
-func TestAnUpgradeIsToldAndAfterAWeekItIsAWarning(t *testing.T) {
+func TestAnUpgradeIsReportedAndAfterAWeekItIsAWarning(t *testing.T) {
 	now := time.Date(2026, time.March, 1, 12, 0, 0, 0, time.UTC)
 	const day = 24 * time.Hour
 	for _, c := range []struct {
@@ -17,25 +17,33 @@ func TestAnUpgradeIsToldAndAfterAWeekItIsAWarning(t *testing.T) {
 		severity, says string
 	}{
 		{consensus.Upgrade{Phase: consensus.UpgradeNone}, "", ""},
-		{consensus.Upgrade{Phase: consensus.UpgradeRolling, Since: now.Add(-2 * time.Hour), Behind: []string{"csm2", "csm3"}}, "info", "under way, since 2h; csm2, csm3 run the old release"},
-		{consensus.Upgrade{Phase: consensus.UpgradeRolling, Since: now.Add(-8 * day), Silent: []string{"csm3"}}, "warning", "since 8d; csm3 do not answer"},
+		{consensus.Upgrade{Phase: consensus.UpgradeRolling, Since: now.Add(-2 * time.Hour),
+			Behind: []string{"csm2", "csm3"}}, "info", "under way, since 2h; csm2, csm3 run the old release"},
+		{consensus.Upgrade{Phase: consensus.UpgradeRolling, Since: now.Add(-8 * day), Silent: []string{"csm3"}}, "warning",
+			"since 8d; csm3 do not answer"},
 		{consensus.Upgrade{Phase: consensus.UpgradeRolling, Behind: []string{"csm1"}}, "info", "under way; csm1"},
-		{consensus.Upgrade{Phase: consensus.UpgradeWaiting, Since: now.Add(-6 * day)}, "info", "waits to be finalized, since 6d"},
-		{consensus.Upgrade{Phase: consensus.UpgradeWaiting, Since: now.Add(-7 * day)}, "warning", "waits to be finalized, since 7d"},
-		{consensus.Upgrade{Phase: consensus.UpgradeFinalizing, Since: now.Add(-day), Silent: []string{"csm2"}}, "info", "is being finalized: the schema of the state changes; csm2 do not answer"},
+		{consensus.Upgrade{Phase: consensus.UpgradeWaiting, Since: now.Add(-6 * day)}, "info",
+			"waits to be finalized, since 6d"},
+		{consensus.Upgrade{Phase: consensus.UpgradeWaiting, Since: now.Add(-7 * day)}, "warning",
+			"waits to be finalized, since 7d"},
+		{consensus.Upgrade{Phase: consensus.UpgradeFinalizing, Since: now.Add(-day), Silent: []string{"csm2"}}, "info",
+			"is being finalized: the schema of the state changes; csm2 do not answer"},
 	} {
 		all := upgradeConditions(c.u, now)
 		if c.severity == "" {
 			if len(all) > 0 {
-				t.Errorf("told without an upgrade: %+v", all)
+				t.Errorf("reported without an upgrade: %+v", all)
 			}
 			continue
 		}
-		if len(all) != 1 || all[0].Severity != c.severity || !strings.Contains(all[0].Message, c.says) || !strings.HasPrefix(all[0].Remedy, "csm ") {
+		if len(all) != 1 || all[0].Severity != c.severity || !strings.Contains(all[0].Message, c.says) ||
+			!strings.HasPrefix(all[0].Remedy, "csm ") {
 			t.Errorf("%+v: %+v", c.u, all)
 			continue
 		}
-		if got := stateOf(Status{Quorum: true, Conditions: []fleet.Condition{all[0]}}); got != map[string]string{"info": "healthy", "warning": "degraded"}[c.severity] {
+		if got := stateOf(Status{Quorum: true,
+			Conditions: []health.Condition{all[0]}}); got != map[string]string{"info": "healthy",
+			"warning": "degraded"}[c.severity] {
 			t.Errorf("%s makes the system %s", c.severity, got)
 		}
 	}

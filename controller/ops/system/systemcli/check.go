@@ -4,16 +4,16 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// States of the monitoring plug-ins' interface: its exit codes are the only ones of csm that are not those of the table.
+// The exit codes of monitoring plug-ins. No other command of csm departs from the table in shared/fault.
 const (
 	nagiosOK, nagiosWarning, nagiosCritical, nagiosUnknown = 0, 1, 2, 3
 )
@@ -22,15 +22,22 @@ var nagiosNames = []string{"OK", "WARNING", "CRITICAL", "UNKNOWN"}
 
 var checkNames = []string{"quorum", "controllers", "expiry", "agents", "freeze"}
 
-// Check is the command check.
+// Check returns the `csm check` command.
 func Check(a *cli.App) *cobra.Command {
-	l := defaultLimits
-	c := &cobra.Command{Use: "check [quorum|controllers|expiry|agents|freeze ...]", Short: "Check the system for Nagios and compatible monitoring", Args: cobra.ArbitraryArgs, ValidArgs: checkNames,
-		Long: "Prints one line with performance data. Exit codes: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN (wrong arguments, or no permission).\n" +
-			"Without arguments it checks everything; -c limits the check to the nodes of one cluster. If no controller answers, the result is CRITICAL.",
-		Example: "  csm check\n  csm check -c prod-eu\n  csm check quorum controllers\n  csm check expiry --warning 504h --critical 168h"}
-	c.Flags().DurationVarP(&l.leafWarning, "warning", "w", l.leafWarning, "expiry: WARNING when a certificate expires within this time")
-	c.Flags().DurationVar(&l.leafCritical, "critical", l.leafCritical, "expiry: CRITICAL when a certificate expires within this time")
+	l := doctor.DefaultLimits
+	c := &cobra.Command{Use: "check [quorum|controllers|expiry|agents|freeze ...]",
+		Short: "Check the system for Nagios and compatible monitoring", Args: cobra.ArbitraryArgs, ValidArgs: checkNames,
+		Long: "Prints one line with performance data. Exit codes: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN (wrong\n" +
+			"arguments, or no permission). Without arguments it checks everything; -c limits the check to the nodes of\n" +
+			"one cluster. If no controller answers, the result is CRITICAL.",
+		Example: "  csm check\n" +
+			"  csm check -c prod-eu\n" +
+			"  csm check quorum controllers\n" +
+			"  csm check expiry --warning 504h --critical 168h"}
+	c.Flags().DurationVarP(&l.Warning, "warning", "w", l.Warning,
+		"expiry: WARNING when a certificate expires within this time")
+	c.Flags().DurationVar(&l.Critical, "critical", l.Critical,
+		"expiry: CRITICAL when a certificate expires within this time")
 	c.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return unknown(ui.Of(cmd), err) })
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		for _, x := range args {
@@ -45,19 +52,16 @@ func Check(a *cli.App) *cobra.Command {
 		if len(args) == 0 {
 			args = checkNames
 		}
-		cluster := ""
-		if s.Cluster != "" {
-			if cluster, err = s.ClusterName(""); err != nil {
+		e, err := examine(s, l)
+		if err != nil {
+			return unknown(ui.Of(cmd), err)
+		}
+		for _, err := range e.missing {
+			if fault.Is(err, fault.NotFound) { // a mistyped name: nothing below it was checked
 				return unknown(ui.Of(cmd), err)
 			}
 		}
-		f := gather(s, cluster)
-		for _, err := range f.missing {
-			if fault.Is(err, fault.NotFound) { // a name that was mistyped: nothing below it was checked
-				return unknown(ui.Of(cmd), err)
-			}
-		}
-		code, line := nagios(f, l, args)
+		code, line := nagios(e, l, args)
 		fmt.Fprintln(s.Out, line)
 		if code == nagiosOK {
 			return nil
@@ -72,55 +76,55 @@ func unknown(g *ui.Global, err error) error {
 	return ui.Exit(nagiosUnknown)
 }
 
-// nagios judges the facts. Pure.
-func nagios(f facts, l limits, names []string) (int, string) {
-	findings := judge(f, l, names...)
-	if f.status == nil {
-		if !fault.Is(f.err, fault.Unavailable) {
-			return nagiosUnknown, "CSM UNKNOWN - " + oneLine(f.err.Error())
+// nagios returns the exit code and the line for the named checks.
+func nagios(e examination, l doctor.Limits, names []string) (int, string) {
+	findings := slices.DeleteFunc(e.findings(), func(f doctor.Finding) bool { return !slices.Contains(names, f.Check) })
+	if e.err != nil {
+		if !fault.Is(e.err, fault.Unavailable) {
+			return nagiosUnknown, "CSM UNKNOWN - " + oneLine(e.err.Error())
 		}
-		findings = judge(f, l, "quorum")
+		findings = e.noAnswer()
 	}
 	code, text := nagiosOK, "all is well"
 	for _, x := range findings {
 		switch {
-		case x.Severity == critical:
+		case x.Severity == doctor.Critical:
 			code = nagiosCritical
-		case x.Severity == warning && code == nagiosOK:
+		case x.Severity == doctor.Warning && code == nagiosOK:
 			code = nagiosWarning
 		}
 	}
-	if code == nagiosOK && len(f.missing) > 0 {
-		code, text = nagiosUnknown, f.missing[0].Error()
+	if code == nagiosOK && len(e.missing) > 0 {
+		code, text = nagiosUnknown, e.missing[0].Error()
 	}
 	if len(findings) > 0 && code != nagiosUnknown {
-		text = subjectOf(findings[0]) + findings[0].Message
+		text = findingText(findings[0])
 		if len(findings) > 1 {
 			text += fmt.Sprintf(" (and %d more: csm doctor)", len(findings)-1)
 		}
 	}
 	line := "CSM " + nagiosNames[code] + " - " + oneLine(text)
-	if p := perfdata(f, l, names); p != "" {
+	if p := perfdata(e, l, names); p != "" {
 		line += " | " + p
 	}
 	return code, line
 }
 
-// oneLine keeps what would end the text, begin performance data or steer a terminal out of it.
+// oneLine removes line ends, control characters and the bar that starts performance data.
 func oneLine(s string) string {
 	return strings.ReplaceAll(ui.OneLine(strings.TrimSpace(s)), "|", "/")
 }
 
-// perfdata is 'label'=value[unit];[warn];[crit];[min];[max], as the plug-in guidelines have it.
-func perfdata(f facts, l limits, names []string) string {
-	if f.status == nil {
+// perfdata formats the figures as the plug-in guidelines require: label=value[unit];[warn];[crit];[min];[max].
+func perfdata(e examination, l doctor.Limits, names []string) string {
+	if e.status == nil {
 		return ""
 	}
 	var out []string
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	has := func(n string) bool { return slices.Contains(names, n) }
 	voters, healthy, lag, clock, disk := 0, 0, uint64(0), 0.0, 1.0
-	for _, c := range f.status.Controllers {
+	for _, c := range e.status.Controllers {
 		if c.Voter {
 			voters++
 		}
@@ -142,30 +146,15 @@ func perfdata(f facts, l limits, names []string) string {
 		add("lag=%d;;;0 clock_offset=%.3fs;;600;0 disk_free=%.0f%%;;5:;0;100", lag, clock/1000, disk*100)
 	}
 	if has("expiry") {
-		if first, any := firstEnd(f); any {
-			add("first_expiry=%.0fs;%.0f:;%.0f:", first.Sub(f.now).Seconds(), l.leafWarning.Seconds(), l.leafCritical.Seconds())
+		if first := e.diagnosis.FirstExpiry; !first.IsZero() {
+			add("first_expiry=%.0fs;%.0f:;%.0f:", first.Sub(e.now).Seconds(), l.Warning.Seconds(), l.Critical.Seconds())
 		}
 	}
 	if has("agents") {
-		connected := 0
-		for _, n := range f.nodes {
-			if n.Agent.Connected {
-				connected++
-			}
-		}
-		add("agents=%d;;;0;%d", connected, len(f.nodes))
+		add("agents=%d;;;0;%d", e.diagnosis.ConnectedNodes, e.diagnosis.Nodes)
 	}
 	if has("freeze") {
-		add("freezes=%d;;;0", len(f.status.Freezes))
+		add("freezes=%d;;;0", len(e.status.Freezes))
 	}
 	return strings.Join(out, " ")
-}
-
-func firstEnd(f facts) (first time.Time, any bool) {
-	for _, n := range f.nodes {
-		if _, end := n.WorstStore(); !end.IsZero() && (!any || end.Before(first)) {
-			first, any = end, true
-		}
-	}
-	return first, any
 }

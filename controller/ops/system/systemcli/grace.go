@@ -16,10 +16,14 @@ func systemGrace(a *cli.App) *cobra.Command {
 	var until string
 	var end bool
 	c := &cobra.Command{Use: "grace", Short: "Let agents renew identities that expired too long ago", Args: cobra.NoArgs,
-		Long: "Agents that were off for more than 210 days are refused, because their identity expired too long ago. A grace period lets them renew it until a time, at most\n" +
-			"30 days ahead. Revoked and suspended agents stay refused. The grace period ends by itself and is shown by `csm status` and in the audit log. Controllers need none;\n" +
-			"an administrator gets a new certificate with `csm-controller admin add NAME` on a controller's host.",
-		Example: "  csm system grace --until 24h --reason 'the site was off for a year'\n  csm system grace --until 2026-12-01T00:00:00Z --reason 'DC move'\n  csm system grace --end --reason 'all agents are back'"}
+		Long: "Agents that were off for more than 210 days are refused, because their identity expired too long ago. A\n" +
+			"grace period lets them renew it until a time, at most 30 days ahead. Revoked and suspended agents stay\n" +
+			"refused. The grace period ends by itself and is shown by `csm status` and in the audit log. Controllers\n" +
+			"need none; an administrator gets a new certificate with `csm-controller admin add NAME` on a controller's\n" +
+			"host.",
+		Example: "  csm system grace --until 24h --reason 'the site was off for a year'\n" +
+			"  csm system grace --until 2026-12-01T00:00:00Z --reason 'DC move'\n" +
+			"  csm system grace --end --reason 'all agents are back'"}
 	c.Flags().StringVar(&until, "until", "", "end: a time (RFC 3339), or a time span from now like 24h")
 	c.Flags().BoolVar(&end, "end", false, "end the grace period now")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
@@ -37,7 +41,7 @@ func systemGrace(a *cli.App) *cobra.Command {
 			}
 			verb, body["until"] = "grace", at.UTC().Truncate(time.Second)
 			text = fmt.Sprintf("agents may renew expired identities until %s\n", s.At(at))
-			if err := s.Confirm(cli.Change{Verb: "grace", Name: "system", Effects: []string{"any agent that is not suspended or revoked may renew its identity, however long ago it expired"}}); err != nil {
+			if err := s.ConfirmPost("system:grace", body); err != nil {
 				return err
 			}
 		}

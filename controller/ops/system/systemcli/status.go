@@ -1,14 +1,17 @@
-// Package systemcli is what csm does with the control plane: status, doctor, check, system, audit.
+// Package systemcli is what csm does with the control plane: status, doctor, check, system.
 package systemcli
 
 import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"net/url"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -16,12 +19,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Status is the command status.
+// Status returns the `csm status` command.
 func Status(a *cli.App) *cobra.Command {
 	var verify bool
 	c := &cobra.Command{Use: "status", Short: "Show the state of the system and its controllers", Args: cobra.NoArgs,
-		Long: "Shows quorum, leader, problems, what each region can do, and the lag, version, region and clock of each controller. Exit code 0 when the system is healthy, 10 when there are problems.\n" +
-			"With --verify every controller computes a checksum of its state, and csm compares them.",
+		Long: "Shows quorum, leader, problems, what each region can do, and the lag, version, region and clock of each\n" +
+			"controller. Exit code 0 when the system is healthy, 10 when there are problems. With --verify every\n" +
+			"controller computes a checksum of its state, and csm compares them.",
 		Example: "  csm status\n  csm status --verify\n  csm status -o json | jq .problems"}
 	c.Flags().BoolVar(&verify, "verify", false, "compare the state of all controllers")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
@@ -42,7 +46,17 @@ func Status(a *cli.App) *cobra.Command {
 	})
 }
 
-func printStatus(s *cli.Session, st view.Status, raw json.RawMessage, warnings []finding) error {
+// addressWarnings returns the doctor's findings about issuers' addresses, for people who read the status. They are only
+// hints, so it ignores errors, and does not wait for a diagnosis while a controller is unreachable.
+func addressWarnings(s *cli.Session, st view.Status) []doctor.Finding {
+	if s.Machine() || s.Format() == "name" || len(st.Controllers) < 2 || !allReachable(st) {
+		return nil
+	}
+	d, _, _ := cli.Read[doctor.Diagnosis](s, s.TenantName()+"/diagnosis", url.Values{"skipNodes": {"true"}})
+	return slices.DeleteFunc(d.Findings, func(f doctor.Finding) bool { return f.Check != doctor.CheckAddresses })
+}
+
+func printStatus(s *cli.Session, st view.Status, raw json.RawMessage, warnings []doctor.Finding) error {
 	if s.Machine() || s.Format() == "name" {
 		return s.Print(ui.View{Object: raw})
 	}
@@ -69,26 +83,31 @@ func printStatus(s *cli.Session, st view.Status, raw json.RawMessage, warnings [
 		p.Add(c.Severity, "%s\n%s", c.Message, c.Remedy)
 	}
 	for _, t := range st.Nodes {
-		p.Add(t.Severity, "%s\n%s", text(t), cli.Pick(t.First.Remedy, "csm doctor -c "+resource.Last(t.Cluster)))
+		p.Add(t.Severity, "%s\n%s", troubleText(t), cli.Pick(t.First.Remedy, "csm doctor -c "+resource.Last(t.Cluster)))
 	}
 	for _, w := range warnings {
-		p.Add("warning", "%s%s; next: %s", subjectOf(w), w.Message, w.Next)
+		p.Add("warning", "%s; next: %s", findingText(w), w.Next)
 	}
 	if err := s.Print(ui.View{Pairs: p}); err != nil {
 		return err
 	}
-	if len(st.Regions) > 0 { // a controller of an earlier release tells of none
+	if len(st.Regions) > 0 { // a controller of an earlier release reports none
 		fmt.Fprintln(s.Out)
 		if err := s.Print(ui.View{Table: regionTable(s, st.Regions)}); err != nil {
 			return err
 		}
+	}
+	if len(st.Controllers) == 0 { // the caller's role does not cover the system
+		return nil
 	}
 	fmt.Fprintln(s.Out)
 	return s.Print(ui.View{Table: controllerTable(st.Controllers)})
 }
 
 func regionTable(s *cli.Session, rs []view.Region) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "REGION"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SINCE"}, {Name: "CONTROLLERS", Right: true}, {Name: "VOTERS", Right: true}, {Name: "AGENTS", Right: true}, {Name: "TO LEADER", Right: true}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "REGION"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SINCE"},
+		{Name: "CONTROLLERS", Right: true}, {Name: "VOTERS", Right: true}, {Name: "AGENTS", Right: true},
+		{Name: "TO LEADER", Right: true}}}
 	for _, r := range rs {
 		rtt := "-"
 		switch {
@@ -97,20 +116,22 @@ func regionTable(s *cli.Session, rs []view.Region) *ui.Table {
 		case r.LeaderRTTMs >= 0:
 			rtt = fmt.Sprintf("%.0fms", r.LeaderRTTMs)
 		}
-		t.Add(resource.Last(r.Name), r.State, s.Ago(r.StateTime), fmt.Sprintf("%d/%d", r.Answering, r.Controllers), fmt.Sprint(r.Voters), fmt.Sprint(r.Agents), rtt)
+		t.Add(resource.Last(r.Name), r.State, s.Ago(r.StateTime), fmt.Sprintf("%d/%d", r.Answering, r.Controllers),
+			fmt.Sprint(r.Voters), fmt.Sprint(r.Agents), rtt)
 	}
 	return t
 }
 
-// text says what is wrong with how many nodes.
-func text(t view.Trouble) string {
+// troubleText describes a condition that one or more nodes have.
+func troubleText(t view.Trouble) string {
 	if t.Nodes == 1 {
 		return cli.Short(t.First.Resource) + ": " + t.First.Message
 	}
-	return fmt.Sprintf("%d nodes of %s (%s), the first is %s: %s", t.Nodes, cli.Short(t.Cluster), t.Type, cli.Short(t.First.Resource), t.First.Message)
+	return fmt.Sprintf("%d nodes of %s (%s), the first is %s: %s", t.Nodes, cli.Short(t.Cluster), t.Type,
+		cli.Short(t.First.Resource), t.First.Message)
 }
 
-// offset is how far a clock is off: in milliseconds, unless that is a figure nobody reads.
+// offset formats a clock offset, in milliseconds if it is below ten seconds.
 func offset(ms float64) string {
 	if math.Abs(ms) < 10_000 {
 		return fmt.Sprintf("%+.0fms", math.Round(ms)+0)
@@ -123,8 +144,10 @@ func offset(ms float64) string {
 }
 
 func controllerTable(cs []view.Controller) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "REGION"}, {Name: "ZONE", Wide: true}, {Name: "REACHABLE", Style: cli.StateStyle},
-		{Name: "LAG", Right: true}, {Name: "CLOCK", Right: true}, {Name: "DISK FREE", Right: true}, {Name: "VERSION"}, {Name: "ADDRESS"}, {Name: "KEY", Wide: true}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "REGION"},
+		{Name: "ZONE", Wide: true}, {Name: "REACHABLE", Style: cli.StateStyle},
+		{Name: "LAG", Right: true}, {Name: "CLOCK", Right: true}, {Name: "DISK FREE", Right: true}, {Name: "VERSION"},
+		{Name: "ADDRESS"}, {Name: "KEY", Wide: true}}}
 	for _, c := range cs {
 		clock, disk := "", ""
 		if c.Reachable {
@@ -133,7 +156,8 @@ func controllerTable(cs []view.Controller) *ui.Table {
 				disk = fmt.Sprintf("%.0f%%", c.DiskFree*100)
 			}
 		}
-		t.Add(resource.Last(c.Name), c.State, c.Region, c.Zone, cli.YesNo(c.Reachable), fmt.Sprint(c.Lag), clock, disk, c.Version, c.Address, c.KeyFingerprint)
+		t.Add(resource.Last(c.Name), c.State, c.Region, c.Zone, cli.YesNo(c.Reachable), fmt.Sprint(c.Lag), clock, disk,
+			c.Version, c.Address, c.KeyFingerprint)
 	}
 	return t
 }
@@ -156,7 +180,8 @@ func verifyStates(s *cli.Session) error {
 	if err := cli.Decode(a.Body, &v); err != nil {
 		return err
 	}
-	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "INDEX", Right: true}, {Name: "ROWS", Right: true}, {Name: "CHECKSUM OF THE STATE"}, {Name: "ERROR", Style: func(string) ui.Style { return ui.Bad }}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "INDEX", Right: true}, {Name: "ROWS", Right: true},
+		{Name: "CHECKSUM OF THE STATE"}, {Name: "ERROR", Style: func(string) ui.Style { return ui.Bad }}}}
 	for _, c := range v.Controllers {
 		t.Add(resource.Last(c.Controller), fmt.Sprint(c.Index), fmt.Sprint(c.Rows), c.SHA256, c.Error)
 	}
@@ -167,5 +192,7 @@ func verifyStates(s *cli.Session) error {
 	if err := s.Print(ui.View{Object: a.Body, Table: t, Note: note}); err != nil || v.Consistent {
 		return err
 	}
-	return fault.New(fault.Differs, "inconsistent", "the states were not proved equal").Do("a controller with an error is not reachable; one with another checksum must be rebuilt: remove it and let it join again")
+	return fault.New(fault.Differs, "inconsistent", "the states could not be shown to be equal").
+		Do("a controller with an error is not reachable; one with another " +
+			"checksum must be rebuilt: remove it and let it join again")
 }

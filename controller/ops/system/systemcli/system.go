@@ -17,13 +17,16 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// System is the noun system: controllers and the control plane.
+// System returns the `csm system` command.
 func System(a *cli.App) *cobra.Command {
-	return cli.Group("system", "Controllers of the system", systemControllers(a), systemToken(a), systemApprove(a), systemRemove(a), systemUnseal(a), fleetcli.FreezeCommand(a, "system", "freeze"), fleetcli.FreezeCommand(a, "system", "unfreeze"), systemGrace(a), systemFinalize(a))
+	return cli.Group("system", "Controllers of the system", systemControllers(a), systemToken(a), systemApprove(a),
+		systemRemove(a), systemUnseal(a), fleetcli.FreezeCommand(a, "system", "freeze"),
+		fleetcli.FreezeCommand(a, "system", "unfreeze"), systemGrace(a), systemFinalize(a))
 }
 
 func systemControllers(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "controllers", Short: "List controllers, including those that ask to join", Args: cobra.NoArgs, Example: "  csm system controllers -o wide"}
+	c := &cobra.Command{Use: "controllers", Short: "List controllers, including those that ask to join", Args: cobra.NoArgs,
+		Example: "  csm system controllers -o wide"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		items, raws, doc, err := cli.List[view.Controller](s, "system/controllers", nil, 0)
 		if err != nil {
@@ -33,17 +36,28 @@ func systemControllers(a *cli.App) *cobra.Command {
 	})
 }
 
+const joinCommands = `# On the new controller, as root. Its /etc/csm/controller.yaml names the others as join_peers.
+# Without the package, run this as the controller's user, and without runuser:
+(umask 077; echo '%s' > /etc/csm/join.token) && chown csm: /etc/csm/join.token
+cd /var/lib/csm && runuser -u csm -- csm-controller join --pin %s --token-file /etc/csm/join.token && systemctl start csm-controller
+# then here, with the fingerprint that it prints:
+csm system approve %s --fingerprint FINGERPRINT
+`
+
 func systemToken(a *cli.App) *cobra.Command {
 	var ttl time.Duration
 	var uses int
 	var name string
-	c := &cobra.Command{Use: "join-token [create]", Short: "Create a join token for a controller, and print the commands that use it", Args: cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs), ValidArgs: []string{"create"},
+	c := &cobra.Command{Use: "join-token [create]",
+		Short: "Create a join token for a controller, and print the commands that use it",
+		Args:  cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs), ValidArgs: []string{"create"},
 		Example: "  csm system join-token --controller csm4\n  csm system join-token -o json | jq -r .token"}
 	c.Flags().DurationVar(&ttl, "ttl", time.Hour, "token lifetime")
 	c.Flags().IntVar(&uses, "uses", 1, "how often the token can be used")
 	c.Flags().StringVar(&name, "controller", "", "controller that may use the token")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		ans, err := s.Post("system/controllerJoinTokens", map[string]any{"ttl": ttl.String(), "uses": uses, "controller": name})
+		ans, err := s.Post("system/controllerJoinTokens",
+			map[string]any{"ttl": ttl.String(), "uses": uses, "controller": name})
 		if err != nil {
 			return err
 		}
@@ -51,10 +65,7 @@ func systemToken(a *cli.App) *cobra.Command {
 		if err := cli.Decode(ans.Body, &t); err != nil {
 			return err
 		}
-		text := fmt.Sprintf("# on the new controller, whose /etc/csm/controller.yaml names the others as join_peers, as root; without the package, as the user who is to\n"+
-			"# run it, and without runuser:\n(umask 077; echo '%s' > /etc/csm/join.token) && chown csm: /etc/csm/join.token\n"+
-			"cd /var/lib/csm && runuser -u csm -- csm-controller join --pin %s --token-file /etc/csm/join.token && systemctl start csm-controller\n"+
-			"# then here, with the fingerprint that it prints:\ncsm system approve %s --fingerprint FINGERPRINT\n", t.Token, t.CAPin, cli.Pick(name, "NAME"))
+		text := fmt.Sprintf(joinCommands, t.Token, t.CAPin, cli.Pick(name, "NAME"))
 		if s.DryRun {
 			text = ""
 		}
@@ -64,8 +75,11 @@ func systemToken(a *cli.App) *cobra.Command {
 
 func systemApprove(a *cli.App) *cobra.Command {
 	var fingerprint string
-	c := &cobra.Command{Use: "approve CONTROLLER", Short: "Approve a controller that asks to join", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.ControllerNames),
-		Long: "Read the fingerprint on the console of the joining controller and type it here, so that no other machine can take its place.", Example: "  csm system approve csm4 --fingerprint 9f2c…"}
+	c := &cobra.Command{Use: "approve CONTROLLER", Short: "Approve a controller that asks to join",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.ControllerNames),
+		Long: "Read the fingerprint on the console of the joining controller and type it here, so that no other machine\n" +
+			"can take its place.",
+		Example: "  csm system approve csm4 --fingerprint 9f2c…"}
 	c.Flags().StringVar(&fingerprint, "fingerprint", "", "SHA-256 of its public key, as printed on its console")
 	_ = c.MarkFlagRequired("fingerprint")
 	return a.Run(c, func(s *cli.Session, args []string) error {
@@ -85,36 +99,31 @@ func systemApprove(a *cli.App) *cobra.Command {
 	})
 }
 
-// keyFingerprint takes a fingerprint as people copy it: in capitals, with colons, with "sha256:" before it.
+// keyFingerprint normalises a fingerprint. It accepts upper case, colons and the prefix "sha256:".
 func keyFingerprint(given string) (string, error) {
 	key := strings.ReplaceAll(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(given)), "sha256:"), ":", "")
 	if b, err := hex.DecodeString(key); err != nil || len(b) != sha256.Size {
-		return "", fault.New(fault.Invalid, "bad-fingerprint", "%.80q is not the fingerprint of a key, which has 64 hexadecimal digits", given).
-			Do("copy it whole from the console of the controller that joins: `csm-controller join` prints it and waits there")
+		return "", fault.New(fault.Invalid, "bad-fingerprint",
+			"%.80q is not the fingerprint of a key, which has 64 hexadecimal digits", given).
+			Do("copy all of it from the console of the joining controller: `csm-controller join` prints it and waits there")
 	}
 	return key, nil
 }
 
 func systemRemove(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "remove CONTROLLER", Short: "Remove a controller for good", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.ControllerNames),
-		Example: "  csm system remove csm4 --reason 'host is gone' --dry-run\n  csm system remove csm4 --reason 'host is gone' --plan HASH"}
+	c := &cobra.Command{Use: "remove CONTROLLER", Short: "Remove a controller permanently", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: a.CompleteWith(a.ControllerNames),
+		Example: "  csm system remove csm4 --reason 'host is gone' --dry-run\n" +
+			"  csm system remove csm4 --reason 'host is gone' --plan HASH"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
 		name := resource.Controller(args[0])
-		v, _, err := cli.Read[view.Controller](s, name, nil)
-		if err != nil {
+		if _, err := s.PostConfirmed(name+":remove", map[string]any{"reason": s.Reason}); err != nil || s.DryRun {
 			return err
 		}
-		err = s.Confirm(cli.Change{Verb: "remove", Name: name, Etag: v.KeyFingerprint, Grave: true, Effects: []string{
-			"it leaves the quorum and is shut out", "it comes back only as a new controller: empty data_dir, join token, approval", "the data key that it held is replaced, and every key under it sealed anew"}})
-		if err != nil {
-			return err
-		}
-		if _, err := s.Post(name+":remove", map[string]any{"reason": s.Reason}); err != nil || s.DryRun {
-			return err
-		}
-		return s.Print(ui.View{Object: map[string]string{"name": name, "state": "removed"}, Text: args[0] + " is removed\n"})
+		return s.Print(ui.View{Object: map[string]string{"name": name, "state": "removed"},
+			Text: args[0] + " is removed\n"})
 	})
 }

@@ -22,9 +22,10 @@ type unsealing struct {
 
 func systemUnseal(a *cli.App) *cobra.Command {
 	var file string
-	c := &cobra.Command{Use: "unseal [CONTROLLER...]", Short: "Hand in your share to open sealed controllers", ValidArgsFunction: a.CompleteWith(a.ControllerNames),
-		Long: "Each custodian logs in as himself and hands in his own share, all within 15 minutes. Without a name the share goes to every sealed controller. With --dry-run\n" +
-			"the controllers only check the share, also those that are open.",
+	c := &cobra.Command{Use: "unseal [CONTROLLER...]", Short: "Submit your share to unseal controllers",
+		ValidArgsFunction: a.CompleteWith(a.ControllerNames),
+		Long: "Each custodian logs in and submits their own share, all within 15 minutes. Without a name, the share goes\n" +
+			"to every sealed controller. With --dry-run, sealed and unsealed controllers only check the share.",
 		Example: "  csm system unseal --share share-2.txt\n  csm system unseal csm1 --share share-2.txt --dry-run"}
 	c.Flags().StringVar(&file, "share", "", "file with your share, - for stdin")
 	_ = c.MarkFlagRequired("share")
@@ -62,18 +63,20 @@ func systemUnseal(a *cli.App) *cobra.Command {
 		if err := printUnsealing(s, done); err != nil || failed == nil {
 			return err
 		}
-		return fault.New(fault.Partial, "not-all", "%d of %d controllers did not take the share", len(args)-len(done), len(args)).Do("see the messages above, then repeat it for those")
+		return fault.New(fault.Partial, "not-all", "%d of %d controllers did not accept the share", len(args)-len(done), len(args)).
+			Do("see the messages above, then repeat it for those")
 	})
 }
 
-// sealedControllers are those that custodians can open; in a dry run also those that are open.
+// sealedControllers returns the controllers that custodians can unseal. A dry run includes unsealed ones.
 func sealedControllers(s *cli.Session) (names []string, err error) {
 	items, _, _, err := cli.List[struct {
 		Name, State string
 		Seals       []string
 	}](s, "system/keks", nil, 0)
-	if fault.Is(err, fault.Unauthenticated) { // an expired certificate is good for a share, not for a list
-		return nil, fault.Wrap(err, fault.Unauthenticated, "no-list", "the sealed controllers cannot be listed").Do("name them: csm system unseal CONTROLLER --share FILE")
+	if fault.Is(err, fault.Unauthenticated) { // an expired certificate may submit a share, but not list
+		return nil, fault.Wrap(err, fault.Unauthenticated, "no-list", "the sealed controllers cannot be listed").
+			Do("name them: csm system unseal CONTROLLER --share FILE")
 	}
 	if err != nil {
 		return nil, err
@@ -84,13 +87,15 @@ func sealedControllers(s *cli.Session) (names []string, err error) {
 		}
 	}
 	if len(names) == 0 {
-		return nil, fault.New(fault.NotFound, "none-sealed", "no controller waits for custodians").Do("see `csm key kek list`")
+		return nil, fault.New(fault.NotFound, "none-sealed", "no controller waits for custodians").
+			Do("see `csm key kek list`")
 	}
 	return names, nil
 }
 
 func printUnsealing(s *cli.Session, all []unsealing) error {
-	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "SHARES", Right: true}, {Name: "STATE", Style: cli.StateStyle}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "SHARES", Right: true},
+		{Name: "STATE", Style: cli.StateStyle}}}
 	for _, v := range all {
 		shares, st := fmt.Sprintf("%d of %d", v.Have, v.Need), "sealed"
 		if v.Open {

@@ -1,12 +1,9 @@
 package systemcli
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
@@ -20,14 +17,19 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Upgrade is the noun upgrade.
+// Upgrade returns the `csm upgrade` command.
 func Upgrade(a *cli.App) *cobra.Command {
 	var version string
-	c := &cobra.Command{Use: "plan", Short: "Show the steps of an upgrade for this system, and how far it is", Args: cobra.NoArgs,
-		Long: "Reads the versions, leader, lag, clocks, disks and backups of the running system, and prints the steps with their commands, the leader last. It changes nothing:\n" +
-			"run it again after each step. Exit code 0 when the next step can be done, 10 when something should be corrected first.",
-		Example: "  csm upgrade plan\n  csm upgrade plan --release v1.3.0\n  csm upgrade plan -o json | jq '.steps[] | select(.state==\"now\")'"}
-	c.Flags().StringVar(&version, "release", "", "release to be installed; default: that of csm, or a newer one that a controller runs")
+	c := &cobra.Command{Use: "plan", Short: "Show the steps of an upgrade for this system, and how far it is",
+		Args: cobra.NoArgs,
+		Long: "Reads the versions, leader, lag, clocks, disks and backups of the running system, and prints the steps\n" +
+			"with their commands, the leader last. It changes nothing: run it again after each step. Exit code 0 when\n" +
+			"the next step can be done, 10 when something should be corrected first.",
+		Example: "  csm upgrade plan\n" +
+			"  csm upgrade plan --release v1.3.0\n" +
+			"  csm upgrade plan -o json | jq '.steps[] | select(.state==\"now\")'"}
+	c.Flags().StringVar(&version, "release", "",
+		"release to be installed; default: that of csm, or a newer one that a controller runs")
 	return cli.Group("upgrade", "Upgrades of the controllers", a.Run(c, func(s *cli.Session, _ []string) error {
 		p, raw, err := readPlan(s, cli.Pick(version, ui.Version))
 		if err != nil {
@@ -43,9 +45,10 @@ func Upgrade(a *cli.App) *cobra.Command {
 	}))
 }
 
-// readPlan gets the plan from a controller that can make one. Those of the first release cannot: where no other answers, csm makes it.
+// readPlan gets the plan from a controller. Controllers of the first release have no plans, so csm then builds one.
 func readPlan(s *cli.Session, version string) (p upgrade.UpgradePlan, raw json.RawMessage, err error) {
-	if p, raw, err = cli.Read[upgrade.UpgradePlan](s, upgrade.Name, url.Values{"version": {version}}); !fault.Is(err, fault.NotFound) {
+	if p, raw, err = cli.Read[upgrade.UpgradePlan](s, upgrade.Name, url.Values{"version": {version}}); !fault.Is(err,
+		fault.NotFound) {
 		return p, raw, err
 	}
 	f, err := upgradeFacts(s, version)
@@ -57,7 +60,7 @@ func readPlan(s *cli.Session, version string) (p upgrade.UpgradePlan, raw json.R
 	return p, raw, err
 }
 
-// upgradeFacts are what controllers of the first release tell.
+// upgradeFacts reads what controllers of the first release report.
 func upgradeFacts(s *cli.Session, version string) (f upgrade.Facts, err error) {
 	st, _, err := cli.Read[view.Status](s, "system", nil)
 	if err != nil {
@@ -68,7 +71,8 @@ func upgradeFacts(s *cli.Session, version string) (f upgrade.Facts, err error) {
 		if c.State == "pending" || c.State == "approved" {
 			continue
 		}
-		f.Controllers = append(f.Controllers, upgrade.Controller{Name: resource.Last(c.Name), Version: c.Version, Leader: resource.Last(c.Name) == st.Leader, Voter: c.Voter, Reachable: c.Reachable,
+		f.Controllers = append(f.Controllers, upgrade.Controller{Name: resource.Last(c.Name), Version: c.Version,
+			Leader: resource.Last(c.Name) == st.Leader, Voter: c.Voter, Reachable: c.Reachable,
 			Lag: c.Lag, Clock: time.Duration(c.ClockOffsetMs * float64(time.Millisecond)), DiskFree: c.DiskFree})
 	}
 	backups, _, _, err := cli.List[struct{ VerifyTime time.Time }](s, "system/backups", nil, 0)
@@ -123,7 +127,7 @@ func planText(p upgrade.UpgradePlan, now time.Time) string {
 			fmt.Fprintf(&b, "         wait %s\n", ui.OneLine(s.Wait))
 		}
 	}
-	for i, e := range effects(p) {
+	for i, e := range p.Effects() {
 		if i == 0 {
 			fmt.Fprint(&b, "\nFinalizing the upgrade:\n")
 		}
@@ -132,25 +136,14 @@ func planText(p upgrade.UpgradePlan, now time.Time) string {
 	return b.String()
 }
 
-// effects are what finalizing opens, closes and costs.
-func effects(p upgrade.UpgradePlan) (out []string) {
-	for _, o := range p.Opens {
-		out = append(out, "opens "+o)
-	}
-	for _, c := range p.Copies {
-		out = append(out, fmt.Sprintf("copies the table %s while requests go on: %d rows, about %d MB more on the disk of each controller", c.Table, c.Rows, (c.Bytes+999_999)/1_000_000))
-	}
-	if len(out) > 0 || p.State == upgrade.Waiting {
-		out = append(out, "the old release cannot be installed any more")
-	}
-	return out
-}
-
 func systemFinalize(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "finalize-upgrade", Short: "Open what a new release brings, once every controller runs it", Args: cobra.NoArgs,
-		Long: "Until then the old release can be installed again. Refused while a controller runs the old release or does not answer. The controllers change the schema of their state\n" +
-			"while requests go on; with --wait the command returns after that. --dry-run shows what opens and what it costs. Once more it changes nothing.",
-		Example: "  csm system finalize-upgrade --reason 'v1.3 stays' --dry-run\n  csm system finalize-upgrade --reason 'v1.3 stays' --plan HASH --wait"}
+	c := &cobra.Command{Use: "finalize-upgrade", Short: "Enable a new release's features, once every controller runs it",
+		Args: cobra.NoArgs,
+		Long: "Until then the old release can be installed again. Refused while a controller runs the old release or does\n" +
+			"not answer. The controllers change the schema of their state while requests go on; with --wait the command\n" +
+			"returns after that. --dry-run shows what it enables and costs. Repeating it changes nothing.",
+		Example: "  csm system finalize-upgrade --reason 'v1.3 stays' --dry-run\n" +
+			"  csm system finalize-upgrade --reason 'v1.3 stays' --plan HASH --wait"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		if err := s.NeedReason(); err != nil {
 			return err
@@ -159,14 +152,15 @@ func systemFinalize(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if p.State != upgrade.Ready && p.State != upgrade.Finalizing {
-			if err := s.Confirm(cli.Change{Verb: "finalize", Name: upgrade.Name, Etag: etag(p), Grave: true, Effects: effects(p)}); err != nil {
-				return err
-			}
+		post := s.PostConfirmed
+		if p.State == upgrade.Ready || p.State == upgrade.Finalizing { // the request changes nothing
+			post = s.Post
 		}
-		ans, err := s.Post("system:finalizeUpgrade", map[string]any{"reason": s.Reason})
+		ans, err := post("system:finalizeUpgrade", map[string]any{"reason": s.Reason})
 		if fault.Is(err, fault.NotFound) {
-			return fault.New(fault.Refused, "controllers-behind", "the upgrade cannot be finalized: the controller that answers runs the old release").Do("csm upgrade plan")
+			return fault.New(fault.Refused, "controllers-behind",
+				"the upgrade cannot be finalized: the controller that answers runs the old release").
+				Do("csm upgrade plan")
 		}
 		if err != nil {
 			return err
@@ -176,7 +170,7 @@ func systemFinalize(a *cli.App) *cobra.Command {
 		}
 		raw := ans.Body
 		if s.Wait {
-			if raw, err = finalized(s); err != nil {
+			if raw, err = awaitFinalized(s); err != nil {
 				return err
 			}
 		}
@@ -191,8 +185,8 @@ func systemFinalize(a *cli.App) *cobra.Command {
 	})
 }
 
-// finalized waits until the schema is the new one.
-func finalized(s *cli.Session) (json.RawMessage, error) {
+// awaitFinalized waits until all schema changes are in force.
+func awaitFinalized(s *cli.Session) (json.RawMessage, error) {
 	for {
 		p, raw, err := cli.Read[upgrade.UpgradePlan](s, upgrade.Name, nil)
 		if err != nil || p.State == upgrade.Ready {
@@ -204,10 +198,4 @@ func finalized(s *cli.Session) (json.RawMessage, error) {
 		case <-time.After(500 * time.Millisecond):
 		}
 	}
-}
-
-// etag is another one as soon as something else would open.
-func etag(p upgrade.UpgradePlan) string {
-	sum := sha256.Sum256([]byte(strings.Join(slices.Concat([]string{p.Version}, p.Opens), "\x00")))
-	return hex.EncodeToString(sum[:])
 }

@@ -88,15 +88,19 @@ func keysOf(i authority.Issuer) []Key {
 
 func issuerOf(i authority.Issuer) Issuer {
 	d := certificate.Describe(i.Certificate)
-	return Issuer{VaultParent: i.VaultParent, Keys: keysOf(i), Name: i.Name, ETag: rest.Etag(i.Revision), Revision: i.Revision, CreateTime: i.CreateTime, State: string(i.State), Kind: string(i.Kind),
-		Region: i.Region, PublicID: i.PublicID, Parent: i.Parent, Shards: i.Shards, BaseURLs: i.BaseURLs, OCSP: i.Responder, Subject: d.Subject, Serial: d.Serial,
-		SHA256: d.SHA256, Algorithm: d.KeyAlgorithm, Signatures: string(i.Signatures()), NotBefore: d.NotBefore, NotAfter: d.NotAfter, PEM: string(certificate.EncodePEM(i.Certificate))}
+	return Issuer{VaultParent: i.VaultParent, Keys: keysOf(i), Name: i.Name, ETag: rest.Etag(i.Revision),
+		Revision: i.Revision, CreateTime: i.CreateTime, State: string(i.State), Kind: string(i.Kind),
+		Region: i.Region, PublicID: i.PublicID, Parent: i.Parent, Shards: i.Shards, BaseURLs: i.BaseURLs, OCSP: i.Responder,
+		Subject: d.Subject, Serial: d.Serial,
+		SHA256: d.SHA256, Algorithm: d.KeyAlgorithm, Signatures: string(i.Signatures()), NotBefore: d.NotBefore,
+		NotAfter: d.NotAfter, PEM: string(certificate.EncodePEM(i.Certificate))}
 }
 
 func authorityOf(a authority.Authority) Authority {
 	out := Authority{Name: a.Name, ETag: rest.Etag(a.Revision), Revision: a.Revision, CreateTime: a.CreateTime, UpdateTime: a.CreateTime,
-		State: string(a.State), DisplayName: a.DisplayName, Algorithm: string(a.Algorithm), TrustDomain: a.TrustDomain, KeyProtection: cmp.Or(string(a.KeyProtection), anyProtection),
-		Signatures: string(a.Signatures()), Issuers: []Issuer{}}
+		State: string(a.State), DisplayName: a.DisplayName, Algorithm: string(a.Algorithm), TrustDomain: a.TrustDomain,
+		KeyProtection: cmp.Or(string(a.KeyProtection), anyProtection),
+		Signatures:    string(a.Signatures()), Issuers: []Issuer{}}
 	for _, i := range a.Issuers {
 		iv := issuerOf(i)
 		out.Issuers = append(out.Issuers, iv)
@@ -129,6 +133,7 @@ type CreateAuthority struct {
 	Regions       []string `json:"regions,omitempty" maxItems:"16" doc:"an issuing CA is made for each"`
 	KeyProtection string   `json:"keyProtection,omitempty" enum:"hsm,vault,any" doc:"hsm, vault: the keys of the authority never leave an HSM, or Vault, and it never accepts another key; default any"`
 	Signatures    string   `json:"signatures,omitempty" enum:"hybrid,classical" doc:"hybrid: a post-quantum key signs beside the classical one; default hybrid, but classical in FIPS mode, under Vault or a CA that is no hybrid root, and with keys in Vault"`
+	SecondKey     string   `json:"secondKey,omitempty" maxLength:"16" doc:"post-quantum key of the root: ML-DSA-65 (default) or ML-DSA-87"`
 	Parent        string   `json:"parent,omitempty" maxLength:"256" doc:"who signs the issuing CAs, whose root is then the root of the authority: ca:AUTHORITY or ca:AUTHORITY/ISSUER is another authority, with its full name that of another tenant; vault:MOUNT is the PKI engine of Vault at MOUNT, vault:MOUNT/issuer/NAME one of its issuers. Default a root made here"`
 	Levels        int      `json:"levels,omitempty" minimum:"0" maximum:"8" doc:"levels of CAs that may stand below the root; default 1, which are the issuing CAs"`
 }
@@ -162,26 +167,19 @@ func (s *api) authorities() {
 			return nil, err
 		}
 		all, err := s.Authorities.List(ctx, tenant)
-		if err != nil {
-			return nil, err
-		}
-		name := func(a authority.Authority) string { return a.Name }
-		return rest.Paged(ctx, s.API, l, authorityOf, func(token string) ([]authority.Authority, string, error) {
-			page, next := rest.SlicePage(rest.ByName(all, name), name, l.Size(), token)
-			return page, next, nil
-		})
+		return rest.Listed(ctx, s.API, l, all, err, authorityOf, func(a authority.Authority) string { return a.Name })
 	}
-	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listAuthorities", Method: http.MethodGet, Path: base, Tags: tags, Summary: "List a tenant's authorities"}), "authority:list",
+	rest.Handle(s.API, s.Watchable(rest.Filtered(huma.Operation{OperationID: "listAuthorities", Method: http.MethodGet,
+		Path: base, Tags: tags, Summary: "List a tenant's authorities"})), "authority:list",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			rest.List
 		}) (*rest.PageOutput[Authority], error) {
-			if in.Tenant == "-" {
-				in.Tenant = resource.DefaultTenant
-			}
 			return list(ctx, in.List, in.Tenant)
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "listSystemAuthorities", Method: http.MethodGet, Path: "/v1/system/authorities", Tags: tags, Summary: "List the CA for identities of controllers, agents and administrators"}, "authority:list",
+	rest.Handle(s.API, huma.Operation{OperationID: "listSystemAuthorities", Method: http.MethodGet,
+		Path: "/v1/system/authorities", Tags: tags, Summary: "List the CA for identities of controllers, agents and administrators"},
+		"authority:list",
 		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[Authority], error) {
 			return list(ctx, in.List, "")
 		})
@@ -189,14 +187,16 @@ func (s *api) authorities() {
 		a, err := s.authority(ctx, name)
 		return &rest.One[Authority]{ETag: a.ETag, Body: a}, err
 	}
-	rest.Handle(s.API, huma.Operation{OperationID: "getAuthority", Method: http.MethodGet, Path: base + "/{authority}", Tags: tags, Summary: "Get an authority with its issuers"}, "authority:get",
+	rest.Handle(s.API, huma.Operation{OperationID: "getAuthority", Method: http.MethodGet, Path: base + "/{authority}",
+		Tags: tags, Summary: "Get an authority with its issuers"}, "authority:get",
 		func(ctx context.Context, in *struct {
 			AuthorityPath
 			rest.Read
 		}) (*rest.One[Authority], error) {
 			return one(ctx, in.name())
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "getSystemAuthority", Method: http.MethodGet, Path: "/v1/system/authorities/{authority}", Tags: tags, Summary: "Get the system authority"}, "authority:get",
+	rest.Handle(s.API, huma.Operation{OperationID: "getSystemAuthority", Method: http.MethodGet,
+		Path: "/v1/system/authorities/{authority}", Tags: tags, Summary: "Get the system authority"}, "authority:get",
 		func(ctx context.Context, in *struct {
 			Authority string `path:"authority" maxLength:"63"`
 			rest.Read
@@ -216,8 +216,9 @@ func (s *api) authorities() {
 }
 
 func (s *api) createAuthority(base string, tags []string) {
-	rest.Handle(s.API, huma.Operation{OperationID: "createAuthority", Method: http.MethodPost, Path: base, Tags: tags, DefaultStatus: http.StatusCreated,
-		Summary: "Create an authority: its root, and an issuing CA for each region"}, "authority:create",
+	rest.Handle(s.API, huma.Operation{OperationID: "createAuthority", Method: http.MethodPost, Path: base, Tags: tags,
+		DefaultStatus: http.StatusCreated,
+		Summary:       "Create an authority: its root, and an issuing CA for each region"}, "authority:create",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			rest.Created
@@ -229,10 +230,22 @@ func (s *api) createAuthority(base string, tags []string) {
 			}
 			name := resource.Authority(in.Tenant, in.Body.ID)
 			// Regions too are checked before the root is made: a refusal must not leave half an authority behind.
-			if err := s.Authorities.CheckCreate(ctx, in.Tenant, in.Body.ID, algorithm.Key(in.Body.Algorithm), in.Body.Regions...); err != nil {
+			if err := s.Authorities.CheckCreate(ctx, in.Tenant, in.Body.ID, algorithm.Key(in.Body.Algorithm),
+				in.Body.Regions...); err != nil {
 				return nil, err
 			}
 			signatures := authority.DefaultSignatures(protectionOf(in.Body.KeyProtection))
+			secondKey := algorithm.Key(strings.ToUpper(in.Body.SecondKey))
+			if secondKey != "" {
+				if in.Body.Parent != "" {
+					return nil, fault.New(fault.Invalid, "bad-second-key", "only a root can choose its second key").Do("leave it out")
+				}
+				signatures = authority.HybridSignatures
+			}
+			if err := s.Authorities.CheckSecondKey(ctx, authority.CreateOptions{Algorithm: algorithm.Key(in.Body.Algorithm),
+				Signatures: authority.Signatures(in.Body.Signatures), SecondKey: secondKey}); err != nil {
+				return nil, err
+			}
 			if in.Body.Parent != "" {
 				var err error
 				if signatures, err = s.checkParent(ctx, in.Body.Parent, name, protectionOf(in.Body.KeyProtection)); err != nil {
@@ -242,20 +255,24 @@ func (s *api) createAuthority(base string, tags []string) {
 					return nil, fault.New(fault.Invalid, "hybrid-under-vault", "Vault signs no hybrid CAs").Do("leave signatures out")
 				}
 				if in.Body.Levels > 0 {
-					return nil, fault.New(fault.Invalid, "levels-below-parent", "the CA above decides how many levels of CAs may stand below").Do("leave levels out")
+					return nil, fault.New(fault.Invalid, "levels-below-parent",
+						"the CA above decides how many levels of CAs may stand below").Do("leave levels out")
 				}
 				if len(in.Body.Regions) == 0 {
-					return nil, fault.New(fault.Invalid, "no-region", "an authority under a parent begins with an issuing CA").Do("name its region")
+					return nil, fault.New(fault.Invalid, "no-region", "an authority under a parent begins with an issuing CA").
+						Do("name its region")
 				}
 			}
 			if in.ValidateOnly {
-				return &rest.One[Authority]{Body: Authority{Name: name, DisplayName: in.Body.DisplayName, Algorithm: in.Body.Algorithm, State: "active", KeyProtection: cmp.Or(in.Body.KeyProtection, anyProtection),
+				return &rest.One[Authority]{Body: Authority{Name: name, DisplayName: in.Body.DisplayName,
+					Algorithm: in.Body.Algorithm, State: "active", KeyProtection: cmp.Or(in.Body.KeyProtection, anyProtection),
 					Signatures: cmp.Or(in.Body.Signatures, string(signatures)), Issuers: []Issuer{}}}, nil
 			}
 			if in.Body.Parent != "" {
 				var warnings []string
 				for _, region := range in.Body.Regions {
-					o := authority.RequestOptions{Region: region, Algorithm: algorithm.Key(in.Body.Algorithm), KeyProtection: protectionOf(in.Body.KeyProtection), Actor: rest.Actor(ctx)}
+					o := authority.RequestOptions{Region: region, Algorithm: algorithm.Key(in.Body.Algorithm),
+						KeyProtection: protectionOf(in.Body.KeyProtection), Actor: rest.Actor(ctx)}
 					if strings.HasPrefix(in.Body.Parent, caParent) {
 						o.Signatures = authority.Signatures(in.Body.Signatures)
 					}
@@ -269,8 +286,11 @@ func (s *api) createAuthority(base string, tags []string) {
 				a.Warnings = warnings
 				return &rest.One[Authority]{ETag: a.ETag, Body: a}, err
 			}
-			_, err = s.Authorities.CreateRoot(ctx, in.Tenant, in.Body.ID, authority.CreateOptions{DisplayName: in.Body.DisplayName,
-				Algorithm: algorithm.Key(in.Body.Algorithm), Validity: validity, KeyProtection: protectionOf(in.Body.KeyProtection), Signatures: authority.Signatures(in.Body.Signatures), Levels: in.Body.Levels, Actor: rest.Actor(ctx), Reason: rest.RequestOf(ctx).Reason})
+			_, err = s.Authorities.CreateRoot(ctx, in.Tenant, in.Body.ID,
+				authority.CreateOptions{DisplayName: in.Body.DisplayName, SecondKey: secondKey,
+					Algorithm: algorithm.Key(in.Body.Algorithm), Validity: validity, KeyProtection: protectionOf(in.Body.KeyProtection),
+					Signatures: authority.Signatures(in.Body.Signatures), Levels: in.Body.Levels, Actor: rest.Actor(ctx),
+					Reason: rest.RequestOf(ctx).Reason})
 			if err != nil {
 				return nil, err
 			}
@@ -285,7 +305,8 @@ func (s *api) createAuthority(base string, tags []string) {
 }
 
 func (s *api) issuers(base string, tags []string) {
-	rest.Handle(s.API, huma.Operation{OperationID: "listIssuers", Method: http.MethodGet, Path: base + "/{authority}/issuers", Tags: tags, Summary: "List the issuers of an authority, the root first"}, "issuer:list",
+	rest.Handle(s.API, huma.Operation{OperationID: "listIssuers", Method: http.MethodGet, Path: base + "/{authority}/issuers",
+		Tags: tags, Summary: "List the issuers of an authority, the root first"}, "issuer:list",
 		func(ctx context.Context, in *struct {
 			AuthorityPath
 			rest.List
@@ -299,7 +320,8 @@ func (s *api) issuers(base string, tags []string) {
 			}
 			return rest.Paged(ctx, s.API, in.List, issuerOf, func(string) ([]authority.Issuer, string, error) { return a.Issuers, "", nil })
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "createIssuer", Method: http.MethodPost, Path: base + "/{authority}/issuers", Tags: tags, DefaultStatus: http.StatusCreated,
+	rest.Handle(s.API, huma.Operation{OperationID: "createIssuer", Method: http.MethodPost,
+		Path: base + "/{authority}/issuers", Tags: tags, DefaultStatus: http.StatusCreated,
 		Summary: "Create an issuing CA for a region"}, "issuer:create",
 		func(ctx context.Context, in *struct {
 			AuthorityPath
@@ -345,7 +367,8 @@ func (s *api) issuers(base string, tags []string) {
 			out.Warnings = warnings
 			return &rest.One[Issuer]{ETag: out.ETag, Body: out}, nil
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "retireIssuer", Method: http.MethodPost, Path: base + "/{authority}/issuers/{issuer}:retire", Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "retireIssuer", Method: http.MethodPost,
+		Path: base + "/{authority}/issuers/{issuer}:retire", Tags: tags,
 		Summary: "Retire an issuer: it signs revocation lists only"}, "issuer:retire",
 		func(ctx context.Context, in *struct {
 			AuthorityPath
@@ -372,13 +395,15 @@ type pemOutput struct {
 	Body        []byte
 }
 
-// chains serves PEM: what a server sends after its leaf, and what who trusts it must have.
+// chains serves in PEM the chain that a server sends after its leaf, and the anchors that clients need.
 func (s *api) chains(base string, tags []string) {
-	pem := map[string]*huma.Response{"200": {Description: "PEM", Content: map[string]*huma.MediaType{"application/x-pem-file": {Schema: &huma.Schema{Type: "string"}}}}}
+	pem := map[string]*huma.Response{"200": {Description: "PEM",
+		Content: map[string]*huma.MediaType{"application/x-pem-file": {Schema: &huma.Schema{Type: "string"}}}}}
 	out := func(certs []*x509.Certificate, err error) (*pemOutput, error) {
 		return &pemOutput{ContentType: "application/x-pem-file", Body: certificate.EncodePEM(certs...)}, err
 	}
-	rest.Handle(s.API, huma.Operation{OperationID: "getAnchors", Method: http.MethodGet, Path: base + "/{authority}:anchors", Tags: tags, Summary: "Get the trust anchors of an authority as PEM", Responses: pem}, "authority:get",
+	rest.Handle(s.API, huma.Operation{OperationID: "getAnchors", Method: http.MethodGet, Path: base + "/{authority}:anchors",
+		Tags: tags, Summary: "Get the trust anchors of an authority as PEM", Responses: pem}, "authority:get",
 		func(ctx context.Context, in *struct {
 			AuthorityPath
 			rest.Read

@@ -2,16 +2,23 @@
 package authorityapi
 
 import (
+	"context"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
 // Deps are the packages behind the routes.
 type Deps struct {
+	Env feature.Env
+	// Members lists the controllers.
+	Members interface {
+		Members(ctx context.Context) ([]consensus.Member, error)
+	}
 	Authorities *authority.Authorities
 	// Parent is Vault; nil without one.
 	Parent Parent
@@ -26,7 +33,8 @@ type api struct {
 
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
+	return feature.Feature{Conditions: d.conditions, Diagnose: d.diagnose,
+		Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
 		Loops: []feature.Loop{
 			{Name: "replace issuing CAs in time", Leader: true, Every: 10 * time.Minute, Run: d.Authorities.Upkeep},
 			{Name: "refresh revocation lists", Every: 5 * time.Minute, Run: d.Authorities.RefreshLists},
@@ -37,4 +45,5 @@ func Feature(d Deps) feature.Feature {
 func (d Deps) routes(a *rest.API) {
 	s := &api{a, d}
 	s.authorities()
+	s.plans()
 }

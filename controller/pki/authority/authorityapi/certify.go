@@ -54,7 +54,8 @@ func (b Certify) options(ctx context.Context) (c authority.Certification, err er
 	for _, text := range b.Policies {
 		p, err := x509.ParseOID(text)
 		if err != nil {
-			return c, fault.New(fault.Invalid, "bad-policy", "%.80q is no object identifier", text).Do("write numbers with dots between them, like 1.3.6.1.4.1.99999.1")
+			return c, fault.New(fault.Invalid, "bad-policy", "%.80q is no object identifier", text).
+				Do("write numbers with dots between them, like 1.3.6.1.4.1.99999.1")
 		}
 		c.Policies = append(c.Policies, p)
 	}
@@ -85,7 +86,8 @@ type CertifiedCA struct {
 
 func certifiedOf(c *x509.Certificate) CertifiedCA {
 	d := certificate.Describe(c)
-	out := CertifiedCA{Subject: d.Subject, Algorithm: d.KeyAlgorithm, Signatures: string((&authority.Issuer{Certificate: c}).Signatures()), NotBefore: d.NotBefore, NotAfter: d.NotAfter,
+	out := CertifiedCA{Subject: d.Subject, Algorithm: d.KeyAlgorithm,
+		Signatures: string((&authority.Issuer{Certificate: c}).Signatures()), NotBefore: d.NotBefore, NotAfter: d.NotAfter,
 		Permitted: authority.Constraints{DNS: c.PermittedDNSDomains, Networks: c.PermittedIPRanges, URIs: c.PermittedURIDomains}.Strings(),
 		Excluded:  authority.Constraints{DNS: c.ExcludedDNSDomains, Networks: c.ExcludedIPRanges, URIs: c.ExcludedURIDomains}.Strings(),
 		Usages:    d.ExtKeyUsage, CRL: d.CRL}
@@ -119,7 +121,8 @@ func (s *api) certifying(base string, tags []string) {
 			}
 			return s.certify(ctx, in.name(), c, in.ValidateOnly)
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "crossSignCA", Method: http.MethodPost, Path: base + "/{authority}:crossSign", Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "crossSignCA", Method: http.MethodPost,
+		Path: base + "/{authority}:crossSign", Tags: tags,
 		Summary: "Sign a cross-certificate: name, key and key id of an existing CA certificate"}, certifyPermission,
 		func(ctx context.Context, in *struct {
 			AuthorityPath
@@ -138,7 +141,8 @@ func (s *api) certifying(base string, tags []string) {
 				return nil, err
 			}
 			if len(certs) != 1 {
-				return nil, fault.New(fault.Invalid, "one-certificate", "%d certificates were given", len(certs)).Do("give that of the CA to cross-sign alone")
+				return nil, fault.New(fault.Invalid, "one-certificate", "%d certificates were given", len(certs)).
+					Do("give that of the CA to cross-sign alone")
 			}
 			c.Cross = certs[0]
 			return s.certify(ctx, in.name(), c, in.ValidateOnly)
@@ -170,7 +174,8 @@ func (s *api) certify(ctx context.Context, name string, c authority.Certificatio
 // caParent begins the name of a parent that is an authority of ours: "ca:corp", "ca:corp/eu-west-1", "ca:tenants/shared/authorities/corp".
 const caParent = "ca:"
 
-// aboveOf finds the authority and the issuer that such a name means; a short one is of the tenant of the authority below.
+// aboveOf resolves such a name to an authority and issuer. A short name belongs to the tenant of the subordinate
+// authority.
 func aboveOf(ref, below string) (name, issuer string) {
 	if strings.HasPrefix(ref, "tenants/") {
 		name, issuer, _ = strings.Cut(ref, "/issuers/")
@@ -180,10 +185,11 @@ func aboveOf(ref, below string) (name, issuer string) {
 	return resource.Authority(resource.Segment(below, "tenants"), id), issuer
 }
 
-// above gives the issuer of ours that signs an issuing CA of an authority, and how that one signs. The person needs the permission on both.
+// above returns our issuer that will sign an authority's issuing CA, and the new CA's kind of signatures. The caller
+// needs the permission on both.
 func (s *api) above(ctx context.Context, ref, below string, p keyring.Protection) (*authority.Issuer, authority.Signatures, error) {
 	name, issuer := aboveOf(ref, below)
-	if err := s.Guard.Allowed(ctx, rest.Actor(ctx), certifyPermission, name); err != nil {
+	if err := rest.Authorize(ctx, certifyPermission, name); err != nil {
 		return nil, "", err
 	}
 	return s.Authorities.CheckBelow(ctx, name, issuer, below, p)
@@ -200,8 +206,9 @@ func (s *api) issueBelow(ctx context.Context, ref, name string, o authority.Requ
 	if err != nil {
 		return nil, err
 	}
-	signed, err := s.Authorities.Certify(ctx, signer.Authority, authority.Certification{Request: der, Issuer: resource.Last(signer.Name), Actor: o.Actor,
-		Reason: "issuing CA of " + resource.Last(name)})
+	signed, err := s.Authorities.Certify(ctx, signer.Authority,
+		authority.Certification{Request: der, Issuer: resource.Last(signer.Name), Actor: o.Actor,
+			Reason: "issuing CA of " + resource.Last(name)})
 	if err != nil {
 		return nil, err
 	}

@@ -41,7 +41,8 @@ type CRLs struct {
 const deltaID = "-delta"
 
 func crlOf(i *authority.Issuer, shard int, delta bool, l authority.List) CRL {
-	out := CRL{Name: i.Name + "/crls/" + strconv.Itoa(shard), Kind: "complete", Shard: shard, Number: hexadecimal(l.Number), Entries: l.Entries, Size: len(l.DER),
+	out := CRL{Name: i.Name + "/crls/" + strconv.Itoa(shard), Kind: "complete", Shard: shard, Number: hexadecimal(l.Number),
+		Entries: l.Entries, Size: len(l.DER),
 		ThisUpdate: l.ThisUpdate, NextUpdate: l.NextUpdate, URLs: i.CRLURLs(shard)}
 	if delta {
 		out.Name, out.Kind, out.BaseNumber, out.URLs = out.Name+deltaID, "delta", hexadecimal(l.Base), i.DeltaURLs(shard)
@@ -59,8 +60,9 @@ type IssuerPath struct {
 
 func (p IssuerPath) name() string { return resource.Issuer(p.AuthorityPath.name(), p.Issuer) }
 
-// lists gives every list of an issuer, each delta list behind the complete one.
-func (s *api) lists(ctx context.Context, name string, deltas bool, get func(i *authority.Issuer, shard int, delta bool) (authority.List, error)) (*rest.Body[CRLs], error) {
+// lists returns every list of an issuer, each delta list behind the complete one.
+func (s *api) lists(ctx context.Context, name string, deltas bool,
+	get func(i *authority.Issuer, shard int, delta bool) (authority.List, error)) (*rest.Body[CRLs], error) {
 	i, err := s.Authorities.Issuer(ctx, name)
 	if err != nil {
 		return nil, err
@@ -98,7 +100,8 @@ type derOutput struct {
 
 func (s *api) crls(base string, tags []string) {
 	base += "/{authority}/issuers/{issuer}/crls"
-	rest.Handle(s.API, huma.Operation{OperationID: "listCRLs", Method: http.MethodGet, Path: base, Tags: tags, Summary: "List the revocation lists of an issuer",
+	rest.Handle(s.API, huma.Operation{OperationID: "listCRLs", Method: http.MethodGet, Path: base, Tags: tags,
+		Summary:     "List the revocation lists of an issuer",
 		Description: "Every controller builds them from the state. Lists that are due are built first."}, "crl:list",
 		func(ctx context.Context, in *struct {
 			IssuerPath
@@ -107,8 +110,10 @@ func (s *api) crls(base string, tags []string) {
 		}) (*rest.Body[CRLs], error) {
 			return s.lists(ctx, in.name(), !in.CompleteOnly, s.published(ctx))
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "buildCRLs", Method: http.MethodPost, Path: base + ":build", Tags: tags, Summary: "Build the revocation lists of an issuer anew",
-		Description: "Lists are built by themselves when something was revoked and when half of their validity is over. This builds those of the controller that answers now, whatever there is."}, "crl:build",
+	rest.Handle(s.API, huma.Operation{OperationID: "buildCRLs", Method: http.MethodPost, Path: base + ":build", Tags: tags,
+		Summary:     "Rebuild the revocation lists of an issuer",
+		Description: "Lists are built by themselves when something was revoked and when half of their validity is over. This builds those of the controller that answers now, whatever there is."},
+		"crl:build",
 		func(ctx context.Context, in *struct {
 			IssuerPath
 			rest.Created
@@ -121,8 +126,10 @@ func (s *api) crls(base string, tags []string) {
 				return s.Authorities.BuildCRL(ctx, i.PublicID, shard, delta)
 			})
 		})
-	der := map[string]*huma.Response{"200": {Description: "DER", Content: map[string]*huma.MediaType{"application/pkix-crl": {Schema: &huma.Schema{Type: "string", Format: "binary"}}}}}
-	rest.Handle(s.API, huma.Operation{OperationID: "downloadCRL", Method: http.MethodGet, Path: base + "/{crl}:download", Tags: tags, Summary: "Download a revocation list as DER", Responses: der}, "crl:get",
+	der := map[string]*huma.Response{"200": {Description: "DER",
+		Content: map[string]*huma.MediaType{"application/pkix-crl": {Schema: &huma.Schema{Type: "string", Format: "binary"}}}}}
+	rest.Handle(s.API, huma.Operation{OperationID: "downloadCRL", Method: http.MethodGet, Path: base + "/{crl}:download",
+		Tags: tags, Summary: "Download a revocation list as DER", Responses: der}, "crl:get",
 		func(ctx context.Context, in *struct {
 			IssuerPath
 			CRL string `path:"crl" maxLength:"16" doc:"the number of its shard, with -delta for the delta list"`
@@ -131,7 +138,8 @@ func (s *api) crls(base string, tags []string) {
 			id, delta := strings.CutSuffix(in.CRL, deltaID)
 			shard, err := strconv.Atoi(id)
 			if err != nil {
-				return nil, fault.New(fault.NotFound, "no-crl", "there is no revocation list %.20q", in.CRL).Do("use the number of a shard, for example 0 or 0-delta")
+				return nil, fault.New(fault.NotFound, "no-crl", "there is no revocation list %.20q", in.CRL).
+					Do("use the number of a shard, for example 0 or 0-delta")
 			}
 			i, err := s.Authorities.Issuer(ctx, in.name())
 			if err != nil {

@@ -28,14 +28,16 @@ type CrossCertificate struct {
 
 func crossOf(x authority.CrossCertificate) CrossCertificate {
 	d := certificate.Describe(x.Chain[0])
-	return CrossCertificate{Name: x.Name, Revision: x.Revision, CreateTime: x.CreateTime, Subject: d.Subject, Issuer: d.Issuer, SHA256: d.SHA256, NotAfter: d.NotAfter,
+	return CrossCertificate{Name: x.Name, Revision: x.Revision, CreateTime: x.CreateTime, Subject: d.Subject,
+		Issuer: d.Issuer, SHA256: d.SHA256, NotAfter: d.NotAfter,
 		Chain: string(certificate.EncodePEM(x.Chain[:len(x.Chain)-1]...))}
 }
 
 // cross are the routes of cross-certificates that CAs elsewhere signed for ours.
 func (s *api) cross(base string, tags []string) {
 	base += "/{authority}/crossCertificates"
-	rest.Handle(s.API, huma.Operation{OperationID: "listCrossCertificates", Method: http.MethodGet, Path: base, Tags: tags, Summary: "List the cross-certificates that external CAs signed for an authority"}, "authority:get",
+	rest.Handle(s.API, huma.Operation{OperationID: "listCrossCertificates", Method: http.MethodGet, Path: base, Tags: tags,
+		Summary: "List the cross-certificates that external CAs signed for an authority"}, "authority:get",
 		func(ctx context.Context, in *struct {
 			AuthorityPath
 			rest.List
@@ -47,10 +49,13 @@ func (s *api) cross(base string, tags []string) {
 			if err != nil {
 				return nil, err
 			}
-			return rest.Paged(ctx, s.API, in.List, crossOf, func(string) ([]authority.CrossCertificate, string, error) { return all, "", nil })
+			return rest.Paged(ctx, s.API, in.List, crossOf, func(string) ([]authority.CrossCertificate, string, error) {
+				return all, "", nil
+			})
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "addCrossCertificate", Method: http.MethodPost, Path: base, Tags: tags, DefaultStatus: http.StatusCreated,
-		Summary: "Keep a cross-certificate that an external CA signed for a CA of the authority"}, "issuer:create",
+	rest.Handle(s.API, huma.Operation{OperationID: "addCrossCertificate", Method: http.MethodPost, Path: base, Tags: tags,
+		DefaultStatus: http.StatusCreated,
+		Summary:       "Keep a cross-certificate that an external CA signed for a CA of the authority"}, "issuer:create",
 		func(ctx context.Context, in *struct {
 			AuthorityPath
 			rest.Created
@@ -68,7 +73,8 @@ func (s *api) cross(base string, tags []string) {
 			}
 			return &rest.One[CrossCertificate]{Body: crossOf(*x)}, nil
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "removeCrossCertificate", Method: http.MethodPost, Path: base + "/{sha256}:remove", Tags: tags, Summary: "Remove a cross-certificate that an external CA signed"}, "issuer:create",
+	rest.Handle(s.API, huma.Operation{OperationID: "removeCrossCertificate", Method: http.MethodPost,
+		Path: base + "/{sha256}:remove", Tags: tags, Summary: "Remove a cross-certificate that an external CA signed"}, "issuer:create",
 		func(ctx context.Context, in *struct {
 			AuthorityPath
 			SHA256 string `path:"sha256" maxLength:"64"`

@@ -11,7 +11,8 @@ import (
 )
 
 func (s *api) exporting(base string, tags []string) {
-	rest.Handle(s.API, huma.Operation{OperationID: "exportAuthority", Method: http.MethodPost, Path: base + "/{authority}:export", Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "exportAuthority", Method: http.MethodPost,
+		Path: base + "/{authority}:export", Tags: tags,
 		Summary: "Get the trust anchors of an authority as a file", Responses: issuanceapi.ExportAnswer()}, "authority:get",
 		func(ctx context.Context, in *struct {
 			AuthorityPath

@@ -12,10 +12,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// external are the two halves of an issuing CA whose certificate a CA elsewhere signs.
+// external registers the two steps for an issuing CA that an external CA signs: request and install.
 func (s *api) external(base string, tags []string) {
-	pemOf := map[string]*huma.Response{"200": {Description: "PEM", Content: map[string]*huma.MediaType{"application/x-pem-file": {Schema: &huma.Schema{Type: "string"}}}}}
-	rest.Handle(s.API, huma.Operation{OperationID: "requestIssuer", Method: http.MethodPost, Path: base + "/{authority}:csr", Tags: tags, Responses: pemOf,
+	pemOf := map[string]*huma.Response{"200": {Description: "PEM",
+		Content: map[string]*huma.MediaType{"application/x-pem-file": {Schema: &huma.Schema{Type: "string"}}}}}
+	rest.Handle(s.API, huma.Operation{OperationID: "requestIssuer", Method: http.MethodPost, Path: base + "/{authority}:csr",
+		Tags: tags, Responses: pemOf,
 		Summary: "Create a key for an issuing CA, and a CSR for an external CA to sign; the authority need not exist yet"}, "issuer:create",
 		func(ctx context.Context, in *struct {
 			AuthorityPath
@@ -31,11 +33,14 @@ func (s *api) external(base string, tags []string) {
 				_, _, err := s.Authorities.CheckRequest(ctx, in.name(), in.Body.Region, algorithm.Key(in.Body.Algorithm))
 				return &pemOutput{ContentType: "application/x-pem-file"}, err
 			}
-			der, err := s.Authorities.Request(ctx, in.name(), authority.RequestOptions{Region: in.Body.Region, Algorithm: algorithm.Key(in.Body.Algorithm),
-				KeyProtection: protectionOf(in.Body.KeyProtection), Signatures: authority.Signatures(in.Body.Signatures), Actor: rest.Actor(ctx)})
+			der, err := s.Authorities.Request(ctx, in.name(),
+				authority.RequestOptions{Region: in.Body.Region, Algorithm: algorithm.Key(in.Body.Algorithm),
+					KeyProtection: protectionOf(in.Body.KeyProtection), Signatures: authority.Signatures(in.Body.Signatures),
+					Actor: rest.Actor(ctx)})
 			return &pemOutput{ContentType: "application/x-pem-file", Body: certificate.EncodeRequest(der)}, err
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "installIssuer", Method: http.MethodPost, Path: base + "/{authority}:install", Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "installIssuer", Method: http.MethodPost,
+		Path: base + "/{authority}:install", Tags: tags,
 		Summary: "Install the certificate that an external CA signed, with its chain; creates the authority if necessary"}, "issuer:create",
 		func(ctx context.Context, in *struct {
 			AuthorityPath

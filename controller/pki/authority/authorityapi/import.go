@@ -30,7 +30,11 @@ func (s *api) keyAndChain(ctx context.Context, name string, in ImportAuthority) 
 	if (len(in.Key) == 0) == (in.KeyURI == "") {
 		return nil, nil, fault.New(fault.Invalid, "bad-key", "an import needs either key or keyUri").Do("send one of them")
 	}
-	if in.KeyURI == "" {
+	if in.KeyURI != "" { // all tenants share the HSMs, which may hold keys that CSM does not know
+		if err := rest.Authorize(ctx, "authority:create", "system/tokens"); err != nil {
+			return nil, nil, err
+		}
+	} else {
 		if key, err = certificate.ParseKey(in.Key); err != nil {
 			// What the parser says of a key is not repeated.
 			return nil, nil, fault.New(fault.Invalid, "bad-key", "the private key cannot be read").
@@ -44,7 +48,8 @@ func (s *api) keyAndChain(ctx context.Context, name string, in ImportAuthority) 
 }
 
 func (s *api) importing(base string, tags []string) {
-	rest.Handle(s.API, huma.Operation{OperationID: "importAuthority", Method: http.MethodPost, Path: base + "/{authority}:import", Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "importAuthority", Method: http.MethodPost,
+		Path: base + "/{authority}:import", Tags: tags,
 		Summary: "Import a CA with its private key, and sign with it from now on"}, "authority:create",
 		func(ctx context.Context, in *struct {
 			AuthorityPath
@@ -52,14 +57,16 @@ func (s *api) importing(base string, tags []string) {
 			Body ImportAuthority
 		}) (*rest.One[Issuer], error) {
 			defer clear(in.Body.Key)
-			taken := authority.Import{Region: in.Body.Region, Actor: rest.Actor(ctx), Reason: cmp.Or(in.Body.Reason, "an existing CA is imported")}
+			taken := authority.Import{Region: in.Body.Region, Actor: rest.Actor(ctx),
+				Reason: cmp.Or(in.Body.Reason, "an existing CA is imported")}
 			var err error
 			if taken.Key, taken.Chain, err = s.keyAndChain(ctx, in.name(), in.Body); err != nil {
 				return nil, err
 			}
 			if len(in.Body.CRL) > 0 {
 				if taken.Revoked, err = x509.ParseRevocationList(in.Body.CRL); err != nil {
-					return nil, fault.New(fault.Invalid, "bad-crl", "the revocation list cannot be read").Do("give the newest list of this CA, in DER")
+					return nil, fault.New(fault.Invalid, "bad-crl", "the revocation list cannot be read").
+						Do("give the newest list of this CA, in DER")
 				}
 			}
 			if in.ValidateOnly {

@@ -36,12 +36,15 @@ func (d Deps) parseVaultParent(name string) (vault.Parent, error) {
 	return p, err
 }
 
-// checkParent says why a parent cannot sign an issuing CA of an authority, and how that CA would sign if nothing else is said. Vault signs classical
-// CAs only.
+// checkParent says why a parent cannot sign an issuing CA of an authority, and how that CA would sign if nothing else
+// is said. Vault signs classical CAs only.
 func (s *api) checkParent(ctx context.Context, parent, name string, p keyring.Protection) (authority.Signatures, error) {
 	if ca, ours := strings.CutPrefix(parent, caParent); ours {
 		_, signatures, err := s.above(ctx, ca, name, p)
 		return signatures, err
+	}
+	if err := s.authorizeVaultParent(ctx, parent, name); err != nil {
+		return "", err
 	}
 	_, err := s.parseVaultParent(parent)
 	return authority.ClassicalSignatures, err
@@ -52,6 +55,9 @@ func (s *api) issueUnder(ctx context.Context, parent, name string, o authority.R
 	if ca, ours := strings.CutPrefix(parent, caParent); ours {
 		i, err := s.issueBelow(ctx, ca, name, o)
 		return i, nil, err
+	}
+	if err := s.authorizeVaultParent(ctx, parent, name); err != nil {
+		return nil, nil, err
 	}
 	if _, err := s.parseVaultParent(parent); err != nil { // before a key is made
 		return nil, nil, err

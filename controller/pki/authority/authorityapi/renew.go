@@ -26,7 +26,8 @@ type RenewIssuer struct {
 type renewal struct {
 	id, verb, summary, reason string
 	byRoot                    func(ctx context.Context, issuer, actor, reason string) (*authority.Issuer, error)
-	byVault                   func(ctx context.Context, old *authority.Issuer, parent, actor, reason string) (*authority.Issuer, []string, error)
+	byVault                   func(ctx context.Context, old *authority.Issuer,
+		parent, actor, reason string) (*authority.Issuer, []string, error)
 }
 
 // renewals replace an issuing CA by one with its key, or with a new one.
@@ -37,7 +38,8 @@ func (s *api) renewals(base string, tags []string) {
 		{"rekeyIssuer", "rekey", "Replace an issuing CA by one with a new key; the issuer before is retired", "given a new key",
 			s.Authorities.Rekey, s.rekeyInVault},
 	} {
-		rest.Handle(s.API, huma.Operation{OperationID: v.id, Method: http.MethodPost, Path: base + "/{authority}/issuers/{issuer}:" + v.verb, Tags: tags, Summary: v.summary}, "issuer:create",
+		rest.Handle(s.API, huma.Operation{OperationID: v.id, Method: http.MethodPost,
+			Path: base + "/{authority}/issuers/{issuer}:" + v.verb, Tags: tags, Summary: v.summary}, "issuer:create",
 			func(ctx context.Context, in *struct {
 				AuthorityPath
 				Issuer string `path:"issuer" maxLength:"63"`
@@ -63,7 +65,8 @@ func (s *api) renewals(base string, tags []string) {
 }
 
 // replaceIssuer has the authority's own root or Vault sign the successor of an issuing CA.
-func (s *api) replaceIssuer(ctx context.Context, v renewal, name string, r RenewIssuer, checkOnly bool) (*authority.Issuer, []string, error) {
+func (s *api) replaceIssuer(ctx context.Context, v renewal, name string, r RenewIssuer,
+	checkOnly bool) (*authority.Issuer, []string, error) {
 	actor, reason := rest.Actor(ctx), cmp.Or(r.Reason, v.reason)
 	old, err := s.Authorities.Issuer(ctx, name)
 	if err != nil && !fault.Is(err, fault.NotFound) {
@@ -81,6 +84,9 @@ func (s *api) replaceIssuer(ctx context.Context, v renewal, name string, r Renew
 		return nil, nil, fault.New(fault.Invalid, "bad-parent", "%.80q is not a PKI engine of Vault", parent).
 			Do("write vault:MOUNT or vault:MOUNT/issuer/NAME; under another authority use `csm ca create-issuer --parent ca:CA`")
 	}
+	if err := s.authorizeVaultParent(ctx, parent, old.Authority); err != nil {
+		return nil, nil, err
+	}
 	if _, err := s.parseVaultParent(parent); err != nil {
 		return nil, nil, err
 	}
@@ -90,7 +96,8 @@ func (s *api) replaceIssuer(ctx context.Context, v renewal, name string, r Renew
 	return v.byVault(ctx, old, parent, actor, reason)
 }
 
-// firstAnswer is the issuing CA that an earlier try of this request made in place of a retired one. Without such a try the refusal stands.
+// firstAnswer returns the issuing CA that an earlier attempt of this request created. If there is none, it returns the
+// refusal.
 func (s *api) firstAnswer(ctx context.Context, retired string, refusal error) (*authority.Issuer, error) {
 	made, err := s.RanAt(ctx, &clusterv1.CreateIssuer{})
 	if err != nil || made.IsZero() {

@@ -52,14 +52,16 @@ func TestARequestForAnIssuingCAIsCompletedByItsRepeat(t *testing.T) {
 					t.Errorf("%s was made, and the repeat of the finished request answers %s", made.Name, again.Name)
 				}
 				if path != "" {
-					if other := ask(http.MethodPost, issuers+path, `{"reason":"another request"}`, false); !strings.Contains(other.Detail, "is retired") {
+					if other := ask(http.MethodPost, issuers+path, `{"reason":"another request"}`,
+						false); !strings.Contains(other.Detail, "is retired") {
 						t.Errorf("another request for the retired CA: %s", other.Detail)
 					}
 				}
 				if all := ask(http.MethodGet, issuers, "", true).Items; len(all) != 3 {
 					t.Errorf("want the root and two issuing CAs: %v", all)
 				}
-				leaf := ask(http.MethodPost, "tenants/default/certificates:issue", fmt.Sprintf(`{"authority":"ca","csr":%q}`, w.CSR("app.example")), true)
+				leaf := ask(http.MethodPost, "tenants/default/certificates:issue",
+					fmt.Sprintf(`{"authority":"ca","csr":%q}`, w.CSR("app.example")), true)
 				if made.Name == issuers+"/eu-1" || leaf.Issuer != made.Name {
 					t.Errorf("%s was made, and %s signs", made.Name, leaf.Issuer)
 				}

@@ -17,7 +17,8 @@ import (
 
 // Command is the noun ca.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("ca", "Certificate authorities", caList(a), caGet(a), caCreate(a), caIssuer(a), caChain(a), caExport(a), caRetire(a), caRenew(a), caRekey(a), caCSR(a), caInstall(a), caImport(a), caSign(a), caCrossSign(a), caCrossRemove(a), caCRL(a))
+	return cli.Group("ca", "Certificate authorities", caList(a), caGet(a), caCreate(a), caIssuer(a), caChain(a), caExport(a),
+		caRetire(a), caRenew(a), caRekey(a), caCSR(a), caInstall(a), caImport(a), caSign(a), caCrossSign(a), caCrossRemove(a), caCRL(a))
 }
 
 func caList(a *cli.App) *cobra.Command {
@@ -33,7 +34,9 @@ func caList(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "CA"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "ALGORITHM"}, {Name: "KEYS"}, {Name: "REGIONS"}, {Name: "ROOT EXPIRES", Style: cli.Expiry}, {Name: "ROOT SHA256", Wide: true}, {Name: "CREATED"}}}
+		t := &ui.Table{Columns: []ui.Column{{Name: "CA"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "ALGORITHM"},
+			{Name: "KEYS"}, {Name: "REGIONS"}, {Name: "ROOT EXPIRES", Style: cli.Expiry}, {Name: "ROOT SHA256", Wide: true},
+			{Name: "CREATED"}}}
 		for _, i := range items {
 			var regions []string
 			var root view.Issuer
@@ -47,7 +50,8 @@ func caList(a *cli.App) *cobra.Command {
 			if i.Shredded() {
 				i.State = "shredded"
 			}
-			t.Add(resource.Last(i.Name), i.State, signing(i), i.KeyProtection, strings.Join(regions, ","), s.Ago(root.NotAfter), root.SHA256, s.Ago(i.CreateTime))
+			t.Add(resource.Last(i.Name), i.State, signing(i), i.KeyProtection, strings.Join(regions, ","),
+				s.Ago(root.NotAfter), root.SHA256, s.Ago(i.CreateTime))
 		}
 		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
 	})
@@ -62,10 +66,12 @@ func signing(a view.Authority) string {
 }
 
 func issuerTable(s *cli.Session, is []view.Issuer) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "ISSUER"}, {Name: "KIND"}, {Name: "REGION"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SUBJECT"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "KEYS"}, {Name: "SHA256"},
+	t := &ui.Table{Columns: []ui.Column{{Name: "ISSUER"}, {Name: "KIND"}, {Name: "REGION"},
+		{Name: "STATE", Style: cli.StateStyle}, {Name: "SUBJECT"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "KEYS"}, {Name: "SHA256"},
 		{Name: "SHARDS", Wide: true, Right: true}, {Name: "URL ID", Wide: true}}}
 	for _, i := range is {
-		t.Add(resource.Last(i.Name), i.Kind, i.Region, i.State, i.Subject, s.Ago(i.NotAfter), keysOf(i), cli.Finger(i.SHA256), fmt.Sprint(i.Shards), i.PublicID)
+		t.Add(resource.Last(i.Name), i.Kind, i.Region, i.State, i.Subject, s.Ago(i.NotAfter), keysOf(i),
+			cli.Finger(i.SHA256), fmt.Sprint(i.Shards), i.PublicID)
 	}
 	return t
 }
@@ -83,7 +89,8 @@ func keysOf(i view.Issuer) string {
 }
 
 func caGet(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "get CA", Short: "Show an authority with its issuers", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames), Example: "  csm ca get main\n  csm ca get system"}
+	c := &cobra.Command{Use: "get CA", Short: "Show an authority with its issuers", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: a.CompleteWith(a.AuthorityNames), Example: "  csm ca get main\n  csm ca get system"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		v, raw, err := cli.Read[view.Authority](s, s.AuthorityName(args[0]), nil)
 		if err != nil {
@@ -94,11 +101,12 @@ func caGet(a *cli.App) *cobra.Command {
 }
 
 func caCreate(a *cli.App) *cobra.Command {
-	var display, algorithm, key, parent, signatures string
+	var display, algorithm, key, parent, signatures, secondKey string
 	var validity cli.Span
 	var levels int
 	var regions []string
-	c := &cobra.Command{Use: "create CA", Short: "Create an authority: its root, and an issuing CA for each region", Args: cobra.ExactArgs(1), Long: keyHelp,
+	c := &cobra.Command{Use: "create CA", Short: "Create an authority: its root, and an issuing CA for each region",
+		Args: cobra.ExactArgs(1), Long: keyHelp,
 		Example: "  csm ca create main --region eu-west,us-east,ap-south\n  csm ca create prod --region eu-west --key-protection hsm\n" +
 			"  csm ca create corp --levels 2\n  csm ca create prod --region eu-west --parent ca:corp"}
 	f := c.Flags()
@@ -106,7 +114,9 @@ func caCreate(a *cli.App) *cobra.Command {
 	f.StringVar(&algorithm, "algorithm", "P-384", "P-384, P-521 or RSA-4096")
 	keyProtectionFlag(a, c, &key)
 	f.StringVar(&signatures, "signatures", "", signaturesHelp)
-	f.StringVar(&parent, "parent", "", "who signs the issuing CAs: ca:CA, another authority, or vault:MOUNT[/issuer/NAME], a PKI engine of Vault (default a root made here)")
+	f.StringVar(&secondKey, "second-key", "", "post-quantum key of the root: ML-DSA-65 (default) or ML-DSA-87")
+	f.StringVar(&parent, "parent", "",
+		"who signs the issuing CAs: ca:CA, another authority, or vault:MOUNT[/issuer/NAME], a PKI engine of Vault (default a root made here)")
 	f.IntVar(&levels, "levels", 0, "levels of CAs that may stand below the root (default 1: its issuing CAs)")
 	f.Var(&validity, "validity", "lifetime of the root certificate, like 3650d (default 15 years)")
 	f.StringSliceVar(&regions, "region", nil, "create an issuing CA for each of these regions")
@@ -120,6 +130,9 @@ func caCreate(a *cli.App) *cobra.Command {
 		}
 		if signatures != "" {
 			body["signatures"] = signatures
+		}
+		if secondKey != "" {
+			body["secondKey"] = secondKey
 		}
 		if levels != 0 {
 			body["levels"] = levels
@@ -144,9 +157,11 @@ const signaturesHelp = "hybrid (a post-quantum key signs beside the classical on
 
 func caIssuer(a *cli.App) *cobra.Command {
 	var region, parent string
-	c := &cobra.Command{Use: "create-issuer CA", Short: "Create an issuing CA for a region", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames), Example: "  csm ca create-issuer main --region us-east"}
+	c := &cobra.Command{Use: "create-issuer CA", Short: "Create an issuing CA for a region", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: a.CompleteWith(a.AuthorityNames), Example: "  csm ca create-issuer main --region us-east"}
 	c.Flags().StringVar(&region, "region", "", "region of the issuing CA")
-	c.Flags().StringVar(&parent, "parent", "", "who signs it: ca:CA, another authority, or vault:MOUNT[/issuer/NAME], a PKI engine of Vault (default the root of the authority, or the engine that signed last)")
+	c.Flags().StringVar(&parent, "parent", "",
+		"who signs it: ca:CA, another authority, or vault:MOUNT[/issuer/NAME], a PKI engine of Vault (default the root of the authority, or the engine that signed last)")
 	_ = c.MarkFlagRequired("region")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		body := map[string]any{"region": region}
@@ -174,7 +189,7 @@ func printIssuer(s *cli.Session, ans *cli.Answer) error {
 	return s.Print(ui.View{Object: ans.Body, Table: issuerTable(s, []view.Issuer{v}), Note: succession(v, all.Issuers)})
 }
 
-// succession says whose place a new issuer takes, and how to undo that; empty when it is the first of its region. Pure.
+// succession describes which issuer a new one replaces, and how to undo that. It is empty for a region's first issuer.
 func succession(young view.Issuer, all []view.Issuer) string {
 	var before []string
 	for _, i := range all {
@@ -185,18 +200,21 @@ func succession(young view.Issuer, all []view.Issuer) string {
 	if len(before) == 0 || young.State != "active" {
 		return ""
 	}
-	return fmt.Sprintf("%s signs for %s from now on, in the place of %s. If that was not meant: `csm ca retire %s/%s --reason mistake`", resource.Last(young.Name), young.Region,
+	return fmt.Sprintf("%s signs for %s from now on, in the place of %s. If that was not meant: `csm ca retire %s/%s --reason mistake`",
+		resource.Last(young.Name), young.Region,
 		strings.Join(before, " and "), cli.Short(resource.Parent(young.Name)), resource.Last(young.Name))
 }
 
 func caChain(a *cli.App) *cobra.Command {
 	var region string
 	var anchors, cross bool
-	c := &cobra.Command{Use: "chain CA", Short: "Print the certificates of the issuing CAs and of the root as PEM", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
+	c := &cobra.Command{Use: "chain CA", Short: "Print the certificates of the issuing CAs and of the root as PEM",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
 		Example: "  csm ca chain main > chain.pem\n  csm ca chain main --anchors | openssl x509 -noout -fingerprint -sha256"}
 	c.Flags().StringVar(&region, "region", "", "only the issuer of this region, and the root")
 	c.Flags().BoolVar(&anchors, "anchors", false, "only the trust anchors")
-	c.Flags().BoolVar(&cross, "cross", false, "only the cross-certificates that other CAs signed for this one: servers send them after the issuing CA")
+	c.Flags().BoolVar(&cross, "cross", false,
+		"only the cross-certificates that other CAs signed for this one: servers send them after the issuing CA")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if cross {
 			pem, err := crossChains(s, s.AuthorityName(args[0]))
@@ -216,7 +234,8 @@ func caChain(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: map[string]string{"name": s.AuthorityName(args[0]), "pem": string(ans.Body)}, Text: string(ans.Body)})
+		return s.Print(ui.View{Object: map[string]string{"name": s.AuthorityName(args[0]), "pem": string(ans.Body)},
+			Text: string(ans.Body)})
 	})
 }
 
@@ -228,11 +247,7 @@ func caRetire(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		err := s.Confirm(cli.Change{Verb: "retire", Name: name, Grave: true, Effects: []string{"it signs no certificate any more", "what it signed stays valid"}})
-		if err != nil {
-			return err
-		}
-		ans, err := s.Post(name+":retire", map[string]any{"reason": s.Reason})
+		ans, err := s.PostConfirmed(name+":retire", map[string]any{"reason": s.Reason})
 		if err != nil {
 			return err
 		}

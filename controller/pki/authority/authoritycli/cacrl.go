@@ -28,7 +28,8 @@ type crl struct {
 
 func caCRL(a *cli.App) *cobra.Command {
 	var asPEM, deltas, build bool
-	c := &cobra.Command{Use: "crl CA[/ISSUER]", Short: "Show, download or rebuild revocation lists", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
+	c := &cobra.Command{Use: "crl CA[/ISSUER]", Short: "Show, download or rebuild revocation lists", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
 		Long: "Lists the revocation lists of an issuer, or of a CA with all its issuers, as the controller that answers publishes them.\n" +
 			"--pem prints the complete lists for programs that read them from a file, like nginx (ssl_crl), HAProxy (crl-file) and OpenSSL.\n" +
 			"Controllers build lists by themselves after each revocation. --build is for a controller whose clock or key store was repaired.",
@@ -36,7 +37,7 @@ func caCRL(a *cli.App) *cobra.Command {
 	f := c.Flags()
 	f.BoolVar(&asPEM, "pem", false, "print the complete lists as PEM")
 	f.BoolVar(&deltas, "delta", false, "like --pem, with the delta lists")
-	f.BoolVar(&build, "build", false, "build the lists anew on the controller that answers")
+	f.BoolVar(&build, "build", false, "rebuild the lists on the controller that answers")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		issuers, err := listing(s, args[0])
 		if err != nil {
@@ -54,11 +55,13 @@ func caCRL(a *cli.App) *cobra.Command {
 		if asPEM || deltas {
 			return printPEM(s, all, deltas)
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "LIST"}, {Name: "KIND"}, {Name: "ENTRIES", Right: true}, {Name: "ISSUED"}, {Name: "EXPIRES"}, {Name: "NUMBER"},
+		t := &ui.Table{Columns: []ui.Column{{Name: "LIST"}, {Name: "KIND"}, {Name: "ENTRIES", Right: true}, {Name: "ISSUED"},
+			{Name: "EXPIRES"}, {Name: "NUMBER"},
 			{Name: "BASE", Wide: true}, {Name: "BYTES", Wide: true, Right: true}, {Name: "URLS", Wide: true}}}
 		for _, l := range all {
 			issuer, id, _ := strings.Cut(l.Name, "/crls/")
-			t.Add(cli.Short(resource.Parent(issuer))+"/"+resource.Last(issuer)+"/"+id, l.Kind, fmt.Sprint(l.Entries), s.Ago(l.ThisUpdate), s.Ago(l.NextUpdate), l.Number,
+			t.Add(cli.Short(resource.Parent(issuer))+"/"+resource.Last(issuer)+"/"+id, l.Kind, fmt.Sprint(l.Entries),
+				s.Ago(l.ThisUpdate), s.Ago(l.NextUpdate), l.Number,
 				l.BaseNumber, fmt.Sprint(l.Size), strings.Join(l.URLs, " "))
 		}
 		return s.Print(ui.View{Object: map[string]any{"items": raws}, Items: raws, Table: t})
@@ -69,7 +72,8 @@ func caCRL(a *cli.App) *cobra.Command {
 func listing(s *cli.Session, arg string) (names []string, err error) {
 	name := s.AuthorityName(arg)
 	if strings.HasPrefix(name, "system/") {
-		return nil, fault.New(fault.Invalid, "system-lists", "the system CA has no lists to manage: controllers look up revoked identities in their state").Do("name a CA of `csm ca list`")
+		return nil, fault.New(fault.Invalid, "system-lists",
+			"the system CA has no lists to manage: controllers look up revoked identities in their state").Do("name a CA of `csm ca list`")
 	}
 	one := ""
 	if ca, issuer, ok := strings.Cut(arg, "/"); ok && !strings.HasPrefix(arg, "tenants/") {

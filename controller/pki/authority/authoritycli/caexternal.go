@@ -10,12 +10,14 @@ import (
 
 func caCSR(a *cli.App) *cobra.Command {
 	var region, algorithm, key, signatures string
-	c := &cobra.Command{Use: "csr CA", Short: "Create a key for an issuing CA, and a request (CSR) for your own CA to sign", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
+	c := &cobra.Command{Use: "csr CA", Short: "Create a key for an issuing CA, and a request (CSR) for your own CA to sign",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
 		Long:    "The key is not sent to you. Sign the request with CA:TRUE, pathlen:0, keyCertSign and cRLSign, then run `csm ca install`.\n" + keyHelp,
 		Example: "  csm ca csr root --region eu-west > issuer.csr"}
 	c.Flags().StringVar(&region, "region", "", "region of the issuing CA")
 	c.Flags().StringVar(&algorithm, "algorithm", "", "P-384 (default), P-521 or RSA-4096")
-	c.Flags().StringVar(&signatures, "signatures", "", "hybrid when your CA is, and copies the extension 2.5.29.72; else classical (default that of the root)")
+	c.Flags().StringVar(&signatures, "signatures", "",
+		"hybrid when your CA is, and copies the extension 2.5.29.72; else classical (default that of the root)")
 	_ = c.MarkFlagRequired("region")
 	keyProtectionFlag(a, c, &key)
 	return a.Run(c, func(s *cli.Session, args []string) error {
@@ -30,7 +32,8 @@ func caCSR(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: map[string]string{"name": s.AuthorityName(args[0]), "pem": string(ans.Body)}, Text: string(ans.Body)})
+		return s.Print(ui.View{Object: map[string]string{"name": s.AuthorityName(args[0]), "pem": string(ans.Body)},
+			Text: string(ans.Body)})
 	})
 }
 
@@ -55,7 +58,8 @@ func CertificateFiles(s *cli.Session, paths ...string) (string, error) {
 func caInstall(a *cli.App) *cobra.Command {
 	var chain []string
 	var cross bool
-	c := &cobra.Command{Use: "install CA", Short: "Install the certificate that your CA signed, with its chain", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
+	c := &cobra.Command{Use: "install CA", Short: "Install the certificate that your CA signed, with its chain",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
 		Long: "The files hold the certificate of the issuing CA, its intermediates and the root, in any order: PEM, DER or PKCS#7 (.p7b). csm checks key, name, path\n" +
 			"lengths, dates and signatures. A certificate that was renewed for the same key replaces the old one. Installing a file twice changes nothing.",
 		Example: "  csm ca install root --chain chain.pem\n  csm ca install root --chain issuer.cer --chain intermediate.cer --chain corporate-root.cer\n" +

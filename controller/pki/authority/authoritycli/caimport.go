@@ -114,7 +114,8 @@ func keyAmong(s *cli.Session, chain, path, passwordFile string) ([]byte, error) 
 	defer clear(data)
 	keys, err := keystore.ReadKeys(data, password)
 	if fault.HasReason(err, "wrong-password") {
-		return nil, fault.New(fault.Invalid, "wrong-password", "%s: %s", path, fault.From(err).Message).Do("name a file that holds its password with --key-password-file")
+		return nil, fault.New(fault.Invalid, "wrong-password", "%s: %s", path, fault.From(err).Message).
+			Do("name a file that holds its password with --key-password-file")
 	}
 	if err != nil {
 		return nil, err
@@ -123,7 +124,8 @@ func keyAmong(s *cli.Session, chain, path, passwordFile string) ([]byte, error) 
 		return slices.ContainsFunc(certs, func(c *x509.Certificate) bool { return certificate.SameKey(k.Public(), certificate.KeyOf(c)) })
 	})
 	if i < 0 {
-		return nil, fault.New(fault.Invalid, "key-mismatch", "%s does not hold the private key of a certificate of --chain", path).Do("give the key of the CA and its own certificate")
+		return nil, fault.New(fault.Invalid, "key-mismatch", "%s does not hold the private key of a certificate of --chain", path).
+			Do("give the key of the CA and its own certificate")
 	}
 	return certificate.EncodeKey(keys[i])
 }
@@ -141,7 +143,8 @@ func readCRL(s *cli.Session, path string) ([]byte, error) {
 		b = block.Bytes
 	}
 	if _, err := x509.ParseRevocationList(b); err != nil {
-		return nil, fault.New(fault.Invalid, "bad-crl", "%s holds no revocation list", path).Do("give the newest list of this CA, in PEM or DER")
+		return nil, fault.New(fault.Invalid, "bad-crl", "%s holds no revocation list", path).
+			Do("give the newest list of this CA, in PEM or DER")
 	}
 	return b, nil
 }

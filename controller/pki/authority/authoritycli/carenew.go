@@ -13,18 +13,16 @@ func caRenew(a *cli.App) *cobra.Command {
 	return replacing(a, "renew", &cobra.Command{Use: "renew CA/ISSUER", Short: "Renew the certificate of an issuing CA, with the same key",
 		Long: "The root of the authority, or the Vault that signed it, signs the key again, for another 3 years. Nodes and clients change nothing.\n" +
 			"CSM replaces issuing CAs by itself before they cut the lifetime of certificates short; this command is for doing it now.",
-		Example: "  csm ca renew main/eu-west-1 --reason audit --dry-run"},
-		"a new certificate for the same key signs for its region", "the issuer before is retired: it signs revocation lists only")
+		Example: "  csm ca renew main/eu-west-1 --reason audit --dry-run"})
 }
 
 func caRekey(a *cli.App) *cobra.Command {
 	return replacing(a, "rekey", &cobra.Command{Use: "rekey CA/ISSUER", Short: "Replace an issuing CA by one with a new key",
 		Long:    "If the old key was stolen, revoke the old issuing CA too: see docs/runbooks/ca-compromised.md.",
-		Example: "  csm ca rekey main/eu-west-1 --reason 'yearly key change' --dry-run"},
-		"an issuing CA with a new key signs for its region", "the issuer before is retired: it signs revocation lists only")
+		Example: "  csm ca rekey main/eu-west-1 --reason 'yearly key change' --dry-run"})
 }
 
-func replacing(a *cli.App, verb string, c *cobra.Command, effects ...string) *cobra.Command {
+func replacing(a *cli.App, verb string, c *cobra.Command) *cobra.Command {
 	c.Args = cobra.ExactArgs(1)
 	var parent string
 	c.Flags().StringVar(&parent, "parent", "", "vault:MOUNT[/issuer/NAME], the PKI engine that signs (default the one that signed it last)")
@@ -33,14 +31,11 @@ func replacing(a *cli.App, verb string, c *cobra.Command, effects ...string) *co
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		body, effects := map[string]any{"reason": s.Reason}, append(effects, "what it signed stays valid")
+		body := map[string]any{"reason": s.Reason}
 		if parent != "" {
-			body["parent"], effects = parent, append(effects, parent+" signs it")
+			body["parent"] = parent
 		}
-		if err := s.Confirm(cli.Change{Verb: verb, Name: name, Grave: true, Effects: effects}); err != nil {
-			return err
-		}
-		ans, err := s.Post(name+":"+verb, body)
+		ans, err := s.PostConfirmed(name+":"+verb, body)
 		if err != nil || s.DryRun {
 			return err
 		}

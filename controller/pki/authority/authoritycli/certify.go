@@ -26,8 +26,10 @@ func (v *certifyFlags) add(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&v.issuer, "issuer", "", "issuer that signs (default the root)")
 	f.Var(&v.validity, "validity", "lifetime, like 365d (default 3 years; never longer than that of a CA above)")
-	f.IntVar(&v.pathLength, pathLengthFlag, 0, "levels of CAs that may stand below the new one (default as many as the chain above permits)")
-	f.StringSliceVar(&v.permitted, "permit", nil, "names that certificates below may have: DNS:corp.example, IP:10.0.0.0/8, URI:.corp.example (default all)")
+	f.IntVar(&v.pathLength, pathLengthFlag, 0,
+		"levels of CAs that may stand below the new one (default as many as the chain above permits)")
+	f.StringSliceVar(&v.permitted, "permit", nil,
+		"names that certificates below may have: DNS:corp.example, IP:10.0.0.0/8, URI:.corp.example (default all)")
 	f.StringSliceVar(&v.excluded, "exclude", nil, "names that certificates below may not have")
 	f.StringSliceVar(&v.usages, "usage", nil, "extended key usages of certificates below, like serverAuth,clientAuth (default all)")
 	f.StringSliceVar(&v.policies, "policy", nil, "OIDs of certificate policies")
@@ -35,7 +37,8 @@ func (v *certifyFlags) add(c *cobra.Command) {
 
 func (v *certifyFlags) body(c *cobra.Command) map[string]any {
 	body := map[string]any{"issuer": v.issuer}
-	for name, list := range map[string][]string{"permitted": v.permitted, "excluded": v.excluded, "usages": v.usages, "policies": v.policies} {
+	for name, list := range map[string][]string{"permitted": v.permitted, "excluded": v.excluded, "usages": v.usages,
+		"policies": v.policies} {
 		if len(list) > 0 {
 			body[name] = list
 		}
@@ -55,8 +58,10 @@ const constraintsHelp = "The certificate is recorded, names the signer's revocat
 func caSign(a *cli.App) *cobra.Command {
 	var flags certifyFlags
 	var csr string
-	c := &cobra.Command{Use: "sign CA", Short: "Sign the certificate of another CA, and print it with its chain", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
-		Long: "The request is one of `csm ca csr`, or of any other CA. It decides the name and the key; you decide the rest.\n" + constraintsHelp,
+	c := &cobra.Command{Use: "sign CA", Short: "Sign the certificate of another CA, and print it with its chain",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
+		Long: "The request is one of `csm ca csr`, or of any other CA. It decides the name and the key; you decide the rest.\n" +
+			constraintsHelp,
 		Example: "  csm ca sign corp --csr prod.csr > prod-chain.pem\n" +
 			"  csm ca sign corp --csr partner.csr --path-length 0 --permit DNS:partner.example,IP:10.20.0.0/16 --dry-run"}
 	c.Flags().StringVar(&csr, "csr", "", "file with the request, - for stdin")
@@ -80,7 +85,8 @@ func caSign(a *cli.App) *cobra.Command {
 func caCrossSign(a *cli.App) *cobra.Command {
 	var flags certifyFlags
 	var file string
-	c := &cobra.Command{Use: "cross-sign CA", Short: "Sign a cross-certificate for an existing CA, and print it with its chain", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
+	c := &cobra.Command{Use: "cross-sign CA", Short: "Sign a cross-certificate for an existing CA, and print it with its chain",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
 		Long: "The cross-certificate has the name, the key and the key identifier of the other CA. Programs that trust this CA then trust what the other CA issues.\n" +
 			"Compare the fingerprint of the certificate with its owner first.\n" + constraintsHelp,
 		Example: "  csm ca cross-sign corp --certificate partner-root.pem --permit DNS:partner.example > cross.pem"}

@@ -29,7 +29,8 @@ func installCross(s *cli.Session, authority, pem string) error {
 	if err := cli.Decode(ans.Body, &v); err != nil {
 		return err
 	}
-	return s.Print(ui.View{Object: ans.Body, Table: crossTable(s, v), Note: "`csm ca chain " + cli.Short(authority) + " --cross` prints what servers send"})
+	return s.Print(ui.View{Object: ans.Body, Table: crossTable(s, v),
+		Note: "`csm ca chain " + cli.Short(authority) + " --cross` prints what servers send"})
 }
 
 func crossTable(s *cli.Session, all ...crossView) *ui.Table {
@@ -51,8 +52,10 @@ func crossChains(s *cli.Session, authority string) (string, error) {
 }
 
 func caCrossRemove(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "cross-remove CA SHA256", Short: "Remove a cross-certificate that an external CA signed", Args: cobra.ExactArgs(2), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
-		Long: "SHA256 is the fingerprint of the cross-certificate or its beginning. Servers that send it already go on.", Example: "  csm ca cross-remove corp 9f2c1a --reason 'partnership ended'"}
+	c := &cobra.Command{Use: "cross-remove CA SHA256", Short: "Remove a cross-certificate that an external CA signed",
+		Args: cobra.ExactArgs(2), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
+		Long:    "SHA256 is the fingerprint of the cross-certificate or its beginning. Servers that send it already go on.",
+		Example: "  csm ca cross-remove corp 9f2c1a --reason 'partnership ended'"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if err := s.NeedReason(); err != nil {
 			return err
@@ -70,7 +73,8 @@ func caCrossRemove(a *cli.App) *cobra.Command {
 			}
 		}
 		if len(found) != 1 {
-			return fault.New(fault.NotFound, "no-cross-certificate", "%d cross-certificates of %s begin with %.64q", len(found), args[0], args[1]).Do("choose one of: %s", strings.Join(all, "; "))
+			return fault.New(fault.NotFound, "no-cross-certificate", "%d cross-certificates of %s begin with %.64q",
+				len(found), args[0], args[1]).Do("choose one of: %s", strings.Join(all, "; "))
 		}
 		ans, err := s.Post(found[0].Name+":remove", map[string]any{"reason": s.Reason})
 		if err != nil || s.DryRun {

@@ -24,8 +24,9 @@ const (
 // noCheck tells clients not to ask whether the signer itself was revoked (RFC 6960, 4.2.2.2.1).
 var noCheck = pkix.Extension{Id: asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 48, 1, 5}, Value: []byte{5, 0}}
 
-// delegate makes a key and has the issuer certify it for OCSP responses alone. The post-quantum key of a hybrid issuer does not sign: a response
-// has room for one signature, so that the second one on its signer's certificate would prove nothing.
+// delegate makes a key and has the issuer certify it for OCSP responses alone. The post-quantum key of a hybrid issuer
+// does not sign: a response has room for one signature, so that the second one on its signer's certificate would prove
+// nothing.
 func delegate(ctx context.Context, rand io.Reader, ca *CA, now time.Time) (*signer, error) {
 	now = now.UTC().Truncate(time.Second)
 	end := endOf(ca, now)
@@ -44,11 +45,14 @@ func delegate(ctx context.Context, rand io.Reader, ca *CA, now time.Time) (*sign
 	if err != nil {
 		return nil, err
 	}
-	tmpl := &x509.Certificate{SerialNumber: serial, Subject: pkix.Name{CommonName: "OCSP responder"}, NotBefore: now.Add(-backdate), NotAfter: end,
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageOCSPSigning}, ExtraExtensions: []pkix.Extension{noCheck}}
+	tmpl := &x509.Certificate{SerialNumber: serial, Subject: pkix.Name{CommonName: "OCSP responder"},
+		NotBefore: now.Add(-backdate), NotAfter: end,
+		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageOCSPSigning},
+		ExtraExtensions: []pkix.Extension{noCheck}}
 	der, err := certificate.Create(tmpl, ca.Certificate, key.Public(), certificate.Signing{Key: issuer})
 	if err != nil {
-		return nil, fault.Wrap(err, fault.From(err).Code, "ocsp-signer", "the issuer %s could not certify its OCSP signer", ca.Certificate.Subject)
+		return nil, fault.Wrap(err, fault.From(err).Code, "ocsp-signer", "the issuer %s could not certify its OCSP signer",
+			ca.Certificate.Subject)
 	}
 	c, err := x509.ParseCertificate(der)
 	if err != nil {
@@ -65,7 +69,7 @@ func endOf(ca *CA, now time.Time) time.Time {
 	return ca.Certificate.NotAfter
 }
 
-// serves says whether responses of a time can be signed with it, and due whether it is to be renewed by one that ends at next.
+// serves reports whether the signer is valid at a time. due reports whether one that expires at next should replace it.
 func (s *signer) serves(now, next time.Time) (serves, due bool) {
 	if s == nil || now.Before(s.certificate.NotBefore) || !now.Before(s.certificate.NotAfter) {
 		return false, true

@@ -11,8 +11,8 @@ type kept struct {
 	status Status
 }
 
-// keptResponses are found by the certificate id of a request, which names the issuer too. The older half is forgotten when the younger is full;
-// what is asked for goes to the younger.
+// keptResponses caches responses by the request's certificate ID, which includes the issuer. It has two generations:
+// the older is dropped when the younger is full, and a hit moves to the younger.
 type keptResponses struct {
 	mu             sync.Mutex
 	younger, older map[string]kept

@@ -59,7 +59,8 @@ func ParseRequest(der []byte) (*Request, error) {
 		return nil, errMalformed
 	}
 	var version int
-	if !tbs.ReadOptionalASN1Integer(&version, constructed0, 0) || version != 0 || !tbs.SkipOptionalASN1(constructed1) || !tbs.ReadASN1(&list, cbasn1.SEQUENCE) || list.Empty() {
+	if !tbs.ReadOptionalASN1Integer(&version, constructed0, 0) || version != 0 || !tbs.SkipOptionalASN1(constructed1) ||
+		!tbs.ReadASN1(&list, cbasn1.SEQUENCE) || list.Empty() {
 		return nil, errMalformed
 	}
 	r := &Request{}
@@ -95,7 +96,8 @@ func readCertID(from *cryptobyte.String) (id CertID, err error) {
 	}
 	id.Raw = raw
 	if !raw.ReadASN1(&body, cbasn1.SEQUENCE) || !body.ReadASN1(&algorithm, cbasn1.SEQUENCE) || !algorithm.ReadASN1ObjectIdentifier(&oid) ||
-		!body.ReadASN1Bytes(&id.Name, cbasn1.OCTET_STRING) || !body.ReadASN1Bytes(&id.Key, cbasn1.OCTET_STRING) || !body.ReadASN1Integer(id.Serial) || !body.Empty() {
+		!body.ReadASN1Bytes(&id.Name, cbasn1.OCTET_STRING) || !body.ReadASN1Bytes(&id.Key, cbasn1.OCTET_STRING) ||
+		!body.ReadASN1Integer(id.Serial) || !body.Empty() {
 		return id, errMalformed
 	}
 	// The parameters are absent or NULL. Anything else would make one certificate many for the cache.
@@ -105,7 +107,7 @@ func readCertID(from *cryptobyte.String) (id CertID, err error) {
 	return id, nil
 }
 
-// readExtensions gives each extension to a function that says whether it knows it. An unknown one must not be critical (RFC 6960, 4.4).
+// readExtensions returns each extension to a function that says whether it knows it. An unknown one must not be critical (RFC 6960, 4.4).
 func readExtensions(from *cryptobyte.String, tag cbasn1.Tag, known func(id []int, value []byte) bool) error {
 	var wrapped, list cryptobyte.String
 	var there bool

@@ -97,7 +97,8 @@ func TestRequestsAreReadWithinTheirBounds(t *testing.T) {
 		if (err == nil) != (c.count > 0) {
 			t.Errorf("%s: %v", name, err)
 		}
-		if err == nil && (len(r.Certificates) != c.count || (r.Nonce != nil) != c.nonce || r.Certificates[0].Hash != crypto.SHA1 || r.Certificates[0].Serial.Int64() != 77) {
+		if err == nil && (len(r.Certificates) != c.count || (r.Nonce != nil) != c.nonce ||
+			r.Certificates[0].Hash != crypto.SHA1 || r.Certificates[0].Serial.Int64() != 77) {
 			t.Errorf("%s: %+v", name, r)
 		}
 	}

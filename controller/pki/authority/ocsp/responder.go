@@ -1,7 +1,7 @@
-// Package ocsp answers which single certificates are revoked (RFC 6960; RFC 5019 for caches, RFC 9654 for nonces).
+// Package ocsp answers status requests for single certificates (RFC 6960; RFC 5019 for caches, RFC 9654 for nonces).
 //
-// It owns the signers to which issuers delegate that: their keys are in memory alone. It refuses to answer for certificates of other issuers, and
-// bounds what a stranger can make it sign. Its invariant: a response holds what the ledger said when it was asked for.
+// Issuers delegate this to signers whose keys are only in memory. The package does not answer for other issuers, and it
+// limits the signatures that requests can force. A response reflects the ledger at the time of the request.
 package ocsp
 
 import (
@@ -22,7 +22,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Validity of a response. One that is asked for again is signed anew after half of it.
+// Validity of a response. A cached response is signed again after half of it.
 const Validity = 24 * time.Hour
 
 // Signatures that requests can force: those with a nonce, for several certificates or for unknown ones.
@@ -53,12 +53,13 @@ type Responder struct {
 	kept keptResponses
 
 	mu    sync.Mutex
-	desks map[string]*desk
+	desks map[string]*issuerState
 }
 
 // New makes a responder. An issuer with an id never changes. doubt says why this controller must not sign responses now; nil when it may.
 func New(find func(ctx context.Context, id string) (*CA, error), doubt func() error, clock clockwork.Clock, rand io.Reader) *Responder {
-	return &Responder{find: find, doubt: doubt, clock: clock, rand: rand, forced: rate.NewLimiter(forcedPerSecond, forcedAtOnce), desks: map[string]*desk{}}
+	return &Responder{find: find, doubt: doubt, clock: clock, rand: rand, forced: rate.NewLimiter(forcedPerSecond, forcedAtOnce),
+		desks: map[string]*issuerState{}}
 }
 
 // Response is what a client gets.
@@ -69,15 +70,15 @@ type Response struct {
 	ThisUpdate, NextUpdate time.Time
 }
 
-// Cached says whether caches may keep it.
+// Cached reports whether caches may keep it.
 func (r Response) Cached() bool { return r.ETag != "" }
 
 func failed(f failure) Response { return Response{DER: f.der()} }
 
-// Answer answers a request in DER that was sent to the address of an issuer. The error is a NotFound fault if there is no such issuer: all else is
-// said in the response.
+// Answer answers a request in DER that was sent to the address of an issuer. The error is a NotFound fault if there is
+// no such issuer: all else is said in the response.
 func (r *Responder) Answer(ctx context.Context, issuer string, request []byte) (Response, error) {
-	d, err := r.desk(ctx, issuer)
+	d, err := r.issuerState(ctx, issuer)
 	if fault.Is(err, fault.NotFound) {
 		return Response{}, err
 	}
@@ -106,9 +107,9 @@ func (r *Responder) Answer(ctx context.Context, issuer string, request []byte) (
 	return r.respond(ctx, d, answers, q.Nonce), nil
 }
 
-// respond gives a response that was signed before where it can. Under a flood a nonce is left out: clients then go by the time of
+// respond returns a response that was signed before where it can. Under a flood a nonce is left out: clients then go by the time of
 // the response (RFC 5019, 4).
-func (r *Responder) respond(ctx context.Context, d *desk, answers []answer, nonce []byte) Response {
+func (r *Responder) respond(ctx context.Context, d *issuerState, answers []answer, nonce []byte) Response {
 	now := r.clock.Now().UTC().Truncate(time.Second)
 	reusable := len(answers) == 1 && answers[0].Issued
 	if reusable && (nonce == nil || !r.forced.AllowN(now, 1)) {
@@ -121,14 +122,14 @@ func (r *Responder) respond(ctx context.Context, d *desk, answers []answer, nonc
 	if err != nil {
 		return failed(tryLater)
 	}
-	der, err := s.sign(r.rand, answers, nonce, s.lives(now))
+	der, err := s.sign(r.rand, answers, nonce, s.validity(now))
 	if err != nil {
 		return failed(tryLater)
 	}
 	return Response{DER: der}
 }
 
-func (r *Responder) reuse(ctx context.Context, d *desk, a answer, now time.Time) Response {
+func (r *Responder) reuse(ctx context.Context, d *issuerState, a answer, now time.Time) Response {
 	k, known := r.kept.get(string(a.id))
 	known = known && k.status == a.Status && !k.ThisUpdate.After(now)
 	if known && now.Before(k.ThisUpdate.Add(k.NextUpdate.Sub(k.ThisUpdate)/2)) {
@@ -136,10 +137,11 @@ func (r *Responder) reuse(ctx context.Context, d *desk, a answer, now time.Time)
 	}
 	s, err := r.signer(ctx, d, now)
 	if err == nil {
-		l := s.lives(now)
+		l := s.validity(now)
 		var der []byte
 		if der, err = s.sign(r.rand, []answer{a}, nil, l); err == nil {
-			k = kept{Response{DER: der, ETag: `"` + hex.EncodeToString(der[len(der)-12:]) + `"`, ThisUpdate: l.thisUpdate, NextUpdate: l.nextUpdate}, a.Status}
+			k = kept{Response{DER: der, ETag: `"` + hex.EncodeToString(der[len(der)-12:]) + `"`, ThisUpdate: l.thisUpdate,
+				NextUpdate: l.nextUpdate}, a.Status}
 			r.kept.put(string(a.id), k)
 			return k.Response
 		}
@@ -150,18 +152,18 @@ func (r *Responder) reuse(ctx context.Context, d *desk, a answer, now time.Time)
 	return failed(tryLater)
 }
 
-// lives: a response that outlives its signer could not be verified.
-func (s *signer) lives(now time.Time) lives {
+// validity: a response that outlives its signer could not be verified.
+func (s *signer) validity(now time.Time) validity {
 	end := now.Add(Validity)
 	if s.certificate.NotAfter.Before(end) {
 		end = s.certificate.NotAfter
 	}
-	return lives{now, end}
+	return validity{now, end}
 }
 
 // SignerEnd is when the certificate of an issuer's signer ends, after it was renewed if that was due.
 func (r *Responder) SignerEnd(ctx context.Context, issuer string) (time.Time, error) {
-	d, err := r.desk(ctx, issuer)
+	d, err := r.issuerState(ctx, issuer)
 	if err != nil {
 		return time.Time{}, err
 	}
@@ -172,8 +174,8 @@ func (r *Responder) SignerEnd(ctx context.Context, issuer string) (time.Time, er
 	return s.certificate.NotAfter, nil
 }
 
-// desk is what the responder knows of one issuer.
-type desk struct {
+// issuerState holds the responder's state for one issuer.
+type issuerState struct {
 	ca *CA
 	// hashes of the issuer's name and key by algorithm.
 	hashes map[crypto.Hash][2][]byte
@@ -185,7 +187,7 @@ type desk struct {
 	why    error
 }
 
-func (r *Responder) desk(ctx context.Context, id string) (*desk, error) {
+func (r *Responder) issuerState(ctx context.Context, id string) (*issuerState, error) {
 	r.mu.Lock()
 	d := r.desks[id]
 	r.mu.Unlock()
@@ -196,7 +198,7 @@ func (r *Responder) desk(ctx context.Context, id string) (*desk, error) {
 	if err != nil {
 		return nil, err
 	}
-	d = &desk{ca: ca, hashes: map[crypto.Hash][2][]byte{}}
+	d = &issuerState{ca: ca, hashes: map[crypto.Hash][2][]byte{}}
 	for _, h := range hashes {
 		d.hashes[h] = [2][]byte{sum(h, ca.Certificate.RawSubject), sum(h, publicKeyBits(ca.Certificate))}
 	}
@@ -215,8 +217,8 @@ func sum(h crypto.Hash, b []byte) []byte {
 	return w.Sum(nil)
 }
 
-// names says whether a request means a certificate of this issuer.
-func (d *desk) names(id CertID) bool {
+// names reports whether a request means a certificate of this issuer.
+func (d *issuerState) names(id CertID) bool {
 	want, known := d.hashes[id.Hash]
 	return known && slices.EqualFunc([][]byte{id.Name, id.Key}, want[:], bytes.Equal)
 }
@@ -224,7 +226,7 @@ func (d *desk) names(id CertID) bool {
 // retry is how long the responder waits after an issuer's key did not sign.
 const retry = 10 * time.Second
 
-func (r *Responder) signer(ctx context.Context, d *desk, now time.Time) (*signer, error) {
+func (r *Responder) signer(ctx context.Context, d *issuerState, now time.Time) (*signer, error) {
 	if err := r.doubt(); err != nil {
 		return nil, err
 	}

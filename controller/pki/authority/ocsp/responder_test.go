@@ -37,7 +37,8 @@ func newOffice(t *testing.T) *office {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tmpl := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "ca"}, NotBefore: o.clock.Now(), NotAfter: o.clock.Now().AddDate(0, 1, 0), IsCA: true, BasicConstraintsValid: true}
+	tmpl := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "ca"}, NotBefore: o.clock.Now(),
+		NotAfter: o.clock.Now().AddDate(0, 1, 0), IsCA: true, BasicConstraintsValid: true}
 	der, err := certificate.Create(tmpl, tmpl, key.Public(), certificate.Signing{Key: key})
 	if err != nil {
 		t.Fatal(err)
@@ -66,7 +67,8 @@ func TestAFloodForcesNoMoreSignaturesThanTheLimit(t *testing.T) {
 	with := extension(oidNonce, false, nonce)
 	for n := range forcedAtOnce + 5 {
 		der := o.ask(t, with)
-		if r, err := reference.ParseResponse(der, o.issuer); err != nil || r.Status != reference.Good || bytes.Contains(der, nonce) != (n < forcedAtOnce) {
+		if r, err := reference.ParseResponse(der, o.issuer); err != nil || r.Status != reference.Good ||
+			bytes.Contains(der, nonce) != (n < forcedAtOnce) {
 			t.Fatalf("request %d: %v %v", n, r, err)
 		}
 	}

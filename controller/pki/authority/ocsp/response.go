@@ -25,7 +25,7 @@ const (
 // der of an OCSPResponse that holds nothing but the status.
 func (f failure) der() []byte { return []byte{0x30, 3, 0x0a, 1, byte(f)} }
 
-// Status is what is known of a certificate.
+// Status is a certificate's revocation status.
 type Status struct {
 	// Issued is false for a certificate that the issuer did not make: the answer is "unknown".
 	Issued, Revoked bool
@@ -40,8 +40,8 @@ type answer struct {
 	Status
 }
 
-// lives is from when to when a response may be relied on.
-type lives struct {
+// validity is the period in which a response is valid.
+type validity struct {
 	thisUpdate, nextUpdate time.Time
 }
 
@@ -53,7 +53,7 @@ var (
 )
 
 // sign makes an OCSPResponse (RFC 6960, 4.2.1). golang.org/x/crypto/ocsp makes none with a nonce or for several certificates.
-func (s *signer) sign(rand io.Reader, answers []answer, nonce []byte, l lives) ([]byte, error) {
+func (s *signer) sign(rand io.Reader, answers []answer, nonce []byte, l validity) ([]byte, error) {
 	b := cryptobyte.NewBuilder(make([]byte, 0, 256))
 	b.AddASN1(cbasn1.SEQUENCE, func(b *cryptobyte.Builder) {
 		b.AddASN1(constructed2, func(b *cryptobyte.Builder) { b.AddASN1OctetString(s.keyHash) })
@@ -106,7 +106,7 @@ func (s *signer) sign(rand io.Reader, answers []answer, nonce []byte, l lives) (
 }
 
 // add writes the content of a SingleResponse.
-func (a answer) add(b *cryptobyte.Builder, l lives) {
+func (a answer) add(b *cryptobyte.Builder, l validity) {
 	b.AddBytes(a.id)
 	switch {
 	case a.Revoked:
@@ -142,7 +142,8 @@ func newSigner(key crypto.Signer, c *x509.Certificate) *signer {
 func publicKeyBits(c *x509.Certificate) []byte {
 	var info, identifier cryptobyte.String
 	var bits asn1.BitString
-	if s := cryptobyte.String(c.RawSubjectPublicKeyInfo); !s.ReadASN1(&info, cbasn1.SEQUENCE) || !info.ReadASN1(&identifier, cbasn1.SEQUENCE) || !info.ReadASN1BitString(&bits) {
+	if s := cryptobyte.String(c.RawSubjectPublicKeyInfo); !s.ReadASN1(&info, cbasn1.SEQUENCE) ||
+		!info.ReadASN1(&identifier, cbasn1.SEQUENCE) || !info.ReadASN1BitString(&bits) {
 		return nil // crypto/x509 has read it before
 	}
 	return bits.Bytes

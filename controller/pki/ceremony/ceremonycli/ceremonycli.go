@@ -40,10 +40,12 @@ func witness() *cobra.Command {
 		}
 		defer clear(file)
 		if _, err := os.Lstat(out); !errors.Is(err, fs.ErrNotExist) {
-			return fault.New(fault.Conflict, "file-exists", "%s exists", out).Do("choose another name: a witness who loses the key cannot sign for it")
+			return fault.New(fault.Conflict, "file-exists", "%s exists", out).
+				Do("choose another name: a witness who loses the key cannot sign for it")
 		}
 		if err := atomicfile.Replace(out, file, 0o600); err != nil {
-			return fault.Wrap(err, fault.Invalid, "no-file", "the key cannot be written").Do("check that the medium is mounted and can be written")
+			return fault.Wrap(err, fault.Invalid, "no-file", "the key cannot be written").
+				Do("check that the medium is mounted and can be written")
 		}
 		return ui.Of(cmd).Print(ui.View{Object: map[string]string{"line": line}, Text: line + "\n"})
 	}
@@ -60,7 +62,8 @@ func readPlan(path string, rehearsal bool) (*ceremony.Plan, error) {
 
 func plan() *cobra.Command {
 	var rehearsal bool
-	c := &cobra.Command{Use: "plan FILE", Short: "Check the file of a ceremony, and print what it makes and the hash to read aloud", Args: cobra.ExactArgs(1),
+	c := &cobra.Command{Use: "plan FILE", Short: "Check the file of a ceremony, and print what it makes and the hash to read aloud",
+		Args:    cobra.ExactArgs(1),
 		Long:    "csm signs each certificate that the plan describes with a throw-away key and validates it. Nothing is written.",
 		Example: "  csm ceremony plan root.yaml\n  csm ceremony plan root.yaml --rehearsal"}
 	c.Flags().BoolVar(&rehearsal, "rehearsal", false, "plan a rehearsal: it has another hash, and makes nothing that can be used")
@@ -197,7 +200,8 @@ func (m *meeting) print(g *ui.Global, done *ceremony.Done, note string) error {
 func sign(a *cli.App) *cobra.Command {
 	var m meeting
 	var requests, cross, lists []string
-	c := &cobra.Command{Use: "sign FILE", Short: "Sign requests of CAs, cross-certificates and revocation lists with the root", Args: cobra.ExactArgs(1),
+	c := &cobra.Command{Use: "sign FILE", Short: "Sign requests of CAs, cross-certificates and revocation lists with the root",
+		Args: cobra.ExactArgs(1),
 		Long: "FILE is the plan: that of the root, or a later one with other rules and witnesses and the same sections root and keep. With --dry-run csm shows\n" +
 			"what would be signed, and needs no share and no PIN. Either everything is permitted by the plan, or nothing is signed.",
 		Example: "  csm ceremony sign root.yaml --folder root-2026 --operator eve --request issuer.csr --witness /media/dora/witness.key --dry-run\n" +
@@ -251,20 +255,24 @@ func try(g *ui.Global, s *ceremony.Session, orders []ceremony.Order) error {
 	for _, t := range trials {
 		words = append(words, t.Words())
 	}
-	return g.Print(ui.View{Object: map[string]any{"planHash": s.Plan.Hash(), "words": words}, Text: strings.Join(words, "\n") + "\n\nplan " + s.Plan.Hash() + "\n", Note: "nothing was signed"})
+	return g.Print(ui.View{Object: map[string]any{"planHash": s.Plan.Hash(), "words": words},
+		Text: strings.Join(words, "\n") + "\n\nplan " + s.Plan.Hash() + "\n", Note: "nothing was signed"})
 }
 
 func verify(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "verify FOLDER", Short: "Check the folder of a ceremony: transcript, certificates, lists and signatures", Args: cobra.ExactArgs(1),
-		Long: "Needs no secret, so that anybody can do it with a copy of the folder. The output ends with the hash of the last line: compare it with the copy that the\n" +
-			"witnesses noted. With --plan csm also checks that a session was held under the plan with this hash.", Example: "  csm ceremony verify root-2026"}
+	c := &cobra.Command{Use: "verify FOLDER",
+		Short: "Check the folder of a ceremony: transcript, certificates, lists and signatures", Args: cobra.ExactArgs(1),
+		Long: "Needs no secret, so that any witness can do it with a copy of the folder. The output ends with the hash of the last line: compare it with the copy that the\n" +
+			"witnesses noted. With --plan csm also checks that a session was held under the plan with this hash.",
+		Example: "  csm ceremony verify root-2026"}
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		r, err := ceremony.Verify(args[0])
 		if err != nil {
 			return err
 		}
 		if a.Plan != "" && !slices.ContainsFunc(r.Plans, func(p string) bool { return ceremony.SameHash(p, a.Plan) }) {
-			return fault.New(fault.Stale, "plan-hash", "no session of this folder was held under the plan %.60s", a.Plan).Do("compare the reviewed paper with the plans that the output names without --plan")
+			return fault.New(fault.Stale, "plan-hash", "no session of this folder was held under the plan %.60s", a.Plan).
+				Do("compare the reviewed paper with the plans that the output names without --plan")
 		}
 		var b strings.Builder
 		if r.Rehearsal {

@@ -60,7 +60,8 @@ func TestAFileThatWasChangedAfterItsPlanMakesNothing(t *testing.T) {
 	u := user{t, t.TempDir(), "1234\n"}
 	line, _ := u.run(0, "witness", "dora", "--out", "./dora.key")
 	u.run(3, "witness", "dora", "--out", "./dora.key") // it would be lost
-	plan := "root: {common_name: Root, not_before: 2026-03-01, not_after: 2046-03-01, signatures: classical}\nkeep: {token: {module: " + rudehsm.SoftHSM + ", label: root, environment: [" + token.Env[0] +
+	plan := "root: {common_name: Root, not_before: 2026-03-01, not_after: 2046-03-01, signatures: classical}\nkeep: {token: {module: " +
+		rudehsm.SoftHSM + ", label: root, environment: [" + token.Env[0] +
 		"]}}\nwitnesses: {keys: {" + strings.TrimSpace(line) + "}}\nsigns: {crl_days: 90}\n"
 	u.write("root.yaml", plan)
 	heard := u.hash()

@@ -1,8 +1,10 @@
-// Package challenge proves that who asks for a certificate holds a private key of ML-KEM, which cannot sign a request: a secret is encapsulated
-// for the public key, and a MAC shows that it was read. It is the direct method of CMP (RFC 9810, 5.2.8.3.3) over REST.
+// Package challenge proves that a requester holds an ML-KEM private key, which cannot sign a request. The controller
+// encapsulates a secret for the public key, and the requester answers with a MAC. This is CMP's direct method (RFC
+// 9810, 5.2.8.3.3) over REST.
 //
-// It keeps no state: the secret travels with the challenge, sealed by the keyring, so any controller can judge the answer. Its invariants: an answer
-// proves one key for one tenant until the challenge ends; the secret itself is never sent back, so a key that answers decrypts nothing for others.
+// It keeps no state. The challenge carries the secret, sealed by the keyring, so any controller can check the answer.
+// An answer proves one key for one tenant until the challenge expires. The secret is never sent back, so a key that
+// answers cannot be used to decrypt for others.
 package challenge
 
 import (
@@ -69,7 +71,8 @@ func (c *Challenges) Pose(ctx context.Context, tenant string, spki []byte) (*Cha
 
 // Check refuses an answer that does not prove the key.
 func (c *Challenges) Check(ctx context.Context, tenant string, spki, token, answer []byte) error {
-	wrong := fault.New(fault.Refused, "not-proved", "the answer does not prove that you have the private key").Do("ask for a new challenge, and answer it with the key that the certificate is for")
+	wrong := fault.New(fault.Refused, "not-proved", "the answer does not prove that you have the private key").
+		Do("ask for a new challenge, and answer it with the key that the certificate is for")
 	sealed, err := c.ring.Open(ctx, sealedAs(tenant, spki), token)
 	if fault.Is(err, fault.Unavailable) {
 		return err
@@ -96,7 +99,8 @@ func Receiver(spki []byte) (*algorithm.PublicKey, error) {
 	}
 	k, ok := key.(*algorithm.PublicKey)
 	if !ok || k.Algorithm().Signs() {
-		return nil, fault.New(fault.Invalid, "needs-request", "a %s key can sign, so its certificate needs a request", algorithm.Name(key)).Do("make a request with the key (openssl req -new -key FILE), and send it with --csr")
+		return nil, fault.New(fault.Invalid, "needs-request", "a %s key can sign, so its certificate needs a request", algorithm.Name(key)).
+			Do("make a request with the key (openssl req -new -key FILE), and send it with --csr")
 	}
 	return k, nil
 }

@@ -49,16 +49,19 @@ type Certificate struct {
 	RenewTime       time.Time         `json:"renewTime,omitzero"`
 	RevokeTime      time.Time         `json:"revokeTime,omitzero"`
 	RevokeReason    string            `json:"revokeReason,omitempty"`
+	Archived        bool              `json:"archived,omitempty" doc:"it has moved to the archive, and can no longer be revoked"`
 	PEM             string            `json:"pem,omitempty" doc:"the certificate; in the answer to one, not in lists"`
 	Chain           string            `json:"chain,omitempty" doc:"PEM, leaf first, without the root; in the answer to :issue"`
 }
 
 func (s *api) certificateOf(c ledger.Certificate) Certificate {
-	out := Certificate{Name: c.Name, UID: resource.Last(c.Name), ETag: rest.Etag(c.Revision), Revision: c.Revision, CreateTime: c.CreateTime,
+	out := Certificate{Name: c.Name, UID: resource.Last(c.Name), ETag: rest.Etag(c.Revision), Revision: c.Revision,
+		CreateTime: c.CreateTime,
 		UpdateTime: c.CreateTime, State: string(c.State), Serial: c.Serial, Subject: c.Subject, DNS: c.Names.DNS, IPs: c.Names.IPStrings(),
 		URIs: c.Names.URIs, Issuer: c.Issuer, Cluster: c.Cluster, Node: c.Node, Store: c.Store, Incarnation: c.Incarnation,
-		Identity: c.Identity, Template: c.Template, TemplateVersion: c.TemplateVersion, Algorithm: c.Algorithm, KeySHA256: c.KeySHA256, Actor: c.Actor,
-		NotBefore: c.NotBefore, NotAfter: c.NotAfter, RenewTime: c.RenewAt}
+		Identity: c.Identity, Template: c.Template, TemplateVersion: c.TemplateVersion, Algorithm: c.Algorithm,
+		KeySHA256: c.KeySHA256, Actor: c.Actor,
+		NotBefore: c.NotBefore, NotAfter: c.NotAfter, RenewTime: c.RenewAt, Archived: c.Archived}
 	if c.State == ledger.Revoked {
 		out.RevokeTime, out.RevokeReason, out.UpdateTime = c.RevokeTime, c.Reason.String(), c.RevokeTime
 	}
@@ -100,24 +103,29 @@ func (s *api) certificates() {
 			return nil, err
 		}
 		return rest.Paged(ctx, s.API, l, s.certificateOf, func(token string) ([]ledger.Certificate, string, error) {
-			return s.Ledger.List(ctx, f, ledger.Page{Size: l.Size(), Token: token})
+			return s.listVisible(ctx, f, ledger.Page{Size: l.Size(), Token: token})
 		})
 	}
-	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listCertificates", Method: http.MethodGet, Path: "/v1/tenants/{tenant}/certificates", Tags: []string{"certificates"},
-		Summary: "List issued certificates", Description: "Filter fields: " + certificateFields + ". Order: createTime, createTime desc (default), notAfter, notAfter desc."}), "certificate:list",
+	rest.Handle(s.API, s.Watchable(rest.Filtered(huma.Operation{OperationID: "listCertificates", Method: http.MethodGet,
+		Path: "/v1/tenants/{tenant}/certificates", Tags: []string{"certificates"},
+		Summary:     "List issued certificates",
+		Description: "Filter fields: " + certificateFields + ". Order: createTime, createTime desc (default), notAfter, notAfter desc."})),
+		"certificate:list",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			rest.List
 		}) (*rest.PageOutput[Certificate], error) {
 			return list(ctx, in.List, ledger.Filter{Tenant: anyOf(in.Tenant)})
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "listSystemCertificates", Method: http.MethodGet, Path: "/v1/system/certificates", Tags: []string{"certificates"},
+	rest.Handle(s.API, huma.Operation{OperationID: "listSystemCertificates", Method: http.MethodGet,
+		Path: "/v1/system/certificates", Tags: []string{"certificates"},
 		Summary: "List certificates of controllers, agents and administrators"}, "certificate:list",
 		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[Certificate], error) {
 			return list(ctx, in.List, ledger.Filter{System: true})
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "searchCertificates", Method: http.MethodGet, Path: "/v1/tenants/{tenant}/certificates:search", Tags: []string{"certificates"},
-		Summary: "Search certificates by name, serial number or fingerprint"}, "certificate:list",
+	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "searchCertificates", Method: http.MethodGet,
+		Path: "/v1/tenants/{tenant}/certificates:search", Tags: []string{"certificates"},
+		Summary: "Search certificates by name, serial number or fingerprint"}), "certificate:list",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			rest.List
@@ -128,15 +136,20 @@ func (s *api) certificates() {
 			f := ledger.Filter{Tenant: anyOf(in.Tenant), Text: in.Query}
 			return list(ctx, l, f)
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "getCertificate", Method: http.MethodGet, Path: "/v1/tenants/{tenant}/certificates/{certificate}", Tags: []string{"certificates"},
-		Summary: "Get a certificate"}, "certificate:get",
+	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "getCertificate", Method: http.MethodGet,
+		Path: "/v1/tenants/{tenant}/certificates/{certificate}", Tags: []string{"certificates"},
+		Summary: "Get a certificate"}), "certificate:get",
 		func(ctx context.Context, in *struct {
 			CertificatePath
 			rest.Read
 		}) (*rest.One[Certificate], error) {
+			if err := s.authorizeCertificate(ctx, "certificate:get", in.name()); err != nil {
+				return nil, err
+			}
 			return s.oneCertificate(ctx, in.name())
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "getSystemCertificate", Method: http.MethodGet, Path: "/v1/system/certificates/{certificate}", Tags: []string{"certificates"},
+	rest.Handle(s.API, huma.Operation{OperationID: "getSystemCertificate", Method: http.MethodGet,
+		Path: "/v1/system/certificates/{certificate}", Tags: []string{"certificates"},
 		Summary: "Get a certificate of a controller, agent or administrator"}, "certificate:get",
 		func(ctx context.Context, in *struct {
 			Certificate string `path:"certificate" pattern:"^[0-9a-f]{64}$"`
@@ -166,7 +179,7 @@ func (s *api) oneCertificate(ctx context.Context, name string) (*rest.One[Certif
 	return &rest.One[Certificate]{ETag: out.ETag, Body: out}, err
 }
 
-// anyOf makes the "-" of a path the empty wish of a filter.
+// anyOf turns the "-" of a path into the empty value, which matches everything in a filter.
 func anyOf(tenant string) string {
 	if tenant == "-" {
 		return ""
@@ -225,7 +238,8 @@ func certificateOrder(f *ledger.Filter, by string) error {
 	o, ok := map[string]ledger.Order{"": ledger.ByNewest, "createTime desc": ledger.ByNewest, "createTime": ledger.ByOldest,
 		"notAfter": ledger.ByExpiry, "notAfter desc": ledger.ByExpiryLast}[by]
 	if !ok {
-		return fault.New(fault.Invalid, "bad-order", "certificates cannot be ordered by %.40q", by).Do("use createTime, createTime desc, notAfter or notAfter desc")
+		return fault.New(fault.Invalid, "bad-order", "certificates cannot be ordered by %.40q", by).
+			Do("use createTime, createTime desc, notAfter or notAfter desc")
 	}
 	f.Order = o
 	return nil
@@ -254,17 +268,29 @@ type FoundCertificate struct {
 const foundFields = "cluster, node, import, known=true, known=false, notAfter<, or a bare word (part of path or subject, beginning of the fingerprint)"
 
 func (s *api) found() {
-	rest.Handle(s.API, huma.Operation{OperationID: "listFoundCertificates", Method: http.MethodGet, Path: "/v1/tenants/{tenant}/foundCertificates", Tags: []string{"certificates"},
-		Summary: "List certificates that agents found on their nodes or people imported, whoever issued them", Description: "Filter fields: " + foundFields + "."}, "certificate:list",
+	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "listFoundCertificates", Method: http.MethodGet,
+		Path: "/v1/tenants/{tenant}/foundCertificates", Tags: []string{"certificates"},
+		Summary:     "List certificates that agents found on their nodes or users imported, from any CA",
+		Description: "Filter fields: " + foundFields + "."}), "certificate:list",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			rest.List
 		}) (*rest.PageOutput[FoundCertificate], error) {
-			f := ledger.FoundFilter{Tenant: anyOf(in.Tenant)}
+			reach, err := rest.ReachOf(ctx, "certificate:list")
+			if err != nil {
+				return nil, err
+			}
+			f := ledger.FoundFilter{Tenant: anyOf(in.Tenant), Scopes: visibility{reach: reach}.scopes(anyOf(in.Tenant))}
 			if err := s.foundFilter(&f, in.Filter); err != nil {
 				return nil, err
 			}
-			return rest.Paged(ctx, s.API, in.List, foundOf, func(token string) ([]ledger.Found, string, error) {
+			each := func(found ledger.Found) FoundCertificate {
+				if !reach.Touches(found.Known) {
+					found.Known = "" // its name would reveal another tenant
+				}
+				return foundOf(found)
+			}
+			return rest.Paged(ctx, s.API, in.List, each, func(token string) ([]ledger.Found, string, error) {
 				return s.Ledger.Found(ctx, f, ledger.Page{Size: in.Size(), Token: token})
 			})
 		})
@@ -298,8 +324,9 @@ func (s *api) foundFilter(f *ledger.FoundFilter, filter string) error {
 func foundOf(f ledger.Found) FoundCertificate {
 	return FoundCertificate{Name: f.Node + "/foundCertificates/" + f.SHA256,
 		Node: f.Node, Path: f.Path, Entry: f.Entry, Format: f.Format, SHA256: f.SHA256,
-		Subject: f.Subject, Issuer: f.Issuer, Serial: f.Serial, Algorithm: f.Algorithm, NotAfter: f.NotAfter, HasPrivateKey: f.HasPrivateKey,
-		Mode: octal(f.Mode), Owner: f.Owner, Known: f.Known, SeenTime: f.SeenTime}
+		Subject: f.Subject, Issuer: f.Issuer, Serial: f.Serial, Algorithm: f.Algorithm, NotAfter: f.NotAfter,
+		HasPrivateKey: f.HasPrivateKey,
+		Mode:          octal(f.Mode), Owner: f.Owner, Known: f.Known, SeenTime: f.SeenTime}
 }
 
 func octal(mode uint32) string { return fmt.Sprintf("%04o", mode&0o7777) }

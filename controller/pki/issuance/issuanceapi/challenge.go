@@ -8,6 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -20,14 +21,19 @@ type KeyChallenge struct {
 }
 
 func (s *api) challenging() {
-	rest.Handle(s.API, huma.Operation{OperationID: "challengeKey", Method: http.MethodPost, Path: "/v1/tenants/{tenant}/certificates:challengeKey", Tags: []string{"certificates"},
-		Summary: "Ask for a proof that you have a private key of ML-KEM, which cannot sign a CSR", Description: "Changes nothing. Any controller takes the answer, with :issue."}, "certificate:issue",
+	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "challengeKey", Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/certificates:challengeKey", Tags: []string{"certificates"},
+		Summary:     "Ask for a proof that you have a private key of ML-KEM, which cannot sign a CSR",
+		Description: "Changes nothing. Any controller takes the answer, with :issue."}), "certificate:issue",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			Body struct {
 				PublicKey string `json:"publicKey" minLength:"1" maxLength:"8192" doc:"PEM"`
 			}
 		}) (*rest.Body[KeyChallenge], error) {
+			if err := s.restrict(ctx, &issuance.Request{Tenant: in.Tenant}, ""); err != nil {
+				return nil, err
+			}
 			key, err := receiver(in.Body.PublicKey)
 			if err != nil {
 				return nil, err

@@ -10,24 +10,26 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// compromised has nodes replace certificates whose keys were revoked as compromised. For any other reason a person decides: `csm node renew`.
+// compromised has nodes replace certificates whose keys were revoked as compromised. For any other reason a person
+// decides: `csm node renew`.
 func (d Deps) compromised() feature.Loop {
-	return feature.Loop{Name: "replace certificates with compromised keys", Leader: true, Every: 5 * time.Second, Run: func(ctx context.Context) error {
-		var leaves []fleet.Leaf
-		err := d.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
-			found, err := ledger.CompromisedLeaves(ctx, q, time.Now())
-			for _, c := range found {
-				leaves = append(leaves, fleet.Leaf{Node: c.Node, Store: c.Store, SHA256: c.SHA256})
+	return feature.Loop{Name: "replace certificates with compromised keys", Leader: true, Every: 5 * time.Second,
+		Run: func(ctx context.Context) error {
+			var leaves []fleet.Leaf
+			err := d.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
+				found, err := ledger.CompromisedLeaves(ctx, q, time.Now())
+				for _, c := range found {
+					leaves = append(leaves, fleet.Leaf{Node: c.Node, Store: c.Store, SHA256: c.SHA256})
+				}
+				return err
+			})
+			if err != nil {
+				return err
+			}
+			asked, err := d.Fleet.ReplaceLeaves(ctx, leaves, "the key of its certificate was revoked as compromised", "system")
+			if len(asked) > 0 {
+				d.Logger.Warn("nodes replace certificates with compromised keys", "nodes", asked)
 			}
 			return err
-		})
-		if err != nil {
-			return err
-		}
-		asked, err := d.Fleet.ReplaceLeaves(ctx, leaves, "the key of its certificate was revoked as compromised", "system")
-		if len(asked) > 0 {
-			d.Logger.Warn("nodes replace certificates with compromised keys", "nodes", asked)
-		}
-		return err
-	}}
+		}}
 }

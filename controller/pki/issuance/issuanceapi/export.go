@@ -35,7 +35,8 @@ type ExportedFile struct {
 
 // fileKinds are the media types of files, with the ending that their readers expect.
 var fileKinds = map[keystore.FileFormat][2]string{
-	keystore.FilePEM: {"application/x-pem-file", "pem"}, keystore.FileDER: {"application/pkix-cert", "cer"}, keystore.FilePKCS7: {"application/x-pkcs7-certificates", "p7b"},
+	keystore.FilePEM: {"application/x-pem-file", "pem"}, keystore.FileDER: {"application/pkix-cert", "cer"},
+	keystore.FilePKCS7:      {"application/x-pkcs7-certificates", "p7b"},
 	keystore.FileTruststore: {"application/x-pkcs12", "p12"}, keystore.FileTruststoreJKS: {"application/x-java-keystore", "jks"},
 }
 
@@ -51,7 +52,8 @@ func (b ExportBody) File(name string, certs []*x509.Certificate) (*ExportedFile,
 		}
 	}
 	data, err := keystore.Contents{Certificates: certs, Password: []byte(b.Password), Alias: b.Alias}.Encode(f)
-	return &ExportedFile{ContentType: fileKinds[f][0], Disposition: fmt.Sprintf("attachment; filename=%q", name+"."+fileKinds[f][1]), Body: data}, err
+	return &ExportedFile{ContentType: fileKinds[f][0],
+		Disposition: fmt.Sprintf("attachment; filename=%q", name+"."+fileKinds[f][1]), Body: data}, err
 }
 
 // ExportAnswer describes the answer in the OpenAPI document.
@@ -64,13 +66,19 @@ func ExportAnswer() map[string]*huma.Response {
 }
 
 func (s *api) exporting() {
-	rest.Handle(s.API, huma.Operation{OperationID: "exportCertificate", Method: http.MethodPost, Path: "/v1/tenants/{tenant}/certificates/{certificate}:export", Tags: []string{"certificates"},
+	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "exportCertificate", Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/certificates/{certificate}:export", Tags: []string{"certificates"},
 		Summary:     "Get a certificate with its chain, or a truststore with its anchors, as a file",
-		Description: "A truststore holds what a program must trust to accept the certificate. `csm certificate export` also makes keystores, from a private key on the user's machine.", Responses: ExportAnswer()}, "certificate:get",
+		Description: "A truststore holds what a program must trust to accept the certificate. `csm certificate export` also makes keystores, from a private key on the user's machine.",
+		Responses:   ExportAnswer()}),
+		"certificate:get",
 		func(ctx context.Context, in *struct {
 			CertificatePath
 			Body ExportBody
 		}) (*ExportedFile, error) {
+			if err := s.authorizeCertificate(ctx, "certificate:get", in.name()); err != nil {
+				return nil, err
+			}
 			certs, err := s.exported(ctx, in.name(), in.Body)
 			if err != nil {
 				return nil, err
@@ -79,7 +87,8 @@ func (s *api) exporting() {
 		})
 }
 
-// issued reads a certificate. One that is not known here may have been issued by another controller a moment ago, so this one catches up first.
+// issued reads a certificate. One that is not known here may have been issued by another controller a moment ago, so
+// this one catches up first.
 func (s *api) issued(ctx context.Context, name string) (*ledger.Certificate, error) {
 	c, err := s.Ledger.Get(ctx, name)
 	if !fault.Is(err, fault.NotFound) {

@@ -42,7 +42,8 @@ type ImportedFound struct {
 }
 
 func (s *api) importing() {
-	rest.Handle(s.API, huma.Operation{OperationID: "importFoundCertificates", Method: http.MethodPost, Path: "/v1/tenants/{tenant}/foundCertificates:import", Tags: []string{"certificates"},
+	rest.Handle(s.API, huma.Operation{OperationID: "importFoundCertificates", Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/foundCertificates:import", Tags: []string{"certificates"},
 		Summary: "Add certificates of other CAs to the inventory"}, "certificate:import",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
@@ -53,10 +54,11 @@ func (s *api) importing() {
 			for _, c := range in.Body.Certificates {
 				seen = append(seen, ledger.Seen{DER: c.DER, Path: c.Path, Entry: c.Entry, Format: c.Format, HasPrivateKey: c.HasPrivateKey})
 			}
-			n, err := s.Issuance.Know(ctx, s.Store, in.Tenant, in.Body.Source, (*ledger.Part)(in.Body.Part), seen, rest.Actor(ctx))
+			n, err := s.Issuance.ImportFound(ctx, s.Store, in.Tenant, in.Body.Source, (*ledger.Part)(in.Body.Part), seen, rest.Actor(ctx))
 			if err != nil {
 				return nil, err
 			}
-			return &rest.Body[ImportedFound]{Body: ImportedFound{Name: resource.Import(in.Tenant, in.Body.Source), Certificates: n, LeftOut: len(seen) - n}}, nil
+			return &rest.Body[ImportedFound]{Body: ImportedFound{Name: resource.Import(in.Tenant, in.Body.Source),
+				Certificates: n, LeftOut: len(seen) - n}}, nil
 		})
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -42,15 +43,20 @@ type Delivery interface {
 type api struct {
 	*rest.API
 	Deps
-	challenges *challenge.Challenges
+	challenges   *challenge.Challenges
+	applications *access.Applications
 }
 
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Routes: d.routes, Metrics: []feature.Metrics{d.metrics()}, Loops: append(d.keyLoops(), d.compromised())}
+	return feature.Feature{Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
+		Loops: append(d.keyLoops(), d.compromised())}
 }
 
 func (d Deps) routes(a *rest.API) {
-	s := &api{a, d, challenge.New(d.Keyring, a.Clock)}
+	s := &api{a, d, challenge.New(d.Keyring, a.Clock), access.NewApplications(d.Store)}
+	a.KindInReach("certificates", s.certificateInReach)
+	a.KindInReach("certificateKeys", s.keyInReach)
 	s.certificates()
+	s.plans()
 }

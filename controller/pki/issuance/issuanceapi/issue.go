@@ -49,8 +49,10 @@ type IssuedCertificate struct {
 
 func (s *api) issuing() {
 	tags := []string{"certificates"}
-	rest.Handle(s.API, rest.AnswersWhole(huma.Operation{OperationID: "issueCertificate", Method: http.MethodPost, Path: "/v1/tenants/{tenant}/certificates:issue", Tags: tags, DefaultStatus: http.StatusCreated,
-		Summary: "Issue a certificate for an application from a CSR", Description: "Agents request the certificates of nodes themselves."}), "certificate:issue",
+	rest.Handle(s.API, rest.AnswersWhole(rest.Filtered(huma.Operation{OperationID: "issueCertificate",
+		Method: http.MethodPost, Path: "/v1/tenants/{tenant}/certificates:issue", Tags: tags, DefaultStatus: http.StatusCreated,
+		Summary:     "Issue a certificate for an application from a CSR",
+		Description: "Agents request the certificates of nodes themselves."})), "certificate:issue",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			rest.Created
@@ -68,7 +70,8 @@ func (s *api) issuing() {
 			}
 			if in.Body.StoreAs != "" {
 				if s.Delivery == nil {
-					return nil, fault.New(fault.Unavailable, "no-vault", "this controller has no Vault").Do("set vault.address in controller.yaml")
+					return nil, fault.New(fault.Unavailable, "no-vault", "this controller has no Vault").
+						Do("set vault.address in controller.yaml")
 				}
 				if err := s.Delivery.CanDeliver(in.Tenant, in.Body.StoreAs); err != nil {
 					return nil, err
@@ -79,7 +82,8 @@ func (s *api) issuing() {
 				if err != nil {
 					return nil, err
 				}
-				return &rest.One[IssuedCertificate]{Body: IssuedCertificate{Certificate: Certificate{State: "active", DNS: p.Names.DNS, IPs: p.Names.IPStrings(), URIs: p.Names.URIs,
+				return &rest.One[IssuedCertificate]{Body: IssuedCertificate{Certificate: Certificate{State: "active",
+					DNS: p.Names.DNS, IPs: p.Names.IPStrings(), URIs: p.Names.URIs,
 					Template: p.Template, Subject: p.Subject, Issuer: p.Issuer}, Changes: p.Changes, Warnings: p.Warnings}}, nil
 			}
 			req.Examined = rest.RequestOf(ctx).Leave
@@ -101,14 +105,17 @@ func (s *api) issuing() {
 				whole.Key = s.waitingKey(in.Tenant, out, in.Body.ServerKey)
 			}
 			if in.Body.StoreAs != "" {
-				whole.Stored, err = s.Delivery.Deliver(ctx, in.Tenant, in.Body.StoreAs, map[string]string{"certificate": out.Chain, "serial": out.Serial, "not_after": out.NotAfter.Format(time.RFC3339), "name": out.Name})
+				whole.Stored, err = s.Delivery.Deliver(ctx, in.Tenant, in.Body.StoreAs,
+					map[string]string{"certificate": out.Chain, "serial": out.Serial,
+						"not_after": out.NotAfter.Format(time.RFC3339), "name": out.Name})
 				if err != nil {
 					whole.Stored, whole.Problem = "", err.Error()
 				}
 			}
 			return &rest.One[IssuedCertificate]{ETag: out.ETag, Body: whole}, nil
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "importCertificate", Method: http.MethodPost, Path: "/v1/tenants/{tenant}/certificates:import", Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "importCertificate", Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/certificates:import", Tags: tags,
 		Summary: "Record a certificate that was signed offline with the recovery share"}, "certificate:import",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
@@ -151,11 +158,15 @@ func (s *api) issueRequest(ctx context.Context, tenant string, b IssueBody) (iss
 		b.Region = s.Region
 	}
 	if b.Template != "" && b.Profile != "" && b.Template != b.Profile {
-		return issuance.Request{}, fault.New(fault.Invalid, "bad-template", "the request names a template and another profile").Do("send only the template")
+		return issuance.Request{}, fault.New(fault.Invalid, "bad-template", "the request names a template and another profile").
+			Do("send only the template")
 	}
-	return issuance.Request{RequestID: rest.RequestOf(ctx).Idempotency, Actor: rest.Actor(ctx), Reason: rest.RequestOf(ctx).Reason, Tenant: tenant, Authority: rest.FullName(tenant, "authority", b.Authority), Region: b.Region,
+	r := issuance.Request{RequestID: rest.RequestOf(ctx).Idempotency, Actor: rest.Actor(ctx),
+		Reason: rest.RequestOf(ctx).Reason, Tenant: tenant, Authority: rest.FullName(tenant, "authority", b.Authority), Region: b.Region,
 		Template: cmp.Or(b.Template, b.Profile), CSR: der, FromCSR: true, Names: names, Subject: b.Subject, Validity: validity,
-		Key: key, Possession: func() error { return s.challenges.Check(ctx, tenant, key, b.Challenge, b.Answer) }}, nil
+		Key: key, Possession: func() error { return s.challenges.Check(ctx, tenant, key, b.Challenge, b.Answer) }}
+	err = s.restrict(ctx, &r, b.StoreAs)
+	return r, err
 }
 
 // dueOf is when the certificate ends that is to be replaced; zero when it is none, or one that must not be relied on.
@@ -166,12 +177,17 @@ func (s *api) dueOf(ctx context.Context, tenant, renews string) (time.Time, erro
 	if !strings.Contains(renews, "/") {
 		renews = resource.Certificate(tenant, renews)
 	}
+	if err := s.authorizeCertificate(ctx, "certificate:issue", renews); err != nil {
+		return time.Time{}, err
+	}
 	c, err := s.Ledger.Get(ctx, renews)
 	if err != nil {
 		return time.Time{}, err
 	}
 	if c.Tenant != tenant || c.Node != "" || c.Identity != "" || c.Template == "root" || c.Template == "issuer" {
-		return time.Time{}, fault.New(fault.Refused, "not-an-application", "%.200s is not a certificate of an application of this tenant", renews).Do("name the one that this certificate replaces, or leave renews out")
+		return time.Time{}, fault.New(fault.Refused, "not-an-application",
+			"%.200s is not a certificate of an application of this tenant", renews).
+			Do("name the one that this certificate replaces, or leave renews out")
 	}
 	if c.State != ledger.Active {
 		return time.Time{}, nil

@@ -10,7 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 )
 
-var unmanaged = feature.Desc("csm_certificates_unmanaged", "Certificates with a private key that agents found and CSM did not issue.", "cluster", "severity")
+var unmanaged = feature.Desc("csm_certificates_unmanaged",
+	"Certificates with a private key that agents found and CSM did not issue.", "cluster", "severity")
 
 func (d Deps) metrics() feature.Metrics {
 	return feature.Metrics{Descs: []*prometheus.Desc{unmanaged}, Collect: func(ctx context.Context, to chan<- prometheus.Metric) error {

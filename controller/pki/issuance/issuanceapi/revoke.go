@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // RevokeBody asks for a revocation.
@@ -34,16 +35,33 @@ func (s *api) unblockedKeyWarning(reason ledger.Reason, template string) string 
 	return "WARNING: the compromised key can get new certificates until the upgrade is finalized: " + state.NotFinalized + ". "
 }
 
+// refuseArchived leaves all other errors to the revocation: a lagging controller must not delay one.
+func (s *api) refuseArchived(ctx context.Context, name string) error {
+	if c, err := s.Ledger.Get(ctx, name); err == nil && c.Archived {
+		return fault.New(fault.Refused, "certificate-archived", "the certificate expired on %s and is archived",
+			c.NotAfter.Format(time.DateOnly)).
+			Do("no client accepts it; to find valid ones with the same key, filter by keySha256=%s", c.KeySHA256)
+	}
+	return nil
+}
+
 func (s *api) revoking() {
-	rest.Handle(s.API, huma.Operation{OperationID: "revokeCertificate", Method: http.MethodPost, Path: "/v1/tenants/{tenant}/certificates/{certificate}:revoke", Tags: []string{"certificates"},
-		Summary: "Revoke a certificate", Description: issuance.RevocationNote}, "certificate:revoke",
+	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "revokeCertificate", Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/certificates/{certificate}:revoke", Tags: []string{"certificates"},
+		Summary: "Revoke a certificate", Description: issuance.RevocationNote}), "certificate:revoke",
 		func(ctx context.Context, in *struct {
 			CertificatePath
 			rest.Created
 			Body RevokeBody
 		}) (*rest.Body[Revocation], error) {
+			if err := s.authorizeCertificate(ctx, "certificate:revoke", in.name()); err != nil {
+				return nil, err
+			}
 			reason, err := ledger.ParseReason(in.Body.Reason)
 			if err != nil {
+				return nil, err
+			}
+			if err := s.refuseArchived(ctx, in.name()); err != nil {
 				return nil, err
 			}
 			out := Revocation{Notice: issuance.RevocationNote}
@@ -53,7 +71,8 @@ func (s *api) revoking() {
 					return nil, err
 				}
 				if out.Already = r.Already; r.Already {
-					out.Notice = fmt.Sprintf("It was revoked before, at %s; the reason is now %s. ", r.Time.Format(time.RFC3339), r.Reason) + out.Notice
+					out.Notice = fmt.Sprintf("It was revoked before, at %s; the reason is now %s. ",
+						r.Time.Format(time.RFC3339), r.Reason) + out.Notice
 				}
 			}
 			c, err := s.oneCertificate(ctx, in.name())

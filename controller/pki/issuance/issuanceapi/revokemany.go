@@ -33,8 +33,10 @@ type RevokedMany struct {
 }
 
 func (s *api) revokingMany() {
-	rest.Handle(s.API, huma.Operation{OperationID: "revokeCertificates", Method: http.MethodPost, Path: "/v1/tenants/{tenant}/certificates:revoke", Tags: []string{"certificates"},
-		Summary: "Revoke all certificates of a key or an issuer, one batch per request", Description: issuance.RevocationNote}, "certificate:revoke",
+	rest.Handle(s.API, huma.Operation{OperationID: "revokeCertificates", Method: http.MethodPost,
+		Path: "/v1/tenants/{tenant}/certificates:revoke", Tags: []string{"certificates"},
+		Summary: "Revoke all certificates of a key or an issuer, one batch per request", Description: issuance.RevocationNote},
+		"certificate:revoke",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			rest.Created
@@ -45,7 +47,8 @@ func (s *api) revokingMany() {
 				return nil, err
 			}
 			if !s.Store.InForce(ledger.BlockedKeys) {
-				return nil, fault.New(fault.Unavailable, "not-upgraded", "bulk revocation works when the upgrade is finalized; nothing was revoked").
+				return nil, fault.New(fault.Unavailable, "not-upgraded",
+					"bulk revocation works when the upgrade is finalized; nothing was revoked").
 					Do("revoke each certificate by its fingerprint now (`csm certificate list`), or " + state.NotFinalized)
 			}
 			out := RevokedMany{Notice: issuance.RevocationNote}
@@ -75,11 +78,13 @@ func (s *api) revocable(ctx context.Context, tenant string, b RevokeManyBody) (l
 	case err != nil:
 		return f, err
 	case (b.KeySHA256 == "") == (b.Issuer == ""):
-		return f, fault.New(fault.Invalid, "bad-selection", "the request names neither a key nor an issuer, or both").Do("send either keySha256 or issuer")
+		return f, fault.New(fault.Invalid, "bad-selection", "the request names neither a key nor an issuer, or both").
+			Do("send either keySha256 or issuer")
 	case b.Issuer == "":
 		return f, nil // expired certificates too: a compromised key is blocked by its revocation
 	case resource.Segment(b.Issuer, "tenants") != tenant:
-		return f, fault.New(fault.NotFound, "no-issuer", "tenant %.63s has no issuer %.200q", tenant, b.Issuer).Do("`csm ca list` and `csm ca get CA` show the issuers")
+		return f, fault.New(fault.NotFound, "no-issuer", "tenant %.63s has no issuer %.200q", tenant, b.Issuer).
+			Do("`csm ca list` and `csm ca get CA` show the issuers")
 	}
 	f.Leaves, f.Order, f.ExpiresAfter = true, ledger.ByExpiry, s.Clock.Now()
 	_, err = s.Authorities.Issuer(ctx, b.Issuer)

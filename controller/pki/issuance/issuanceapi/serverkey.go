@@ -41,26 +41,31 @@ type CertificateKey struct {
 // TakeKeyBody says how the key is to leave.
 type TakeKeyBody struct {
 	Recipient string `json:"recipient,omitempty" maxLength:"65536" doc:"certificate or public key, PEM: the answer holds the private key encrypted for its holder, and only that holder can read it"`
+	Keystore  bool   `json:"keystore,omitempty" doc:"return the key and its chain as a PKCS#12 keystore, with a new password"`
 }
 
 // TakenKey is a private key on its way out.
 type TakenKey struct {
-	Certificate  string    `json:"certificate" doc:"name of the certificate"`
-	PrivateKey   string    `json:"privateKey,omitempty" doc:"PKCS#8, PEM; empty with a recipient"`
-	EncryptedKey string    `json:"encryptedKey,omitempty" doc:"with a recipient: the PEM text of the private key as CMS EnvelopedData, PEM. openssl cms -decrypt -inform PEM opens it"`
-	RepeatUntil  time.Time `json:"repeatUntil" doc:"until then the same person may ask again, in case this answer is lost; :discardKey ends it"`
+	Certificate      string    `json:"certificate" doc:"name of the certificate"`
+	PrivateKey       string    `json:"privateKey,omitempty" doc:"PKCS#8, PEM; empty with a recipient"`
+	EncryptedKey     string    `json:"encryptedKey,omitempty" doc:"with a recipient: the PEM text of the private key as CMS EnvelopedData, PEM. openssl cms -decrypt -inform PEM opens it"`
+	Keystore         []byte    `json:"keystore,omitempty" doc:"with keystore: the PKCS#12 file, in place of privateKey"`
+	KeystorePassword string    `json:"keystorePassword,omitempty"`
+	RepeatUntil      time.Time `json:"repeatUntil" doc:"until then the same person may ask again, in case this answer is lost; :discardKey ends it"`
 }
 
 // keyLoops keep keys ready, and delete those whose time is over.
 func (d Deps) keyLoops() []feature.Loop {
 	return []feature.Loop{
-		{Name: "prepare private keys", Every: time.Minute, Wake: []string{serverkeys.Offered}, Run: func(ctx context.Context) error { return d.Handout.Prepare(ctx) }},
-		{Name: "delete private keys that were taken or whose time is over", Leader: true, Every: time.Minute, Run: func(ctx context.Context) error { return d.Handout.Expire(ctx) }},
+		{Name: "prepare private keys", Every: time.Minute, Wake: []string{serverkeys.Offered},
+			Run: func(ctx context.Context) error { return d.Handout.Prepare(ctx) }},
+		{Name: "delete private keys that were taken or whose time is over", Leader: true, Every: time.Minute,
+			Run: func(ctx context.Context) error { return d.Handout.Expire(ctx) }},
 	}
 }
 
-// requestWithServerKey completes a request without a CSR with one of a new key, which waits to be taken. With try it is a key that nobody
-// keeps; so is the first one, by which a request that would be refused is found before a key is made for it.
+// requestWithServerKey generates a key and a CSR for a request without one, and stores the key for download. It first
+// checks the request with a throwaway key, so that a refused request stores nothing. With try, it stops there.
 func (s *api) requestWithServerKey(ctx context.Context, tenant string, b *IssueBody, try bool) error {
 	given := 0
 	for _, v := range []string{b.CSR, b.ServerKey, b.PublicKey} {
@@ -69,7 +74,8 @@ func (s *api) requestWithServerKey(ctx context.Context, tenant string, b *IssueB
 		}
 	}
 	if given != 1 {
-		return fault.New(fault.Invalid, "bad-csr", "the request needs one of csr, serverKey and publicKey").Do("send a certificate request, or name the kind of key that the controller shall make")
+		return fault.New(fault.Invalid, "bad-csr", "the request needs one of csr, serverKey and publicKey").
+			Do("send a certificate request, or name the kind of key that the controller shall make")
 	}
 	if b.ServerKey == "" {
 		return nil
@@ -112,11 +118,13 @@ func (b *IssueBody) requestFor(key crypto.Signer) error {
 
 func (s *api) waitingKey(tenant string, c Certificate, alg string) *CertificateKey {
 	now := s.Clock.Now().UTC()
-	return &CertificateKey{Name: serverkeys.Name(tenant, c.KeySHA256), State: string(serverkeys.Waiting), Certificate: c.Name, Algorithm: alg, Actor: c.Actor, CreateTime: now, ExpireTime: now.Add(serverkeys.KeepFor)}
+	return &CertificateKey{Name: serverkeys.Name(tenant, c.KeySHA256), State: string(serverkeys.Waiting),
+		Certificate: c.Name, Algorithm: alg, Actor: c.Actor, CreateTime: now, ExpireTime: now.Add(serverkeys.KeepFor)}
 }
 
 func (s *api) certificateKeyOf(k serverkeys.Key) CertificateKey {
-	return CertificateKey{Name: k.Name, State: string(k.State(s.Clock.Now())), Algorithm: k.Algorithm, Actor: k.Actor, CreateTime: k.CreateTime, ExpireTime: k.ExpireTime,
+	return CertificateKey{Name: k.Name, State: string(k.State(s.Clock.Now())), Algorithm: k.Algorithm, Actor: k.Actor,
+		CreateTime: k.CreateTime, ExpireTime: k.ExpireTime,
 		TakenBy: k.TakenBy, TakeTime: k.TakeTime, DeletedBy: k.DeletedBy, DeleteTime: k.DeleteTime}
 }
 
@@ -131,7 +139,8 @@ func (s *api) certificateKey(ctx context.Context, tenant, id string) (*rest.Body
 }
 
 func (s *api) nameCertificate(ctx context.Context, k *CertificateKey) error {
-	cs, _, err := s.Ledger.List(ctx, ledger.Filter{Tenant: resource.Segment(k.Name, "tenants"), Key: resource.Last(k.Name)}, ledger.Page{Size: 1})
+	cs, _, err := s.Ledger.List(ctx, ledger.Filter{Tenant: resource.Segment(k.Name, "tenants"), Key: resource.Last(k.Name)},
+		ledger.Page{Size: 1})
 	if err == nil && len(cs) > 0 {
 		k.Certificate = cs[0].Name
 	}
@@ -148,8 +157,8 @@ func (s *api) serverKeys() {
 		}
 		return s.certificateKeyOf(k), nil
 	})
-	rest.Handle(s.API, huma.Operation{OperationID: "listCertificateKeys", Method: http.MethodGet, Path: keys, Tags: tags,
-		Summary: "List the private keys that controllers made and still have"}, "certificateKey:list",
+	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "listCertificateKeys", Method: http.MethodGet, Path: keys, Tags: tags,
+		Summary: "List the private keys that controllers made and still have"}), "certificateKey:list",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			rest.List
@@ -169,19 +178,24 @@ func (s *api) serverKeys() {
 			}
 			return out, nil
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "getCertificateKey", Method: http.MethodGet, Path: keys + "/{key}", Tags: tags,
-		Summary: "Tell what became of a private key that a controller made"}, "certificateKey:get",
+	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "getCertificateKey", Method: http.MethodGet,
+		Path: keys + "/{key}", Tags: tags,
+		Summary: "Tell what became of a private key that a controller made"}), "certificateKey:get",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			Key string `path:"key" pattern:"^[0-9a-f]{64}$" doc:"SHA-256 of the public key in hex: keySha256 of the certificate"`
 			rest.Read
 		}) (*rest.Body[CertificateKey], error) {
+			if err := rest.Authorize(ctx, "certificateKey:get", serverkeys.Name(in.Tenant, in.Key)); err != nil {
+				return nil, err
+			}
 			return s.certificateKey(ctx, in.Tenant, in.Key)
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "takeCertificateKey", Method: http.MethodPost, Path: certificate + ":takeKey", Tags: tags,
+	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "takeCertificateKey", Method: http.MethodPost,
+		Path: certificate + ":takeKey", Tags: tags,
 		Summary: "Take the private key that a controller made for a certificate, once",
 		Description: "The first person with the permission gets it. Until repeatUntil, or until :discardKey, the same person may ask again, in case the answer was lost. " +
-			"Then the key is deleted, and whoever asks is told who took it and when."}, "certificateKey:take",
+			"Then the key is deleted, and later requests are told who took it and when."}), "certificateKey:take",
 		func(ctx context.Context, in *struct {
 			CertificatePath
 			rest.Created
@@ -193,9 +207,11 @@ func (s *api) serverKeys() {
 			}
 			return &rest.Body[TakenKey]{Body: *out}, nil
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "discardCertificateKey", Method: http.MethodPost, Path: certificate + ":discardKey", Tags: tags,
+	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "discardCertificateKey", Method: http.MethodPost,
+		Path: certificate + ":discardKey", Tags: tags,
 		Summary:     "Delete the private key that a controller made for a certificate",
-		Description: "Call it when the key is stored where it is used, or not needed. A key that another person took is deleted by itself."}, "certificateKey:take",
+		Description: "Call it when the key is stored where it is used, or not needed. A key that another person took is deleted by itself."}),
+		"certificateKey:take",
 		func(ctx context.Context, in *struct {
 			CertificatePath
 			rest.Created
@@ -217,6 +233,9 @@ const maxReason = 1024
 
 // keyOrder is about the key of a certificate. The audit entry names the certificate, how the key leaves, and the caller's reason.
 func (s *api) keyOrder(ctx context.Context, in CertificatePath, how string) (serverkeys.Order, error) {
+	if err := s.authorizeCertificate(ctx, "certificateKey:take", in.name()); err != nil {
+		return serverkeys.Order{}, err
+	}
 	c, err := s.issued(ctx, in.name())
 	if err != nil {
 		return serverkeys.Order{}, err
@@ -226,12 +245,17 @@ func (s *api) keyOrder(ctx context.Context, in CertificatePath, how string) (ser
 		why += ": " + r
 	}
 	why = strings.ToValidUTF8(why[:min(len(why), maxReason)], "")
-	return serverkeys.Order{Tenant: in.Tenant, KeySHA256: c.KeySHA256, CertificateSHA256: in.Certificate, Actor: rest.Actor(ctx), Reason: why}, nil
+	return serverkeys.Order{Tenant: in.Tenant, KeySHA256: c.KeySHA256, CertificateSHA256: in.Certificate,
+		Actor: rest.Actor(ctx), Reason: why}, nil
 }
 
 func (s *api) takeKey(ctx context.Context, in CertificatePath, b TakeKeyBody) (*TakenKey, error) {
 	how := ""
 	var to *cms.Recipient
+	if b.Recipient != "" && b.Keystore {
+		return nil, fault.New(fault.Invalid, "bad-request", "a keystore cannot be encrypted for a recipient").
+			Do("send either recipient or keystore")
+	}
 	if b.Recipient != "" {
 		var err error
 		if to, err = cms.ParseRecipient([]byte(b.Recipient), s.Clock.Now()); err != nil {
@@ -251,6 +275,9 @@ func (s *api) takeKey(ctx context.Context, in CertificatePath, b TakeKeyBody) (*
 	text := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der.Reveal()})
 	defer clear(text)
 	out := &TakenKey{Certificate: in.name(), RepeatUntil: again.UTC()}
+	if b.Keystore {
+		return out, s.packKeystore(ctx, out, der.Reveal())
+	}
 	if to == nil {
 		out.PrivateKey = string(text)
 		return out, nil

@@ -1,6 +1,7 @@
 package issuanceapi_test
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"net/http"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
+	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
 // caller posts as ada and gives the status with the answer.
@@ -49,7 +51,8 @@ func TestLostAnswersCostNeitherCertificateNorKey(t *testing.T) {
 	w.Log.Clock.Advance(time.Minute)
 	for _, key := range []string{"k2", "k3"} { // the same request, and one of a person who tries again
 		status, again := post(name+":takeKey", key, `{}`)
-		if status != http.StatusOK || taken["privateKey"] == nil || again["privateKey"] != taken["privateKey"] || again["repeatUntil"] != taken["repeatUntil"] {
+		if status != http.StatusOK || taken["privateKey"] == nil || again["privateKey"] != taken["privateKey"] ||
+			again["repeatUntil"] != taken["repeatUntil"] {
 			t.Errorf("%s: %d %v", key, status, again["reason"])
 		}
 	}
@@ -61,5 +64,22 @@ func TestLostAnswersCostNeitherCertificateNorKey(t *testing.T) {
 	}
 	if status, again := post(issue, "k1", ask); status != http.StatusForbidden || again["reason"] != "key-taken" {
 		t.Errorf("the first request once more: %d %v", status, again)
+	}
+}
+
+func TestATakenKeyCanComeAsAKeystore(t *testing.T) {
+	post := caller(t, resttest.New(t, nil))
+	_, issued := post("tenants/default/certificates:issue", "k1", `{"authority":"internal","serverKey":"P-384","dns":["app.example"]}`)
+	take := issued["name"].(string) + ":takeKey"
+	if status, _ := post(take, "k2", `{"keystore":true,"recipient":"x"}`); status != http.StatusBadRequest {
+		t.Errorf("a keystore for a recipient: status %d", status)
+	}
+	status, taken := post(take, "k3", `{"keystore":true}`)
+	if status != http.StatusOK || taken["privateKey"] != nil {
+		t.Fatalf("status %d, or the key came in clear", status)
+	}
+	file, _ := base64.StdEncoding.DecodeString(taken["keystore"].(string))
+	if keys, err := keystore.ReadKeys(file, []byte(taken["keystorePassword"].(string))); err != nil || len(keys) != 1 {
+		t.Errorf("the keystore has %d keys: %v", len(keys), err)
 	}
 }

@@ -19,13 +19,17 @@ import (
 
 // Command is the noun certificate.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("certificate", "Issued certificates, and certificates that agents found", certificateList(a), certificateGet(a), certificateShow(a), certificateIssue(a),
-		certificateTakeKey(a), certificateKeys(a), certificateExport(a), certificateRevoke(a), certificateSearch(a), certificateImport(a), verifycli.Command())
+	return cli.Group("certificate", "Issued certificates, and certificates that agents found", certificateList(a),
+		certificateGet(a), certificateShow(a), certificateIssue(a),
+		certificateRenew(a), certificateTakeKey(a), certificateKeys(a), certificateExport(a), certificateRevoke(a),
+		certificateSearch(a), certificateImport(a), verifycli.Command())
 }
 
 func certificateTable(s *cli.Session, cs []view.Certificate) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "CERTIFICATE"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "FOR"}, {Name: "NAMES"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "ISSUED"},
-		{Name: "ISSUER"}, {Name: "TEMPLATE", Wide: true}, {Name: "ALGORITHM", Wide: true}, {Name: "SERIAL", Wide: true}, {Name: "BY", Wide: true}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "CERTIFICATE"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "FOR"},
+		{Name: "NAMES"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "ISSUED"},
+		{Name: "ISSUER"}, {Name: "TEMPLATE", Wide: true}, {Name: "ALGORITHM", Wide: true}, {Name: "SERIAL", Wide: true},
+		{Name: "BY", Wide: true}}}
 	for _, c := range cs {
 		who := c.Subject
 		switch {
@@ -34,7 +38,8 @@ func certificateTable(s *cli.Session, cs []view.Certificate) *ui.Table {
 		case c.Identity != "":
 			who = cli.ActorName(c.Identity)
 		}
-		t.Add(cli.Finger(resource.Last(c.Name)), c.State, who, cli.NamesCell(c.DNS, c.IPs), s.Ago(c.NotAfter), s.Ago(c.CreateTime), resource.Last(c.Issuer), c.Template, c.Algorithm, c.Serial, cli.ActorName(c.Actor))
+		t.Add(cli.Finger(resource.Last(c.Name)), c.State, who, cli.NamesCell(c.DNS, c.IPs), s.Ago(c.NotAfter),
+			s.Ago(c.CreateTime), resource.Last(c.Issuer), c.Template, c.Algorithm, c.Serial, cli.ActorName(c.Actor))
 	}
 	return t
 }
@@ -44,7 +49,7 @@ func certificateList(a *cli.App) *cobra.Command {
 	var filter, order string
 	var limit int
 	c := &cobra.Command{Use: "list", Short: "List certificates", Args: cobra.NoArgs,
-		Long: "Lists issued certificates, newest first. With --found it lists certificates that agents found in files and keystores on their nodes, and those that were imported, whoever issued them.\n" +
+		Long: "Lists issued certificates, newest first. With --found it lists certificates that agents found in files and keystores on their nodes, and those that were imported, from any CA.\n" +
 			"Filters: state=active, cluster=prod-eu, node=prod-eu/n7, issuer=…, template=node, serial=…, notAfter<30d, dns:part; with --found: known=false, import=….",
 		Example: "  csm certificate list -c prod-eu\n  csm certificate list --filter 'notAfter<30d AND state=active' --order-by notAfter\n  csm certificate list --found --filter known=false"}
 	c.Flags().BoolVar(&found, "found", false, "certificates that agents found on their nodes")
@@ -97,14 +102,16 @@ func listFound(s *cli.Session, q url.Values, limit int) error {
 	if err != nil {
 		return err
 	}
-	t := &ui.Table{Columns: []ui.Column{{Name: "NODE"}, {Name: "PATH"}, {Name: "FORMAT"}, {Name: "SUBJECT"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "KEY"}, {Name: "BY CSM"}, {Name: "MODE"},
+	t := &ui.Table{Columns: []ui.Column{{Name: "NODE"}, {Name: "PATH"}, {Name: "FORMAT"}, {Name: "SUBJECT"},
+		{Name: "EXPIRES", Style: cli.Expiry}, {Name: "KEY"}, {Name: "BY CSM"}, {Name: "MODE"},
 		{Name: "ENTRY", Wide: true}, {Name: "ISSUER", Wide: true}, {Name: "ALGORITHM", Wide: true}, {Name: "SHA256", Wide: true}}}
 	for _, f := range items {
 		place := cli.Short(f.Node)
 		if source := resource.Segment(f.Node, "imports"); source != "" {
 			place = "import " + source
 		}
-		t.Add(place, f.Path, f.Format, f.Subject, s.Ago(f.NotAfter), cli.YesNo(f.HasPrivateKey), cli.YesNo(f.Known != ""), f.Mode, f.Entry, f.Issuer, f.Algorithm, f.SHA256)
+		t.Add(place, f.Path, f.Format, f.Subject, s.Ago(f.NotAfter), cli.YesNo(f.HasPrivateKey), cli.YesNo(f.Known != ""),
+			f.Mode, f.Entry, f.Issuer, f.Algorithm, f.SHA256)
 	}
 	return s.Print(ui.View{Object: doc, Items: raws, Table: t})
 }
@@ -132,7 +139,8 @@ func certificateName(s *cli.Session, arg string) (string, error) {
 		}
 	}
 	if len(names) == 0 {
-		items, _, _, err := cli.List[view.Certificate](s, s.TenantName()+"/certificates", url.Values{"filter": {"serial=" + strconv.Quote(arg)}}, 50)
+		items, _, _, err := cli.List[view.Certificate](s, s.TenantName()+"/certificates",
+			url.Values{"filter": {"serial=" + strconv.Quote(arg)}}, 50)
 		if err != nil && !fault.HasReason(err, "bad-serial") {
 			return "", err
 		}
@@ -144,14 +152,18 @@ func certificateName(s *cli.Session, arg string) (string, error) {
 	case 1:
 		return names[0], nil
 	case 0:
-		return "", fault.New(fault.NotFound, "no-certificate", "no certificate has the serial %.64q, or a fingerprint that begins with it", arg).Do("`csm certificate search` looks for names and serials")
+		return "", fault.New(fault.NotFound, "no-certificate",
+			"no certificate has the serial %.64q, or a fingerprint that begins with it", arg).
+			Do("`csm certificate search` looks for names and serials")
 	}
-	return "", fault.New(fault.Invalid, "ambiguous", "%d certificates are meant by %.64q", len(names), arg).Do("write the whole fingerprint")
+	return "", fault.New(fault.Invalid, "ambiguous", "%d certificates are meant by %.64q", len(names), arg).
+		Do("write the whole fingerprint")
 }
 
 func certificateGet(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "get CERTIFICATE", Short: "Show a certificate", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.CertificateNames),
-		Example: "  csm certificate get 9f2c01ab\n  csm certificate get 9f2c01ab -o json | jq -r .pem"}
+	c := &cobra.Command{Use: "get CERTIFICATE", Short: "Show a certificate", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: a.CompleteWith(a.CertificateNames),
+		Example:           "  csm certificate get 9f2c01ab\n  csm certificate get 9f2c01ab -o json | jq -r .pem"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name, err := certificateName(s, args[0])
 		if err != nil {
@@ -169,6 +181,9 @@ func certificatePairs(s *cli.Session, v view.Certificate) ui.Pairs {
 	var p ui.Pairs
 	p.Add("certificate", "%s", v.Name)
 	p.Add("state", "%s", v.State)
+	if v.Archived {
+		p.Add("archived", "yes")
+	}
 	if !v.RevokeTime.IsZero() {
 		p.Add("revoked", "%s: %s", s.At(v.RevokeTime), v.RevokeReason)
 	}

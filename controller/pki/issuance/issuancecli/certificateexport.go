@@ -17,7 +17,8 @@ func certificateExport(a *cli.App) *cobra.Command {
 	var file cli.StoreFile
 	var key, keyPassword string
 	var root bool
-	c := &cobra.Command{Use: "export CERTIFICATE", Short: "Write a certificate in the format that other software reads", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.CertificateNames),
+	c := &cobra.Command{Use: "export CERTIFICATE", Short: "Write a certificate in the format that other software reads",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.CertificateNames),
 		Long: "pem and pkcs7 hold the certificate and the CAs above it, der the certificate alone. pkcs12 and jks are keystores: csm builds them here, from the private key in\n" +
 			"--key-file, which is not sent. truststore (PKCS#12) and truststore-jks hold what a program must trust to accept the certificate.\n" +
 			"pkcs12 is read by Java 8u301, 11.0.12 and newer and by OpenSSL. pkcs12-legacy is for older Java, Windows Server 2016 and the keychain of macOS.",
@@ -28,8 +29,11 @@ func certificateExport(a *cli.App) *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&key, "key-file", "", "file with the private key of the certificate: PEM, DER, PKCS#12 or JKS")
 	f.StringVar(&keyPassword, "key-password-file", "", "file with the password that opens --key-file")
-	f.StringVar(&file.KeyForm, "key-format", "", "what a PEM file holds of an ML-DSA or ML-KEM key: seed (default), expanded (for Java 25) or both")
-	_ = c.RegisterFlagCompletionFunc("key-format", cobra.FixedCompletions([]string{string(certificate.SeedForm), string(certificate.ExpandedForm), string(certificate.BothForms)}, cobra.ShellCompDirectiveNoFileComp))
+	f.StringVar(&file.KeyForm, "key-format", "",
+		"what a PEM file holds of an ML-DSA or ML-KEM key: seed (default), expanded (for Java 25) or both")
+	_ = c.RegisterFlagCompletionFunc("key-format",
+		cobra.FixedCompletions([]string{string(certificate.SeedForm), string(certificate.ExpandedForm), string(certificate.BothForms)},
+			cobra.ShellCompDirectiveNoFileComp))
 	f.BoolVar(&root, "root", false, "add the root to the chain")
 	a.KeyAlias(c, "key-file", func(string, []string) bool {
 		format, _ := keystore.ParseFileFormat(file.Format) // Prepare reports a wrong format
@@ -37,7 +41,8 @@ func certificateExport(a *cli.App) *cobra.Command {
 	})
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if file.KeyForm != "" && key == "" {
-			return fault.New(fault.Invalid, "usage", "--key-format is about the private key in --key-file").Do("add --key-file FILE, or leave --key-format out")
+			return fault.New(fault.Invalid, "usage", "--key-format is about the private key in --key-file").
+				Do("add --key-file FILE, or leave --key-format out")
 		}
 		if err := file.Prepare(s, key != ""); err != nil {
 			return err
@@ -63,7 +68,7 @@ func certificateExport(a *cli.App) *cobra.Command {
 	})
 }
 
-// exported gives the chain of a certificate, leaf first, or the anchors of its CA.
+// exported returns the chain of a certificate, leaf first, or the anchors of its CA.
 func exported(s *cli.Session, name string, root, anchors bool) ([]*x509.Certificate, error) {
 	body := map[string]any{"root": root}
 	if anchors {
@@ -93,7 +98,8 @@ func keyOf(s *cli.Session, leaf *x509.Certificate, path, passwordFile string) (c
 	defer clear(data)
 	keys, err := keystore.ReadKeys(data, password)
 	if fault.HasReason(err, "wrong-password") {
-		return nil, fault.New(fault.Invalid, "wrong-password", "%s: %s", path, fault.From(err).Message).Do("name a file that holds its password with --key-password-file")
+		return nil, fault.New(fault.Invalid, "wrong-password", "%s: %s", path, fault.From(err).Message).
+			Do("name a file that holds its password with --key-password-file")
 	}
 	if err != nil {
 		return nil, err
@@ -103,6 +109,7 @@ func keyOf(s *cli.Session, leaf *x509.Certificate, path, passwordFile string) (c
 			return k, nil
 		}
 	}
-	return nil, fault.New(fault.Invalid, "key-mismatch", "%s does not hold the private key of the certificate of %s", path, certificate.Subject(leaf)).
+	return nil, fault.New(fault.Invalid, "key-mismatch", "%s does not hold the private key of the certificate of %s", path,
+		certificate.Subject(leaf)).
 		Do("give the file that was made with the request of this certificate")
 }

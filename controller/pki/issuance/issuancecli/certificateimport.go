@@ -28,7 +28,8 @@ func RequestFile(s *cli.Session, path string) ([]byte, error) {
 func certificateImport(a *cli.App) *cobra.Command {
 	var f foreignFile
 	var remove string
-	c := &cobra.Command{Use: "import FILE", Short: "Add certificates of other CAs to the inventory, or record one that was signed offline", Args: cobra.MaximumNArgs(1),
+	c := &cobra.Command{Use: "import FILE",
+		Short: "Add certificates of other CAs to the inventory, or record one that was signed offline", Args: cobra.MaximumNArgs(1),
 		Long: "FILE is PEM, DER, PKCS#7, PKCS#12 or JKS. Only certificates are sent, never keys. `csm certificate list --found` shows them with their expiry. They are kept under\n" +
 			"the name of the file, or --source; importing under the same name replaces them.\n" +
 			"FILE can also be the entry that `csm offline issue` wrote. Its certificate must be signed by an issuer of this system; after the import it can be found and revoked.",
@@ -53,7 +54,8 @@ func certificateImport(a *cli.App) *cobra.Command {
 			return f.add(s, args[0], b)
 		}
 		if e.Kind != offline.Kind || len(e.Record) == 0 {
-			return fault.New(fault.Invalid, "bad-entry", "%s is no entry of an offline certificate", args[0]).Do("give the file that `csm offline issue --entry` wrote, unchanged")
+			return fault.New(fault.Invalid, "bad-entry", "%s is no entry of an offline certificate", args[0]).
+				Do("give the file that `csm offline issue --entry` wrote, unchanged")
 		}
 		return importEntry(s, e)
 	})
@@ -61,7 +63,8 @@ func certificateImport(a *cli.App) *cobra.Command {
 
 func importEntry(s *cli.Session, e offline.Entry) error {
 	if s.Reason == "" {
-		s.Client.Reason = fmt.Sprintf("signed offline on %s at %s for %s: %s", e.Host, e.Time.Format(time.RFC3339), cli.Pick(e.Node, "an application"), e.Reason)
+		s.Client.Reason = fmt.Sprintf("signed offline on %s at %s for %s: %s", e.Host, e.Time.Format(time.RFC3339),
+			cli.Pick(e.Node, "an application"), e.Reason)
 	}
 	ans, err := s.Post(resource.Tenant(e.Tenant)+"/certificates:import", map[string]any{"record": e.Record})
 	if err != nil {

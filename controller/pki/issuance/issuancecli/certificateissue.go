@@ -35,12 +35,8 @@ func (c Change) String() string {
 }
 
 func certificateIssue(a *cli.App) *cobra.Command {
-	var csr, serverKey, authority, region, subject, profile, template, renews, storeAs string
-	var to keyTaking
-	var own ownKey
-	var validity cli.Span
-	var dns, ips, uris []string
-	c := &cobra.Command{Use: "issue", Short: "Issue a certificate for an application from a CSR, or with a key that CSM makes", Args: cobra.NoArgs,
+	c := issueCommand(a, &cobra.Command{Use: "issue",
+		Short: "Issue a certificate for an application from a CSR, or with a key that CSM makes", Args: cobra.NoArgs,
 		Long: "Only the request (CSR) is sent, never the key. The certificate gets the names in the request, unless --dns, --ip or --uri are given. A request with the usage serverAuth\n" +
 			"gets the profile server (serverAuth and clientAuth), any other the profile application (clientAuth); --profile overrides this. The subject keeps CN, O, OU, C,\n" +
 			"ST and L. Differences between request and certificate are listed on stderr, and in the field changes of -o json.\n" +
@@ -48,51 +44,76 @@ func certificateIssue(a *cli.App) *cobra.Command {
 			"`csm certificate take-key`.\n" +
 			"A key of ML-KEM encrypts and cannot sign a request: name the file of the private key with --key-file. It is not sent; a challenge proves that you have it.",
 		Example: "  openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-384 -nodes -keyout app.key -out app.csr -subj /CN=app -addext subjectAltName=DNS:app.example\n" +
-			"  csm certificate issue --csr app.csr --ca main --out app.pem\n" +
-			"  csm certificate issue --csr web.csr --ca main --profile server --validity 30d --out web.pem\n" +
-			"  csm certificate issue --server-key RSA-4096 --dns web.example --ca main --profile server --format pkcs12 --out web.p12\n" +
-			"  csm certificate issue --key-file kem.key --subject inbox --ca main --out inbox.pem"}
+			"  csm certificate issue --csr app.csr --ca root --out app.pem\n" +
+			"  csm certificate issue --csr web.csr --ca root --profile server --validity 30d --out web.pem\n" +
+			"  csm certificate issue --server-key RSA-4096 --dns web.example --ca root --profile server --format pkcs12 --out web.p12\n" +
+			"  csm certificate issue --key-file kem.key --subject inbox --ca root --out inbox.pem\n" +
+			"  csm certificate issue --app orders --server-key P-384 --out orders.pem --key-out orders.key"})
+	c.MarkFlagsOneRequired("ca", "app")
+	return c
+}
+
+// issueCommand completes issue, which has no argument, or renew, whose argument is the certificate to replace.
+func issueCommand(a *cli.App, c *cobra.Command) *cobra.Command {
+	var csr, serverKey, region, profile, renews, storeAs, app string
+	var w wanted
+	var to keyTaking
+	var own ownKey
+	var validity cli.Span
 	f := c.Flags()
 	f.StringVar(&csr, "csr", "", "file with the request, PEM or DER; - for stdin")
 	f.StringVar(&serverKey, "server-key", "", "instead of --csr: CSM makes the private key, P-384, P-521 or RSA-4096")
 	f.StringVar(&own.file, "key-file", "", "instead of --csr: file with a private key of ML-KEM, which stays here")
 	f.StringVar(&own.passwordFile, "key-password-file", "", "file with the password of --key-file")
-	f.StringVar(&authority, "ca", "", "authority that signs")
+	f.StringVar(&w.authority, "ca", "", "authority that signs")
 	f.StringVar(&region, "region", "", "prefer the issuing CA of this region")
-	f.StringSliceVar(&dns, "dns", nil, "DNS names")
-	f.StringSliceVar(&ips, "ip", nil, "addresses")
-	f.StringArrayVar(&uris, "uri", nil, "URI, like a SPIFFE identity for Cassandra's MutualTlsAuthenticator")
-	f.StringVar(&subject, "subject", "", "common name")
-	f.StringVar(&profile, "profile", "", "application (client certificate) or server (server and client certificate); default from the request")
-	f.StringVar(&template, "template", "", "template of the tenant (see `csm template list`), in place of --profile")
+	f.StringSliceVar(&w.dns, "dns", nil, "DNS names")
+	f.StringSliceVar(&w.ips, "ip", nil, "addresses")
+	f.StringArrayVar(&w.uris, "uri", nil, "URI, like a SPIFFE identity for Cassandra's MutualTlsAuthenticator")
+	f.StringVar(&w.subject, "subject", "", "common name")
+	f.StringVar(&profile, "profile", "",
+		"application (client certificate) or server (server and client certificate); default from the request")
+	f.StringVar(&w.template, "template", "", "template of the tenant (see 'csm template list'), in place of --profile")
 	f.Var(&validity, "validity", "lifetime, like 30d or 720h (default from the profile)")
-	f.StringVar(&renews, "renews", "", "certificate that this one replaces; requests are served by its expiry when the signer is busy")
+	if c.Name() == "issue" {
+		f.StringVar(&renews, "renews", "", "certificate that this one replaces; requests are served by its expiry when the signer is busy")
+		f.StringVar(&app, "app", "", "application whose names, CA and template are the defaults (see csm app list)")
+	}
 	to.flags(c)
 	f.StringVar(&storeAs, "store-as", "", "also store the certificate in Vault under this name")
-	_ = c.MarkFlagRequired("ca")
 	a.KeyAlias(c, "key-file", func(string, []string) bool { return csr == "" && serverKey == "" && !a.KeyMatchesCert() })
-	return a.Run(c, func(s *cli.Session, _ []string) error {
+	return a.Run(c, func(s *cli.Session, args []string) error {
 		if err := to.fits(s, csr, serverKey, own.file); err != nil {
 			return err
 		}
-		if renews != "" {
-			var err error
-			if renews, err = certificateName(s, renews); err != nil {
-				return err
-			}
+		var der []byte
+		var defaults wanted
+		var err error
+		if csr != "" {
+			der, err = RequestFile(s, csr)
 		}
-		body := map[string]any{"authority": s.AuthorityName(authority), "region": region,
-			"dns": dns, "ips": ips, "uris": uris, "subject": subject, "validity": validity.String(), "renews": renews}
-		for field, v := range map[string]string{"profile": profile, "template": template, "storeAs": storeAs, "serverKey": serverKey} {
-			if v != "" { // controllers of the release before do not know these fields
+		if renews = cli.Pick(renews, cli.First(args)); err == nil && renews != "" {
+			renews, err = certificateName(s, renews)
+		}
+		if err == nil && app != "" {
+			defaults, err = ofApplication(s, app)
+		} else if err == nil && len(args) > 0 {
+			defaults, err = ofCertificate(s, renews)
+		}
+		if w.complete(defaults, der, profile != ""); err == nil && app != "" && w.authority == "" {
+			w.authority, err = onlyAuthority(s)
+		}
+		if err != nil {
+			return err
+		}
+		body := map[string]any{"authority": s.AuthorityName(w.authority), "region": region,
+			"dns": w.dns, "ips": w.ips, "uris": w.uris, "subject": w.subject, "validity": validity.String(), "renews": renews}
+		for field, v := range map[string]string{"profile": profile, "template": w.template, "storeAs": storeAs, "serverKey": serverKey} {
+			if v != "" { // the previous release does not know these fields
 				body[field] = v
 			}
 		}
 		if csr != "" {
-			der, err := RequestFile(s, csr)
-			if err != nil {
-				return err
-			}
 			body["csr"] = string(certificate.EncodeRequest(der))
 		}
 		if own.file != "" {
@@ -135,7 +156,8 @@ func (t *keyTaking) output(s *cli.Session, v issuedView, ans *cli.Answer, hasKey
 		err = t.file.Write(s, nil, certs)
 	}
 	if err != nil {
-		return fault.Wrap(err, fault.Partial, "not-written", "the certificate %s was issued, but not written", resource.Last(v.Name)).Do("get it with `csm certificate export %s`", cli.Finger(resource.Last(v.Name)))
+		return fault.Wrap(err, fault.Partial, "not-written", "the certificate %s was issued, but not written", resource.Last(v.Name)).
+			Do("get it with `csm certificate export %s`", cli.Finger(resource.Last(v.Name)))
 	}
 	if t.file.Out == "" {
 		return nil
@@ -172,9 +194,11 @@ func (t *keyTaking) fits(s *cli.Session, csr, serverKey, own string) error {
 	sources := slices.DeleteFunc([]string{csr, serverKey, own}, func(v string) bool { return v == "" })
 	switch {
 	case len(sources) != 1:
-		return fault.New(fault.Invalid, "usage", "the command needs one of --csr, --server-key and --key-file").Do("make a request and name it with --csr, or let CSM make the key: --server-key P-384")
+		return fault.New(fault.Invalid, "usage", "the command needs one of --csr, --server-key and --key-file").
+			Do("make a request and name it with --csr, or let CSM make the key: --server-key P-384")
 	case serverKey == "" && (t.keyOut != "" || t.recipientFile != ""):
-		return fault.New(fault.Invalid, "usage", "--key-out and --recipient are for keys that CSM makes").Do("the key of this request is where the request was made")
+		return fault.New(fault.Invalid, "usage", "--key-out and --recipient are for keys that CSM makes").
+			Do("the key of this request is where the request was made")
 	case serverKey == "":
 		return t.file.Prepare(s, false)
 	case t.takes():

@@ -20,19 +20,22 @@ type keyTaking struct {
 }
 
 func (t *keyTaking) flags(c *cobra.Command) {
-	t.file.Flags(c, keystore.FilePEM, keystore.FileDER, keystore.FilePKCS7, keystore.FilePKCS12, keystore.FilePKCS12Legacy, keystore.FileJKS)
+	t.file.Flags(c, keystore.FilePEM, keystore.FileDER, keystore.FilePKCS7, keystore.FilePKCS12, keystore.FilePKCS12Legacy,
+		keystore.FileJKS)
 	c.Flags().StringVar(&t.keyOut, "key-out", "", "write the private key to a file of its own, PEM")
-	c.Flags().StringVar(&t.recipientFile, "recipient", "", "certificate or public key: --key-out is encrypted for its holder (openssl cms -decrypt)")
+	c.Flags().StringVar(&t.recipientFile, "recipient", "",
+		"certificate or public key: --key-out is encrypted for its holder (openssl cms -decrypt)")
 }
 
-// takes says whether the key is wanted now. Otherwise it waits.
+// takes reports whether the key is wanted now. Otherwise it waits.
 func (t *keyTaking) takes() bool { return t.file.Out != "" || t.keyOut != "" || t.recipientFile != "" }
 
-// prepare checks everything before the key is asked for, because it comes once.
+// prepare checks everything first, because the key can be fetched only once.
 func (t *keyTaking) prepare(s *cli.Session) error {
 	if t.recipientFile != "" {
 		if t.keyOut == "" {
-			return fault.New(fault.Invalid, "no-out", "a key that is encrypted for another person goes into a file of its own").Do("add --key-out FILE")
+			return fault.New(fault.Invalid, "no-out", "a key that is encrypted for another person goes into a file of its own").
+				Do("add --key-out FILE")
 		}
 		b, err := s.ReadInput(t.recipientFile)
 		if err != nil {
@@ -93,7 +96,8 @@ func (t *keyTaking) take(s *cli.Session, name string) error {
 func certificateTakeKey(a *cli.App) *cobra.Command {
 	var to keyTaking
 	var discard bool
-	c := &cobra.Command{Use: "take-key CERTIFICATE", Short: "Take the private key that CSM made for a certificate, once", Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.CertificateNames),
+	c := &cobra.Command{Use: "take-key CERTIFICATE", Short: "Take the private key that CSM made for a certificate, once",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.CertificateNames),
 		Long: "Writes certificate and key to --out, or the key alone to --key-out. Then CSM deletes its copy. If the answer was lost, or the file could not be written,\n" +
 			"you can take the key again within ten minutes. Other people are told who took it and when.",
 		Example: "  csm certificate take-key 9f2c01ab --out app.pem\n  csm certificate take-key 9f2c01ab --format pkcs12 --alias app --out app.p12\n" +
@@ -102,7 +106,8 @@ func certificateTakeKey(a *cli.App) *cobra.Command {
 	c.Flags().BoolVar(&discard, "discard", false, "delete the key instead: it is not needed")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if to.takes() == discard {
-			return fault.New(fault.Invalid, "no-out", "the command needs a file for the key").Do("add --out FILE, --key-out FILE, or --discard")
+			return fault.New(fault.Invalid, "no-out", "the command needs a file for the key").
+				Do("add --out FILE, --key-out FILE, or --discard")
 		}
 		if !discard {
 			if err := to.prepare(s); err != nil {
@@ -116,25 +121,24 @@ func certificateTakeKey(a *cli.App) *cobra.Command {
 		if !discard {
 			return to.take(s, name)
 		}
-		err = s.Confirm(cli.Change{Verb: "delete the private key of", Name: name, Effects: []string{"the certificate can never be used"}})
-		if err != nil {
-			return err
-		}
-		_, err = s.Post(name+":discardKey", nil)
+		_, err = s.PostConfirmed(name+":discardKey", nil)
 		return err
 	})
 }
 
 func certificateKeys(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "list-keys", Short: "List private keys that CSM made and that wait to be taken", Args: cobra.NoArgs, Example: "  csm certificate list-keys"}
+	c := &cobra.Command{Use: "list-keys", Short: "List private keys that CSM made and that wait to be taken",
+		Args: cobra.NoArgs, Example: "  csm certificate list-keys"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		items, raws, doc, err := cli.List[view.CertificateKey](s, s.TenantName()+"/certificateKeys", nil, 0)
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "CERTIFICATE"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "ALGORITHM"}, {Name: "ASKED FOR BY"}, {Name: "CREATED"}, {Name: "EXPIRES"}}}
+		t := &ui.Table{Columns: []ui.Column{{Name: "CERTIFICATE"}, {Name: "STATE", Style: cli.StateStyle},
+			{Name: "ALGORITHM"}, {Name: "ASKED FOR BY"}, {Name: "CREATED"}, {Name: "EXPIRES"}}}
 		for _, k := range items {
-			t.Add(cli.Finger(resource.Last(k.Certificate)), k.State, k.Algorithm, cli.ActorName(k.Actor), s.Ago(k.CreateTime), s.Ago(k.ExpireTime))
+			t.Add(cli.Finger(resource.Last(k.Certificate)), k.State, k.Algorithm, cli.ActorName(k.Actor),
+				s.Ago(k.CreateTime), s.Ago(k.ExpireTime))
 		}
 		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
 	})

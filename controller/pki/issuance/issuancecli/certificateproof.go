@@ -29,7 +29,9 @@ func (k ownKey) prove(s *cli.Session) (map[string]any, error) {
 	ctx, cancel := s.Global.Context(s.Cmd.Context())
 	defer cancel()
 	// Also for a dry run: the answer is checked there too.
-	ans, err := s.Client.Do(ctx, cli.Call{Method: http.MethodPost, Path: "/v1/" + s.TenantName() + "/certificates:challengeKey", Body: map[string]any{"publicKey": public}})
+	ans, err := s.Client.Do(ctx,
+		cli.Call{Method: http.MethodPost, Path: "/v1/" + s.TenantName() + "/certificates:challengeKey",
+			Body: map[string]any{"publicKey": public}})
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +59,8 @@ func (k ownKey) read(s *cli.Session) (*algorithm.PrivateKey, error) {
 	}
 	key, ok := keys[0].(*algorithm.PrivateKey)
 	if len(keys) > 1 || !ok || key.Algorithm().Signs() {
-		return nil, fault.New(fault.Invalid, "needs-request", "--key-file is for one key of ML-KEM, and %s holds a key that can sign a request", k.file).
+		return nil, fault.New(fault.Invalid, "needs-request",
+			"--key-file is for one key of ML-KEM, and %s holds a key that can sign a request", k.file).
 			Do("make a request with it (openssl req -new -key FILE -out app.csr), and send that with --csr")
 	}
 	return key, nil

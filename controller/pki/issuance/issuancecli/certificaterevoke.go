@@ -11,7 +11,8 @@ import (
 
 func certificateRevoke(a *cli.App) *cobra.Command {
 	var why, key, issuer string
-	c := &cobra.Command{Use: "revoke [CERTIFICATE]", Short: "Revoke a certificate, or all certificates of a key or an issuer", Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(a.CertificateNames),
+	c := &cobra.Command{Use: "revoke [CERTIFICATE]", Short: "Revoke a certificate, or all certificates of a key or an issuer",
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(a.CertificateNames),
 		Long: "CERTIFICATE is a fingerprint or its beginning, or a serial number in any common format.\n" +
 			"--public-key revokes every certificate of a key. With --why keyCompromise CSM issues no new certificate for that key.\n" +
 			"--issuer revokes all unexpired certificates of an issuer; it needs the hash that --dry-run prints.\n" +
@@ -19,8 +20,10 @@ func certificateRevoke(a *cli.App) *cobra.Command {
 			"Cassandra does not check revocation lists by default: a revoked certificate still connects until it expires or the CA is replaced.",
 		Example: "  csm certificate revoke 9f2c01ab --why keyCompromise --yes\n  csm certificate revoke --public-key leaked.crt --why keyCompromise --yes\n" +
 			"  csm certificate revoke --issuer main/eu-west-1 --why cACompromise --dry-run"}
-	c.Flags().StringVar(&why, "why", "unspecified", "unspecified, keyCompromise, cACompromise, affiliationChanged, superseded, cessationOfOperation or privilegeWithdrawn")
-	c.Flags().StringVar(&key, "public-key", "", "revoke all certificates of this key: its SHA-256, or a PEM file with a certificate, request or public key")
+	c.Flags().StringVar(&why, "why", "unspecified",
+		"unspecified, keyCompromise, cACompromise, affiliationChanged, superseded, cessationOfOperation or privilegeWithdrawn")
+	c.Flags().StringVar(&key, "public-key", "",
+		"revoke all certificates of this key: its SHA-256, or a PEM file with a certificate, request or public key")
 	c.Flags().StringVar(&issuer, "issuer", "", "revoke all certificates of this issuer: CA/ISSUER")
 	// A script that passes its login and an empty certificate name must not revoke the certificates of its own key.
 	a.KeyAlias(c, "public-key", func(_ string, args []string) bool { return len(args) == 0 && issuer == "" && !a.KeyMatchesCert() })
@@ -33,7 +36,8 @@ func certificateRevoke(a *cli.App) *cobra.Command {
 		}
 		switch {
 		case chosen != 1:
-			return fault.New(fault.Invalid, "usage", "name one certificate, --public-key or --issuer").Do("see `csm certificate revoke --help`")
+			return fault.New(fault.Invalid, "usage", "name one certificate, --public-key or --issuer").
+				Do("see `csm certificate revoke --help`")
 		case key != "":
 			return revokeKey(s, key, why)
 		case issuer != "":
@@ -48,15 +52,7 @@ func revokeOne(s *cli.Session, arg, why string) error {
 	if err != nil {
 		return err
 	}
-	v, _, err := cli.Read[struct{ ETag, Subject string }](s, name, nil)
-	if err != nil {
-		return err
-	}
-	err = s.Confirm(cli.Change{Verb: "revoke", Name: name, Etag: v.ETag, Effects: []string{v.Subject, "it cannot be taken back", "it enters the revocation list; a default Cassandra does not look at it"}})
-	if err != nil {
-		return err
-	}
-	ans, err := s.Post(name+":revoke", map[string]any{"reason": why})
+	ans, err := s.PostConfirmed(name+":revoke", map[string]any{"reason": why})
 	if err != nil {
 		return err
 	}
@@ -67,5 +63,6 @@ func revokeOne(s *cli.Session, arg, why string) error {
 	if err := cli.Decode(ans.Body, &r); err != nil {
 		return err
 	}
-	return s.Print(ui.View{Object: ans.Body, Table: certificateTable(s, []view.Certificate{r.Certificate}), Note: r.Notice, Name: func(any) string { return name }})
+	return s.Print(ui.View{Object: ans.Body, Table: certificateTable(s, []view.Certificate{r.Certificate}), Note: r.Notice,
+		Name: func(any) string { return name }})
 }

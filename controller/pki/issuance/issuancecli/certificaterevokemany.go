@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/pem"
-	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
@@ -19,7 +18,7 @@ import (
 // revokedView is the answer to one batch.
 type revokedView struct {
 	Matching, Revoked, Regraded int
-	Selection, Notice           string
+	Notice                      string
 	More                        bool
 }
 
@@ -28,7 +27,7 @@ func revokeKey(s *cli.Session, key, why string) error {
 	if err != nil {
 		return err
 	}
-	return revokeMany(s, cli.Change{Verb: "revoke", Name: "key " + sum}, map[string]any{"keySha256": sum, "reason": why})
+	return revokeMany(s, "key "+sum, map[string]any{"keySha256": sum, "reason": why})
 }
 
 func revokeIssuer(s *cli.Session, issuer, why string) error {
@@ -36,17 +35,17 @@ func revokeIssuer(s *cli.Session, issuer, why string) error {
 		ca, id, _ := strings.Cut(issuer, "/")
 		issuer = resource.Issuer(s.AuthorityName(ca), id)
 	}
-	return revokeMany(s, cli.Change{Verb: "revoke", Name: issuer, Grave: true,
-		Effects: []string{"certificates of CAs are left out; `csm ca retire` keeps this issuer from signing more"}}, map[string]any{"issuer": issuer, "reason": why})
+	return revokeMany(s, issuer, map[string]any{"issuer": issuer, "reason": why})
 }
 
 // revokeMany shows how many certificates are chosen, then revokes them batch by batch: a controller answers each within its limits.
-func revokeMany(s *cli.Session, c cli.Change, body map[string]any) error {
+func revokeMany(s *cli.Session, what string, body map[string]any) error {
 	var plan revokedView
 	ctx, cancel := s.Global.Context(s.Cmd.Context())
 	defer cancel()
 	path := s.TenantName() + "/certificates:revoke"
-	ans, err := s.Client.Do(ctx, cli.Call{Method: http.MethodPost, Path: "/v1/" + path, Body: body, Query: url.Values{"validateOnly": {"true"}}})
+	ans, err := s.Client.Do(ctx,
+		cli.Call{Method: http.MethodPost, Path: "/v1/" + path, Body: body, Query: url.Values{"validateOnly": {"true"}}})
 	if err != nil {
 		return err
 	}
@@ -54,11 +53,10 @@ func revokeMany(s *cli.Session, c cli.Change, body map[string]any) error {
 		return err
 	}
 	if plan.Matching == 0 {
-		return fault.New(fault.NotFound, "nothing-to-revoke", "%s has no certificate that can be revoked for this reason", c.Name).Do("`csm certificate list` shows what there is, and what is revoked already")
+		return fault.New(fault.NotFound, "nothing-to-revoke", "%s has no certificate that can be revoked for this reason", what).
+			Do("`csm certificate list` shows what there is, and what is revoked already")
 	}
-	c.Etag = plan.Selection
-	c.Effects = append([]string{fmt.Sprintf("%d certificates", plan.Matching), "it cannot be taken back", "they enter the revocation lists; a default Cassandra does not look at them"}, c.Effects...)
-	if err := s.Confirm(c); err != nil {
+	if err := s.ConfirmPost(path, body); err != nil {
 		return err
 	}
 	if s.DryRun {
@@ -89,7 +87,8 @@ func printRevoked(s *cli.Session, r revokedView) error {
 		p.Add("revoked", "%d certificates", r.Revoked)
 		p.Add("graver reason", "%d that were revoked before", r.Regraded)
 	}
-	return s.Print(ui.View{Object: map[string]any{"matching": r.Matching, "revoked": r.Revoked, "regraded": r.Regraded, "notice": r.Notice}, Pairs: p, Note: r.Notice})
+	return s.Print(ui.View{Object: map[string]any{"matching": r.Matching, "revoked": r.Revoked, "regraded": r.Regraded,
+		"notice": r.Notice}, Pairs: p, Note: r.Notice})
 }
 
 // keyHash reads a SHA-256, or makes it of the public key in a PEM file.
@@ -123,7 +122,8 @@ func keyHash(s *cli.Session, arg string) (string, error) {
 		}
 		spki = r.RawSubjectPublicKeyInfo
 	case strings.HasSuffix(block.Type, "PRIVATE KEY"):
-		return "", fault.New(fault.Invalid, "private-key", "the file holds a private key, which csm does not read").Do("openssl pkey -in FILE -pubout -out public.pem, and give public.pem")
+		return "", fault.New(fault.Invalid, "private-key", "the file holds a private key, which csm does not read").
+			Do("openssl pkey -in FILE -pubout -out public.pem, and give public.pem")
 	default:
 		return "", notAKey("it holds a " + block.Type)
 	}
@@ -132,5 +132,6 @@ func keyHash(s *cli.Session, arg string) (string, error) {
 }
 
 func notAKey(why string) error {
-	return fault.New(fault.Invalid, "bad-key", "no public key can be read: %s", why).Do("give a SHA-256 in hex (keySha256 of a certificate), or a PEM file with a certificate, request or public key")
+	return fault.New(fault.Invalid, "bad-key", "no public key can be read: %s", why).
+		Do("give a SHA-256 in hex (keySha256 of a certificate), or a PEM file with a certificate, request or public key")
 }

@@ -17,7 +17,8 @@ import (
 
 func certificateShow(a *cli.App) *cobra.Command {
 	var passwordFile string
-	c := &cobra.Command{Use: "show CERTIFICATE|FILE", Short: "Print an issued certificate as PEM, or explain a file", Args: cobra.ExactArgs(1),
+	c := &cobra.Command{Use: "show CERTIFICATE|FILE", Short: "Print an issued certificate as PEM, or explain a file",
+		Args: cobra.ExactArgs(1),
 		ValidArgsFunction: func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 			return a.CertificateNames(cmd), cobra.ShellCompDirectiveDefault
 		},
@@ -88,5 +89,6 @@ func explain(g *ui.Global, path, passwordFile string) error {
 	for _, i := range items {
 		text, list = append(text, i.Text()), append(list, i)
 	}
-	return g.Print(ui.View{Object: map[string]any{"items": items}, Items: list, Text: strings.Join(text, "\n"), Name: func(i any) string { return i.(*inspect.Item).SHA256 }})
+	return g.Print(ui.View{Object: map[string]any{"items": items}, Items: list, Text: strings.Join(text, "\n"),
+		Name: func(i any) string { return i.(*inspect.Item).SHA256 }})
 }

@@ -63,7 +63,8 @@ func TestFilesAreExplainedWithoutAController(t *testing.T) {
 	var doc struct {
 		Items []struct{ Kind, SHA256 string }
 	}
-	if err := json.Unmarshal([]byte(out), &doc); err != nil || len(doc.Items) != 1 || doc.Items[0].Kind != "certificate" || len(doc.Items[0].SHA256) != 64 {
+	if err := json.Unmarshal([]byte(out), &doc); err != nil || len(doc.Items) != 1 || doc.Items[0].Kind != "certificate" ||
+		len(doc.Items[0].SHA256) != 64 {
 		t.Errorf("%v: %s", err, out)
 	}
 }

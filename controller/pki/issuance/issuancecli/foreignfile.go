@@ -68,7 +68,8 @@ func readForeign(data, password []byte) ([]foreign, error) {
 	}
 	entries, err := keystore.Entries(data, password)
 	if fault.HasReason(err, "wrong-password") {
-		return nil, fault.New(fault.Invalid, "wrong-password", "the password does not open the %s store", format).Do("name a file that holds its password with --password-file")
+		return nil, fault.New(fault.Invalid, "wrong-password", "the password does not open the %s store", format).
+			Do("name a file that holds its password with --password-file")
 	}
 	if fault.HasReason(err, "keystore-too-large") {
 		return nil, fault.From(err).Do("import its certificates as PEM: keytool -list -rfc -keystore FILE > all.pem")
@@ -81,7 +82,8 @@ func readForeign(data, password []byte) ([]foreign, error) {
 		out = append(out, entryOf(e, format)...)
 	}
 	if len(out) == 0 {
-		return nil, fault.New(fault.Invalid, "no-certificate", "no certificate can be read from the %s store", format).Do("name a file that holds its password with --password-file")
+		return nil, fault.New(fault.Invalid, "no-certificate", "no certificate can be read from the %s store", format).
+			Do("name a file that holds its password with --password-file")
 	}
 	return out, nil
 }

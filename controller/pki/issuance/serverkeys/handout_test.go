@@ -72,7 +72,8 @@ func (w *world) offer(request string) (crypto.Signer, serverkeys.Order) {
 func order(key crypto.Signer, actor string) serverkeys.Order {
 	spki, _ := x509.MarshalPKIXPublicKey(key.Public())
 	sum := sha256.Sum256(spki)
-	return serverkeys.Order{Tenant: "acme", KeySHA256: hex.EncodeToString(sum[:]), CertificateSHA256: strings.Repeat("ab", 32), Actor: actor, Reason: "test"}
+	return serverkeys.Order{Tenant: "acme", KeySHA256: hex.EncodeToString(sum[:]), CertificateSHA256: strings.Repeat("ab", 32),
+		Actor: actor, Reason: "test"}
 }
 
 func (w *world) takes(o serverkeys.Order, want crypto.Signer) {
@@ -208,7 +209,8 @@ func TestNoMoreKeysWaitThanAreAllowed(t *testing.T) {
 	_, o := w.offer("")
 	for i := range serverkeys.MaxWaiting - 1 {
 		sum := sha256.Sum256([]byte{byte(i), byte(i >> 8)})
-		_, err := w.log.Propose(t.Context(), state.Proposal{Actor: ada, Command: &clusterv1.OfferKey{Tenant: "acme", KeySha256: sum[:], Sealed: []byte{1}}})
+		_, err := w.log.Propose(t.Context(),
+			state.Proposal{Actor: ada, Command: &clusterv1.OfferKey{Tenant: "acme", KeySha256: sum[:], Sealed: []byte{1}}})
 		w.must(err)
 	}
 	_, err := w.Offer(t.Context(), "acme", algorithm.P384, "", ada)

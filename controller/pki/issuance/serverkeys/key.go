@@ -73,12 +73,15 @@ func (k Key) refusal(actor string, now time.Time) error {
 		if k.TakenBy == actor && k.DeleteTime.IsZero() && now.Before(k.TakeTime.Add(RepeatFor)) {
 			return nil
 		}
-		return fault.New(fault.Refused, "key-taken", "the private key was taken by %s on %s, and CSM gives it out once", resource.Last(k.TakenBy), stamp(k.TakeTime)).
+		return fault.New(fault.Refused, "key-taken", "the private key was taken by %s on %s, and CSM gives it out once",
+			resource.Last(k.TakenBy), stamp(k.TakeTime)).
 			Do("ask %s for it; if that was not meant, %s", resource.Last(k.TakenBy), another)
 	case Deleted:
-		return fault.New(fault.Refused, "key-deleted", "the private key was deleted by %s on %s", resource.Last(k.DeletedBy), stamp(k.DeleteTime)).Do(another)
+		return fault.New(fault.Refused, "key-deleted", "the private key was deleted by %s on %s", resource.Last(k.DeletedBy),
+			stamp(k.DeleteTime)).Do(another)
 	}
-	return fault.New(fault.Refused, "key-expired", "the private key was not taken until %s, so it was deleted", stamp(k.ExpireTime)).Do(another)
+	return fault.New(fault.Refused, "key-expired", "the private key was not taken until %s, so it was deleted", stamp(k.ExpireTime)).
+		Do(another)
 }
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -13,13 +13,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Offers is the migration since which controllers make keys for people.
+// From schema Offers on, controllers can generate keys for users.
 const Offers = 760
 
 // Offered is a resource that changes whenever a key is offered.
 const Offered = "system/offeredKeys"
 
-// A key that is gone has an empty value in sealed. Its row stays, to say what became of it.
+// A deleted key has an empty value in sealed. Its row stays as a record.
 const schema = `
 CREATE TABLE offered_keys (
   key_sha256 BLOB NOT NULL PRIMARY KEY,
@@ -42,12 +42,14 @@ CREATE INDEX offered_keys_present ON offered_keys (tenant, expire_time) WHERE se
 
 // Module is the table and its commands.
 func Module() state.Module {
-	return state.Module{Name: "handout", Migrations: []state.Migration{{Number: Offers, SQL: schema, Opens: "private keys that a controller makes and hands out once"}}, Commands: func(r *state.Registry) {
-		state.HandleSince(r, Offers, offer)
-		state.HandleSince(r, Offers, take)
-		state.HandleSince(r, Offers, discard)
-		state.HandleSince(r, Offers, expire)
-	}}
+	return state.Module{Name: "handout",
+		Migrations: []state.Migration{{Number: Offers, SQL: schema, Opens: "private keys that a controller makes and hands out once"}},
+		Commands: func(r *state.Registry) {
+			state.HandleSince(r, Offers, offer)
+			state.HandleSince(r, Offers, take)
+			state.HandleSince(r, Offers, discard)
+			state.HandleSince(r, Offers, expire)
+		}}
 }
 
 const selectKey = `SELECT key_sha256, tenant, algorithm, actor, create_time, expire_time, taken_by, take_time, deleted_by, delete_time, revision, sealed FROM offered_keys `
@@ -61,7 +63,8 @@ type row struct {
 func scan(s state.Scanner) (r row, err error) {
 	var tenant string
 	var created, expires, taken, deleted int64
-	err = s.Scan(&r.sum, &tenant, &r.Algorithm, &r.Actor, &created, &expires, &r.TakenBy, &taken, &r.DeletedBy, &deleted, &r.Revision, &r.sealed)
+	err = s.Scan(&r.sum, &tenant, &r.Algorithm, &r.Actor, &created, &expires, &r.TakenBy, &taken, &r.DeletedBy, &deleted,
+		&r.Revision, &r.sealed)
 	r.Name = Name(tenant, hex.EncodeToString(r.sum))
 	r.CreateTime, r.ExpireTime, r.TakeTime, r.DeleteTime = state.Time(created), state.Time(expires), state.Time(taken), state.Time(deleted)
 	return r, err
@@ -93,11 +96,13 @@ func offer(a *state.Apply, c *clusterv1.OfferKey) (*clusterv1.OfferedKey, error)
 	}
 	if waiting >= MaxWaiting {
 		return nil, fault.New(fault.Exhausted, "too-many-keys", "%d private keys of this tenant wait to be taken", waiting).
-			Do("take them with `csm certificate take-key`, or delete them with --discard; keys that are not taken are deleted after %d days", int(KeepFor.Hours()/24))
+			Do("take them with `csm certificate take-key`, or delete them with --discard; keys that are not taken are deleted after %d days",
+				int(KeepFor.Hours()/24))
 	}
 	now := a.Now.UnixMilli()
 	_, err := a.Exec(`INSERT INTO offered_keys (key_sha256, tenant, algorithm, actor, request, sealed, create_time, expire_time, taken_by, take_time, deleted_by, delete_time, revision)
-		VALUES (?,?,?,?,?,?,?,?,'',0,'',0,?)`, c.KeySha256, c.Tenant, c.Algorithm, a.Envelope.Actor, c.Request, c.Sealed, now, a.Now.Add(KeepFor).UnixMilli(), int64(a.Index))
+		VALUES (?,?,?,?,?,?,?,?,'',0,'',0,?)`, c.KeySha256, c.Tenant, c.Algorithm, a.Envelope.Actor, c.Request, c.Sealed,
+		now, a.Now.Add(KeepFor).UnixMilli(), int64(a.Index))
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +120,8 @@ func take(a *state.Apply, c *clusterv1.TakeKey) (*clusterv1.Empty, error) {
 		return nil, err
 	}
 	if r.TakenBy == "" {
-		if _, err := a.Exec(`UPDATE offered_keys SET taken_by = ?, take_time = ?, revision = ? WHERE key_sha256 = ?`, a.Envelope.Actor, a.Now.UnixMilli(), int64(a.Index), c.KeySha256); err != nil {
+		if _, err := a.Exec(`UPDATE offered_keys SET taken_by = ?, take_time = ?, revision = ? WHERE key_sha256 = ?`,
+			a.Envelope.Actor, a.Now.UnixMilli(), int64(a.Index), c.KeySha256); err != nil {
 			return nil, err
 		}
 	}
@@ -144,7 +150,8 @@ func discard(a *state.Apply, c *clusterv1.DiscardKey) (*clusterv1.Empty, error) 
 }
 
 func remove(a *state.Apply, r row, actor string) error {
-	_, err := a.Exec(`UPDATE offered_keys SET sealed = x'', deleted_by = ?, delete_time = ?, revision = ? WHERE key_sha256 = ?`, actor, a.Now.UnixMilli(), int64(a.Index), r.sum)
+	_, err := a.Exec(`UPDATE offered_keys SET sealed = x'', deleted_by = ?, delete_time = ?, revision = ? WHERE key_sha256 = ?`,
+		actor, a.Now.UnixMilli(), int64(a.Index), r.sum)
 	return err
 }
 
@@ -152,7 +159,8 @@ func remove(a *state.Apply, r row, actor string) error {
 const overdue = `WHERE sealed <> x'' AND (taken_by = '' AND expire_time <= ?1 OR taken_by <> '' AND take_time <= ?2)`
 
 func expire(a *state.Apply, _ *clusterv1.ExpireKeys) (*clusterv1.Empty, error) {
-	rows, err := state.Collect(a.Context(), a.Querier(), scan, selectKey+overdue+` ORDER BY key_sha256 LIMIT 500`, a.Now.UnixMilli(), a.Now.Add(-RepeatFor).UnixMilli())
+	rows, err := state.Collect(a.Context(), a.Querier(), scan, selectKey+overdue+` ORDER BY key_sha256 LIMIT 500`,
+		a.Now.UnixMilli(), a.Now.Add(-RepeatFor).UnixMilli())
 	if err != nil {
 		return nil, err
 	}

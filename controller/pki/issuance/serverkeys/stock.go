@@ -17,10 +17,10 @@ import (
 const (
 	// prepared is how many RSA keys a controller keeps ready.
 	prepared = 32
-	// maxQueue bounds who waits for a key to be made.
+	// maxQueue limits the callers that wait for a key.
 	maxQueue = 64
-	// rest is how much longer the pause after a prepared key is than the work on it: preparing takes a quarter of one core. On a busy machine
-	// the work is slow enough by itself, so a pause is never longer than maxRest.
+	// rest is how much longer the pause after a prepared key is than the work on it: preparing takes a quarter of one
+	// core. On a busy machine the work is slow enough by itself, so a pause is never longer than maxRest.
 	rest, maxRest = 3, 3 * time.Second
 )
 
@@ -31,7 +31,7 @@ type stock struct {
 	clock clockwork.Clock
 	make  func() (crypto.Signer, error)
 	ready chan crypto.Signer
-	// cores is for those who make a key while somebody waits.
+	// cores limits the keys that are generated for waiting callers at once.
 	cores chan struct{}
 	queue atomic.Int32
 }
@@ -41,8 +41,8 @@ func newStock(clock clockwork.Clock) *stock {
 		make: func() (crypto.Signer, error) { return algorithm.Generate(algorithm.RSA4096, rand.Reader) }}
 }
 
-// take gives a fresh key. Where none is ready one is made for each who waits, and who came first takes the first: so nobody waits for
-// an unlucky search of his own.
+// take returns a fresh key. If none is ready, it starts one generation for each waiting caller and serves them in
+// order, so that one slow search does not delay its own caller.
 func (s *stock) take(ctx context.Context, alg algorithm.Key) (crypto.Signer, error) {
 	if alg != algorithm.RSA4096 {
 		return algorithm.Generate(alg, rand.Reader)
@@ -54,7 +54,8 @@ func (s *stock) take(ctx context.Context, alg algorithm.Key) (crypto.Signer, err
 	}
 	defer s.queue.Add(-1)
 	if s.queue.Add(1) > maxQueue {
-		return nil, fault.New(fault.Exhausted, "keys-busy", "%d requests wait for an RSA key", maxQueue).Do("ask again later, or for a key of kind %s, which takes no time", algorithm.Default).After(10 * time.Second)
+		return nil, fault.New(fault.Exhausted, "keys-busy", "%d requests wait for an RSA key", maxQueue).
+			Do("ask again later, or for a key of kind %s, which takes no time", algorithm.Default).After(10 * time.Second)
 	}
 	failed := make(chan error, 1)
 	go s.serve(failed)
@@ -68,7 +69,7 @@ func (s *stock) take(ctx context.Context, alg algorithm.Key) (crypto.Signer, err
 	}
 }
 
-// serve makes one key, unless all who waited have left.
+// serve generates one key, unless all callers have left.
 func (s *stock) serve(failed chan<- error) {
 	s.cores <- struct{}{}
 	defer func() { <-s.cores }()

@@ -97,7 +97,7 @@ func TestTheQueueForKeysIsBounded(t *testing.T) {
 		t.Error(err)
 	}
 	if s.queue.Load() != maxQueue {
-		t.Error("who was refused counts")
+		t.Error("a refused caller counts")
 	}
 }
 

@@ -12,7 +12,7 @@ type place struct {
 	due   time.Time
 	seq   uint64        // of two with one deadline, who asked first
 	turn  chan struct{} // closed when it may go
-	until time.Time     // when its place is given up, of who was told to come back
+	until time.Time     // when its place is given up, if it was told to retry
 }
 
 // line is places by deadline, nearest first.

@@ -80,7 +80,8 @@ func TestInAStormNobodyIsLateWhoCouldBeInTime(t *testing.T) {
 				fifo++
 			}
 		}
-		t.Logf("%d in %s, asked %.1f times each; first come, first served: %d late", all, took.Round(time.Second), float64(asked.Load())/all, fifo)
+		t.Logf("%d in %s, asked %.1f times each; first come, first served: %d late", all, took.Round(time.Second),
+			float64(asked.Load())/all, fifo)
 		if fifo < all/4 {
 			t.Errorf("only %d would be late without an order: this storm shows nothing", fifo)
 		}
@@ -98,7 +99,8 @@ func TestTheNearestDeadlineGoesFirstAndWhatIsNeededNowBeforeIt(t *testing.T) {
 		var got []string
 		var mu sync.Mutex
 		var wg sync.WaitGroup
-		for name, due := range map[string]time.Time{"in a month": now.Add(720 * time.Hour), "in an hour": now.Add(time.Hour), "never had one": {}, "ended yesterday": now.Add(-24 * time.Hour)} {
+		for name, due := range map[string]time.Time{"in a month": now.Add(720 * time.Hour), "in an hour": now.Add(time.Hour),
+			"never had one": {}, "ended yesterday": now.Add(-24 * time.Hour)} {
 			wg.Go(func() {
 				done := take(t, q, signqueue.Request{ID: name, Due: due})
 				mu.Lock()
@@ -216,7 +218,8 @@ func TestASignerThatIsSlowerThanWasSaidIsNotBuried(t *testing.T) {
 
 func TestAnIdleSignerSignsHoweverShortTheTimeIsAndWithoutARateThereIsNoLine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for name, q := range map[string]*signqueue.Queue{"idle": signqueue.New(signqueue.Options{Rate: 5}), "no rate": signqueue.New(signqueue.Options{})} {
+		for name, q := range map[string]*signqueue.Queue{"idle": signqueue.New(signqueue.Options{Rate: 5}),
+			"no rate": signqueue.New(signqueue.Options{})} {
 			ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 			done, err := q.Take(ctx, signqueue.Request{Due: time.Now().Add(time.Hour)})
 			cancel()

@@ -89,8 +89,8 @@ func lowest(cs []*validation.Certificate) (*validation.Certificate, []*validatio
 	return cs[at], append(cs[:at:at], cs[at+1:]...)
 }
 
-// certificates reads a file of certificates or a keystore. As trust anchors a keystore gives what a JVM trusts in it. One bad certificate among many
-// is no reason to use none of them, except where the target is.
+// certificates reads a file of certificates or a keystore. As trust anchors a keystore gives what a JVM trusts in it.
+// One bad certificate among many is no reason to use none of them, except where the target is.
 func (s *source) certificates(file string, wanted use) ([]*validation.Certificate, error) {
 	data, err := cli.ReadFile(s.in, file, certificate.MaxPiecesFile)
 	if err != nil {
@@ -132,7 +132,8 @@ func unwrap(data []byte) (out [][]byte, err error) {
 		}
 	}
 	if err == nil && len(out) == 0 {
-		return nil, fault.New(fault.Invalid, "no-certificate", "the file holds no certificate").Do("`csm certificate show FILE` says what it holds")
+		return nil, fault.New(fault.Invalid, "no-certificate", "the file holds no certificate").
+			Do("`csm certificate show FILE` says what it holds")
 	}
 	return out, err
 }
@@ -162,7 +163,8 @@ func (s *source) store(f keystore.Format, data []byte, trusted bool) (out [][]by
 		}
 	}
 	if len(out) == 0 {
-		return nil, fault.New(fault.Invalid, "no-certificate", "no certificate can be seen in the keystore").Do("give its password with --password-file")
+		return nil, fault.New(fault.Invalid, "no-certificate", "no certificate can be seen in the keystore").
+			Do("give its password with --password-file")
 	}
 	return out, nil
 }

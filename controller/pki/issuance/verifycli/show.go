@@ -46,9 +46,11 @@ type work struct {
 }
 
 func document(r *validation.Result) verdict {
-	v := verdict{Valid: r.Valid, Path: []member{}, Checks: []check{}, Policies: r.Policies, Work: work{r.Work.Signatures, r.Work.Paths, r.Work.Steps}}
+	v := verdict{Valid: r.Valid, Path: []member{}, Checks: []check{}, Policies: r.Policies,
+		Work: work{r.Work.Signatures, r.Work.Paths, r.Work.Steps}}
 	for _, c := range r.Path {
-		v.Path = append(v.Path, member{c.Subject.String(), c.Issuer.String(), c.Serial(), c.Fingerprint(), c.NotBefore.UTC(), c.NotAfter.UTC()})
+		v.Path = append(v.Path,
+			member{c.Subject.String(), c.Issuer.String(), c.Serial(), c.Fingerprint(), c.NotBefore.UTC(), c.NotAfter.UTC()})
 	}
 	for _, c := range r.Checks {
 		v.Checks = append(v.Checks, check{c.Name, string(c.Outcome), c.Certificate, c.Section, c.Message, c.Remedy})
@@ -56,8 +58,8 @@ func document(r *validation.Result) verdict {
 	return v
 }
 
-// show prints the result: the whole of it for programs, else one line for a valid certificate, with explain below path and checks. What is wrong
-// with another one is the error of the command.
+// show prints the result: the whole of it for programs, else one line for a valid certificate, with explain below path
+// and checks. What is wrong with another one is the error of the command.
 func show(g *ui.Global, r *validation.Result, explain bool) error {
 	if f := g.Format(); explain && (f == "table" || f == "wide") {
 		for _, t := range []*ui.Table{pathTable(r), checkTable(r)} {
@@ -93,7 +95,8 @@ func line(r *validation.Result) string {
 }
 
 func pathTable(r *validation.Result) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "NO"}, {Name: "CERTIFICATE"}, {Name: "EXPIRES"}, {Name: "SERIAL", Wide: true}, {Name: "SHA256", Wide: true}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "NO"}, {Name: "CERTIFICATE"}, {Name: "EXPIRES"}, {Name: "SERIAL", Wide: true},
+		{Name: "SHA256", Wide: true}}}
 	for i, c := range r.Path {
 		t.Add(strconv.Itoa(i), c.String(), c.NotAfter.UTC().Format(time.DateOnly), c.Serial(), c.Fingerprint())
 	}
@@ -102,7 +105,8 @@ func pathTable(r *validation.Result) *ui.Table {
 
 // checkTable lists the checks in the order in which they were done.
 func checkTable(r *validation.Result) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "NO"}, {Name: "CHECK"}, {Name: "RESULT", Style: outcomeStyle}, {Name: "RULE"}, {Name: "DETAIL"}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "NO"}, {Name: "CHECK"}, {Name: "RESULT", Style: outcomeStyle}, {Name: "RULE"},
+		{Name: "DETAIL"}}}
 	for _, c := range r.Checks {
 		t.Add(strconv.Itoa(c.Certificate), c.Name, string(c.Outcome), c.Section, c.Message)
 	}
@@ -110,6 +114,7 @@ func checkTable(r *validation.Result) *ui.Table {
 }
 
 func outcomeStyle(cell string) ui.Style {
-	return [...]ui.Style{ui.Plain, ui.Good, ui.Bad, ui.Warn, ui.Dim}[1+slices.Index([]string{string(validation.Passed), string(validation.Failed),
-		string(validation.Warning), string(validation.Skipped)}, cell)]
+	return [...]ui.Style{ui.Plain, ui.Good, ui.Bad, ui.Warn, ui.Dim}[1+
+		slices.Index([]string{string(validation.Passed), string(validation.Failed),
+			string(validation.Warning), string(validation.Skipped)}, cell)]
 }

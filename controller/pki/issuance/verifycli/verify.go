@@ -27,7 +27,8 @@ type order struct {
 // Command is the verb verify.
 func Command() *cobra.Command {
 	var o order
-	c := &cobra.Command{Use: "verify FILE", Short: "Verify a certificate against trust anchors, and explain the verdict (works offline)", Args: cobra.ExactArgs(1),
+	c := &cobra.Command{Use: "verify FILE",
+		Short: "Verify a certificate against trust anchors, and explain the verdict (works offline)", Args: cobra.ExactArgs(1),
 		Long: "Looks for a valid path from the certificate in FILE to a trust anchor, by RFC 5280. Files may be PEM, DER, PKCS#7, or a keystore of Java, with certificates\n" +
 			"in any order; - reads stdin. If FILE holds a chain, its lowest certificate is verified.\n" +
 			"With --crl or --ocsp the revocation status of each certificate must be known. --explain prints each check with the section of the RFC that demands it.\n" +
@@ -37,7 +38,8 @@ func Command() *cobra.Command {
 			"  csm certificate verify n7.pem --trust root.pem --chain issuing.pem --crl issuing.crl --crl root.crl --at 2026-12-31T00:00:00Z -o json"}
 	f := c.Flags()
 	f.StringArrayVar(&o.trust, "trust", nil, "file with trust anchors; may be repeated")
-	f.StringArrayVar(&o.chain, "chain", nil, "file with further certificates: those of CAs, and of signers of revocation lists; may be repeated")
+	f.StringArrayVar(&o.chain, "chain", nil,
+		"file with further certificates: those of CAs, and of signers of revocation lists; may be repeated")
 	f.StringArrayVar(&o.crl, "crl", nil, "file with revocation lists, PEM or DER; may be repeated")
 	f.StringArrayVar(&o.ocsp, "ocsp", nil, "file with an OCSP response, DER; may be repeated")
 	f.StringVar(&o.passwordFile, "password-file", "", "file with the password of keystores")
@@ -48,8 +50,10 @@ func Command() *cobra.Command {
 	f.BoolVar(&o.explicit, "require-policy", false, "an accepted certificate policy must be valid for the whole path")
 	f.BoolVar(&o.inhibitMapping, "inhibit-mapping", false, "do not map policies of one domain to those of another")
 	f.BoolVar(&o.inhibitAny, "inhibit-any-policy", false, "do not let anyPolicy stand for other policies")
-	f.StringVar(&o.revocation, "revocation", "", "certificates whose revocation status must be known: all, target, known (use what is known, demand nothing) or none (default all with --crl or --ocsp, else none)")
-	f.StringVar(&o.alternative, "alternative", string(validation.CheckAlternative), "post-quantum signatures beside the first one: check (where the issuer has such a key), cas (the same, but the certificate itself may lack it), require or ignore")
+	f.StringVar(&o.revocation, "revocation", "",
+		"certificates whose revocation status must be known: all, target, known (use the available answers, demand nothing) or none (default all with --crl or --ocsp, else none)")
+	f.StringVar(&o.alternative, "alternative", string(validation.CheckAlternative),
+		"post-quantum signatures beside the first one: check (where the issuer has such a key), cas (the same, but the certificate itself may lack it), require or ignore")
 	f.BoolVar(&o.strict, "strict", false, "also fail certificates that break a rule for CAs (RFC 5280, 4); otherwise these are warnings")
 	f.BoolVar(&o.explain, "explain", false, "print the path and each check")
 	_ = c.MarkFlagRequired("trust")
@@ -61,9 +65,11 @@ func Command() *cobra.Command {
 }
 
 var choices = map[string][]string{
-	"purpose":     {string(validation.Server), string(validation.Client), string(validation.AnyPurpose)},
-	"revocation":  {string(validation.RevocationOfAll), string(validation.RevocationOfTarget), string(validation.KnownRevocation), string(validation.NoRevocation)},
-	"alternative": {string(validation.CheckAlternative), string(validation.AlternativeOfCAs), string(validation.RequireAlternative), string(validation.IgnoreAlternative)},
+	"purpose": {string(validation.Server), string(validation.Client), string(validation.AnyPurpose)},
+	"revocation": {string(validation.RevocationOfAll), string(validation.RevocationOfTarget),
+		string(validation.KnownRevocation), string(validation.NoRevocation)},
+	"alternative": {string(validation.CheckAlternative), string(validation.AlternativeOfCAs),
+		string(validation.RequireAlternative), string(validation.IgnoreAlternative)},
 }
 
 func run(cmd *cobra.Command, file string, o order) error {
@@ -95,7 +101,8 @@ func refuse(r *validation.Result) error {
 	if len(failed) > 1 {
 		more = fmt.Sprintf(" (and %d more: see --explain)", len(failed)-1)
 	}
-	return fault.New(fault.Refused, "invalid-certificate", "not valid: %s%s [%s]", failed[0].Message, more, failed[0].Section).Do("%s", failed[0].Remedy)
+	return fault.New(fault.Refused, "invalid-certificate", "not valid: %s%s [%s]", failed[0].Message, more, failed[0].Section).
+		Do("%s", failed[0].Remedy)
 }
 
 // query reads what is no file.
@@ -123,11 +130,14 @@ func (o order) query(now time.Time) (q validation.Query, err error) {
 	}
 	for _, p := range o.policies {
 		if !validation.IsPolicy(p) {
-			return q, fault.New(fault.Invalid, "usage", "%.60q is no certificate policy", p).Do("write its object identifier, like 2.16.840.1.101.3.2.1.48.1")
+			return q, fault.New(fault.Invalid, "usage", "%.60q is no certificate policy", p).
+				Do("write its object identifier, like 2.16.840.1.101.3.2.1.48.1")
 		}
 	}
-	return validation.Query{At: at, Host: o.host, Purpose: validation.Purpose(o.purpose), Policies: o.policies, ExplicitPolicy: o.explicit, InhibitMapping: o.inhibitMapping,
-		InhibitAny: o.inhibitAny, Revocation: validation.Revocation(o.revocation), Alternative: validation.Alternative(o.alternative), Strict: o.strict}, nil
+	return validation.Query{At: at, Host: o.host, Purpose: validation.Purpose(o.purpose), Policies: o.policies,
+		ExplicitPolicy: o.explicit, InhibitMapping: o.inhibitMapping,
+		InhibitAny: o.inhibitAny, Revocation: validation.Revocation(o.revocation),
+		Alternative: validation.Alternative(o.alternative), Strict: o.strict}, nil
 }
 
 // moment reads --at.

@@ -52,7 +52,8 @@ func newShell(t *testing.T) shell {
 	s.write("number", "01\n")
 	s.write("pw", "changeit\n")
 	ec := []string{"-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes"}
-	s.run("openssl", append([]string{"req", "-x509", "-config", "ext.cnf", "-extensions", "root", "-subj", "/O=Acme/CN=root", "-keyout", "root.key", "-out", "root.pem"}, ec...)...)
+	s.run("openssl", append([]string{"req", "-x509", "-config", "ext.cnf", "-extensions", "root", "-subj", "/O=Acme/CN=root",
+		"-keyout", "root.key", "-out", "root.pem"}, ec...)...)
 	s.issue("issuing", "root", ec)
 	s.issue("node", "issuing", ec)
 	s.write("chain.pem", s.read("issuing.pem")+s.read("node.pem")+s.read("root.pem"))
@@ -62,8 +63,10 @@ func newShell(t *testing.T) shell {
 }
 
 func (s shell) issue(name, by string, key []string) {
-	s.run("openssl", append([]string{"req", "-new", "-config", "ext.cnf", "-subj", "/O=Acme/CN=" + name, "-keyout", name + ".key", "-out", name + ".csr"}, key...)...)
-	s.run("openssl", "x509", "-req", "-in", name+".csr", "-CA", by+".pem", "-CAkey", by+".key", "-CAcreateserial", "-days", "30", "-extfile", "ext.cnf", "-extensions", name, "-out", name+".pem")
+	s.run("openssl", append([]string{"req", "-new", "-config", "ext.cnf", "-subj", "/O=Acme/CN=" + name, "-keyout",
+		name + ".key", "-out", name + ".csr"}, key...)...)
+	s.run("openssl", "x509", "-req", "-in", name+".csr", "-CA", by+".pem", "-CAkey", by+".key", "-CAcreateserial", "-days",
+		"30", "-extfile", "ext.cnf", "-extensions", name, "-out", name+".pem")
 }
 
 func (s shell) write(name, text string) {
@@ -112,7 +115,8 @@ func (s shell) verify(code int, words string, args ...string) string {
 func TestCertificatesAreReadAsPeopleHaveThem(t *testing.T) {
 	s := newShell(t)
 	for store, kind := range map[string]string{"trust.jks": "JKS", "trust.p12": "PKCS12"} {
-		s.run("keytool", "-importcert", "-noprompt", "-alias", "root", "-file", "root.pem", "-keystore", store, "-storetype", kind, "-storepass", "changeit")
+		s.run("keytool", "-importcert", "-noprompt", "-alias", "root", "-file", "root.pem", "-keystore", store, "-storetype",
+			kind, "-storepass", "changeit")
 	}
 	s.write("mixed.pem", s.read("root.pem")+"-----BEGIN CERTIFICATE-----\nMAMCAQE=\n-----END CERTIFICATE-----\n")
 	s.verify(0, "1 of 2 certificates are left out: mixed.pem: ", "chain.pem", "--trust", "mixed.pem")
@@ -137,7 +141,8 @@ func TestCertificatesAreReadAsPeopleHaveThem(t *testing.T) {
 		args  []string
 	}{
 		{3, "the issuer of CN=node,O=Acme is missing", []string{"node.pem", "--trust", "root.pem"}},
-		{3, "is not for n8.example.org: it is for n7.example.org", []string{"chain.pem", "--trust", "root.pem", "--host", "n8.example.org"}},
+		{3, "is not for n8.example.org: it is for n7.example.org",
+			[]string{"chain.pem", "--trust", "root.pem", "--host", "n8.example.org"}},
 		{3, "expired on", []string{"chain.pem", "--trust", "root.pem", "--at", "2099-01-01"}},
 		{3, "is valid only from", []string{"chain.pem", "--trust", "root.pem", "--at", "0"}},
 		{3, "has no second key", []string{"chain.pem", "--trust", "root.pem", "--alternative", "require"}},
@@ -165,7 +170,8 @@ func TestEachAnchorOfTheJVMIsRead(t *testing.T) {
 	s.write("cacerts.pem", string(pem))
 	one := string(pem[strings.Index(string(pem), "-----BEGIN"):])
 	s.write("one.pem", one[:strings.Index(one, "-----END CERTIFICATE-----")+26])
-	if out := s.verify(0, "valid: ", "one.pem", "--trust", "cacerts.pem", "--at", "2024-01-01"); strings.Count(string(pem), "-----BEGIN") < 100 || out == "" {
+	if out := s.verify(0, "valid: ", "one.pem", "--trust", "cacerts.pem", "--at", "2024-01-01"); strings.Count(string(pem),
+		"-----BEGIN") < 100 || out == "" {
 		t.Error("too few certificates, or no verdict")
 	}
 	s.verify(0, "valid: ", "cacerts.pem", "--trust", "cacerts.pem", "--at", "2024-01-01", "--explain")
@@ -177,7 +183,8 @@ func TestListsAndAnswersOfOpenSSLAreUsed(t *testing.T) {
 		s.run("openssl", "ca", "-config", "ext.cnf", "-gencrl", "-keyfile", ca+".key", "-cert", ca+".pem", "-out", ca+".crl")
 	}
 	answer := func() {
-		s.run("openssl", "ocsp", "-index", "index", "-CA", "issuing.pem", "-rsigner", "issuing.pem", "-rkey", "issuing.key", "-issuer", "issuing.pem", "-cert", "node.pem", "-ndays", "1",
+		s.run("openssl", "ocsp", "-index", "index", "-CA", "issuing.pem", "-rsigner", "issuing.pem", "-rkey", "issuing.key",
+			"-issuer", "issuing.pem", "-cert", "node.pem", "-ndays", "1",
 			"-respout", "node.ocsp", "-noverify")
 	}
 	list("root")
@@ -188,7 +195,8 @@ func TestListsAndAnswersOfOpenSSLAreUsed(t *testing.T) {
 	s.verify(3, "not known whether CN=issuing", append(base, "--crl", "issuing.crl")...)
 	s.verify(0, "valid", append(base, "--crl", "issuing.crl", "--revocation", "target")...)
 	s.verify(3, "does not know it", append(base, "--crl", "root.crl", "--ocsp", "node.ocsp")...)
-	s.run("openssl", "ca", "-config", "ext.cnf", "-revoke", "node.pem", "-crl_reason", "keyCompromise", "-keyfile", "issuing.key", "-cert", "issuing.pem")
+	s.run("openssl", "ca", "-config", "ext.cnf", "-revoke", "node.pem", "-crl_reason", "keyCompromise", "-keyfile",
+		"issuing.key", "-cert", "issuing.pem")
 	list("issuing")
 	answer()
 	s.verify(3, "revoked on", append(base, "--crl", "root.crl", "--crl", "issuing.crl")...)
@@ -199,7 +207,8 @@ func TestEachCheckIsPrinted(t *testing.T) {
 	s := newShell(t)
 	out := s.verify(0, "RFC 5280, 6.1.3 (a)(1)", "chain.pem", "--trust", "root.pem", "--explain")
 	last := -1
-	for _, words := range []string{"is a trust anchor", "signed by CN=root", "signed by CN=issuing", "within the name constraints", "revocation was not checked"} {
+	for _, words := range []string{"is a trust anchor", "signed by CN=root", "signed by CN=issuing",
+		"within the name constraints", "revocation was not checked"} {
 		at := strings.Index(out, words)
 		if at <= last {
 			t.Errorf("%q is missing or out of order:\n%s", words, out)
@@ -215,7 +224,8 @@ func TestEachCheckIsPrinted(t *testing.T) {
 		}
 	}
 	out = s.verify(3, "", "chain.pem", "--trust", "root.pem", "--host", "other.example.org", "-o", "json")
-	if err := json.Unmarshal([]byte(out), &v); err != nil || v.Valid || len(v.Path) != 3 || v.Path[0].Subject != "CN=node,O=Acme" || len(v.Path[0].SHA256) != 64 {
+	if err := json.Unmarshal([]byte(out), &v); err != nil || v.Valid || len(v.Path) != 3 ||
+		v.Path[0].Subject != "CN=node,O=Acme" || len(v.Path[0].SHA256) != 64 {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	for _, c := range v.Checks {

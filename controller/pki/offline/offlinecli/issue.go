@@ -20,15 +20,17 @@ type Order struct {
 // Issue makes the command for one of the two programs; the caller gives it its work.
 func Issue(o *Order) *cobra.Command {
 	o.Validity = cli.Span(7 * 24 * time.Hour)
-	c := &cobra.Command{Use: "issue", Short: "Sign one certificate while every controller is down, from a data folder or a backup and the recovery share", Args: cobra.NoArgs,
+	c := &cobra.Command{Use: "issue",
+		Short: "Sign one certificate while every controller is down, from a data folder or a backup and the recovery share",
+		Args:  cobra.NoArgs,
 		Long: "The last resort, when a certificate must be new before any controller can be started. The command reads the data folder of any controller (or a copy\n" +
 			"of it), or a backup where all folders are lost. It opens the issuer's key with the recovery share and signs the names in the request, for 30 days at most.\n" +
 			"Beside the certificate it writes an entry. Import the entry with `csm certificate import` as soon as a controller runs again. The command refuses to sign\n" +
 			"while the controller of that folder runs; it cannot tell that of a backup. If an HSM or Vault holds the issuer's key, name with --config the controller.yaml\n" +
 			"that tells how this machine reaches it. A copy of the state lies in the folder for temporary files (TMPDIR) meanwhile,\n" +
 			"with its keys encrypted. Run this on a machine that you trust, where the package csm-controller is installed, and put the share away afterwards.",
-		Example: "  csm offline issue --backup 20260301t120000z-7.csmbackup --share recovery.key --ca main --node prod-eu/n7 --csr n7.csr --out n7.pem --entry n7.entry.json --reason 'INC-4711' --yes\n" +
-			"  csm offline issue --data-dir /var/lib/csm --share recovery.key --ca main --node prod-eu/n7 --csr n7.csr --out n7.pem --entry n7.entry.json --reason 'INC-4711' --yes"}
+		Example: "  csm offline issue --backup 20260301t120000z-7.csmbackup --share recovery.key --ca root --node prod-eu/n7 --csr n7.csr --out n7.pem --entry n7.entry.json --reason 'INC-4711' --yes\n" +
+			"  csm offline issue --data-dir /var/lib/csm --share recovery.key --ca root --node prod-eu/n7 --csr n7.csr --out n7.pem --entry n7.entry.json --reason 'INC-4711' --yes"}
 	f := c.Flags()
 	f.StringVar(&o.DataDir, "data-dir", "", "data folder of a controller, or a copy of it")
 	f.StringVar(&o.Backup, "backup", "", "file of a backup, instead of --data-dir")

@@ -85,7 +85,8 @@ func find() (string, error) {
 	}
 	path, err := exec.LookPath(program)
 	if err != nil {
-		return "", fault.New(fault.Invalid, "no-csm-controller", "csm-controller is not installed here; it signs offline").Do("install the package csm-controller on this machine; it need not run")
+		return "", fault.New(fault.Invalid, "no-csm-controller", "csm-controller is not installed here; it signs offline").
+			Do("install the package csm-controller on this machine; it need not run")
 	}
 	return path, nil
 }

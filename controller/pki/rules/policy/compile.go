@@ -22,17 +22,18 @@ import (
 // environment declares each variable with its type, so that a name that does not exist is a mistake of the policy and not of a request.
 var environment = sync.OnceValue(func() *cel.Env {
 	list := []cel.EnvOption{
-		ext.NativeTypes(reflect.TypeFor[Names](), reflect.TypeFor[Subject](), reflect.TypeFor[Key](), reflect.TypeFor[Template](), reflect.TypeFor[Node](), reflect.TypeFor[Caller](),
+		ext.NativeTypes(reflect.TypeFor[Names](), reflect.TypeFor[Subject](), reflect.TypeFor[Key](),
+			reflect.TypeFor[Template](), reflect.TypeFor[Node](), reflect.TypeFor[Caller](),
 			reflect.TypeFor[Previous](), ext.ParseStructTags(true)),
-		ext.Strings(ext.StringsVersion(0)), ext.Sets(), cel.OptionalTypes(),
-		cel.ParserExpressionSizeLimit(maxExpression), cel.ParserRecursionLimit(50),
-		cel.Variable("tenant", cel.StringType), cel.Variable("authority", cel.StringType), cel.Variable("cluster", cel.StringType), cel.Variable("reason", cel.StringType),
+		cel.Variable("tenant", cel.StringType), cel.Variable("authority", cel.StringType),
+		cel.Variable("cluster", cel.StringType), cel.Variable("reason", cel.StringType),
 		cel.Variable("validity", cel.DurationType), cel.Variable("now", cel.TimestampType),
 	}
-	for name, t := range map[string]string{"names": "Names", "subject": "Subject", "key": "Key", "template": "Template", "node": "Node", "caller": "Caller", "previous": "Previous"} {
+	for name, t := range map[string]string{"names": "Names", "subject": "Subject", "key": "Key", "template": "Template",
+		"node": "Node", "caller": "Caller", "previous": "Previous"} {
 		list = append(list, cel.Variable(name, cel.ObjectType("policy."+t)))
 	}
-	env, err := cel.NewEnv(list...)
+	env, err := cel.NewEnv(append(list, language()...)...)
 	if err != nil {
 		panic(err) // constants
 	}
@@ -96,7 +97,7 @@ type expression struct {
 }
 
 func (c *compiler) compile(key, text string) *expression {
-	checked := c.typeCheck(key, text)
+	checked := c.typeCheck(environment(), "docs/guides/templates.md", key, text)
 	if checked == nil {
 		return nil
 	}
@@ -122,20 +123,20 @@ func (c *compiler) compile(key, text string) *expression {
 	return &expression{program, err}
 }
 
-// typeCheck returns nil after it has added a problem.
-func (c *compiler) typeCheck(key, text string) *cel.Ast {
+// typeCheck returns nil after it has added a problem. guide is the page that lists the variables of env.
+func (c *compiler) typeCheck(env *cel.Env, guide, key, text string) *cel.Ast {
 	wrong := func(message, remedy string) *cel.Ast {
 		c.problems.Add(key, message, remedy)
 		return nil
 	}
 	mistake := func(issues *cel.Issues) *cel.Ast {
 		e := issues.Errors()[0]
-		return wrong(fmt.Sprintf("%s, at %q", tidy(e.Message), at(text, e.Location)), "see docs/templates.md for what a rule can name")
+		return wrong(fmt.Sprintf("%s, at %q", tidy(e.Message), at(text, e.Location)), "see "+guide+" for what a rule can name")
 	}
 	if utf8.RuneCountInString(text) > maxExpression {
 		return wrong(fmt.Sprintf("an expression has at most %d characters", maxExpression), "write several rules")
 	}
-	parsed, issues := environment().Parse(text)
+	parsed, issues := env.Parse(text)
 	if issues.Err() != nil {
 		return mistake(issues)
 	}
@@ -149,7 +150,7 @@ func (c *compiler) typeCheck(key, text string) *cel.Ast {
 				"write + or * in place of counts like {1,1000}, and compare lengths with size()")
 		}
 	}
-	checked, issues := environment().Check(parsed)
+	checked, issues := env.Check(parsed)
 	if issues.Err() != nil {
 		return mistake(issues)
 	}

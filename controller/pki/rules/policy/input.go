@@ -64,7 +64,7 @@ type Node struct {
 	Cassandra string `cel:"cassandra"`
 }
 
-// Caller is who asks: an agent, or a person.
+// Caller is the requester: an agent or a person.
 type Caller struct {
 	Kind string `cel:"kind"`
 	Name string `cel:"name"`

@@ -12,7 +12,8 @@ import (
 
 // crowded is a request with as many names as a certificate can have.
 func crowded() *Input {
-	in := &Input{Reason: strings.Repeat("a", 1024), Template: Template{Usages: []string{"serverAuth"}}, Subject: Subject{CommonName: "b.corp.example"}}
+	in := &Input{Reason: strings.Repeat("a", 1024), Template: Template{Usages: []string{"serverAuth"}},
+		Subject: Subject{CommonName: "b.corp.example"}}
 	for i := range certificate.MaxNames {
 		in.Names.DNS = append(in.Names.DNS, fmt.Sprintf("%s%d.corp.example", strings.Repeat("a", 60), i))
 		in.Names.URIs = append(in.Names.URIs, fmt.Sprintf("https://corp.example/%s%d", strings.Repeat("a", 150), i))

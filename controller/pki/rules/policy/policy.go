@@ -1,9 +1,10 @@
 // Package policy decides by rules in CEL whether a certificate may be issued. It owns the language: which facts a rule can name, and what a
 // rule may cost.
 //
-// A policy is compiled once, and refused then when a rule has a mistake, names a fact that does not exist, gives no truth value or could cost too much.
-// Its invariant: a decision is a function of the policy and the Input alone, so that the signer, a dry run and a test say the same. A rule
-// that cannot be evaluated, or that exceeds a limit on cost or memory (limits.go), refuses.
+// A policy is compiled once, and refused then when a rule has a mistake, names a fact that does not exist, gives no
+// truth value or could cost too much. Its invariant: a decision is a function of the policy and the Input alone, so
+// that the signer, a dry run and a test say the same. A rule that cannot be evaluated, or that exceeds a limit on cost
+// or memory (limits.go), refuses.
 package policy
 
 import (
@@ -128,14 +129,16 @@ func (c *compiler) compileRules(ctx context.Context, rules []Rule) error {
 		c.policy.rules = append(c.policy.rules, out)
 	}
 	if c.policy.Cost > MaxCost {
-		p.Add("rules", fmt.Sprintf("the rules together could cost %d, of at most %d", c.policy.Cost, MaxCost), "look at fewer names within one another")
+		p.Add("rules", fmt.Sprintf("the rules together could cost %d, of at most %d", c.policy.Cost, MaxCost),
+			"look at fewer names within one another")
 	}
 	return nil
 }
 
 func (r Rule) wellFormed(key string, before []Rule, p *config.Problems) bool {
 	switch {
-	case r.Name == "" || len(r.Name) > 63 || strings.ContainsFunc(r.Name, func(c rune) bool { return (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '-' }):
+	case r.Name == "" || len(r.Name) > 63 ||
+		strings.ContainsFunc(r.Name, func(c rune) bool { return (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '-' }):
 		p.Add(key+".name", "a rule needs a name of at most 63 lower-case letters, digits and dashes", "write 'name: corporate-names'")
 	case slices.ContainsFunc(before, func(b Rule) bool { return b.Name == r.Name }):
 		p.Add(key+".name", fmt.Sprintf("two rules have the name %s", r.Name), "rename one")
@@ -152,7 +155,7 @@ func (r Rule) wellFormed(key string, before []Rule, p *config.Problems) bool {
 	return false
 }
 
-// Uses says whether a rule names a fact ("previous"), so that costly ones are only read for policies that need them.
+// Uses reports whether a rule names a fact ("previous"), so that costly ones are only read for policies that need them.
 func (p *Policy) Uses(fact string) bool { return slices.Contains(p.facts, fact) }
 
 // Rules are the rules as they are written.

@@ -25,14 +25,16 @@ func TestAPolicyWithAMistakeIsRefusedWithItsPlace(t *testing.T) {
 		"two ways":            {"rules:\n  - {name: a, message: x, require: 'true', deny: 'true'}", "either 'require' or 'deny'"},
 		"no message":          {"rules:\n  - {name: a, require: 'true'}", "needs a message"},
 		"no name":             {"rules:\n  - {message: a, require: 'true'}", "needs a name"},
-		"the same name":       {"rules:\n  - {name: a, message: a, require: 'true'}\n  - {name: a, message: a, require: 'true'}", "p:3: rules[1].name: two rules"},
-		"a dropped negation":  {"rules:\n  - name: a\n    message: x\n    deny: ! previous.exists", "p:4: rules[0].deny: the value begins with !"},
-		"an empty file":       {"", "p:1: the file is empty"},
-		"cut after the key":   {"rules:\n", "p:1: rules: the policy has no list of rules"},
-		"only a description":  {"description: x", "write 'rules: []'"},
-		"days in a duration":  {with(`validity <= duration("30d")`), `durations are like "720h"`},
-		"a bad pattern":       {with(`reason.matches("(")`), "missing closing )"},
-		"no YAML":             {"rules: [", "p:1:"},
+		"the same name": {"rules:\n  - {name: a, message: a, require: 'true'}\n  - {name: a, message: a, require: 'true'}",
+			"p:3: rules[1].name: two rules"},
+		"a dropped negation": {"rules:\n  - name: a\n    message: x\n    deny: ! previous.exists",
+			"p:4: rules[0].deny: the value begins with !"},
+		"an empty file":      {"", "p:1: the file is empty"},
+		"cut after the key":  {"rules:\n", "p:1: rules: the policy has no list of rules"},
+		"only a description": {"description: x", "write 'rules: []'"},
+		"days in a duration": {with(`validity <= duration("30d")`), `durations are like "720h"`},
+		"a bad pattern":      {with(`reason.matches("(")`), "missing closing )"},
+		"no YAML":            {"rules: [", "p:1:"},
 	} {
 		_, err := Compile(t.Context(), "p", 1, c.text, nil)
 		if !fault.HasReason(err, "bad-policy") || !fault.Is(err, fault.Invalid) || !strings.Contains(err.Error(), c.want) {
@@ -51,13 +53,21 @@ func costly() string {
 }
 
 func TestEachFactCanBeNamed(t *testing.T) {
-	in := &Input{Tenant: "default", Authority: "main", Names: Names{DNS: []string{"a.example"}, IPs: []string{"10.0.0.1"}, URIs: []string{"https://a"}}, Subject: Subject{"a", []string{"o"}, []string{"u"}},
-		Key: Key{"P-384", 2}, Template: Template{"billing", "application", 3, []string{"clientAuth"}}, Validity: 24 * time.Hour, Node: Node{"n1", "dc1", "r1", "5.0.8"}, Cluster: "prod",
-		Caller: Caller{"admin", "ada"}, Previous: Previous{true, "billing", "active", true, time.Unix(1, 0), time.Unix(2, 0)}, Reason: "ticket", Now: time.Unix(3, 0)}
-	for _, e := range []string{`tenant == "default" && authority == "main" && cluster == "prod" && reason == "ticket"`, `"a.example" in names.dns && "10.0.0.1" in names.ips && names.uris[0].startsWith("https:")`,
-		`subject.common_name == "a" && subject.organization == ["o"] && subject.organizational_unit == ["u"]`, `key.algorithm == "P-384" && key.certificates == 2`,
-		`template.name == "billing" && template.base == "application" && template.version == 3 && template.usages == ["clientAuth"]`, `validity == duration("24h")`,
-		`node.name == "n1" && node.datacenter == "dc1" && node.rack == "r1" && node.cassandra.startsWith("5.")`, `caller.kind == "admin" && caller.name == "ada"`,
+	in := &Input{Tenant: "default", Authority: "main",
+		Names:   Names{DNS: []string{"a.example"}, IPs: []string{"10.0.0.1"}, URIs: []string{"https://a"}},
+		Subject: Subject{"a", []string{"o"}, []string{"u"}},
+		Key:     Key{"P-384", 2}, Template: Template{"billing", "application", 3, []string{"clientAuth"}},
+		Validity: 24 * time.Hour, Node: Node{"n1", "dc1", "r1", "5.0.8"}, Cluster: "prod",
+		Caller: Caller{"admin", "ada"}, Previous: Previous{true, "billing", "active", true, time.Unix(1, 0), time.Unix(2, 0)},
+		Reason: "ticket", Now: time.Unix(3, 0)}
+	for _, e := range []string{`tenant == "default" && authority == "main" && cluster == "prod" && reason == "ticket"`,
+		`"a.example" in names.dns && "10.0.0.1" in names.ips && names.uris[0].startsWith("https:")`,
+		`subject.common_name == "a" && subject.organization == ["o"] && subject.organizational_unit == ["u"]`,
+		`key.algorithm == "P-384" && key.certificates == 2`,
+		`template.name == "billing" && template.base == "application" && template.version == 3 && template.usages == ["clientAuth"]`,
+		`validity == duration("24h")`,
+		`node.name == "n1" && node.datacenter == "dc1" && node.rack == "r1" && node.cassandra.startsWith("5.")`,
+		`caller.kind == "admin" && caller.name == "ada"`,
 		`previous.exists && previous.template == "billing" && previous.state == "active" && previous.same_key && previous.created < previous.expires && previous.expires < now`} {
 		p, err := Compile(t.Context(), "p", 1, with(e), nil)
 		if err != nil {
@@ -80,7 +90,8 @@ rules:
 	}
 	chain := []Check{func(in *Input) (Verdict, bool) { return p.Check(t.Context(), in) }}
 	v, violated := Decide(&Input{Names: Names{DNS: []string{"a"}}}, chain)
-	if !violated || v.Rule != "broken" || v.Version != 7 || !strings.HasPrefix(v.Message, "the rule could not be evaluated: index out of bounds") {
+	if !violated || v.Rule != "broken" || v.Version != 7 ||
+		!strings.HasPrefix(v.Message, "the rule could not be evaluated: index out of bounds") {
 		t.Errorf("a rule that cannot be evaluated refuses: %+v", v)
 	}
 	v, _ = Decide(&Input{Names: Names{DNS: []string{"b", "b", "b", "b"}}}, chain)

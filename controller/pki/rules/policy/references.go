@@ -20,7 +20,7 @@ const (
 	TemplateKind  = "template"
 )
 
-// Exists says whether the tenant has a resource of this kind and short name.
+// Exists reports whether the tenant has a resource of this kind and short name.
 type Exists func(kind, name string) bool
 
 // Require adds a problem unless the resource exists. A nil Exists checks nothing.

@@ -30,11 +30,13 @@ type api struct {
 
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Routes: func(a *rest.API) {
-		s := &api{a, d}
-		s.serve(rules.Templates, "Template", "certificate template")
-		s.serve(rules.Policies, "Policy", "policy")
-	}}
+	return feature.Feature{Diagnose: d.diagnose,
+		Events:      rules.Events,
+		Permissions: permissions, Routes: func(a *rest.API) {
+			s := &api{a, d}
+			s.serve(rules.Templates, "Template", "certificate template")
+			s.serve(rules.Policies, "Policy", "policy")
+		}}
 }
 
 // RuleVersion is one version of a template or policy.
@@ -45,7 +47,7 @@ type RuleVersion struct {
 	Revision   uint64    `json:"revision"`
 	CreateTime time.Time `json:"createTime"`
 	Version    uint32    `json:"version" doc:"the newest applies; 0 for built-in templates"`
-	Text       string    `json:"text" doc:"YAML, as in docs/templates.md"`
+	Text       string    `json:"text" doc:"YAML, as in docs/guides/templates.md"`
 	Actor      string    `json:"actor,omitempty" doc:"who set it"`
 	Reason     string    `json:"reason,omitempty"`
 	Warning    string    `json:"warning,omitempty" doc:"why this version, which applies, could not be set today"`
@@ -70,7 +72,7 @@ type VersionPath struct {
 
 // SetBody is the next version.
 type SetBody struct {
-	Text  string `json:"text" maxLength:"32768" doc:"YAML, as in docs/templates.md"`
+	Text  string `json:"text" maxLength:"32768" doc:"YAML, as in docs/guides/templates.md"`
 	After uint32 `json:"after" required:"false" doc:"the newest version that the author knows; refused when there is another. 0: there is none"`
 	Force bool   `json:"force,omitempty" doc:"set it although nodes could not renew, or it names what does not exist"`
 }
@@ -83,7 +85,8 @@ func (s *api) serve(k rules.Kind, title, noun string) {
 	tags, plural := []string{"rules"}, map[rules.Kind]string{rules.Templates: "Templates", rules.Policies: "Policies"}[k]
 	base, permission := "/v1/tenants/{tenant}/"+k.Collection(), string(k)+":"
 	name := func(x rules.Rule) string { return k.Resource(x.Tenant, x.Name) }
-	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "list" + plural, Method: http.MethodGet, Path: base, Tags: tags, Summary: "List the newest version of each " + noun}), permission+"list",
+	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "list" + plural, Method: http.MethodGet, Path: base,
+		Tags: tags, Summary: "List the newest version of each " + noun}), permission+"list",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			rest.List
@@ -103,14 +106,16 @@ func (s *api) serve(k rules.Kind, title, noun string) {
 		out := s.ruleOf(ctx, x)
 		return &rest.One[RuleVersion]{ETag: out.ETag, Body: out}, nil
 	}
-	rest.Handle(s.API, huma.Operation{OperationID: "get" + title, Method: http.MethodGet, Path: base + "/{rule}", Tags: tags, Summary: "Get the newest version of a " + noun}, permission+"get",
+	rest.Handle(s.API, huma.Operation{OperationID: "get" + title, Method: http.MethodGet, Path: base + "/{rule}",
+		Tags: tags, Summary: "Get the newest version of a " + noun}, permission+"get",
 		func(ctx context.Context, in *struct {
 			RulePath
 			rest.Read
 		}) (*rest.One[RuleVersion], error) {
 			return get(ctx, in.RulePath, 0)
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "list" + title + "Versions", Method: http.MethodGet, Path: base + "/{rule}/versions", Tags: tags, Summary: "List the versions of a " + noun + ", the newest first"}, permission+"list",
+	rest.Handle(s.API, huma.Operation{OperationID: "list" + title + "Versions", Method: http.MethodGet,
+		Path: base + "/{rule}/versions", Tags: tags, Summary: "List the versions of a " + noun + ", the newest first"}, permission+"list",
 		func(ctx context.Context, in *struct {
 			RulePath
 			rest.Read
@@ -122,29 +127,35 @@ func (s *api) serve(k rules.Kind, title, noun string) {
 			}
 			return out, err
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "get" + title + "Version", Method: http.MethodGet, Path: base + "/{rule}/versions/{version}", Tags: tags, Summary: "Get one version of a " + noun}, permission+"get",
+	rest.Handle(s.API, huma.Operation{OperationID: "get" + title + "Version", Method: http.MethodGet,
+		Path: base + "/{rule}/versions/{version}", Tags: tags, Summary: "Get one version of a " + noun}, permission+"get",
 		func(ctx context.Context, in *struct {
 			VersionPath
 			rest.Read
 		}) (*rest.One[RuleVersion], error) {
 			return get(ctx, in.RulePath, in.Version)
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "set" + title, Method: http.MethodPost, Path: base + "/{rule}/versions", Tags: tags, DefaultStatus: http.StatusCreated,
+	rest.Handle(s.API, huma.Operation{OperationID: "set" + title, Method: http.MethodPost, Path: base + "/{rule}/versions",
+		Tags: tags, DefaultStatus: http.StatusCreated,
 		Summary: "Set the next version of a " + noun + ", which applies from then on"}, permission+"set",
 		func(ctx context.Context, in *struct {
 			RulePath
 			rest.Created
 			Body SetBody
 		}) (*rest.One[RuleVersion], error) {
-			version, err := s.Issuance.SetRules(ctx, issuance.Draft{Tenant: in.Tenant, Kind: k, Name: in.Rule, Text: in.Body.Text, After: in.Body.After, Force: in.Body.Force, Actor: rest.Actor(ctx)})
+			version, err := s.Issuance.SetRules(ctx,
+				issuance.Draft{Tenant: in.Tenant, Kind: k, Name: in.Rule, Text: in.Body.Text, After: in.Body.After,
+					Force: in.Body.Force, Actor: rest.Actor(ctx)})
 			if errors.Is(err, state.ErrTried) {
-				return &rest.One[RuleVersion]{Body: RuleVersion{Name: k.Resource(in.Tenant, in.Rule), UID: in.Rule, Version: in.Body.After + 1, Text: in.Body.Text}}, nil
+				return &rest.One[RuleVersion]{Body: RuleVersion{Name: k.Resource(in.Tenant, in.Rule), UID: in.Rule,
+					Version: in.Body.After + 1, Text: in.Body.Text}}, nil
 			}
 			if err != nil {
 				return nil, err
 			}
 			return get(ctx, in.RulePath, version)
 		})
+	s.plan(k, "set"+title)
 	s.testing(k, title, noun)
 }
 

@@ -15,7 +15,7 @@ import (
 
 // TestBody chooses what is tested.
 type TestBody struct {
-	Text  string `json:"text" maxLength:"32768" doc:"YAML, as in docs/templates.md"`
+	Text  string `json:"text" maxLength:"32768" doc:"YAML, as in docs/guides/templates.md"`
 	Limit int    `json:"limit,omitempty" minimum:"0" maximum:"1000" doc:"newest valid certificates to look at; default 100"`
 }
 
@@ -53,8 +53,10 @@ func (s *api) testing(k rules.Kind, title, noun string) {
 		}
 		return out, err
 	}
-	base, description := "/v1/tenants/{tenant}/"+k.Collection()+"/{rule}", "Each certificate in the ledger stands for the request that it was issued for. Nothing is changed."
-	rest.Handle(s.API, huma.Operation{OperationID: "test" + title, Method: http.MethodPost, Path: base + ":test", Tags: []string{"rules"}, Description: description,
+	base, description := "/v1/tenants/{tenant}/"+k.Collection()+
+		"/{rule}", "Each certificate in the ledger stands for the request that it was issued for. Nothing is changed."
+	rest.Handle(s.API, huma.Operation{OperationID: "test" + title, Method: http.MethodPost, Path: base + ":test",
+		Tags: []string{"rules"}, Description: description,
 		Summary: "Test the text of a " + noun + " on recorded certificates, without setting it"}, string(k)+":test",
 		func(ctx context.Context, in *struct {
 			RulePath
@@ -66,7 +68,8 @@ func (s *api) testing(k rules.Kind, title, noun string) {
 			}
 			return test(ctx, b, in.Body.Limit)
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "test" + title + "Version", Method: http.MethodPost, Path: base + "/versions/{version}:test", Tags: []string{"rules"}, Description: description,
+	rest.Handle(s.API, huma.Operation{OperationID: "test" + title + "Version", Method: http.MethodPost,
+		Path: base + "/versions/{version}:test", Tags: []string{"rules"}, Description: description,
 		Summary: "Test one version of a " + noun + " on recorded certificates"}, string(k)+":test",
 		func(ctx context.Context, in *struct {
 			VersionPath
@@ -88,5 +91,6 @@ func (s *api) testing(k rules.Kind, title, noun string) {
 
 func decisionOf(r issuance.Replayed) Decision {
 	c, v := r.Certificate, r.Verdict
-	return Decision{Certificate: c.Name, Subject: c.Subject, Node: c.Node, Template: r.Template, Allowed: !r.Refused, Reason: v.Reason, Policy: v.Policy, Rule: v.Rule, Message: v.Message}
+	return Decision{Certificate: c.Name, Subject: c.Subject, Node: c.Node, Template: r.Template, Allowed: !r.Refused,
+		Reason: v.Reason, Policy: v.Policy, Rule: v.Rule, Message: v.Message}
 }

@@ -15,8 +15,9 @@ func (k kind) diff(a *cli.App) *cobra.Command {
 	var file string
 	var from, to uint32
 	c := &cobra.Command{Use: "diff NAME", Short: "Compare versions of a " + k.noun, Args: cobra.ExactArgs(1), ValidArgsFunction: k.named(a),
-		Long:    "Without flags, the newest version is compared with the one before; with --file, with a file. Exit code 10: they differ.",
-		Example: fmt.Sprintf("  csm %[1]s diff %[2]s\n  csm %[1]s diff %[2]s --from 2 --to 5\n  csm %[1]s diff %[2]s -f %[2]s.yaml", k.noun, k.sample)}
+		Long: "Without flags, the newest version is compared with the one before; with --file, with a file. Exit code 10: they differ.",
+		Example: fmt.Sprintf("  csm %[1]s diff %[2]s\n  csm %[1]s diff %[2]s --from 2 --to 5\n  csm %[1]s diff %[2]s -f %[2]s.yaml",
+			k.noun, k.sample)}
 	c.Flags().StringVarP(&file, "file", "f", "", "file to compare with; - for stdin")
 	c.Flags().Uint32Var(&from, "from", 0, "older version (default the one before)")
 	c.Flags().Uint32Var(&to, "to", 0, "newer version (default the newest)")
@@ -44,7 +45,8 @@ func (k kind) diff(a *cli.App) *cobra.Command {
 		}
 		oldName := fmt.Sprintf("%s version %d", args[0], older.Version)
 		text := udiff.Unified(oldName, newName, older.Text, newer.Text)
-		if err := s.Print(ui.View{Object: map[string]string{"from": oldName, "to": newName, "diff": text}, Text: text}); err != nil || text == "" {
+		if err := s.Print(ui.View{Object: map[string]string{"from": oldName, "to": newName, "diff": text}, Text: text}); err != nil ||
+			text == "" {
 			return err
 		}
 		return fault.New(fault.Differs, "differs", "")

@@ -26,17 +26,20 @@ type ruleView struct {
 
 // Template is the noun template.
 func Template(a *cli.App) *cobra.Command {
-	return kind{"template", "templates", "billing", "What certificates contain: subject, names, keys, validity, usages, extensions. The built-in templates are node, application and server."}.command(a, "Templates of certificates")
+	return kind{"template", "templates", "billing",
+		"What certificates contain: subject, names, keys, validity, usages, extensions. The built-in templates are node, application and server."}.command(a,
+		"Templates of certificates")
 }
 
 // Policy is the noun policy.
 func Policy(a *cli.App) *cobra.Command {
-	return kind{"policy", "policies", "names", "Rules in CEL that say which certificates may be issued."}.command(a, "Rules that decide which certificates may be issued")
+	return kind{"policy", "policies", "names", "Rules in CEL that say which certificates may be issued."}.command(a,
+		"Rules that decide which certificates may be issued")
 }
 
 func (k kind) command(a *cli.App, short string) *cobra.Command {
 	c := cli.Group(k.noun, short, k.list(a), k.get(a), k.set(a), k.diff(a), k.test(a))
-	c.Long = k.about + "\ndocs/templates.md describes the file."
+	c.Long = k.about + "\ndocs/guides/templates.md describes the file."
 	return c
 }
 
@@ -51,13 +54,15 @@ func (k kind) named(a *cli.App) cobra.CompletionFunc {
 }
 
 func (k kind) list(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "list", Short: "List the " + k.collection + " with their newest version", Args: cobra.NoArgs, Example: "  csm " + k.noun + " list"}
+	c := &cobra.Command{Use: "list", Short: "List the " + k.collection + " with their newest version", Args: cobra.NoArgs,
+		Example: "  csm " + k.noun + " list"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		items, raws, doc, err := cli.List[ruleView](s, s.TenantName()+"/"+k.collection, nil, 0)
 		if err != nil {
 			return err
 		}
-		t := &ui.Table{Columns: []ui.Column{{Name: strings.ToUpper(k.noun)}, {Name: "VERSION", Right: true}, {Name: "SET"}, {Name: "BY"}, {Name: "REASON", Wide: true}}}
+		t := &ui.Table{Columns: []ui.Column{{Name: strings.ToUpper(k.noun)}, {Name: "VERSION", Right: true}, {Name: "SET"},
+			{Name: "BY"}, {Name: "REASON", Wide: true}}}
 		for _, r := range items {
 			t.Add(resource.Last(r.Name), fmt.Sprint(r.Version), s.Ago(r.CreateTime), cli.ActorName(r.Actor), r.Reason)
 			k.warn(s, r)
@@ -90,9 +95,11 @@ func (k kind) warn(s *cli.Session, v ruleView) {
 func (k kind) set(a *cli.App) *cobra.Command {
 	var file string
 	var force bool
-	c := &cobra.Command{Use: "set NAME", Short: "Set the next version of a " + k.noun, Args: cobra.ExactArgs(1), ValidArgsFunction: k.named(a),
-		Long:    "Certificates that were issued keep the version that they were issued by. A version by which nodes could not renew their certificates is refused.",
-		Example: fmt.Sprintf("  csm %[1]s set %[2]s -f %[2]s.yaml --dry-run\n  csm %[1]s set %[2]s -f %[2]s.yaml --reason \"ticket 4711\"", k.noun, k.sample)}
+	c := &cobra.Command{Use: "set NAME", Short: "Set the next version of a " + k.noun, Args: cobra.ExactArgs(1),
+		ValidArgsFunction: k.named(a),
+		Long:              "Certificates that were issued keep the version that they were issued by. A version by which nodes could not renew their certificates is refused.",
+		Example: fmt.Sprintf("  csm %[1]s set %[2]s -f %[2]s.yaml --dry-run\n  csm %[1]s set %[2]s -f %[2]s.yaml --reason \"ticket 4711\"",
+			k.noun, k.sample)}
 	c.Flags().StringVarP(&file, "file", "f", "", "file with the text, YAML; - for stdin")
 	c.Flags().BoolVar(&force, "force", false, "set it although nodes could not renew, or it names what does not exist")
 	_ = c.MarkFlagRequired("file")
@@ -123,7 +130,7 @@ func (k kind) set(a *cli.App) *cobra.Command {
 	})
 }
 
-// newest gives the version that applies; the zero value when there is none.
+// newest returns the version that applies; the zero value when there is none.
 func (k kind) newest(s *cli.Session, name string) (ruleView, error) {
 	v, _, err := cli.Read[ruleView](s, k.path(s, name), nil)
 	if fault.HasReason(err, "no-"+k.noun) {
@@ -136,7 +143,8 @@ func (k kind) test(a *cli.App) *cobra.Command {
 	var file string
 	var version uint32
 	var limit int
-	c := &cobra.Command{Use: "test NAME", Short: "Show what a " + k.noun + " decides for recorded certificates, and by which rule", Args: cobra.ExactArgs(1), ValidArgsFunction: k.named(a),
+	c := &cobra.Command{Use: "test NAME", Short: "Show what a " + k.noun + " decides for recorded certificates, and by which rule",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: k.named(a),
 		Long:    "Each valid certificate stands for the request that it was issued for. Nothing is changed. Exit code 10: some would be refused.",
 		Example: fmt.Sprintf("  csm %[1]s test %[2]s\n  csm %[1]s test %[2]s -f %[2]s.yaml", k.noun, k.sample)}
 	c.Flags().StringVarP(&file, "file", "f", "", "test this text; - for stdin (default the newest version)")
@@ -159,7 +167,8 @@ func (k kind) test(a *cli.App) *cobra.Command {
 		if err := cli.Decode(ans.Body, &v); err != nil {
 			return err
 		}
-		if err := s.Print(ui.View{Object: ans.Body, Table: v.table(), Note: fmt.Sprintf("%d allowed, %d refused", v.Allowed, v.Refused)}); err != nil || v.Refused == 0 {
+		if err := s.Print(ui.View{Object: ans.Body, Table: v.table(),
+			Note: fmt.Sprintf("%d allowed, %d refused", v.Allowed, v.Refused)}); err != nil || v.Refused == 0 {
 			return err
 		}
 		return fault.New(fault.Differs, "would-refuse", "")
@@ -175,7 +184,8 @@ type tested struct {
 }
 
 func (v tested) table() *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "CERTIFICATE"}, {Name: "FOR"}, {Name: "TEMPLATE"}, {Name: "DECISION"}, {Name: "RULE"}, {Name: "MESSAGE"}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "CERTIFICATE"}, {Name: "FOR"}, {Name: "TEMPLATE"}, {Name: "DECISION"},
+		{Name: "RULE"}, {Name: "MESSAGE"}}}
 	for _, d := range v.Items {
 		who, decision, rule := cli.Short(d.Node), "allowed", ""
 		if who == "" {

@@ -39,7 +39,8 @@ func (t *Template) checkUsages(p *config.Problems) {
 	t.Usages = nil
 	for i, name := range t.Document.Usages {
 		if !slices.ContainsFunc(usages, func(u x509.ExtKeyUsage) bool { return certificate.UsageName(u) == name }) {
-			p.Add(fmt.Sprintf("usages[%d]", i), fmt.Sprintf("%.40q is not a usage of certificates for Cassandra", name), "use serverAuth and clientAuth")
+			p.Add(fmt.Sprintf("usages[%d]", i), fmt.Sprintf("%.40q is not a usage of certificates for Cassandra", name),
+				"use serverAuth and clientAuth")
 			return
 		}
 	}
@@ -72,11 +73,14 @@ func (t *Template) checkValidity(p *config.Problems) {
 	case t.Max < t.On.Min:
 		p.Add("validity.max", fmt.Sprintf("%s is below %s: renewal could not keep up with an outage", t.Max, t.On.Min), "use 7d or more")
 	case t.Validity < t.On.Min:
-		p.Add("validity.default", fmt.Sprintf("%s is below %s: renewal could not keep up with an outage", t.Validity, t.On.Min), "use 7d or more")
+		p.Add("validity.default", fmt.Sprintf("%s is below %s: renewal could not keep up with an outage", t.Validity, t.On.Min),
+			"use 7d or more")
 	case t.Max > t.On.Max:
-		p.Add("validity.max", fmt.Sprintf("%.4g days is above the %d days of %s", t.Max.Hours()/24, t.On.Max/(24*time.Hour), t.Base), "use less")
+		p.Add("validity.max", fmt.Sprintf("%.4g days is above the %d days of %s", t.Max.Hours()/24, t.On.Max/(24*time.Hour), t.Base),
+			"use less")
 	case t.Validity > t.Max:
-		p.Add("validity.default", fmt.Sprintf("the default is above the maximum of %.4g days", t.Max.Hours()/24), "use a shorter default or a longer maximum")
+		p.Add("validity.default", fmt.Sprintf("the default is above the maximum of %.4g days", t.Max.Hours()/24),
+			"use a shorter default or a longer maximum")
 	}
 }
 
@@ -84,13 +88,15 @@ func (t *Template) checkKeys(p *config.Problems) {
 	for i, name := range t.Key.Algorithms {
 		k, err := algorithm.Parse(name)
 		if err != nil || name == "" {
-			p.Add(fmt.Sprintf("key.algorithms[%d]", i), fmt.Sprintf("%.40q is not a key algorithm that may be used", name), fmt.Sprintf("use one of %v, %s and %s", algorithm.All(), algorithm.RSA6144, algorithm.RSA8192))
+			p.Add(fmt.Sprintf("key.algorithms[%d]", i), fmt.Sprintf("%.40q is not a key algorithm that may be used", name),
+				fmt.Sprintf("use one of %v, %s and %s", algorithm.All(), algorithm.RSA6144, algorithm.RSA8192))
 			return
 		}
 		t.Algorithms = append(t.Algorithms, k)
 	}
 	if t.On.Node && len(t.Algorithms) > 0 && !slices.Contains(t.Algorithms, t.On.Keys) {
-		p.Add("key.algorithms", fmt.Sprintf("agents make %s keys: no node could renew its certificate", t.On.Keys), fmt.Sprintf("add %s", t.On.Keys))
+		p.Add("key.algorithms", fmt.Sprintf("agents make %s keys: no node could renew its certificate", t.On.Keys),
+			fmt.Sprintf("add %s", t.On.Keys))
 	}
 }
 
@@ -100,7 +106,8 @@ func (t *Template) checkNames(p *config.Problems) {
 		case sort != "dns" && sort != "ips" && sort != "uris":
 			p.Add(fmt.Sprintf("names.leave_out[%d]", i), fmt.Sprintf("%.20q is not a sort of names", sort), "use dns, ips or uris")
 		case t.On.Node:
-			p.Add(fmt.Sprintf("names.leave_out[%d]", i), "peers compare the names of a node's certificate with its address, and would refuse it", "remove leave_out")
+			p.Add(fmt.Sprintf("names.leave_out[%d]", i),
+				"peers compare the names of a node's certificate with its address, and would refuse it", "remove leave_out")
 		}
 	}
 	if len(t.Names.DNS)+len(t.Names.URIs) > maxAdded {

@@ -1,8 +1,8 @@
-// Package template reads the templates that tenants write for their certificates. A template stands on a built-in one, its base, and
-// changes parts of it: subject, names, keys, validity, usages, extensions.
+// Package template reads tenants' certificate templates. A template builds on a built-in one, its base, and changes
+// subject, names, keys, validity, usages or extensions.
 //
-// It refuses what would break a ring or could never be issued, with the line of the mistake. Its invariant: what a template makes of a request depends on
-// the template and the request alone; Apply expands the names of nodes a second time by the same function (Expand).
+// It refuses, with the line number, anything that would break a ring or could never be issued. The result depends only
+// on the template and the request. Apply repeats the expansion of node names with the same function (Expand).
 package template
 
 import (

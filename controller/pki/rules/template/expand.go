@@ -16,7 +16,8 @@ type Variables struct{ Tenant, Authority, Cluster, Node string }
 
 // VariablesOf reads them from full names. authority may be the name of one of its issuers.
 func VariablesOf(tenant, authority, node string) Variables {
-	return Variables{Tenant: tenant, Authority: resource.Segment(authority, "authorities"), Cluster: resource.Segment(node, "clusters"), Node: resource.Segment(node, "nodes")}
+	return Variables{Tenant: tenant, Authority: resource.Segment(authority, "authorities"),
+		Cluster: resource.Segment(node, "clusters"), Node: resource.Segment(node, "nodes")}
 }
 
 // longest is the most bytes that a variable can have: they are all segments of names.
@@ -60,7 +61,7 @@ func size(pattern string) int {
 	return utf8.RuneCountInString(rest) + longest*len(variable.FindAllString(pattern, -1))
 }
 
-// NamesOf gives the names of a certificate: those of the request without the sorts that are left out, and the template's own.
+// NamesOf returns the names of a certificate: those of the request without the sorts that are left out, and the template's own.
 func (t *Template) NamesOf(n certificate.Names, v Variables) (certificate.Names, error) {
 	for _, sort := range t.Names.LeaveOut {
 		switch sort {

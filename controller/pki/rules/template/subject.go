@@ -65,7 +65,7 @@ func (t *Template) attribute(p *config.Problems, key, text string, most int) boo
 	return t.pattern(p, key, text, most)
 }
 
-// SubjectOf gives the subject of a certificate. Attributes that the template does not name stay.
+// SubjectOf returns the subject of a certificate. Attributes that the template does not name stay.
 func (t *Template) SubjectOf(base pkix.Name, v Variables) pkix.Name {
 	s := t.Subject
 	out := base

@@ -67,12 +67,14 @@ func (d *compiling) Check(p *config.Problems) { d.problems = p }
 
 func (t *Template) compile(name string, p *config.Problems, bases Bases, exists policy.Exists) error {
 	if _, builtIn := bases(name); builtIn || slices.Contains(reserved, name) {
-		p.Add("base", name+" is the name of a built-in template, which cannot be changed", "choose another name, and write 'base: "+name+"'")
+		p.Add("base", name+" is the name of a built-in template, which cannot be changed",
+			"choose another name, and write 'base: "+name+"'")
 		return p.Err()
 	}
 	base, ok := bases(t.Base)
 	if !ok {
-		p.Add("base", fmt.Sprintf("a template stands on a built-in one, not on %.40q", t.Base), "write 'base: application', 'base: server' or 'base: node'")
+		p.Add("base", fmt.Sprintf("a template stands on a built-in one, not on %.40q", t.Base),
+			"write 'base: application', 'base: server' or 'base: node'")
 		return p.Err()
 	}
 	t.On, t.Usages, t.Validity, t.Max = base, base.Usages, base.Validity, base.Max
@@ -84,7 +86,8 @@ func (t *Template) compile(name string, p *config.Problems, bases Bases, exists 
 	t.checkExtensions(p)
 	t.checkReplaces(p, exists)
 	if s := t.Document.Signatures; s != "" && s != classical {
-		p.Add("signatures", fmt.Sprintf("a template cannot ask for %.40q: only its authority decides to sign twice", s), "write 'signatures: classical', or leave it out to sign as the authority does")
+		p.Add("signatures", fmt.Sprintf("a template cannot ask for %.40q: only its authority decides to sign twice", s),
+			"write 'signatures: classical', or leave it out to sign as the authority does")
 	}
 	return p.Err()
 }
@@ -116,7 +119,8 @@ func (t *Template) Clash(all []*Template) error {
 		for _, pair := range [][2][]string{{t.Replaces.Clusters, o.Replaces.Clusters}, {t.Replaces.Authorities, o.Replaces.Authorities}} {
 			for _, x := range pair[0] {
 				if slices.Contains(pair[1], x) {
-					return fault.New(fault.Conflict, "template-clash", "template %s replaces %s for %s already", o.Name, o.Base, x).Do("take %s out of one of the two", x)
+					return fault.New(fault.Conflict, "template-clash", "template %s replaces %s for %s already", o.Name, o.Base, x).
+						Do("take %s out of one of the two", x)
 				}
 			}
 		}
@@ -161,6 +165,7 @@ func (t *Template) Check(in *policy.Input) (policy.Verdict, bool) {
 	if len(t.Algorithms) == 0 || slices.Contains(t.Algorithms, algorithm.Key(in.Key.Algorithm)) {
 		return policy.Verdict{}, false
 	}
-	return policy.Verdict{Reason: "key-not-allowed", Message: fmt.Sprintf("template %s takes keys of %v, not %s", t.Name, t.Algorithms, in.Key.Algorithm),
-		Remedy: fmt.Sprintf("make a %s key", t.Algorithms[0])}, true
+	return policy.Verdict{Reason: "key-not-allowed",
+		Message: fmt.Sprintf("template %s takes keys of %v, not %s", t.Name, t.Algorithms, in.Key.Algorithm),
+		Remedy:  fmt.Sprintf("make a %s key", t.Algorithms[0])}, true
 }

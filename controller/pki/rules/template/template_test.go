@@ -70,7 +70,8 @@ func TestATemplateAloneKeepsWhatItsBaseSays(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := x.NamesOf(n, template.Variables{})
-		if err != nil || !got.Equal(n) || x.Validity != on.Validity || x.Max != on.Max || len(x.Usages) != len(on.Usages) || len(x.Grants()) != 0 {
+		if err != nil || !got.Equal(n) || x.Validity != on.Validity || x.Max != on.Max || len(x.Usages) != len(on.Usages) ||
+			len(x.Grants()) != 0 {
 			t.Errorf("%s: %+v %v", base, x, err)
 		}
 	}
@@ -101,7 +102,8 @@ func TestOrdinarySpellingsAreTaken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if x.Base != "application" || len(x.Usages) != 2 || x.Algorithms[0] != "P-384" || x.Validity != 336*time.Hour || x.Max != 8760*time.Hour {
+	if x.Base != "application" || len(x.Usages) != 2 || x.Algorithms[0] != "P-384" || x.Validity != 336*time.Hour ||
+		x.Max != 8760*time.Hour {
 		t.Errorf("%+v", x)
 	}
 }

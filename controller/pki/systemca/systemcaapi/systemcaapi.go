@@ -19,10 +19,11 @@ type api struct {
 
 // Feature returns the routes as a controller feature.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Routes: d.routes}
+	return feature.Feature{Permissions: permissions, Routes: d.routes}
 }
 
 func (d Deps) routes(a *rest.API) {
 	s := &api{a, d}
 	s.systemRotations()
+	s.plans()
 }

@@ -58,7 +58,8 @@ func oneSystemRotation(r systemca.Rotation, err error) (*rest.One[SystemRotation
 
 func (s *api) systemRotations() {
 	tags := []string{"rotations"}
-	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listSystemRotations", Method: http.MethodGet, Path: systemRotations, Tags: tags,
+	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listSystemRotations", Method: http.MethodGet,
+		Path: systemRotations, Tags: tags,
 		Summary: "List the rotations of the system CA, without identities and timelines"}), "systemRotation:list",
 		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[SystemRotation], error) {
 			if err := rest.PlainList(in.List, "rotations"); err != nil {
@@ -67,7 +68,8 @@ func (s *api) systemRotations() {
 			all, err := s.SystemCA.List(ctx)
 			return rest.Listed(ctx, s.API, in.List, all, err, systemRotationOf, func(r systemca.Rotation) string { return r.Name })
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "getSystemRotation", Method: http.MethodGet, Path: systemRotations + "/{rotation}", Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "getSystemRotation", Method: http.MethodGet,
+		Path: systemRotations + "/{rotation}", Tags: tags,
 		Summary: "Get a rotation of the system CA: phase, open checks, controllers, number of agents, and timeline"}, "systemRotation:get",
 		func(ctx context.Context, in *struct {
 			SystemRotationPath
@@ -75,13 +77,15 @@ func (s *api) systemRotations() {
 		}) (*rest.One[SystemRotation], error) {
 			return oneSystemRotation(s.SystemCA.Get(ctx, in.name()))
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "planSystemRotation", Method: http.MethodPost, Path: systemRotations + ":plan", Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "planSystemRotation", Method: http.MethodPost,
+		Path: systemRotations + ":plan", Tags: tags,
 		Summary: "Show what a rotation of the system CA would do; nothing is changed or stored"}, "systemRotation:plan",
 		func(ctx context.Context, _ *struct{}) (*rest.Body[systemca.SystemPlan], error) {
 			p, err := s.SystemCA.Plan(ctx)
 			return &rest.Body[systemca.SystemPlan]{Body: p}, err
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "startSystemRotation", Method: http.MethodPost, Path: systemRotations, Tags: tags, DefaultStatus: http.StatusCreated,
+	rest.Handle(s.API, huma.Operation{OperationID: "startSystemRotation", Method: http.MethodPost, Path: systemRotations,
+		Tags: tags, DefaultStatus: http.StatusCreated,
 		Summary: "Start a planned rotation of the system CA; refused as stale when the plan is outdated"}, "systemRotation:start",
 		func(ctx context.Context, in *struct {
 			rest.Created
@@ -96,7 +100,8 @@ func (s *api) systemRotations() {
 }
 
 func (s *api) systemRotationVerb(verb, summary string) {
-	rest.Handle(s.API, huma.Operation{OperationID: verb + "SystemRotation", Method: http.MethodPost, Path: systemRotations + "/{rotation}:" + verb,
+	rest.Handle(s.API, huma.Operation{OperationID: verb + "SystemRotation", Method: http.MethodPost,
+		Path: systemRotations + "/{rotation}:" + verb,
 		Tags: []string{"rotations"}, Summary: summary}, "systemRotation:"+verb,
 		func(ctx context.Context, in *struct {
 			SystemRotationPath
@@ -112,7 +117,8 @@ func (s *api) systemRotationVerb(verb, summary string) {
 }
 
 func (s *api) systemRotationRetire(tags []string, base string) {
-	rest.Handle(s.API, huma.Operation{OperationID: "planRetireSystemRotation", Method: http.MethodPost, Path: base + ":planRetire", Tags: tags,
+	rest.Handle(s.API, huma.Operation{OperationID: "planRetireSystemRotation", Method: http.MethodPost,
+		Path: base + ":planRetire", Tags: tags,
 		Summary: "Show what withdrawing the old root would do, and what blocks it; nothing is changed or stored"}, "systemRotation:get",
 		func(ctx context.Context, in *struct{ SystemRotationPath }) (*rest.Body[systemca.SystemRetirePlan], error) {
 			p, err := s.SystemCA.PlanRetire(ctx, in.name())

@@ -106,11 +106,13 @@ func progress(v View, now time.Time, width int) ui.Line {
 	if width >= 60 && all > 0 {
 		const cells = 20
 		k := done * cells / all
-		l = append(l, ui.Piece{Text: "[" + strings.Repeat("#", k), Style: ui.Good}, ui.Piece{Text: strings.Repeat(".", cells-k) + "] ", Style: ui.Dim})
+		l = append(l, ui.Piece{Text: "[" + strings.Repeat("#", k), Style: ui.Good},
+			ui.Piece{Text: strings.Repeat(".", cells-k) + "] ", Style: ui.Dim})
 	}
 	l = append(l, ui.Piece{Text: fmt.Sprintf("%d of %d proved", done, all)})
 	if v.Until.After(now) {
-		l = append(l, ui.Piece{Text: fmt.Sprintf(", %s in about %s (%s) if nothing holds it", v.What, ui.Span(v.Until.Sub(now)), v.Until.UTC().Format("15:04 UTC"))})
+		l = append(l, ui.Piece{Text: fmt.Sprintf(", %s in about %s (%s) if nothing holds it", v.What,
+			ui.Span(v.Until.Sub(now)), v.Until.UTC().Format("15:04 UTC"))})
 	}
 	return l
 }

@@ -54,15 +54,19 @@ var ours = regexp.MustCompile(`\x1b\[(\?7[lh]|[KJ]|[0-9]+A\r|H|2J|[0-9]+m)`)
 // small is a ring of six nodes in two data centres, in the middle of a reissue.
 func small() ringview.View {
 	v := ringview.View{Title: "root-1842 on prod-eu", About: "internal → root-2027 (root)", State: "running", Since: ago(4 * time.Minute),
-		Steps: []ringview.Step{{Name: "distribute", At: ringview.Over}, {Name: "reissue", At: ringview.Now}, {Name: "reissued"}, {Name: "retire"}, {Name: "done"}},
+		Steps: []ringview.Step{{Name: "distribute", At: ringview.Over}, {Name: "reissue", At: ringview.Now},
+			{Name: "reissued"}, {Name: "retire"}, {Name: "done"}},
 		Waits: []ringview.Wait{
 			{Code: "moving", Text: "prod-eu/n2 is on the move", Since: ago(12 * time.Second)},
-			{Code: "up", Text: "n6 is down: what it will trust when it starts is not known", Remedy: "start it, or set it aside by name: `csm rotation set-aside`", Since: ago(5 * time.Minute)}},
+			{Code: "up", Text: "n6 is down: what it will trust when it starts is not known",
+				Remedy: "start it, or set it aside by name: `csm rotation set-aside`", Since: ago(5 * time.Minute)}},
 		Next: "phase reissued", Until: now.Add(14 * time.Minute), What: "this phase",
-		Hands: []ringview.Hand{{Does: "stop", Command: "csm rotation pause root-1842 -c prod-eu --reason '…'"}, {Does: "back", Command: "csm rotation rollback root-1842 -c prod-eu --reason '…'"}},
+		Hands: []ringview.Hand{{Does: "stop", Command: "csm rotation pause root-1842 -c prod-eu --reason '…'"},
+			{Does: "back", Command: "csm rotation rollback root-1842 -c prod-eu --reason '…'"}},
 		Leave: "Ctrl-C ends this view only; the rotation goes on", More: "csm rotation explain root-1842 -c prod-eu"}
 	for i, phase := range []string{"proved", "moving", "pending", "proved", "unproved", "down"} {
-		n := ringview.Node{Name: fmt.Sprintf("n%d", i+1), Datacenter: fmt.Sprintf("dc%d", i/3+1), Rack: fmt.Sprintf("r%d", i%3+1), Phase: phase}
+		n := ringview.Node{Name: fmt.Sprintf("n%d", i+1), Datacenter: fmt.Sprintf("dc%d", i/3+1),
+			Rack: fmt.Sprintf("r%d", i%3+1), Phase: phase}
 		if phase == "moving" || phase == "unproved" {
 			n.Since = ago(12 * time.Second)
 		}
@@ -76,7 +80,8 @@ func large() ringview.View {
 	v := small()
 	v.Nodes, v.Waits = nil, nil
 	for i := range 1000 {
-		n := ringview.Node{Name: fmt.Sprintf("node-%04d", i), Datacenter: fmt.Sprintf("dc%d", i/200+1), Rack: fmt.Sprintf("r%d", i/20%10+1), Phase: "pending"}
+		n := ringview.Node{Name: fmt.Sprintf("node-%04d", i), Datacenter: fmt.Sprintf("dc%d", i/200+1),
+			Rack: fmt.Sprintf("r%d", i/20%10+1), Phase: "pending"}
 		switch {
 		case i < 420:
 			n.Phase = "proved"
@@ -86,11 +91,14 @@ func large() ringview.View {
 			n.Phase, n.Since, n.Detail = "failed", ago(3*time.Minute), "the keystore cannot be read"
 		}
 		if n.Phase != "proved" {
-			v.Waits = append(v.Waits, ringview.Wait{Code: "leaf-proved", Text: n.Name + " store node: no neighbour has proved which leaf it serves now", Remedy: "see `csm why NODE`", Since: ago(4 * time.Minute)})
+			v.Waits = append(v.Waits,
+				ringview.Wait{Code: "leaf-proved", Text: n.Name + " store node: no neighbour has proved which leaf it serves now",
+					Remedy: "see `csm why NODE`", Since: ago(4 * time.Minute)})
 		}
 		v.Nodes = append(v.Nodes, n)
 	}
-	v.Waits = append(v.Waits, ringview.Wait{Code: "settled", Text: "node-0999 is joining in the ring", Remedy: "wait until it is done", Since: ago(time.Minute)})
+	v.Waits = append(v.Waits,
+		ringview.Wait{Code: "settled", Text: "node-0999 is joining in the ring", Remedy: "wait until it is done", Since: ago(time.Minute)})
 	return v
 }
 
@@ -104,7 +112,8 @@ func TestThePictureOfASmallRing(t *testing.T) {
 func TestThePictureOfALargeRingCountsByRackAndKeepsToTheTerminal(t *testing.T) {
 	golden(t, "large", seen(large(), 120, 80))
 	golden(t, "large_24", seen(large(), 80, 24))
-	for _, want := range []string{"420 of 1000 proved", "node-0617", "4 moving", "and 579 reasons of that kind more", "[settled]", "csm rotation pause"} {
+	for _, want := range []string{"420 of 1000 proved", "node-0617", "4 moving", "and 579 reasons of that kind more",
+		"[settled]", "csm rotation pause"} {
 		if got := seen(large(), 120, 80); !strings.Contains(got, want) {
 			t.Errorf("%q is not in\n%s", want, got)
 		}

@@ -2,7 +2,10 @@
 package view
 
 import (
+	"strings"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 )
 
 // Status is the status of the control plane.
@@ -29,10 +32,7 @@ type Freeze struct {
 }
 
 // Condition is a problem that an operator should know about.
-type Condition struct {
-	Type, Severity, Resource, Message, Remedy string
-	Since                                     time.Time
-}
+type Condition = health.Condition
 
 // Trouble is a condition that several nodes of a cluster share.
 type Trouble struct {
@@ -144,9 +144,12 @@ type Proof struct {
 // Certificate is an issued certificate.
 type Certificate struct {
 	Name, State, Serial, Subject, Issuer, Cluster, Node, Store, Template, Identity, Algorithm, Actor, PEM, Chain, RevokeReason string
-	DNS, IPs, URIs, Policies                                                                                                   []string
-	TemplateVersion                                                                                                            uint32
-	NotBefore, NotAfter, RenewTime, CreateTime, RevokeTime                                                                     time.Time
+
+	Archived bool
+
+	DNS, IPs, URIs, Policies                               []string
+	TemplateVersion                                        uint32
+	NotBefore, NotAfter, RenewTime, CreateTime, RevokeTime time.Time
 }
 
 // CertificateKey is a private key that a controller made.
@@ -200,7 +203,8 @@ func (a Authority) Shredded() (shredded bool) {
 
 // WorstStore returns the worst state and the earliest expiry among the node's stores.
 func (n Node) WorstStore() (state string, until time.Time) {
-	order := map[string]int{"failed": 9, "contested": 8, "rolled-back": 7, "moving": 6, "foreign": 5, "absent": 4, "installed-unproven": 3, "proven": 1}
+	order := map[string]int{"failed": 9, "contested": 8, "rolled-back": 7, "moving": 6, "foreign": 5, "absent": 4,
+		"installed-unproven": 3, "proven": 1}
 	for _, st := range n.Stores {
 		if state == "" || order[st.State] > order[state] {
 			state = st.State
@@ -210,4 +214,13 @@ func (n Node) WorstStore() (state string, until time.Time) {
 		}
 	}
 	return state, until
+}
+
+// ActorName shortens an actor's SPIFFE ID for display.
+func ActorName(actor string) string {
+	if strings.HasPrefix(actor, "spiffe://") {
+		parts := strings.SplitN(actor, "/", 5)
+		return strings.Join(parts[3:], "/")
+	}
+	return actor
 }

@@ -40,7 +40,8 @@ func (h *hall) enter(t *testing.T, name string) (*Gossip, string) {
 	h.mu.Lock()
 	h.at[name] = l.Addr().String()
 	h.mu.Unlock()
-	g, err := Start(Config{Name: name, ID: "id of " + name, Advertise: l.Addr().String(), Epoch: 7, Logger: slog.New(slog.DiscardHandler), Listener: l, Dial: h.dial})
+	g, err := Start(Config{Name: name, ID: "id of " + name, Advertise: l.Addr().String(), Epoch: 7,
+		Logger: slog.New(slog.DiscardHandler), Listener: l, Dial: h.dial})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +94,8 @@ func TestWhatAControllerSaysOfItselfIsBounded(t *testing.T) {
 func TestAConnectionThatIsNoGossipIsClosed(t *testing.T) {
 	h := &hall{at: map[string]string{}}
 	g, addr := h.enter(t, "csm1")
-	for what, sent := range map[string]string{"another kind": "X", "a packet beyond the bound": "P\x00\x01\x00\x01", "the largest length": "P\xff\xff\xff\xff"} {
+	for what, sent := range map[string]string{"another kind": "X", "a packet beyond the bound": "P\x00\x01\x00\x01",
+		"the largest length": "P\xff\xff\xff\xff"} {
 		c, err := net.Dial("tcp", addr)
 		if err != nil {
 			t.Fatal(err)

@@ -38,7 +38,8 @@ type wire struct {
 }
 
 func newWire(ctx context.Context, cfg Config, ip net.IP, port int) *wire {
-	w := &wire{ctx: ctx, cfg: cfg, ip: ip, port: port, packetCh: make(chan *memberlist.Packet), streamCh: make(chan net.Conn), flows: map[string]chan []byte{}}
+	w := &wire{ctx: ctx, cfg: cfg, ip: ip, port: port, packetCh: make(chan *memberlist.Packet), streamCh: make(chan net.Conn),
+		flows: map[string]chan []byte{}}
 	go w.accept()
 	return w
 }

@@ -41,7 +41,8 @@ type Era struct {
 // LastEra returns the newest era, or the zero Era if there is none.
 func LastEra(ctx context.Context, q state.Querier) (e Era, err error) {
 	var ms int64
-	err = q.QueryRowContext(ctx, "SELECT era, idx, cause, source, begun_ms FROM eras ORDER BY era DESC LIMIT 1").Scan(&e.Number, &e.Index, &e.Cause, &e.Source, &ms)
+	err = q.QueryRowContext(ctx, "SELECT era, idx, cause, source, begun_ms FROM eras ORDER BY era DESC LIMIT 1").
+		Scan(&e.Number, &e.Index, &e.Cause, &e.Source, &ms)
 	if errors.Is(err, sql.ErrNoRows) {
 		return Era{}, nil
 	}
@@ -57,7 +58,8 @@ func beginEra(a *state.Apply, c *clusterv1.BeginEra) (*clusterv1.EraReply, error
 		return nil, err
 	}
 	if a.Index < last+eraSlack {
-		return nil, fault.New(fault.Refused, "not-an-era", "a new era begins only outside of a running log").Do("use `csm-controller recover` or `csm-controller snapshot restore`")
+		return nil, fault.New(fault.Refused, "not-an-era", "a new era begins only outside of a running log").
+			Do("use `csm-controller recover` or `csm-controller snapshot restore`")
 	}
 	if len(c.GetMembers()) == 0 {
 		return nil, fault.New(fault.Invalid, "bad-era", "a new era needs a controller that goes on")
@@ -94,7 +96,9 @@ func beginEra(a *state.Apply, c *clusterv1.BeginEra) (*clusterv1.EraReply, error
 	if err != nil {
 		return nil, err
 	}
-	_, err = a.Exec("INSERT INTO eras (era, idx, cause, source, begun_ms) VALUES (?, ?, ?, ?, ?)", e.Number+1, int64(a.Index), c.GetCause(), c.GetSource(), a.Now.UnixMilli())
+	a.KeepTime() // revocation lists are dated by it
+	_, err = a.Exec("INSERT INTO eras (era, idx, cause, source, begun_ms) VALUES (?, ?, ?, ?, ?)", e.Number+1,
+		int64(a.Index), c.GetCause(), c.GetSource(), a.Now.UnixMilli())
 	return &clusterv1.EraReply{Era: e.Number + 1, Removed: removed}, err
 }
 
@@ -112,7 +116,8 @@ func fence(a *state.Apply, keep map[[32]byte]bool) (removed []string, err error)
 			continue
 		}
 		removed = append(removed, m.Name)
-		if _, err := a.Exec("INSERT INTO removed_members (key, id, name, removed_ms) VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING", m.Key[:], m.ID, m.Name, a.Now.UnixMilli()); err != nil {
+		if _, err := a.Exec("INSERT INTO removed_members (key, id, name, removed_ms) VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING",
+			m.Key[:], m.ID, m.Name, a.Now.UnixMilli()); err != nil {
 			return nil, err
 		}
 		a.Touch(state.Deleted, resource.Controller(m.Name))

@@ -17,7 +17,8 @@ import (
 )
 
 func controller(name string, key byte) *clusterv1.Member {
-	return &clusterv1.Member{Name: name, Id: "id-" + name, Address: name + ".example:9642", Region: "eu", Key: append(make([]byte, 31), key)}
+	return &clusterv1.Member{Name: name, Id: "id-" + name, Address: name + ".example:9642", Region: "eu",
+		Key: append(make([]byte, 31), key)}
 }
 
 func era(name string, key byte) state.Proposal {
@@ -36,7 +37,8 @@ func leap(t *testing.T, l *statetest.Log, p state.Proposal) error {
 	if err != nil {
 		t.Fatal(err)
 	}
-	out := l.Store.Apply(&raft.Log{Index: l.Store.Applied() + members.EraLeap, Term: 9, Type: raft.LogCommand, Data: data}).(*clusterv1.Outcome)
+	out := l.Store.Apply(&raft.Log{Index: l.Store.Applied() + members.EraLeap, Term: 9, Type: raft.LogCommand,
+		Data: data}).(*clusterv1.Outcome)
 	_, err = state.DecodeOutcome(out, e.Kind)
 	return err
 }
@@ -81,7 +83,8 @@ func TestANewEraShutsOutWhoeverDoesNotGoOnAndVoidsTokens(t *testing.T) {
 				return err
 			}
 			e, err := members.LastEra(ctx, q)
-			if len(all) != 1 || all[0].State != members.Unsealed || len(tokens) != 0 || len(gone) != len(removed) || e.Number != want.Number || e.Cause != want.Cause {
+			if len(all) != 1 || all[0].State != members.Unsealed || len(tokens) != 0 || len(gone) != len(removed) ||
+				e.Number != want.Number || e.Cause != want.Cause {
 				t.Errorf("members %+v, tokens %v, removed %v, era %+v", all, tokens, gone, e)
 			}
 			for _, k := range removed {

@@ -45,7 +45,7 @@ func (w table) refused(reason string, err error) {
 	if !fault.HasReason(err, reason) {
 		w.t.Errorf("%v, want %s", err, reason)
 	} else if f := fault.From(err); f.Remedy == "" {
-		w.t.Errorf("%s tells nobody what to do", reason)
+		w.t.Errorf("%s does not say what to do", reason)
 	}
 }
 
@@ -70,7 +70,8 @@ func ask(token string, m members.Member) *clusterv1.RequestAdmission {
 }
 
 func member(name string) members.Member {
-	return members.Member{Name: name, ID: "id of " + name, Address: name + ":9642", Key: sha256.Sum256([]byte("key of " + name)), KEKPublic: []byte("kek")}
+	return members.Member{Name: name, ID: "id of " + name, Address: name + ":9642",
+		Key: sha256.Sum256([]byte("key of " + name)), KEKPublic: []byte("kek")}
 }
 
 func hash(s string) []byte { h := sha256.Sum256([]byte(s)); return h[:] }

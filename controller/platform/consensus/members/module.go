@@ -98,7 +98,8 @@ func admitFirst(a *state.Apply, c *clusterv1.AdmitFirst) (*clusterv1.MemberReply
 		return &clusterv1.MemberReply{Member: all[0].Proto(), Repeated: true}, nil
 	}
 	if len(all) > 0 {
-		return nil, fault.New(fault.Conflict, "not-first", "the system has controllers already").Do("join with a token: `csm system join-token`")
+		return nil, fault.New(fault.Conflict, "not-first", "the system has controllers already").
+			Do("join with a token: `csm system join-token`")
 	}
 	m.State, m.Voter = Unsealed, true
 	m.Joined, m.Approved, m.Unsealed = a.Now, a.Now, a.Now
@@ -126,7 +127,8 @@ func requestAdmission(a *state.Apply, c *clusterv1.RequestAdmission) (*clusterv1
 		return nil, err
 	}
 	if t.Name != "" && t.Name != m.Name {
-		return nil, fault.New(fault.Refused, "token-of-another", "the join token %s is for the controller %q, not %q", t.ID, t.Name, m.Name).
+		return nil, fault.New(fault.Refused, "token-of-another", "the join token %s is for the controller %q, not %q", t.ID,
+			t.Name, m.Name).
 			Do("use the token made for this controller")
 	}
 	known, token, err := byKey(a, m.Key)
@@ -145,7 +147,8 @@ func requestAdmission(a *state.Apply, c *clusterv1.RequestAdmission) (*clusterv1
 			Do("if nobody of yours used it, remove the controller that did (`csm system controllers`); then make a new token")
 	}
 	if a.Now.UnixMilli() > expires {
-		return nil, fault.New(fault.Refused, "token-expired", "the join token %s expired at %s", t.ID, state.Time(expires).Format(time.RFC3339)).
+		return nil, fault.New(fault.Refused, "token-expired", "the join token %s expired at %s", t.ID,
+			state.Time(expires).Format(time.RFC3339)).
 			Do("make a new one: `csm system join-token`")
 	}
 	if err := unused(a, m); err != nil {
@@ -180,11 +183,13 @@ func unused(a *state.Apply, m Member) error {
 		return err
 	}
 	var n int
-	if err := a.QueryRow("SELECT (SELECT count(*) FROM members WHERE id = ?) + (SELECT count(*) FROM removed_members WHERE id = ?)", m.ID, m.ID).Scan(&n); err != nil {
+	if err := a.QueryRow("SELECT (SELECT count(*) FROM members WHERE id = ?) + (SELECT count(*) FROM removed_members WHERE id = ?)",
+		m.ID, m.ID).Scan(&n); err != nil {
 		return err
 	}
 	if n > 0 {
-		return fault.New(fault.Refused, "id-in-use", "the id of this controller was used before").Do("wipe its data folder, so that a new one is made")
+		return fault.New(fault.Refused, "id-in-use", "the id of this controller was used before").
+			Do("wipe its data folder, so that a new one is made")
 	}
 	if gone, err := Removed(a.Context(), a.Querier(), m.Key); err != nil {
 		return err
@@ -201,14 +206,16 @@ func approve(a *state.Apply, c *clusterv1.ApproveMember) (*clusterv1.MemberReply
 		return nil, err
 	}
 	if string(m.Key[:]) != string(c.GetKey()) {
-		return nil, fault.New(fault.Refused, "fingerprint-differs", "the key of %q is not the one you compared; recorded is %s", m.Name, m.Fingerprint()).
+		return nil, fault.New(fault.Refused, "fingerprint-differs", "the key of %q is not the one you compared; recorded is %s",
+			m.Name, m.Fingerprint()).
 			Do("compare with what the new controller prints; if they differ, somebody else used the token: `csm system remove %s`", m.Name)
 	}
 	if m.State != Pending {
 		return &clusterv1.MemberReply{Member: m.Proto(), Repeated: true}, nil
 	}
 	m.State, m.Approved = Approved, a.Now
-	if _, err := a.Exec("UPDATE members SET state = ?, approved_ms = ? WHERE name = ?", string(m.State), milli(m.Approved), m.Name); err != nil {
+	if _, err := a.Exec("UPDATE members SET state = ?, approved_ms = ? WHERE name = ?", string(m.State), milli(m.Approved),
+		m.Name); err != nil {
 		return nil, err
 	}
 	a.Touch(state.Updated, resource.Controller(m.Name))
@@ -221,13 +228,15 @@ func reportUnsealed(a *state.Apply, c *clusterv1.ReportUnsealed) (*clusterv1.Mem
 		return nil, err
 	}
 	if m.ID != c.GetId() || !m.Trusted() {
-		return nil, fault.New(fault.Refused, "not-approved", "the controller %q is not approved", m.Name).Do("approve it first: `csm system approve %s --fingerprint …`", m.Name)
+		return nil, fault.New(fault.Refused, "not-approved", "the controller %q is not approved", m.Name).
+			Do("approve it first: `csm system approve %s --fingerprint …`", m.Name)
 	}
 	if m.State == Unsealed {
 		return &clusterv1.MemberReply{Member: m.Proto(), Repeated: true}, nil
 	}
 	m.State, m.Unsealed = Unsealed, a.Now
-	if _, err := a.Exec("UPDATE members SET state = ?, unsealed_ms = ? WHERE name = ?", string(m.State), milli(m.Unsealed), m.Name); err != nil {
+	if _, err := a.Exec("UPDATE members SET state = ?, unsealed_ms = ? WHERE name = ?", string(m.State), milli(m.Unsealed),
+		m.Name); err != nil {
 		return nil, err
 	}
 	a.Touch(state.Updated, resource.Controller(m.Name))
@@ -244,12 +253,14 @@ func remove(a *state.Apply, c *clusterv1.RemoveMember) (*clusterv1.MemberReply, 
 		return nil, err
 	}
 	if others == 0 {
-		return nil, fault.New(fault.Refused, "last-controller", "%q is the last controller that holds the keys", m.Name).Do("add another one first")
+		return nil, fault.New(fault.Refused, "last-controller", "%q is the last controller that holds the keys", m.Name).
+			Do("add another one first")
 	}
 	if _, err := a.Exec("DELETE FROM members WHERE name = ?", m.Name); err != nil {
 		return nil, err
 	}
-	if _, err := a.Exec("INSERT INTO removed_members (key, id, name, removed_ms) VALUES (?, ?, ?, ?)", m.Key[:], m.ID, m.Name, a.Now.UnixMilli()); err != nil {
+	if _, err := a.Exec("INSERT INTO removed_members (key, id, name, removed_ms) VALUES (?, ?, ?, ?)", m.Key[:], m.ID,
+		m.Name, a.Now.UnixMilli()); err != nil {
 		return nil, err
 	}
 	a.Touch(state.Deleted, resource.Controller(m.Name))
@@ -268,7 +279,8 @@ func move(a *state.Apply, c *clusterv1.MoveMember) (*clusterv1.MemberReply, erro
 	if err := check(m); err != nil {
 		return nil, err
 	}
-	if _, err := a.Exec("UPDATE members SET address = ?, region = ?, zone = ? WHERE name = ?", m.Address, m.Region, m.Zone, m.Name); err != nil {
+	if _, err := a.Exec("UPDATE members SET address = ?, region = ?, zone = ? WHERE name = ?", m.Address, m.Region, m.Zone,
+		m.Name); err != nil {
 		return nil, err
 	}
 	a.Touch(state.Updated, resource.Controller(m.Name))
@@ -296,7 +308,8 @@ func createToken(a *state.Apply, c *clusterv1.CreateControllerToken) (*clusterv1
 	out := &clusterv1.ControllerToken{Id: c.GetId(), Name: c.GetName(), CreatedMs: a.Now.UnixMilli(), ExpiresMs: a.Now.Add(ttl).UnixMilli(),
 		Uses: c.GetUses(), CreatedBy: a.Envelope.GetActor()}
 	var n int
-	if err := a.QueryRow("SELECT count(*) FROM controller_join_tokens WHERE id = ? OR hash = ?", c.GetId(), c.GetHash()).Scan(&n); err != nil {
+	if err := a.QueryRow("SELECT count(*) FROM controller_join_tokens WHERE id = ? OR hash = ?", c.GetId(), c.GetHash()).
+		Scan(&n); err != nil {
 		return nil, err
 	}
 	if n > 0 {
@@ -318,7 +331,8 @@ func revokeToken(a *state.Apply, c *clusterv1.RevokeControllerToken) (*clusterv1
 	if n, err := res.RowsAffected(); err != nil {
 		return nil, err
 	} else if n == 0 {
-		return nil, fault.New(fault.NotFound, "no-such-token", "there is no join token %q", c.GetId()).Do("list them: `csm system join-token list`")
+		return nil, fault.New(fault.NotFound, "no-such-token", "there is no join token %q", c.GetId()).
+			Do("list them: `csm system join-token list`")
 	}
 	a.Touch(state.Deleted, resource.ControllerJoinToken(c.GetId()))
 	return &clusterv1.Empty{}, nil

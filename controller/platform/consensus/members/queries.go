@@ -16,7 +16,8 @@ func scan(row interface{ Scan(...any) error }) (Member, error) {
 	var key []byte
 	var st string
 	var joined, approved, unsealed int64
-	if err := row.Scan(&m.Name, &m.ID, &m.Address, &m.Region, &m.Zone, &key, &m.KEKPublic, &st, &m.Voter, &m.Version, &joined, &approved, &unsealed); err != nil {
+	if err := row.Scan(&m.Name, &m.ID, &m.Address, &m.Region, &m.Zone, &key, &m.KEKPublic, &st, &m.Voter, &m.Version,
+		&joined, &approved, &unsealed); err != nil {
 		return Member{}, err
 	}
 	copy(m.Key[:], key)
@@ -46,7 +47,8 @@ func List(ctx context.Context, q state.Querier) ([]Member, error) {
 func Get(ctx context.Context, q state.Querier, name string) (Member, error) {
 	m, err := scan(q.QueryRowContext(ctx, "SELECT "+columns+" FROM members WHERE name = ?", name))
 	if errors.Is(err, sql.ErrNoRows) {
-		return Member{}, fault.New(fault.NotFound, "no-such-controller", "there is no controller %q", name).Do("list them: `csm system controllers`")
+		return Member{}, fault.New(fault.NotFound, "no-such-controller", "there is no controller %q", name).
+			Do("list them: `csm system controllers`")
 	}
 	return m, err
 }
@@ -91,7 +93,8 @@ func RemovedKeys(ctx context.Context, q state.Querier) (map[[32]byte]bool, error
 
 // Tokens is all join tokens by id.
 func Tokens(ctx context.Context, q state.Querier) ([]Token, error) {
-	rows, err := q.QueryContext(ctx, "SELECT id, name, created_ms, expires_ms, uses, used, created_by FROM controller_join_tokens ORDER BY id")
+	rows, err := q.QueryContext(ctx,
+		"SELECT id, name, created_ms, expires_ms, uses, used, created_by FROM controller_join_tokens ORDER BY id")
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +121,9 @@ func insert(a *state.Apply, m Member, token string) error {
 
 // Admitted returns the member that joined with this token and key, or false if there is none.
 func Admitted(ctx context.Context, q state.Querier, tokenHash, key [32]byte) (Member, bool, error) {
-	m, err := scan(q.QueryRowContext(ctx, "SELECT "+columns+" FROM members WHERE key = ? AND token_id = (SELECT id FROM controller_join_tokens WHERE hash = ?)", key[:], tokenHash[:]))
+	m, err := scan(q.QueryRowContext(ctx,
+		"SELECT "+columns+" FROM members WHERE key = ? AND token_id = (SELECT id FROM controller_join_tokens WHERE hash = ?)",
+		key[:], tokenHash[:]))
 	if errors.Is(err, sql.ErrNoRows) {
 		return Member{}, false, nil
 	}

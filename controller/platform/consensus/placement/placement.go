@@ -89,7 +89,8 @@ func Next(all []Controller) Change {
 	}
 	extra := slices.DeleteFunc(slices.Clone(voters), func(c Controller) bool { return in(target, c) })
 	slices.SortStableFunc(extra, func(a, b Controller) int {
-		return cmp.Or(-compareBool(a.Lost, b.Lost), -compareBool(a.Away, b.Away), compareBool(a.Leader, b.Leader), -compareBool(a.Reader, b.Reader), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(-compareBool(a.Lost, b.Lost), -compareBool(a.Away, b.Away), compareBool(a.Leader, b.Leader),
+			-compareBool(a.Reader, b.Reader), cmp.Compare(a.ID, b.ID))
 	})
 	if len(extra) == 0 {
 		return Change{}
@@ -154,7 +155,8 @@ func spread(may []Controller, n int) (set []Controller) {
 	rest := slices.Clone(may)
 	for len(set) < n {
 		best := slices.MinFunc(rest, func(a, b Controller) int {
-			return cmp.Or(compareBool(a.Lost, b.Lost), cmp.Compare(taken[a.Region], taken[b.Region]), compareBool(a.Away, b.Away), -compareBool(a.Leader, b.Leader), -compareBool(a.Voter, b.Voter), cmp.Compare(a.ID, b.ID))
+			return cmp.Or(compareBool(a.Lost, b.Lost), cmp.Compare(taken[a.Region], taken[b.Region]),
+				compareBool(a.Away, b.Away), -compareBool(a.Leader, b.Leader), -compareBool(a.Voter, b.Voter), cmp.Compare(a.ID, b.ID))
 		})
 		set = append(set, best)
 		taken[best.Region]++

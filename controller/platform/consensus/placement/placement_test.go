@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// parse reads controllers as "a+ a- b!": the letter is the region; + votes, - is a stand-by, * leads, ! votes and is lost, ~ votes and has just gone
-// away, x does not vote and is not fit, r is a reader that votes, R one that does not.
+// parse reads controllers as "a+ a- b!": the letter is the region; + votes, - is a stand-by, * leads, ! votes and is
+// lost, ~ votes and has just gone away, x does not vote and is not fit, r is a reader that votes, R one that does not.
 func parse(t testing.TB, s string) (out []Controller) {
 	n := map[string]int{}
 	for _, f := range strings.Fields(s) {
@@ -103,7 +103,7 @@ func TestVotersAreChosenByRegionAndNeverChangedWithoutNeed(t *testing.T) {
 		{"a restart changes nothing", "a* b+ c~ c-", ""},
 		{"a lost one is replaced in its region", "a* b+ c! c-", "+c2 -c1"},
 		{"or elsewhere", "a* b+ c! a-", "+a2 -c1"},
-		{"nobody can replace it", "a* b+ c!", ""},
+		{"no node can replace it", "a* b+ c!", ""},
 		{"it comes back and is needed for its region", "a* a+ b+ c-", "+c1 -a2"},
 		{"it comes back and is not needed", "a* b+ c+ c-", ""},
 		{"two of five are lost", "a* b+ c+ b! c!", "-b2 -c2"},
@@ -126,7 +126,8 @@ func TestVotersAreChosenByRegionAndNeverChangedWithoutNeed(t *testing.T) {
 }
 
 func TestTheRegionsWhoseLossStopsWritesAreNamed(t *testing.T) {
-	for have, want := range map[string]string{"a* b+ c+": "[]", "a* a+ b+": "[a]", "a* b+": "[a b]", "a*": "[a]", "a* a+ b+ b+ c+": "[]", "a* b+ c!": "[a b]"} {
+	for have, want := range map[string]string{"a* b+ c+": "[]", "a* a+ b+": "[a]", "a* b+": "[a b]", "a*": "[a]",
+		"a* a+ b+ b+ c+": "[]", "a* b+ c!": "[a b]"} {
 		if got := fmt.Sprint(Survives(parse(t, have))); got != want {
 			t.Errorf("%s: %s, want %s", have, got, want)
 		}

@@ -13,7 +13,7 @@ func TestARegionCanDoWhatItsMostAbleControllerCan(t *testing.T) {
 		all  []Controller
 		want Ability
 	}{
-		"nobody answers":                {[]Controller{{Region: "eu", Writes: true, Issues: true}}, None},
+		"no peer answers":               {[]Controller{{Region: "eu", Writes: true, Issues: true}}, None},
 		"without a leader it reads":     {[]Controller{up("eu", false, true)}, Read},
 		"without a CA key it writes":    {[]Controller{up("eu", true, false)}, Write},
 		"one of two is enough":          {[]Controller{{Region: "eu"}, up("eu", true, true)}, Issue},
@@ -23,8 +23,10 @@ func TestARegionCanDoWhatItsMostAbleControllerCan(t *testing.T) {
 			t.Errorf("%s: %+v, want %s", name, got, c.want)
 		}
 	}
-	got := Judge([]Controller{{Name: "u1", Region: "us", Answers: true, LeaderRTT: 30 * time.Millisecond}, {Name: "e1", Region: "eu", Answers: true, Leader: true},
-		{Name: "u2", Region: "us", Answers: true, LeaderRTT: 20 * time.Millisecond}, {Name: "u3", Region: "us", LeaderRTT: time.Millisecond}})
+	got := Judge([]Controller{{Name: "u1", Region: "us", Answers: true, LeaderRTT: 30 * time.Millisecond},
+		{Name: "e1", Region: "eu", Answers: true, Leader: true},
+		{Name: "u2", Region: "us", Answers: true, LeaderRTT: 20 * time.Millisecond},
+		{Name: "u3", Region: "us", LeaderRTT: time.Millisecond}})
 	if len(got) != 2 || got[0].Name != "eu" || got[0].Leader != "e1" || got[1].LeaderRTT != 20*time.Millisecond || got[1].Answering != 2 {
 		t.Errorf("%+v", got)
 	}
@@ -45,7 +47,8 @@ func TestAnAbilityLastsThroughABriefDisturbance(t *testing.T) {
 	} {
 		var r Record
 		for _, l := range looks {
-			if r = r.Next(l.sees, start.Add(time.Duration(l.after)*time.Second)); r.Ability != l.sees || !r.Since.Equal(start.Add(time.Duration(l.since)*time.Second)) {
+			if r = r.Next(l.sees, start.Add(time.Duration(l.after)*time.Second)); r.Ability != l.sees ||
+				!r.Since.Equal(start.Add(time.Duration(l.since)*time.Second)) {
 				t.Errorf("%s: after %d s: %s since %s, want %d s", name, l.after, r.Ability, r.Since.Sub(start), l.since)
 			}
 		}

@@ -84,7 +84,8 @@ func look(log Log, snap *raft.SnapshotMeta, dataDir string) (d Disk, err error) 
 }
 
 // settle keeps, restores or discards the state, as Judge decides.
-func settle(ctx context.Context, r *Report, d Disk, store *raft.FileSnapshotStore, dataDir, clusterID, nodeID string, logger *slog.Logger) error {
+func settle(ctx context.Context, r *Report, d Disk, store *raft.FileSnapshotStore, dataDir, clusterID, nodeID string,
+	logger *slog.Logger) error {
 	verdict, why, err := Judge(d, clusterID, nodeID)
 	if err != nil {
 		return err
@@ -114,7 +115,8 @@ func settle(ctx context.Context, r *Report, d Disk, store *raft.FileSnapshotStor
 		return fmt.Errorf("restore the state from the snapshot at %d: %w", d.Snapshot.Index, err)
 	}
 	if info.Applied > d.Snapshot.Index {
-		return fault.New(fault.Internal, "snapshot-broken", "the snapshot at %d contains a state at %d", d.Snapshot.Index, info.Applied).Do(wal.Remedy)
+		return fault.New(fault.Internal, "snapshot-broken", "the snapshot at %d contains a state at %d", d.Snapshot.Index, info.Applied).
+			Do(wal.Remedy)
 	}
 	r.Restored, r.Applied = true, info.Applied
 	return nil

@@ -25,10 +25,12 @@ func ScanLog(log Log, from uint64) error {
 	for i := max(from, first); i <= last && last > 0; i++ {
 		var l raft.Log
 		if err := log.GetLog(i, &l); err != nil {
-			return fault.Wrap(err, fault.Internal, "raft-log-broken", "record %d of the raft log (%d to %d) cannot be trusted", i, first, last).Do(wal.Remedy)
+			return fault.Wrap(err, fault.Internal, "raft-log-broken", "record %d of the raft log (%d to %d) cannot be trusted",
+				i, first, last).Do(wal.Remedy)
 		}
 		if l.Index != i || l.Term < term {
-			return fault.New(fault.Internal, "raft-log-broken", "record %d of the raft log says index %d, term %d after term %d", i, l.Index, l.Term, term).Do(wal.Remedy)
+			return fault.New(fault.Internal, "raft-log-broken", "record %d of the raft log says index %d, term %d after term %d",
+				i, l.Index, l.Term, term).Do(wal.Remedy)
 		}
 		term = l.Term
 	}
@@ -101,7 +103,8 @@ func LostTail(d Disk) error {
 		return nil
 	}
 	return fault.New(fault.Internal, "raft-log-lost-tail",
-		"the raft log ends at %d, but this controller had applied %d: entries that it acknowledged are lost, so it must not vote", end, d.State.Applied).Do(wal.Remedy)
+		"the raft log ends at %d, but this controller had applied %d: entries that it acknowledged are lost, so it must not vote",
+		end, d.State.Applied).Do(wal.Remedy)
 }
 
 // Judge is rules (d), (e) and (f): keep the state file, restore the snapshot, start empty, or refuse to start (a fault).
@@ -111,7 +114,9 @@ func Judge(d Disk, clusterID, nodeID string) (Verdict, string, error) {
 		snapIndex = d.Snapshot.Index
 	}
 	if d.Last > 0 && d.First > snapIndex+1 {
-		return "", "", fault.New(fault.Internal, "raft-log-gap", "the raft log begins at %d, the newest good snapshot ends at %d: the entries between are lost", d.First, snapIndex).Do(wal.Remedy)
+		return "", "", fault.New(fault.Internal, "raft-log-gap",
+			"the raft log begins at %d, the newest good snapshot ends at %d: the entries between are lost", d.First, snapIndex).
+			Do(wal.Remedy)
 	}
 	if d.StateErr == nil {
 		if err := mine(d.State, clusterID, nodeID); err != nil {

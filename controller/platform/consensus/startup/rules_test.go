@@ -90,7 +90,8 @@ func TestRuleC_ALogThatDoesNotReachTheSnapshotIsEmptied(t *testing.T) {
 
 // disk is one whose log, state and snapshot agree: entries 1 to 6, applied to 5.
 func disk(t *testing.T) startup.Disk {
-	return withLog(startup.Disk{State: state.FileInfo{ClusterID: cluster, NodeID: node, Format: state.Format, Applied: 5, AppliedTerm: 2, Clean: true}},
+	return withLog(startup.Disk{State: state.FileInfo{ClusterID: cluster, NodeID: node, Format: state.Format, Applied: 5,
+		AppliedTerm: 2, Clean: true}},
 		logOf(t, 1, 1, 1, 1, 2, 2, 3))
 }
 
@@ -108,24 +109,47 @@ func TestRulesDToF_WhatBecomesOfTheState(t *testing.T) {
 		want   startup.Verdict
 		reason string
 	}{
-		"all agrees":                                  {func(*startup.Disk) {}, startup.Keep, ""},
-		"applied nothing yet":                         {func(d *startup.Disk) { d.State.Applied, d.State.AppliedTerm = 0, 0 }, startup.Keep, ""},
-		"d: state of another system":                  {func(d *startup.Disk) { d.State.ClusterID = "other" }, "", "other-cluster"},
-		"d: state of another controller":              {func(d *startup.Disk) { d.State.NodeID = "node-2" }, "", "other-node"},
-		"d: just restored, nobody's yet":              {func(d *startup.Disk) { d.State.NodeID = "" }, startup.Keep, ""},
-		"d: a format of the future, with a snapshot":  {func(d *startup.Disk) { d.State.Format++; d.Snapshot = snap(4, 2) }, startup.Restore, ""},
-		"d: a format of the future, without":          {func(d *startup.Disk) { d.State.Format++ }, startup.Empty, ""},
-		"d: behind the snapshot":                      {func(d *startup.Disk) { d.State.Applied, d.State.AppliedTerm = 3, 1; d.Snapshot = snap(5, 2) }, startup.Restore, ""},
-		"d: another term at applied":                  {func(d *startup.Disk) { d.State.AppliedTerm = 1 }, startup.Empty, ""},
-		"d: the log begins behind it":                 {func(d *startup.Disk) { *d = withLog(*d, logOf(t, 8, 3, 3)); d.Snapshot = snap(7, 3) }, startup.Restore, ""},
-		"d: only the snapshot knows the entry":        {func(d *startup.Disk) { *d = withLog(*d, logOf(t, 6, 3, 3)); d.Snapshot = snap(5, 2) }, startup.Keep, ""},
-		"e: it applied more than the log holds":       {func(d *startup.Disk) { d.State.Applied = 7 }, "", "raft-log-lost-tail"},
-		"e: an empty log under a state":               {func(d *startup.Disk) { *d = withLog(*d, logOf(t, 1)) }, "", "raft-log-lost-tail"},
-		"e: a snapshot vouches for it":                {func(d *startup.Disk) { *d = withLog(*d, logOf(t, 1)); d.Snapshot = snap(5, 2) }, startup.Keep, ""},
-		"f: broken, with a snapshot":                  {func(d *startup.Disk) { d.StateErr = errors.New("malformed"); d.Snapshot = snap(4, 2) }, startup.Restore, ""},
-		"f: broken, and the log begins at 1":          {func(d *startup.Disk) { d.StateErr = errors.New("malformed") }, startup.Empty, ""},
-		"f: broken, and entries are missing":          {func(d *startup.Disk) { d.StateErr = errors.New("malformed"); *d = withLog(*d, logOf(t, 3, 1, 1)) }, "", "raft-log-gap"},
-		"f: entries between snapshot and log missing": {func(d *startup.Disk) { *d = withLog(*d, logOf(t, 6, 3)); d.Snapshot = snap(4, 2) }, "", "raft-log-gap"},
+		"all agrees": {func(*startup.Disk) {}, startup.Keep, ""},
+		"applied nothing yet": {func(d *startup.Disk) { d.State.Applied, d.State.AppliedTerm = 0, 0 },
+			startup.Keep, ""},
+		"d: state of another system":     {func(d *startup.Disk) { d.State.ClusterID = "other" }, "", "other-cluster"},
+		"d: state of another controller": {func(d *startup.Disk) { d.State.NodeID = "node-2" }, "", "other-node"},
+		"d: just restored, nobody's yet": {func(d *startup.Disk) { d.State.NodeID = "" }, startup.Keep, ""},
+		"d: a format of the future, with a snapshot": {func(d *startup.Disk) { d.State.Format++; d.Snapshot = snap(4, 2) },
+			startup.Restore, ""},
+		"d: a format of the future, without": {func(d *startup.Disk) { d.State.Format++ }, startup.Empty, ""},
+		"d: behind the snapshot": {func(d *startup.Disk) {
+			d.State.Applied, d.State.AppliedTerm = 3, 1
+			d.Snapshot = snap(5, 2)
+		}, startup.Restore, ""},
+		"d: another term at applied": {func(d *startup.Disk) { d.State.AppliedTerm = 1 }, startup.Empty, ""},
+		"d: the log begins behind it": {func(d *startup.Disk) {
+			*d = withLog(*d, logOf(t, 8, 3, 3))
+			d.Snapshot = snap(7, 3)
+		}, startup.Restore, ""},
+		"d: only the snapshot knows the entry": {func(d *startup.Disk) {
+			*d = withLog(*d, logOf(t, 6, 3, 3))
+			d.Snapshot = snap(5, 2)
+		}, startup.Keep, ""},
+		"e: it applied more than the log holds": {func(d *startup.Disk) { d.State.Applied = 7 }, "", "raft-log-lost-tail"},
+		"e: an empty log under a state":         {func(d *startup.Disk) { *d = withLog(*d, logOf(t, 1)) }, "", "raft-log-lost-tail"},
+		"e: a snapshot vouches for it": {func(d *startup.Disk) {
+			*d = withLog(*d, logOf(t, 1))
+			d.Snapshot = snap(5, 2)
+		}, startup.Keep, ""},
+		"f: broken, with a snapshot": {func(d *startup.Disk) {
+			d.StateErr = errors.New("malformed")
+			d.Snapshot = snap(4, 2)
+		}, startup.Restore, ""},
+		"f: broken, and the log begins at 1": {func(d *startup.Disk) { d.StateErr = errors.New("malformed") }, startup.Empty, ""},
+		"f: broken, and entries are missing": {func(d *startup.Disk) {
+			d.StateErr = errors.New("malformed")
+			*d = withLog(*d, logOf(t, 3, 1, 1))
+		}, "", "raft-log-gap"},
+		"f: entries between snapshot and log missing": {func(d *startup.Disk) {
+			*d = withLog(*d, logOf(t, 6, 3))
+			d.Snapshot = snap(4, 2)
+		}, "", "raft-log-gap"},
 	} {
 		d := disk(t)
 		c.change(&d)
@@ -134,7 +158,7 @@ func TestRulesDToF_WhatBecomesOfTheState(t *testing.T) {
 			t.Errorf("%s: %q (%s) %v, want %q %s", what, verdict, why, err, c.want, c.reason)
 		}
 		if err != nil && fault.From(err).Remedy == "" {
-			t.Errorf("%s: nobody is told what to do: %v", what, err)
+			t.Errorf("%s: no message says what to do: %v", what, err)
 		}
 		if verdict != startup.Keep && verdict != "" && why == "" {
 			t.Errorf("%s: %s without a reason", what, verdict)

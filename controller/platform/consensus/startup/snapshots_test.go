@@ -37,7 +37,8 @@ func TestRuleB_TheNewestSnapshotThatVerifiesIsTaken(t *testing.T) {
 	snapshot(t, store, 10)
 	rotten := snapshot(t, store, 20)
 	at := func(parts ...string) string { return filepath.Join(append([]string{dir, "snapshots"}, parts...)...) }
-	for path, content := range map[string]string{at(rotten, "state.bin"): "what the state wAs", at("5-30-1", "meta.json"): "{", at("5-40-1.tmp", "meta.json"): "{}"} {
+	for path, content := range map[string]string{at(rotten, "state.bin"): "what the state wAs",
+		at("5-30-1", "meta.json"): "{", at("5-40-1.tmp", "meta.json"): "{}"} {
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			t.Fatal(err)
 		}

@@ -66,7 +66,8 @@ func TestABusyFollowerIsToldOfCommitsInSteps(t *testing.T) {
 	}
 	defer p.Close()
 	tell := func(committed uint64, entries ...*raft.Log) uint64 {
-		if _, err := p.AppendEntries(&raft.AppendEntriesRequest{PrevLogEntry: 1, Entries: entries, LeaderCommitIndex: committed}, &raft.AppendEntriesResponse{}); err != nil {
+		if _, err := p.AppendEntries(&raft.AppendEntriesRequest{PrevLogEntry: 1, Entries: entries, LeaderCommitIndex: committed},
+			&raft.AppendEntriesResponse{}); err != nil {
 			t.Fatal(err)
 		}
 		rpc := <-follower.Consumer()

@@ -9,8 +9,10 @@ import (
 )
 
 func TestARefusedPreVoteIsRequestedOnceMore(t *testing.T) {
-	yes, no, newer := raft.RequestPreVoteResponse{Term: 5, Granted: true}, raft.RequestPreVoteResponse{Term: 4}, raft.RequestPreVoteResponse{Term: 6}
-	for name, answers := range map[string][]raft.RequestPreVoteResponse{"granted": {yes}, "granted later": {no, yes}, "refused": {no, no}, "a newer term": {newer}} {
+	yes, no, newer := raft.RequestPreVoteResponse{Term: 5,
+		Granted: true}, raft.RequestPreVoteResponse{Term: 4}, raft.RequestPreVoteResponse{Term: 6}
+	for name, answers := range map[string][]raft.RequestPreVoteResponse{"granted": {yes}, "granted later": {no, yes},
+		"refused": {no, no}, "a newer term": {newer}} {
 		candidate, voter := transport.Replication{NetworkTransport: plainTransport(t)}, plainTransport(t)
 		go func() {
 			for _, a := range answers {

@@ -52,10 +52,12 @@ func listen(t *testing.T, ca *identitytest.Authority, cert *tls.Certificate) con
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := &guard{at: map[string][32]byte{}, Verifier: identity.Verifier{Roots: func() []*x509.Certificate { return []*x509.Certificate{ca.Root} },
-		TrustDomain: domain, Kinds: []identity.Kind{identity.Controller}, Now: time.Now}}
-	tr := transport.New(transport.Config{Listener: l, Advertise: l.Addr().String(), Certificate: func() (*tls.Certificate, error) { return cert, nil },
-		Guard: g, Logger: slog.New(slog.DiscardHandler)})
+	g := &guard{at: map[string][32]byte{},
+		Verifier: identity.Verifier{Roots: func() []*x509.Certificate { return []*x509.Certificate{ca.Root} },
+			TrustDomain: domain, Kinds: []identity.Kind{identity.Controller}, Now: time.Now}}
+	tr := transport.New(transport.Config{Listener: l, Advertise: l.Addr().String(),
+		Certificate: func() (*tls.Certificate, error) { return cert, nil },
+		Guard:       g, Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() { tr.Close() })
 	return controller{tr, g, l.Addr().String(), cert}
 }

@@ -49,7 +49,8 @@ func openMeta(dir string) (*meta, error) {
 func openBolt(path string) (*bbolt.DB, error) {
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: lockTimeout})
 	if errors.Is(err, bolterrors.ErrTimeout) {
-		return nil, fault.New(fault.Conflict, "data-folder-in-use", "another process uses %s", path).Do("stop the other csm-controller of this data folder")
+		return nil, fault.New(fault.Conflict, "data-folder-in-use", "another process uses %s", path).
+			Do("stop the other csm-controller of this data folder")
 	}
 	if f := blocked(err, filepath.Dir(path)); f != nil {
 		return nil, f

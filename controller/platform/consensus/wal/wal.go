@@ -59,9 +59,11 @@ const Remedy = "remove this controller from the system, wipe its data folder and
 func blocked(err error, dir string) *fault.Error {
 	switch {
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		return fault.Wrap(err, fault.Unavailable, "disk-full", "%s cannot be written", dir).Do("free space on the disk of data_dir (100 MB at least), then start again; nothing is lost")
+		return fault.Wrap(err, fault.Unavailable, "disk-full", "%s cannot be written", dir).
+			Do("free space on the disk of data_dir (100 MB at least), then start again; nothing is lost")
 	case errors.Is(err, syscall.EROFS), errors.Is(err, os.ErrPermission):
-		return fault.Wrap(err, fault.Unavailable, "disk-locked", "%s cannot be written", dir).Do("run as the owner of data_dir, on a disk mounted for writing; nothing is lost")
+		return fault.Wrap(err, fault.Unavailable, "disk-locked", "%s cannot be written", dir).
+			Do("run as the owner of data_dir, on a disk mounted for writing; nothing is lost")
 	}
 	return nil
 }

@@ -25,7 +25,8 @@ func open(t *testing.T, dir string) *Log {
 }
 
 func TestADiskThatTakesNothingIsNotABrokenLog(t *testing.T) {
-	for errno, reason := range map[syscall.Errno]string{syscall.ENOSPC: "disk-full", syscall.EROFS: "disk-locked", syscall.EACCES: "disk-locked"} {
+	for errno, reason := range map[syscall.Errno]string{syscall.ENOSPC: "disk-full", syscall.EROFS: "disk-locked",
+		syscall.EACCES: "disk-locked"} {
 		err := fmt.Errorf("open: %w", &os.PathError{Op: "open", Path: "x", Err: errno})
 		if f := blocked(err, "x"); f == nil || f.Reason != reason || f.Remedy == Remedy {
 			t.Errorf("%v: %v", errno, f)
@@ -64,7 +65,8 @@ func TestALogComesBackAfterAReopenInTheSameProcess(t *testing.T) {
 		if err := l.GetLog(want.Index, &got); err != nil {
 			t.Fatal(err)
 		}
-		if !bytes.Equal(got.Data, want.Data) || got.Term != 3 || got.Index != want.Index || !got.AppendedAt.Equal(want.AppendedAt) || string(got.Extensions) != "x" {
+		if !bytes.Equal(got.Data, want.Data) || got.Term != 3 || got.Index != want.Index ||
+			!got.AppendedAt.Equal(want.AppendedAt) || string(got.Extensions) != "x" {
 			t.Fatalf("%d came back as %+v", want.Index, got)
 		}
 	}

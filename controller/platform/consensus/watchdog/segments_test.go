@@ -28,7 +28,8 @@ func TestOnlyALogThatTakesNoMoreEntriesEndsTheProcess(t *testing.T) {
 		do   func(watchdog.Log) error
 		err  error
 		ends bool
-	}{{store, nil, false}, {store, types.ErrClosed, false}, {store, &os.PathError{Err: syscall.ENOSPC}, true}, {store, types.ErrSealed, true}, {cut, nil, false}, {cut, types.ErrClosed, false}, {cut, syscall.ENOSPC, true}} {
+	}{{store, nil, false}, {store, types.ErrClosed, false}, {store, &os.PathError{Err: syscall.ENOSPC}, true},
+		{store, types.ErrSealed, true}, {cut, nil, false}, {cut, types.ErrClosed, false}, {cut, syscall.ENOSPC, true}} {
 		ended := false
 		err := c.do(watchdog.Log{LogStore: failingLog{err: c.err}, Dog: watchdog.New(t.Context(), time.Hour, func(error) { ended = true })})
 		if !errors.Is(err, c.err) || ended != c.ends {

@@ -77,7 +77,8 @@ func (d *Dog) run(ctx context.Context) {
 			d.forgive(now.Sub(last) - d.limit/10)
 			last = now
 			if w, late := d.oldest(now); late {
-				d.bite(fault.New(fault.Internal, "disk-hangs", "%s has made no progress for %s", w.what, now.Sub(w.since).Round(100*time.Millisecond)).
+				d.bite(fault.New(fault.Internal, "disk-hangs", "%s has made no progress for %s", w.what,
+					now.Sub(w.since).Round(100*time.Millisecond)).
 					Do("the process ends so that another controller leads; check the disk of the data folder, then start it again"))
 				return
 			}
@@ -141,7 +142,8 @@ func (l Log) DeleteRange(first, last uint64) error {
 // stuck ends the process. raft-wal seals a segment before it makes the next one, and counts entries before it writes them. When the
 // second step fails, it takes no entry until it is opened again.
 func (l Log) stuck(err error) {
-	l.Dog.bite(fault.Wrap(err, fault.Unavailable, "log-failed", "the raft log cannot be written").Do("free space in data_dir or repair its disk, then start the controller again"))
+	l.Dog.bite(fault.Wrap(err, fault.Unavailable, "log-failed", "the raft log cannot be written").
+		Do("free space in data_dir or repair its disk, then start the controller again"))
 }
 
 // IsMonotonic reports whether the log rejects gaps. If so, raft empties it after installing a snapshot.

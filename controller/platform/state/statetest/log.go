@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -90,10 +91,32 @@ func (l *Log) Upgrade(t testing.TB) {
 		t.Fatalf("read the schema: %v", err)
 	}
 	for _, n := range pending {
-		if _, err := l.Propose(context.Background(), state.Proposal{Command: &clusterv1.ChangeSchema{Number: uint32(n)}, Actor: "system"}); err != nil {
+		if _, err := l.Propose(context.Background(),
+			state.Proposal{Command: &clusterv1.ChangeSchema{Number: uint32(n)}, Actor: "system"}); err != nil {
 			t.Fatalf("change %d of the schema: %v", n, err)
 		}
 	}
+}
+
+// Events returns all audit events, oldest first.
+func (l *Log) Events(t testing.TB) []events.Event {
+	t.Helper()
+	all, err := state.Read(context.Background(), l.Store, func(ctx context.Context, q state.Querier) ([]events.Event, error) {
+		b, err := state.ReadEventBounds(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		return state.ReadEvents(ctx, q, b.First, int(b.Next-b.First))
+	})
+	if err != nil {
+		t.Fatalf("read the audit events: %v", err)
+	}
+	return all
+}
+
+// Recorder returns a recorder that writes to this log. Call its Flush before Events.
+func (l *Log) Recorder() *events.Recorder {
+	return events.NewRecorder(state.AppendEvents(l.Store, l), l.Clock, slog.New(slog.DiscardHandler))
 }
 
 // Close closes the state before the test ends, for tests that open hundreds.

@@ -2,8 +2,10 @@ package statetest_test
 
 import (
 	"context"
+	"slices"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -12,8 +14,9 @@ import (
 
 func notes() state.Module {
 	return state.Module{
-		Name:       "notes",
-		Migrations: []state.Migration{{Number: 9000, SQL: "CREATE TABLE notes (name TEXT PRIMARY KEY, revision INTEGER NOT NULL) STRICT, WITHOUT ROWID"}},
+		Name: "notes",
+		Migrations: []state.Migration{{Number: 9000,
+			SQL: "CREATE TABLE notes (name TEXT PRIMARY KEY, revision INTEGER NOT NULL) STRICT, WITHOUT ROWID"}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, func(a *state.Apply, c *clusterv1.TermStart) (*clusterv1.TermStart, error) {
 				if _, err := a.Exec("INSERT INTO notes (name, revision) VALUES (?, ?)", c.Leader, a.Index); err != nil {
@@ -53,8 +56,8 @@ func TestAProposalIsAppliedAnsweredAndSeen(t *testing.T) {
 	}); err != nil || n != 1 {
 		t.Errorf("%d notes, %v", n, err)
 	}
-	entries, _, err := log.Store.Audit(ctx, state.AuditFilter{Actor: "ann"}, state.AuditPage{})
-	if err != nil || len(entries) != 2 || entries[0].Fault == nil || len(entries[1].Touched) != 1 {
-		t.Errorf("audit %+v, %v", entries, err)
+	entries := slices.DeleteFunc(log.Events(t), func(e events.Event) bool { return e.Actor != "ann" })
+	if len(entries) != 2 || len(entries[0].Touched) != 1 || entries[1].Code != "no" {
+		t.Errorf("audit %+v", entries)
 	}
 }

@@ -132,13 +132,17 @@ func exitCodes() []contract.Block {
 		}
 		err := fault.New(c, "reason", "message")
 		classes.Members = append(classes.Members, contract.Member{Name: c.String(), Facts: contract.Facts{}.
-			Add("number", strconv.Itoa(int(c))).Add("exit", strconv.Itoa(fault.ExitCode(err))).Add("http", strconv.Itoa(c.HTTPStatus())).Add("grpc", status.Convert(err).Code().String())})
+			Add("number", strconv.Itoa(int(c))).Add("exit", strconv.Itoa(fault.ExitCode(err))).Add("http",
+			strconv.Itoa(c.HTTPStatus())).Add("grpc", status.Convert(err).Code().String())})
 	}
 	calls := contract.Block{Name: "calls"}
-	for _, args := range [][]string{{"version"}, {"no-such-command"}, {"version", "--no-such-flag"}, {"version", "--output", "no-such-format"}, {"check", "no-such-check"}} {
-		calls.Members = append(calls.Members, contract.Member{Name: "csm " + strings.Join(args, " "), Facts: contract.Facts{}.Add("exit", strconv.Itoa(call(args)))})
+	for _, args := range [][]string{{"version"}, {"no-such-command"}, {"version", "--no-such-flag"},
+		{"version", "--output", "no-such-format"}, {"check", "no-such-check"}} {
+		calls.Members = append(calls.Members,
+			contract.Member{Name: "csm " + strings.Join(args, " "), Facts: contract.Facts{}.Add("exit", strconv.Itoa(call(args)))})
 	}
-	calls.Members = append(calls.Members, contract.Member{Name: "interrupted", Facts: contract.Facts{}.Add("exit", strconv.Itoa(ui.ExitInterrupted))})
+	calls.Members = append(calls.Members,
+		contract.Member{Name: "interrupted", Facts: contract.Facts{}.Add("exit", strconv.Itoa(ui.ExitInterrupted))})
 	return []contract.Block{classes, calls}
 }
 

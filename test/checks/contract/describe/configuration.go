@@ -54,7 +54,7 @@ func configFile[T any](name, examples string, defaults T) ([]contract.Block, err
 func walk(v reflect.Value, path string, visit func(string, reflect.Value)) {
 	for i := range v.NumField() {
 		name, _, _ := strings.Cut(v.Type().Field(i).Tag.Get("yaml"), ",")
-		f, full := v.Field(i), strings.TrimPrefix(path+"."+name, ".")
+		f, full := v.Field(i), strings.Trim(path+"."+name, ".") // an inline struct has no name
 		switch {
 		case f.Kind() == reflect.Struct:
 			walk(f, full, visit)
@@ -82,7 +82,8 @@ func load[T any](name, folder string, defaults T) (contract.Block, error) {
 		if err != nil && told == nil {
 			return out, err
 		}
-		out.Members = append(out.Members, contract.Member{Name: filepath.Base(f), Facts: contract.Facts{}.Add("refused", strings.Join(told, ", "))})
+		out.Members = append(out.Members,
+			contract.Member{Name: filepath.Base(f), Facts: contract.Facts{}.Add("refused", strings.Join(told, ", "))})
 	}
 	return out, nil
 }

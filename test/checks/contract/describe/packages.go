@@ -95,7 +95,8 @@ func typeName(o *types.TypeName) []contract.Member {
 			}
 		}
 	case *types.Interface:
-		return append(one(name, contract.Facts{}.Add("is", "interface").Add("methods", implementable(o, u))), methods(name, types.NewMethodSet(o.Type()))...)
+		return append(one(name, contract.Facts{}.Add("is", "interface").Add("methods", implementable(o, u))),
+			methods(name, types.NewMethodSet(o.Type()))...)
 	default:
 		out = one(name, contract.Facts{}.Add("is", text(u)))
 	}
@@ -136,7 +137,7 @@ func parameters(list *types.TypeParamList) string {
 	return strings.Join(out, ", ")
 }
 
-// text writes a type without the names of parameters, which bind nobody.
+// text prints a type without parameter names, which are not part of the promise.
 func text(t types.Type) string {
 	return types.TypeString(unnamed(t), func(p *types.Package) string { return p.Name() })
 }

@@ -47,7 +47,7 @@ func messages(all protoreflect.MessageDescriptors) (out []contract.Block) {
 	return out
 }
 
-// reserved are the numbers and names of removed fields: whoever used one again would misread old messages.
+// reserved holds the numbers and names of removed fields. Reusing one would misread old messages.
 func reserved(m protoreflect.MessageDescriptor) contract.Facts {
 	var out []string
 	for i := range m.ReservedRanges().Len() {
@@ -116,7 +116,8 @@ func enums(all protoreflect.EnumDescriptors) (out []contract.Block) {
 		b := contract.Block{Name: "enum " + string(e.FullName())}
 		for i := range e.Values().Len() {
 			v := e.Values().Get(i)
-			b.Members = append(b.Members, contract.Member{Name: string(v.Name()), Facts: contract.Facts{}.Add("number", strconv.Itoa(int(v.Number())))})
+			b.Members = append(b.Members,
+				contract.Member{Name: string(v.Name()), Facts: contract.Facts{}.Add("number", strconv.Itoa(int(v.Number())))})
 		}
 		out = append(out, b)
 	}
@@ -129,7 +130,8 @@ func services(all protoreflect.ServiceDescriptors) (out []contract.Block) {
 		b := contract.Block{Name: "service " + string(s.FullName())}
 		for i := range s.Methods().Len() {
 			m := s.Methods().Get(i)
-			streams := map[[2]bool]string{{true, false}: "request", {false, true}: "answer", {true, true}: "both"}[[2]bool{m.IsStreamingClient(), m.IsStreamingServer()}]
+			streams := map[[2]bool]string{{true, false}: "request", {false, true}: "answer",
+				{true, true}: "both"}[[2]bool{m.IsStreamingClient(), m.IsStreamingServer()}]
 			b.Members = append(b.Members, contract.Member{Name: string(m.Name()), Facts: contract.Facts{}.
 				Add("request", string(m.Input().FullName())).Add("answer", string(m.Output().FullName())).Add("streams", streams)})
 		}

@@ -19,7 +19,11 @@ import (
 // document is the part of an OpenAPI 3.1 document that callers depend on.
 type document struct {
 	Paths      map[string]map[string]operation
-	Components struct{ Schemas map[string]schema }
+	Components struct {
+		Schemas    map[string]schema
+		Parameters map[string]parameter
+		Responses  map[string]response
+	}
 }
 
 type operation struct {
@@ -28,14 +32,33 @@ type operation struct {
 		Required bool
 		Content  map[string]media
 	} `yaml:"requestBody"`
-	Responses map[string]struct {
-		Content map[string]media
-		Headers map[string]media
+	Responses map[string]response
+	Security  []map[string]any
+}
+
+type response struct {
+	Ref     string `yaml:"$ref"`
+	Content map[string]media
+	Headers map[string]media
+}
+
+// resolve replaces references to shared parameters and responses by what they refer to.
+func (d document) resolve(o operation) operation {
+	for i, p := range o.Parameters {
+		if name, ok := strings.CutPrefix(p.Ref, "#/components/parameters/"); ok {
+			o.Parameters[i] = d.Components.Parameters[name]
+		}
 	}
-	Security []map[string]any
+	for status, r := range o.Responses {
+		if name, ok := strings.CutPrefix(r.Ref, "#/components/responses/"); ok {
+			o.Responses[status] = d.Components.Responses[name]
+		}
+	}
+	return o
 }
 
 type parameter struct {
+	Ref      string `yaml:"$ref"`
 	In, Name string
 	Required bool
 	Schema   schema
@@ -60,7 +83,7 @@ func rest() ([]contract.Block, error) {
 	var out []contract.Block
 	for _, path := range slices.Sorted(maps.Keys(d.Paths)) {
 		for _, method := range slices.Sorted(maps.Keys(d.Paths[path])) {
-			out = append(out, route(strings.ToUpper(method)+" "+path, d.Paths[path][method]))
+			out = append(out, route(strings.ToUpper(method)+" "+path, d.resolve(d.Paths[path][method])))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.Components.Schemas)) {

@@ -66,14 +66,16 @@ func (s schema) facts(required bool) contract.Facts {
 	if !ok && s.Type != nil {
 		types = []any{s.Type}
 	}
-	f := contract.Facts{}.Add("type", join(types)).Add("format", s.Format).Add("encoding", s.Encoding).Add("pattern", s.Pattern).Add("enum", join(s.Enum))
+	f := contract.Facts{}.Add("type", join(types)).Add("format", s.Format).Add("encoding", s.Encoding).Add("pattern",
+		s.Pattern).Add("enum", join(s.Enum))
 	if s.Default != nil {
 		f = f.Add("default", fmt.Sprint(s.Default))
 	}
 	for _, b := range []struct {
 		name  string
 		value *float64
-	}{{"minimum", s.Minimum}, {"maximum", s.Maximum}, {"minLength", s.MinLength}, {"maxLength", s.MaxLength}, {"minItems", s.MinItems}, {"maxItems", s.MaxItems}} {
+	}{{"minimum", s.Minimum}, {"maximum", s.Maximum}, {"minLength", s.MinLength}, {"maxLength", s.MaxLength},
+		{"minItems", s.MinItems}, {"maxItems", s.MaxItems}} {
 		if b.value != nil {
 			f = f.Add(b.name, strconv.FormatFloat(*b.value, 'f', -1, 64))
 		}

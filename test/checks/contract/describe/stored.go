@@ -15,8 +15,9 @@ import (
 	"github.com/cassandra-security-manager/csm/test/checks/contract"
 )
 
-// stored finds the texts that commands write into the replicated state: notes, details, and the refusals that are kept for a repeat. Those are
-// all texts of functions that get the state to change, and the refusals of functions that these call.
+// stored finds the texts that commands write into the replicated state. The block "stored" has all texts of functions that
+// change the state, and the refusals of the functions that these call. The block contract.StoredOnceFinalized leaves out
+// the refusals, whose wording is no longer replicated once the audit events are in force.
 func stored(source string) ([]contract.Block, error) {
 	all := functions{}
 	err := filepath.WalkDir(filepath.Join(source, "controller"), func(path string, d fs.DirEntry, err error) error {
@@ -35,20 +36,52 @@ func stored(source string) ([]contract.Block, error) {
 		}
 		return nil
 	})
-	found, seen := map[string]bool{}, map[called]bool{}
+	found, seen, kept := map[string]bool{}, map[called]bool{}, map[string]bool{}
 	for k, fs := range all {
 		for _, f := range fs {
 			if applies(f) {
 				texts(f.Body, found)
 				all.refusals(k, found, seen)
+				textsExceptRefusals(f.Body, kept)
 			}
 		}
 	}
-	b := contract.Block{Name: "stored"}
-	for _, text := range slices.Sorted(maps.Keys(found)) {
-		b.Members = append(b.Members, contract.Member{Name: strings.ReplaceAll(strconv.Quote(text), "|", `\x7c`)}) // the files part facts by it
+	blocks := []contract.Block{textBlock("stored", found)}
+	if all[called{"state", "AppendEvents"}] != nil {
+		blocks = append(blocks, textBlock(contract.StoredOnceFinalized, kept))
 	}
-	return []contract.Block{b}, err
+	return blocks, err
+}
+
+func textBlock(name string, texts map[string]bool) contract.Block {
+	b := contract.Block{Name: name}
+	for _, text := range slices.Sorted(maps.Keys(texts)) {
+		b.Members = append(b.Members, contract.Member{Name: strings.ReplaceAll(strconv.Quote(text), "|", `\x7c`)}) // | separates facts
+	}
+	return b
+}
+
+// textsExceptRefusals is like texts, but skips the arguments of fault.New and Do. A function that encodes a fault into its
+// reply stores the wording, so it keeps them.
+func textsExceptRefusals(body ast.Node, found map[string]bool) {
+	own, refusals, encodes := map[string]bool{}, map[string]bool{}, false
+	texts(body, own)
+	ast.Inspect(body, func(n ast.Node) bool {
+		if call, ok := n.(*ast.CallExpr); ok {
+			if s, ok := call.Fun.(*ast.SelectorExpr); ok {
+				encodes = encodes || s.Sel.Name == "EncodeFault"
+				if s.Sel.Name == "New" || s.Sel.Name == "Do" {
+					texts(call, refusals)
+				}
+			}
+		}
+		return true
+	})
+	for text := range own {
+		if encodes || !refusals[text] {
+			found[text] = true
+		}
+	}
 }
 
 // called is a function or method as a call names it: by its package and its own name.
@@ -83,7 +116,7 @@ func (all functions) refusals(k called, found map[string]bool, seen map[called]b
 	}
 }
 
-// applies says whether a function gets the state to change: a parameter or receiver of the type *state.Apply.
+// applies reports whether a function gets the state to change: a parameter or receiver of the type *state.Apply.
 func applies(f *ast.FuncDecl) bool {
 	fields := f.Type.Params.List
 	if f.Recv != nil {

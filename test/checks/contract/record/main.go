@@ -45,12 +45,17 @@ func record(commit string) error {
 	if err != nil {
 		return err
 	}
+	// The refusals that an upgrade from an older release needs are in the contract of that release.
+	if i := strings.Index(texts["stored.txt"], "\n"+contract.StoredOnceFinalized+"\n"); i >= 0 {
+		texts["stored.txt"] = texts["stored.txt"][i+1:]
+	}
 	dir := filepath.Join(tool, "test/checks/contract/releases", name)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
 	for _, s := range contract.Surfaces {
-		head := fmt.Sprintf("# The contract of release %s: %s.\n# Written by `go run ./test/checks/contract/record %s`; do not edit it.\n", name, s.Covers, name)
+		head := fmt.Sprintf("# The contract of release %s: %s.\n# Written by `go run ./test/checks/contract/record %s`; do not edit it.\n",
+			name, s.Covers, name)
 		if err := os.WriteFile(filepath.Join(dir, s.File), []byte(head+texts[s.File]), 0o644); err != nil {
 			return err
 		}

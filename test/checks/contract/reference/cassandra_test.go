@@ -72,7 +72,7 @@ func TestEachEnvironmentVariableStandsInTheReference(t *testing.T) {
 	text := read(t)
 	for _, n := range names {
 		if !strings.Contains(text, "`"+n+"`") {
-			t.Errorf("docs/configuration.md does not say what %s is", n)
+			t.Errorf("docs/reference/configuration.md does not say what %s is", n)
 		}
 	}
 }

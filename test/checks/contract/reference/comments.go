@@ -1,5 +1,5 @@
-// Package reference writes the tables of docs/configuration.md from the configuration types: names and types by reflection,
-// defaults from their values, meanings from the comments of their fields.
+// Package reference writes the generated parts of docs/reference from the code: configuration keys, metrics, reason codes
+// and REST operations.
 package reference
 
 import (
@@ -23,7 +23,7 @@ type comments struct {
 
 const module = "github.com/cassandra-security-manager/csm/"
 
-// of gives the comment of a field of a type.
+// of returns the comment of a field of a type.
 func (c *comments) of(t reflect.Type, field string) (string, error) {
 	if c.byPackage[t.PkgPath()] == nil {
 		found, err := parse(filepath.Join(c.root, strings.TrimPrefix(t.PkgPath(), module)))
@@ -62,7 +62,7 @@ func parse(folder string) (map[string]string, error) {
 	return out, nil
 }
 
-// fields gives each field its comment. One comment may cover several: "Level is …; Format is …".
+// fields returns each field its comment. One comment may cover several: "Level is …; Format is …".
 func fields(name string, s *ast.StructType) map[string]string {
 	out, last := map[string]string{}, ""
 	for _, f := range s.Fields.List {

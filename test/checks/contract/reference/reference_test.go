@@ -12,11 +12,11 @@ import (
 	"github.com/cassandra-security-manager/csm/test/checks/contract/reference"
 )
 
-var update = flag.Bool("update", false, "write the tables of docs/configuration.md")
+var update = flag.Bool("update", false, "write the tables of docs/reference/configuration.md")
 
 const (
 	root    = "../../../.."
-	path    = root + "/docs/configuration.md"
+	path    = root + "/docs/reference/configuration.md"
 	command = "go test ./test/checks/contract/reference -update"
 )
 
@@ -55,10 +55,10 @@ func TestTheReferenceOfTheConfigurationIsThatOfTheCode(t *testing.T) {
 		head, rest, ok := strings.Cut(text, begin)
 		have, tail, closed := strings.Cut(rest, end)
 		if !ok || !closed {
-			t.Fatalf("docs/configuration.md has no place for %s: it needs the lines %q and %q", x.name, begin, end)
+			t.Fatalf("docs/reference/configuration.md has no place for %s: it needs the lines %q and %q", x.name, begin, end)
 		}
 		if have != table && !*update {
-			t.Errorf("the table of %s in docs/configuration.md is old: run `%s`", x.name, command)
+			t.Errorf("the table of %s in docs/reference/configuration.md is old: run `%s`", x.name, command)
 		}
 		text = head + begin + table + end + tail
 	}

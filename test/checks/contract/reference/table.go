@@ -22,7 +22,8 @@ type table struct {
 
 // Table describes each key of a configuration by a row. root is the source tree.
 func Table(root string, defaults any, required []string) (string, error) {
-	t := table{comments: &comments{root: root, byPackage: map[string]map[string]string{}}, required: required, seen: map[reflect.Type]string{}}
+	t := table{comments: &comments{root: root, byPackage: map[string]map[string]string{}}, required: required,
+		seen: map[reflect.Type]string{}}
 	t.out.WriteString("| Key | Type | Default | Meaning |\n|---|---|---|---|\n")
 	err := t.group(reflect.ValueOf(defaults), "")
 	return t.out.String(), err
@@ -31,7 +32,13 @@ func Table(root string, defaults any, required []string) (string, error) {
 func (t *table) group(v reflect.Value, prefix string) error {
 	for i := range v.NumField() {
 		f := v.Type().Field(i)
-		key, _, _ := strings.Cut(f.Tag.Get("yaml"), ",")
+		key, options, _ := strings.Cut(f.Tag.Get("yaml"), ",")
+		if options == "inline" {
+			if err := t.group(v.Field(i), prefix); err != nil {
+				return err
+			}
+			continue
+		}
 		comment, err := t.comments.of(v.Type(), f.Name)
 		if err != nil {
 			return err

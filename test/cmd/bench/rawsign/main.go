@@ -1,7 +1,7 @@
 //go:build cgo
 
-// Command rawsign is the limit that signatures through package hsm are compared with: it calls a PKCS#11 library with nothing around the calls.
-// It prints how long each signature took, in nanoseconds, one a line.
+// Command rawsign is the limit that signatures through package hsm are compared with: it calls a PKCS#11 library with
+// nothing around the calls. It prints how long each signature took, in nanoseconds, one a line.
 package main
 
 import (
@@ -114,7 +114,9 @@ func find(ctx *pkcs11.Ctx, s pkcs11.SessionHandle, id string) (pkcs11.ObjectHand
 	if err != nil {
 		return 0, err
 	}
-	if err := ctx.FindObjectsInit(s, []*pkcs11.Attribute{pkcs11.NewAttribute(pkcs11.CKA_CLASS, pkcs11.CKO_PRIVATE_KEY), pkcs11.NewAttribute(pkcs11.CKA_ID, raw)}); err != nil {
+	if err := ctx.FindObjectsInit(s,
+		[]*pkcs11.Attribute{pkcs11.NewAttribute(pkcs11.CKA_CLASS, pkcs11.CKO_PRIVATE_KEY),
+			pkcs11.NewAttribute(pkcs11.CKA_ID, raw)}); err != nil {
 		return 0, err
 	}
 	found, _, err := ctx.FindObjects(s, 1)

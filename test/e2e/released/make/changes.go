@@ -44,14 +44,16 @@ func (m *maker) rotate() error {
 	if err != nil {
 		return err
 	}
-	if err := m.run([]string{"rotation", "start", "--to", "next", "--plan", hash, "--bake", "0s", "--except", "unseen", "--reason", "yearly", "--wait", "--timeout", "10m"}); err != nil {
+	if err := m.run([]string{"rotation", "start", "--to", "next", "--plan", hash, "--bake", "0s", "--except", "unseen",
+		"--reason", "yearly", "--wait", "--timeout", "10m"}); err != nil {
 		return err
 	}
 	var p struct{ Hash string }
 	if err := m.ask(&p, "rotation", "retire", "--dry-run"); err != nil {
 		return err
 	}
-	return m.run([]string{"rotation", "retire", "--plan", p.Hash, "--except", "links", "--except", "unseen", "--reason", "yearly", "--wait", "--timeout", "10m"})
+	return m.run([]string{"rotation", "retire", "--plan", p.Hash, "--except", "links", "--except", "unseen", "--reason",
+		"yearly", "--wait", "--timeout", "10m"})
 }
 
 // pause leaves a rollout of two nodes between them.
@@ -105,7 +107,8 @@ func (m *maker) applications() error {
 	if len(found.Items) != 1 {
 		return fmt.Errorf("%d certificates of stolen.example", len(found.Items))
 	}
-	return m.run([]string{"certificate", "revoke", filepath.Base(found.Items[0].Name), "--why", "keyCompromise", "--reason", "a stolen laptop"})
+	return m.run([]string{"certificate", "revoke", filepath.Base(found.Items[0].Name), "--why", "keyCompromise", "--reason",
+		"a stolen laptop"})
 }
 
 func (m *maker) pending() error {

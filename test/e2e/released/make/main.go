@@ -97,5 +97,7 @@ func versioned(source string) error {
 	if !bytes.Contains(b, read) {
 		return fmt.Errorf("%s is not that of the release", file)
 	}
-	return os.WriteFile(file, bytes.Replace(b, read, append([]byte("\tif err == nil {\n\t\ti.Process.Version = \"5.0.8\"\n"), read[len("\tif err == nil {\n"):]...), 1), 0o600)
+	return os.WriteFile(file,
+		bytes.Replace(b, read, append([]byte("\tif err == nil {\n\t\ti.Process.Version = \"5.0.8\"\n"),
+			read[len("\tif err == nil {\n"):]...), 1), 0o600)
 }

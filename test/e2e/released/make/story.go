@@ -98,8 +98,10 @@ func (m *maker) begin() error {
 		return err
 	}
 	return m.run(
-		[]string{"context", "set", "released", "--server", m.Servers(), "--ca-pin", m.API.Pin, "--cert", m.AdminFile, "--key", m.AdminFile, "--cluster", released.Rotated.Cluster},
-		[]string{"context", "set", "guarded", "--server", m.Servers(), "--ca-pin", m.API.Pin, "--cert", m.AdminFile, "--key", m.AdminFile, "--cluster", released.Paused.Cluster, "--protected"},
+		[]string{"context", "set", "released", "--server", m.Servers(), "--ca-pin", m.API.Pin, "--cert", m.AdminFile,
+			"--key", m.AdminFile, "--cluster", released.Rotated.Cluster},
+		[]string{"context", "set", "guarded", "--server", m.Servers(), "--ca-pin", m.API.Pin, "--cert", m.AdminFile,
+			"--key", m.AdminFile, "--cluster", released.Paused.Cluster, "--protected"},
 		[]string{"ca", "create", "next", "--region", "eu-west,us-east"},
 		[]string{"ca", "create-issuer", "root", "--region", "us-east"},
 	)

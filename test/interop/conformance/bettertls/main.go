@@ -1,5 +1,5 @@
-// Command bettertls asks the validator about the certificates of BetterTLS, Netflix's suite on path building and name constraints, and prints
-// how many of its verdicts are those of the suite. It exits with 1 when one is not.
+// Command bettertls asks the validator about the certificates of BetterTLS, Netflix's suite on path building and name
+// constraints, and prints how many of its verdicts are those of the suite. It exits with 1 when one is not.
 //
 // It is a module of its own: the suite brings servers and clients that CSM does not need.
 package main

@@ -74,7 +74,8 @@ func ParseRecipient(data []byte, now time.Time) (*Recipient, error) {
 	r := &Recipient{}
 	spki, private := certificate.FindPublicKey(data)
 	if private {
-		return nil, fault.New(fault.Invalid, "private-key", "the recipient's file holds a private key, which must stay with the recipient").Do("make the public one: openssl pkey -in FILE -pubout")
+		return nil, fault.New(fault.Invalid, "private-key", "the recipient's file holds a private key, which must stay with the recipient").
+			Do("make the public one: openssl pkey -in FILE -pubout")
 	}
 	if spki != nil {
 		key, err := x509.ParsePKIXPublicKey(spki)
@@ -89,20 +90,23 @@ func ParseRecipient(data []byte, now time.Time) (*Recipient, error) {
 		}
 		c := certs[0] // a chain begins with the one that it is about
 		if now.After(c.NotAfter) {
-			return nil, fault.New(fault.Refused, "recipient-expired", "the certificate of the recipient %s expired on %s", certificate.Subject(c), c.NotAfter.UTC().Format(time.DateOnly)).
+			return nil, fault.New(fault.Refused, "recipient-expired", "the certificate of the recipient %s expired on %s",
+				certificate.Subject(c), c.NotAfter.UTC().Format(time.DateOnly)).
 				Do("ask the recipient for a valid one, or for the public key alone")
 		}
 		r.key, r.spki, r.certificate = c.PublicKey, c.RawSubjectPublicKeyInfo, c
 	}
 	if err := algorithm.CheckCA(r.key); err != nil {
-		return nil, fault.New(fault.Refused, "weak-recipient", "the recipient's key (%s) is weaker than the private key that it would protect", algorithm.Name(r.key)).
+		return nil, fault.New(fault.Refused, "weak-recipient",
+			"the recipient's key (%s) is weaker than the private key that it would protect", algorithm.Name(r.key)).
 			Do("use a key of one of %v: openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-384", algorithm.All())
 	}
 	return r, nil
 }
 
 func badRecipient(why string) error {
-	return fault.New(fault.Invalid, "bad-recipient", "the recipient holds no public key: %s", why).Do("give a certificate, or a public key in PEM (openssl pkey -in KEY -pubout)")
+	return fault.New(fault.Invalid, "bad-recipient", "the recipient holds no public key: %s", why).
+		Do("give a certificate, or a public key in PEM (openssl pkey -in KEY -pubout)")
 }
 
 // Seal encrypts plain for the recipient and gives it as PEM, for `openssl cms -decrypt -inform PEM`.

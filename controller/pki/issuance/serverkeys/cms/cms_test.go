@@ -36,7 +36,8 @@ func recipient(t *testing.T, key crypto.Signer, ends time.Time) (file string, pu
 	if err != nil {
 		t.Fatal(err)
 	}
-	tmpl := &x509.Certificate{SerialNumber: big.NewInt(7), Subject: pkix.Name{CommonName: "bob"}, NotBefore: ends.Add(-time.Hour), NotAfter: ends}
+	tmpl := &x509.Certificate{SerialNumber: big.NewInt(7), Subject: pkix.Name{CommonName: "bob"},
+		NotBefore: ends.Add(-time.Hour), NotAfter: ends}
 	der, err := x509.CreateCertificate(rand.Reader, tmpl, tmpl, key.Public(), key)
 	if err != nil {
 		t.Fatal(err)
@@ -71,7 +72,8 @@ func TestOpensslOpensWhatIsSealed(t *testing.T) {
 				if err := os.WriteFile(recip, cert, 0o600); err != nil {
 					t.Fatal(err)
 				}
-				if out, err := exec.Command("openssl", append(args, "-recip", recip)...).CombinedOutput(); err != nil || string(out) != secret {
+				if out, err := exec.Command("openssl", append(args, "-recip", recip)...).CombinedOutput(); err != nil ||
+					string(out) != secret {
 					t.Errorf("%s, %s, named: %v: %s", alg, what, err, out)
 				}
 			}
@@ -101,8 +103,9 @@ func TestWhoCannotReceiveIsNamed(t *testing.T) {
 		data   []byte
 		reason string
 	}{
-		"a weak key": {weakKey, "weak-recipient"}, "a certificate of a weak key": {weakCert, "weak-recipient"}, "an expired certificate": {old, "recipient-expired"},
-		"a private key": {text, "private-key"}, "no key": {[]byte("hello"), "bad-recipient"}, "nothing": {nil, "bad-recipient"},
+		"a weak key": {weakKey, "weak-recipient"}, "a certificate of a weak key": {weakCert, "weak-recipient"},
+		"an expired certificate": {old, "recipient-expired"},
+		"a private key":          {text, "private-key"}, "no key": {[]byte("hello"), "bad-recipient"}, "nothing": {nil, "bad-recipient"},
 		"a broken key": {pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: []byte{1}}), "bad-recipient"},
 	} {
 		if _, err := cms.ParseRecipient(c.data, time.Now()); !fault.HasReason(err, c.reason) {

@@ -1,0 +1,49 @@
+package node
+
+import (
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/install"
+	"github.com/cassandra-security-manager/csm/agent/node/hostcheck"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// hostFindings returns the findings about this host. It reopens a store only if the store's facts show a problem.
+func (n *Node) hostFindings() (out []*agentv1.Finding) {
+	if n.inst.Product != "" {
+		return nil
+	}
+	out = slices.Clone(n.passwords)
+	for i, s := range n.inst.Stores {
+		if i < len(n.stores) && n.stores[i].Detail != "" {
+			if f := hostcheck.RestartFinding(s); f != nil {
+				out = append(out, f)
+			}
+		}
+	}
+	return append(append(out, hostcheck.WritableFindings(n.inst)...), hostcheck.SpaceFindings(n.inst)...)
+}
+
+// PasswordFindings reports the stores whose password or format change an operator has yet to finish.
+func PasswordFindings(installer *install.Installer, i *cassandra.Instance) (out []*agentv1.Finding) {
+	for _, s := range i.Stores {
+		if err := installer.PasswordFault(install.Site{Instance: i, Store: s}); err != nil && s.Manageable {
+			f := fault.From(err)
+			out = append(out, &agentv1.Finding{Code: f.Reason, Severity: string(cassandra.Error), Store: s.Name, Blocks: true,
+				Message: clip(f.Message, 1000), Remedy: f.Remedy})
+		}
+	}
+	return out
+}
+
+// passwordFinding returns the store's password finding from the last full look, or nil.
+func (n *Node) passwordFinding(store string) *agentv1.Finding {
+	for _, f := range n.passwords {
+		if f.Store == store {
+			return f
+		}
+	}
+	return nil
+}

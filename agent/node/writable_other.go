@@ -1,6 +1,0 @@
-//go:build !unix
-
-package node
-
-// whyNotWritable does not evaluate Windows ACLs. The first install reports a folder that it cannot write.
-func whyNotWritable(_, _ []string) (message, remedy string) { return "", "" }

@@ -1,0 +1,213 @@
+package accessapi
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/rbac"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// ApplicationBody holds the names and owners of an application.
+type ApplicationBody struct {
+	Description string   `json:"description,omitempty" maxLength:"256" example:"Order service"`
+	Owners      []string `json:"owners,omitempty" maxItems:"32" example:"[\"user:alice\"]" doc:"subjects; each also needs the role developer"`
+	DNS         []string `json:"dns,omitempty" maxItems:"64" example:"[\"orders.example.com\"]" doc:"host names; *.DOMAIN stands for every name below DOMAIN"`
+	IPs         []string `json:"ips,omitempty" maxItems:"64"`
+	URIs        []string `json:"uris,omitempty" maxItems:"8" doc:"a new application without any gets its SPIFFE ID"`
+	Authority   string   `json:"authority,omitempty" maxLength:"256" example:"main" doc:"the only authority that the owners may use; any of the tenant if empty"`
+	Templates   []string `json:"templates,omitempty" maxItems:"16" doc:"the only templates that the owners may use; any if empty"`
+}
+
+// NewApplicationBody registers an application.
+type NewApplicationBody struct {
+	ID string `json:"id" maxLength:"63" example:"orders" doc:"last segment of its name; also allowed as a common name"`
+	ApplicationBody
+}
+
+// Application is a set of certificate names with their owners.
+type Application struct {
+	Name       string    `json:"name" example:"tenants/default/applications/orders"`
+	ETag       string    `json:"etag"`
+	Revision   uint64    `json:"revision"`
+	CreateTime time.Time `json:"createTime"`
+	UpdateTime time.Time `json:"updateTime"`
+	ApplicationBody
+	Warnings []string `json:"warnings,omitempty" doc:"in the answer to a change: owners who cannot get certificates yet"`
+}
+
+// ApplicationPath is the path of an application.
+type ApplicationPath struct {
+	rest.TenantPath
+	Application string `path:"application" maxLength:"63" example:"orders"`
+}
+
+func (p ApplicationPath) name() string { return access.ApplicationName(p.Tenant, p.Application) }
+
+func applicationOf(a access.Application) Application {
+	return Application{Name: a.Name, ETag: rest.Etag(a.Revision), Revision: a.Revision, CreateTime: a.CreateTime,
+		UpdateTime: a.UpdateTime, ApplicationBody: ApplicationBody{Description: a.Description, Owners: a.Owners, DNS: a.DNS,
+			IPs: a.IPs, URIs: a.URIs, Authority: a.Authority, Templates: a.Templates}}
+}
+
+func (s *api) applications() {
+	s.Kind("applications", func(ctx context.Context, name string) (any, error) {
+		a, err := s.application(ctx, name)
+		return applicationOf(a), err
+	})
+	op := func(id, method, path, summary string, status int) huma.Operation {
+		return huma.Operation{OperationID: id, Method: method, Path: "/v1/tenants/{tenant}/applications" + path,
+			Tags: []string{"applications"}, Summary: summary, DefaultStatus: status}
+	}
+	rest.Handle(s.API, s.Watchable(rest.Filtered(op("listApplications", http.MethodGet, "", "List applications", 0))),
+		"application:list", s.listApplications)
+	rest.Handle(s.API, op("getApplication", http.MethodGet, "/{application}", "Get an application", 0), "application:get",
+		func(ctx context.Context, in *struct {
+			ApplicationPath
+			rest.Read
+		}) (*rest.One[Application], error) {
+			a, err := s.application(ctx, in.name())
+			return &rest.One[Application]{ETag: rest.Etag(a.Revision), Body: applicationOf(a)}, err
+		})
+	rest.Handle(s.API, op("createApplication", http.MethodPost, "", "Register an application", http.StatusCreated),
+		"application:create", s.createApplication)
+	rest.Handle(s.API, op("updateApplication", http.MethodPost, "/{application}:update",
+		"Replace the names and owners of an application", 0), "application:update", s.updateApplication)
+	rest.Handle(s.API, op("deleteApplication", http.MethodPost, "/{application}:delete",
+		"Delete an application; its certificates stay valid", http.StatusNoContent), "application:delete",
+		func(ctx context.Context, in *struct {
+			ApplicationPath
+			rest.Created
+		}) (*struct{}, error) {
+			return nil, s.propose(ctx, in.name(), &clusterv1.DeleteApplication{Name: in.name()})
+		})
+	s.Dangerous(rest.Danger{Effects: []string{"its owners can no longer get, see or revoke certificates for its names",
+		"its certificates stay valid until they expire or are revoked"}}, "deleteApplication")
+}
+
+func (s *api) application(ctx context.Context, name string) (access.Application, error) {
+	return state.Read(ctx, s.Env.Store, func(ctx context.Context, q state.Querier) (access.Application, error) {
+		return access.ReadApplication(ctx, q, name)
+	})
+}
+
+func (s *api) listApplications(ctx context.Context, in *struct {
+	rest.TenantPath
+	rest.List
+}) (*rest.PageOutput[Application], error) {
+	if err := rest.PlainList(in.List, "applications"); err != nil {
+		return nil, err
+	}
+	scope := resource.Tenant(in.Tenant)
+	if in.Tenant == "-" {
+		scope = rest.SystemScope
+	}
+	all, err := state.Read(ctx, s.Env.Store, func(ctx context.Context, q state.Querier) ([]access.Application, error) {
+		return access.ApplicationsIn(ctx, q, scope)
+	})
+	return rest.Listed(ctx, s.API, in.List, all, err, applicationOf, func(a access.Application) string { return a.Name })
+}
+
+func (s *api) createApplication(ctx context.Context, in *struct {
+	rest.TenantPath
+	rest.Created
+	Body NewApplicationBody
+}) (*rest.One[Application], error) {
+	if err := s.checkScope(ctx, resource.Tenant(in.Tenant)); err != nil {
+		return nil, err
+	}
+	if err := resource.CheckID("application", in.Body.ID); err != nil {
+		return nil, err
+	}
+	body := in.Body.ApplicationBody
+	if len(body.URIs) == 0 {
+		body.URIs = []string{identity.ApplicationID(s.TrustDomain, in.Tenant, in.Body.ID).String()}
+	}
+	return s.setApplication(ctx, access.ApplicationName(in.Tenant, in.Body.ID), 0, body)
+}
+
+func (s *api) updateApplication(ctx context.Context, in *struct {
+	ApplicationPath
+	rest.Created
+	IfMatch string `header:"If-Match" doc:"the application's etag, to refuse if it has changed"`
+	Body    ApplicationBody
+}) (*rest.One[Application], error) {
+	old, err := s.application(ctx, in.name())
+	if err == nil {
+		err = checkETag(in.IfMatch, old.Name, old.Revision)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.setApplication(ctx, old.Name, old.Revision, in.Body)
+}
+
+func (s *api) setApplication(ctx context.Context, name string, revision uint64,
+	b ApplicationBody) (*rest.One[Application], error) {
+	rights, err := s.rights(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := rights.MayPassOn(rbac.Ownership, resource.Parent(name)); err != nil { // its owners could get any names
+		return nil, err
+	}
+	b.Owners = canonicalAll(b.Owners)
+	if err := s.checkSubjects(ctx, b.Owners...); err != nil {
+		return nil, err
+	}
+	if b.Authority, err = s.authorityOf(ctx, resource.Segment(name, "tenants"), b.Authority); err != nil {
+		return nil, err
+	}
+	if err := s.propose(ctx, name, &clusterv1.SetApplication{Name: name, Description: b.Description, Owners: b.Owners,
+		Dns: b.DNS, Ips: b.IPs, Uris: b.URIs, Authority: b.Authority, Templates: b.Templates, Revision: revision}); err != nil {
+		return nil, err
+	}
+	if state.OnlyTries(ctx) {
+		return &rest.One[Application]{Body: Application{Name: name, ApplicationBody: b}}, nil
+	}
+	stored, err := s.application(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	out := applicationOf(stored)
+	out.Warnings, err = s.ownersWithoutRole(ctx, stored)
+	return &rest.One[Application]{ETag: out.ETag, Body: out}, err
+}
+
+// authorityOf returns the full name of one of a tenant's authorities, or "" for an empty reference.
+func (s *api) authorityOf(ctx context.Context, tenant, ref string) (string, error) {
+	if ref == "" {
+		return "", nil
+	}
+	name := rest.FullName(tenant, "authority", ref)
+	if resource.Parent(name) != resource.Tenant(tenant) {
+		return "", fault.New(fault.Refused, "wrong-tenant", "%.200s is not an authority of tenant %s", name, tenant).
+			Do("use an authority of the same tenant")
+	}
+	_, err := s.Authorities.Get(ctx, name)
+	return name, err
+}
+
+// ownersWithoutRole warns of owners whose own bindings do not let them issue. Ownership alone gives no right.
+func (s *api) ownersWithoutRole(ctx context.Context, app access.Application) (warnings []string, err error) {
+	for _, owner := range app.Owners {
+		reach, err := s.authorizer.Reach(ctx, &rest.Principal{Subject: owner}, "certificate:issue")
+		if err != nil {
+			return nil, err
+		}
+		if !reach.Covers(app.Name) {
+			warnings = append(warnings, owner+" also needs a role in the tenant, unless a group gives one: "+
+				"`csm access grant developer "+owner+" -T "+resource.Segment(app.Name, "tenants")+"`")
+		}
+	}
+	return warnings, nil
+}

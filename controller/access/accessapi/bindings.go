@@ -1,0 +1,156 @@
+package accessapi
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/rbac"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// RoleBinding gives a subject a role in a scope.
+type RoleBinding struct {
+	Name       string    `json:"name" example:"tenants/default/roleBindings/6f1c0a52e7d94b3a81c2d0f4"`
+	Subject    string    `json:"subject" example:"user:alice"`
+	Role       string    `json:"role" example:"operator" doc:"a built-in role, or the full name of a custom role"`
+	Scope      string    `json:"scope" example:"tenants/default" doc:"system, a tenant or a cluster"`
+	State      string    `json:"state" enum:"active,inactive" doc:"inactive while the subject is a revoked certificate holder"`
+	CreatedBy  string    `json:"createdBy"`
+	CreateTime time.Time `json:"createTime"`
+}
+
+// RoleBindingBody names a binding within the scope of the URL.
+type RoleBindingBody struct {
+	Subject string `json:"subject" maxLength:"512" example:"user:alice" doc:"user:NAME, group:NAME, user:SOURCE/NAME, group:SOURCE/NAME, apikey:ID or certificate:NAME"`
+	Role    string `json:"role" maxLength:"256" example:"operator" doc:"ID or full name of a role"`
+}
+
+type bindingInput struct {
+	rest.Created
+	Body RoleBindingBody
+}
+
+func bindingOf(b access.Binding) RoleBinding {
+	out := RoleBinding{Name: nameOf(b), Subject: b.Subject, Role: b.Role, Scope: b.Scope, State: "active",
+		CreatedBy: b.CreatedBy, CreateTime: b.CreateTime}
+	if b.Inactive {
+		out.State = "inactive"
+	}
+	return out
+}
+
+func nameOf(b access.Binding) string { return access.BindingName(b.Binding) }
+
+func (s *api) bindings() {
+	s.Kind("roleBindings", func(ctx context.Context, name string) (any, error) { return s.binding(ctx, name) })
+	for _, l := range []level{systemLevel, tenantLevel, clusterLevel} {
+		list := l.operation("list%sRoleBindings", http.MethodGet, "/roleBindings", "List the role bindings in a %s scope")
+		list.Description = "Includes the bindings of the tenants and clusters in the scope. Filter fields: subject, role."
+		if l != systemLevel {
+			list = rest.Filtered(list)
+		}
+		rest.Handle(s.API, list, "roleBinding:list", s.listBindings)
+
+		grant := l.operation("grant%sRole", http.MethodPost, "/roleBindings", "Grant a role in a %s scope")
+		grant.Description = "The caller must hold every permission of the role in the scope. Granting twice is harmless."
+		grant.DefaultStatus = http.StatusCreated
+		rest.Handle(s.API, grant, "roleBinding:create", s.grant)
+
+		revoke := l.operation("revoke%sRole", http.MethodPost, "/roleBindings:revoke", "Revoke a role in a %s scope")
+		revoke.Description = "The caller must hold every permission of the role in the scope. The last administrator stays."
+		revoke.DefaultStatus = http.StatusNoContent
+		rest.Handle(s.API, revoke, "roleBinding:delete", s.revoke)
+	}
+}
+
+func (s *api) binding(ctx context.Context, name string) (RoleBinding, error) {
+	all, err := state.Read(ctx, s.Env.Store, access.Bindings)
+	if err != nil {
+		return RoleBinding{}, err
+	}
+	for _, b := range all {
+		if rest.Contains(b.Scope, name) && nameOf(b) == name {
+			return bindingOf(b), nil
+		}
+	}
+	return RoleBinding{}, fault.New(fault.NotFound, "no-binding", "there is no binding %s", name).Do("see `csm access list`")
+}
+
+func (s *api) listBindings(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[RoleBinding], error) {
+	if err := rest.PlainList(rest.List{OrderBy: in.OrderBy}, "role bindings"); err != nil {
+		return nil, err
+	}
+	want := map[string]string{}
+	if err := rest.ApplyFilter(in.Filter, "subject, role", func(t rest.Term) (bool, error) {
+		want[t.Field] = t.Value
+		return t.Op == "=" && (t.Field == "subject" || t.Field == "role"), nil
+	}); err != nil {
+		return nil, err
+	}
+	scope, subject, role := scopeOf(ctx), canonical(want["subject"]), want["role"]
+	all, err := state.Read(ctx, s.Env.Store, access.Bindings)
+	all = slices.DeleteFunc(all, func(b access.Binding) bool {
+		return !rest.Selects(scope, b.Scope) || subject != "" && subject != b.Subject ||
+			role != "" && role != b.Role && role != resource.Last(b.Role)
+	})
+	return rest.Listed(ctx, s.API, in.List, all, err, bindingOf, nameOf)
+}
+
+// authorizedBinding returns the binding that a request names, if the caller holds all that it gives.
+func (s *api) authorizedBinding(ctx context.Context, body RoleBindingBody) (rbac.Binding, rbac.Role, error) {
+	b := rbac.Binding{Subject: canonical(body.Subject), Scope: scopeOf(ctx)}
+	if _, err := rbac.ParseSubject(b.Subject); err != nil {
+		return b, rbac.Role{}, err
+	}
+	rights, err := s.rights(ctx)
+	if err != nil {
+		return b, rbac.Role{}, err
+	}
+	role, err := findRole(rights.Policy, b.Scope, body.Role)
+	if err != nil {
+		return b, role, err
+	}
+	b.Role = role.Name
+	return b, role, rights.MayPassOn(role, b.Scope)
+}
+
+func (s *api) grant(ctx context.Context, in *bindingInput) (*rest.Body[RoleBinding], error) {
+	b, role, err := s.authorizedBinding(ctx, in.Body)
+	if err != nil {
+		return nil, err
+	}
+	if len(role.OwnerPermissions) > 0 && resource.Parent(b.Scope) != "" {
+		return nil, fault.New(fault.Invalid, "bad-scope", "the role %s is for applications, which belong to a tenant",
+			resource.Last(role.Name)).Do("grant it on the tenant, not on a cluster")
+	}
+	if err := s.checkScope(ctx, b.Scope); err != nil {
+		return nil, err
+	}
+	if err := s.checkSubjects(ctx, b.Subject); err != nil {
+		return nil, err
+	}
+	if err := s.propose(ctx, b.Scope, &clusterv1.GrantRole{Subject: b.Subject, Role: b.Role, Scope: b.Scope}); err != nil {
+		return nil, err
+	}
+	if in.ValidateOnly {
+		planned := access.Binding{Binding: b, CreatedBy: rest.Actor(ctx), CreateTime: s.Clock.Now().UTC()}
+		return &rest.Body[RoleBinding]{Body: bindingOf(planned)}, nil
+	}
+	out, err := s.binding(ctx, access.BindingName(b))
+	return &rest.Body[RoleBinding]{Body: out}, err
+}
+
+func (s *api) revoke(ctx context.Context, in *bindingInput) (*struct{}, error) {
+	b, _, err := s.authorizedBinding(ctx, in.Body)
+	if err != nil {
+		return nil, err
+	}
+	return nil, s.propose(ctx, b.Scope, &clusterv1.RevokeRole{Subject: b.Subject, Role: b.Role, Scope: b.Scope})
+}

@@ -1,0 +1,76 @@
+package accessapi
+
+import (
+	"context"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/access/login"
+	"github.com/cassandra-security-manager/csm/controller/access/login/username"
+	"github.com/cassandra-security-manager/csm/controller/access/rbac"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// canonical spells a subject as a login does. It leaves the checks to rbac.ParseSubject.
+func canonical(subject string) string {
+	kind, qualified, _ := strings.Cut(subject, ":")
+	source, name := username.Split(qualified)
+	if source == "" && name != qualified {
+		return subject
+	}
+	if source == username.Local {
+		source = ""
+	}
+	switch kind {
+	case rbac.User:
+		return rest.UserSubject(source, username.Clean(name))
+	case rbac.Group:
+		return rest.GroupSubject(source, username.Clean(name))
+	}
+	return subject
+}
+
+func canonicalAll(subjects []string) (all []string) {
+	for _, s := range subjects {
+		all = append(all, canonical(s))
+	}
+	return all
+}
+
+// checkSubjects refuses subjects that are malformed, or that CSM would know if they existed. A right for a mistyped
+// name would do nothing now, and would later apply to a new user of that name.
+func (s *api) checkSubjects(ctx context.Context, subjects ...string) error {
+	for _, text := range subjects {
+		subject, err := rbac.ParseSubject(text)
+		if err == nil && subject.Source == "" {
+			err = s.checkLocalSubject(ctx, subject)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *api) checkLocalSubject(ctx context.Context, subject rbac.Subject) (err error) {
+	var remedy string
+	switch subject.Kind {
+	case rbac.User:
+		err = s.Lookup(ctx, login.UserPrefix+username.ID(username.Local, subject.Name))
+		remedy = "create it with `csm user create`; write a user of a directory as SOURCE/NAME"
+	case rbac.Group:
+		_, err = s.group(ctx, subject.Name)
+		remedy = "create it with `csm group add`; write a group of a directory as group:SOURCE/NAME"
+	case rbac.APIKey:
+		err = s.Lookup(ctx, login.APIKeyPrefix+subject.Name)
+		remedy = "look up its ID with `csm apikey list --all`"
+	case rbac.Certificate:
+		_, err = s.People.Admin(ctx, subject.Name)
+		remedy = "create it on a controller: `csm-controller admin add NAME --role none`"
+	}
+	if fault.Is(err, fault.NotFound) {
+		return fault.New(fault.NotFound, "no-subject", "there is no %s %.100q", subject.Kind, subject.Name).
+			Do("check the name, or %s", remedy)
+	}
+	return err
+}

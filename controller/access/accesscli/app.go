@@ -1,0 +1,171 @@
+package accesscli
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// App returns the constructor of `csm app`. more are its subcommands from other features.
+func App(more ...func(*cli.App) *cobra.Command) func(*cli.App) *cobra.Command {
+	return func(a *cli.App) *cobra.Command {
+		commands := []*cobra.Command{listApps(a), getApp(a), registerApp(a), updateApp(a), deleteApp(a)}
+		for _, build := range more {
+			commands = append(commands, build(a))
+		}
+		return cli.Group("app", "Applications, their certificate names and their owners", commands...)
+	}
+}
+
+func completeApps(a *cli.App) cobra.CompletionFunc {
+	return a.CompleteWith(func(cmd *cobra.Command) []string {
+		return a.Offered(cmd, func(s *cli.Session) string { return s.TenantName() + "/applications" }, resource.Last)
+	})
+}
+
+func appName(s *cli.Session, arg string) string { return view.ApplicationName(s.Target.Tenant, arg) }
+
+func listApps(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "list", Short: "List applications; a developer sees only their own", Args: cobra.NoArgs,
+		Example: "  csm app list\n  csm app list -T - -o wide"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		items, raws, doc, err := cli.List[view.Application](s, s.TenantName()+"/applications", nil, 0)
+		if err != nil {
+			return err
+		}
+		t := &ui.Table{Columns: []ui.Column{{Name: "APPLICATION"}, {Name: "TENANT", Wide: s.Target.Tenant != "-"},
+			{Name: "OWNERS"},
+			{Name: "NAMES"}, {Name: "CA"}, {Name: "DESCRIPTION", Wide: true}}}
+		for _, app := range items {
+			t.Add(resource.Last(app.Name), resource.Segment(app.Name, "tenants"), strings.Join(app.Owners, ", "),
+				cli.NamesCell(app.DNS, app.IPs, app.URIs), cli.Pick(resource.Last(app.Authority), "any"), app.Description)
+		}
+		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+	})
+}
+
+func getApp(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "get APP", Short: "Show an application", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: completeApps(a),
+		Example:           "  csm app get orders"}
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		answer, err := s.Get(appName(s, args[0]), nil)
+		if err != nil {
+			return err
+		}
+		return printApp(s, answer.Body)
+	})
+}
+
+func printApp(s *cli.Session, raw json.RawMessage) error {
+	var app view.Application
+	if err := cli.Decode(raw, &app); err != nil {
+		return err
+	}
+	for _, w := range app.Warnings {
+		s.Say("warning: %s", w)
+	}
+	var p ui.Pairs
+	p.Add("application", "%s", app.Name)
+	p.Add("description", "%s", app.Description)
+	p.Add("owners", "%s", cli.Pick(strings.Join(app.Owners, ", "), "none"))
+	p.Add("names", "%s", strings.Join(slices.Concat(app.DNS, app.IPs, app.URIs), "\n"))
+	p.Add("CA", "%s", cli.Pick(resource.Last(app.Authority), "any"))
+	p.Add("templates", "%s", cli.Pick(strings.Join(app.Templates, ", "), "any"))
+	return s.Print(ui.View{Object: raw, Pairs: p})
+}
+
+// appFlags holds the values of the flags that define an application.
+type appFlags view.Application
+
+func (v *appFlags) add(c *cobra.Command) {
+	f := c.Flags()
+	f.StringArrayVar(&v.Owners, "owner", nil, "user or group that may get its certificates; repeat for more")
+	f.StringSliceVar(&v.DNS, "dns", nil, "DNS names; *.DOMAIN stands for every name below DOMAIN")
+	f.StringSliceVar(&v.IPs, "ip", nil, "IP addresses")
+	f.StringArrayVar(&v.URIs, "uri", nil, "URI, such as a SPIFFE ID; repeat for more")
+	f.StringVar(&v.Authority, "ca", "", "the only CA that its owners may use (default any of the tenant)")
+	f.StringSliceVar(&v.Templates, "template", nil, "the only templates that its owners may use (default any)")
+	f.StringVar(&v.Description, "description", "", "what the application is")
+}
+
+// body returns the request for old with the fields whose flags are set. An empty value clears a field.
+func (v *appFlags) body(s *cli.Session, old view.Application) map[string]any {
+	body := map[string]any{}
+	set := func(flag, field string, given, kept any) {
+		if body[field] = kept; s.Cmd.Flags().Changed(flag) {
+			body[field] = given
+		}
+	}
+	nonEmpty := func(list []string) []string { return slices.DeleteFunc(list, func(v string) bool { return v == "" }) }
+	set("owner", "owners", subjectsOf(nonEmpty(v.Owners)), old.Owners)
+	set("dns", "dns", v.DNS, old.DNS)
+	set("ip", "ips", v.IPs, old.IPs)
+	set("uri", "uris", nonEmpty(v.URIs), old.URIs)
+	set("ca", "authority", v.Authority, old.Authority)
+	set("template", "templates", v.Templates, old.Templates)
+	set("description", "description", v.Description, old.Description)
+	return body
+}
+
+func registerApp(a *cli.App) *cobra.Command {
+	var flags appFlags
+	c := &cobra.Command{Use: "register APP", Aliases: []string{"create"},
+		Short: "Register an application with its names and owners",
+		Args:  cobra.ExactArgs(1),
+		Long: "An owner with the role developer can get, list, download, renew and revoke certificates for these names, and no others.\n" +
+			"A name belongs to one application of the tenant. Without --uri, the application gets a SPIFFE ID.\n\n" + subjectHelp,
+		Example: "  csm app register orders --owner alice --dns orders.example.com --ca main\n" +
+			"  csm app register billing --owner group:corp/billing --dns '*.billing.example.com'"}
+	flags.add(c)
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		body := flags.body(s, view.Application{})
+		body["id"] = args[0]
+		answer, err := s.Post(s.TenantName()+"/applications", body)
+		if err != nil {
+			return err
+		}
+		return printApp(s, answer.Body)
+	})
+}
+
+func updateApp(a *cli.App) *cobra.Command {
+	var flags appFlags
+	c := &cobra.Command{Use: "update APP", Short: "Change the names or owners of an application", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: completeApps(a),
+		Long:              "Each flag replaces its whole list, and an empty value clears it. Certificates that were issued stay valid.",
+		Example:           "  csm app update orders --owner alice --owner bob\n  csm app update orders --dns orders.example.com,shop.example.com"}
+	flags.add(c)
+	c.MarkFlagsOneRequired("owner", "dns", "ip", "uri", "ca", "template", "description")
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		old, _, err := cli.Read[view.Application](s, appName(s, args[0]), nil)
+		if err != nil {
+			return err
+		}
+		answer, err := update(s, old.Name, old.ETag, flags.body(s, old))
+		if err != nil {
+			return err
+		}
+		return printApp(s, answer.Body)
+	})
+}
+
+func deleteApp(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "delete APP", Short: "Delete an application; its certificates stay valid",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: completeApps(a), Example: "  csm app delete orders"}
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		_, err := s.PostConfirmed(appName(s, args[0])+":delete", nil)
+		if err == nil && !s.DryRun {
+			s.Say("deleted the application %s", args[0])
+		}
+		return err
+	})
+}

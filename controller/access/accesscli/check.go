@@ -1,0 +1,176 @@
+package accesscli
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+const checkHelp = "RESOURCE is a full name, or a name below the current tenant such as clusters/prod-eu or applications/orders.\n" +
+	"The default is the current cluster or tenant. The exit code is 0 if the permission holds and 3 if not."
+
+type result struct {
+	Allowed bool
+	Within  []string
+}
+
+// ask posts a question. It changes nothing, so --dry-run does not apply.
+func ask(s *cli.Session, verb string, body, into any) (json.RawMessage, error) {
+	ctx, cancel := s.Global.Context(s.Cmd.Context())
+	defer cancel()
+	answer, err := s.Client.Do(ctx, cli.Call{Method: http.MethodPost, Path: "/v1/whoami:" + verb, Body: body})
+	if err != nil {
+		return nil, err
+	}
+	return answer.Body, cli.Decode(answer.Body, into)
+}
+
+func check(s *cli.Session, permission, name string) (result, error) {
+	var answer struct{ Results [1]result }
+	_, err := ask(s, "canI", map[string]any{"checks": []any{map[string]string{"permission": permission, "name": name}}},
+		&answer)
+	return answer.Results[0], err
+}
+
+// allowed is for choosing between two requests. After an error, the next request reports it.
+func allowed(s *cli.Session, permission, name string) bool {
+	r, _ := check(s, permission, name)
+	return r.Allowed
+}
+
+func resourceOf(s *cli.Session, args []string) (string, error) {
+	switch name := strings.Trim(strings.TrimPrefix(cli.First(args), "/v1/"), "/"); {
+	case name == "" && s.Target.Cluster != "":
+		return s.ClusterName("")
+	case name == "":
+		return s.TenantName(), nil
+	case name == systemScope || strings.HasPrefix(name, "system/") || strings.HasPrefix(name, "tenants/"):
+		return name, nil
+	case name == "events":
+		return systemScope, nil
+	case !strings.Contains(name, "/"):
+		return "", fault.New(fault.Invalid, "usage", "%.80q does not say what kind of resource it is", name).
+			Do("write clusters/%[1]s, applications/%[1]s or tenants/%[1]s", name)
+	default:
+		return s.TenantName() + "/" + name, nil
+	}
+}
+
+func (r result) text() string {
+	if r.Allowed {
+		return "yes"
+	}
+	if len(r.Within) == 0 {
+		return "no"
+	}
+	scopes := make([]string, len(r.Within))
+	for i, scope := range r.Within {
+		scopes[i] = scopeText(scope)
+	}
+	return "no, only on " + strings.Join(scopes, ", ")
+}
+
+// exit turns a result into the exit code.
+func (r result) exit() error {
+	if r.Allowed {
+		return nil
+	}
+	return fault.New(fault.Refused, "not-allowed", "")
+}
+
+func canI(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "can-i PERMISSION [RESOURCE]", Short: "Check whether you have a permission", Long: checkHelp,
+		Args: cobra.RangeArgs(1, 2),
+		Example: "  csm access can-i node:renew -c prod-eu\n  csm access can-i certificate:issue applications/orders\n" +
+			"  csm access can-i backup:create system"}
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		name, err := resourceOf(s, args[1:])
+		if err != nil {
+			return err
+		}
+		r, err := check(s, args[0], name)
+		if err != nil {
+			return err
+		}
+		object := map[string]any{"name": name, "allowed": r.Allowed, "within": append([]string{}, r.Within...)}
+		if err := s.Print(ui.View{Object: object, Text: r.text() + "\n"}); err != nil {
+			return err
+		}
+		return r.exit()
+	})
+}
+
+type explanation struct {
+	result
+	Subject  string
+	Roles    []string
+	Bindings []struct {
+		Subject, Role, Scope, Reason string
+		Allows                       bool
+	}
+}
+
+func explain(a *cli.App) *cobra.Command {
+	var subject string
+	var groups []string
+	c := &cobra.Command{Use: "explain PERMISSION [RESOURCE]", Short: "Show why a permission holds or not, binding by binding",
+		Args: cobra.RangeArgs(1, 2),
+		Long: checkHelp + "\nCSM learns a user's LDAP and OIDC groups only at a login. With --as, name them with --group.",
+		Example: "  csm access explain node:renew -c prod-eu\n  csm access explain certificate:issue applications/orders --as alice\n" +
+			"  csm access explain rollout:start -c prod-eu --as corp/bob --group corp/dbas"}
+	c.Flags().StringVar(&subject, "as", "", "explain for this subject instead of you")
+	c.Flags().StringArrayVar(&groups, "group", nil, "with --as: a group of the subject, as SOURCE/NAME")
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		name, err := resourceOf(s, args[1:])
+		if err != nil {
+			return err
+		}
+		body := map[string]any{"permission": args[0], "name": name}
+		if subject != "" {
+			for i, g := range groups {
+				groups[i] = "group:" + strings.TrimPrefix(g, "group:")
+			}
+			body["subject"], body["groups"] = subjectOf(subject), groups
+		} else if len(groups) > 0 {
+			return fault.New(fault.Invalid, "usage", "--group needs --as").Do("name the subject with --as")
+		}
+		var e explanation
+		raw, err := ask(s, "explain", body, &e)
+		if err != nil {
+			return err
+		}
+		if err := e.print(s, raw, args[0], name); err != nil {
+			return err
+		}
+		return e.exit()
+	})
+}
+
+func (e explanation) print(s *cli.Session, raw json.RawMessage, permission, name string) error {
+	var p ui.Pairs
+	p.Add("subject", "%s", e.Subject)
+	p.Add("permission", "%s on %s", permission, name)
+	p.Add("allowed", "%s", e.text())
+	p.Add("roles that have it", "%s", strings.Join(e.Roles, ", "))
+	if len(e.Bindings) == 0 {
+		p.Add("bindings", "none")
+	}
+	if err := s.Print(ui.View{Object: raw, Pairs: p}); err != nil || s.Machine() || len(e.Bindings) == 0 {
+		return err
+	}
+	t := &ui.Table{Columns: []ui.Column{{Name: "ROLE"}, {Name: "SCOPE"}, {Name: "GRANTED TO"}, {Name: "ALLOWS"},
+		{Name: "REASON"}}}
+	for _, b := range e.Bindings {
+		t.Add(resource.Last(b.Role), scopeText(b.Scope), b.Subject, cli.YesNo(b.Allows), b.Reason)
+	}
+	fmt.Fprintln(s.Out)
+	return s.Print(ui.View{Table: t})
+}

@@ -1,0 +1,67 @@
+package accesscli
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+type group struct {
+	Subject string
+	Members []string
+}
+
+// Group returns the `csm group` command.
+func Group(a *cli.App) *cobra.Command {
+	add := &cobra.Command{Use: "add GROUP SUBJECT...", Short: "Add members to a local group, which is created if it is new",
+		Long:    "You must hold every right that the group has.\n\n" + subjectHelp,
+		Example: "  csm group add dbas alice bob\n  csm access grant operator group:dbas"}
+	remove := &cobra.Command{Use: "remove GROUP SUBJECT...", Short: "Remove members from a local group",
+		Long:    "A group without members is not listed. Its roles stay until you revoke them.",
+		Example: "  csm group remove dbas bob"}
+	return cli.Group("group", "Local groups of users", listGroups(a), changeGroup(a, add), changeGroup(a, remove))
+}
+
+func groupTable(groups []group) *ui.Table {
+	t := &ui.Table{Columns: []ui.Column{{Name: "GROUP"}, {Name: "MEMBERS"}}}
+	for _, g := range groups {
+		t.Add(g.Subject, strings.Join(g.Members, ", "))
+	}
+	return t
+}
+
+func listGroups(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "list", Short: "List local groups with their members", Args: cobra.NoArgs,
+		Example: "  csm group list"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		items, raws, doc, err := cli.List[group](s, "system/groups", nil, 0)
+		if err != nil {
+			return err
+		}
+		return s.Print(ui.View{Object: doc, Items: raws, Table: groupTable(items)})
+	})
+}
+
+// changeGroup sends the subjects in the field that has the command's name.
+func changeGroup(a *cli.App, c *cobra.Command) *cobra.Command {
+	c.Args = cobra.MinimumNArgs(2)
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		id := strings.TrimPrefix(args[0], "group:")
+		if err := resource.CheckID("local group", id); err != nil {
+			return err
+		}
+		answer, err := s.Post("system/groups/"+id+":update", map[string]any{c.Name(): subjectsOf(args[1:])})
+		if err != nil || s.DryRun {
+			return err
+		}
+		var g group
+		if err := cli.Decode(answer.Body, &g); err != nil {
+			return err
+		}
+		return s.Print(ui.View{Object: answer.Body, Table: groupTable([]group{g})})
+	})
+}

@@ -1,0 +1,262 @@
+package accesscli
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+type role struct {
+	Name, ETag, Description       string
+	BuiltIn                       bool
+	Permissions, OwnerPermissions []string
+}
+
+func (r role) kind() string {
+	if r.BuiltIn {
+		return "built-in"
+	}
+	return scopeText(strings.TrimSuffix(r.Name, "/roles/"+resource.Last(r.Name)))
+}
+
+func (r role) body() map[string]any {
+	return map[string]any{"description": r.Description, "permissions": r.Permissions, "ownerPermissions": r.OwnerPermissions}
+}
+
+// Role returns the `csm role` command.
+func Role(a *cli.App) *cobra.Command {
+	return cli.Group("role", "Built-in and custom roles", listRoles(a), getRole(a), listPermissions(a), createRole(a),
+		updateRole(a), deleteRole(a))
+}
+
+func completeRoles(a *cli.App) cobra.CompletionFunc {
+	return a.CompleteWith(func(cmd *cobra.Command) []string {
+		return a.Offered(cmd, func(s *cli.Session) string { return s.TenantName() + "/roles" }, resource.Last)
+	})
+}
+
+// roleCommand adds --system, and passes do the collection of the roles.
+func roleCommand(a *cli.App, c *cobra.Command, do func(s *cli.Session, roles string, args []string) error) *cobra.Command {
+	var system bool
+	c.Flags().BoolVar(&system, "system", false, "roles of the system, which can be granted in every tenant")
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		if system {
+			return do(s, systemScope+"/roles", args)
+		}
+		return do(s, s.TenantName()+"/roles", args)
+	})
+}
+
+// rolePath takes an ID or a full name.
+func rolePath(roles, arg string) string {
+	if strings.Contains(arg, "/") {
+		return arg
+	}
+	return roles + "/" + arg
+}
+
+func readRole(s *cli.Session, roles, arg string) (role, json.RawMessage, error) {
+	return cli.Read[role](s, rolePath(roles, arg), nil)
+}
+
+func listRoles(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "list", Short: "List the roles that can be granted", Args: cobra.NoArgs,
+		Example: "  csm role list"}
+	return roleCommand(a, c, func(s *cli.Session, roles string, _ []string) error {
+		items, raws, doc, err := cli.List[role](s, roles, nil, 0)
+		if err != nil {
+			return err
+		}
+		t := &ui.Table{Columns: []ui.Column{{Name: "ROLE"}, {Name: "DEFINED BY"}, {Name: "PERMISSIONS", Right: true},
+			{Name: "DESCRIPTION"}}}
+		for _, r := range items {
+			t.Add(resource.Last(r.Name), r.kind(), fmt.Sprint(len(r.Permissions)+len(r.OwnerPermissions)), r.Description)
+		}
+		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+	})
+}
+
+func getRole(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "get ROLE", Short: "Show a role with its permissions", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: completeRoles(a), Example: "  csm role get operator"}
+	return roleCommand(a, c, func(s *cli.Session, roles string, args []string) error {
+		_, raw, err := readRole(s, roles, args[0])
+		if err != nil {
+			return err
+		}
+		return printRole(s, raw)
+	})
+}
+
+func printRole(s *cli.Session, raw json.RawMessage) error {
+	var r role
+	if err := cli.Decode(raw, &r); err != nil {
+		return err
+	}
+	var p ui.Pairs
+	p.Add("role", "%s", resource.Last(r.Name))
+	p.Add("defined by", "%s", r.kind())
+	p.Add("description", "%s", r.Description)
+	p.Add("permissions", "%s", byResource(r.Permissions))
+	p.Add("on own applications", "%s", byResource(r.OwnerPermissions))
+	return s.Print(ui.View{Object: raw, Pairs: p})
+}
+
+// byResource writes sorted permissions as one line for each kind of resource.
+func byResource(permissions []string) string {
+	var lines []string
+	for _, permission := range permissions {
+		kind, verb, _ := strings.Cut(permission, ":")
+		if n := len(lines) - 1; n >= 0 && strings.HasPrefix(lines[n], kind+": ") {
+			lines[n] += ", " + verb
+		} else {
+			lines = append(lines, kind+": "+verb)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+func listPermissions(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "permissions", Short: "List all permissions with the roles that have them", Args: cobra.NoArgs,
+		Long:    "The administrator has every permission. \"(own)\" means only on applications that the subject owns.",
+		Example: "  csm role permissions\n  csm role permissions | grep rollout"}
+	return roleCommand(a, c, func(s *cli.Session, roles string, _ []string) error {
+		items, _, _, err := cli.List[role](s, roles, nil, 0)
+		if err != nil {
+			return err
+		}
+		var all []string
+		holders := map[string][]string{}
+		for _, r := range items {
+			if r.Name == "system/roles/administrator" {
+				all = r.Permissions
+				continue
+			}
+			for _, p := range r.Permissions {
+				holders[p] = append(holders[p], resource.Last(r.Name))
+			}
+			for _, p := range r.OwnerPermissions {
+				holders[p] = append(holders[p], resource.Last(r.Name)+" (own)")
+			}
+		}
+		t := &ui.Table{Columns: []ui.Column{{Name: "PERMISSION"}, {Name: "ROLES BESIDE ADMINISTRATOR"}}}
+		var objects []any
+		for _, p := range all {
+			t.Add(p, strings.Join(holders[p], ", "))
+			objects = append(objects, map[string]any{"name": p, "roles": append([]string{"administrator"}, holders[p]...)})
+		}
+		return s.Print(ui.View{Object: map[string]any{"items": objects}, Items: objects, Table: t})
+	})
+}
+
+// roleEdit holds the flags that change a role.
+type roleEdit struct {
+	description             string
+	allow, allowOwn, remove []string
+}
+
+func (e *roleEdit) flags(c *cobra.Command) {
+	c.Flags().StringVar(&e.description, "description", "", "what the role is for")
+	c.Flags().StringSliceVar(&e.allow, "allow", nil, "permissions to add; * stands for any resource or verb")
+	c.Flags().StringSliceVar(&e.allowOwn, "allow-own", nil, "permissions to add for owned applications only")
+	c.Flags().StringSliceVar(&e.remove, "remove", nil, "permissions to remove; * stands for any resource or verb")
+}
+
+func (e *roleEdit) apply(s *cli.Session, r *role) error {
+	for _, pattern := range e.remove {
+		matches := func(permission string) bool { ok, _ := path.Match(pattern, permission); return ok }
+		if !slices.ContainsFunc(slices.Concat(r.Permissions, r.OwnerPermissions), matches) {
+			return fault.New(fault.Invalid, "bad-permission", "the role has no permission %.80q to remove", pattern).
+				Do("`csm role get` shows its permissions")
+		}
+		r.Permissions, r.OwnerPermissions = slices.DeleteFunc(r.Permissions, matches), slices.DeleteFunc(r.OwnerPermissions,
+			matches)
+	}
+	r.Permissions, r.OwnerPermissions = append(r.Permissions, e.allow...), append(r.OwnerPermissions, e.allowOwn...)
+	if s.Cmd.Flags().Changed("description") {
+		r.Description = e.description
+	}
+	return nil
+}
+
+func createRole(a *cli.App) *cobra.Command {
+	var edit roleEdit
+	var from string
+	c := &cobra.Command{Use: "create ROLE", Short: "Create a custom role", Args: cobra.ExactArgs(1),
+		Long: "The role belongs to the current tenant, or to the system with --system. You can put only permissions into it that\n" +
+			"you hold there yourself. A * is replaced by the permissions that it matches now, so an upgrade adds none.",
+		Example: "  csm role create night-shift --allow node:renew,node:get,node:list\n" +
+			"  csm role create careful-operator --from operator --remove 'cluster:release,*:forget' --system"}
+	edit.flags(c)
+	c.Flags().StringVar(&from, "from", "", "start with the permissions of this role")
+	return roleCommand(a, c, func(s *cli.Session, roles string, args []string) (err error) {
+		var r role
+		if from != "" {
+			if r, _, err = readRole(s, roles, from); err != nil {
+				return err
+			}
+			r.Description = ""
+		}
+		if err := edit.apply(s, &r); err != nil {
+			return err
+		}
+		body := r.body()
+		body["id"] = args[0]
+		answer, err := s.Post(roles, body)
+		if err != nil {
+			return err
+		}
+		return printRole(s, answer.Body)
+	})
+}
+
+func updateRole(a *cli.App) *cobra.Command {
+	var edit roleEdit
+	c := &cobra.Command{Use: "update ROLE", Short: "Add or remove permissions of a custom role", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: completeRoles(a), Long: "The change applies at once to everyone who has the role.",
+		Example: "  csm role update night-shift --allow rollout:pause --remove node:renew"}
+	edit.flags(c)
+	c.MarkFlagsOneRequired("description", "allow", "allow-own", "remove")
+	return roleCommand(a, c, func(s *cli.Session, roles string, args []string) error {
+		r, _, err := readRole(s, roles, args[0])
+		if err != nil {
+			return err
+		}
+		if err := edit.apply(s, &r); err != nil {
+			return err
+		}
+		answer, err := update(s, rolePath(roles, args[0]), r.ETag, r.body())
+		if err != nil {
+			return err
+		}
+		return printRole(s, answer.Body)
+	})
+}
+
+// update replaces a resource, unless it has changed since it was read.
+func update(s *cli.Session, name, etag string, body any) (*cli.Answer, error) {
+	return s.Send(cli.Call{Method: http.MethodPost, Path: "/v1/" + name + ":update", Body: body,
+		Header: http.Header{"If-Match": {etag}}})
+}
+
+func deleteRole(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "delete ROLE", Short: "Delete a custom role that is granted to no one", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: completeRoles(a), Example: "  csm role delete night-shift"}
+	return roleCommand(a, c, func(s *cli.Session, roles string, args []string) error {
+		_, err := s.Post(rolePath(roles, args[0])+":delete", nil)
+		if err == nil && !s.DryRun {
+			s.Say("deleted the role %s", args[0])
+		}
+		return err
+	})
+}

@@ -1,0 +1,68 @@
+package apitls
+
+import (
+	"context"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+var notAfter = feature.Desc("csm_api_certificate_not_after_timestamp_seconds",
+	"When the certificate from api_tls expires. Absent without api_tls, and 0 while none is loaded.")
+
+// expiryWarning is how long before expiry a certificate is reported, unless that is over a quarter of its lifetime.
+const expiryWarning = 21 * 24 * time.Hour
+
+// Feature returns the port's refresh loop, metric and conditions. A nil port has only the metric's description.
+func (p *Port) Feature(controller string) feature.Feature {
+	f := feature.Feature{Metrics: []feature.Metrics{{Descs: []*prometheus.Desc{notAfter}, Collect: p.collect}}}
+	if p != nil && p.Source != nil {
+		f.Loops = []feature.Loop{{Name: "refresh the API certificate", Run: p.Run}}
+		f.Conditions = func(context.Context) ([]health.Condition, error) { return p.conditions(controller), nil }
+	}
+	return f
+}
+
+func (p *Port) collect(_ context.Context, to chan<- prometheus.Metric) error {
+	if p == nil || p.Source == nil {
+		return nil
+	}
+	var seconds int64
+	if cert := p.Certificate(); cert != nil {
+		seconds = cert.NotAfter.Unix()
+	}
+	feature.Gauge(to, notAfter, float64(seconds))
+	return nil
+}
+
+func (p *Port) conditions(controller string) (out []health.Condition) {
+	add := func(kind, severity, message, remedy string) {
+		out = append(out, health.Condition{Type: kind, Severity: severity, Resource: resource.Controller(controller),
+			Message: message, Remedy: remedy})
+	}
+	cert := p.Certificate()
+	if err := p.Failure(); err != nil {
+		f := fault.From(err)
+		if cert == nil {
+			add("api-certificate-failed", "error", "the API port has no certificate for browsers: "+f.Message, f.Remedy)
+		} else {
+			add("api-certificate-failed", "warning", "the API port keeps its previous certificate: "+f.Message, f.Remedy)
+		}
+	}
+	if cert == nil {
+		return out
+	}
+	const remedy = "replace the file api_tls.certificate, or repair the authority api_tls.authority"
+	switch left, end := p.Clock.Until(cert.NotAfter), cert.NotAfter.UTC().Format(time.RFC3339); {
+	case left <= 0:
+		add("api-certificate-expires", "error", "the certificate of the API port expired at "+end, remedy)
+	case left < min(expiryWarning, cert.NotAfter.Sub(cert.NotBefore)/4):
+		add("api-certificate-expires", "warning", "the certificate of the API port expires at "+end, remedy)
+	}
+	return out
+}

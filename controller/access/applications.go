@@ -1,0 +1,190 @@
+package access
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/access/rbac"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Application is a registered application.
+type Application struct {
+	rbac.Application
+	Description            string
+	CreateTime, UpdateTime time.Time
+	Revision               uint64
+}
+
+// ApplicationName returns the full name of an application.
+func ApplicationName(tenant, id string) string {
+	return resource.Tenant(tenant) + "/applications/" + id
+}
+
+// ApplicationsIn returns the applications of a tenant, or all for rest.SystemScope, sorted by name.
+func ApplicationsIn(ctx context.Context, q state.Querier, scope string) ([]Application, error) {
+	if scope == rest.SystemScope {
+		return selectApplications(ctx, q, `ORDER BY name`)
+	}
+	return selectApplications(ctx, q, `WHERE scope = ? ORDER BY name`, scope)
+}
+
+// ReadApplication returns one application.
+func ReadApplication(ctx context.Context, q state.Querier, name string) (Application, error) {
+	found, err := selectApplications(ctx, q, `WHERE name = ?`, name)
+	if err != nil {
+		return Application{}, err
+	}
+	if len(found) == 0 {
+		return Application{}, fault.New(fault.NotFound, "no-application", "there is no application %.200q", name).
+			Do("`csm app list` shows them")
+	}
+	return found[0], nil
+}
+
+func selectApplications(ctx context.Context, q state.Querier, clauses string, args ...any) ([]Application, error) {
+	return state.Collect(ctx, q, func(r state.Scanner) (a Application, err error) {
+		var created, updated int64
+		err = r.Scan(&a.Name, &a.Description, (*stringList)(&a.Owners), (*stringList)(&a.DNS), (*stringList)(&a.IPs),
+			(*stringList)(&a.URIs), &a.Authority, (*stringList)(&a.Templates), &created, &updated, &a.Revision)
+		a.CreateTime, a.UpdateTime = state.Time(created), state.Time(updated)
+		return a, err
+	}, `SELECT name, description, owners, dns, ips, uris, authority, templates, create_time, update_time, revision
+		FROM applications `+clauses, args...)
+}
+
+// Applications reads applications from memory.
+type Applications struct {
+	byName cache[map[string]*Application]
+}
+
+// NewApplications returns an Applications that follows the state.
+func NewApplications(read Reader) *Applications {
+	a := &Applications{}
+	a.byName.read = read
+	a.byName.load = func(ctx context.Context, q state.Querier) (map[string]*Application, error) {
+		all, err := ApplicationsIn(ctx, q, rest.SystemScope)
+		byName := make(map[string]*Application, len(all))
+		for i := range all {
+			byName[all[i].Name] = &all[i]
+		}
+		return byName, err
+	}
+	return a
+}
+
+// Named returns the applications that are among a Reach's scopes. The caller must not change them.
+func (a *Applications) Named(ctx context.Context, reach rest.Reach) (named []*Application, err error) {
+	byName, err := a.byName.get(ctx)
+	for _, scope := range reach {
+		if app := byName[scope]; app != nil {
+			named = append(named, app)
+		}
+	}
+	return named, err
+}
+
+// Owning returns the application of a tenant that owns a leaf certificate with these names, or nil.
+func (a *Applications) Owning(ctx context.Context, tenant string, names certificate.Names, cn string) (*Application,
+	error) {
+	byName, err := a.byName.get(ctx)
+	for name, app := range byName {
+		if rest.Contains(resource.Tenant(tenant), name) && app.Owns(names, cn) {
+			return app, nil
+		}
+	}
+	return nil, err
+}
+
+func applySetApplication(a *state.Apply, c *clusterv1.SetApplication) (*clusterv1.Empty, error) {
+	app := Application{Description: c.Description, CreateTime: a.Now, Application: rbac.Application{Name: c.Name,
+		Owners: c.Owners, DNS: c.Dns, IPs: c.Ips, URIs: c.Uris, Authority: c.Authority, Templates: c.Templates}}
+	if err := checkApplication(&app); err != nil {
+		return nil, err
+	}
+	scope := resource.Parent(c.Name)
+	others, err := ApplicationsIn(a.Context(), a.Querier(), scope)
+	if err != nil {
+		return nil, err
+	}
+	var old *Application
+	if i := slices.IndexFunc(others, func(o Application) bool { return o.Name == c.Name }); i >= 0 {
+		old, app.CreateTime, app.Revision = &others[i], others[i].CreateTime, others[i].Revision
+	} else if err := checkRoom(a, "applications", "applications", "scope", scope); err != nil {
+		return nil, err
+	}
+	if err := checkRevision(c.Name, app.Revision, c.Revision); err != nil {
+		return nil, err
+	}
+	for _, other := range others {
+		if name := app.Overlap(&other.Application); other.Name != c.Name && name != "" {
+			return nil, fault.New(fault.Conflict, "name-taken", "%.300s overlaps the names of the application %s", name,
+				resource.Last(other.Name)).Do("a name belongs to one application; remove it there, or add an owner there")
+		}
+	}
+	return &clusterv1.Empty{}, storeApplication(a, old, app)
+}
+
+func checkApplication(app *Application) error {
+	tenant, id := resource.Segment(app.Name, "tenants"), resource.Last(app.Name)
+	if err := resource.CheckID("tenant", tenant); err != nil {
+		return err
+	}
+	if app.Name != ApplicationName(tenant, id) {
+		id = app.Name
+	}
+	if err := resource.CheckID("application", id); err != nil {
+		return err
+	}
+	for _, owner := range app.Owners {
+		if _, err := rbac.ParseSubject(owner); err != nil {
+			return err
+		}
+	}
+	return app.Normalise()
+}
+
+// storeApplication writes an application. old is nil if it is new.
+func storeApplication(a *state.Apply, old *Application, app Application) error {
+	_, err := a.Exec(`INSERT OR REPLACE INTO applications (name, scope, description, owners, dns, ips, uris, authority,
+		templates, create_time, update_time, revision) VALUES (?,?,?,?,?,?,?,?,?,?,?,?)`,
+		app.Name, resource.Parent(app.Name), app.Description, stringList(app.Owners).String(), stringList(app.DNS).String(),
+		stringList(app.IPs).String(), stringList(app.URIs).String(), app.Authority, stringList(app.Templates).String(),
+		app.CreateTime.UnixMilli(), a.Now.UnixMilli(), int64(a.Index))
+	verb := state.Updated
+	if old == nil {
+		verb = state.Created
+	}
+	changed(a, verb, applicationSet.On(app.Name).Changed(old.values(), app.values()))
+	return err
+}
+
+func applyDeleteApplication(a *state.Apply, c *clusterv1.DeleteApplication) (*clusterv1.Empty, error) {
+	old, err := ReadApplication(a.Context(), a.Querier(), c.Name)
+	if err != nil {
+		return nil, err
+	}
+	_, err = a.Exec(`DELETE FROM applications WHERE name = ?`, c.Name)
+	changed(a, state.Deleted, applicationDeleted.On(c.Name).Changed(old.values(), nil))
+	return &clusterv1.Empty{}, err
+}
+
+// disown removes a subject from the owners of all applications.
+func disown(a *state.Apply, subject string) error {
+	owned, err := selectApplications(a.Context(), a.Querier(),
+		`WHERE EXISTS (SELECT 1 FROM json_each(owners) WHERE value = ?) ORDER BY name`, subject)
+	for _, old := range owned {
+		app := old
+		app.Owners = slices.DeleteFunc(slices.Clone(old.Owners), func(owner string) bool { return owner == subject })
+		if err == nil {
+			err = storeApplication(a, &old, app)
+		}
+	}
+	return err
+}

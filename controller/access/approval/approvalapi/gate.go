@@ -1,0 +1,166 @@
+package approvalapi
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// repeatFor is how long after its use an approval gives the same response again, in case the first one was lost.
+const repeatFor = 10 * time.Minute
+
+// gate holds back a request that needs a second person, and lets it pass once when it comes again with an approval.
+func (s *api) gate(ctx context.Context, c *rest.Call, next func() error) error {
+	if c.Danger.Action == "" || c.Tenant == "" {
+		return next()
+	}
+	if err := resource.CheckID("tenant", c.Tenant); err != nil { // "-" has no rules, so it must not reach a resource
+		return err
+	}
+	rules, err := s.approvals.Rules(ctx, c.Tenant)
+	if err != nil {
+		return err
+	}
+	named := c.Header(plan.ApprovalHeader) != ""
+	if !named && !rules.MayRequire(c.Danger.Action) {
+		return next()
+	}
+	if c.DryRun {
+		return s.dryRun(ctx, c, rules, next)
+	}
+	request := approval.Request{Method: c.Method, Path: c.Path}
+	if request.Body, err = c.Body(); err != nil {
+		return err
+	}
+	a, err := s.approvalFor(ctx, c, request)
+	switch {
+	case err != nil:
+		return err
+	case a.State == approval.Used && s.isRepeat(ctx, a, named):
+		c.RunApproved(a.Name)
+		return next()
+	case a.State == approval.Approved && a.Begun: // the first attempt may have changed the plan
+		return s.run(ctx, c, a, next)
+	case named && a.State != approval.Approved:
+		return refuse(c, a)
+	}
+
+	p, planErr := c.Plan(ctx)
+	if planErr == nil && !named && !rules.Require(p) {
+		return next()
+	}
+	// Approvers see only requests that the caller may make and that would succeed.
+	if err := cmp.Or(c.Try(ctx), planErr); err != nil {
+		return err
+	}
+	p.NeedsApproval = true
+	switch current := a.Plan.Hash == p.Hash; {
+	case current && a.State == approval.Approved:
+		return s.run(ctx, c, a, next)
+	case current && a.State == approval.Pending:
+		return refuse(c, a)
+	case named:
+		return fault.New(fault.Stale, "approval-outdated", "the plan has changed since approval %s was requested", resource.Last(a.Name)).
+			Do("send the request again to ask for a new approval")
+	}
+	return s.ask(ctx, c, request, p)
+}
+
+func (s *api) dryRun(ctx context.Context, c *rest.Call, rules approval.Rules, next func() error) error {
+	result := next()
+	if rest.Effect(result) != nil {
+		return result
+	}
+	p, err := c.Plan(ctx)
+	if err != nil {
+		return err
+	}
+	if p.NeedsApproval = rules.Require(p); p.NeedsApproval && !c.PlanOnly() {
+		c.AddHeader(plan.WarningHeader, "a second person must approve this request")
+	}
+	return result
+}
+
+// approvalFor returns the approval that the request names. Without a name it returns the caller's newest approval of the
+// same request, or the zero Approval.
+func (s *api) approvalFor(ctx context.Context, c *rest.Call, r approval.Request) (approval.Approval, error) {
+	subject, name := rest.PrincipalOf(ctx).Subject, c.Header(plan.ApprovalHeader)
+	if name == "" {
+		return s.approvals.Latest(ctx, subject, r)
+	}
+	if !strings.Contains(name, "/") {
+		name = approval.Name(c.Tenant, name)
+	}
+	if err := s.Quorum.CatchUp(ctx); err != nil { // it may have just been approved through another controller
+		return approval.Approval{}, err
+	}
+	a, err := s.approvals.Get(ctx, name)
+	switch {
+	case err != nil:
+		return a, err
+	case a.Requester != subject:
+		return a, approval.NotFound(name)
+	case !bytes.Equal(a.Request.Digest(), r.Digest()):
+		return a, fault.New(fault.Refused, "approval-mismatch", "approval %s is for another request", resource.Last(name)).
+			Do("send exactly the approved request, or leave out %s to ask for a new approval", plan.ApprovalHeader)
+	}
+	return a, nil
+}
+
+// isRepeat tells the retry of a request that has run from a new request that looks the same. A key can be taken only
+// once, so a second request for it is always a retry.
+func (s *api) isRepeat(ctx context.Context, a approval.Approval, named bool) bool {
+	if s.Clock.Since(a.UseTime) > repeatFor {
+		return false
+	}
+	if named || a.Plan.Action == plan.ExportKey {
+		return true
+	}
+	begun, err := s.RanAt(ctx, &clusterv1.BeginApproval{})
+	return err == nil && !begun.IsZero()
+}
+
+func (s *api) ask(ctx context.Context, c *rest.Call, r approval.Request, p *plan.Plan) error {
+	name, err := s.approvals.Ask(ctx, c.Tenant, r, p, rest.PrincipalOf(ctx).Subject, rest.Actor(ctx))
+	if err != nil {
+		return err
+	}
+	a, err := s.approvals.Get(ctx, name)
+	if err != nil {
+		return err
+	}
+	if a.State == approval.Approved { // this controller was behind when it looked first
+		return fault.New(fault.Unavailable, "behind", "%s has only just learned of the approval", s.Name).Do("send the request again")
+	}
+	return refuse(c, a)
+}
+
+func refuse(c *rest.Call, a approval.Approval) error {
+	c.AddHeader(plan.ApprovalHeader, a.Name)
+	return a.Refusal()
+}
+
+// run runs an approved request. All its attempts share one idempotency key, so concurrent ones have one effect.
+func (s *api) run(ctx context.Context, c *rest.Call, a approval.Approval, next func() error) error {
+	if err := s.approvals.Begin(ctx, a.Name, rest.Actor(ctx)); err != nil {
+		return err
+	}
+	c.RunApproved(a.Name)
+	if err := next(); err != nil {
+		return err
+	}
+	// The effect has happened, so a client that hangs up must not leave the approval open.
+	if err := s.approvals.Finish(context.WithoutCancel(ctx), a.Name, c.Result(), rest.Actor(ctx)); err != nil {
+		s.Logger.Warn("failed to mark an approval as used; it expires within an hour", "approval", a.Name, "error", err)
+	}
+	return nil
+}

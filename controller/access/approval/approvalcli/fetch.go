@@ -1,0 +1,107 @@
+package approvalcli
+
+import (
+	"net/http"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+func fetch(a *cli.App) *cobra.Command {
+	var file cli.StoreFile
+	c := &cobra.Command{Use: "fetch APPROVAL", Aliases: []string{"run"},
+		Short: "Run your approved request, and get its certificate or result",
+		Long: "The command sends the approved request again. With --wait it first waits for the decision. Repeating the original\n" +
+			"command does the same, and is the way to take a private key. Exit code 9 means that the request is still pending.",
+		Example: "  csm approval fetch k3m7q2xw4d --out app.pem\n  csm approval fetch k3m7q2xw4d --wait"}
+	file.Flags(c, keystore.FilePEM, keystore.FileDER, keystore.FilePKCS7)
+	return run(a, c, func(s *cli.Session, name string) error {
+		v, _, err := cli.Read[approvalView](s, name, nil)
+		if err != nil {
+			return err
+		}
+		if err := checkOutput(s, v, &file); err != nil {
+			return err
+		}
+		q := cli.Call{Method: v.Request.Method, Path: v.Request.Path, Header: http.Header{}}
+		if q.Header.Set(plan.ApprovalHeader, name); v.Request.Body != nil {
+			q.Body = v.Request.Body
+		}
+		q.Header.Set(plan.Header, v.Plan.Hash)
+		s.Client.Reason = cli.Pick(s.Reason, v.Reason)
+		ans, err := s.Send(q)
+		if fault.HasReason(err, "approval-used") && v.Action == plan.Issue {
+			return fault.From(err).Do("get the certificate with `csm certificate export %s`", cli.Finger(resource.Last(v.Result)))
+		}
+		if err != nil || s.DryRun {
+			return err
+		}
+		if !givesCertificate(v) {
+			var result any = ans.Body
+			if len(ans.Body) == 0 {
+				result = map[string]string{"name": name, "state": "used"}
+			}
+			return s.Print(ui.View{Object: result, Text: "done: " + v.Plan.Verb + " " + v.Plan.Name + "\n"})
+		}
+		return writeCertificate(s, ans, &file)
+	})
+}
+
+func givesCertificate(v approvalView) bool { return v.Action == plan.Issue || v.Action == plan.SignCA }
+
+// checkOutput finds mistakes in the flags before the approval is used.
+func checkOutput(s *cli.Session, v approvalView, file *cli.StoreFile) error {
+	switch {
+	case v.Action == plan.ExportKey:
+		return fault.New(fault.Invalid, "usage", "this request takes a private key, which needs the flags of its own command").
+			Do("repeat `csm certificate take-key %s` with the same --recipient, if any", cli.Finger(resource.Last(v.Plan.Name)))
+	case givesCertificate(v):
+		return file.Prepare(s, false)
+	case file.Out != "" || file.Format != "":
+		return fault.New(fault.Invalid, "usage", "this request gives no certificate").Do("leave out --out and --format")
+	}
+	return nil
+}
+
+func writeCertificate(s *cli.Session, ans *cli.Answer, file *cli.StoreFile) error {
+	var issued struct {
+		Name, Chain, Problem string
+		Warnings             []string
+		Key                  *struct{}
+	}
+	if err := cli.Decode(ans.Body, &issued); err != nil {
+		return err
+	}
+	finger := cli.Finger(resource.Last(issued.Name))
+	for _, w := range issued.Warnings {
+		s.Say("warning: %s", w)
+	}
+	if issued.Problem != "" {
+		s.Say("warning: not stored in Vault: %s", issued.Problem)
+	}
+	if issued.Key != nil {
+		s.Say("the private key waits: csm certificate take-key %s --out FILE", finger)
+	}
+	if file.Out == "" && file.Format == "" {
+		return s.Print(ui.View{Object: ans.Body, Text: issued.Chain})
+	}
+	certs, err := certificate.DecodePEM([]byte(issued.Chain))
+	if err == nil {
+		err = file.Write(s, nil, certs)
+	}
+	if err != nil {
+		return fault.Wrap(err, fault.Partial, "not-written", "the certificate %s was issued, but not written", finger).
+			Do("get it with `csm certificate export %s`", finger)
+	}
+	if file.Out == "" {
+		return nil
+	}
+	return s.Print(ui.View{Object: ans.Body, Text: "issued " + finger + "\n"})
+}

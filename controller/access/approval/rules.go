@@ -1,0 +1,169 @@
+package approval
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Actions are the actions that rules can name.
+var Actions = []string{plan.ChangePolicy, plan.ExportKey, plan.Remediate, plan.RetireRoot, plan.Shred, plan.SignCA}
+
+// AllTemplates in Rules.Templates matches every template, also those that are created later.
+const AllTemplates = "*"
+
+// Bounds of Rules.ExpireAfter.
+const (
+	DefaultExpiry = 24 * time.Hour
+	minExpiry     = 5 * time.Minute
+	maxExpiry     = 30 * 24 * time.Hour
+)
+
+// Rules say which requests of a tenant need a second person. The zero value requires nothing.
+type Rules struct {
+	Actions, Templates []string
+	// ExpireAfter is how long a request waits for a decision, and then how long it may be run.
+	ExpireAfter time.Duration
+	Revision    uint64
+}
+
+// RulesName returns the resource name of a tenant's rules.
+func RulesName(tenant string) string { return resource.Tenant(tenant) + "/approvalRules" }
+
+// MayRequire reports whether some requests with this action need approval.
+func (r Rules) MayRequire(action string) bool {
+	switch action {
+	case plan.Issue:
+		return len(r.Templates) > 0
+	case plan.RelaxApprovals:
+		return len(r.Templates)+len(r.Actions) > 0
+	}
+	return slices.Contains(r.Actions, action)
+}
+
+// Require reports whether the request with this plan needs approval.
+func (r Rules) Require(p *plan.Plan) bool {
+	if p.Action == plan.Issue {
+		return r.coverTemplate(p.Template)
+	}
+	return r.MayRequire(p.Action)
+}
+
+func (r Rules) coverTemplate(name string) bool {
+	return slices.Contains(r.Templates, AllTemplates) || slices.Contains(r.Templates, name)
+}
+
+// Beyond returns the actions and templates that need approval under r but not under other.
+func (r Rules) Beyond(other Rules) (actions, templates []string) {
+	return slices.DeleteFunc(slices.Clone(r.Actions), other.MayRequire), slices.DeleteFunc(slices.Clone(r.Templates), other.coverTemplate)
+}
+
+// Normal validates the rules, and returns them sorted and with defaults.
+func (r Rules) Normal() (Rules, error) {
+	r.Actions = slices.Compact(slices.Sorted(slices.Values(r.Actions)))
+	r.Templates = slices.Compact(slices.Sorted(slices.Values(r.Templates)))
+	for _, action := range r.Actions {
+		if !slices.Contains(Actions, action) {
+			return r, fault.New(fault.Invalid, "bad-action", "there is no action %.40q", action).
+				Do("use %s; choose certificates by their template", strings.Join(Actions, ", "))
+		}
+	}
+	for _, name := range r.Templates {
+		if err := resource.CheckID("template", name); err != nil && name != AllTemplates {
+			return r, err
+		}
+	}
+	if r.ExpireAfter == 0 {
+		r.ExpireAfter = DefaultExpiry
+	}
+	if r.ExpireAfter < minExpiry || r.ExpireAfter > maxExpiry {
+		return r, fault.New(fault.Invalid, "bad-expiry", "approvals cannot expire after %s", r.ExpireAfter).Do("use 5m to 30d")
+	}
+	return r, nil
+}
+
+// SetRules replaces a tenant's rules. Rules that require less than before need the name of a running approval.
+func (s *Approvals) SetRules(ctx context.Context, tenant string, r Rules, approval, actor string) error {
+	r, err := r.Normal()
+	if err != nil {
+		return err
+	}
+	_, err = s.log.Propose(ctx, state.Proposal{Actor: actor, Tenant: tenant, Command: &clusterv1.SetApprovalRules{Tenant: tenant,
+		Actions: r.Actions, Templates: r.Templates, ExpireAfterMs: r.ExpireAfter.Milliseconds(), Approval: approval}})
+	return err
+}
+
+// Rules returns a tenant's rules. It serves every request for a certificate, so it reads them only after a change.
+func (s *Approvals) Rules(ctx context.Context, tenant string) (Rules, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.watch == nil {
+		s.watch = s.store.Watch(rulesChanged)
+	}
+	if version := s.watch.Version(); s.rules == nil || version != s.version {
+		all, err := state.Read(ctx, s.store, func(ctx context.Context, q state.Querier) (map[string]Rules, error) {
+			return readRules(ctx, q, "")
+		})
+		if err != nil {
+			return Rules{}, err
+		}
+		s.rules, s.version = all, version
+	}
+	return withDefaults(s.rules[tenant]), nil
+}
+
+func withDefaults(r Rules) Rules {
+	if r.ExpireAfter == 0 {
+		r.ExpireAfter = DefaultExpiry
+	}
+	return r
+}
+
+// readRules returns the rules of one tenant, or of all for "".
+func readRules(ctx context.Context, q state.Querier, tenant string) (map[string]Rules, error) {
+	all := map[string]Rules{}
+	_, err := state.Collect(ctx, q, func(row state.Scanner) (none struct{}, err error) {
+		var id, actions, templates string
+		var ms int64
+		var revision uint64
+		err = row.Scan(&id, &actions, &templates, &ms, &revision)
+		all[id] = Rules{strings.Fields(actions), strings.Fields(templates), time.Duration(ms) * time.Millisecond, revision}
+		return none, err
+	}, `SELECT tenant, actions, templates, expire_after_ms, revision FROM approval_rules WHERE ?1 IN (tenant, '')`, tenant)
+	return all, err
+}
+
+func rulesOf(a *state.Apply, tenant string) (Rules, error) {
+	all, err := readRules(a.Context(), a.Querier(), tenant)
+	return withDefaults(all[tenant]), err
+}
+
+func applyRules(a *state.Apply, c *clusterv1.SetApprovalRules) (*clusterv1.Empty, error) {
+	old, err := rulesOf(a, c.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	next := Rules{Actions: c.Actions, Templates: c.Templates, ExpireAfter: time.Duration(c.ExpireAfterMs) * time.Millisecond}
+	// The REST layer has judged the request by rules that another request may have tightened since.
+	if actions, templates := old.Beyond(next); len(actions)+len(templates) > 0 && c.Approval == "" {
+		return nil, fault.New(fault.Stale, "rules-changed", "the approval rules of tenant %s have just changed", c.Tenant).
+			Do("read them again, then decide")
+	}
+	_, err = a.Exec(`INSERT OR REPLACE INTO approval_rules (tenant, actions, templates, expire_after_ms, revision) VALUES (?,?,?,?,?)`,
+		c.Tenant, strings.Join(c.Actions, " "), strings.Join(c.Templates, " "), c.ExpireAfterMs, a.Index)
+	verb := state.Updated
+	if old.Revision == 0 {
+		verb = state.Created
+	}
+	a.Record(eventRules.On(RulesName(c.Tenant)).With("approval", c.Approval).Changed(old.values(), next.values()))
+	a.Touch(verb, RulesName(c.Tenant))
+	a.Touch(state.Signalled, rulesChanged)
+	return &clusterv1.Empty{}, err
+}

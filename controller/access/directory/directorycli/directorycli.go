@@ -1,0 +1,119 @@
+// Package directorycli is `csm directory`.
+package directorycli
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+const collection = "system/identityProviders"
+
+type provider struct {
+	Name, Kind, Controller string
+	Checks                 []check
+	User                   *struct {
+		Subject, DN, DisplayName, Email string
+		Disabled                        bool
+		Groups                          []string
+	}
+}
+
+type check struct {
+	Subject, State, Problem, Remedy string
+	Time                            time.Time
+}
+
+// Command returns the `csm directory` command.
+func Command(a *cli.App) *cobra.Command {
+	return cli.Group("directory", "LDAP directories and OIDC providers that users log in with", list(a), test(a))
+}
+
+func list(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "list", Short: "List directories and identity providers with the state of their servers",
+		Args:    cobra.NoArgs,
+		Long:    "Shows the sources of the controller that answers. It checks each server once a minute.",
+		Example: "  csm directory list\n  csm directory list --server https://csm2.example:9640"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		items, raws, doc, err := cli.List[provider](s, collection, nil, 0)
+		if err != nil {
+			return err
+		}
+		t := &ui.Table{Columns: []ui.Column{{Name: "NAME"}, {Name: "KIND"}, {Name: "SERVER"},
+			{Name: "STATE", Style: cli.StateStyle},
+			{Name: "PROBLEM"}, {Name: "CHECKED", Wide: true}, {Name: "CONTROLLER", Wide: true}}}
+		for _, p := range items {
+			for _, c := range p.Checks {
+				t.Add(resource.Last(p.Name), p.Kind, c.Subject, c.State, c.Problem, s.At(c.Time), p.Controller)
+			}
+		}
+		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+	})
+}
+
+func test(a *cli.App) *cobra.Command {
+	var user string
+	c := &cobra.Command{Use: "test NAME", Short: "Test a directory or identity provider, and show a user's groups",
+		Long: "The controller that answers contacts every server of the source.\n" +
+			"For LDAP it checks TLS, the service account and the search bases.\n" +
+			"For OIDC it checks the discovery document and the client. Exits with 10 if a check fails.",
+		Example: "  csm directory test corp\n  csm directory test corp --user alice", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string {
+			return a.Offered(cmd, func(*cli.Session) string { return collection }, resource.Last)
+		})}
+	c.Flags().StringVar(&user, "user", "", "also show this user's entry and groups (LDAP only)")
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		name := strings.TrimPrefix(args[0], collection+"/")
+		if err := resource.CheckID("directory", name); err != nil {
+			return err
+		}
+		answer, err := s.Post(collection+"/"+name+":test", map[string]string{"username": user})
+		if err != nil {
+			return err
+		}
+		var p provider
+		if err := cli.Decode(answer.Body, &p); err != nil {
+			return err
+		}
+		if err := s.Print(ui.View{Object: answer.Body, Pairs: p.pairs()}); err != nil {
+			return err
+		}
+		for _, c := range p.Checks {
+			if c.State == "failed" {
+				return fault.New(fault.Differs, "directory-test", "the test of %s failed on %s", name, p.Controller).
+					Do("%s", c.Remedy)
+			}
+		}
+		return nil
+	})
+}
+
+func (p provider) pairs() (out ui.Pairs) {
+	out.Add("controller", "%s", p.Controller)
+	for _, c := range p.Checks {
+		if c.Problem == "" {
+			out.Add(c.State, "%s", c.Subject)
+		} else {
+			out.Add(c.State, "%s\n%s\n%s", c.Subject, c.Problem, c.Remedy)
+		}
+	}
+	if u := p.User; u != nil {
+		out.Add("subject", "%s", u.Subject)
+		out.Add("entry", "%s", u.DN)
+		out.Add("name", "%s", u.DisplayName)
+		out.Add("email", "%s", u.Email)
+		out.Add("enabled", "%s", cli.YesNo(!u.Disabled))
+		out.Add(fmt.Sprintf("groups (%d)", len(u.Groups)), "%s",
+			cmp.Or(strings.Join(u.Groups, "\n"),
+				"none; if that is wrong, check groups.base, groups.filter and groups.member_attribute"))
+	}
+	return out
+}

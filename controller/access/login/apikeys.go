@@ -1,0 +1,195 @@
+package login
+
+import (
+	"context"
+	"crypto/rand"
+	"database/sql"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+const (
+	// apiKeyMark begins every API key, so that secret scanners can find leaked ones.
+	apiKeyMark = "csmk_"
+	// maxAPIKeys is how many keys a user can have.
+	maxAPIKeys = 100
+	// defaultKeyLifetime applies unless the configuration allows less.
+	defaultKeyLifetime = 90 * day
+	// keyUsePrecision is the shortest time between two writes of a key's last use.
+	keyUsePrecision = time.Hour
+)
+
+// APIKey lets a program act for a local user.
+type APIKey struct {
+	ID, User, Label string
+	// Subject is the user's subject.
+	Subject string
+	// Permissions and Scope narrow the user's rights. Empty values do not.
+	Permissions                     []string
+	Scope                           string
+	CreateTime, ExpireTime, UseTime time.Time
+	Revision                        uint64
+
+	sha256 []byte
+}
+
+const selectAPIKey = `SELECT k.id, user, username, label, sha256, permissions, scope, k.create_time, expire_time,
+	use_time, k.revision
+	FROM login_api_keys k JOIN login_users u ON u.id = user `
+
+func scanAPIKey(row state.Scanner) (APIKey, error) {
+	var k APIKey
+	u := User{Source: Local}
+	var permissions string
+	var created, expires, used int64
+	err := row.Scan(&k.ID, &k.User, &u.Username, &k.Label, &k.sha256, &permissions, &k.Scope, &created, &expires, &used,
+		&k.Revision)
+	k.Subject, k.Permissions = u.Subject(), strings.Fields(permissions)
+	k.CreateTime, k.ExpireTime, k.UseTime = state.Time(created), state.Time(expires), state.Time(used)
+	return k, err
+}
+
+func loadAPIKey(ctx context.Context, q state.Querier, id string) (APIKey, error) {
+	k, err := scanAPIKey(q.QueryRowContext(ctx, selectAPIKey+`WHERE k.id = ?`, id))
+	if errors.Is(err, sql.ErrNoRows) {
+		return APIKey{}, NoAPIKey(id)
+	}
+	return k, err
+}
+
+// NoAPIKey returns the fault for a key that does not exist, or that the caller may not see.
+func NoAPIKey(id string) error {
+	return fault.New(fault.NotFound, "no-api-key", "there is no API key with the ID %.21q", id).
+		Do("`csm apikey list` shows the IDs")
+}
+
+// APIKey returns the key with the given ID.
+func (s *Service) APIKey(ctx context.Context, id string) (APIKey, error) {
+	return state.Read(ctx, s.env.Store, func(ctx context.Context, q state.Querier) (APIKey, error) {
+		return loadAPIKey(ctx, q, id)
+	})
+}
+
+// APIKeys returns up to limit keys whose IDs follow after. An empty user means all users.
+func (s *Service) APIKeys(ctx context.Context, user, after string, limit int) ([]APIKey, error) {
+	return collect(ctx, s, scanAPIKey, selectAPIKey+`WHERE ?1 IN ('', user) AND k.id > ?2 ORDER BY k.id LIMIT ?3`, user,
+		after, limit)
+}
+
+// CreateAPIKey creates a key with the User, Label, Permissions and Scope of k. A lifetime of 0 means the default. Only
+// the hash of the returned secret is stored.
+func (s *Service) CreateAPIKey(ctx context.Context, k APIKey, lifetime time.Duration,
+	actor string) (_ APIKey, secret string, err error) {
+	limit := s.config.MaxAPIKeyLifetime
+	if lifetime == 0 {
+		lifetime = min(defaultKeyLifetime, limit)
+	}
+	if lifetime > limit {
+		return APIKey{}, "", fault.New(fault.Invalid, "bad-ttl",
+			"an API key can last %.0f hours (%d days) at most", limit.Hours(), limit/day).
+			Do("choose a shorter lifetime, or raise login.max_api_key_lifetime")
+	}
+	id := newID()[:16]
+	secret = apiKeyMark + id + "_" + rand.Text() + rand.Text()
+	res, err := s.env.Log.Propose(ctx, state.Proposal{Actor: actor, Command: &clusterv1.CreateAPIKey{Id: id, User: k.User,
+		Label: oneLine(k.Label), Sha256: digest(secret), Permissions: k.Permissions, Scope: k.Scope,
+		LifetimeMs: lifetime.Milliseconds()}})
+	if err != nil {
+		return APIKey{}, "", err
+	}
+	if res.Repeated {
+		return APIKey{}, "", secretNotRepeated("API key")
+	}
+	k, err = s.APIKey(ctx, id)
+	return k, secret, err
+}
+
+// DeleteAPIKey revokes a key on all controllers.
+func (s *Service) DeleteAPIKey(ctx context.Context, id, actor string) error {
+	return s.revoke(ctx, state.Proposal{Actor: actor, Command: &clusterv1.DeleteAPIKey{Id: id}})
+}
+
+// FlushKeyUses records in one command which API keys this controller has seen. Every controller calls it regularly.
+func (s *Service) FlushKeyUses(ctx context.Context) error {
+	const maxBatch = 1000
+	c := &clusterv1.RecordAPIKeyUse{}
+	s.keyUses.Range(func(id, _ any) bool {
+		c.Ids = append(c.Ids, id.(string))
+		return len(c.Ids) < maxBatch
+	})
+	if len(c.Ids) == 0 {
+		return nil
+	}
+	if _, err := s.env.Log.Propose(ctx, state.Proposal{Actor: systemActor, Command: c}); err != nil {
+		return err
+	}
+	for _, id := range c.Ids {
+		s.keyUses.Delete(id)
+	}
+	return nil
+}
+
+func applyCreateAPIKey(a *state.Apply, c *clusterv1.CreateAPIKey) (*clusterv1.Empty, error) {
+	u, err := loadCredentialOwner(a, c.User, "API keys")
+	if err != nil {
+		return nil, err
+	}
+	var count int
+	if err := a.QueryRow(`SELECT count(*) FROM login_api_keys WHERE user = ?`, u.ID).Scan(&count); err != nil {
+		return nil, err
+	}
+	if count >= maxAPIKeys {
+		return nil, fault.New(fault.Refused, "too-many-api-keys", "%q has %d API keys, which is the limit", u.Username, count).
+			Do("delete one with `csm apikey delete`")
+	}
+	now, permissions := a.Now.UnixMilli(), strings.Join(c.Permissions, " ")
+	_, err = a.Exec(`INSERT INTO login_api_keys (id, user, label, sha256, permissions, scope, create_time,
+		expire_time, revision)
+		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`, c.Id, u.ID, c.Label, c.Sha256, permissions, c.Scope, now, now+c.LifetimeMs,
+		int64(a.Index))
+	a.Touch(state.Created, APIKeyPrefix+c.Id)
+	record(a, apiKeyCreated, u, "key", c.Id, "label", c.Label, "permissions", permissions, "scope", c.Scope,
+		"expires", state.Time(now+c.LifetimeMs).Format(time.RFC3339))
+	return &clusterv1.Empty{}, err
+}
+
+func applyDeleteAPIKey(a *state.Apply, c *clusterv1.DeleteAPIKey) (*clusterv1.Empty, error) {
+	k, err := loadAPIKey(a.Context(), a.Querier(), c.Id)
+	if err != nil {
+		return nil, err
+	}
+	u, err := loadUser(a.Context(), a.Querier(), k.User)
+	if err != nil {
+		return nil, err
+	}
+	record(a, apiKeyDeleted, u, "key", k.ID, "label", k.Label)
+	_, err = deleteWhere(a, "login_api_keys", APIKeyPrefix, `id = ?`, k.ID)
+	return &clusterv1.Empty{}, err
+}
+
+func applyAPIKeyUse(a *state.Apply, c *clusterv1.RecordAPIKeyUse) (*clusterv1.Empty, error) {
+	now := a.Now.UnixMilli()
+	for _, id := range c.Ids {
+		k, err := loadAPIKey(a.Context(), a.Querier(), id)
+		if fault.Is(err, fault.NotFound) {
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		if _, err := a.Exec(`UPDATE login_api_keys SET use_time = ?, revision = ? WHERE id = ?`, now, int64(a.Index),
+			id); err != nil {
+			return nil, err
+		}
+		if _, err := a.Exec(`UPDATE login_users SET active_time = ? WHERE id = ?`, now, k.User); err != nil {
+			return nil, err
+		}
+		a.Touch(state.Updated, APIKeyPrefix+id)
+	}
+	a.Touch(state.Signalled, credentialsChanged) // cached callers hold the time of last use
+	return &clusterv1.Empty{}, nil
+}

@@ -1,0 +1,197 @@
+package login
+
+import (
+	"errors"
+	"strconv"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// passwordHistory is how many passwords cannot be chosen again, the current one included (PCI DSS 8.3.7).
+const passwordHistory = 4
+
+func applyCreateUser(a *state.Apply, c *clusterv1.CreateUser) (*clusterv1.Empty, error) {
+	if old, err := loadUser(a.Context(), a.Querier(), c.Id); err == nil {
+		return nil, userExists(old)
+	} else if !fault.Is(err, fault.NotFound) {
+		return nil, err
+	}
+	u := User{ID: c.Id, Source: Local, Username: c.Username}
+	_, err := a.Exec(`INSERT INTO login_users (id, uid, source, username, display_name, email, password_hashes,
+		temporary, epoch, active_time, create_time, update_time, revision)
+		VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?10, ?10, ?9)`,
+		c.Id, c.Uid, Local, c.Username, c.DisplayName, c.Email, c.PasswordHash, state.Flag(c.Temporary), int64(a.Index),
+		a.Now.UnixMilli())
+	a.Touch(state.Created, u.Name())
+	record(a, userCreated, u)
+	return &clusterv1.Empty{}, err
+}
+
+func userExists(u User) error {
+	return fault.New(fault.Conflict, "user-exists", "the user %q exists already", u.Username).
+		Do("choose another name; names that differ only in case are the same")
+}
+
+func checkSameIdentity(u User, c *clusterv1.SyncUser) error {
+	if u.Source == c.Source && u.externalID == c.ExternalId {
+		return nil
+	}
+	return fault.New(fault.Refused, "identity-changed",
+		"the name %q belonged to another account of %s before", c.Username, c.Source).
+		Do("ask an administrator to remove the old user and its roles with `csm user delete`")
+}
+
+func applySyncUser(a *state.Apply, c *clusterv1.SyncUser) (*clusterv1.Empty, error) {
+	verb, event := state.Updated, userSynced
+	old, err := loadUser(a.Context(), a.Querier(), c.Id)
+	if fault.Is(err, fault.NotFound) {
+		verb, event, err = state.Created, userCreated, nil
+	} else if err == nil {
+		err = checkSameIdentity(old, c)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if _, err := a.Exec(`INSERT INTO login_users (id, uid, source, external_id, username, display_name, email,
+		epoch, active_time, create_time, update_time, revision)
+		VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?9, ?9, ?8)
+		ON CONFLICT (id) DO UPDATE SET username = ?5, display_name = ?6, email = ?7, update_time = ?9, revision = ?8`,
+		c.Id, c.Uid, c.Source, c.ExternalId, c.Username, c.DisplayName, c.Email, int64(a.Index), a.Now.UnixMilli()); err != nil {
+		return nil, err
+	}
+	_, err = a.Exec(`INSERT INTO login_groups (user, packed) VALUES (?1, ?2) ON CONFLICT (user) DO UPDATE SET packed = ?2`,
+		c.Id, blob(c.PackedGroups))
+	u := User{ID: c.Id, Source: c.Source, Username: c.Username}
+	a.Touch(verb, u.Name())
+	if verb == state.Updated {
+		a.Touch(state.Signalled, credentialsChanged)
+	}
+	record(a, event, u)
+	return &clusterv1.Empty{}, err
+}
+
+// updateUser sets columns of a user, and its revision. assignments is empty or ends with a comma.
+func updateUser(a *state.Apply, id, assignments string, args ...any) error {
+	_, err := a.Exec(`UPDATE login_users SET `+assignments+` update_time = ?, revision = ? WHERE id = ?`,
+		append(args, a.Now.UnixMilli(), int64(a.Index), id)...)
+	a.Touch(state.Updated, UserPrefix+id)
+	return err
+}
+
+const unlocked = `failures = 0, locked_until = 0,`
+
+// logOut ends a user's sessions except keep, the login link, and logins that wait for their second factor.
+func logOut(a *state.Apply, id, keep string) error {
+	if _, err := deleteWhere(a, "login_sessions", SessionPrefix, `user = ? AND id != ?`, id, keep); err != nil {
+		return err
+	}
+	if _, err := a.Exec(`DELETE FROM login_links WHERE user = ?`, id); err != nil {
+		return err
+	}
+	_, err := a.Exec(`UPDATE login_users SET epoch = ? WHERE id = ?`, int64(a.Index), id)
+	a.Touch(state.Signalled, credentialsChanged)
+	return err
+}
+
+func disable(a *state.Apply, u User, by string) error {
+	record(a, userDisabled, u, "cause", by)
+	return errors.Join(logOut(a, u.ID, ""), updateUser(a, u.ID, `disabled_by = ?,`, by))
+}
+
+type userChanger []OnDelete
+
+func (hooks userChanger) apply(a *state.Apply, c *clusterv1.ChangeUser) (*clusterv1.Empty, error) {
+	u, err := loadUser(a.Context(), a.Querier(), c.Id)
+	if err != nil {
+		return nil, err
+	}
+	switch c.Action {
+	case clusterv1.ChangeUser_ACTION_DISABLE:
+		err = disable(a, u, byAdministrator)
+	case clusterv1.ChangeUser_ACTION_ENABLE:
+		record(a, userEnabled, u)
+		a.Touch(state.Signalled, credentialsChanged)
+		err = updateUser(a, u.ID, `disabled_by = '', active_time = ?,`, a.Now.UnixMilli())
+	case clusterv1.ChangeUser_ACTION_UNLOCK:
+		record(a, userUnlocked, u)
+		err = updateUser(a, u.ID, unlocked)
+	case clusterv1.ChangeUser_ACTION_LOG_OUT:
+		record(a, sessionEnded, u, "cause", "everywhere")
+		err = logOut(a, u.ID, "")
+	case clusterv1.ChangeUser_ACTION_RESET_MFA:
+		record(a, factorRemoved, u, "kind", "all")
+		_, err = a.Exec(`DELETE FROM login_factors WHERE user = ?`, u.ID)
+		err = errors.Join(err, logOut(a, u.ID, ""), updateUser(a, u.ID, ""))
+	case clusterv1.ChangeUser_ACTION_DELETE:
+		err = hooks.delete(a, u)
+	default:
+		err = fault.New(fault.Invalid, "bad-action", "there is no action %d on users", c.Action)
+	}
+	return &clusterv1.Empty{}, err
+}
+
+func (hooks userChanger) delete(a *state.Apply, u User) error {
+	for _, hook := range hooks {
+		if err := hook(a, u.Subject()); err != nil {
+			return err
+		}
+	}
+	if err := logOut(a, u.ID, ""); err != nil {
+		return err
+	}
+	if _, err := deleteWhere(a, "login_api_keys", APIKeyPrefix, `user = ?`, u.ID); err != nil {
+		return err
+	}
+	for _, rows := range []string{`login_factors WHERE user`, `login_groups WHERE user`, `login_users WHERE id`} {
+		if _, err := a.Exec(`DELETE FROM `+rows+` = ?`, u.ID); err != nil {
+			return err
+		}
+	}
+	a.Touch(state.Deleted, u.Name())
+	record(a, userDeleted, u)
+	return nil
+}
+
+func applySetPassword(a *state.Apply, c *clusterv1.SetUserPassword) (*clusterv1.Empty, error) {
+	u, err := loadUser(a.Context(), a.Querier(), c.Id)
+	if err != nil {
+		return nil, err
+	}
+	if u.epoch != c.Epoch {
+		return nil, fault.New(fault.Conflict, "user-changed", "the user %q was changed in the meantime", u.Username).
+			Do("try again")
+	}
+	hashes := append([]string{c.PasswordHash}, u.hashes[:min(len(u.hashes), passwordHistory-1)]...)
+	record(a, passwordChanged, u, "temporary", strconv.FormatBool(c.Temporary))
+	return &clusterv1.Empty{}, errors.Join(logOut(a, u.ID, c.KeepSession),
+		updateUser(a, u.ID, unlocked+`password_hashes = ?, temporary = ?,`, strings.Join(hashes, " "), state.Flag(c.Temporary)))
+}
+
+func applyCreateLink(a *state.Apply, c *clusterv1.CreateLoginLink) (*clusterv1.Empty, error) {
+	u, err := loadCredentialOwner(a, c.User, "login links")
+	if err != nil {
+		return nil, err
+	}
+	_, err = a.Exec(`INSERT INTO login_links (user, sha256, expire_time)
+		VALUES (?1, ?2, ?3)
+		ON CONFLICT (user) DO UPDATE SET sha256 = ?2, expire_time = ?3`, u.ID, c.Sha256, a.Now.UnixMilli()+c.LifetimeMs)
+	record(a, linkCreated, u)
+	return &clusterv1.Empty{}, err
+}
+
+// loadCredentialOwner returns a user who may get links or API keys. A directory's user may not, because such a
+// credential would still work after the directory has removed the user.
+func loadCredentialOwner(a *state.Apply, id, what string) (User, error) {
+	u, err := loadUser(a.Context(), a.Querier(), id)
+	if err != nil {
+		return User{}, err
+	}
+	if u.DisabledBy != "" {
+		return User{}, fault.New(fault.Refused, "user-disabled", "the user %q is disabled", u.Username).
+			Do("run `csm user enable` first")
+	}
+	return u, u.checkLocal(what)
+}

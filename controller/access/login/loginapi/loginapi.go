@@ -1,0 +1,92 @@
+// Package loginapi serves logins, accounts, users, sessions and API keys over REST. It also authenticates requests by
+// their bearer token or cookie.
+package loginapi
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+	"google.golang.org/grpc"
+
+	"github.com/cassandra-security-manager/csm/controller/access/login"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Only administrators can create credentials for another user, because they could then act as that user.
+var permissions = rest.Permissions{
+	"user:list user:get session:list apiKey:list signingKey:list":                     rest.SecurityOfficer | rest.Auditor,
+	"user:unlock session:revoke apiKey:delete signingKey:rotate":                      rest.SecurityOfficer,
+	"user:create user:disable user:enable user:delete user:setPassword user:resetMfa": rest.AdministratorOnly,
+	"user:createLoginLink apiKey:create":                                              rest.AdministratorOnly,
+}
+
+type api struct {
+	*rest.API
+	logins *login.Service
+}
+
+// Feature returns the routes, the authenticator, the loops and the metrics of logins.
+func Feature(logins *login.Service) feature.Feature {
+	return feature.Feature{
+		Routes: func(a *rest.API) {
+			s := &api{a, logins}
+			s.auth()
+			s.account()
+			s.factors()
+			s.users()
+			s.sessions()
+			s.apiKeys()
+		},
+		Permissions:    permissions,
+		Events:         login.Events,
+		Authenticators: []rest.Authenticator{authenticator{logins}},
+		Peers:          func(r grpc.ServiceRegistrar) { clusterv1.RegisterLoginServiceServer(r, logins) },
+		Loops: []feature.Loop{
+			{Name: "prune sessions and unused users", Leader: true, Every: time.Minute, Run: logins.Prune},
+			{Name: "rotate the key that signs tokens", Leader: true, Every: time.Minute, Run: logins.RotateKeyIfDue},
+			{Name: "record the use of API keys", Every: time.Minute, Run: logins.FlushKeyUses},
+		},
+		Metrics: []feature.Metrics{metrics(logins)},
+	}
+}
+
+// operations returns a constructor of operations with one tag. A POST answers 200, or 204 without a body.
+func operations(tag string) func(method, path, id, summary string) huma.Operation {
+	return func(method, path, id, summary string) huma.Operation {
+		return huma.Operation{OperationID: id, Method: method, Path: path, Summary: summary, Tags: []string{tag}}
+	}
+}
+
+func created(op huma.Operation) huma.Operation {
+	op.DefaultStatus = http.StatusCreated
+	return op
+}
+
+// page answers a list request from a query that is ordered by ID.
+func page[S, T any](ctx context.Context, s *api, l rest.List, what string, view func(S) T, id func(S) string,
+	query func(after string, limit int) ([]S, error)) (*rest.PageOutput[T], error) {
+	if err := rest.PlainList(l, what); err != nil {
+		return nil, err
+	}
+	return rest.Paged(ctx, s.API, l, view, func(after string) ([]S, string, error) {
+		items, err := query(after, l.Size()+1)
+		if len(items) <= l.Size() {
+			return items, "", err
+		}
+		return items[:l.Size()], id(items[l.Size()-1]), err
+	})
+}
+
+// refuseLimited keeps a limited API key from obtaining a credential without limits.
+func refuseLimited(ctx context.Context) error {
+	if rest.PrincipalOf(ctx).Limit == nil {
+		return nil
+	}
+	return fault.New(fault.Refused, "not-allowed", "an API key with limits cannot create or reset credentials").
+		Do("log in with `csm login`, or use a client certificate")
+}

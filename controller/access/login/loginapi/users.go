@@ -1,0 +1,225 @@
+package loginapi
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/access/login"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// User is a local user, or a user of a directory or identity provider who has logged in.
+type User struct {
+	Name        string    `json:"name" example:"system/users/ada"`
+	UID         string    `json:"uid"`
+	ETag        string    `json:"etag"`
+	Revision    uint64    `json:"revision"`
+	CreateTime  time.Time `json:"createTime"`
+	UpdateTime  time.Time `json:"updateTime"`
+	Username    string    `json:"username" example:"ada"`
+	Source      string    `json:"source" doc:"local, or the name of a directory or identity provider" example:"local"`
+	Subject     string    `json:"subject" doc:"how role bindings name the user" example:"user:ada"`
+	DisplayName string    `json:"displayName,omitempty" example:"Ada Lovelace"`
+	Email       string    `json:"email,omitempty" example:"ada@example.org"`
+
+	State             string    `json:"state" enum:"active,locked,disabled"`
+	DisabledBy        string    `json:"disabledBy,omitempty" enum:"administrator,inactivity"`
+	Failures          int       `json:"failures" doc:"failed logins in a row"`
+	LockedUntil       time.Time `json:"lockedUntil,omitzero"`
+	LastLoginTime     time.Time `json:"lastLoginTime,omitzero"`
+	HasPassword       bool      `json:"hasPassword"`
+	TemporaryPassword bool      `json:"temporaryPassword,omitempty" doc:"the user must change the password first"`
+	MFA               bool      `json:"mfa" doc:"the user has a second factor in CSM"`
+
+	Factors           []Factor `json:"factors,omitempty" doc:"not in lists"`
+	RecoveryCodesLeft int      `json:"recoveryCodesLeft,omitempty" doc:"not in lists"`
+	Groups            []string `json:"groups,omitempty" doc:"as the source last reported them; not in lists"`
+}
+
+// Factor is an authenticator app or a security key.
+type Factor struct {
+	ID          string    `json:"id" example:"k3v9q2ma"`
+	Kind        string    `json:"kind" enum:"totp,webauthn"`
+	Label       string    `json:"label" example:"phone"`
+	CreateTime  time.Time `json:"createTime"`
+	LastUseTime time.Time `json:"lastUseTime,omitzero"`
+}
+
+// LoginLink logs a user in once. It is shown only here.
+type LoginLink struct {
+	URL        string    `json:"url" example:"https://csm.example.org:9640/login#link=csml_…"`
+	Token      string    `json:"token" doc:"for /v1/auth:redeemLink"`
+	ExpireTime time.Time `json:"expireTime"`
+}
+
+// UserPath is the path of one user.
+type UserPath struct {
+	User string `path:"user" maxLength:"63" doc:"the last segment of the user's name" example:"ada"`
+}
+
+func (s *api) userOf(u login.User) User {
+	out := User{Name: u.Name(), UID: u.UID, ETag: rest.Etag(u.Revision), Revision: u.Revision, CreateTime: u.CreateTime,
+		UpdateTime: u.UpdateTime, Username: u.Username, Source: u.Source, Subject: u.Subject(), DisplayName: u.DisplayName,
+		Email: u.Email, State: "active", DisabledBy: u.DisabledBy, Failures: u.Lock.Failures, LastLoginTime: u.LoginTime,
+		HasPassword: u.HasPassword(), TemporaryPassword: u.Temporary, MFA: u.MFA}
+	if u.Lock.Until.After(s.Clock.Now()) {
+		out.State, out.LockedUntil = "locked", u.Lock.Until
+	}
+	if u.DisabledBy != "" {
+		out.State = "disabled"
+	}
+	return out
+}
+
+func (s *api) userDetails(ctx context.Context, id string) (*rest.One[User], error) {
+	u, err := s.logins.User(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	out := s.userOf(u)
+	if out.Groups, err = s.logins.Groups(ctx, id); err != nil {
+		return nil, err
+	}
+	factors, err := s.logins.Factors(ctx, id)
+	for _, f := range factors {
+		if f.Kind == login.Recovery {
+			out.RecoveryCodesLeft++
+		} else {
+			out.Factors = append(out.Factors, Factor{f.ID, f.Kind, f.Label, f.CreateTime, f.UseTime})
+		}
+	}
+	return &rest.One[User]{ETag: out.ETag, Body: out}, err
+}
+
+const usersPath = "/v1/system/users"
+
+func (s *api) users() {
+	s.Kind("users", func(ctx context.Context, name string) (any, error) {
+		u, err := s.logins.User(ctx, resource.Last(name))
+		return s.userOf(u), err
+	})
+	op := operations("users")
+	rest.Handle(s.API, s.Watchable(op(http.MethodGet, usersPath, "listUsers", "List users")), "user:list",
+		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[User], error) {
+			return page(ctx, s, in.List, "users", s.userOf, func(u login.User) string { return u.ID },
+				func(after string, limit int) ([]login.User, error) { return s.logins.Users(ctx, after, limit) })
+		})
+	rest.Handle(s.API, op(http.MethodGet, usersPath+"/{user}", "getUser", "Get a user"), "user:get",
+		func(ctx context.Context, in *struct {
+			UserPath
+			rest.Read
+		}) (*rest.One[User], error) {
+			return s.userDetails(ctx, in.User)
+		})
+	rest.Handle(s.API, created(op(http.MethodPost, usersPath, "createUser", "Create a local user")), "user:create",
+		s.createUser)
+	rest.Handle(s.API, op(http.MethodPost, usersPath+"/{user}:setPassword", "setUserPassword",
+		"Set a user's password, and end the user's sessions"),
+		"user:setPassword", s.setPassword)
+	rest.Handle(s.API, op(http.MethodPost, usersPath+"/{user}:createLoginLink", "createLoginLink",
+		"Create a link that logs a user in once"), "user:createLoginLink", s.createLink)
+	s.userActions()
+}
+
+func (s *api) userActions() {
+	type input struct {
+		UserPath
+		rest.Created
+	}
+	op := operations("users")
+	for _, a := range []struct {
+		verb, permission, summary string
+		action                    clusterv1.ChangeUser_Action
+	}{
+		{"disable", "user:disable", "Disable a user: sessions end, and API keys stop working",
+			clusterv1.ChangeUser_ACTION_DISABLE},
+		{"enable", "user:enable", "Enable a disabled user", clusterv1.ChangeUser_ACTION_ENABLE},
+		{"unlock", "user:unlock", "Unlock a user after failed logins", clusterv1.ChangeUser_ACTION_UNLOCK},
+		{"logout", "session:revoke", "End all sessions of a user", clusterv1.ChangeUser_ACTION_LOG_OUT},
+		{"resetMfa", "user:resetMfa", "Remove all second factors of a user", clusterv1.ChangeUser_ACTION_RESET_MFA},
+	} {
+		rest.Handle(s.API, op(http.MethodPost, usersPath+"/{user}:"+a.verb, a.verb+"User", a.summary), a.permission,
+			func(ctx context.Context, in *input) (*rest.One[User], error) {
+				if err := refuseLimited(ctx); err != nil && a.action == clusterv1.ChangeUser_ACTION_RESET_MFA {
+					return nil, err
+				}
+				if err := s.logins.ChangeUser(ctx, in.User, a.action, rest.Actor(ctx)); err != nil {
+					return nil, err
+				}
+				return s.userDetails(ctx, in.User)
+			})
+	}
+	rest.Handle(s.API, op(http.MethodDelete, usersPath+"/{user}", "deleteUser", "Delete a user"), "user:delete",
+		func(ctx context.Context, in *input) (*struct{}, error) {
+			return nil, s.logins.ChangeUser(ctx, in.User, clusterv1.ChangeUser_ACTION_DELETE, rest.Actor(ctx))
+		})
+	s.Dangerous(rest.Danger{Verb: "reset MFA of",
+		Effects: []string{"the user's sessions end", "a password alone logs the user in again"}},
+		"resetMfaUser")
+	s.Dangerous(rest.Danger{Effects: []string{"the user's sessions, API keys, second factors and role bindings are deleted"},
+		Describe: func(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+			u, err := s.logins.User(ctx, resource.Last(c.Name))
+			if p.Version = u.UID; err == nil && u.Source != login.Local {
+				p.Effects = append(p.Effects, "the user can still log in through "+u.Source+"; disable the user to prevent that")
+			}
+			return err
+		}}, "deleteUser")
+}
+
+func (s *api) createUser(ctx context.Context, in *struct {
+	rest.Created
+	Body struct {
+		Username    string `json:"username" maxLength:"400" doc:"printable characters except a slash" example:"ada"`
+		DisplayName string `json:"displayName,omitempty" maxLength:"256" example:"Ada Lovelace"`
+		Email       string `json:"email,omitempty" maxLength:"254" example:"ada@example.org"`
+		Password    string `json:"password,omitempty" maxLength:"1024" format:"password" doc:"default: no password"`
+		Temporary   bool   `json:"temporary,omitempty" doc:"the user must choose a new password at the first login"`
+	}
+}) (*rest.One[User], error) {
+	b := in.Body
+	u, err := s.logins.CreateUser(ctx, login.NewUser{Username: b.Username, DisplayName: b.DisplayName, Email: b.Email,
+		Password: b.Password, Temporary: b.Temporary}, rest.Actor(ctx))
+	return &rest.One[User]{ETag: rest.Etag(u.Revision), Body: s.userOf(u)}, err
+}
+
+func (s *api) setPassword(ctx context.Context, in *struct {
+	UserPath
+	rest.Created
+	Body struct {
+		Password  string `json:"password" maxLength:"1024" format:"password" example:"tulip gravel moon tax"`
+		Temporary bool   `json:"temporary,omitempty" doc:"the user must choose a new password at the next login"`
+	}
+}) (*rest.One[User], error) {
+	if err := refuseLimited(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.logins.SetPassword(ctx, in.User, in.Body.Password, in.Body.Temporary, rest.Actor(ctx)); err != nil {
+		return nil, err
+	}
+	return s.userDetails(ctx, in.User)
+}
+
+func (s *api) createLink(ctx context.Context, in *struct {
+	UserPath
+	rest.Created
+	HTTP
+	Body struct {
+		TTL string `json:"ttl,omitempty" maxLength:"32" doc:"lifetime; 1h by default, 7d at most" example:"24h"`
+	}
+}) (*rest.Body[LoginLink], error) {
+	ttl, err := rest.Span("ttl", in.Body.TTL)
+	if err = cmp.Or(err, refuseLimited(ctx)); err != nil {
+		return nil, err
+	}
+	origin := s.origin(in.HTTP)
+	if urls := s.logins.Config().URLs; len(urls) > 0 {
+		origin = urls[0]
+	}
+	token, expires, err := s.logins.CreateLink(ctx, in.User, cmp.Or(ttl, login.DefaultLinkLifetime), rest.Actor(ctx))
+	return &rest.Body[LoginLink]{Body: LoginLink{URL: origin + "/login#link=" + token, Token: token, ExpireTime: expires}}, err
+}

@@ -1,0 +1,110 @@
+package logincli
+
+import (
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+type apiKeyView struct {
+	Name, Label, Subject, Scope, State, Key string
+	Permissions                             []string
+	CreateTime, ExpireTime, LastUseTime     time.Time
+}
+
+// APIKey returns the `csm apikey` command.
+func APIKey(a *cli.App) *cobra.Command {
+	c := cli.Group("apikey", "API keys, with which programs act for a user", apiKeyCreate(a), apiKeyList(a), apiKeyDelete(a))
+	c.Aliases = []string{"api-key"}
+	return c
+}
+
+func apiKeyCreate(a *cli.App) *cobra.Command {
+	var user, scope string
+	var permissions []string
+	var ttl cli.Span
+	c := &cobra.Command{Use: "create LABEL", Short: "Create an API key, and print it once", Args: cobra.ExactArgs(1),
+		Long: "The key has the roles of its user. --permission and --scope narrow them.\n" +
+			"Pass the key to csm in CSM_API_KEY or with --api-key-file, and to REST as a bearer token.",
+		Example: "  csm apikey create monitoring --permission '*:list,*:get' > monitoring.key\n" +
+			"  csm apikey create 'deploy pipeline' --user ci --scope tenants/default --ttl 30d"}
+	c.Flags().StringVar(&user, "user", "", "local user that the key acts for (default: you)")
+	c.Flags().StringSliceVar(&permissions, "permission", nil,
+		"allow only these permissions, such as certificate:issue or *:list")
+	c.Flags().StringVar(&scope, "scope", "", "allow only tenants/T, tenants/T/clusters/C or tenants/T/applications/A")
+	c.Flags().Var(&ttl, "ttl", "lifetime of the key (default 90d)")
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		// An unset variable in a script must not produce a key without limits.
+		if c.Flags().Changed("scope") && scope == "" || c.Flags().Changed("permission") && len(permissions) == 0 {
+			return fault.New(fault.Invalid, "usage", "--scope or --permission is empty").
+				Do("give it a value, or leave it out for a key without that limit")
+		}
+		for i := range permissions {
+			permissions[i] = strings.TrimSpace(permissions[i])
+		}
+		create := func(parent string) error {
+			ans, err := s.Post(parent+"/apiKeys", map[string]any{"label": args[0], "permissions": permissions, "scope": scope,
+				"ttl": ttl.String()})
+			if err != nil || s.DryRun {
+				return err
+			}
+			var k apiKeyView
+			if err := cli.Decode(ans.Body, &k); err != nil {
+				return err
+			}
+			s.Say("created the API key %s, which expires %s; it is not shown again", resource.Last(k.Name), s.At(k.ExpireTime))
+			return s.Print(ui.View{Object: ans.Body, Text: k.Key + "\n"})
+		}
+		switch {
+		case user != "":
+			return forUser(user, create)
+		case s.HasSession():
+			return create("account")
+		}
+		return fault.New(fault.Invalid, "usage", "an API key acts for a user, and you are not logged in as one").
+			Do("add --user NAME; `csm user create NAME --no-password` creates a user for a program")
+	})
+}
+
+func apiKeyList(a *cli.App) *cobra.Command {
+	var o owner
+	c := &cobra.Command{Use: "list", Short: "List your API keys, or those of other users", Args: cobra.NoArgs,
+		Long: "The time of last use is accurate to an hour.", Example: "  csm apikey list\n  csm apikey list --all"}
+	o.addFlags(c)
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		return o.in(s, func(parent string) error {
+			items, raws, doc, err := cli.List[apiKeyView](s, parent+"/apiKeys", nil, 0)
+			if err != nil {
+				return err
+			}
+			t := &ui.Table{Columns: []ui.Column{{Name: "ID"}, {Name: "LABEL"}, {Name: "USER"},
+				{Name: "STATE", Style: cli.StateStyle},
+				{Name: "EXPIRES"}, {Name: "LAST USED"}, {Name: "LIMITS"}, {Name: "CREATED", Wide: true}}}
+			for _, k := range items {
+				t.Add(resource.Last(k.Name), k.Label, strings.TrimPrefix(k.Subject, "user:"), k.State, s.Ago(k.ExpireTime),
+					agoOrNever(s, k.LastUseTime), strings.TrimSpace(k.Scope+" "+strings.Join(k.Permissions, ",")), s.Ago(k.CreateTime))
+			}
+			return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		})
+	})
+}
+
+func apiKeyDelete(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "delete ID", Aliases: []string{"revoke"}, Short: "Delete an API key; it stops working at once",
+		Long: "ID is the key's ID from `csm apikey list`, or the key itself.", Args: cobra.ExactArgs(1),
+		Example: "  csm apikey delete 7hq2mc4xk5tdw3yz"}
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		id, _, _ := strings.Cut(strings.TrimPrefix(resource.Last(args[0]), "csmk_"), "_") // the secret stays out of the URL
+		return done(s, ownOrAny(s, func(parent string) error {
+			_, err := s.Send(cli.Call{Method: http.MethodDelete, Path: "/v1/" + parent + "/apiKeys/" + id})
+			return err
+		}), "deleted the API key %s", id)
+	})
+}

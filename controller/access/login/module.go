@@ -1,0 +1,171 @@
+package login
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+)
+
+// schemaLogins is the migration that adds all tables of this package.
+const schemaLogins = 920
+
+// The collections of this package, as prefixes of resource names.
+const (
+	UserPrefix     = "system/users/"
+	SessionPrefix  = "system/sessions/"
+	APIKeyPrefix   = "system/apiKeys/"
+	TokenKeyPrefix = "system/signingKeys/"
+)
+
+// credentialsChanged is signalled by every command that ends a credential or changes what it stands for. Logins and
+// refreshes do not signal it, so they leave the caches of other callers alone.
+const credentialsChanged = "system/credentials"
+
+// Times are unix milliseconds, and 0 means never.
+const schema = `
+CREATE TABLE login_users (
+	id TEXT NOT NULL PRIMARY KEY,
+	uid TEXT NOT NULL,
+	source TEXT NOT NULL,
+	external_id TEXT NOT NULL DEFAULT '',
+	username TEXT NOT NULL,
+	display_name TEXT NOT NULL,
+	email TEXT NOT NULL,
+	-- The current hash first, then earlier ones, separated by spaces.
+	password_hashes TEXT NOT NULL DEFAULT '',
+	temporary INTEGER NOT NULL DEFAULT 0,
+	disabled_by TEXT NOT NULL DEFAULT '',
+	-- The index at which all sessions last ended. A login that began before it cannot finish.
+	epoch INTEGER NOT NULL,
+	failures INTEGER NOT NULL DEFAULT 0,
+	locked_until INTEGER NOT NULL DEFAULT 0,
+	login_time INTEGER NOT NULL DEFAULT 0,
+	active_time INTEGER NOT NULL,
+	create_time INTEGER NOT NULL,
+	update_time INTEGER NOT NULL,
+	revision INTEGER NOT NULL
+) STRICT, WITHOUT ROWID;
+CREATE TABLE login_groups (
+	user TEXT NOT NULL PRIMARY KEY,
+	packed BLOB NOT NULL
+) STRICT, WITHOUT ROWID;
+CREATE TABLE login_factors (
+	user TEXT NOT NULL,
+	id TEXT NOT NULL,
+	kind TEXT NOT NULL,
+	label TEXT NOT NULL,
+	data BLOB NOT NULL,
+	step INTEGER NOT NULL,
+	sign_count INTEGER NOT NULL DEFAULT 0,
+	create_time INTEGER NOT NULL,
+	use_time INTEGER NOT NULL DEFAULT 0,
+	PRIMARY KEY (user, id)
+) STRICT, WITHOUT ROWID;
+CREATE TABLE login_links (
+	user TEXT NOT NULL PRIMARY KEY,
+	sha256 BLOB NOT NULL UNIQUE,
+	expire_time INTEGER NOT NULL
+) STRICT, WITHOUT ROWID;
+CREATE TABLE login_sessions (
+	id TEXT NOT NULL PRIMARY KEY,
+	user TEXT NOT NULL,
+	method TEXT NOT NULL,
+	mfa INTEGER NOT NULL,
+	browser INTEGER NOT NULL,
+	generation INTEGER NOT NULL,
+	retry_sha256 BLOB NOT NULL,
+	sealed_state BLOB NOT NULL,
+	address TEXT NOT NULL,
+	user_agent TEXT NOT NULL,
+	create_time INTEGER NOT NULL,
+	refresh_time INTEGER NOT NULL,
+	-- A refresh moves idle_time, but never beyond expire_time.
+	idle_time INTEGER NOT NULL,
+	expire_time INTEGER NOT NULL,
+	revision INTEGER NOT NULL
+) STRICT, WITHOUT ROWID;
+CREATE INDEX login_sessions_user ON login_sessions (user, revision);
+CREATE INDEX login_sessions_idle ON login_sessions (idle_time);
+CREATE TABLE login_api_keys (
+	id TEXT NOT NULL PRIMARY KEY,
+	user TEXT NOT NULL,
+	label TEXT NOT NULL,
+	sha256 BLOB NOT NULL,
+	permissions TEXT NOT NULL,
+	scope TEXT NOT NULL,
+	create_time INTEGER NOT NULL,
+	expire_time INTEGER NOT NULL,
+	use_time INTEGER NOT NULL DEFAULT 0,
+	revision INTEGER NOT NULL
+) STRICT, WITHOUT ROWID;
+CREATE INDEX login_api_keys_user ON login_api_keys (user);
+CREATE TABLE login_token_keys (
+	id TEXT NOT NULL PRIMARY KEY,
+	public_key BLOB NOT NULL,
+	sealed_key BLOB NOT NULL,
+	create_time INTEGER NOT NULL,
+	-- 0 for the one key that signs.
+	retire_time INTEGER NOT NULL DEFAULT 0,
+	revision INTEGER NOT NULL
+) STRICT, WITHOUT ROWID;`
+
+// OnDelete runs in Apply when a user is deleted, and removes what other packages store for the user's subject.
+type OnDelete func(a *state.Apply, subject string) error
+
+// Module returns this package's tables and commands for the state machine.
+func Module(onDelete ...OnDelete) state.Module {
+	return state.Module{
+		Name:       "login",
+		Migrations: []state.Migration{{Number: schemaLogins, SQL: schema, Opens: "users, logins, sessions and API keys"}},
+		Commands: func(r *state.Registry) {
+			state.HandleSince(r, schemaLogins, applyCreateUser)
+			state.HandleSince(r, schemaLogins, applySyncUser)
+			state.HandleSince(r, schemaLogins, userChanger(onDelete).apply)
+			state.HandleSince(r, schemaLogins, applySetPassword)
+			state.HandleSince(r, schemaLogins, applyFailure)
+			state.HandleSince(r, schemaLogins, applyAddFactor)
+			state.HandleSince(r, schemaLogins, applyRemoveFactor)
+			state.HandleSince(r, schemaLogins, applyCreateLink)
+			state.HandleSince(r, schemaLogins, applyStartSession)
+			state.HandleSince(r, schemaLogins, applyRefresh)
+			state.HandleSince(r, schemaLogins, applyEndSession)
+			state.HandleSince(r, schemaLogins, applyCreateAPIKey)
+			state.HandleSince(r, schemaLogins, applyDeleteAPIKey)
+			state.HandleSince(r, schemaLogins, applyAPIKeyUse)
+			state.HandleSince(r, schemaLogins, applyAddTokenKey)
+			state.HandleSince(r, schemaLogins, applyPrune)
+			// The Service reports refused logins itself, so that a flood of them is summarised.
+			r.Routine(&clusterv1.StartSession{}, &clusterv1.RecordLoginFailure{}, &clusterv1.RefreshSession{},
+				&clusterv1.RecordAPIKeyUse{}, &clusterv1.PruneLogins{})
+			for command, event := range map[proto.Message]events.Type{&clusterv1.SetUserPassword{}: passwordChanged,
+				&clusterv1.AddUserFactor{}: factorAdded, &clusterv1.RemoveUserFactor{}: factorRemoved,
+				&clusterv1.CreateLoginLink{}: linkCreated, &clusterv1.AddTokenKey{}: keyRotated} {
+				r.Audit(command, event)
+			}
+		},
+	}
+}
+
+// deleteWhere deletes the rows of a table that match a condition, and reports each to watches as prefix + its ID.
+func deleteWhere(a *state.Apply, table, prefix, where string, args ...any) (int, error) {
+	ids, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT id FROM `+table+` WHERE `+where+` ORDER BY id`,
+		args...)
+	if err != nil {
+		return 0, err
+	}
+	for _, id := range ids {
+		if _, err := a.Exec(`DELETE FROM `+table+` WHERE id = ?`, id); err != nil {
+			return 0, err
+		}
+		a.Touch(state.Deleted, prefix+id)
+	}
+	if len(ids) > 0 {
+		a.Touch(state.Signalled, credentialsChanged)
+	}
+	return len(ids), nil
+}
+
+// blob keeps an empty value from being stored as NULL.
+func blob(b []byte) []byte { return append([]byte{}, b...) }

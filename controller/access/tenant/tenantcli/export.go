@@ -1,0 +1,222 @@
+package tenantcli
+
+import (
+	"archive/zip"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+func export(a *cli.App) *cobra.Command {
+	var out string
+	c := &cobra.Command{Use: "export NAME", Short: "Write everything about a tenant, except private keys, to a ZIP file",
+		Args: cobra.ExactArgs(1),
+		Long: "The file holds each collection of the tenant as JSON lines, and its valid certificates as PEM. The command reads with\n" +
+			"your permissions. If it cannot read a part, it writes the rest, names the part and exits with 8.",
+		Example: "  csm tenant export acme\n  csm tenant export acme --out acme-2027.zip"}
+	c.Flags().StringVar(&out, "out", "", "file to create (default NAME.zip)")
+	return run(a, c, func(s *cli.Session, name string) error {
+		ans, err := s.Post(name+":export", nil)
+		if err != nil || s.DryRun {
+			return err
+		}
+		e := &exporter{Session: s, tenant: name, items: map[string][]string{}, Counts: map[string]int{},
+			File: cli.Pick(out, resource.Last(name)+".zip")}
+		if err := e.writeFile(ans.Body); err != nil {
+			return err
+		}
+		if err := s.Print(ui.View{Object: e, Text: fmt.Sprintf("wrote %s (CAs: %d, clusters: %d, certificates: %d)\n",
+			e.File, e.Counts["authorities"], e.Counts["clusters"], e.Counts["certificates"])}); err != nil || len(e.Missing) == 0 {
+			return err
+		}
+		return fault.New(fault.Partial, "export-incomplete", "the export lacks %s", strings.Join(e.Missing, "; ")).
+			Do("run it again as an administrator or auditor of the tenant")
+	})
+}
+
+// exporter copies a tenant into a ZIP file. Its exported fields are the command's result.
+type exporter struct {
+	*cli.Session `json:"-"`
+	File         string         `json:"file"`
+	Counts       map[string]int `json:"counts"`
+	Missing      []string       `json:"missing,omitempty"`
+
+	tenant string
+	zip    *zip.Writer
+	// items holds the IDs in each collection that has collections below it, and the IDs of the valid certificates.
+	items map[string][]string
+}
+
+type part struct {
+	Path  string
+	Paged bool
+}
+
+// writeFile removes the file again if it fails, so that an incomplete file is never mistaken for an export.
+func (e *exporter) writeFile(manifest []byte) error {
+	f, err := os.OpenFile(e.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return fault.Wrap(err, fault.Invalid, "no-file", "cannot create the export").Do("name another file with --out")
+	}
+	e.zip = zip.NewWriter(f)
+	if err = e.writeParts(manifest); err == nil {
+		err = errors.Join(e.zip.Close(), f.Sync())
+	}
+	if err = errors.Join(err, f.Close()); err != nil {
+		_ = os.Remove(e.File)
+	}
+	return err
+}
+
+func (e *exporter) writeParts(manifest []byte) error {
+	var m struct{ Parts []part }
+	if err := cli.Decode(manifest, &m); err != nil {
+		return err
+	}
+	if err := e.add("tenant.json", manifest); err != nil {
+		return err
+	}
+	for _, p := range m.Parts {
+		if parent, _, nested := strings.Cut(p.Path, "/*/"); nested {
+			e.items[parent] = nil
+		}
+	}
+	for _, p := range m.Parts {
+		paths := []string{p.Path}
+		if parent, child, nested := strings.Cut(p.Path, "/*/"); nested {
+			paths = nil
+			for _, id := range e.items[parent] {
+				paths = append(paths, parent+"/"+id+"/"+child)
+			}
+		}
+		for _, path := range paths {
+			if err := e.skipUnreadable(path, e.writePart(path, p.Paged)); err != nil {
+				return err
+			}
+		}
+	}
+	return e.skipUnreadable("certificates.pem", e.writeCertificates())
+}
+
+// skipUnreadable notes a part that the controller refuses. Any other error ends the export.
+func (e *exporter) skipUnreadable(path string, err error) error {
+	if fault.Is(err, fault.Refused) || fault.Is(err, fault.NotFound) || fault.Is(err, fault.Invalid) ||
+		fault.HasReason(err, "not-upgraded") {
+		e.Missing = append(e.Missing, path+" ("+fault.From(err).Message+")")
+		return nil
+	}
+	return err
+}
+
+func (e *exporter) create(name string) (io.Writer, error) {
+	return e.zip.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, Modified: e.Now()})
+}
+
+func (e *exporter) add(name string, content []byte) error {
+	w, err := e.create(name)
+	if err == nil {
+		_, err = w.Write(content)
+	}
+	return err
+}
+
+func (e *exporter) writePart(path string, paged bool) error {
+	if !paged {
+		body, err := e.read(path, nil)
+		if err != nil {
+			return err
+		}
+		return e.add(path+".json", body)
+	}
+	var w io.Writer
+	for query := (url.Values{"pageSize": {"1000"}}); ; {
+		var page struct {
+			Items         []json.RawMessage
+			NextPageToken string
+		}
+		body, err := e.read(path, query)
+		if err == nil {
+			err = cli.Decode(body, &page)
+		}
+		if err == nil && w == nil {
+			w, err = e.create(path + ".jsonl")
+		}
+		if err != nil {
+			return err
+		}
+		for _, item := range page.Items {
+			e.remember(path, item)
+			if _, err := fmt.Fprintf(w, "%s\n", item); err != nil {
+				return err
+			}
+		}
+		if page.NextPageToken == "" {
+			return nil
+		}
+		query.Set("pageToken", page.NextPageToken)
+	}
+}
+
+func (e *exporter) remember(path string, item json.RawMessage) {
+	e.Counts[path]++
+	var v struct{ Name, State string }
+	_ = json.Unmarshal(item, &v) // an item without a name has nothing below it
+	_, isParent := e.items[path]
+	if id := resource.Last(v.Name); v.Name != "" && (path == "certificates" && v.State == "active" || path != "certificates" && isParent) {
+		e.items[path] = append(e.items[path], id)
+	}
+}
+
+// writeCertificates reads each valid certificate by itself, because lists do not hold the PEM.
+func (e *exporter) writeCertificates() error {
+	w, err := e.create("certificates.pem")
+	if err != nil {
+		return err
+	}
+	valid := e.items["certificates"]
+	for i, id := range valid {
+		if i%1000 == 999 {
+			e.Say("%d of %d certificates", i+1, len(valid))
+		}
+		var v struct{ PEM string }
+		body, err := e.read("certificates/"+id, nil)
+		if err == nil {
+			err = cli.Decode(body, &v)
+		}
+		if err == nil {
+			_, err = io.WriteString(w, v.PEM)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// read gets a path below the tenant. It waits while a rate limit refuses the request.
+func (e *exporter) read(path string, query url.Values) ([]byte, error) {
+	for {
+		ans, err := e.Get(e.tenant+"/"+path, query)
+		if err == nil {
+			return ans.Body, nil
+		}
+		if !fault.HasReason(err, "rate-limit") && !fault.HasReason(err, "tenant-rate-limit") {
+			return nil, err
+		}
+		if err := cli.Pause(e.Cmd.Context(), time.Second); err != nil {
+			return nil, err
+		}
+	}
+}

@@ -1,0 +1,57 @@
+// Package auditcli holds the csm commands that search, export and verify the audit log.
+package auditcli
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+)
+
+const entriesPath = "system/auditEntries"
+
+// Command returns csm audit.
+func Command(a *cli.App) *cobra.Command {
+	return cli.Group("audit", "Search, export and verify the audit log", searchCommand(a), actionsCommand(a),
+		custodyCommand(a),
+		checkpointCommand(a), keysCommand(a), proveCommand(a), exportCommand(a), verifyCommand())
+}
+
+// Events returns csm events.
+func Events(a *cli.App) *cobra.Command {
+	var follow bool
+	var limit int
+	c := &cobra.Command{Use: "events", Short: "Show recent events", Args: cobra.NoArgs,
+		Long:    "Show the newest entries of the audit log. With --follow, show each change of a resource as it happens.",
+		Example: "  csm events\n  csm events -f\n  csm events -f -o jsonl"}
+	c.Flags().BoolVarP(&follow, "follow", "f", false, "keep running and show new events")
+	c.Flags().IntVar(&limit, "limit", 20, "number of events")
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		if follow {
+			return s.Follow("events", s.PrintEvent)
+		}
+		return printEntries(s, nil, limit)
+	})
+}
+
+type action struct {
+	Name, Severity, Description string
+	Security                    bool
+}
+
+func actionsCommand(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "actions", Short: "List the types of audit events", Args: cobra.NoArgs,
+		Long:    "List the types of audit events, with the usual severity of each. Use them with `csm audit search --action`.",
+		Example: "  csm audit actions"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		items, raws, doc, err := cli.List[action](s, "system/auditActions", nil, 0)
+		if err != nil {
+			return err
+		}
+		t := &ui.Table{Columns: []ui.Column{{Name: "ACTION"}, {Name: "SEVERITY"}, {Name: "SECURITY"}, {Name: "MEANING"}}}
+		for _, x := range items {
+			t.Add(x.Name, x.Severity, cli.YesNo(x.Security), x.Description)
+		}
+		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+	})
+}

@@ -1,0 +1,63 @@
+package auditcli
+
+import (
+	"encoding/csv"
+	"encoding/json"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+)
+
+var csvHeader = []string{"seq", "time", "actor", "source", "action", "tenant", "resource", "result", "code", "message",
+	"severity",
+	"reason", "count", "correlationId", "details", "before", "after"}
+
+func printCSV(s *cli.Session, query url.Values, limit int) error {
+	w := csv.NewWriter(s.Out)
+	header := [][]string{csvHeader}
+	return cli.EachPage(s, entriesPath, query, limit, func(entries []entry) error {
+		rows := header
+		for _, e := range entries {
+			rows = append(rows, csvRow(e))
+		}
+		header = nil
+		return w.WriteAll(rows)
+	})
+}
+
+func csvRow(e entry) []string {
+	row := []string{e.seq(), e.Time.UTC().Format(time.RFC3339Nano), e.Actor, e.Source, e.Action, e.Tenant, e.Resource,
+		e.Result,
+		e.RefusedReason, e.Message, e.Severity, e.Reason, strconv.Itoa(max(e.Count, 1)), e.CorrelationID,
+		jsonCell(e.Details), jsonCell(e.Before), jsonCell(e.After)}
+	for i, cell := range row {
+		row[i] = textCell(cell)
+	}
+	return row
+}
+
+func jsonCell(values map[string]string) string {
+	if len(values) == 0 {
+		return ""
+	}
+	b, _ := json.Marshal(values) // strings cannot fail
+	return string(b)
+}
+
+// textCell keeps a spreadsheet from running a cell as a formula. A spreadsheet that splits at semicolons starts a new
+// cell after each, so those places are guarded too.
+func textCell(cell string) string {
+	parts := strings.Split(ui.OneLine(cell), ";")
+	for i, part := range parts {
+		text := strings.TrimLeftFunc(part, func(r rune) bool { return unicode.IsSpace(r) || r == '"' })
+		if strings.IndexAny(text, "=+-@＝＋－＠") == 0 {
+			parts[i] = "'" + part
+		}
+	}
+	return strings.Join(parts, ";")
+}

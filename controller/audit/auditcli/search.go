@@ -1,0 +1,231 @@
+package auditcli
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// entry is an audit entry as the API gives it.
+type entry struct {
+	Seq                                  *uint64
+	Revision                             uint64
+	Time                                 time.Time
+	Action, Severity, Result, Message    string
+	Actor, Source, Reason, CorrelationID string
+	Command, Tenant, Resource            string
+	Refused, RefusedReason               string
+	Count                                int
+	Touched                              []struct{ Type, Name string }
+	Details, Before, After               map[string]string
+}
+
+func (e entry) seq() string {
+	if e.Seq == nil {
+		return ""
+	}
+	return strconv.FormatUint(*e.Seq, 10)
+}
+
+// command is the name of the raft command without its package.
+func (e entry) command() string { return e.Command[strings.LastIndexByte(e.Command, '.')+1:] }
+
+func (e entry) resource() string {
+	name := e.Resource
+	if name == "" && len(e.Touched) > 0 { // a controller of an earlier release answered
+		name = e.Touched[0].Name
+	}
+	if n := len(e.Touched); n > 1 {
+		name += fmt.Sprintf(" +%d", n-1)
+	}
+	return name
+}
+
+func (e entry) result() string {
+	result := cmp.Or(e.Result, "ok")
+	if e.Refused != "" {
+		result = cmp.Or(e.Result, "refused") + ": " + e.Refused
+	}
+	if e.Count > 0 {
+		result = fmt.Sprintf("%d times %s", e.Count, result)
+	}
+	return result
+}
+
+// changes lists the values before and after in one line.
+func (e entry) changes() string {
+	names := slices.Concat(slices.Collect(maps.Keys(e.Before)), slices.Collect(maps.Keys(e.After)))
+	slices.Sort(names)
+	var parts []string
+	for _, name := range slices.Compact(names) {
+		switch before, after := ui.Cut(e.Before[name], 40), ui.Cut(e.After[name], 40); {
+		case before == "":
+			parts = append(parts, name+": "+after)
+		default:
+			parts = append(parts, name+": "+before+" -> "+cmp.Or(after, "none"))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+type searchFlags struct {
+	filter, actor, resource, action, result, severity, since, until string
+	security, csv                                                   bool
+	limit                                                           int
+}
+
+func searchCommand(a *cli.App) *cobra.Command {
+	var x searchFlags
+	c := &cobra.Command{Use: "search", Aliases: []string{"list"}, Short: "Search the audit log", Args: cobra.NoArgs,
+		Long: "Search the audit log. An entry must match every flag. You see the tenants in which you may read the log; " +
+			"--tenant narrows the search to one.\n\n-o wide adds the address, the severity and the changed values. -o json has " +
+			"everything.",
+		Example: "  csm audit search --actor alice --since 24h\n  csm audit search --result denied\n" +
+			"  csm audit search --security --severity high\n  csm audit search --resource clusters/prod-eu/ --action move\n" +
+			"  csm audit search --since 2027-01-01 --limit 0 --csv > audit.csv"}
+	f := c.Flags()
+	f.StringVar(&x.actor, "actor", "", "who acted: a name, or the full actor")
+	f.StringVar(&x.resource, "resource", "", "a resource, such as clusters/prod-eu; with / at the end, everything below it")
+	f.StringVar(&x.action, "action", "", "an action such as key.export, or only its noun (see csm audit actions)")
+	f.StringVar(&x.result, "result", "", "ok, denied, refused or failed")
+	f.StringVar(&x.severity, "severity", "", "info, low, medium, high or critical; includes the worse ones")
+	f.BoolVar(&x.security, "security", false, "only security events")
+	f.StringVar(&x.since, "since", "", "oldest time: 24h, 7d, 2027-01-31 (UTC) or 2027-01-31T12:00:00Z")
+	f.StringVar(&x.until, "until", "", "time before which the entries end, written as for --since")
+	f.StringVar(&x.filter, "filter", "", "conditions joined by AND: those above, command=, correlationId=, refused=true, "+
+		"time<, time>")
+	f.BoolVar(&x.csv, "csv", false, "print CSV for a spreadsheet, newest first")
+	f.IntVar(&x.limit, "limit", 100, "maximum number of results; 0 for all")
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		query, err := x.query(s)
+		switch {
+		case err != nil:
+			return err
+		case x.csv && s.Cmd.Flags().Changed("output"):
+			return fault.New(fault.Invalid, "usage", "--csv and --output are two formats").Do("use one of them")
+		case x.csv:
+			return printCSV(s, query, x.limit)
+		}
+		return printEntries(s, query, x.limit)
+	})
+}
+
+func (x searchFlags) query(s *cli.Session) (url.Values, error) {
+	var terms []string
+	add := func(condition, value string) {
+		if value = strings.TrimSpace(value); value != "" {
+			terms = append(terms, condition+strconv.Quote(value))
+		}
+	}
+	name, err := fullName(s, x.resource)
+	if err != nil {
+		return nil, err
+	}
+	add("actor=", x.actor)
+	add("resource=", name)
+	add("action=", x.action)
+	add("result=", x.result)
+	add("severity=", x.severity)
+	add("time>", inThePast(x.since))
+	add("time<", inThePast(x.until))
+	add("tenant=", namedTenant(s))
+	if x.security {
+		add("security=", "true")
+	}
+	if x.filter != "" {
+		terms = append(terms, x.filter)
+	}
+	if len(terms) == 0 {
+		return nil, nil
+	}
+	return url.Values{"filter": {strings.Join(terms, " AND ")}}, checkAction(s, strings.ToLower(strings.TrimSpace(x.action)))
+}
+
+// namedTenant returns the tenant of --tenant. The context's tenant does not narrow the log, which would hide events.
+func namedTenant(s *cli.Session) string {
+	if !s.Cmd.Flags().Changed("tenant") || s.Target.Tenant == "-" {
+		return ""
+	}
+	return s.Target.Tenant
+}
+
+// fullName puts the tenant before a resource that lacks it.
+func fullName(s *cli.Session, name string) (string, error) {
+	name = strings.TrimPrefix(strings.TrimPrefix(strings.TrimSpace(name), "/"), "v1/")
+	switch first, _, nested := strings.Cut(name, "/"); {
+	case name == "" || first == "tenants" || first == "system":
+		return name, nil
+	case !nested:
+		return "", fault.New(fault.Invalid, "usage", "%.60q does not say what kind of resource it is", name).
+			Do("write it like clusters/prod-eu, clusters/prod-eu/nodes/n7 or system/controllers/csm1")
+	}
+	return s.TenantName() + "/" + name, nil
+}
+
+// inThePast makes a span such as 24h count back from now. The API counts forward.
+func inThePast(value string) string {
+	if span, err := cli.ParseSpan(strings.TrimSpace(value)); err == nil && span > 0 {
+		return (-span).String()
+	}
+	return value
+}
+
+// checkAction warns of an action that no feature declares. A mistyped one would look like a clean log.
+func checkAction(s *cli.Session, name string) error {
+	if name == "" {
+		return nil
+	}
+	all, _, _, err := cli.List[action](s, "system/auditActions", nil, 0)
+	if err == nil && !slices.ContainsFunc(all, func(x action) bool {
+		return x.Name == name ||
+			strings.HasPrefix(x.Name, name+".")
+	}) {
+		s.Say("warning: `csm audit actions` does not list %q", ui.OneLine(name))
+	}
+	return err
+}
+
+func printEntries(s *cli.Session, query url.Values, limit int) error {
+	if s.Streams() {
+		return s.Stream(entriesPath, query, limit)
+	}
+	items, raws, doc, err := cli.List[entry](s, entriesPath, query, limit)
+	if err != nil {
+		return err
+	}
+	t := &ui.Table{Columns: []ui.Column{{Name: "SEQ", Right: true}, {Name: "WHEN"}, {Name: "WHO"}, {Name: "ACTION"},
+		{Name: "RESOURCE"},
+		{Name: "RESULT", Style: resultStyle}, {Name: "REASON"}, {Name: "FROM", Wide: true}, {Name: "SEVERITY", Wide: true},
+		{Name: "COMMAND", Wide: true}, {Name: "REVISION", Wide: true, Right: true}, {Name: "CHANGES", Wide: true}}}
+	for _, e := range slices.Backward(items) { // the newest last, as in a log
+		t.Add(e.seq(), s.Ago(e.Time), cli.ActorName(e.Actor), cmp.Or(e.Action, e.command()), e.resource(), e.result(),
+			cmp.Or(e.Reason, okMessage(e)), e.Source, e.Severity, e.command(), fmt.Sprint(e.Revision), e.changes())
+	}
+	return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+}
+
+// okMessage returns the message of an entry, unless the result already shows it.
+func okMessage(e entry) string {
+	if e.Refused != "" {
+		return ""
+	}
+	return e.Message
+}
+
+func resultStyle(cell string) ui.Style {
+	if cell == "ok" {
+		return ui.Plain
+	}
+	return ui.Bad
+}

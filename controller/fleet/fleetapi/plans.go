@@ -1,0 +1,156 @@
+package fleetapi
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// FreezePlans declares the plans of the operations freezeNOUN and unfreezeNOUN. version reads the scope's ETag.
+func FreezePlans(a *rest.API, noun string, version func(ctx context.Context, name string) (string, error)) {
+	a.Dangerous(rest.Danger{Grave: true, Describe: func(ctx context.Context, c *rest.Call, p *plan.Plan) (err error) {
+		p.Add("no agent in this scope starts a change until the freeze is lifted")
+		p.Add("a change in progress finishes, or is rolled back, within 30 s")
+		if until := rest.BodyOf[rest.Why](c).Until; !until.IsZero() {
+			p.Add("the freeze ends at %s", until.UTC().Format(time.RFC3339))
+		}
+		p.Version, err = version(ctx, c.Name)
+		return err
+	}}, "freeze"+noun)
+	a.Dangerous(rest.Danger{Effects: []string{"changes that waited for the freeze may start"}, Describe: rest.Versioned(version)},
+		"unfreeze"+noun)
+}
+
+func (s *api) plans() {
+	FreezePlans(s.API, "Node", s.nodeETag)
+	FreezePlans(s.API, "Cluster", s.clusterETag)
+
+	ofNode := rest.Versioned(s.nodeETag)
+	forget := []string{"it is removed from every list", "its certificates, changes and audit entries stay on record"}
+	s.Dangerous(rest.Danger{Grave: true, Effects: forget, Describe: ofNode}, "forgetNode")
+	s.Dangerous(rest.Danger{Grave: true, Effects: forget, Describe: rest.Versioned(s.clusterETag)}, "forgetCluster")
+	s.Dangerous(rest.Danger{Effects: []string{"the controllers disconnect its agent and refuse its claims"}, Describe: ofNode},
+		"suspendNode")
+	s.Dangerous(rest.Danger{Grave: true, Effects: []string{"the node can only return with a token made with --rejoin"},
+		Describe: ofNode}, "removeNode")
+	s.Dangerous(rest.Danger{Describe: s.describeResume}, "resumeNode")
+	s.Dangerous(rest.Danger{Verb: "set-names", Describe: s.describeNames}, "setNodeNames")
+	s.Dangerous(rest.Danger{Grave: true, Describe: s.describeReplace}, "replaceNode")
+	s.Dangerous(rest.Danger{Grave: true, Describe: s.describeOnboard}, "onboardCluster")
+	s.Dangerous(rest.Danger{Grave: true, Describe: s.describeRelease}, "releaseCluster")
+	s.Dangerous(rest.Danger{Verb: "anchor-remove", Grave: true, Describe: s.describeAnchorRemoval}, "removeAnchor")
+	s.Dangerous(rest.Danger{Effects: []string{"the host gets an identity and the names that it asks for"}, Describe: s.describeJoin},
+		"approveRequest", "approveNode")
+	s.Dangerous(rest.Danger{Effects: []string{"the agent is refused and exits"}, Describe: s.describeJoin}, "denyRequest")
+}
+
+func (s *api) nodeETag(ctx context.Context, name string) (string, error) {
+	n, err := s.Fleet.GetNode(ctx, name)
+	return nodeOf(n).ETag, err
+}
+
+func (s *api) clusterETag(ctx context.Context, name string) (string, error) {
+	c, err := s.Fleet.GetCluster(ctx, name)
+	return clusterOf(c).ETag, err
+}
+
+func listNames(dns, ips []string) string { return strings.Join(slices.Concat(dns, ips), ", ") }
+
+func (s *api) describeResume(ctx context.Context, c *rest.Call, p *plan.Plan) (err error) {
+	p.Add("its agent may connect and claim changes again")
+	keep := rest.BodyOf[ResumeBody](c).Keep
+	if keep != "" {
+		p.Add("only machine %s is accepted; the other one is refused", keep)
+	}
+	p.Version, err = s.nodeETag(ctx, c.Name)
+	p.Version += keep
+	return err
+}
+
+func (s *api) describeNames(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	n, err := s.Fleet.GetNode(ctx, c.Name)
+	b := rest.BodyOf[NamesBody](c)
+	p.Version = nodeOf(n).ETag + listNames(b.DNS, b.IPs)
+	p.Add("now:  %s", listNames(n.Names.DNS, n.Names.IPs))
+	p.Add("then: %s", listNames(b.DNS, b.IPs))
+	return err
+}
+
+func (s *api) describeReplace(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	n, err := s.Fleet.GetNode(ctx, c.Name)
+	b := rest.BodyOf[ReplaceBody](c)
+	names := listNames(b.DNS, b.IPs)
+	p.Version = nodeOf(n).ETag + names
+	p.Add("the identity of incarnation %d ends now; its certificates stay valid until they expire or are revoked", n.Incarnation)
+	if names != "" {
+		p.Add("names now:  %s", listNames(n.Names.DNS, n.Names.IPs))
+		p.Add("names then: %s", names)
+	}
+	p.Add("the controller creates a join token for the new host")
+	return err
+}
+
+// describeStores sets the version of a cluster's plan, and calls describe for each store of its nodes.
+func (s *api) describeStores(ctx context.Context, cluster string, p *plan.Plan, describe func(fleet.Node, fleet.Store)) (err error) {
+	if p.Version, err = s.clusterETag(ctx, cluster); err != nil {
+		return err
+	}
+	for page := (fleet.Page{Size: rest.MaxPage}); ; {
+		nodes, next, err := s.Fleet.ListNodes(ctx, cluster, page)
+		for _, n := range nodes {
+			for _, store := range n.Stores {
+				describe(n, store)
+			}
+		}
+		if page.Token = next; err != nil || next == "" {
+			return err
+		}
+	}
+}
+
+func (s *api) describeOnboard(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	p.Add("existing certificates and anchors stay")
+	return s.describeStores(ctx, c.Name, p, func(n fleet.Node, store fleet.Store) {
+		if store.State == "foreign" {
+			p.Add("%s: our anchors are added to %s (agent in mode %s)", resource.Short(n.Name), store.TruststorePath, n.Agent.Mode)
+		}
+	})
+}
+
+func (s *api) describeRelease(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	p.Add("agents make no more changes, join tokens are revoked, and its nodes get no more certificates")
+	return s.describeStores(ctx, c.Name, p, func(n fleet.Node, store fleet.Store) {
+		if !store.NotAfter.IsZero() {
+			p.Add("%s/%s expires %s", resource.Short(n.Name), resource.Last(store.Name), store.NotAfter.UTC().Format(time.RFC3339))
+		}
+	})
+}
+
+func (s *api) describeAnchorRemoval(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	a, err := s.Fleet.GetAnchor(ctx, c.Name)
+	p.Version = fmt.Sprint(a.Revision)
+	p.Add("nodes can no longer join with a certificate of %s", a.Subject)
+	p.Add("nodes that have joined stay, and no truststore changes")
+	return err
+}
+
+func (s *api) describeJoin(ctx context.Context, c *rest.Call, p *plan.Plan) (err error) {
+	var r joining.JoinRequest
+	if c.Operation == "approveNode" {
+		r, err = s.pendingFor(ctx, c.Tenant, c.Name)
+	} else {
+		r, err = s.Joining.GetJoinRequest(ctx, c.Name)
+	}
+	p.Version = rest.Etag(r.Revision)
+	p.Add("node %s, names %s", r.Node, listNames(r.Names.DNS, r.Names.IPs))
+	p.Effects = append(p.Effects, r.Doubts...)
+	return err
+}

@@ -1,0 +1,117 @@
+package freeze
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Expiry summarises the stores of a scope that would expire during a freeze.
+type Expiry struct {
+	Stores int
+	First  time.Time
+	node   string
+}
+
+// Condition describes the expiry as a Condition. It returns nil if nothing expires.
+func (e Expiry) Condition(name string, z Freeze, now time.Time) *health.Condition {
+	if e.Stores == 0 {
+		return nil
+	}
+	c := &health.Condition{Type: "expires-frozen", Severity: "warning", Resource: name, Message: e.Message(z), Since: z.Since,
+		Remedy: "`" + UnfreezeCommand(z.Scope) +
+			"` in time: nothing is renewed before; do not restart a node whose certificate has expired"}
+	if e.First.Sub(now) < 24*time.Hour {
+		c.Severity = "error"
+	}
+	return c
+}
+
+// Message describes the certificates that expire under a freeze.
+func (e Expiry) Message(z Freeze) string {
+	what := "a store expires"
+	if e.Stores > 1 {
+		what = fmt.Sprintf("%d stores expire", e.Stores)
+	}
+	until := "which has no end"
+	if !z.Until.IsZero() {
+		until = "which ends at " + z.Until.Format(time.RFC3339)
+	}
+	return fmt.Sprintf("%s under the freeze of %s, %s: the first at %s on %s", what, z.Scope, until,
+		e.First.Format(time.RFC3339), resource.Short(e.node))
+}
+
+// UnfreezeCommand is the command that lifts the freeze of a scope.
+func UnfreezeCommand(scope string) string {
+	switch record.ScopeKind(scope) {
+	case record.System:
+		return "csm system unfreeze"
+	case "tenant":
+		return "csm tenant unfreeze " + scope[len("tenants/"):]
+	case "cluster":
+		return "csm cluster unfreeze " + resource.Short(scope)
+	}
+	return "csm node unfreeze " + resource.Short(scope)
+}
+
+// ExpiringUnder finds the stores in a scope that CSM wrote and that would expire during a freeze.
+func ExpiringUnder(ctx context.Context, q state.Querier, scope string, z Freeze, now time.Time) (e Expiry, err error) {
+	limit := now.Add(noEnd)
+	if !z.Until.IsZero() {
+		limit = z.Until.Add(expireMargin)
+	}
+	const where = ` FROM stores WHERE installed > 0 AND not_after_ms > 0 AND not_after_ms < ?1 AND (?2 = 'system' OR node = ?2 OR substr(node, 1, length(?2) + 1) = ?2 || '/')`
+	if err := q.QueryRowContext(ctx, `SELECT count(*)`+where, limit.UnixMilli(), scope).Scan(&e.Stores); err != nil || e.Stores == 0 {
+		return e, err
+	}
+	var first int64
+	err = q.QueryRowContext(ctx, `SELECT not_after_ms, node`+where+` ORDER BY not_after_ms, node LIMIT 1`, limit.UnixMilli(), scope).
+		Scan(&first, &e.node)
+	e.First = state.Time(first)
+	return e, err
+}
+
+// Alarmed returns the number of expiring stores in the newest alarm of a freeze.
+func Alarmed(ctx context.Context, q state.Querier, z Freeze) (n int, err error) {
+	_, err = state.Found(q.QueryRowContext(ctx, `SELECT stores FROM freeze_alarms WHERE scope = ? AND since_ms = ?`,
+		z.Scope, z.Since.UnixMilli()).Scan(&n))
+	return n, err
+}
+
+// ApplyAlarmFreeze raises an alarm if more certificates expire under a freeze than at the last one.
+func ApplyAlarmFreeze(a *state.Apply, c *clusterv1.AlarmFreeze) (*clusterv1.Empty, error) {
+	list, err := ListInForce(a.Context(), a.Querier(), a.Now)
+	if err != nil {
+		return nil, err
+	}
+	for _, z := range list {
+		if z.Scope == c.Scope {
+			return &clusterv1.Empty{}, alarmFreeze(a, z)
+		}
+	}
+	return &clusterv1.Empty{}, nil
+}
+
+// alarmFreeze raises an alarm if more stores expire during a freeze than its last alarm reported.
+func alarmFreeze(a *state.Apply, z Freeze) error {
+	e, err := ExpiringUnder(a.Context(), a.Querier(), z.Scope, z, a.Now)
+	if err != nil {
+		return err
+	}
+	said, err := Alarmed(a.Context(), a.Querier(), z)
+	if err != nil || e.Stores <= said {
+		return err
+	}
+	if _, err := a.Exec(`INSERT INTO freeze_alarms (scope, since_ms, stores) VALUES (?,?,?) ON CONFLICT (scope) DO UPDATE SET since_ms = excluded.since_ms, stores = excluded.stores`,
+		z.Scope, z.Since.UnixMilli(), e.Stores); err != nil {
+		return err
+	}
+	a.Touch(state.Updated, z.Scope)
+	return record.RaiseAlarm(a, "expires-frozen", z.Scope, e.Message(z))
+}

@@ -1,0 +1,103 @@
+package move
+
+import (
+	"bytes"
+	"fmt"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// PreviousLeaf is the certificate of another CA that a take-over replaced in a store, and what the node's agent reports of its copy.
+type PreviousLeaf struct {
+	// Leaf is the SHA-256 that was recorded when the take-over was claimed.
+	Leaf []byte
+	// Held is the SHA-256 of the agent's copy. It is empty if the agent has no intact copy.
+	Held []byte
+	// Until is the latest time at which the agent restores the copy, some days before it expires.
+	Until time.Time
+	// Anchor is the SHA-256 of the anchor that the leaf chains to.
+	Anchor []byte
+}
+
+func previousLeafOf(leaf []byte, f *agentv1.StoreFacts) *PreviousLeaf {
+	k := &PreviousLeaf{Leaf: leaf, Held: f.KeptSha256, Anchor: f.KeptAnchorSha256}
+	if f.KeptUntil != nil {
+		k.Until = f.KeptUntil.AsTime()
+	}
+	return k
+}
+
+// Gone returns why the leaf cannot be restored at the given time, or "" if it can. It is pure.
+func (k *PreviousLeaf) Gone(now time.Time) string {
+	switch {
+	case len(k.Held) == 0:
+		return fmt.Sprintf("its agent no longer keeps the certificate of before (%.12s)", record.HexText(k.Leaf))
+	case !bytes.Equal(k.Held, k.Leaf):
+		return fmt.Sprintf("its agent keeps the certificate %.12s, and %.12s was served before", record.HexText(k.Held),
+			record.HexText(k.Leaf))
+	case len(k.Anchor) == 0:
+		return fmt.Sprintf("the certificate of before (%.12s) leads to no anchor in its truststore any more", record.HexText(k.Leaf))
+	case !now.Before(k.Until):
+		return fmt.Sprintf("the certificate of before (%.12s) ends too soon: it could be put back until %s",
+			record.HexText(k.Leaf), k.Until.UTC().Format(time.RFC3339))
+	}
+	return ""
+}
+
+// Holds reports whether the store's reported truststore contains an anchor.
+func (p Proven) Holds(anchor []byte) bool { return record.Contains(p.anchors, anchor) }
+
+// rememberLeaf records the current certificate before a take-over replaces it.
+func rememberLeaf(a *state.Apply, s record.Store) error {
+	_, err := a.Exec(`UPDATE stores SET kept_sha256 = ?, kept_done = 0 WHERE name = ?`, record.Nullable(s.Leaf), s.Name)
+	return err
+}
+
+// forgetPreviousLeaf deletes the record of an earlier take-over, so that no target names it when the next one begins.
+func forgetPreviousLeaf(a *state.Apply, store string) error {
+	_, err := a.Exec(`UPDATE stores SET kept_sha256 = NULL, kept_done = 0 WHERE name = ?`, store)
+	return err
+}
+
+// ForgetPreviousLeaves lets a cluster's agents delete their saved certificates from another CA.
+func ForgetPreviousLeaves(a *state.Apply, cluster string) error {
+	if _, err := a.Exec(`UPDATE stores SET kept_done = 1 WHERE kept_sha256 IS NOT NULL AND node IN (SELECT name FROM nodes WHERE cluster = ?)`,
+		cluster); err != nil {
+		return err
+	}
+	return trust.ClusterMoved(a, cluster)
+}
+
+// givenBack computes the state of a store after a give-back move. On success the store is foreign again and holds its
+// previous leaf. It is pure.
+func givenBack(n record.Node, m record.Move, s record.Store, c *clusterv1.CompleteMove, t settled) (settled, error) {
+	switch c.Outcome {
+	case agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN, agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN:
+		if len(s.Kept) == 0 || !bytes.Equal(c.AfterSha256, s.Kept) {
+			return t, fault.New(fault.Refused, "leaf-not-kept",
+				"the leaf in place is not the one that store %s had before it was taken over", m.Store).
+				Do("see what writes the files of %s", resource.Short(n.Name))
+		}
+		t.state, t.installed, t.keptDone = agentv1.InstallState_INSTALL_STATE_FOREIGN, max(m.Generation, s.Installed), true
+		t.wanted, t.renewAt, t.newRenew = nil, 0, true
+		if t.unproved = c.Outcome == agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN &&
+			n.Running; c.Outcome == agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN {
+			t.proven = c.AfterSha256
+		}
+	case agentv1.MoveOutcome_MOVE_OUTCOME_ROLLED_BACK:
+		t.state = agentv1.InstallState_INSTALL_STATE_ROLLED_BACK
+	case agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED:
+	case agentv1.MoveOutcome_MOVE_OUTCOME_FAILED:
+		t.state, t.unproved = agentv1.InstallState_INSTALL_STATE_FAILED, true
+	default:
+		return t, fault.New(fault.Invalid, "no-outcome", "a report of a move needs an outcome")
+	}
+	return t, nil
+}

@@ -1,0 +1,405 @@
+package move
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Present reports whether the stream of a node's agent is open, as far as the caller knows. controller holds the stream
+// according to the state, and is empty if none does.
+type Present func(node, controller string) bool
+
+// MaxPresent limits the candidate probers in a command. The least recently asked come first.
+const MaxPresent = 64
+
+// Neighbours is the SQL that selects the other nodes of a cluster that can act as probers. A neighbour's agent is
+// active and in mode manage. It has a certificate to probe with: ours or, in an onboarded cluster, the one in use. It
+// need not be connected, because an offline neighbour is no reason to accept a node's own proof.
+const Neighbours = `FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
+	WHERE n.cluster = ? AND n.name <> ? AND g.state = ? AND g.mode = ? AND EXISTS (SELECT 1 FROM stores s WHERE s.node = n.name AND (s.installed > 0 AND s.wanted_sha256 IS NOT NULL
+		OR s.leaf_sha256 IS NOT NULL AND EXISTS (SELECT 1 FROM cluster_lives l WHERE l.cluster = n.cluster AND l.onboarded_ms > 0)))`
+
+// NeighbourArgs returns the arguments of the query Neighbours.
+func NeighbourArgs(node, cluster string) []any {
+	return []any{cluster, node, record.Active, int(agentv1.Mode_MODE_MANAGE)}
+}
+
+func neighbourExists(a *state.Apply, n record.Node) (bool, error) {
+	var exists bool
+	err := a.QueryRow(`SELECT EXISTS (SELECT 1 `+Neighbours+`)`, NeighbourArgs(n.Name, n.Cluster)...).Scan(&exists)
+	return exists, err
+}
+
+// ApplyAskProofs chooses a neighbour to probe each port of a moved store.
+func (g AllGates) ApplyAskProofs(a *state.Apply, c *clusterv1.AskProofs) (*clusterv1.AskProofsReply, error) {
+	n, err := record.ActiveAgent(a, c.Uid, c.Incarnation)
+	if err != nil {
+		return nil, err
+	}
+	m, err := record.ReadMove(a, c.Claim)
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case m.Node != n.Name || m.Incarnation != n.Incarnation || m.Store != c.Store:
+		return nil, fault.New(fault.Refused, "not-your-claim", "this claim is not that of store %.63q of %s", c.Store,
+			resource.Short(n.Name))
+	case m.State != record.MoveOpen || m.Expires <= a.Now.UnixMilli():
+		return nil, fault.New(fault.Stale, "claim-closed", "this claim has ended").Do("claim again")
+	case len(c.Tasks) != len(c.Ports):
+		return nil, fault.New(fault.Invalid, "bad-tasks", "%d tasks for %d ports", len(c.Tasks), len(c.Ports))
+	}
+	exists, err := neighbourExists(a, n)
+	if err != nil {
+		return nil, err
+	}
+	prober, err := chooseProber(a, n, c.Claim, c.Present)
+	if err == nil && prober == "" && !exists {
+		prober, err = alone(a, n)
+	}
+	if err != nil || prober == "" {
+		return &clusterv1.AskProofsReply{NeighbourExists: exists}, err
+	}
+	trustDomain, err := g.trustToProve(a, n.Name, m.Store)
+	if err != nil {
+		return nil, err
+	}
+	tasks, err := ask(a, asking{node: n, store: m.Store, claim: m.Claim, prober: prober, leaf: c.LeafSha256, ports: c.Ports,
+		ids: c.Tasks, trustDomain: trustDomain, ttl: c.TtlMs})
+	return &clusterv1.AskProofsReply{Prober: prober, Tasks: tasks, NeighbourExists: exists}, err
+}
+
+// asking is a request to one prober.
+type asking struct {
+	node                 record.Node
+	store, claim, prober string
+	leaf                 []byte
+	ports                []*agentv1.Port
+	ids                  []string // one for each port
+	trustDomain          []string // authorities
+	ttl                  int64    // milliseconds
+}
+
+// maxAuthorities limits the authorities proved on a port at once, not counting the neighbour's own.
+const maxAuthorities = 4
+
+// ask creates a task for each port, and one more for each authority that the port must trust. The ID of such a task is
+// the port's task ID with a numeric suffix.
+func ask(a *state.Apply, q asking) (tasks []string, err error) {
+	if len(q.trustDomain) > maxAuthorities {
+		return nil, fault.New(fault.Refused, "too-many-authorities",
+			"%d authorities are to be trusted by store %s of %s, at most %d are proved at once", len(q.trustDomain),
+			q.store, resource.Short(q.node.Name), maxAuthorities).
+			Do("finish a rotation first")
+	}
+	asks, err := asksFor(a, q.node.Name)
+	if err != nil {
+		return nil, err
+	}
+	now := a.Now.UnixMilli()
+	for i, p := range q.ports {
+		offered := []string{""}
+		if asks(p.GetKind()) {
+			offered = append(offered, q.trustDomain...)
+		}
+		for k, authority := range offered {
+			id := q.ids[i]
+			if k > 0 {
+				id = fmt.Sprintf("%s-%d", id, k)
+			}
+			if _, err := a.Exec(`INSERT INTO proof_tasks (task, claim, node, store, prober, kind, address, port, authority, leaf_sha256, asked, asked_ms, deadline_ms, recorded, verdict, took_ms, detail, time_ms)
+				VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?,0,0,0,'',0)`, id, q.claim, q.node.Name, q.store, q.prober,
+				int(p.GetKind()), p.GetAddress(), p.GetPort(), authority, q.leaf, a.Index, now, now+q.ttl); err != nil {
+				return nil, err
+			}
+			tasks = append(tasks, id)
+		}
+	}
+	if _, err := a.Exec(`UPDATE agents SET asked = ? WHERE uid = (SELECT uid FROM nodes WHERE name = ?) AND state = ?`,
+		a.Index, q.prober, record.Active); err != nil {
+		return nil, err
+	}
+	record.SignalProofs(a, q.prober)
+	return tasks, nil
+}
+
+// asksFor returns a function that reports whether a kind of port asks for client certificates, according to the node's
+// cassandra.yaml. An unknown setting counts as asking, so trust must be proved.
+func asksFor(a *state.Apply, node string) (func(agentv1.PortKind) bool, error) {
+	var b []byte
+	if err := a.QueryRow(`SELECT instance FROM nodes WHERE name = ?`, node).Scan(&b); err != nil {
+		return nil, err
+	}
+	var i agentv1.InstanceFacts
+	if err := proto.Unmarshal(b, &i); err != nil {
+		return nil, fault.Wrap(err, fault.Internal, "bad-row", "facts of %s cannot be read", node)
+	}
+	return func(k agentv1.PortKind) bool { return asksOf(&i, k) }, nil
+}
+
+func asksOf(i *agentv1.InstanceFacts, k agentv1.PortKind) bool {
+	s := i.GetInternode()
+	if k == agentv1.PortKind_PORT_KIND_CQL {
+		s = i.GetClient()
+	}
+	return s == nil || s.ClientAuth != "false"
+}
+
+// chooseProber picks the connected neighbour with the fewest tasks under this claim, and among those the least recently
+// asked. A prober that did not answer is therefore tried last.
+func chooseProber(a *state.Apply, n record.Node, claim string, present []string) (string, error) {
+	type neighbour struct {
+		name string
+		here int // tasks under this claim
+	}
+	names, err := json.Marshal(present)
+	if err != nil {
+		return "", err
+	}
+	list, err := state.Collect(a.Context(), a.Querier(), func(r state.Scanner) (x neighbour, err error) { return x, r.Scan(&x.name) },
+		`SELECT g.node `+Neighbours+` AND n.name IN (SELECT value FROM json_each(?)) ORDER BY g.asked, g.node`,
+		append(NeighbourArgs(n.Name, n.Cluster), string(names))...)
+	if err != nil {
+		return "", err
+	}
+	tasks, err := state.Collect(a.Context(), a.Querier(), func(r state.Scanner) (x neighbour, err error) {
+		return x, r.Scan(&x.name, &x.here)
+	},
+		`SELECT prober, count(*) FROM proof_tasks WHERE claim = ? GROUP BY prober`, claim)
+	if err != nil {
+		return "", err
+	}
+	asked := make(map[string]int, len(tasks))
+	for _, t := range tasks {
+		asked[t.name] = t.here
+	}
+	best := neighbour{}
+	for _, x := range list {
+		if x.here = asked[x.name]; best.name == "" || x.here < best.here {
+			best = x
+		}
+	}
+	return best.name, nil
+}
+
+// alone returns the node's name if it reports being the only member of its ring, and "" otherwise. Such a node may
+// prove itself: there is no other prober, and no peer that could be cut off.
+func alone(a *state.Apply, n record.Node) (string, error) {
+	ring, err := ring.Of(a.Context(), a.Querier(), n.Cluster)
+	if err != nil || len(ring.Doubts) > 0 || len(ring.Members) != 1 || ring.Members[0].Node != n.Name {
+		return "", err
+	}
+	return n.Name, nil
+}
+
+// ApplyRecordProof records the verdict of a probe.
+func ApplyRecordProof(a *state.Apply, c *clusterv1.RecordProof) (*clusterv1.Empty, error) {
+	n, err := record.ActiveAgent(a, c.Uid, c.Incarnation)
+	if err != nil {
+		return nil, err
+	}
+	t, ok, err := readTask(a, c.Task)
+	p := c.GetProof()
+	switch {
+	case err != nil:
+		return nil, err
+	case !ok || t.prober != n.Name:
+		return nil, fault.New(fault.Refused, "not-your-task", "%s was not asked for this proof", resource.Short(n.Name))
+	case t.recorded != 0:
+		return &clusterv1.Empty{}, nil
+	case p.GetVerdict() == agentv1.Verdict_VERDICT_UNSPECIFIED:
+		return nil, fault.New(fault.Invalid, "no-verdict", "a proof needs a verdict")
+	case p.GetVerdict() == agentv1.Verdict_VERDICT_ACCEPTED && !bytes.Equal(p.GetServedSha256(), t.leaf):
+		return nil, fault.New(fault.Invalid, "proof-contradicts", "accepted, yet another leaf was served than the expected one")
+	case p.GetVerdict() == agentv1.Verdict_VERDICT_ACCEPTED && p.GetAuthority() != t.authority:
+		return nil, fault.New(fault.Invalid, "proof-contradicts",
+			"accepted, yet the certificate that was offered is of another authority than the one asked for").
+			Do("an agent too old to offer it must be updated")
+	case p.GetVerdict() == agentv1.Verdict_VERDICT_ACCEPTED && t.authority != "" && !p.GetAsked():
+		return nil, fault.New(fault.Invalid, "proof-contradicts",
+			"accepted, yet the port asked for no certificate: then nothing is said of trust")
+	}
+	if _, err := a.Exec(`UPDATE proof_tasks SET recorded = ?, verdict = ?, served_sha256 = ?, took_ms = ?, detail = ?, time_ms = ?, asks = ?, issuer_sha256 = ?, anchor_sha256 = ? WHERE task = ?`,
+		a.Index, int(p.Verdict), p.ServedSha256, p.Took.AsDuration().Milliseconds(), p.Detail, a.Now.UnixMilli(),
+		state.Flag(p.Asked), p.IssuerSha256, p.AnchorSha256, c.Task); err != nil {
+		return nil, err
+	}
+	if t.claim == "" {
+		if err := judgeAgain(a, c.Task, t, p); err != nil {
+			return nil, err
+		}
+	}
+	a.Touch(state.Updated, t.node)
+	record.SignalProofs(a, t.node)
+	return &clusterv1.Empty{}, nil
+}
+
+// taskRow is a proof task.
+type taskRow struct {
+	claim, node, store, prober, authority string
+	leaf                                  []byte
+	recorded                              uint64
+	deadline                              int64
+	port                                  *agentv1.Port
+}
+
+func readTask(a *state.Apply, task string) (t taskRow, ok bool, err error) {
+	t.port = &agentv1.Port{}
+	ok, err = state.Found(a.QueryRow(`SELECT claim, node, store, prober, authority, leaf_sha256, recorded, deadline_ms, kind, address, port FROM proof_tasks WHERE task = ?`, task).
+		Scan(&t.claim, &t.node, &t.store, &t.prober, &t.authority, &t.leaf, &t.recorded, &t.deadline, &t.port.Kind,
+			&t.port.Address, &t.port.Port))
+	return t, ok, err
+}
+
+// recordOwn stores a node's proof of itself next to its neighbours' proofs.
+func recordOwn(a *state.Apply, n record.Node, m record.Move, i int, p *agentv1.Proof, leaf []byte) error {
+	_, err := a.Exec(`INSERT INTO proof_tasks (task, claim, node, store, prober, kind, address, port, leaf_sha256, asked, asked_ms, deadline_ms, recorded, verdict, served_sha256, took_ms, detail, time_ms, asks, issuer_sha256, anchor_sha256)
+		VALUES (?,?,?,?,?,?,?,?,?,?,?,0,?,?,?,?,?,?,?,?,?) ON CONFLICT DO NOTHING`, fmt.Sprintf("%s-own-%d", m.Claim, i),
+		m.Claim, n.Name, m.Store, n.Name,
+		int(p.GetPort().GetKind()), p.GetPort().GetAddress(), p.GetPort().GetPort(), leaf, a.Index, a.Now.UnixMilli(),
+		a.Index, int(p.Verdict), p.ServedSha256,
+		p.Took.AsDuration().Milliseconds(), p.Detail, a.Now.UnixMilli(), state.Flag(p.Asked), p.IssuerSha256, p.AnchorSha256)
+	return err
+}
+
+// proved refuses the outcome "proven" if a proof is missing. Each TLS port of the store needs a neighbour's proof of
+// this leaf under this claim. A port that asks for client certificates also needs a proof for each authority that it
+// must trust by now. A node without a neighbour proves its own leaf. If it is the whole ring, it also proves its own
+// trust.
+func (g AllGates) proved(a *state.Apply, n record.Node, c *clusterv1.CompleteMove, m record.Move, s record.Store,
+	facts *agentv1.StoreFacts) error {
+	ports, err := portsOf(a, s.Name, facts)
+	if err != nil {
+		return err
+	}
+	if len(ports) == 0 {
+		return fault.New(fault.Refused, "nothing-to-prove", "store %s has no TLS port, so nothing can be proved of it", m.Store).
+			Do("report it as unproven")
+	}
+	exists, err := neighbourExists(a, n)
+	if err != nil {
+		return err
+	}
+	self := ""
+	if !exists {
+		if self, err = alone(a, n); err != nil {
+			return err
+		}
+	}
+	trustDomain, err := g.trustToProve(a, n.Name, m.Store)
+	if err != nil {
+		return err
+	}
+	asks, err := asksFor(a, n.Name)
+	if err != nil {
+		return err
+	}
+	for _, p := range ports {
+		switch {
+		case exists:
+			err = servedRight(a, n, m, p, c.AfterSha256)
+		case !selfSaw(c.Proofs, p, c.AfterSha256):
+			err = notProved(n, p, "no accepted proof of this leaf by the node itself")
+		}
+		if err != nil {
+			return err
+		}
+		if !asks(p.Kind) || !exists && self == "" { // no neighbour, yet not alone: no prober exists, so gates that need trust stay closed
+			continue
+		}
+		for _, authority := range trustDomain {
+			if good, err := saw(a, m, p, c.AfterSha256, authority, self); err != nil {
+				return err
+			} else if !good {
+				return notProved(n, p, "no accepted proof by a neighbour's certificate of "+authority)
+			}
+		}
+	}
+	return nil
+}
+
+// servedRight checks that a neighbour was served the leaf, with a chain that leads to the leaf's issuer.
+func servedRight(a *state.Apply, n record.Node, m record.Move, p *agentv1.Port, leaf []byte) error {
+	if good, err := saw(a, m, p, leaf, "", ""); err != nil || !good {
+		if err == nil {
+			err = notProved(n, p, "no accepted proof of this leaf by a neighbour")
+		}
+		return err
+	}
+	if len(m.IssuerSum) == 0 || !bytes.Equal(leaf, m.Issued) {
+		return nil
+	}
+	var other int
+	if err := a.QueryRow(`SELECT count(*) FROM proof_tasks WHERE claim = ? AND kind = ? AND address = ? AND port = ? AND leaf_sha256 = ? AND verdict = ?
+		AND issuer_sha256 IS NOT NULL AND length(issuer_sha256) > 0 AND issuer_sha256 <> ?`, m.Claim, int(p.Kind),
+		p.Address, p.Port, leaf, int(agentv1.Verdict_VERDICT_ACCEPTED), m.IssuerSum).Scan(&other); err != nil || other == 0 {
+		return err
+	}
+	return notProved(n, p, "its leaf with the chain of another issuer")
+}
+
+func notProved(n record.Node, p *agentv1.Port, what string) error {
+	return fault.New(fault.Refused, "not-proved", "%s port %s:%d of %s has %s", record.PortName(p.Kind), p.Address, p.Port,
+		resource.Short(n.Name), what).
+		Do("ask for proofs and wait for them, or report the move as unproven")
+}
+
+// portsOf returns the store's recorded ports plus those in facts, so that omitting a port cannot skip its proof.
+func portsOf(a *state.Apply, store string, facts *agentv1.StoreFacts) ([]*agentv1.Port, error) {
+	var b []byte
+	if err := a.QueryRow(`SELECT facts FROM stores WHERE name = ?`, store).Scan(&b); err != nil {
+		return nil, err
+	}
+	var held agentv1.StoreFacts
+	if err := proto.Unmarshal(b, &held); err != nil {
+		return nil, fault.Wrap(err, fault.Internal, "bad-row", "facts of %s cannot be read", store)
+	}
+	ports := held.Ports
+	for _, p := range facts.GetPorts() {
+		if !hasPort(ports, p) {
+			ports = append(ports, p)
+		}
+	}
+	return ports, nil
+}
+
+func hasPort(all []*agentv1.Port, p *agentv1.Port) bool {
+	for _, x := range all {
+		if samePort(x, p) {
+			return true
+		}
+	}
+	return false
+}
+
+func samePort(x, y *agentv1.Port) bool {
+	return x.GetKind() == y.GetKind() && x.GetAddress() == y.GetAddress() && x.GetPort() == y.GetPort()
+}
+
+// saw reports whether another node was served the leaf. The node's own proof counts only if self names it.
+func saw(a *state.Apply, m record.Move, p *agentv1.Port, leaf []byte, authority, self string) (bool, error) {
+	var n int
+	err := a.QueryRow(`SELECT count(*) FROM proof_tasks WHERE claim = ? AND (prober <> ? OR prober = ?) AND kind = ? AND address = ? AND port = ? AND leaf_sha256 = ? AND verdict = ? AND authority = ?`,
+		m.Claim, m.Node, self, int(p.Kind), p.Address, p.Port, leaf, int(agentv1.Verdict_VERDICT_ACCEPTED), authority).Scan(&n)
+	return n > 0, err
+}
+
+func selfSaw(proofs []*agentv1.Proof, p *agentv1.Port, leaf []byte) bool {
+	for _, x := range proofs {
+		if samePort(x.GetPort(), p) && x.Verdict == agentv1.Verdict_VERDICT_ACCEPTED && bytes.Equal(x.ServedSha256, leaf) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,24 @@
+package rolloutapi
+
+import (
+	"context"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+)
+
+// plans leaves out pause, which needs no confirmation, and start, whose body carries the hash of rollouts:plan.
+func (s *api) plans() {
+	versioned := rest.Versioned(func(ctx context.Context, name string) (string, error) {
+		r, err := s.Rollouts.Get(ctx, name)
+		return rest.Etag(r.Revision), err
+	})
+	for operation, effects := range map[string][]string{
+		"resumeRollout": {"further nodes start as planned", "nodes that failed are retried"},
+		"abortRollout":  {"nodes that have not started are left unchanged", "nodes that have changed keep their new certificate"},
+		"rollbackRollout": {"nodes that have not started are left unchanged",
+			"nodes that have changed get a new key and a certificate of the previous CA, in reverse order",
+			"previous keys are not reused"},
+	} {
+		s.Dangerous(rest.Danger{Effects: effects, Describe: versioned}, operation)
+	}
+}

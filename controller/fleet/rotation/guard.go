@@ -1,0 +1,173 @@
+package rotation
+
+import (
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// MoveGuard checks each claim against the gates in Apply. A proof from the start of the phase may have become invalid
+// since.
+type MoveGuard struct{ gates Gates }
+
+var _ move.Gates = MoveGuard{}
+
+// MayMove refuses a leaf from the new CA, and any removal of anchors, while a gate is closed.
+func (g MoveGuard) MayMove(a *state.Apply, mv move.Moving) (owned bool, err error) {
+	r, ok, err := running(a.Context(), a.Querier(), mv.Cluster)
+	if err == nil && !ok && (mv.Kind == agentv1.MoveKind_MOVE_KIND_TAKE_OVER || mv.Kind == agentv1.MoveKind_MOVE_KIND_GIVE_BACK) {
+		return false, fault.New(fault.Refused, "rotation-phase",
+			"no rotation runs on %s: only one replaces the leaf of another CA, or gives it back", short(mv.Cluster)).
+			Do("see `csm rotation list`")
+	}
+	if err != nil || !ok || mv.Kind == agentv1.MoveKind_MOVE_KIND_TRUST || r.kind == Rekey {
+		return false, err
+	}
+	s := look(a.Context(), a.Querier(), a.Now, r)
+	v, err := s.ringView(nil)
+	if err != nil {
+		return false, err
+	}
+	stores, err := s.stores()
+	if err != nil {
+		return false, err
+	}
+	for _, x := range stores[mv.Node] {
+		if x.Name == mv.Store {
+			return false, g.judge(r, v, x, mv)
+		}
+	}
+	return false, nil
+}
+
+// judge weighs one claim. Pure.
+func (g MoveGuard) judge(r row, v View, s Store, mv move.Moving) error {
+	step, early := stepOf(r, s, mv.Kind)
+	if early != "" {
+		return fault.New(fault.Refused, "rotation-phase", "%s; the rotation of %s is in phase %s", early, short(r.cluster), r.phase).
+			Do("see `csm rotation explain`")
+	}
+	if step == "" {
+		return nil
+	}
+	if reasons := g.gates.Ask(step, v, mv.Node); len(reasons) > 0 {
+		return refusal(reasons)
+	}
+	return nil
+}
+
+// stepOf returns the step whose gates a claim must pass, or none if the move involves only one CA. If the move belongs
+// to a later phase, early says why.
+func stepOf(r row, s Store, kind agentv1.MoveKind) (step Step, early string) {
+	if kind == agentv1.MoveKind_MOVE_KIND_SHRINK {
+		switch r.phase {
+		case phases.Retire:
+			return StepShrink, ""
+		case phases.Withdrawing:
+			return StepUnshrink, ""
+		}
+		return "", "trust shrinks only when every member is proved without it"
+	}
+	switch kind {
+	case agentv1.MoveKind_MOVE_KIND_TAKE_OVER:
+		if r.phase == phases.Reissue || r.phase == phases.Reissued {
+			return StepLeaf, ""
+		}
+		return "", "the leaf of another CA is replaced only when every member is proved to trust ours"
+	case agentv1.MoveKind_MOVE_KIND_GIVE_BACK:
+		if r.phase == phases.Undoing {
+			return StepBack, ""
+		}
+		return "", "a leaf of another CA comes back only by a rollback of its take-over"
+	}
+	switch {
+	case s.catchesUp() && s.Signer == r.before && r.phase == phases.Distribute: // the leaf that all others serve
+		return "", ""
+	case r.kind == Takeover && r.phase.Undo(): // replaces our leaf by ours, which every node trusts
+		return "", ""
+	case s.Files == phases.After && s.Signer == r.after: // renews or proves a leaf of the same CA
+		return "", ""
+	case s.Leaf == phases.After && s.Signer == r.after, s.Leaf == phases.Before && s.Signer == r.before && r.phase != phases.Retire:
+		return "", ""
+	case s.Signer == r.after && r.before != r.after || r.kind == Takeover:
+		switch r.phase {
+		case phases.Reissue, phases.Reissued:
+			return StepLeaf, ""
+		case phases.Retire:
+			return "", "" // every member trusts it, and the old CA is gone
+		}
+		return "", "a leaf of the new CA comes only when every member is proved to trust it"
+	case s.Signer == r.before && r.phase == phases.Retire:
+		return "", "the CA before is withdrawn: no leaf of it may be served any more"
+	case s.Leaf == phases.After && !r.phase.Undo():
+		return "", "a leaf of the CA before comes again only by a rollback"
+	}
+	return StepBack, ""
+}
+
+// refusal returns one fault with the first reason and the number of the others.
+func refusal(reasons []Reason) error {
+	first := reasons[0]
+	text := first.Message
+	if first.Node != "" {
+		text = first.Node + " " + text
+	}
+	if n := len(reasons) - 1; n > 0 {
+		return fault.New(fault.Refused, "gate-"+first.Code, "%s (and %d more reasons)", text, n).
+			Do("%s; all reasons: `csm rotation explain`", first.Remedy)
+	}
+	return fault.New(fault.Refused, "gate-"+first.Code, "%s", text).Do("%s", first.Remedy)
+}
+
+// Moved records that a member which was set aside has returned.
+func (g MoveGuard) Moved(a *state.Apply, mv move.Moving) error {
+	r, ok, err := running(a.Context(), a.Querier(), mv.Cluster)
+	if err != nil || !ok {
+		return err
+	}
+	asides, err := asidesOf(a.Context(), a.Querier(), r.name)
+	if err != nil {
+		return err
+	}
+	for _, x := range asides {
+		if x.Node == mv.Node && x.Incarnation == mv.Incarnation {
+			return event(a, r, short(mv.Node)+", which was set aside, has moved again")
+		}
+	}
+	return nil
+}
+
+// MayRaise refuses to change the bundle of a ring whose CA is changing.
+func (g MoveGuard) MayRaise(a *state.Apply, node, store string) error {
+	if store != "" {
+		return nil
+	}
+	r, ok, err := running(a.Context(), a.Querier(), node)
+	if err != nil || !ok {
+		return err
+	}
+	return fault.New(fault.Refused, "rotation-running", "the CA of %s is changing (%s, phase %s)", short(r.cluster),
+		short(r.name), r.phase).Do("wait for its end: `csm rotation status`")
+}
+
+var _ move.TrustGates = MoveGuard{}
+
+// TrustToProve returns the additional authority whose certificates each port of a store must accept during a rotation.
+// It applies to every move from the wave that brought the anchors on, also to nodes that join later.
+func (g MoveGuard) TrustToProve(a *state.Apply, node, store string) ([]string, error) {
+	r, ok, err := running(a.Context(), a.Querier(), resource.Parent(node))
+	if err != nil || !ok || r.kind == Rekey || r.phase.Undo() {
+		return nil, err
+	}
+	if r.phase == phases.Distribute {
+		told, known, err := move.Told(a.Context(), a.Querier(), node, store)
+		if err != nil || known && told < r.generation {
+			return nil, err
+		}
+	}
+	return []string{r.after}, nil
+}

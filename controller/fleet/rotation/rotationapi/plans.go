@@ -1,0 +1,68 @@
+package rotationapi
+
+import (
+	"context"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+func (s *api) plans() {
+	versioned := rest.Versioned(s.etag)
+	s.Dangerous(rest.Danger{Describe: versioned,
+		Effects: []string{"further nodes start when their checks pass", "nodes that failed are retried"}}, "resumeRotation")
+	s.Dangerous(rest.Danger{Describe: versioned, Effects: []string{
+		"nodes with a certificate of the new CA get one of the previous CA, wave by wave",
+		"when all are verified, the new anchors are removed", "previous keys are not reused"}}, "rollbackRotation")
+	s.Dangerous(rest.Danger{Verb: "set-aside", Describe: s.describeSetAside}, "setAsideRotation")
+	s.Dangerous(rest.Danger{Verb: "start", Grave: true, HashInBody: true, Action: plan.RetireRoot, Describe: describeStart},
+		"startRotation")
+	s.Dangerous(rest.Danger{Grave: true, HashInBody: true, Action: plan.RetireRoot, Describe: s.describeRetire}, "retireRotation")
+}
+
+func (s *api) etag(ctx context.Context, name string) (string, error) {
+	r, err := s.Rotations.Get(ctx, name)
+	return rest.Etag(r.Revision), err
+}
+
+func (s *api) describeSetAside(ctx context.Context, c *rest.Call, p *plan.Plan) (err error) {
+	member := rest.BodyOf[RotationAside](c).Member
+	p.Add("%s no longer blocks the phase while it is down", member)
+	p.Add("if it starts with its old files, it may be cut off from its peers until its agent has updated them")
+	p.Version, err = s.etag(ctx, c.Name)
+	p.Version += member
+	return err
+}
+
+// describeStart counts only an emergency as the retirement of a root, because it withdraws the old CA by itself.
+func describeStart(_ context.Context, c *rest.Call, p *plan.Plan) error {
+	b := rest.BodyOf[RotationStart](c)
+	p.Version = b.PlanHash
+	p.Add("the nodes trust the CA %s, then get their certificates from it, wave by wave", resource.Last(b.Authority))
+	if b.Emergency {
+		p.Add("emergency: the previous CA is then withdrawn without another confirmation")
+	} else {
+		p.Action = ""
+	}
+	describeExceptions(p, b.Except)
+	return nil
+}
+
+func (s *api) describeRetire(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	retire, err := s.Rotations.PlanRetire(ctx, c.Name)
+	p.Version = retire.Hash
+	for _, anchor := range retire.Withdraw {
+		p.Add("the anchor %.16s is removed from every truststore of the ring", anchor)
+	}
+	describeExceptions(p, rest.BodyOf[RotationRetire](c).Except)
+	p.Add("this cannot be undone")
+	return err
+}
+
+func describeExceptions(p *plan.Plan, clients []string) {
+	if len(clients) > 0 {
+		p.Add("these clients may lose access: %s", strings.Join(clients, ", "))
+	}
+}

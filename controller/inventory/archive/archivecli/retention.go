@@ -1,0 +1,161 @@
+// Package archivecli is `csm retention`.
+package archivecli
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Command returns the `csm retention` command.
+func Command(a *cli.App) *cobra.Command {
+	return cli.Group("retention", "How long certificates and audit events are kept, and their archive",
+		get(a), set(a), run(a), hold(a), segments(a), abandon(a))
+}
+
+// scoped adds --system to c, and passes do the name of the system or of the tenant.
+func scoped(a *cli.App, c *cobra.Command, usage string, do func(s *cli.Session, scope string, args []string) error) *cobra.Command {
+	system := c.Flags().Bool("system", false, usage)
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		switch {
+		case !*system:
+			return do(s, s.TenantName(), args)
+		case s.Cmd.Flags().Changed("tenant"):
+			return fault.New(fault.Invalid, "usage", "--system and --tenant exclude each other").Do("leave one of them out")
+		}
+		return do(s, "system", args)
+	})
+}
+
+const systemRecords = "the system's own records instead of a tenant's"
+
+func get(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "get", Short: "Show the retention periods and the size of the archive", Args: cobra.NoArgs,
+		Example: "  csm retention get\n  csm retention get -T acme\n  csm retention get --system"}
+	return scoped(a, c, systemRecords, func(s *cli.Session, scope string, _ []string) error {
+		ans, err := s.Get(scope+"/retention", nil)
+		if err != nil {
+			return err
+		}
+		return show(s, ans.Body)
+	})
+}
+
+type usage struct{ Segments, Records, Bytes int64 }
+
+func show(s *cli.Session, raw json.RawMessage) error {
+	var r struct {
+		Name, ArchiveAfter, KeepCertificates, KeepAudit string
+		Held                                            bool
+		Certificates, Audit                             usage
+	}
+	if err := cli.Decode(raw, &r); err != nil {
+		return err
+	}
+	var p ui.Pairs
+	p.Add("records of", "%s", strings.TrimSuffix(r.Name, "/retention"))
+	p.Add("archive after", "%s", r.ArchiveAfter)
+	p.Add("keep certificates", "%s", r.KeepCertificates)
+	p.Add("keep audit events", "%s", r.KeepAudit)
+	p.Add("legal hold", "%s", cli.YesNo(r.Held))
+	p.Add("archived certificates", "%d (%s)", r.Certificates.Records, cli.Bytes(r.Certificates.Bytes))
+	p.Add("archived audit events", "%d (%s)", r.Audit.Records, cli.Bytes(r.Audit.Bytes))
+	return s.Print(ui.View{Object: raw, Pairs: p})
+}
+
+func set(a *cli.App) *cobra.Command {
+	var archiveAfter, certificates, audit string
+	c := &cobra.Command{Use: "set", Short: "Change retention periods", Args: cobra.NoArgs,
+		Long: "A period is a number of days or years, such as 400d or 7y, and at least 7d. It counts from a certificate's expiry\n" +
+			"and from an event's time. By default records move to the archive after 90 days and are kept forever.",
+		Example: "  csm retention set -T acme --keep-certificates 2y --keep-audit 7y\n" +
+			"  csm retention set -T acme --keep-audit forever\n  csm retention set --system --archive-after 30d"}
+	c.Flags().StringVar(&archiveAfter, "archive-after", "", "how long records of all tenants stay in the state (needs --system)")
+	c.Flags().StringVar(&certificates, "keep-certificates", "", "how long expired certificates are kept, or forever")
+	c.Flags().StringVar(&audit, "keep-audit", "", "how long audit events are kept, or forever")
+	return scoped(a, c, systemRecords, func(s *cli.Session, scope string, _ []string) error {
+		ans, err := s.PostConfirmed(scope+"/retention:set", map[string]string{"archiveAfter": archiveAfter,
+			"keepCertificates": certificates, "keepAudit": audit, "reason": s.Reason})
+		if err != nil || s.DryRun {
+			return err
+		}
+		return show(s, ans.Body)
+	})
+}
+
+func run(a *cli.App) *cobra.Command {
+	var olderThan string
+	c := &cobra.Command{Use: "run", Short: "Archive old records now, and delete those whose period has ended", Args: cobra.NoArgs,
+		Long: "The leader does this by itself when records are due. The command starts a job for all tenants.\n" +
+			"--older-than also archives newer records. It deletes nothing early, and valid certificates always stay in the state.",
+		Example: "  csm retention run --wait\n  csm retention run --older-than 7d --wait"}
+	c.Flags().StringVar(&olderThan, "older-than", "", "archive records older than this, such as 7d or 12h")
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		return jobscli.Start(s, "system/retention:run", map[string]string{"olderThan": olderThan})
+	})
+}
+
+type segment struct {
+	Name, State, Kind, Tenant          string
+	Records, Size                      int64
+	OldestTime, NewestTime, CreateTime time.Time
+}
+
+func segments(a *cli.App) *cobra.Command {
+	var kind string
+	c := &cobra.Command{Use: "segments", Short: "List the files of the archive", Args: cobra.NoArgs,
+		Long:    "Lists the segments of the system and of all tenants. With --tenant, it lists only that tenant's.",
+		Example: "  csm retention segments\n  csm retention segments -T acme --kind audit"}
+	c.Flags().StringVar(&kind, "kind", "", "only this kind: certificates, audit or audit-hashes")
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		var terms []string
+		if kind != "" {
+			terms = append(terms, "kind="+strconv.Quote(kind))
+		}
+		if s.Cmd.Flags().Changed("tenant") {
+			terms = append(terms, "tenant="+strconv.Quote(s.Target.Tenant))
+		}
+		items, raws, doc, err := cli.List[segment](s, "system/archiveSegments", url.Values{"filter": {strings.Join(terms, " AND ")}}, 0)
+		if err != nil {
+			return err
+		}
+		slices.SortStableFunc(items, func(a, b segment) int { return b.NewestTime.Compare(a.NewestTime) })
+		t := &ui.Table{Columns: []ui.Column{{Name: "SEGMENT"}, {Name: "KIND"}, {Name: "TENANT"}, {Name: "STATE"},
+			{Name: "RECORDS", Right: true}, {Name: "SIZE", Right: true}, {Name: "FROM"}, {Name: "TO"}, {Name: "CREATED", Wide: true}}}
+		for _, g := range items {
+			t.Add(resource.Last(g.Name), g.Kind, g.Tenant, g.State, fmt.Sprint(g.Records), cli.Bytes(g.Size),
+				g.OldestTime.Format(time.DateOnly), g.NewestTime.Format(time.DateOnly), s.Ago(g.CreateTime))
+		}
+		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+	})
+}
+
+func abandon(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "abandon SEGMENT", Short: "Give up a segment of which no copy is left", Args: cobra.ExactArgs(1),
+		Long: "Searches that need a lost segment fail, so that no result is incomplete without notice. After this command they\n" +
+			"leave its records out. The controller refuses unless all controllers have reported the segment as lost.",
+		Example: "  csm retention abandon 5f1c0e5a99d0b3c78c1f0e5a99d0b3c7 --reason 'both disks failed, no backup'"}
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		if err := s.NeedReason(); err != nil {
+			return err
+		}
+		id := resource.Last(args[0])
+		if _, err := s.PostConfirmed("system/archiveSegments/"+id+":abandon", nil); err != nil || s.DryRun {
+			return err
+		}
+		s.Say("segment %s is no longer part of the archive", id)
+		return nil
+	})
+}

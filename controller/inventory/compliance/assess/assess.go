@@ -1,0 +1,218 @@
+// Package assess evaluates a tenant's rules over its subjects, and records the results and findings.
+//
+// Subjects are streamed. For each rule it keeps counts, a few pieces of evidence and the findings with the highest risk,
+// so its memory does not grow with the number of certificates.
+package assess
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jonboulle/clockwork"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Subject is one thing to assess.
+type Subject struct {
+	// Kind is one of the kinds in package catalog. Resource identifies the subject within the tenant.
+	Kind, Resource string
+	// Label is its name for people, and Owner the default owner of its findings.
+	Label, Owner string
+	Facts        catalog.Facts
+	// Exposure adds to the risk of its findings.
+	Exposure []compliance.RiskReason
+	// Targets holds the target of each action that is possible for the subject.
+	Targets map[string]string
+}
+
+// Source passes each of a tenant's subjects once to take, which does not keep it.
+type Source func(ctx context.Context, tenant string, now time.Time, take func(*Subject)) error
+
+// Assessor assesses tenants.
+type Assessor struct {
+	Store   state.Viewer
+	Log     state.Log
+	Clock   clockwork.Clock
+	Sources []Source
+	// Certificates is a source that also reads all tenants in one pass, for the tenant "".
+	Certificates Source
+}
+
+// stored is what the state holds before an assessment.
+type stored struct {
+	settings   compliance.Settings
+	profiles   []compliance.StoredProfile
+	assessment compliance.Assessment
+	findings   []compliance.RiskFinding
+}
+
+func (a *Assessor) read(ctx context.Context, tenant string, now time.Time) (stored, error) {
+	return state.Read(ctx, a.Store, func(ctx context.Context, q state.Querier) (s stored, _ error) {
+		var errs [4]error
+		s.settings, errs[0] = compliance.ReadSettings(ctx, q, tenant)
+		s.profiles, errs[1] = compliance.ReadProfiles(ctx, q, tenant)
+		s.assessment, errs[2] = compliance.ReadAssessment(ctx, q, tenant)
+		s.findings, errs[3] = compliance.ReadFindings(ctx, q, tenant, now)
+		return s, errors.Join(errs[:]...)
+	})
+}
+
+// Assess assesses tenants, given by their IDs. If a source fails, the tenant's results stay as they are, so that no
+// finding is resolved by mistake.
+func (a *Assessor) Assess(ctx context.Context, tenants ...string) (failures error) {
+	now := a.Clock.Now()
+	runs := map[string]*run{}
+	for _, tenant := range tenants {
+		if r, err := a.begin(ctx, tenant, now); err != nil {
+			failures = errors.Join(failures, fmt.Errorf("assess tenant %s: %w", tenant, err))
+		} else {
+			runs[tenant] = r
+		}
+	}
+	if len(runs) == 0 {
+		return failures
+	}
+	only := ""
+	if len(tenants) == 1 {
+		only = tenants[0]
+	}
+	err := a.Certificates(ctx, only, now, func(s *Subject) {
+		if r := runs[events.TenantOf(s.Resource)]; r != nil {
+			r.take(ctx, s)
+		}
+	})
+	if err := cmp.Or(err, ctx.Err()); err != nil {
+		return errors.Join(failures, err)
+	}
+	for tenant, r := range runs {
+		err := compliance.Record(ctx, a.Log, tenant, r.before.assessment, r.assessment(now), findingChanges(r.trackers, r.before.findings))
+		if err != nil && !fault.HasReason(err, "assessment-overtaken") {
+			failures = errors.Join(failures, fmt.Errorf("record the assessment of tenant %s: %w", tenant, err))
+		}
+	}
+	return failures
+}
+
+// run is one assessment of one tenant.
+type run struct {
+	before   stored
+	profiles []*catalog.Profile
+	enforced []string
+	trackers []*tracker
+	byKind   map[string][]*tracker
+}
+
+// begin compiles a tenant's rules and assesses the subjects of Sources.
+func (a *Assessor) begin(ctx context.Context, tenant string, now time.Time) (*run, error) {
+	before, err := a.read(ctx, tenant, now)
+	if err != nil {
+		return nil, err
+	}
+	r := &run{before: before, profiles: slices.Clone(catalog.BuiltIn()), enforced: before.settings.Enforced,
+		byKind: map[string][]*tracker{}}
+	for _, own := range before.profiles {
+		p, err := catalog.Parse(own.ID, own.ID, own.Document)
+		if err != nil {
+			return nil, err
+		}
+		r.profiles, r.enforced = append(r.profiles, p), append(r.enforced, own.ID)
+	}
+	r.trackers = newTrackers(tenant, r.profiles, r.enforced, before.findings)
+	for _, t := range r.trackers {
+		r.byKind[t.rule.Subject] = append(r.byKind[t.rule.Subject], t)
+	}
+	for _, source := range a.Sources {
+		if err := source(ctx, tenant, now, func(s *Subject) { r.take(ctx, s) }); err != nil {
+			return nil, err
+		}
+	}
+	return r, nil
+}
+
+func (r *run) take(ctx context.Context, s *Subject) {
+	for _, t := range r.byKind[s.Kind] {
+		t.assess(ctx, s)
+	}
+}
+
+func (r *run) assessment(now time.Time) compliance.Assessment {
+	a := compliance.Assessment{Time: now}
+	for _, t := range r.trackers {
+		a.Rules = append(a.Rules, t.result())
+	}
+	for _, p := range r.profiles {
+		a.Profiles = append(a.Profiles, profileResult(p, slices.Contains(r.enforced, p.ID()), &a))
+	}
+	return a
+}
+
+func newTrackers(tenant string, profiles []*catalog.Profile, enforced []string, findings []compliance.RiskFinding) (all []*tracker) {
+	byID := map[string]*tracker{}
+	for _, p := range profiles {
+		for i := range p.Rules {
+			t := newTracker(tenant, &p.Rules[i])
+			t.enforced = !slices.Contains(catalog.BuiltInIDs, p.ID())
+			all, byID[t.rule.ID] = append(all, t), t
+		}
+		for _, c := range p.Controls {
+			for _, id := range c.Rules {
+				byID[id].enforced = byID[id].enforced || slices.Contains(enforced, p.ID())
+			}
+		}
+	}
+	for i, f := range findings {
+		if t := byID[f.Rule]; t != nil {
+			t.stored[f.Name] = &findings[i]
+		}
+	}
+	return all
+}
+
+// findingChanges also drops the findings of rules that no longer exist.
+func findingChanges(trackers []*tracker, before []compliance.RiskFinding) (all []compliance.FindingChanges) {
+	exists := map[string]bool{}
+	for _, t := range trackers {
+		all, exists[t.rule.ID] = append(all, t.changes()), true
+	}
+	orphans := map[string][]string{}
+	for _, f := range before {
+		if !exists[f.Rule] {
+			orphans[f.Rule] = append(orphans[f.Rule], f.Name)
+		}
+	}
+	for rule, names := range orphans {
+		all = append(all, compliance.FindingChanges{Rule: rule, Dropped: names})
+	}
+	return slices.DeleteFunc(all, func(c compliance.FindingChanges) bool { return len(c.Put)+len(c.Resolved)+len(c.Dropped) == 0 })
+}
+
+// profileResult gives each control the worst result among the subjects of its rules. A control is unknown if it has a
+// manual part, or if none of its rules had a subject.
+func profileResult(p *catalog.Profile, enforced bool, a *compliance.Assessment) compliance.ProfileResult {
+	out := compliance.ProfileResult{ID: p.ID(), Title: p.Title, Note: p.Note, Enforced: enforced}
+	for _, c := range p.Controls {
+		var rules compliance.Tally
+		for _, id := range c.Rules {
+			if r := a.Rule(id); r.Tally != (compliance.Tally{}) {
+				rules.Add(r.Result)
+			}
+		}
+		if c.Manual != "" {
+			rules.Add(compliance.Unknown)
+		}
+		out.Tally.Add(rules.Result())
+		out.Controls = append(out.Controls, compliance.ControlResult{ID: c.ID, Title: c.Title, Result: rules.Result(),
+			Rules: append([]string{}, c.Rules...), Manual: c.Manual})
+	}
+	out.Result = out.Tally.Result()
+	return out
+}

@@ -1,0 +1,288 @@
+# This file also defines the rules that the other profiles name.
+title: CSM baseline
+note: What every ring should meet. This is not a standard.
+controls:
+  - id: "1"
+    title: Certificates are valid and renewed in time
+    rules:
+      - certificate-not-expired
+      - certificate-not-revoked
+      - certificate-renewed-in-time
+      - ring-renewed
+      - authority-not-expiring
+  - id: "2"
+    title: Cryptography is strong
+    rules: [certificate-key-strength, certificate-signature, endpoint-protocols, endpoint-suites]
+  - id: "3"
+    title: Traffic is encrypted
+    rules: [node-internode-encrypted, node-client-encrypted, endpoint-encrypted, node-jmx-protected]
+  - id: "4"
+    title: Peers and clients are authenticated
+    rules: [node-internode-authenticated, node-authentication, certificate-from-ca]
+  - id: "5"
+    title: Keys are private and replaced
+    rules: [node-keys-private, certificate-lifetime, key-age]
+rules:
+  - id: certificate-not-expired
+    title: Certificates in use have not expired
+    subject: certificate
+    severity: critical
+    when: certificate.in_use && !certificate.ca
+    require: certificate.remaining > duration("0s")
+    advice: Replace the certificate, or remove the file if nothing uses it.
+    actions: [renew]
+  - id: certificate-renewed-in-time
+    title: Certificates in use have 21 days left, or a fifth of a shorter lifetime
+    subject: certificate
+    severity: high
+    when: certificate.in_use && !certificate.ca && certificate.remaining > duration("0s")
+    require: >-
+      certificate.remaining > duration("504h") ||
+      certificate.remaining.getSeconds() * 5 > certificate.lifetime.getSeconds()
+    advice: Renew the certificate.
+    actions: [renew]
+  - id: certificate-not-revoked
+    title: Certificates in use are not revoked
+    subject: certificate
+    severity: critical
+    when: certificate.in_use && certificate.managed && !certificate.ca
+    require: '!certificate.revoked'
+    advice: Replace the certificate. Cassandra does not check revocation by default.
+    actions: [renew]
+  - id: certificate-key-strength
+    title: Keys have at least 112 bits of strength
+    subject: certificate
+    severity: high
+    require: >-
+      certificate.key_type in ["Ed25519", "post-quantum"] ||
+      certificate.key_bits >= (certificate.key_type == "ECDSA" ? 224 : 2048)
+    advice: Replace the certificate with one for a P-384 or RSA-3072 key.
+    actions: [renew, revoke]
+  - id: certificate-signature
+    title: Certificates are not signed with MD5 or SHA-1
+    subject: certificate
+    severity: high
+    when: '!(certificate.ca && certificate.self_signed)'
+    require: '!certificate.signature.matches("MD[25]|SHA1")'
+    advice: Have the certificate issued again with SHA-256 or stronger.
+  - id: certificate-lifetime
+    title: Leaf certificates are valid for at most two years
+    subject: certificate
+    severity: medium
+    when: '!certificate.ca && !certificate.revoked'
+    require: certificate.lifetime <= duration("17545h")
+    advice: Issue a certificate with a shorter lifetime, for a new key.
+    actions: [renew, revoke]
+  - id: certificate-from-ca
+    title: Served certificates are not self-signed
+    subject: certificate
+    severity: medium
+    when: certificate.served
+    require: '!certificate.self_signed'
+    advice: Serve a certificate from a CA that the clients trust.
+  - id: certificate-managed
+    title: CSM manages the leaf certificates in use
+    subject: certificate
+    severity: low
+    when: certificate.in_use && !certificate.ca
+    require: certificate.managed
+    advice: Let CSM issue the certificate, or assign an owner and accept the finding.
+  - id: certificate-fips-key
+    title: Keys are of a kind that FIPS 186-5, 204 or 205 approves
+    subject: certificate
+    severity: high
+    require: >-
+      certificate.key_type in ["Ed25519", "post-quantum"] ||
+      certificate.key_type == "RSA" && certificate.key_bits >= 2048 ||
+      certificate.key_type == "ECDSA" && certificate.key_bits >= 224
+    advice: Replace the certificate with one for a P-384 key.
+    actions: [renew, revoke]
+  - id: certificate-cnsa-key
+    title: Leaf certificates have ML-DSA-87 keys
+    subject: certificate
+    severity: medium
+    when: '!certificate.ca'
+    require: certificate.key_algorithm == "ML-DSA-87"
+    advice: The TLS of Cassandra's JVMs cannot use such keys yet. Record a plan, and accept the finding.
+  - id: endpoint-encrypted
+    title: Cassandra and JMX ports on the network accept only TLS
+    subject: endpoint
+    severity: high
+    when: 'endpoint.service in ["cql", "internode", "jmx"]'
+    require: '!endpoint.plaintext'
+    advice: Enable TLS on the port, and set optional to false.
+  - id: endpoint-protocols
+    title: TLS ports do not negotiate versions before TLS 1.2
+    subject: endpoint
+    severity: high
+    when: endpoint.tls
+    require: '!endpoint.protocols.exists(p, p in ["TLS 1.0", "TLS 1.1"])'
+    advice: Allow only TLS 1.2 and 1.3.
+  - id: endpoint-suites
+    title: TLS ports do not negotiate weak cipher suites
+    subject: endpoint
+    severity: high
+    when: endpoint.tls
+    require: endpoint.weak_suites.size() == 0
+    advice: Allow only suites with ECDHE and AES-GCM or ChaCha20.
+  - id: key-age
+    title: Signing keys of issuing CAs are at most three years old
+    subject: key
+    severity: medium
+    when: key.purpose == "issuing"
+    require: key.age <= duration("26304h")
+    advice: Create a new issuing CA for the region, and retire the old one.
+  - id: data-key-age
+    title: Keys that encrypt stored secrets are at most two years old
+    subject: key
+    severity: medium
+    when: key.purpose == "data"
+    require: key.age <= duration("17544h")
+    advice: 'Run `csm key rotate`.'
+  - id: key-in-module
+    title: Signing keys of CAs stay in an HSM or in Vault
+    subject: key
+    severity: medium
+    when: key.purpose != "data"
+    require: 'key.protection in ["hsm", "vault"]'
+    advice: 'Create an authority with `--key-protection hsm`, and rotate to it.'
+  - id: authority-not-expiring
+    title: Active CAs have at least 90 days left
+    subject: authority
+    severity: high
+    require: authority.remaining > duration("2160h")
+    advice: 'Run `csm ca renew`, or rotate to a new root.'
+  - id: authority-revocation
+    title: Issuing CAs name their revocation lists in what they sign
+    subject: authority
+    severity: medium
+    when: '!authority.root'
+    require: authority.publishes_revocations
+    advice: Give the controllers a public address for revocation lists, then create a new issuing CA.
+  - id: authority-cnsa-key
+    title: CAs sign with ML-DSA-87
+    subject: authority
+    severity: medium
+    require: authority.second_key == "ML-DSA-87"
+    advice: 'A root can use `--second-key ML-DSA-87`. Issuing CAs keep ML-DSA-65, because a node''s chain would be too large.'
+  - id: node-internode-encrypted
+    title: Nodes encrypt all internode traffic and refuse plaintext
+    subject: node
+    severity: critical
+    require: node.internode_encryption == "all" && !node.internode_optional
+    advice: In server_encryption_options, set internode_encryption to all and optional to false.
+  - id: node-internode-authenticated
+    title: Nodes require a certificate from their peers
+    subject: node
+    severity: high
+    require: node.internode_encryption != "none" && node.internode_client_auth
+    advice: In server_encryption_options, set require_client_auth to true.
+  - id: node-peer-names-verified
+    title: Nodes verify the names in their peers' certificates
+    subject: node
+    severity: medium
+    require: node.endpoint_verification
+    advice: In server_encryption_options, set require_endpoint_verification to true.
+  - id: node-client-encrypted
+    title: Nodes encrypt CQL and refuse plaintext
+    subject: node
+    severity: high
+    require: node.client_encryption && !node.client_optional
+    advice: In client_encryption_options, set enabled to true and optional to false.
+  - id: node-authentication
+    title: Nodes authenticate CQL clients
+    subject: node
+    severity: high
+    require: node.authenticator != "AllowAllAuthenticator"
+    advice: Set authenticator to PasswordAuthenticator or MutualTlsAuthenticator.
+  - id: node-jmx-protected
+    title: JMX is local, or encrypted and authenticated
+    subject: node
+    severity: high
+    require: node.jmx_protected
+    advice: 'See `csm cluster readiness`.'
+  - id: node-keys-private
+    title: Each node's key is its own, and only its user can read it
+    subject: node
+    severity: high
+    require: '!node.concerns.exists(c, c in ["shared-key", "key-copied", "key-readable"])'
+    advice: 'See `csm cluster readiness`.'
+  - id: node-version
+    title: Nodes run Cassandra 4.0 or newer
+    subject: node
+    severity: medium
+    require: node.major_version >= 4
+    advice: Upgrade Cassandra.
+  - id: node-verifies-post-quantum
+    title: The node's JVM verifies post-quantum signatures
+    subject: node
+    severity: medium
+    require: node.verifies_post_quantum
+    advice: The JVM checks only the classical signature of a hybrid certificate. Record a plan, and accept the finding.
+  - id: ring-renewed
+    title: No node is more than a day late with its renewal
+    subject: ring
+    severity: high
+    require: ring.overdue_stores == 0
+    advice: '`csm node list` shows what each node waits for.'
+    actions: [rollout]
+  - id: access-mfa
+    title: Logins need a second factor
+    subject: access
+    severity: high
+    require: access.require_mfa
+    advice: Set login.require_mfa in controller.yaml.
+  - id: access-passwords
+    title: Passwords have at least 12 characters
+    subject: access
+    severity: medium
+    require: access.min_password_length >= 12
+    advice: Raise login.min_password_length in controller.yaml.
+  - id: access-lockout
+    title: Ten wrong passwords lock a user for at least 30 minutes
+    subject: access
+    severity: medium
+    require: access.max_failures <= 10 && access.lockout >= duration("30m")
+    advice: Set login.max_failures and login.lockout in controller.yaml.
+  - id: access-idle-sessions
+    title: Sessions end after 15 idle minutes
+    subject: access
+    severity: low
+    require: access.session_idle <= duration("15m")
+    advice: Lower login.session_idle in controller.yaml.
+  - id: access-unused-users
+    title: Local users are disabled after 90 days without use
+    subject: access
+    severity: medium
+    require: access.disable_unused_after > duration("0s") && access.disable_unused_after <= duration("2160h")
+    advice: Set login.disable_unused_after in controller.yaml.
+  - id: access-dual-control
+    title: Exporting keys, signing CAs and retiring roots need a second person
+    subject: access
+    severity: medium
+    require: 'sets.contains(access.approval_actions, ["export-key", "retire-root", "sign-ca"])'
+    advice: 'Run `csm approval require --action export-key,retire-root,sign-ca`.'
+  - id: access-change-approval
+    title: Changes of templates and policies need a second person
+    subject: access
+    severity: medium
+    require: '"change-policy" in access.approval_actions'
+    advice: 'Run `csm approval require --action change-policy`.'
+  - id: system-audit-log
+    title: Changes are recorded in a log that shows tampering
+    subject: system
+    severity: high
+    require: system.audit_log
+    advice: 'Run `csm system finalize-upgrade`.'
+  - id: system-audit-retention
+    title: Audit events are kept for at least a year
+    subject: system
+    severity: medium
+    require: system.audit_retention == duration("0s") || system.audit_retention >= duration("8760h")
+    advice: 'Raise the period with `csm retention set`.'
+  - id: system-fips-mode
+    title: The controller runs in FIPS 140 mode
+    subject: system
+    severity: high
+    require: system.fips_mode
+    advice: Run the controllers in FIPS mode.

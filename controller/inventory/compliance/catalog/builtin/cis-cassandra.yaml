@@ -1,0 +1,64 @@
+title: CIS Apache Cassandra benchmark
+note: Numbered as in version 1.1.0 for Cassandra 4.0. The agent reports TLS, JMX and the authenticator, so most other controls are unknown.
+controls:
+  - id: "1.1"
+    title: Cassandra has a user and group of its own
+    manual: The agent does not report the host's accounts.
+  - id: "1.2"
+    title: Java is current
+    manual: The agent does not report the version of Java.
+  - id: "1.3"
+    title: Python is current
+    manual: The agent does not report the version of Python.
+  - id: "1.4"
+    title: Cassandra is current
+    rules: [node-version]
+    manual: CSM does not know the newest patch release.
+  - id: "1.5"
+    title: Cassandra does not run as root
+    manual: The agent does not report the user of the process.
+  - id: "1.6"
+    title: The nodes' clocks are synchronised
+    manual: The agent does not report the time service.
+  - id: "2.1"
+    title: Clients must log in
+    rules: [node-authentication]
+  - id: "2.2"
+    title: Permissions are checked
+    manual: The agent does not report the authorizer.
+  - id: "3.1"
+    title: The role cassandra is not a superuser
+    manual: CSM does not read Cassandra's roles.
+  - id: "3.2"
+    title: The role cassandra has a new password
+    manual: CSM does not read Cassandra's roles.
+  - id: "3.3"
+    title: Roles have no needless rights
+    manual: CSM does not read Cassandra's roles.
+  - id: "3.4"
+    title: The service account has no privileges on the host
+    manual: The agent does not report the host's accounts.
+  - id: "3.5"
+    title: Cassandra listens only where it should
+    manual: CSM does not know which interfaces you intend.
+  - id: "3.6"
+    title: Roles are limited to their datacenters
+    manual: The agent does not report the network authorizer.
+  - id: "3.7"
+    title: User-defined roles are reviewed
+    manual: CSM does not read Cassandra's roles.
+  - id: "3.8"
+    title: Superusers are reviewed
+    manual: CSM does not read Cassandra's roles.
+  - id: "4.1"
+    title: Logging is on
+    manual: The agent does not report logging.
+  - id: "4.2"
+    title: Audit logging is on
+    manual: The agent does not report audit logging.
+  - id: "5.1"
+    title: Internode traffic is encrypted
+    rules: [node-internode-encrypted]
+  - id: "5.2"
+    title: Client traffic is encrypted
+    rules: [node-client-encrypted]

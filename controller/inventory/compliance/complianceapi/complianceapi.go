@@ -1,0 +1,220 @@
+// Package complianceapi serves assessments, profiles, findings and remediations, and runs their loops.
+package complianceapi
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
+	"github.com/cassandra-security-manager/csm/controller/access/login"
+	"github.com/cassandra-security-manager/csm/controller/access/tenant"
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/remedy"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobsapi"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+const (
+	assessJob = "assessment"
+	// interval is the age at which a tenant is assessed again.
+	interval = 5 * time.Minute
+	// timeout bounds one pass over all tenants.
+	timeout = 30 * time.Minute
+)
+
+var permissions = rest.Permissions{
+	"assessment:get finding:list finding:get remediation:list remediation:get":             rest.Readers,
+	"complianceProfile:list complianceProfile:get complianceSettings:get":                  rest.Readers,
+	"assessment:run finding:assign finding:remediate remediation:resume":                   rest.SecurityOfficer | rest.Operator,
+	"finding:accept complianceProfile:set complianceProfile:delete complianceSettings:set": rest.SecurityOfficer,
+}
+
+// Deps are what assessments read and what remedies use.
+type Deps struct {
+	Fleet       *fleet.Fleet
+	Readiness   readiness.Sources
+	Rollouts    *rollout.Rollouts
+	Authorities *authority.Authorities
+	Issuance    *issuance.Issuance
+	Ledger      ledger.Ledger
+	Keyring     *keyring.Keyring
+	Login       login.Config
+}
+
+type service struct {
+	env      feature.Env
+	assessor *assess.Assessor
+	remedies *remedy.Remedies
+	tenants  *tenant.Tenants
+}
+
+// Feature returns the routes, loops, job and metrics of compliance.
+func Feature(env feature.Env, d Deps) feature.Feature {
+	approvals := approval.New(env.Store, env.Log, env.Clock)
+	s := &service{env: env, tenants: tenant.New(env.Store, env.Log, env.Clock),
+		assessor: &assess.Assessor{Store: env.Store, Log: env.Log, Clock: env.Clock, Certificates: assess.Certificates(env.Store),
+			Sources: []assess.Source{assess.Settings(env.Store, d.Login, approvals), assess.Authorities(d.Authorities),
+				assess.DataKeys(d.Keyring), assess.Rings(d.Fleet, d.Readiness), assess.Endpoints(env.Store)}},
+		remedies: &remedy.Remedies{Env: env, Fleet: d.Fleet, Rollouts: d.Rollouts, Issuance: d.Issuance, Ledger: d.Ledger,
+			Approvals: approvals}}
+	return feature.Feature{
+		Permissions: permissions,
+		Events:      compliance.Events,
+		Routes: func(a *rest.API) {
+			s.assessmentRoutes(a)
+			s.settingsRoutes(a)
+			s.profileRoutes(a)
+			s.findingRoutes(a)
+			s.remediationRoutes(a)
+		},
+		Loops: []feature.Loop{
+			{Name: "assess compliance", Leader: true, Every: time.Minute, Run: s.assessDue},
+			{Name: "follow remediations", Leader: true, Every: 2 * time.Second, Run: s.remedies.Follow},
+			{Name: "start remediations", Leader: true, Every: time.Minute, Run: s.remedies.Automate},
+		},
+		Jobs: []jobs.Kind{{Name: assessJob, Permission: "assessment:run", Run: func(ctx context.Context, run *jobs.Run) (any, error) {
+			return nil, s.assessor.Assess(ctx, resource.Segment(run.Target, "tenants"))
+		}}},
+		Conditions: s.conditions,
+		Metrics:    []feature.Metrics{s.metrics()},
+	}
+}
+
+// standings returns the standing of each active tenant.
+func (s *service) standings(ctx context.Context) (map[string]compliance.Standing, error) {
+	if !s.env.Store.InForce(compliance.Schema) {
+		return nil, nil
+	}
+	tenants, err := s.tenants.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	stored, err := state.Read(ctx, s.env.Store, compliance.ReadStandings)
+	active := map[string]compliance.Standing{}
+	for _, t := range tenants {
+		if t.State == tenant.Active {
+			active[t.ID] = stored[t.ID]
+		}
+	}
+	return active, err
+}
+
+// assessDue assesses all tenants together once any is due, because they share one pass over the certificates.
+func (s *service) assessDue(ctx context.Context) error {
+	all, err := s.standings(ctx)
+	var tenants []string
+	due := false
+	for id, standing := range all {
+		tenants, due = append(tenants, id), due || s.env.Clock.Since(standing.Assessed) >= interval
+	}
+	if err != nil || !due {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return s.assessor.Assess(ctx, tenants...)
+}
+
+func (s *service) conditions(ctx context.Context) (out []health.Condition, err error) {
+	all, err := s.standings(ctx)
+	for _, id := range slices.Sorted(maps.Keys(all)) {
+		if by := all[id].StoppedBy; by != "" {
+			out = append(out, health.Condition{Type: "remediation-stopped", Severity: health.Warning, Resource: resource.Tenant(id),
+				Message: "automatic remediation is stopped, because " + resource.Last(by) + " failed",
+				Remedy:  "see `csm finding remediations -T " + id + "`, then run `csm compliance resume -T " + id + "`"})
+		}
+	}
+	return out, err
+}
+
+func operation(id, method, path, summary string) huma.Operation {
+	return huma.Operation{OperationID: id, Method: method, Path: "/v1/tenants/{tenant}/" + path, Summary: summary,
+		Tags: []string{"compliance"}}
+}
+
+// The inputs of routes that name only a tenant.
+type (
+	tenantRead struct {
+		rest.TenantPath
+		rest.Read
+	}
+	tenantList struct {
+		rest.TenantPath
+		rest.List
+	}
+	tenantWrite struct {
+		rest.TenantPath
+		rest.Created
+	}
+)
+
+// checkTenant refuses "-", and a tenant that does not exist.
+func (s *service) checkTenant(ctx context.Context, id string) error {
+	if id == "-" {
+		return fault.New(fault.Invalid, "bad-tenant", "this request is about one tenant").Do("name it")
+	}
+	t, found, err := s.tenants.Find(ctx, id)
+	if err == nil && (!found || t.State == tenant.Deleted) {
+		err = tenant.NotFound(id)
+	}
+	return err
+}
+
+// propose applies a command of a request about one tenant.
+func (s *service) propose(ctx context.Context, tenant string, command proto.Message) error {
+	if err := s.checkTenant(ctx, tenant); err != nil {
+		return err
+	}
+	_, err := s.env.Log.Propose(ctx, state.Proposal{Actor: rest.Actor(ctx), Tenant: tenant, Command: command})
+	return err
+}
+
+// read calls one of the read functions of package compliance.
+func read[T any](ctx context.Context, s *service, f func(context.Context, state.Querier, string) (T, error), key string) (T, error) {
+	return state.Read(ctx, s.env.Store, func(ctx context.Context, q state.Querier) (T, error) { return f(ctx, q, key) })
+}
+
+func (s *service) assessment(ctx context.Context, tenant string) (compliance.Assessment, error) {
+	if err := s.checkTenant(ctx, tenant); err != nil {
+		return compliance.Assessment{}, err
+	}
+	return read(ctx, s, compliance.ReadAssessment, tenant)
+}
+
+func (s *service) assessmentRoutes(a *rest.API) {
+	op := operation("getAssessment", http.MethodGet, "assessment", "Get the latest results of all compliance profiles, with evidence")
+	rest.Handle(a, op, "assessment:get", func(ctx context.Context, in *tenantRead) (*rest.Body[compliance.Assessment], error) {
+		out, err := s.assessment(ctx, in.Tenant)
+		return &rest.Body[compliance.Assessment]{Body: out}, err
+	})
+	op = operation("runAssessment", http.MethodPost, "assessment:run", "Assess the tenant now, as a job")
+	op.DefaultStatus = http.StatusAccepted
+	rest.Handle(a, op, "assessment:run", func(ctx context.Context, in *tenantWrite) (*rest.One[jobsapi.Job], error) {
+		if err := s.checkTenant(ctx, in.Tenant); err != nil {
+			return nil, err
+		}
+		job, _, err := s.env.Jobs.Start(ctx, jobs.Request{Kind: assessJob, Tenant: in.Tenant, Title: "assess compliance",
+			Target: compliance.AssessmentName(in.Tenant), Exclusive: true, Immediate: true})
+		return jobsapi.One(job, err)
+	})
+}

@@ -1,0 +1,238 @@
+// Package compliancecli is `csm compliance` and `csm finding`.
+package compliancecli
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+type tally struct{ Met, NotMet, Unknown int }
+
+type assessment struct {
+	Time       time.Time
+	Disclaimer string
+	Profiles   []profileResult
+	Rules      []ruleResult
+}
+
+type profileResult struct {
+	ID, Title, Note, Result string
+	Enforced                bool
+	Tally                   tally
+	Controls                []control
+}
+
+type control struct {
+	ID, Title, Result, Manual string
+	Rules                     []string
+}
+
+type ruleResult struct {
+	ID, Title, Result  string
+	Tally              tally
+	Excepted, Unlisted int
+	Evidence           []struct{ Label, Result, Detail string }
+}
+
+// Command returns the `csm compliance` command.
+func Command(a *cli.App) *cobra.Command {
+	return cli.Group("compliance", "Assess a tenant against PCI DSS, SOC 2, NIST, FIPS, CNSA, CIS and its own rules",
+		assess(a), status(a), configure(a), resume(a), profile(a))
+}
+
+func assess(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "assess", Short: "Assess the tenant now and show the results", Args: cobra.NoArgs,
+		Long: "The controllers also assess every tenant every five minutes.", Example: "  csm compliance assess"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		answer, err := s.Post(s.TenantName()+"/assessment:run", nil)
+		if err != nil || s.DryRun {
+			return err
+		}
+		var job struct{ Name string }
+		if err := cli.Decode(answer.Body, &job); err != nil {
+			return err
+		}
+		if err := jobscli.Await(s, job.Name); err != nil {
+			return err
+		}
+		return showStatus(s, nil)
+	})
+}
+
+func status(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "status [PROFILE [CONTROL]]", Short: "Show the results of the profiles, of one profile, or of one control",
+		Args: cobra.MaximumNArgs(2), Long: "A control shows its rules and their evidence. -o json prints the whole assessment.",
+		Example: "  csm compliance status\n  csm compliance status pci-dss\n  csm compliance status pci-dss 4.2.1"}
+	return a.Run(c, showStatus)
+}
+
+func showStatus(s *cli.Session, args []string) error {
+	v, raw, err := cli.Read[assessment](s, s.TenantName()+"/assessment", nil)
+	if err != nil {
+		return err
+	}
+	if v.Time.IsZero() {
+		return fault.New(fault.NotFound, "no-assessment", "the tenant has not been assessed yet").Do("run `csm compliance assess`")
+	}
+	view := ui.View{Object: raw, Table: profileTable(v.Profiles), Note: fmt.Sprintf("Assessed %s. %s", s.Ago(v.Time), v.Disclaimer)}
+	if len(args) == 0 {
+		return s.Print(view)
+	}
+	p, err := pick("profile", args[0], v.Profiles, func(p profileResult) string { return p.ID })
+	if err != nil {
+		return err
+	}
+	view.Table, view.Note = controlTable(p.Controls), strings.TrimSpace(p.Note+"\n"+view.Note)
+	if len(args) == 2 {
+		c, err := pick("control", args[1], p.Controls, func(c control) string { return c.ID })
+		if err != nil {
+			return err
+		}
+		view.Table, view.Pairs = nil, evidence(c, v.Rules)
+	}
+	return s.Print(view)
+}
+
+func pick[T any](what, id string, all []T, idOf func(T) string) (none T, err error) {
+	var ids []string
+	for _, v := range all {
+		if strings.EqualFold(idOf(v), id) {
+			return v, nil
+		}
+		ids = append(ids, idOf(v))
+	}
+	return none, fault.New(fault.NotFound, "no-"+what, "the latest assessment has no %s %.64q", what, id).
+		Do("use %s", strings.Join(ids, ", "))
+}
+
+func profileTable(all []profileResult) *ui.Table {
+	t := &ui.Table{Columns: []ui.Column{{Name: "PROFILE"}, {Name: "TITLE"}, {Name: "RESULT"}, {Name: "MET", Right: true},
+		{Name: "NOT MET", Right: true}, {Name: "UNKNOWN", Right: true}, {Name: "ENFORCED"}}}
+	for _, p := range all {
+		t.Add(p.ID, p.Title, p.Result, strconv.Itoa(p.Tally.Met), strconv.Itoa(p.Tally.NotMet), strconv.Itoa(p.Tally.Unknown),
+			cli.YesNo(p.Enforced))
+	}
+	return t
+}
+
+func controlTable(all []control) *ui.Table {
+	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROL"}, {Name: "RESULT"}, {Name: "TITLE"}}}
+	for _, c := range all {
+		t.Add(c.ID, c.Result, c.Title)
+	}
+	return t
+}
+
+func evidence(c control, rules []ruleResult) (p ui.Pairs) {
+	p.Add("control", "%s: %s", c.ID, c.Title)
+	p.Add("result", "%s", c.Result)
+	if c.Manual != "" {
+		p.Add("not known", "%s", c.Manual)
+	}
+	for _, r := range rules {
+		if !slices.Contains(c.Rules, r.ID) {
+			continue
+		}
+		p.Add("rule", "%s: %s", r.ID, r.Title)
+		if r.Tally == (tally{}) {
+			p.Add("  subjects", "none to assess")
+			continue
+		}
+		p.Add("  subjects", "%d met, %d not met (%d with an exception), %d unknown", r.Tally.Met, r.Tally.NotMet, r.Excepted,
+			r.Tally.Unknown)
+		for _, e := range r.Evidence {
+			p.Add("  "+e.Result, "%s: %s", e.Label, e.Detail)
+		}
+	}
+	return p
+}
+
+type choices struct {
+	Enforced  []string `json:"enforced"`
+	Automatic []string `json:"automatic"`
+	Budget    int      `json:"budget"`
+}
+
+func configure(a *cli.App) *cobra.Command {
+	var given choices
+	c := &cobra.Command{Use: "configure", Short: "Show or change the enforced profiles and the automatic remedies", Args: cobra.NoArgs,
+		Long: "Without flags, it shows the settings. A list replaces the previous one, and none empties it.",
+		Example: "  csm compliance configure --enforce baseline,pci-dss --yes\n" +
+			"  csm compliance configure --automatic renew --budget 10 --yes"}
+	f := c.Flags()
+	f.StringSliceVar(&given.Enforced, "enforce", nil, "built-in profiles whose rules raise findings (at first baseline)")
+	f.StringSliceVar(&given.Automatic, "automatic", nil, "remedies that run without a person: renew, rollout, revoke (at first none)")
+	f.IntVar(&given.Budget, "budget", 0, "automatic remediations in 24 hours, 1 to 100 (at first 5)")
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		name := s.TenantName() + "/complianceSettings"
+		v, raw, err := cli.Read[choices](s, name, nil)
+		if err != nil {
+			return err
+		}
+		if !f.Changed("enforce") && !f.Changed("automatic") && !f.Changed("budget") {
+			return printSettings(s, raw)
+		}
+		isNone := func(word string) bool { return word == "none" }
+		if f.Changed("enforce") {
+			v.Enforced = slices.DeleteFunc(given.Enforced, isNone)
+		}
+		if f.Changed("automatic") {
+			v.Automatic = slices.DeleteFunc(given.Automatic, isNone)
+		}
+		if f.Changed("budget") {
+			v.Budget = given.Budget
+		}
+		answer, err := s.PostConfirmed(name+":set", v)
+		if err != nil || s.DryRun {
+			return err
+		}
+		return printSettings(s, answer.Body)
+	})
+}
+
+func resume(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "resume", Short: "Resume automatic remediation after a failure", Args: cobra.NoArgs,
+		Example: "  csm compliance resume"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		answer, err := s.Post(s.TenantName()+"/complianceSettings:resume", nil)
+		if err != nil || s.DryRun {
+			return err
+		}
+		return printSettings(s, answer.Body)
+	})
+}
+
+func printSettings(s *cli.Session, raw json.RawMessage) error {
+	var v struct {
+		choices
+		StoppedBy     string
+		NeedsApproval bool
+	}
+	if err := cli.Decode(raw, &v); err != nil {
+		return err
+	}
+	var p ui.Pairs
+	p.Add("enforced", "%s", cmp.Or(strings.Join(v.Enforced, ", "), "none"))
+	p.Add("automatic", "%s", cmp.Or(strings.Join(v.Automatic, ", "), "none"))
+	p.Add("budget", "%d in 24 hours", v.Budget)
+	if v.NeedsApproval {
+		p.Add("approval", "each remediation needs a second person, so none runs automatically")
+	}
+	if v.StoppedBy != "" {
+		p.Add("stopped", "%s failed; continue with `csm compliance resume`", resource.Last(v.StoppedBy))
+	}
+	return s.Print(ui.View{Object: raw, Pairs: p})
+}

@@ -1,0 +1,82 @@
+package compliance
+
+import "github.com/cassandra-security-manager/csm/controller/platform/state"
+
+// Schema is the migration from which on tenants are assessed.
+const Schema = 1010
+
+// In compliance_runs, started_ms belongs to the newest assessment that stored a part, and finished_ms is the start of the
+// newest one that stored all parts. In compliance_settings, stopped_by names the remediation that failed.
+const schema = `
+CREATE TABLE compliance_profiles (name TEXT PRIMARY KEY, tenant TEXT NOT NULL, document TEXT NOT NULL) STRICT;
+CREATE TABLE compliance_settings (
+	tenant TEXT PRIMARY KEY,
+	enforced TEXT NOT NULL,
+	automatic TEXT NOT NULL,
+	budget INTEGER NOT NULL,
+	stopped_by TEXT NOT NULL
+) STRICT;
+CREATE TABLE compliance_runs (tenant TEXT PRIMARY KEY, started_ms INTEGER NOT NULL, finished_ms INTEGER NOT NULL) STRICT;
+CREATE TABLE compliance_results (tenant TEXT NOT NULL, key TEXT NOT NULL, body BLOB NOT NULL, PRIMARY KEY (tenant, key)) STRICT;
+CREATE TABLE compliance_findings (
+	name TEXT PRIMARY KEY,
+	tenant TEXT NOT NULL,
+	rule TEXT NOT NULL,
+	resource TEXT NOT NULL,
+	risk INTEGER NOT NULL,
+	body BLOB NOT NULL,
+	owner TEXT NOT NULL DEFAULT '',
+	accepted_by TEXT NOT NULL DEFAULT '',
+	accepted_reason TEXT NOT NULL DEFAULT '',
+	accepted_until_ms INTEGER NOT NULL DEFAULT 0,
+	expiry_recorded INTEGER NOT NULL DEFAULT 0,
+	create_ms INTEGER NOT NULL,
+	revision INTEGER NOT NULL
+) STRICT;
+CREATE INDEX compliance_findings_by_risk ON compliance_findings (tenant, risk DESC, name);
+CREATE TABLE compliance_remediations (
+	name TEXT PRIMARY KEY,
+	tenant TEXT NOT NULL,
+	finding TEXT NOT NULL,
+	rule TEXT NOT NULL,
+	action TEXT NOT NULL,
+	target TEXT NOT NULL,
+	automatic INTEGER NOT NULL,
+	actor TEXT NOT NULL,
+	state TEXT NOT NULL,
+	reference TEXT NOT NULL DEFAULT '',
+	detail TEXT NOT NULL DEFAULT '',
+	start_ms INTEGER NOT NULL,
+	end_ms INTEGER NOT NULL DEFAULT 0
+) STRICT;
+CREATE INDEX compliance_remediations_by_time ON compliance_remediations (tenant, start_ms);`
+
+// Module returns the tables and commands of this package.
+func Module() state.Module {
+	return state.Module{
+		Name: "compliance",
+		Migrations: []state.Migration{{Number: Schema, SQL: schema,
+			Opens: "compliance assessments, findings and remediation (csm compliance, csm finding)"}},
+		Commands: func(r *state.Registry) {
+			state.HandleSince(r, Schema, setProfile)
+			state.HandleSince(r, Schema, deleteProfile)
+			state.HandleSince(r, Schema, setSettings)
+			state.HandleSince(r, Schema, recordAssessment)
+			state.HandleSince(r, Schema, assignFinding)
+			state.HandleSince(r, Schema, acceptFinding)
+			state.HandleSince(r, Schema, startRemediation)
+			state.HandleSince(r, Schema, updateRemediation)
+			state.HandleSince(r, Schema, resumeRemediation)
+		},
+	}
+}
+
+// DeleteTenant deletes all that this package holds about a tenant. It runs in Apply.
+func DeleteTenant(a *state.Apply, tenant string) error {
+	for _, table := range []string{"profiles", "settings", "runs", "results", "findings", "remediations"} {
+		if _, err := a.Exec(`DELETE FROM compliance_`+table+` WHERE tenant = ?`, tenant); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,159 @@
+// Package forecastcli is `csm forecast`.
+package forecastcli
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Command returns the `csm forecast` command. Without a verb it forecasts renewals.
+func Command(a *cli.App) *cobra.Command {
+	c := renewals(a, "forecast", "Predict failed renewals, unusual rates and exhausted limits")
+	c.Example = "  csm forecast\n  csm forecast anomalies\n  csm forecast capacity"
+	c.AddCommand(renewals(a, "renewals", "Show which renewals will fail, and why"), anomalies(a), capacity(a), accuracy(a))
+	return c
+}
+
+// get reads a forecast for every tenant that the caller may see, or for the one that --tenant names.
+func get(s *cli.Session, path string, query url.Values, into any) (json.RawMessage, error) {
+	tenant := "tenants/-"
+	if s.Cmd.Flags().Changed("tenant") {
+		tenant = s.TenantName()
+	}
+	answer, err := s.Get(tenant+"/"+path, query)
+	if err != nil {
+		return nil, err
+	}
+	return answer.Body, json.Unmarshal(answer.Body, into)
+}
+
+func date(t time.Time) string { return t.UTC().Format(time.DateOnly) }
+
+type renewal struct {
+	Name, Node, Verdict string
+	DueTime, NotAfter   time.Time
+	Causes              []struct{ Message, Remedy string }
+}
+
+func renewals(a *cli.App, use, short string) *cobra.Command {
+	var days int
+	var all bool
+	c := &cobra.Command{Use: use, Short: short, Args: cobra.NoArgs,
+		Long: "Rehearses each coming renewal of a node certificate without effect, and adds the node's history. Lists the\n" +
+			"renewals that are expected to fail, with reason and remedy. Exits with 10 if there are any.",
+		Example: "  csm forecast renewals\n  csm forecast renewals --days 90 --all"}
+	c.Flags().IntVar(&days, "days", 30, "how many days to look ahead, 1 to 400")
+	c.Flags().BoolVar(&all, "all", false, "also list the renewals that pass")
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		var r struct {
+			Rehearsed, Fails, AtRisk int
+			Renewals                 []renewal
+		}
+		body, err := get(s, "renewalForecast", url.Values{"days": {strconv.Itoa(days)}, "all": {strconv.FormatBool(all)}}, &r)
+		if err != nil {
+			return err
+		}
+		text := describeRenewals(r.Renewals) + fmt.Sprintf("Renewals due within %d days: %d. Pass: %d. Fail: %d. At risk: %d.\n",
+			days, r.Rehearsed, r.Rehearsed-r.Fails-r.AtRisk, r.Fails, r.AtRisk)
+		if err := s.Print(ui.View{Object: body, Text: text}); err != nil || r.Fails+r.AtRisk == 0 {
+			return err
+		}
+		return fault.New(fault.Differs, "renewals-at-risk", "%d of %d renewals are expected to fail", r.Fails+r.AtRisk, r.Rehearsed).
+			Do("apply the remedies, then run `csm forecast` again")
+	})
+}
+
+func describeRenewals(all []renewal) string {
+	var b strings.Builder
+	for _, r := range all {
+		fmt.Fprintf(&b, "%-8s %s, store %s: due %s, expires %s\n", r.Verdict, resource.Short(r.Node), resource.Last(r.Name),
+			date(r.DueTime), date(r.NotAfter))
+		for _, c := range r.Causes {
+			fmt.Fprintf(&b, "         reason: %s\n         remedy: %s\n", ui.OneLine(c.Message), ui.OneLine(c.Remedy))
+		}
+	}
+	return b.String()
+}
+
+func anomalies(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "anomalies", Short: "Show unusual rates of issuing, refusals, revocations and logins", Args: cobra.NoArgs,
+		Long:    "Lists the anomalies of the last 14 days. Each was also recorded as the security event anomaly.detect.",
+		Example: "  csm forecast anomalies"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		var r struct {
+			Learning  bool
+			Anomalies []struct {
+				Resource, Series    string
+				StartTime           time.Time
+				Count, Usual, Score float64
+			}
+		}
+		body, err := get(s, "rates", nil, &r)
+		if err != nil {
+			return err
+		}
+		switch {
+		case r.Learning:
+			return s.Print(ui.View{Object: body, Text: "The detector is still learning. It needs 12 hours of samples.\n"})
+		case len(r.Anomalies) == 0:
+			return s.Print(ui.View{Object: body, Text: "No rate was unusual in the last 14 days.\n"})
+		}
+		t := &ui.Table{Columns: []ui.Column{{Name: "TIME"}, {Name: "RESOURCE"}, {Name: "SERIES"}, {Name: "IN 5 MIN", Right: true},
+			{Name: "USUAL", Right: true}, {Name: "SCORE", Right: true}}}
+		for _, x := range r.Anomalies {
+			t.Add(x.StartTime.UTC().Format(time.RFC3339), x.Resource, x.Series, fmt.Sprintf("%.0f", x.Count),
+				fmt.Sprintf("%.1f", x.Usual), fmt.Sprintf("%.2f", x.Score))
+		}
+		return s.Print(ui.View{Object: body, Table: t})
+	})
+}
+
+type score struct {
+	Precision, Recall, WarningDays *float64
+	FalseAlarmsPerWeek             float64
+}
+
+func accuracy(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "accuracy", Short: "Compare past forecasts of renewals with what happened", Args: cobra.NoArgs,
+		Long: "Scores the renewals of the last 180 days by the warning that stood when each was due. The baseline warns if\n" +
+			"the agent is disconnected or the node's last install failed.",
+		Example: "  csm forecast accuracy"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		var r struct {
+			Renewals, Failed   int
+			Forecast, Baseline score
+		}
+		body, err := get(s, "forecastAccuracy", nil, &r)
+		if err != nil {
+			return err
+		}
+		t := &ui.Table{Columns: []ui.Column{{Name: "METHOD"}, {Name: "PRECISION", Right: true}, {Name: "RECALL", Right: true},
+			{Name: "WARNING TIME", Right: true}, {Name: "FALSE ALARMS A WEEK", Right: true}}}
+		add := func(method string, x score) {
+			t.Add(method, optional("%.0f%%", x.Precision, 100), optional("%.0f%%", x.Recall, 100),
+				optional("%.1f days", x.WarningDays, 1), fmt.Sprintf("%.1f", x.FalseAlarmsPerWeek))
+		}
+		add("forecast", r.Forecast)
+		add("baseline", r.Baseline)
+		note := fmt.Sprintf("Scored renewals of this system: %d. Failed: %d.", r.Renewals, r.Failed)
+		return s.Print(ui.View{Object: body, Table: t, Note: note})
+	})
+}
+
+func optional(format string, v *float64, scale float64) string {
+	if v == nil {
+		return "-"
+	}
+	return fmt.Sprintf(format, *v*scale)
+}

@@ -1,0 +1,146 @@
+// Package inventoryapi serves the inventory and its expiry calendar over REST.
+package inventoryapi
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+const (
+	listPermission = "inventory:list"
+	getPermission  = "inventory:get"
+	monthLayout    = "2006-01"
+)
+
+type api struct {
+	*rest.API
+	store state.Viewer
+}
+
+// Feature returns the routes of the inventory.
+func Feature(env feature.Env) feature.Feature {
+	return feature.Feature{
+		Permissions: rest.Permissions{listPermission: rest.Readers, getPermission: rest.Readers},
+		Routes:      func(a *rest.API) { api{a, env.Store}.routes() },
+	}
+}
+
+type (
+	listRequest struct {
+		rest.TenantPath
+		rest.List
+	}
+	getRequest struct {
+		rest.TenantPath
+		rest.Read
+		SHA256 string `path:"sha256" maxLength:"64" example:"9f2c01ab9f2c01ab9f2c01ab9f2c01ab9f2c01ab9f2c01ab9f2c01ab9f2c01ab"`
+	}
+	calendarRequest struct {
+		rest.TenantPath
+		rest.Read
+		Month string `query:"month" maxLength:"16" example:"2027-01" doc:"in UTC; default: the current month"`
+	}
+)
+
+func (s api) routes() {
+	get := func(id, path, summary string) huma.Operation {
+		return rest.Filtered(huma.Operation{OperationID: id, Method: http.MethodGet, Path: "/v1/tenants/{tenant}/" + path,
+			Summary: summary, Tags: []string{"inventory"}})
+	}
+	op := get("listInventory", "inventory", "List the certificates that were issued, found in files or seen on the network")
+	op.Description = "The first to expire comes first. A page can be short before the end. Filter by: " + filterFields + "."
+	rest.Handle(s.API, op, listPermission, s.list)
+	rest.Handle(s.API, get("getInventoryItem", "inventory/{sha256}", "Get a certificate with all its uses"), getPermission, s.get)
+	rest.Handle(s.API, get("getExpiryCalendar", "expiryCalendar", "Count a month's expiries by day"), listPermission, s.calendar)
+}
+
+// query selects what the caller may list.
+func (s api) query(ctx context.Context, tenant string) (inventory.Query, error) {
+	reach, err := rest.ReachOf(ctx, listPermission)
+	if tenant == "-" {
+		tenant = ""
+	}
+	return inventory.Query{Tenant: tenant, Now: s.Clock.Now(), Keep: func(i *inventory.Item) bool { return narrow(reach, i) }}, err
+}
+
+func (s api) list(ctx context.Context, in *listRequest) (*rest.PageOutput[InventoryItem], error) {
+	q, err := s.query(ctx, in.Tenant)
+	if err := cmp.Or(err, applyFilter(&q, in.Tenant, in.Filter)); err != nil {
+		return nil, err
+	}
+	if in.OrderBy != "" && in.OrderBy != "notAfter" {
+		return nil, fault.New(fault.Invalid, "bad-order", "the inventory is ordered by notAfter").Do("leave orderBy out")
+	}
+	each := func(i inventory.Item) InventoryItem { return itemOf(i, usesInList) }
+	return rest.Paged(ctx, s.API, in.List, each, func(token string) ([]inventory.Item, string, error) {
+		return inventory.Page(ctx, s.store, q, in.Size(), token)
+	})
+}
+
+func (s api) get(ctx context.Context, in *getRequest) (*rest.Body[InventoryItem], error) {
+	reach, err := rest.ReachOf(ctx, getPermission)
+	if err != nil {
+		return nil, err
+	}
+	sum, err := hex.DecodeString(in.SHA256)
+	if err != nil || len(sum) != 32 {
+		return nil, fault.New(fault.Invalid, "bad-fingerprint", "%q is not a SHA-256 fingerprint", in.SHA256).Do("give 64 hex digits")
+	}
+	item, err := inventory.Get(ctx, s.store, in.Tenant, sum)
+	// A caller with a narrow role gets the same answer whether the certificate exists or not.
+	if name := rest.Target(ctx); !reach.Covers(name) && (fault.Is(err, fault.NotFound) || err == nil && !narrow(reach, &item)) {
+		err = rest.Refusal(ctx, getPermission, name)
+	}
+	if err != nil {
+		return nil, err
+	}
+	v := itemOf(item, len(item.Uses))
+	v.PEM = string(certificate.EncodePEM(item.Certificate))
+	return &rest.Body[InventoryItem]{Body: v}, nil
+}
+
+func (s api) calendar(ctx context.Context, in *calendarRequest) (*rest.Body[ExpiryCalendar], error) {
+	q, err := s.query(ctx, in.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	out := ExpiryCalendar{Month: cmp.Or(in.Month, q.Now.UTC().Format(monthLayout)), Days: []ExpiryDay{}}
+	if q.From, err = time.Parse(monthLayout, out.Month); err != nil {
+		return nil, fault.New(fault.Invalid, "bad-month", "%q is not a month", out.Month).Do("write it like 2027-01")
+	}
+	q.Before = q.From.AddDate(0, 1, 0)
+	err = inventory.Each(ctx, s.store, q, func(i inventory.Item) error {
+		if !i.Idle() {
+			out.count(i)
+		}
+		return nil
+	})
+	return &rest.Body[ExpiryCalendar]{Body: out}, err
+}
+
+// count adds an item. Items come in order of expiry.
+func (c *ExpiryCalendar) count(i inventory.Item) {
+	if date := i.Certificate.NotAfter.UTC().Format(time.DateOnly); len(c.Days) == 0 || c.Days[len(c.Days)-1].Date != date {
+		c.Days = append(c.Days, ExpiryDay{Date: date})
+	}
+	switch day := &c.Days[len(c.Days)-1]; i.Status {
+	case inventory.Managed:
+		day.Managed++
+	case inventory.Issued:
+		day.Issued++
+	default:
+		day.Unmanaged++
+	}
+}

@@ -1,0 +1,166 @@
+package inventory
+
+import (
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/inventory/scan/probe"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// entry is an item with its position.
+type entry struct {
+	Item
+	key key
+	der []byte
+}
+
+// loader fills entries with one query for each source.
+type loader struct {
+	tx state.Querier
+	// entries are keyed by tenant and fingerprint. sums is the SQL list of the fingerprints in args.
+	entries map[[2]string]*entry
+	sums    string
+	args    []any
+}
+
+// load returns the entries of those keys that exist, in the same order.
+func load(ctx context.Context, tx state.Querier, keys []key) (out []*entry, err error) {
+	if len(keys) == 0 {
+		return nil, nil
+	}
+	l := loader{tx: tx, entries: map[[2]string]*entry{}, sums: `(?` + strings.Repeat(`,?`, len(keys)-1) + `)`}
+	for _, k := range keys {
+		e := &entry{key: k, Item: Item{Tenant: k.Tenant, SHA256: hex.EncodeToString(k.SHA256), Status: Unmanaged}}
+		l.entries[[2]string{k.Tenant, string(k.SHA256)}] = e
+		l.args, out = append(l.args, k.SHA256), append(out, e)
+	}
+	for _, step := range []func(context.Context) error{l.addLedger, l.addFiles, l.addEndpoints} {
+		if err := step(ctx); err != nil {
+			return nil, err
+		}
+	}
+	out = slices.DeleteFunc(out, func(e *entry) bool { return e.Status == Unmanaged && len(e.Uses) == 0 })
+	for _, e := range out {
+		if e.der == nil {
+			if e.der, err = state.Bytes(tx.QueryRowContext(ctx, selectBody, e.key.SHA256)); err != nil {
+				return nil, err
+			}
+		}
+		if e.Certificate, err = probe.ParseCertificate(e.der); err != nil {
+			return nil, fmt.Errorf("parse the stored certificate %s: %w", e.SHA256, err)
+		}
+	}
+	return out, addApplications(ctx, tx, out)
+}
+
+const selectBody = `SELECT coalesce((SELECT der FROM served_bodies WHERE sha256 = ?1),
+	(SELECT der FROM found_bodies WHERE sha256 = ?1), (SELECT der FROM certificates WHERE sha256 = ?1))`
+
+// each runs a query whose first columns are tenant and fingerprint. It scans the other columns into dest, and calls add
+// if the row belongs to an entry.
+func (l loader) each(ctx context.Context, sql string, dest []any, add func(*entry) error) error {
+	var tenant, sum string
+	dest = append([]any{&tenant, &sum}, dest...)
+	_, err := state.Collect(ctx, l.tx, func(row state.Scanner) (none struct{}, err error) {
+		if err := row.Scan(dest...); err != nil {
+			return none, err
+		}
+		if e := l.entries[[2]string{tenant, sum}]; e != nil {
+			err = add(e)
+		}
+		return none, err
+	}, sql, l.args...)
+	return err
+}
+
+func (l loader) addLedger(ctx context.Context) error {
+	var (
+		row                     entry
+		identity, status, store string
+		created                 int64
+	)
+	dest := []any{&row.Issuer, &row.Cluster, &row.Node, &row.Template, &identity, &status, &created, &row.der, &store}
+	return l.each(ctx, `SELECT c.tenant, c.sha256, c.issuer, c.cluster, c.node, c.template, c.identity, c.state, c.create_time,
+		c.der, coalesce(s.store, '') FROM certificates c
+		LEFT JOIN stores s ON s.name > c.node || '/' AND s.name < c.node || '0' AND +s.leaf_sha256 = c.sha256
+		WHERE c.sha256 IN `+l.sums, dest, func(e *entry) error {
+		e.Issuer, e.Cluster, e.Node, e.Template, e.der = row.Issuer, row.Cluster, row.Node, row.Template, row.der
+		e.Status, e.IssueTime, e.Revoked = Issued, state.Time(created), status != "active"
+		if e.Node != "" || identity != "" || e.Template == "root" || e.Template == "issuer" {
+			e.Status = Managed
+		}
+		if store != "" {
+			e.Uses = append(e.Uses, Use{Source: Store, Resource: e.Node, Location: store, HasKey: true, Since: e.IssueTime})
+		}
+		return nil
+	})
+}
+
+func (l loader) addFiles(ctx context.Context) error {
+	var u Use
+	var since int64
+	return l.each(ctx, `SELECT f.tenant, f.sha256, f.node, f.path, f.entry, f.has_private_key, f.mode,
+		coalesce(s.since_ms, f.seen_time) FROM found_certificates f
+		LEFT JOIN found_since s ON s.node = f.node AND s.sha256 = f.sha256
+		WHERE f.sha256 IN `+l.sums, []any{&u.Resource, &u.Location, &u.Entry, &u.HasKey, &u.Mode, &since}, func(e *entry) error {
+		if u.Source, u.Since = File, state.Time(since); resource.Segment(u.Resource, "clusters") == "" {
+			u.Source = Import
+		}
+		e.Uses = append(e.Uses, u)
+		return nil
+	})
+}
+
+func (l loader) addEndpoints(ctx context.Context) error {
+	var (
+		u           = Use{Source: Network}
+		since, seen int64
+		result      []byte
+		owner       string
+	)
+	dest := []any{&u.Resource, &u.Location, &u.Entry, &u.HasKey, &since, &seen, &result, &owner}
+	return l.each(ctx, `SELECT c.tenant, c.sha256, c.scan, c.address, c.host, c.position = 0, c.since_ms, e.seen_ms, e.result,
+		s.owner FROM served_certificates c
+		CROSS JOIN scan_endpoints e ON e.scan = c.scan AND e.host = c.host AND e.address = c.address
+		CROSS JOIN scans s ON s.name = c.scan WHERE c.sha256 IN `+l.sums, dest, func(e *entry) error {
+		u.Since, u.SeenTime, u.Endpoint = state.Time(since), state.Time(seen), &probe.Result{}
+		e.Uses = append(e.Uses, u)
+		if owner != "" && e.Status != Managed && !slices.Contains(e.Owners, owner) {
+			e.Owners = append(e.Owners, owner)
+		}
+		return json.Unmarshal(result, u.Endpoint)
+	})
+}
+
+// addApplications gives each leaf certificate that belongs to no node the application that has its names.
+func addApplications(ctx context.Context, tx state.Querier, entries []*entry) (err error) {
+	byTenant := map[string][]access.Application{}
+	for _, e := range entries {
+		if e.Status == Managed {
+			continue
+		}
+		apps, read := byTenant[e.Tenant]
+		if !read {
+			if apps, err = access.ApplicationsIn(ctx, tx, resource.Tenant(e.Tenant)); err != nil {
+				return err
+			}
+			byTenant[e.Tenant] = apps
+		}
+		names := certificate.OfCertificate(e.Certificate)
+		for i := range apps {
+			if apps[i].Owns(names, e.Certificate.Subject.CommonName) {
+				e.Application, e.Owners = apps[i].Name, apps[i].Owners
+				break
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,135 @@
+package reportcli
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
+	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+type options struct {
+	Format   string   `json:"format,omitempty"`
+	Profile  string   `json:"profile,omitempty"`
+	Days     int      `json:"days,omitempty"`
+	Month    string   `json:"month,omitempty"`
+	Filter   string   `json:"filter,omitempty"`
+	Channels []string `json:"channels,omitempty"`
+}
+
+func (o *options) addFlags(c *cobra.Command) {
+	f := c.Flags()
+	f.StringVar(&o.Format, "format", "", "pdf, html, csv or json (default: pdf, or json for cbom and oscal)")
+	f.StringVar(&o.Profile, "profile", "", "compliance profile, such as pci-dss (default: all)")
+	f.IntVar(&o.Days, "days", 0, "days that expiry looks ahead, or posture looks back (default 90)")
+	f.StringVar(&o.Month, "month", "", "month of service levels, such as 2026-11, or previous (default: this one)")
+	f.StringVar(&o.Filter, "filter", "", "conditions on certificates, such as management=unmanaged")
+	f.StringSliceVar(&o.Channels, "send", nil, "notification channels that get the report: ID, or system/ID")
+}
+
+const outUsage = "file or folder to write to, or - for stdout (default: the report's own name in this folder)"
+
+func runCommand(a *cli.App) *cobra.Command {
+	var o options
+	var out string
+	c := &cobra.Command{Use: "run REPORT", Short: "Write a report, and download or send it", Args: cobra.ExactArgs(1),
+		Long: "Runs a job with your rights, waits for it, downloads the file and prints its path. " +
+			"With --send, it downloads the file only if you also give --out.",
+		Example: "  csm report run compliance --profile pci-dss\n  csm report run expiry --days 30 --out expiry.csv\n" +
+			"  csm report run posture --send security-team", ValidArgsFunction: completeReports(a)}
+	o.addFlags(c)
+	c.Flags().StringVar(&out, "out", "", outUsage)
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		if ending := strings.TrimPrefix(strings.ToLower(filepath.Ext(out)), "."); slices.Contains(formats, ending) {
+			o.Format = cmp.Or(o.Format, ending)
+		}
+		answer, err := s.Post(nameIn(s, "reports", args[0])+":run", o)
+		if err != nil || s.DryRun {
+			return err
+		}
+		var job struct{ Name string }
+		if err := cli.Decode(answer.Body, &job); err != nil {
+			return err
+		}
+		if err := jobscli.Await(s, job.Name); err != nil {
+			return err
+		}
+		written := strings.Replace(job.Name, "/jobs/", "/reportFiles/", 1) // a file has the ID of its job
+		if len(o.Channels) > 0 {
+			s.Say("sent %s through %s", resource.Last(written), strings.Join(o.Channels, ", "))
+			if out == "" {
+				return nil
+			}
+		}
+		return download(s, written, out)
+	})
+}
+
+var formats = []string{"pdf", "html", "csv", "json"}
+
+type file struct {
+	Name, Title, Format, FileName, SHA256, Actor string
+	Size                                         int64
+	CreateTime                                   time.Time
+}
+
+func filesCommand(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "files", Short: "List the files that reports wrote, newest first", Args: cobra.NoArgs,
+		Long: "A tenant keeps its newest 100 files.", Example: "  csm report files"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		return printList(s, "reportFiles", newTable("NAME", "TITLE", "FORMAT", "SIZE", "WRITTEN", "BY"), func(f file) (string, []string) {
+			return f.Name, []string{f.Title, f.Format, cli.Bytes(f.Size), s.Ago(f.CreateTime), cli.ActorName(f.Actor)}
+		})
+	})
+}
+
+func downloadCommand(a *cli.App) *cobra.Command {
+	var out string
+	c := &cobra.Command{Use: "download FILE", Short: "Download the file of an earlier run", Args: cobra.ExactArgs(1),
+		Long:    "Checks the file against its recorded SHA-256, and prints its path. You need the permissions for its data.",
+		Example: "  csm report download report-1842"}
+	c.Flags().StringVar(&out, "out", "", outUsage)
+	return a.Run(c, func(s *cli.Session, args []string) error { return download(s, nameIn(s, "reportFiles", args[0]), out) })
+}
+
+func download(s *cli.Session, name, out string) error {
+	f, raw, err := cli.Read[file](s, name, nil)
+	if fault.Is(err, fault.NotFound) { // this controller may not have applied the job's result yet
+		f, raw, err = cli.Read[file](s, name, url.Values{"consistency": {"linearizable"}})
+	}
+	if err != nil {
+		return err
+	}
+	answer, err := s.Get(name+":download", nil)
+	if err != nil {
+		return err
+	}
+	if fmt.Sprintf("%x", sha256.Sum256(answer.Body)) != f.SHA256 {
+		return fault.New(fault.Unavailable, "report-damaged", "the download does not match its SHA-256").Do("download it again")
+	}
+	if out == "-" {
+		_, err := s.Out.Write(answer.Body)
+		return err
+	}
+	if info, err := os.Stat(cmp.Or(out, ".")); err == nil && info.IsDir() {
+		out = filepath.Join(out, filepath.Base(f.FileName))
+	}
+	if err := atomicfile.Replace(out, answer.Body, 0o600); err != nil {
+		return fault.Wrap(err, fault.Invalid, "not-written", "%s cannot be written", out).
+			Do("run `csm report download %s --out FILE`", resource.Last(name))
+	}
+	return s.Print(ui.View{Object: raw, Text: out + "\n"})
+}

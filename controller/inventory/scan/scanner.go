@@ -1,0 +1,153 @@
+package scan
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/jonboulle/clockwork"
+	"golang.org/x/time/rate"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+const (
+	// RunPermission starts a scan.
+	RunPermission = "scan:run"
+	jobKind       = "scan"
+	systemActor   = "system"
+	lookupTimeout = 5 * time.Second
+)
+
+// Network is how a Scanner reaches hosts. It gives Dial only addresses, never names.
+type Network struct {
+	Lookup func(ctx context.Context, network, name string) ([]netip.Addr, error)
+	Dial   func(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+// SystemNetwork returns the network of this machine.
+func SystemNetwork() Network {
+	return Network{Lookup: net.DefaultResolver.LookupNetIP, Dial: (&net.Dialer{KeepAlive: -1}).DialContext}
+}
+
+func (n Network) resolve(ctx context.Context, host string) ([]netip.Addr, error) {
+	if a, err := netip.ParseAddr(host); err == nil {
+		return []netip.Addr{a.Unmap()}, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	all, err := n.Lookup(ctx, "ip", host)
+	for i := range all {
+		all[i] = all[i].Unmap()
+	}
+	return all, err
+}
+
+// Scanner creates and runs scans.
+type Scanner struct {
+	Store   *state.Store
+	Log     state.Log
+	Jobs    *jobs.Jobs
+	Clock   clockwork.Clock
+	Network Network
+
+	// limiters holds a *rate.Limiter for each allowed range, by name. All runs on this controller share it.
+	limiters sync.Map
+}
+
+// Kind returns the kind of job that runs a scan.
+func (s *Scanner) Kind() jobs.Kind {
+	return jobs.Kind{Name: jobKind, Permission: RunPermission, Run: s.run}
+}
+
+// Create stores a scan whose targets are allowed now. A name that does not resolve yet is accepted.
+func (s *Scanner) Create(ctx context.Context, actor string, scan Scan) error {
+	if err := s.checkAllowed(ctx, scan); err != nil {
+		return err
+	}
+	spec, err := json.Marshal(scan.Spec)
+	if err != nil {
+		return err
+	}
+	_, err = s.Log.Propose(ctx, state.Proposal{Actor: actor, Tenant: scan.Tenant,
+		Command: &clusterv1.CreateScan{Name: scan.Name, Spec: spec, Owner: scan.Owner}})
+	return err
+}
+
+// checkAllowed gives the user an early answer. It does not replace the check before each connection.
+func (s *Scanner) checkAllowed(ctx context.Context, scan Scan) error {
+	ranges, err := ReadRanges(ctx, s.Store, scan.Tenant)
+	if err != nil {
+		return err
+	}
+	refuse := func(what string) error {
+		return fault.New(fault.Refused, "range-not-allowed", "%s is outside the ranges that tenant %s may scan", what, scan.Tenant).
+			Do("`csm scan ranges` lists them; a system administrator adds one with `csm scan allow`")
+	}
+	if len(ranges) == 0 {
+		return refuse(scan.From(0)[0])
+	}
+	lookups, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	for i := range scan.Hosts() {
+		addresses, _ := s.Network.resolve(lookups, scan.host(i)) // a run reports a name that does not resolve
+		for _, a := range addresses {
+			if _, ok := ranges.Find(a); !ok {
+				return refuse(describeHost(scan.host(i), a))
+			}
+		}
+	}
+	return nil
+}
+
+// describeHost does not reveal where a name outside the allowed ranges points.
+func describeHost(host string, a netip.Addr) string {
+	if host == a.String() {
+		return host
+	}
+	return "an address of " + host
+}
+
+// Start starts a run, with the rights of the caller in ctx, if any.
+func (s *Scanner) Start(ctx context.Context, scan Scan) (jobs.Job, error) {
+	job, _, err := s.Jobs.Start(ctx, jobs.Request{Kind: jobKind, Tenant: scan.Tenant, Target: scan.Name, Actor: systemActor,
+		Title: "Run the scan " + resource.Last(scan.Name), Params: scan.Revision, Exclusive: true})
+	return job, err
+}
+
+// StartDue starts the scheduled scans whose time has come, except those of suspended tenants.
+func (s *Scanner) StartDue(ctx context.Context) error {
+	all, err := selectScans(ctx, s.Store, `tenant NOT IN (SELECT id FROM tenants WHERE state <> 'active')
+		AND name NOT IN (SELECT target FROM jobs WHERE end_ms = 0)`)
+	for _, scan := range all {
+		runs, failed := Runs(ctx, s.Store, scan.Name)
+		if next := scan.NextRun(runs); failed == nil && !next.IsZero() && !next.After(s.Clock.Now()) {
+			_, failed = s.Start(ctx, scan)
+		}
+		err = errors.Join(err, failed)
+	}
+	return err
+}
+
+func (s *Scanner) limiter(r Range) *rate.Limiter {
+	stored, _ := s.limiters.LoadOrStore(r.Name(), newLimiter(r.MaxRate))
+	l := stored.(*rate.Limiter)
+	if l.Limit() != rate.Limit(r.MaxRate) {
+		l = newLimiter(r.MaxRate)
+		s.limiters.Store(r.Name(), l)
+	}
+	return l
+}
+
+// newLimiter allows bursts of 10 ms, because timers are too coarse to space out a high rate.
+func newLimiter(perSecond int) *rate.Limiter {
+	return rate.NewLimiter(rate.Limit(perSecond), 1+perSecond/100)
+}

@@ -1,0 +1,21 @@
+package keyringapi
+
+import (
+	"context"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+)
+
+// plans leaves the plan of shredTenant to package tenantapi, which knows the tenant's CAs.
+func (s *api) plans() {
+	s.Dangerous(rest.Danger{Effects: []string{"the current recovery share opens only backups that were made until now"}},
+		"replaceRecoveryKey")
+	s.Dangerous(rest.Danger{Describe: func(ctx context.Context, _ *rest.Call, p *plan.Plan) error {
+		old, _, err := s.Keyring.NamedCustodians(ctx)
+		if old.Set != "" {
+			p.Add("the shares of the set %.8s no longer open any controller", old.Set)
+		}
+		return err
+	}}, "replaceCustodians")
+}

@@ -1,0 +1,45 @@
+package backupapi
+
+import (
+	"context"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/shared/cli"
+)
+
+// A backup is old after three missed schedules, or after a week if there is no schedule.
+const (
+	missedBackups = 3
+	oldBackup     = 7 * 24 * time.Hour
+)
+
+// conditions reports a missing or old backup.
+func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
+	if d.Backups == nil {
+		return nil, nil
+	}
+	last, err := d.Backups.LastVerified(ctx)
+	if err != nil {
+		return nil, err
+	}
+	limit, now := oldBackup, d.Env.Clock.Now()
+	if d.Backups.Every > 0 {
+		limit = missedBackups * d.Backups.Every
+	}
+	c := health.Condition{Type: "no-backup", Severity: health.Warning, Resource: "system"}
+	switch {
+	case d.Backups.Folder == "":
+		c.Message = "no backup is configured: when all controllers are lost, so are the CAs"
+		c.Remedy = "set `backup: {to: \"file:///…\", every: 6h, keep: 30}` in controller.yaml on each controller and " +
+			"restart it"
+	case last.IsZero():
+		c.Message, c.Remedy = "there is no verified backup yet", "run `csm backup create`"
+	case now.Sub(last) > limit:
+		c.Type, c.Message, c.Since = "backup-old", "the last verified backup was made "+cli.Ago(now, last), last
+		c.Remedy = "`csm backup list` shows what failed; `csm backup create` makes one now"
+	default:
+		return nil, nil
+	}
+	return []health.Condition{c}, nil
+}

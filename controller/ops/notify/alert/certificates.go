@@ -1,0 +1,206 @@
+package alert
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jonboulle/clockwork"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// ExpiryTracker turns certificates that expire soon into alerts. It is not safe for concurrent use.
+type ExpiryTracker struct {
+	Store state.Viewer
+	Log   state.Log
+	Clock clockwork.Clock
+	// Application returns the full name of the application that owns a certificate, or "".
+	Application func(ctx context.Context, tenant string, c *x509.Certificate) (string, error)
+
+	// lineages caches, by ledger position, the hash that a certificate shares with its renewals.
+	lineages map[int64]lineage
+}
+
+type lineage [16]byte
+
+// scanPage is how many rows one read transaction examines.
+const scanPage = 2000
+
+// Run examines all certificates once, and announces those that have passed a threshold.
+func (t *ExpiryTracker) Run(ctx context.Context, thresholds []time.Duration) error {
+	now := t.Clock.Now()
+	w := window{now: now, from: now.Add(-expiredFor), to: now.Add(slices.Max(thresholds))}
+	var all []Certificate
+	for _, source := range []func(context.Context, window) ([]Certificate, error){t.onNodes, t.issued, t.found, t.served} {
+		certs, err := source(ctx, w)
+		if err != nil {
+			return err
+		}
+		all = append(all, certs...)
+	}
+	open, err := List(ctx, t.Store, "")
+	if err != nil {
+		return err
+	}
+	for _, c := range compareExpiry(all, open, thresholds, now) {
+		if err := propose(ctx, t.Log, c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// window is the range of expiry times that can cause a warning.
+type window struct{ now, from, to time.Time }
+
+func query[T any](ctx context.Context, store state.Viewer, scan func(state.Scanner) (T, error),
+	sql string, args ...any) ([]T, error) {
+	return state.Read(ctx, store, func(ctx context.Context, q state.Querier) ([]T, error) {
+		return state.Collect(ctx, q, scan, sql, args...)
+	})
+}
+
+// managedNode is the SQL condition that the node x.node has not been removed.
+const managedNode = `EXISTS (SELECT 1 FROM nodes n JOIN agents a ON a.uid = n.uid AND a.incarnation = n.incarnation
+	WHERE n.name = x.node AND a.state <> 'revoked')`
+
+// onNodes returns the certificates that CSM issued and that are installed in nodes' stores. A node's certificate counts
+// as renewed only when its successor is installed.
+func (t *ExpiryTracker) onNodes(ctx context.Context, w window) ([]Certificate, error) {
+	return query(ctx, t.Store, func(row state.Scanner) (Certificate, error) {
+		var node, store string
+		var sum []byte
+		var notBefore, notAfter int64
+		err := row.Scan(&node, &store, &sum, &notBefore, &notAfter)
+		c := Certificate{Type: NodeExpiry, Group: resource.Parent(node), Label: resource.Short(node) + ", store " + store,
+			NotBefore: state.Time(notBefore), NotAfter: state.Time(notAfter)}
+		copy(c.SHA256[:], sum)
+		return c, err
+	}, `SELECT x.node, x.store, c.sha256, c.not_before, c.not_after
+		FROM stores x CROSS JOIN certificates c ON c.sha256 = x.leaf_sha256
+		WHERE c.not_after BETWEEN ? AND ? AND c.node <> '' AND `+managedNode, w.from.UnixMilli(), w.to.UnixMilli())
+}
+
+// found returns the certificates in nodes' files, once for each cluster, and the imported ones, once for each tenant. It
+// leaves out those that CSM issued to nodes.
+func (t *ExpiryTracker) found(ctx context.Context, w window) ([]Certificate, error) {
+	return query(ctx, t.Store, func(row state.Scanner) (Certificate, error) {
+		var node, path, subject string
+		var der []byte
+		var notAfter, copies int64
+		if err := row.Scan(&node, &path, &subject, &notAfter, &copies, &der); err != nil {
+			return Certificate{}, err
+		}
+		c := Certificate{Type: FoundExpiry, Group: resource.Parent(node), SHA256: sha256.Sum256(der),
+			NotAfter: state.Time(notAfter),
+			Label:    fmt.Sprintf("%s in %s on %s", fit(subject, 120), path, resource.Short(node))}
+		if source := resource.Segment(node, "imports"); source != "" {
+			c.Label = fmt.Sprintf("%s, imported as %s", fit(subject, 120), source)
+		}
+		if copies > 1 {
+			c.Label += fmt.Sprintf(" (%d copies)", copies)
+		}
+		if parsed, err := x509.ParseCertificate(der); err == nil { // otherwise it counts as long-lived
+			c.NotBefore = parsed.NotBefore
+		}
+		return c, nil
+	}, `SELECT min(x.node), x.path, x.subject, x.not_after, count(*),
+		coalesce((SELECT der FROM found_bodies WHERE sha256 = x.sha256), (SELECT der FROM certificates WHERE sha256 = x.sha256))
+		FROM found_certificates x NOT INDEXED WHERE x.not_after BETWEEN ? AND ?
+		AND (x.node LIKE x.cluster || '/imports/%' OR `+managedNode+`)
+		AND NOT EXISTS (SELECT 1 FROM certificates c WHERE c.sha256 = x.sha256 AND c.node <> '')
+		GROUP BY x.cluster, x.sha256`, w.from.UnixMilli(), w.to.UnixMilli())
+}
+
+// issuedRow is a certificate of an application in the ledger.
+type issuedRow struct {
+	seq, notBefore, notAfter int64
+	tenant                   string
+	// eligible is false for revoked certificates and for those of nodes, agents, controllers and administrators.
+	eligible bool
+}
+
+// issued returns the certificates of applications that have no successor: no later one with the same names. A revoked
+// certificate needs no renewal, and is no successor.
+func (t *ExpiryTracker) issued(ctx context.Context, w window) (out []Certificate, err error) {
+	latest, err := t.latestOfEachLineage(ctx, w)
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range latest {
+		c := Certificate{Type: IssuedExpiry, NotBefore: state.Time(r.notBefore), NotAfter: state.Time(r.notAfter)}
+		if c.NotAfter.After(w.to) || !lastQuarter(c.NotBefore, c.NotAfter, w.now) {
+			continue
+		}
+		leaf, err := t.leaf(ctx, r.seq)
+		if err != nil {
+			return nil, err
+		}
+		application, err := t.Application(ctx, r.tenant, leaf)
+		if err != nil {
+			return nil, err
+		}
+		c.Group, c.SHA256 = cmp.Or(application, resource.Tenant(r.tenant)), sha256.Sum256(leaf.Raw)
+		c.Label = leaf.Subject.String() + " " + certificate.OfCertificate(leaf).String()
+		out = append(out, c)
+	}
+	return out, nil
+}
+
+func (t *ExpiryTracker) latestOfEachLineage(ctx context.Context, w window) (map[lineage]issuedRow, error) {
+	latest, lineages := map[lineage]issuedRow{}, map[int64]lineage{}
+	for after := (issuedRow{notAfter: w.from.UnixMilli()}); ; {
+		rows, err := query(ctx, t.Store, func(row state.Scanner) (r issuedRow, err error) {
+			return r, row.Scan(&r.seq, &r.notBefore, &r.notAfter, &r.tenant, &r.eligible)
+		}, `SELECT seq, not_before, not_after, tenant, state = 'active' AND node = '' AND identity = '' AND tenant <> ''
+			FROM certificates WHERE (not_after, seq) > (?, ?) ORDER BY not_after, seq LIMIT ?`,
+			after.notAfter, after.seq, scanPage)
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range rows {
+			if after = r; !r.eligible {
+				continue
+			}
+			if lineages[r.seq], err = t.lineageOf(ctx, r); err != nil {
+				return nil, err
+			}
+			latest[lineages[r.seq]] = r // the rows come in order of expiry
+		}
+		if len(rows) < scanPage {
+			t.lineages = lineages
+			return latest, nil
+		}
+	}
+}
+
+func (t *ExpiryTracker) lineageOf(ctx context.Context, r issuedRow) (lineage, error) {
+	if l, known := t.lineages[r.seq]; known {
+		return l, nil
+	}
+	leaf, err := t.leaf(ctx, r.seq)
+	if err != nil {
+		return lineage{}, err
+	}
+	names := certificate.OfCertificate(leaf)
+	all := slices.Sorted(slices.Values(slices.Concat(names.DNS, names.IPStrings(), names.URIs)))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", r.tenant, leaf.Subject.CommonName, all))
+	return lineage(sum[:16]), nil
+}
+
+func (t *ExpiryTracker) leaf(ctx context.Context, seq int64) (*x509.Certificate, error) {
+	der, err := state.Read(ctx, t.Store, func(ctx context.Context, q state.Querier) ([]byte, error) {
+		return state.Bytes(q.QueryRowContext(ctx, `SELECT der FROM certificates WHERE seq = ?`, seq))
+	})
+	if err != nil {
+		return nil, fmt.Errorf("read certificate %d of the ledger: %w", seq, err)
+	}
+	return x509.ParseCertificate(der)
+}

@@ -1,0 +1,295 @@
+// Package notify owns notification channels, and delivers audit events through them.
+//
+// A channel is a destination, the rules that select its events, and a position in the audit log. The leader delivers
+// each channel's events in order and at least once. A tenant's channel gets only that tenant's events, and reaches only
+// the destinations that the settings allow. Secrets are sealed before they enter the raft log, and nothing returns them.
+package notify
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Channel is a stored channel.
+type Channel struct {
+	// Name is system/channels/ID or tenants/T/channels/ID.
+	Name             string
+	Spec             *clusterv1.ChannelSpec
+	Created, Updated time.Time
+	// Revision changes with the configuration, not with deliveries.
+	Revision uint64
+	// Delivered is when a message last arrived. Problem and FailingSince are set while delivery fails.
+	Delivered, FailingSince time.Time
+	Problem                 string
+	position
+
+	createRevision uint64
+	sealed         []byte
+}
+
+// position is how far a channel has delivered.
+type position struct {
+	// NextEvent is the first event that the channel has neither delivered nor passed over.
+	NextEvent      uint64
+	checkpointSize uint64
+	openAlertsSent bool
+}
+
+// ShortName returns the name as csm accepts it: ID, or system/ID.
+func (c Channel) ShortName() string {
+	if c.tenant() == "" {
+		return "system/" + resource.Last(c.Name)
+	}
+	return resource.Last(c.Name)
+}
+
+func (c Channel) tenant() string    { return events.TenantOf(c.Name) }
+func (c Channel) kind() sender.Type { return sender.Type(c.Spec.Type) }
+
+// Sealer encrypts secrets. *keyring.Keyring implements it.
+type Sealer interface {
+	SealFor(ctx context.Context, name, aad string, plaintext keyring.Secret) ([]byte, error)
+	Open(ctx context.Context, aad string, blob []byte) (keyring.Secret, error)
+}
+
+// Notifier manages channels and delivers through them.
+type Notifier struct {
+	feature.Env
+	Keyring Sealer
+	Audit   AuditLog
+	// Owners returns the owners of a resource, which most resources do not have.
+	Owners func(ctx context.Context, name string) ([]string, error)
+	// Timeout replaces sender.DefaultTimeout.
+	Timeout time.Duration
+}
+
+// Get returns one channel.
+func (n *Notifier) Get(ctx context.Context, name string) (Channel, error) {
+	return state.Read(ctx, n.Store,
+		func(ctx context.Context, q state.Querier) (Channel, error) { return readChannel(ctx, q, name) })
+}
+
+// List returns the channels whose names begin with prefix, by name.
+func (n *Notifier) List(ctx context.Context, prefix string) ([]Channel, error) {
+	return state.Read(ctx, n.Store, func(ctx context.Context, q state.Querier) ([]Channel, error) {
+		return readChannels(ctx, q, prefix)
+	})
+}
+
+// Create creates a channel, which delivers events from now on. Without rules, it gets the default rule of its type.
+func (n *Notifier) Create(ctx context.Context, name string, spec *clusterv1.ChannelSpec, secrets sender.Secrets,
+	actor string) error {
+	c := Channel{Name: name, Spec: spec}
+	if len(spec.Rules) == 0 {
+		spec.Rules = []*clusterv1.ChannelRule{{}}
+	}
+	if err := n.check(c, secrets); err != nil {
+		return err
+	}
+	if !n.Store.InForce(Schema) {
+		return fault.New(fault.Refused, "not-finalized",
+			"channels can be created once the upgrade is finalized").Do(state.NotFinalized)
+	}
+	settings, err := n.Settings(ctx)
+	if err != nil {
+		return err
+	}
+	if c.tenant() != "" && len(settings.AllowedDestinations) == 0 {
+		return fault.New(fault.Refused, "no-allowed-destinations", "tenants' channels may not reach any destination yet").
+			Do("the system's administrator runs `csm notify settings --allow HOST`, or creates the channel as system/%s",
+				resource.Last(name))
+	}
+	set := &clusterv1.SetChannel{Name: name, Spec: spec}
+	if set.NextEvent, err = n.NextEvent(ctx); err != nil {
+		return err
+	}
+	if set.Sealed, err = n.seal(ctx, name, secrets); err != nil {
+		return err
+	}
+	return n.propose(ctx, name, set, actor)
+}
+
+// Update replaces the spec of the channel old, and those of its secrets that are not empty in given. A new URL needs
+// the secret again. Otherwise an update could send a secret to a server of someone who may not read it.
+func (n *Notifier) Update(ctx context.Context, old Channel, spec *clusterv1.ChannelSpec, given sender.Secrets,
+	actor string) error {
+	kept, err := n.open(ctx, old)
+	if err != nil {
+		return err
+	}
+	secrets := sender.Secrets{Secret: cmp.Or(given.Secret, kept.Secret), ClientKey: cmp.Or(given.ClientKey, kept.ClientKey)}
+	if spec.Username == "" && old.Spec.Username != "" {
+		secrets.Secret = given.Secret
+	}
+	if spec.ClientCertificate == "" {
+		secrets.ClientKey = given.ClientKey
+	}
+	switch {
+	case spec.Url != old.Spec.Url && secrets.Secret != "" && given.Secret == "":
+		return fault.New(fault.Invalid, "secret-needed", "a new URL does not get the stored secret").
+			Do("give the secret again with --secret-file")
+	case len(spec.Rules) == 0:
+		return badRule("a channel needs at least one rule").Do("add another rule first, or delete the channel")
+	}
+	if err := n.check(Channel{Name: old.Name, Spec: spec}, secrets); err != nil {
+		return err
+	}
+	set := &clusterv1.SetChannel{Name: old.Name, Revision: old.Revision, Spec: spec, Sealed: old.sealed}
+	if given != (sender.Secrets{}) || secrets != kept {
+		if set.Sealed, err = n.seal(ctx, old.Name, secrets); err != nil {
+			return err
+		}
+	}
+	return n.propose(ctx, old.Name, set, actor)
+}
+
+// Delete deletes a channel. It does not deliver what is still waiting.
+func (n *Notifier) Delete(ctx context.Context, name, actor string) error {
+	return n.propose(ctx, name, &clusterv1.DeleteChannel{Name: name}, actor)
+}
+
+// Skip gives up the events that a channel has not delivered yet.
+func (n *Notifier) Skip(ctx context.Context, name, actor string) error {
+	next, err := n.NextEvent(ctx)
+	if err != nil {
+		return err
+	}
+	return n.propose(ctx, name, &clusterv1.SkipChannelEvents{Name: name, NextEvent: next}, actor)
+}
+
+// Test sends a test message from this controller, ahead of any waiting events. It resolves the incident that this opens
+// in PagerDuty.
+func (n *Notifier) Test(ctx context.Context, c Channel, actor string) error {
+	s, err := n.senderFor(ctx, c)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	m := sender.Message{ID: "test-" + rand.Text(), Time: n.Clock.Now().UTC(), System: n.SystemID, Type: "notification.test",
+		Severity: events.Info.String(), Tenant: c.tenant(), Resource: c.Name, Actor: actor,
+		Summary: fmt.Sprintf("test message for channel %s, sent by %s", c.ShortName(), n.Controller)}
+	if err = s.Send(ctx, []sender.Message{m}); err == nil && c.kind() == sender.PagerDuty {
+		m.Resolved = true
+		err = s.Send(ctx, []sender.Message{m})
+	}
+	e := channelTested.On(c.Name)
+	if err != nil {
+		// Not Unavailable, because clients would repeat the test on each controller.
+		err = fault.New(fault.Refused, "delivery-failed", "the test message was not delivered: %v", err).
+			Do("correct the destination, or the channel with `csm notify update %s`", c.ShortName())
+		e = e.Failed(err)
+	}
+	n.Events.Record(ctx, e)
+	return err
+}
+
+// Conditions reports the channels that cannot deliver.
+func (n *Notifier) Conditions(ctx context.Context) (out []health.Condition, err error) {
+	all, err := n.List(ctx, "")
+	for _, c := range all {
+		if c.Problem == "" {
+			continue
+		}
+		test := "csm notify test " + c.ShortName()
+		if c.tenant() != "" {
+			test += " -T " + c.tenant()
+		}
+		out = append(out, health.Condition{Type: "channel-failing", Severity: health.Warning, Resource: c.Name,
+			Since:   c.FailingSince,
+			Message: fmt.Sprintf("the channel %s cannot deliver, and its events wait: %s", c.Name, c.Problem),
+			Remedy:  test})
+	}
+	return out, err
+}
+
+// NextEvent returns the position that the next audit event will get.
+func (n *Notifier) NextEvent(ctx context.Context) (uint64, error) {
+	bounds, err := state.Read(ctx, n.Store, state.ReadEventBounds)
+	return bounds.Next, err
+}
+
+func (n *Notifier) propose(ctx context.Context, name string, command proto.Message, actor string) error {
+	_, err := n.Log.Propose(ctx,
+		state.Proposal{Command: command, Actor: actor, Tenant: events.TenantOf(name), Resource: name})
+	return err
+}
+
+// check validates a channel, and completes its rules.
+func (n *Notifier) check(c Channel, secrets sender.Secrets) error {
+	if _, err := sender.New(destinationOf(c.Spec), secrets, sender.Options{}); err != nil {
+		return err
+	}
+	for _, r := range c.Spec.Rules {
+		if err := completeRule(r, c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func destinationOf(s *clusterv1.ChannelSpec) sender.Destination {
+	return sender.Destination{Type: sender.Type(s.Type), URL: s.Url, From: s.From, To: s.To, Username: s.Username,
+		CACertificates: s.CaCertificates, ClientCertificate: s.ClientCertificate}
+}
+
+func (n *Notifier) senderFor(ctx context.Context, c Channel) (*sender.Sender, error) {
+	secrets, err := n.open(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	o := sender.Options{Timeout: n.Timeout, Now: n.Clock.Now}
+	if c.tenant() != "" {
+		settings, err := n.Settings(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if o.Allowed, err = sender.ParseAllowlist(settings.AllowedDestinations); err != nil {
+			return nil, err
+		}
+	}
+	return sender.New(destinationOf(c.Spec), secrets, o)
+}
+
+// noSecrets is stored for a channel without secrets, which thus delivers even while the keyring is sealed.
+var noSecrets = []byte("none")
+
+func (n *Notifier) seal(ctx context.Context, name string, secrets sender.Secrets) ([]byte, error) {
+	if secrets == (sender.Secrets{}) || state.OnlyTries(ctx) { // a dry run must not create the tenant's data key
+		return noSecrets, nil
+	}
+	plain, err := json.Marshal(secrets)
+	if err != nil {
+		return nil, err
+	}
+	defer clear(plain)
+	return n.Keyring.SealFor(ctx, name, name, keyring.NewSecret(plain))
+}
+
+func (n *Notifier) open(ctx context.Context, c Channel) (secrets sender.Secrets, err error) {
+	if string(c.sealed) == string(noSecrets) {
+		return secrets, nil
+	}
+	plain, err := n.Keyring.Open(ctx, c.Name, c.sealed)
+	if err != nil {
+		return secrets, err
+	}
+	defer plain.Zero()
+	err = json.Unmarshal(plain.Reveal(), &secrets)
+	return secrets, err
+}

@@ -1,0 +1,41 @@
+package notify
+
+import (
+	"context"
+
+	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// CheckTakesReports returns an error unless a channel exists and may carry a tenant's reports.
+func (n *Notifier) CheckTakesReports(ctx context.Context, channel, tenant string) error {
+	c, err := n.Get(ctx, channel)
+	switch {
+	case err != nil:
+		return err
+	case c.tenant() != "" && c.tenant() != tenant:
+		return fault.New(fault.Invalid, "bad-channel", "%s belongs to another tenant", channel).
+			Do("use a channel of tenant %s, or of the system", tenant)
+	case c.kind() == sender.PagerDuty:
+		return fault.New(fault.Invalid, "bad-channel", "a report would open an incident in the PagerDuty channel %s", c.ShortName()).
+			Do("use a channel of type email, webhook or slack")
+	}
+	return nil
+}
+
+// Send sends one message from this controller, whatever the channel's rules select. It does not retry.
+func (n *Notifier) Send(ctx context.Context, channel string, m sender.Message) error {
+	c, err := n.Get(ctx, channel)
+	if err != nil {
+		return err
+	}
+	s, err := n.senderFor(ctx, c)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	if c.kind() != sender.Email && c.kind() != sender.Webhook {
+		m.Attachment = nil
+	}
+	return s.Send(ctx, []sender.Message{m})
+}

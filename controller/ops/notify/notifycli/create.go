@@ -1,0 +1,135 @@
+package notifycli
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// destinationFlags are the flags that create and update share, with their fields in the request.
+var destinationFlags = []struct {
+	flag, field, help string
+	file              bool
+}{
+	{"url", "url", "where to deliver", false},
+	{"from", "from", "email: sender", false},
+	{"username", "username", "email: SMTP login", false},
+	{"secret-file", "secret", "file with the password, signing secret, Slack URL, PagerDuty key or token; - for stdin",
+		true},
+	{"trust-file", "caCertificates", "PEM file with the CAs to trust, in place of the controller's system roots", true},
+	{"client-cert-file", "clientCertificate", "PEM file with the client certificate to present", true},
+	{"client-key-file", "clientKey", "PEM file with the key of the client certificate", true},
+}
+
+func addDestinationFlags(c *cobra.Command) {
+	for _, f := range destinationFlags {
+		c.Flags().String(f.flag, "", f.help)
+	}
+	c.Flags().StringSlice("to", nil, "email: recipients")
+}
+
+// destination returns the fields whose flags were given.
+func destination(s *cli.Session) (map[string]any, error) {
+	body, flags := map[string]any{}, s.Cmd.Flags()
+	for _, f := range destinationFlags {
+		if !flags.Changed(f.flag) {
+			continue
+		}
+		value, _ := flags.GetString(f.flag)
+		if f.file && value != "" {
+			content, err := s.ReadInput(value)
+			if err != nil {
+				return nil, err
+			}
+			if value = strings.TrimSpace(strings.TrimPrefix(string(content), "\ufeff")); value == "" {
+				return nil, fault.New(fault.Invalid, "empty-file", "the file of --%s is empty", f.flag).
+					Do("check its name and content")
+			}
+		}
+		body[f.field] = value
+	}
+	if flags.Changed("to") {
+		to, _ := flags.GetStringSlice("to")
+		body["to"] = trimmed(to)
+	}
+	return body, nil
+}
+
+// trimmed removes the spaces that people type after commas.
+func trimmed(list []string) []string {
+	out := []string{}
+	for _, item := range list {
+		out = append(out, strings.TrimSpace(item))
+	}
+	return out
+}
+
+func create(a *cli.App) *cobra.Command {
+	var kind string
+	var first rule
+	c := &cobra.Command{Use: "create CHANNEL", Short: "Create a channel",
+		Long: `A channel named system/NAME can get the events of the system and of all tenants. A channel named NAME belongs to the
+tenant, gets only its events, and reaches only the destinations that ` + "`csm notify settings`" + ` allows.
+
+  TYPE       --url                                  --secret-file      DEFAULT SEVERITY
+  email      smtp:// (STARTTLS), smtps://           password           medium
+  webhook    https://                               signing secret     medium
+  slack      none                                   webhook URL        medium
+  pagerduty  optional                               integration key    high
+  syslog     tls://HOST:6514                        none               info
+  cef        tls://HOST:6514                        none               info
+  ocsf       https://                               token, optional    info
+
+The flags --severity, --for-tenant, --owner, --event and --resource make the channel's first rule.`,
+		Example: "  csm notify create system/siem --type syslog --url tls://siem.example.net:6514 --trust-file siem-ca.pem\n" +
+			"  csm notify create system/chat --type slack --secret-file slack.url\n" +
+			"  csm notify create team-mail --type email --url smtp://mail.example.net --from csm@example.net --to dba@example.net"}
+	c.Flags().StringVar(&kind, "type", "", "email, webhook, slack, pagerduty, syslog, cef or ocsf")
+	_ = c.MarkFlagRequired("type")
+	addDestinationFlags(c)
+	first.addFlags(c)
+	return onChannel(a, c, func(s *cli.Session, name string, _ []string) error {
+		body, err := destination(s)
+		if err != nil {
+			return err
+		}
+		id := resource.Last(name)
+		body["id"], body["type"], body["rules"] = id, strings.ToLower(kind), []rule{first.trimmed()}
+		answer, err := s.Post(strings.TrimSuffix(name, "/"+id), body)
+		if err := printChanged(s, answer, err); err != nil || s.DryRun {
+			return err
+		}
+		next := "csm notify test " + shortName(name)
+		if tenant := resource.Segment(name, "tenants"); tenant != "" {
+			next += " -T " + tenant
+		}
+		s.Say("try it with `%s`", next)
+		return nil
+	})
+}
+
+func update(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "update CHANNEL", Short: "Change the destination or the secret of a channel",
+		Long: "Only the given flags change. The channel keeps its position, so waiting events go to the new destination.\n" +
+			"A new --url needs --secret-file again. An empty --username, --trust-file or --client-cert-file removes that\n" +
+			"setting.",
+		Example: "  csm notify update system/mail --secret-file smtp.password\n" +
+			"  csm notify update system/siem --url tls://siem2.example.net:6514"}
+	addDestinationFlags(c)
+	return onChannel(a, c, func(s *cli.Session, name string, _ []string) error {
+		body, err := destination(s)
+		if err != nil {
+			return err
+		}
+		if len(body) == 0 {
+			return fault.New(fault.Invalid, "no-change", "no flag says what to change").
+				Do("see `csm notify update --help`; change rules with `csm notify rule`")
+		}
+		answer, err := postUpdate(s, name, "", body)
+		return printChanged(s, answer, err)
+	})
+}

@@ -1,0 +1,85 @@
+package notifycli
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+type rule struct {
+	Severity  string   `json:"severity,omitempty"`
+	Tenants   []string `json:"tenants,omitempty"`
+	Owners    []string `json:"owners,omitempty"`
+	Types     []string `json:"types,omitempty"`
+	Resources []string `json:"resources,omitempty"`
+}
+
+func (r *rule) addFlags(c *cobra.Command) {
+	c.Flags().StringVar(&r.Severity, "severity", "", "least severity: info, low, medium, high or critical")
+	c.Flags().StringSliceVar(&r.Tenants, "for-tenant", nil, "only events of these tenants")
+	c.Flags().StringArrayVar(&r.Owners, "owner", nil,
+		"only events about applications of this owner, and their certificates (repeatable)")
+	c.Flags().StringSliceVar(&r.Types, "event", nil, "only these types of events, nouns of types, or types of alerts")
+	c.Flags().StringSliceVar(&r.Resources, "resource", nil, "only events at or below these full resource names")
+}
+
+func (r rule) trimmed() rule {
+	return rule{r.Severity, trimmed(r.Tenants), trimmed(r.Owners), trimmed(r.Types), trimmed(r.Resources)}
+}
+
+// String returns the rule as the flags that make it.
+func (r rule) String() string {
+	words := []string{"--severity", r.Severity}
+	flags := []string{"--for-tenant", "--owner", "--event", "--resource"}
+	for i, values := range [][]string{r.Tenants, r.Owners, r.Types, r.Resources} {
+		for _, value := range values {
+			words = append(words, flags[i], value)
+		}
+	}
+	return cli.ShellWords(words...)
+}
+
+func rules(a *cli.App) *cobra.Command {
+	var added rule
+	add := &cobra.Command{Use: "add CHANNEL", Short: "Add a rule to a channel",
+		Long: "An event must match all flags of one rule. The channel delivers it once, however many rules it matches.",
+		Example: "  csm notify rule add system/mail --for-tenant acme --severity low\n" +
+			"  csm notify rule add team-mail --owner group:orders"}
+	added.addFlags(add)
+	add.MarkFlagsOneRequired("severity", "for-tenant", "owner", "event", "resource")
+	onChannel(a, add, func(s *cli.Session, name string, _ []string) error {
+		return changeRules(s, name, func(all []rule) ([]rule, error) { return append(all, added.trimmed()), nil })
+	})
+
+	remove := &cobra.Command{Use: "remove CHANNEL NUMBER", Short: "Remove a rule from a channel", Args: cobra.ExactArgs(2),
+		Example: "  csm notify rule remove system/mail 2"}
+	onChannel(a, remove, func(s *cli.Session, name string, args []string) error {
+		return changeRules(s, name, func(all []rule) ([]rule, error) {
+			n, err := strconv.Atoi(strings.TrimSpace(args[0]))
+			if err != nil || n < 1 || n > len(all) {
+				return nil, fault.New(fault.NotFound, "no-rule", "the channel has no rule %.20q", args[0]).
+					Do("`csm notify get %s` shows the numbers", shortName(name))
+			}
+			return slices.Delete(all, n-1, n), nil
+		})
+	})
+	return cli.Group("rule", "Rules that select the events of a channel", add, remove)
+}
+
+func changeRules(s *cli.Session, name string, change func([]rule) ([]rule, error)) error {
+	c, _, err := cli.Read[channel](s, name, nil)
+	if err != nil {
+		return err
+	}
+	all, err := change(c.Rules)
+	if err != nil {
+		return err
+	}
+	answer, err := postUpdate(s, name, c.ETag, map[string]any{"rules": all})
+	return printChanged(s, answer, err)
+}

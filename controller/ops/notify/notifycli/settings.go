@@ -1,0 +1,91 @@
+package notifycli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+const settingsName = "system/notificationSettings"
+
+type settingsView struct {
+	ETag, RaiseAfter, ResolveAfter        string
+	AllowedDestinations, ExpiryThresholds []string
+}
+
+type settingsFlags struct {
+	allow, disallow, thresholds []string
+	raise, resolve              string
+}
+
+// change returns the request that applies the flags to the current settings.
+func (f settingsFlags) change(current settingsView) (map[string]any, error) {
+	body := map[string]any{}
+	if len(f.allow)+len(f.disallow) > 0 {
+		allowed := append(trimmed(f.allow), current.AllowedDestinations...)
+		for _, entry := range trimmed(f.disallow) {
+			if !slices.Contains(allowed, entry) {
+				return nil, fault.New(fault.NotFound, "no-destination", "%.80q is not in the list of allowed destinations",
+					entry).
+					Do("write it as `csm notify settings` shows it")
+			}
+			allowed = slices.DeleteFunc(allowed, func(e string) bool { return e == entry })
+		}
+		body["allowedDestinations"] = allowed
+	}
+	if f.thresholds != nil {
+		body["expiryThresholds"] = trimmed(f.thresholds)
+	}
+	if f.raise+f.resolve != "" {
+		body["raiseAfter"], body["resolveAfter"] = f.raise, f.resolve
+	}
+	return body, nil
+}
+
+func settings(a *cli.App) *cobra.Command {
+	var f settingsFlags
+	c := &cobra.Command{Use: "settings", Short: "Show or change allowed destinations, expiry thresholds and delays",
+		Args: cobra.NoArgs,
+		Long: "Tenants' channels connect only to allowed destinations: addresses, networks, host names or *.DOMAIN, each\n" +
+			"with an optional port. A host name allows only public addresses. Allow a private server by its address or\n" +
+			"network.",
+		Example: "  csm notify settings\n" +
+			"  csm notify settings --allow hooks.slack.com:443 --allow 10.20.0.0/16\n" +
+			"  csm notify settings --expiry-thresholds 60d,30d,7d,1d"}
+	c.Flags().StringSliceVar(&f.allow, "allow", nil, "allow tenants' channels to reach these destinations")
+	c.Flags().StringSliceVar(&f.disallow, "disallow", nil, "remove these destinations from the list")
+	c.Flags().StringSliceVar(&f.thresholds, "expiry-thresholds", nil,
+		"remaining lifetimes at which a certificate causes a warning")
+	c.Flags().StringVar(&f.raise, "raise-after", "", "how long a health condition lasts before it is an alert")
+	c.Flags().StringVar(&f.resolve, "resolve-after", "", "how long a health condition is gone before its alert is resolved")
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		v, raw, err := cli.Read[settingsView](s, settingsName, nil)
+		if err != nil {
+			return err
+		}
+		body, err := f.change(v)
+		if err != nil {
+			return err
+		}
+		if len(body) > 0 {
+			answer, err := postUpdate(s, settingsName, v.ETag, body)
+			if err != nil || s.DryRun {
+				return err
+			}
+			if raw, err = answer.Body, cli.Decode(answer.Body, &v); err != nil {
+				return err
+			}
+		}
+		var p ui.Pairs
+		p.Add("allowed destinations", "%s", cli.Pick(strings.Join(v.AllowedDestinations, ", "), "none"))
+		p.Add("expiry thresholds", "%s", strings.Join(v.ExpiryThresholds, ", "))
+		p.Add("raise after", "%s", v.RaiseAfter)
+		p.Add("resolve after", "%s", v.ResolveAfter)
+		return s.Print(ui.View{Object: raw, Pairs: p})
+	})
+}

@@ -1,0 +1,188 @@
+package sender
+
+import (
+	"cmp"
+	"net"
+	"net/mail"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Type is the protocol and format of a destination.
+type Type string
+
+// The types of destinations.
+const (
+	Email     Type = "email"
+	Webhook   Type = "webhook"
+	Slack     Type = "slack"
+	PagerDuty Type = "pagerduty"
+	Syslog    Type = "syslog"
+	CEF       Type = "cef"
+	OCSF      Type = "ocsf"
+)
+
+// IsSIEM reports whether the type feeds a log collector, as opposed to alerting a person.
+func (t Type) IsSIEM() bool { return t == Syslog || t == CEF || t == OCSF }
+
+// BatchSize returns how many messages one Send takes.
+func (t Type) BatchSize() int { return types[t].batch }
+
+// typeInfo holds what differs between types apart from the wire format.
+type typeInfo struct {
+	batch int
+	// ports maps each URL scheme to its default port.
+	ports   map[string]string
+	example string
+	// secret names the secret, if the type needs one.
+	secret string
+}
+
+var (
+	httpPorts   = map[string]string{"https": "443", "http": "80"}
+	syslogPorts = map[string]string{"tls": "6514"}
+	mailPorts   = map[string]string{"smtp": "587", "smtps": "465", plainSMTP: "25"}
+)
+
+var types = map[Type]typeInfo{
+	Email:     {batch: 50, ports: mailPorts, example: "smtp://mail.example.net:587"},
+	Webhook:   {batch: 1, ports: httpPorts, example: "https://hooks.example.net/csm", secret: "a signing secret"},
+	Slack:     {batch: 10, ports: httpPorts, example: "https://hooks.slack.com/services/…", secret: "its webhook URL"},
+	PagerDuty: {batch: 1, ports: httpPorts, example: pagerDutyURL, secret: "an integration key"},
+	Syslog:    {batch: 1000, ports: syslogPorts, example: "tls://siem.example.net:6514"},
+	CEF:       {batch: 1000, ports: syslogPorts, example: "tls://siem.example.net:6514"},
+	OCSF:      {batch: 200, ports: httpPorts, example: "https://siem.example.net/ocsf"},
+}
+
+const (
+	pagerDutyURL = "https://events.pagerduty.com/v2/enqueue"
+	// plainSMTP is the scheme for a mail relay without TLS.
+	plainSMTP = "smtp+plain"
+	// minSigningSecret is the shortest key for signing webhooks, in bytes.
+	minSigningSecret = 16
+)
+
+// Destination says where and how to deliver. It holds no secret.
+type Destination struct {
+	Type Type
+	// URL is empty for Slack, whose URL is the secret. For PagerDuty it is optional.
+	URL string
+	// From, To and Username are for Email.
+	From     string
+	To       []string
+	Username string
+	// CACertificates (PEM) replace the trusted roots of the machine.
+	CACertificates string
+	// ClientCertificate (PEM) is presented with Secrets.ClientKey.
+	ClientCertificate string
+}
+
+// Secrets are the credentials for a destination.
+type Secrets struct {
+	// Secret is the SMTP password, the webhook's signing secret, Slack's URL, PagerDuty's integration key or the OCSF
+	// collector's token.
+	Secret string `json:"secret,omitempty"`
+	// ClientKey is the private key (PEM) of the client certificate.
+	ClientKey string `json:"clientKey,omitempty"`
+}
+
+func invalid(format string, args ...any) *fault.Error {
+	return fault.New(fault.Invalid, "bad-channel", format, args...)
+}
+
+// check validates the destination and returns the URL to connect to.
+func (d Destination) check(s Secrets) (*url.URL, error) {
+	info, ok := types[d.Type]
+	switch {
+	case !ok:
+		return nil, invalid("unknown channel type %.40q", d.Type).
+			Do("use email, webhook, slack, pagerduty, syslog, cef or ocsf")
+	case d.Type == Slack && d.URL != "":
+		return nil, invalid("the URL of a Slack webhook is a secret").Do("give it with --secret-file, and leave out --url")
+	case info.secret != "" && s.Secret == "":
+		return nil, invalid("a channel of type %s needs %s", d.Type, info.secret).Do("give it with --secret-file")
+	case len(s.Secret) > 4<<10 || len(s.ClientKey) > 16<<10: // not in the API's schema, whose errors quote the value
+		return nil, invalid("the secret is longer than 4 KiB, or the client key is longer than 16 KiB").Do("check the files")
+	case strings.ContainsFunc(s.Secret, unicode.IsControl):
+		return nil, invalid("the secret has several lines or a control character").Do("give one line of text")
+	case (d.Type == Syslog || d.Type == CEF) && s.Secret != "":
+		return nil, invalid("a channel of type %s has no secret", d.Type).Do("authenticate with a client certificate")
+	case d.Type != Email && (d.From != "" || len(d.To) > 0 || d.Username != ""):
+		return nil, invalid("from, to and username are only for channels of type email").Do("leave them out")
+	case d.Type == Webhook && len(signingKey(s.Secret)) < minSigningSecret:
+		return nil, invalid("the signing secret is shorter than %d bytes, or is not base64 after whsec_", minSigningSecret).
+			Do("create one: echo whsec_$(openssl rand -base64 32)")
+	}
+	u, err := d.parseURL(s)
+	if err == nil && d.Type == Email {
+		err = d.checkMail(u, s)
+	}
+	return u, err
+}
+
+// parseURL never quotes the URL in an error, because it may be a secret.
+func (d Destination) parseURL(s Secrets) (*url.URL, error) {
+	raw, info := d.URL, types[d.Type]
+	switch d.Type {
+	case Slack:
+		raw = s.Secret
+	case PagerDuty:
+		raw = cmp.Or(raw, pagerDutyURL)
+	}
+	u, err := url.Parse(raw)
+	if err != nil || u.Hostname() == "" || info.ports[u.Scheme] == "" {
+		return nil, invalid("a channel of type %s needs a URL like %s", d.Type, info.example).Do("correct the URL")
+	}
+	isHTTP := strings.HasPrefix(u.Scheme, "http")
+	port, err := strconv.ParseUint(cmp.Or(u.Port(), info.ports[u.Scheme]), 10, 16)
+	switch {
+	case err != nil || port == 0:
+		return nil, invalid("the port of the URL must be between 1 and 65535").Do("correct the URL")
+	case u.User != nil:
+		return nil, invalid("the URL contains a user name or password").Do("give credentials with --secret-file")
+	case u.Fragment != "", !isHTTP && (strings.Trim(u.Path, "/") != "" || u.RawQuery != ""):
+		return nil, invalid("the URL has a path, query or fragment that cannot be sent").Do("write it like %s",
+			info.example)
+	case u.Scheme == "http" && d.Type != Webhook && !isLoopback(u.Hostname()):
+		return nil, invalid("a channel of type %s cannot use http, which is not encrypted", d.Type).Do("use https")
+	case (u.Scheme == "http" || u.Scheme == plainSMTP) && d.CACertificates+d.ClientCertificate != "":
+		return nil, invalid("%s does not use TLS, so the certificates would have no effect", u.Scheme).
+			Do("use a URL like %s, or leave them out", info.example)
+	}
+	return u, nil
+}
+
+func isLoopback(host string) bool {
+	addr, err := netip.ParseAddr(host)
+	return host == "localhost" || err == nil && addr.IsLoopback()
+}
+
+func (d Destination) checkMail(u *url.URL, s Secrets) error {
+	switch {
+	case d.From == "" || len(d.To) == 0:
+		return invalid("a channel of type email needs a sender and a recipient").Do("add --from and --to")
+	case (d.Username == "") != (s.Secret == ""):
+		return invalid("an SMTP login needs both a user name and a password").Do("give --username and --secret-file")
+	case d.Username != "" && u.Scheme == plainSMTP:
+		return invalid("%s would send the password without encryption", plainSMTP).Do("use smtp:// or smtps://")
+	case strings.ContainsFunc(d.Username, unicode.IsControl):
+		return invalid("the user name contains a control character").Do("correct --username")
+	}
+	for _, address := range slices.Concat([]string{d.From}, d.To) {
+		if _, err := mail.ParseAddress(address); err != nil || strings.ContainsFunc(address, unicode.IsControl) {
+			return invalid("%.80q is not one mail address", address).Do("write ops@example.net, or Ops <ops@example.net>")
+		}
+	}
+	return nil
+}
+
+// Address returns the host and port that the sender connects to.
+func (s *Sender) Address() string {
+	return net.JoinHostPort(s.url.Hostname(), cmp.Or(s.url.Port(), types[s.dest.Type].ports[s.url.Scheme]))
+}

@@ -1,0 +1,85 @@
+// Package servicelevelcli is `csm service-level`.
+package servicelevelcli
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+)
+
+type level struct {
+	Name                                      string
+	Availability, ErrorBudgetLeft             *float64
+	Renewals, FailedRenewals                  int
+	MeanRenewalSeconds, LongestRenewalSeconds float64
+}
+
+// Command returns the `csm service-level` command.
+func Command(a *cli.App) *cobra.Command {
+	var month, objective string
+	c := &cobra.Command{Use: "service-level", Short: "Show a month's availability, error budget and time to renew", Args: cobra.NoArgs,
+		Long:    "Shows the controllers, and each tenant and cluster that you may see. With --tenant, it shows only that tenant.",
+		Example: "  csm service-level\n  csm service-level --month 2026-11 --objective 99.99"}
+	c.Flags().StringVar(&month, "month", "", "month in UTC, such as 2026-11 (default: the current one)")
+	c.Flags().StringVar(&objective, "objective", "99.9", "availability in percent that the error budget refers to")
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		tenant := "tenants/-"
+		if s.Cmd.Flags().Changed("tenant") {
+			tenant = s.TenantName()
+		}
+		var report struct {
+			Month             string
+			ControlPlane      level
+			Tenants, Clusters []level
+		}
+		query := url.Values{"month": {month}, "objective": {strings.TrimSuffix(objective, "%")}}
+		answer, err := s.Get(tenant+"/serviceLevels", query)
+		if err != nil {
+			return err
+		}
+		if err := json.Unmarshal(answer.Body, &report); err != nil {
+			return err
+		}
+		if report.ControlPlane.Availability == nil {
+			s.Say("nothing was measured in %s", report.Month)
+		}
+		return s.Print(ui.View{Object: answer.Body,
+			Table: table(slices.Concat([]level{report.ControlPlane}, report.Tenants, report.Clusters))})
+	})
+}
+
+func table(all []level) *ui.Table {
+	t := &ui.Table{Columns: []ui.Column{{Name: "NAME"}, {Name: "AVAILABILITY", Right: true}, {Name: "BUDGET LEFT", Right: true},
+		{Name: "RENEWALS", Right: true}, {Name: "FAILED", Right: true}, {Name: "MEAN", Right: true}, {Name: "LONGEST", Right: true}}}
+	for _, l := range all {
+		t.Add(l.Name, percent(l.Availability, 3), percent(l.ErrorBudgetLeft, 0), strconv.Itoa(l.Renewals), strconv.Itoa(l.FailedRenewals),
+			seconds(l.MeanRenewalSeconds), seconds(l.LongestRenewalSeconds))
+	}
+	return t
+}
+
+// percent rounds down, so that an outage never shows as 100 %.
+func percent(v *float64, decimals int) string {
+	if v == nil {
+		return "-"
+	}
+	scale := math.Pow10(decimals)
+	return fmt.Sprintf("%.*f%%", decimals, math.Floor(*v*scale)/scale)
+}
+
+func seconds(v float64) string {
+	if v == 0 {
+		return "-"
+	}
+	return time.Duration(v * float64(time.Second)).Round(100 * time.Millisecond).String()
+}

@@ -1,0 +1,117 @@
+// Package doctor ranks what is wrong with a system, and names the next command and the runbook for each finding.
+//
+// It only judges facts; it reads nothing. A controller gathers the facts for its diagnosis route. csm uses the same
+// rules on what it can read itself when a controller does not offer that route.
+package doctor
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+)
+
+// The severities of a finding, worst first.
+const (
+	Critical = "critical"
+	Warning  = "warning"
+	Info     = "info"
+)
+
+// The checks that findings belong to. `csm check` selects by these names.
+const (
+	CheckRestart     = "restart"
+	CheckQuorum      = "quorum"
+	CheckControllers = "controllers"
+	CheckExpiry      = "expiry"
+	CheckAgents      = "agents"
+	CheckFreeze      = "freeze"
+	CheckAddresses   = "addresses"
+	CheckRules       = "rules"
+)
+
+var (
+	severityOrder = []string{Critical, Warning, Info}
+	checkOrder    = []string{
+		CheckRestart, CheckQuorum, CheckControllers, CheckExpiry, CheckAgents, CheckFreeze, CheckAddresses, CheckRules,
+	}
+)
+
+// DoctorFinding is one thing that an operator should know. Its name is unique among the schemas of the REST API.
+type DoctorFinding struct {
+	Severity string `json:"severity" enum:"critical,warning,info"`
+	Code     string `json:"code" example:"leaf-expires" doc:"stable word for the kind of finding"`
+	Check    string `json:"check" example:"expiry" doc:"the part of csm check that it belongs to"`
+	Resource string `json:"resource,omitempty" example:"tenants/default/clusters/prod-eu/nodes/n7" doc:"full name"`
+	Subject  string `json:"subject,omitempty" example:"prod-eu/n7" doc:"the resource as csm shows it"`
+	Message  string `json:"message" example:"the certificate of store node expires in 6d"`
+	Next     string `json:"next,omitempty" example:"csm node renew prod-eu/n7 --wait" doc:"what to do next"`
+	Runbook  string `json:"runbook,omitempty" format:"uri"`
+}
+
+// Finding is the short name of DoctorFinding.
+type Finding = DoctorFinding
+
+// Diagnosis is the result of all rules.
+type Diagnosis struct {
+	Findings       []Finding `json:"findings" doc:"worst first"`
+	Nodes          int       `json:"nodes" example:"12" doc:"nodes that were examined"`
+	ConnectedNodes int       `json:"connectedNodes" example:"12" doc:"nodes whose agent is connected"`
+	FirstExpiry    time.Time `json:"firstExpiry,omitzero" doc:"when the first certificate in the nodes' stores expires"`
+}
+
+// Facts are all that the rules read.
+type Facts struct {
+	Now    time.Time
+	Status view.Status
+	Nodes  []view.Node
+	// Diagnosed holds the conditions from the features' slower checks, which the status does not show.
+	Diagnosed []health.Condition
+}
+
+// Limits are the remaining lifetimes at which a node's certificate is a warning, or critical.
+type Limits struct{ Warning, Critical time.Duration }
+
+// DefaultLimits warn at 21 days, when renewal has failed for about a week.
+var DefaultLimits = Limits{Warning: 21 * 24 * time.Hour, Critical: 7 * 24 * time.Hour}
+
+var rules = []func(Facts, Limits) []Finding{
+	doNotRestart, noQuorum, controllerProblems, mixedVersions, expiringLeaves, systemConditions, freezes, nodeConditions,
+	gracePeriod,
+}
+
+// Diagnose runs all rules.
+func Diagnose(f Facts, l Limits) Diagnosis {
+	d := Diagnosis{Findings: []Finding{}, Nodes: len(f.Nodes)}
+	for _, rule := range rules {
+		d.Findings = append(d.Findings, rule(f, l)...)
+	}
+	Sort(d.Findings)
+	for _, n := range f.Nodes {
+		if n.Agent.Connected {
+			d.ConnectedNodes++
+		}
+		if _, first := n.WorstStore(); !first.IsZero() && (d.FirstExpiry.IsZero() || first.Before(d.FirstExpiry)) {
+			d.FirstExpiry = first
+		}
+	}
+	return d
+}
+
+// Sort orders findings by severity, and then by check. It is stable.
+func Sort(findings []Finding) {
+	slices.SortStableFunc(findings, func(a, b Finding) int {
+		return cmp.Or(slices.Index(severityOrder, a.Severity)-slices.Index(severityOrder, b.Severity),
+			slices.Index(checkOrder, a.Check)-slices.Index(checkOrder, b.Check))
+	})
+}
+
+// Runbook returns the URL of a page in docs/runbooks, or "" for an empty name.
+func Runbook(name string) string {
+	if name == "" {
+		return ""
+	}
+	return "https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/" + name + ".md"
+}

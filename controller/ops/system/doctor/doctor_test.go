@@ -1,0 +1,106 @@
+package doctor
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+)
+
+var noon = time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
+
+const day = 24 * time.Hour
+
+// healthy returns the facts of two controllers and one node, with nothing to find.
+func healthy() Facts {
+	n := view.Node{Name: "tenants/default/clusters/prod/nodes/n1", Stores: []view.Store{{NotAfter: noon.Add(60 * day)}}}
+	n.Agent.Connected, n.Instance.Running = true, true
+	controller := view.Controller{Reachable: true, Version: "v1"}
+	return Facts{Now: noon, Nodes: []view.Node{n},
+		Status: view.Status{Quorum: true, Controllers: []view.Controller{controller, controller}}}
+}
+
+type change func(*Facts)
+
+func expiresIn(d time.Duration) change {
+	return func(f *Facts) { f.Nodes[0].Stores[0].NotAfter = noon.Add(d) }
+}
+
+func problem(text string) change { return func(f *Facts) { f.Status.Problems = []string{text} } }
+
+func condition(severity, kind string) []health.Condition {
+	return []health.Condition{{Type: kind, Severity: severity, Resource: "system", Remedy: "look"}}
+}
+
+func onNode(severity, kind string) change {
+	return func(f *Facts) { f.Nodes[0].Conditions = condition(severity, kind) }
+}
+
+func inStatus(severity, kind string) change {
+	return func(f *Facts) { f.Status.Conditions = condition(severity, kind) }
+}
+
+func frozenFor(d time.Duration) change {
+	return func(f *Facts) { f.Status.Freezes = []view.Freeze{{Scope: "system", Since: noon.Add(-d)}} }
+}
+
+func TestEachRuleFindsItsProblemAndNothingElse(t *testing.T) {
+	stopped := func(f *Facts) { f.Nodes[0].Instance.Running = false }
+	lostQuorum := func(f *Facts) { f.Status.Quorum = false }
+	frozenCluster := func(f *Facts) {
+		f.Nodes[0].Frozen = &view.Freeze{Scope: "tenants/default/clusters/prod",
+			Since: noon}
+	}
+	for name, c := range map[string]struct {
+		changes []change
+		want    string
+	}{
+		"healthy":   {nil, ""},
+		"due":       {[]change{expiresIn(20 * day)}, "warning expiry/leaf-expires"},
+		"stopped":   {[]change{expiresIn(-1), stopped}, "critical expiry/leaf-expires"},
+		"no quorum": {[]change{lostQuorum, problem("no quorum")}, "critical quorum/no-quorum"},
+		"the restart warning is first": {[]change{expiresIn(-time.Hour), lostQuorum},
+			"critical restart/do-not-restart, critical quorum/no-quorum, critical expiry/leaf-expires"},
+		"disk": {[]change{problem("the disk of csm2 has 1 % free: it takes no writes")},
+			"critical controllers/problem"},
+		"clock":    {[]change{problem("the clock of csm2 is off by 11m: set it")}, "warning controllers/problem"},
+		"joining":  {[]change{problem("csm4 waits for approval: compare")}, "info controllers/approval"},
+		"versions": {[]change{func(f *Facts) { f.Status.Controllers[0].Version = "v2" }}, "info controllers/versions"},
+		"CA":       {[]change{inStatus("error", "authority-expires")}, "critical expiry/authority-expires"},
+		"backup":   {[]change{inStatus("warning", "no-backup")}, "warning controllers/no-backup"},
+		"diagnosed": {[]change{func(f *Facts) { f.Diagnosed = condition("warning", "one-address") }},
+			"warning addresses/one-address"},
+		"node":          {[]change{onNode("error", "store-failed")}, "critical agents/store-failed"},
+		"reported once": {[]change{onNode("error", "leaf-expires")}, ""},
+		"held":          {[]change{onNode("warning", "held")}, "warning freeze/held"},
+		"grace":         {[]change{func(f *Facts) { f.Status.Grace = &view.Freeze{Until: noon} }}, "info agents/grace"},
+		"frozen":        {[]change{frozenFor(time.Hour)}, "info freeze/frozen"},
+		"frozen long":   {[]change{frozenFor(25 * time.Hour)}, "warning freeze/frozen"},
+		"frozen and due": {[]change{frozenCluster, expiresIn(20 * day)},
+			"critical freeze/frozen, warning expiry/leaf-expires"},
+	} {
+		f := healthy()
+		for _, change := range c.changes {
+			change(&f)
+		}
+		var got []string
+		for _, x := range Diagnose(f, DefaultLimits).Findings {
+			got = append(got, x.Severity+" "+x.Check+"/"+x.Code)
+			if x.Next == "" {
+				t.Errorf("%s: %s has no next step", name, x.Code)
+			}
+		}
+		if got := strings.Join(got, ", "); got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestTheCallerSetsTheLimitsOfExpiry(t *testing.T) {
+	d := Diagnose(healthy(), Limits{Warning: 90 * day, Critical: 60 * day})
+	if len(d.Findings) != 1 || d.Findings[0].Severity != Critical || !d.FirstExpiry.Equal(noon.Add(60*day)) {
+		t.Errorf("%+v", d)
+	}
+}

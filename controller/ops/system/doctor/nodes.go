@@ -1,0 +1,130 @@
+package doctor
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// longFreeze is the age at which a freeze was probably forgotten.
+const longFreeze = 24 * time.Hour
+
+func expiresBy(n view.Node, t time.Time) bool {
+	_, first := n.WorstStore()
+	return !first.IsZero() && !first.After(t)
+}
+
+// doNotRestart comes before all other findings. Cassandra checks certificates only in handshakes, so a node with an
+// expired one keeps its open connections, and loses them for good when it restarts.
+func doNotRestart(f Facts, _ Limits) []Finding {
+	var nodes []string
+	for _, n := range f.Nodes {
+		if n.Instance.Running && expiresBy(n, f.Now.Add(24*time.Hour)) {
+			nodes = append(nodes, n.Name)
+		}
+	}
+	if len(nodes) == 0 {
+		return nil
+	}
+	return []Finding{{Severity: Critical, Code: "do-not-restart", Check: CheckRestart, Resource: nodes[0],
+		Subject: resource.Short(nodes[0]),
+		Message: "do NOT restart Cassandra on " + listNodes(nodes) + ": the certificate has expired or expires " +
+			"within a day. " +
+			"Open connections continue, but after a restart no peer would accept the node",
+		Next:    "csm emergency reissue -c " + resource.Segment(nodes[0], "clusters") + " --dry-run",
+		Runbook: Runbook("certificate-expired")}}
+}
+
+func expiringLeaves(f Facts, l Limits) (out []Finding) {
+	for _, n := range f.Nodes {
+		for _, s := range n.Stores {
+			left, node := s.NotAfter.Sub(f.Now), resource.Short(n.Name)
+			if s.NotAfter.IsZero() || left > l.Warning {
+				continue
+			}
+			x := Finding{Severity: Warning, Code: "leaf-expires", Check: CheckExpiry, Resource: n.Name, Subject: node,
+				Next: "csm node renew " + node + " --wait", Runbook: Runbook("certificate-expired")}
+			if left <= l.Critical {
+				x.Severity = Critical
+			}
+			if !n.Agent.Connected {
+				x.Next = "csm-agent doctor   # on " + node
+			}
+			when := "expires " + cli.Ago(f.Now, s.NotAfter)
+			if left <= 0 {
+				when = "expired " + cli.Ago(f.Now, s.NotAfter) + ": do NOT restart this node"
+			}
+			x.Message = fmt.Sprintf("the certificate of store %s %s; why it was not renewed: %s", s.Name, when, n.Why)
+			out = append(out, x)
+		}
+	}
+	return out
+}
+
+// freezes reports each freeze, because a forgotten one lets certificates expire.
+func freezes(f Facts, l Limits) (out []Finding) {
+	byScope := map[string]view.Freeze{}
+	for _, z := range f.Status.Freezes {
+		byScope[z.Scope] = z
+	}
+	for _, n := range f.Nodes {
+		if n.Frozen != nil {
+			byScope[n.Frozen.Scope] = *n.Frozen
+		}
+	}
+	for _, scope := range slices.Sorted(maps.Keys(byScope)) {
+		z := byScope[scope]
+		x := Finding{Severity: Info, Code: "frozen", Check: CheckFreeze, Resource: scope, Subject: scope,
+			Message: fmt.Sprintf("frozen since %s by %s (%s)", cli.Ago(f.Now, z.Since), view.ActorName(z.Actor), z.Reason),
+			Next:    "csm " + unfreezeCommand(scope) + " --reason WHY", Runbook: Runbook("frozen-too-long")}
+		if due := dueUnder(f, scope, l); len(due) > 0 {
+			x.Severity, x.Message = Critical, x.Message+"; under it the certificates of "+listNodes(due)+" run out"
+		} else if f.Now.Sub(z.Since) > longFreeze {
+			x.Severity, x.Message = Warning, x.Message+", longer than a day"
+		}
+		out = append(out, x)
+	}
+	return out
+}
+
+// dueUnder returns the nodes in a scope whose certificate expires soon.
+func dueUnder(f Facts, scope string, l Limits) (nodes []string) {
+	for _, n := range f.Nodes {
+		inScope := scope == "system" || n.Name == scope || strings.HasPrefix(n.Name, scope+"/")
+		if inScope && expiresBy(n, f.Now.Add(l.Warning)) {
+			nodes = append(nodes, n.Name)
+		}
+	}
+	return nodes
+}
+
+func unfreezeCommand(scope string) string {
+	switch {
+	case scope == "system":
+		return "system unfreeze"
+	case resource.Segment(scope, "nodes") != "":
+		return "node unfreeze " + resource.Short(scope)
+	case resource.Segment(scope, "clusters") != "":
+		return "cluster unfreeze " + resource.Last(scope)
+	}
+	return "tenant unfreeze " + resource.Last(scope)
+}
+
+// listNodes names the first five nodes, and counts the rest.
+func listNodes(nodes []string) string {
+	var names []string
+	for _, n := range nodes[:min(len(nodes), 5)] {
+		names = append(names, resource.Short(n))
+	}
+	list := strings.Join(names, ", ")
+	if more := len(nodes) - len(names); more > 0 {
+		list += fmt.Sprintf(" and %d more", more)
+	}
+	return list
+}

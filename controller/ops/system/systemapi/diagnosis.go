@@ -1,0 +1,136 @@
+package systemapi
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+type diagnosisRequest struct {
+	rest.TenantPath
+	rest.Read
+	Cluster   string `query:"cluster" maxLength:"63" example:"prod-eu" doc:"examine only the nodes of this cluster"`
+	SkipNodes bool   `query:"skipNodes" doc:"examine no nodes, which is quicker in a large fleet"`
+	Warning   string `query:"warning" maxLength:"32" example:"21d" doc:"a node's certificate that expires within this time is a warning"`
+	Critical  string `query:"critical" maxLength:"32" example:"7d" doc:"a node's certificate that expires within this time is critical"`
+}
+
+func (in *diagnosisRequest) limits() (l doctor.Limits, err error) {
+	if l.Warning, err = parseLimit("warning", in.Warning, doctor.DefaultLimits.Warning); err == nil {
+		l.Critical, err = parseLimit("critical", in.Critical, doctor.DefaultLimits.Critical)
+	}
+	return l, err
+}
+
+// parseLimit also accepts zero, with which only expired certificates count.
+func parseLimit(field, text string, standard time.Duration) (time.Duration, error) {
+	if d, err := time.ParseDuration(cmp.Or(text, standard.String())); err == nil {
+		return d, nil
+	}
+	return rest.Span(field, text)
+}
+
+func (s *api) diagnosisRoute() {
+	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "getDiagnosis", Method: http.MethodGet,
+		Path: "/v1/tenants/{tenant}/diagnosis", Tags: []string{"health"},
+		Summary: "List problems, most serious first, each with the next command",
+		Description: "This is what `csm doctor` prints. It covers the tenant and, for callers with a system-wide role, " +
+			"the controllers."}), "diagnosis:get", s.diagnose)
+}
+
+func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[doctor.Diagnosis], error) {
+	reach, err := rest.ReachOf(ctx, "diagnosis:get")
+	if err != nil {
+		return nil, err
+	}
+	limits, err := in.limits()
+	if err != nil {
+		return nil, err
+	}
+	rest.RequestOf(ctx).Leave() // other controllers may be slow to answer
+	var nodes []view.Node
+	if !in.SkipNodes {
+		if nodes, err = s.visibleNodes(ctx, resource.Cluster(in.Tenant, cmp.Or(in.Cluster, "-")), reach); err != nil {
+			return nil, err
+		}
+	}
+	status, err := s.status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	diagnosed := slices.DeleteFunc(s.Health.Diagnose(ctx), func(c health.Condition) bool {
+		tenant := resource.Segment(c.Resource, "tenants")
+		return !reach.Covers(c.Resource) || tenant != "" && in.Tenant != "-" && tenant != in.Tenant
+	})
+	facts := doctor.Facts{Now: s.Clock.Now(), Status: statusFacts(status.within(reach)), Nodes: nodes, Diagnosed: diagnosed}
+	return &rest.Body[doctor.Diagnosis]{Body: doctor.Diagnose(facts, limits)}, nil
+}
+
+func (s *api) visibleNodes(ctx context.Context, cluster string, reach rest.Reach) (out []view.Node, err error) {
+	if tenant := resource.Segment(cluster, "tenants"); resource.Last(cluster) != "-" && s.Exists != nil {
+		if !reach.Covers(cluster) { // refuse first, so that the answer does not reveal whether the cluster exists
+			return nil, rest.Refusal(ctx, "diagnosis:get", cluster)
+		}
+		if err := s.Exists(ctx, tenant, []string{cluster}); err != nil {
+			return nil, err
+		}
+	}
+	for page := (fleet.Page{Size: 500}); ; {
+		nodes, next, err := s.Fleet.ListNodes(ctx, cluster, page)
+		if err != nil {
+			return nil, err
+		}
+		for _, n := range nodes {
+			if reach.Covers(n.Name) {
+				out = append(out, nodeFacts(n))
+			}
+		}
+		if page.Token = next; next == "" {
+			return out, nil
+		}
+	}
+}
+
+// nodeFacts copies the fields that the doctor reads.
+func nodeFacts(n fleet.Node) view.Node {
+	out := view.Node{Name: n.Name, Why: n.Why, Conditions: n.Conditions}
+	out.Agent.Connected, out.Instance.Running = n.Agent.Connected, n.Instance.Running
+	for _, s := range n.Stores {
+		out.Stores = append(out.Stores, view.Store{Name: s.Name, NotAfter: s.NotAfter})
+	}
+	if n.Frozen != nil {
+		out.Frozen = new(freezeFacts(*n.Frozen))
+	}
+	return out
+}
+
+func freezeFacts(z freeze.Freeze) view.Freeze {
+	return view.Freeze{Scope: z.Scope, Actor: z.Actor, Reason: z.Reason, Since: z.Since, Until: z.Until}
+}
+
+// statusFacts copies the fields that the doctor reads.
+func statusFacts(s Status) view.Status {
+	out := view.Status{Quorum: s.Quorum, Problems: s.Problems, Conditions: s.Conditions}
+	for _, z := range s.Freezes {
+		out.Freezes = append(out.Freezes, freezeFacts(z))
+	}
+	for _, c := range s.Controllers {
+		out.Controllers = append(out.Controllers, view.Controller{Reachable: c.Reachable, Version: c.Version})
+	}
+	if s.Grace != nil {
+		out.Grace = &view.Freeze{Until: s.Grace.Until, Reason: s.Grace.Reason}
+	}
+	return out
+}

@@ -1,0 +1,100 @@
+package systemapi
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// ControllerToken is a controller's join token. Secret is set only in the response that creates it.
+type ControllerToken struct {
+	Name       string    `json:"name"`
+	Controller string    `json:"controller,omitempty" doc:"the only controller that may use it"`
+	CreateTime time.Time `json:"createTime"`
+	ExpireTime time.Time `json:"expireTime"`
+	Uses       int       `json:"uses"`
+	Used       int       `json:"used"`
+	Creator    string    `json:"creator"`
+	State      string    `json:"state" enum:"open,used,expired"`
+	Secret     string    `json:"token,omitempty" doc:"shown once"`
+	Pin        string    `json:"caPin,omitempty" doc:"pin of the system CA, for the joining controller"`
+}
+
+func (s *api) tokenOf(t consensus.Token) ControllerToken {
+	out := ControllerToken{Name: resource.ControllerJoinToken(t.ID), Controller: t.Name, CreateTime: t.Created,
+		ExpireTime: t.Expires,
+		Uses:       t.Uses, Used: t.Used, Creator: t.CreatedBy, State: "open"}
+	switch {
+	case t.Used >= t.Uses:
+		out.State = "used"
+	case s.Clock.Now().After(t.Expires):
+		out.State = "expired"
+	}
+	return out
+}
+
+func (s *api) joinTokenRoutes() {
+	tags := []string{"controllers"}
+	rest.Handle(s.API, huma.Operation{OperationID: "listControllerJoinTokens", Method: http.MethodGet,
+		Path: "/v1/system/controllerJoinTokens", Tags: tags, Summary: "List join tokens of controllers"},
+		"controllerJoinToken:list",
+		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[ControllerToken], error) {
+			if err := rest.PlainList(in.List, "join tokens"); err != nil {
+				return nil, err
+			}
+			all, err := s.Members.JoinTokens(ctx)
+			if err != nil {
+				return nil, err
+			}
+			id := func(t consensus.Token) string { return t.ID }
+			return rest.Paged(ctx, s.API, in.List, s.tokenOf, func(token string) ([]consensus.Token, string, error) {
+				page, next := rest.SlicePage(rest.ByName(all, id), id, in.Size(), token)
+				return page, next, nil
+			})
+		})
+	rest.Handle(s.API, huma.Operation{OperationID: "createControllerJoinToken", Method: http.MethodPost,
+		Path: "/v1/system/controllerJoinTokens", Tags: tags, DefaultStatus: http.StatusCreated,
+		Summary: "Create a join token for a controller, which an administrator must then approve"},
+		"controllerJoinToken:create",
+		func(ctx context.Context, in *struct {
+			rest.Created
+			Body struct {
+				Controller string `json:"controller,omitempty" maxLength:"63" doc:"the only controller that may use it"`
+				TTL        string `json:"ttl,omitempty" doc:"time span; default 1h, at most 168h"`
+				Uses       int    `json:"uses,omitempty" minimum:"0" maximum:"100" doc:"default 1"`
+			}
+		}) (*rest.Body[ControllerToken], error) {
+			ttl, err := rest.Span("ttl", in.Body.TTL)
+			if err != nil {
+				return nil, err
+			}
+			secret, t, err := s.Members.CreateJoinToken(ctx,
+				consensus.TokenSpec{TTL: ttl, Uses: in.Body.Uses, Name: in.Body.Controller}, rest.Actor(ctx))
+			if rest.RequestOf(ctx).Repeated.Load() {
+				return nil, fault.New(fault.Conflict, "token-shown",
+					"this request already created a token, and a token is shown only once").
+					Do("revoke that token and repeat the request with a new Idempotency-Key")
+			}
+			if err != nil {
+				return nil, err
+			}
+			out := s.tokenOf(t)
+			out.Secret, out.Pin = secret, s.Pin(ctx)
+			return &rest.Body[ControllerToken]{Body: out}, nil
+		})
+	rest.Handle(s.API, huma.Operation{OperationID: "revokeControllerJoinToken", Method: http.MethodPost,
+		Path: "/v1/system/controllerJoinTokens/{token}:revoke", Tags: tags, DefaultStatus: http.StatusNoContent,
+		Summary: "Revoke a controller's join token"}, "controllerJoinToken:revoke",
+		func(ctx context.Context, in *struct {
+			Token string `path:"token" maxLength:"63"`
+		}) (*struct{}, error) {
+			return nil, s.Members.RevokeJoinToken(ctx, in.Token, rest.Actor(ctx))
+		})
+}

@@ -1,0 +1,170 @@
+package systemcli
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// examination holds what doctor and check learn about a system.
+type examination struct {
+	now     time.Time
+	servers []serverProbe
+	// status is nil if it could not be read. err is set if the diagnosis could not be read either.
+	status    *view.Status
+	err       error
+	diagnosis doctor.Diagnosis
+	// pin is the context's CA pin, and ownExpiry the expiry of the caller's client certificate.
+	pin       string
+	ownExpiry time.Time
+	// missing holds the errors of checks that failed although a controller answers.
+	missing []error
+}
+
+// serverProbe is the readiness of one server of the context. err is nil if it is ready.
+type serverProbe struct {
+	host string
+	err  error
+}
+
+// examine asks a controller for its diagnosis, and gathers what only a client can see.
+func examine(s *cli.Session, l doctor.Limits) (examination, error) {
+	e := examination{now: s.Now(), pin: s.Target.CAPin}
+	cluster := resource.Cluster(s.Target.Tenant, "-")
+	if s.Cluster != "" {
+		var err error
+		if cluster, err = s.ClusterName(""); err != nil {
+			return e, err
+		}
+	}
+	for _, u := range s.Client.Servers {
+		e.servers = append(e.servers, serverProbe{u.Host, probe(s, u)})
+	}
+	status, _, statusErr := cli.Read[view.Status](s, "system", nil)
+	if statusErr != nil && !fault.Is(statusErr, fault.Refused) { // a tenant's user may still get a diagnosis
+		e.err = statusErr
+		return e, nil
+	}
+	var err error
+	query := url.Values{"cluster": {resource.Last(cluster)}, "warning": {l.Warning.String()},
+		"critical": {l.Critical.String()}}
+	e.diagnosis, _, err = cli.Read[doctor.Diagnosis](s, resource.Parent(cluster)+"/diagnosis", query)
+	switch {
+	case statusErr == nil:
+		e.status = &status
+		if err != nil {
+			e.diagnoseLocally(s, cluster, l, err)
+		}
+	case err != nil:
+		e.err = err
+		return e, nil
+	}
+	me, _, err := cli.Read[struct{ CertificateNotAfter time.Time }](s, "whoami", nil)
+	if e.ownExpiry = me.CertificateNotAfter; err != nil {
+		e.missing = append(e.missing, err)
+	}
+	return e, nil
+}
+
+// diagnoseLocally judges the status and the nodes, after the controller's diagnosis failed with cause.
+func (e *examination) diagnoseLocally(s *cli.Session, cluster string, l doctor.Limits, cause error) {
+	nodes, _, _, err := cli.List[view.Node](s, cluster+"/nodes", nil, 0)
+	e.diagnosis = doctor.Diagnose(doctor.Facts{Now: e.now, Status: *e.status, Nodes: nodes}, l)
+	if err != nil || !fault.Is(cause, fault.NotFound) {
+		e.missing = append(e.missing, cmp.Or(err, cause))
+		return
+	}
+	e.diagnosis.Findings = append(e.diagnosis.Findings, doctor.Finding{
+		Severity: doctor.Info, Code: "older-controller", Check: doctor.CheckControllers, Subject: "system",
+		Message: e.status.Controller + " runs an older release, so HSMs, Vault, issuers, policies and templates were " +
+			"not checked",
+		Next: "csm hsm list; csm vault status; csm ca list   # or finish the upgrade: csm upgrade plan"})
+}
+
+// probe asks one controller whether it is ready. It needs no login.
+func probe(s *cli.Session, u *url.URL) error {
+	ctx, cancel := s.Global.Context(s.Cmd.Context())
+	defer cancel()
+	_, err := s.Client.Ask(ctx, u, cli.Call{Method: http.MethodGet, Path: "/readyz", Header: http.Header{}}, nil)
+	return err
+}
+
+// findings returns the controller's findings together with the client's, worst first.
+func (e examination) findings() []doctor.Finding {
+	all := slices.Concat(e.noAnswer(), e.serverFindings(), e.diagnosis.Findings, e.credentialFindings())
+	doctor.Sort(all)
+	return append([]doctor.Finding{}, all...)
+}
+
+func (e examination) noAnswer() []doctor.Finding {
+	if e.err == nil {
+		return nil
+	}
+	f := doctor.Finding{Severity: doctor.Critical, Code: "not-asked", Check: doctor.CheckQuorum,
+		Message: e.err.Error(), Next: fault.From(e.err).Remedy}
+	if fault.Is(e.err, fault.Unavailable) {
+		f.Code, f.Runbook = "no-controller", doctor.Runbook("all-controllers-lost")
+		f.Message = "no controller answers. Nodes keep their certificates. " +
+			"Do NOT restart Cassandra on a node whose certificate is about to expire: " + f.Message
+		f.Next = "csm-agent doctor   # on a node: needs no controller"
+	}
+	return []doctor.Finding{f}
+}
+
+// readinessRunbooks maps the checks of /readyz to runbooks.
+var readinessRunbooks = map[string]string{"address": "controller-moved", "disk": "disk-full", "clock": "clock-wrong"}
+
+func allReachable(s view.Status) bool {
+	return len(s.Controllers) > 0 &&
+		!slices.ContainsFunc(s.Controllers, func(c view.Controller) bool { return !c.Reachable })
+}
+
+func (e examination) serverFindings() (out []doctor.Finding) {
+	for _, s := range e.servers {
+		if s.err == nil {
+			continue
+		}
+		cause := fault.From(s.err)
+		f := doctor.Finding{Severity: doctor.Warning, Code: "unreachable", Check: doctor.CheckControllers, Subject: s.host,
+			Message: cause.Message, Next: "systemctl status csm-controller   # there",
+			Runbook: doctor.Runbook("controller-lost")}
+		switch {
+		case cause.Reason == "not-ready":
+			check, _, _ := strings.Cut(cause.Message, ":")
+			f.Code, f.Next = "not-ready", cause.Remedy
+			f.Runbook = cmp.Or(doctor.Runbook(readinessRunbooks[check]), f.Runbook)
+		case e.status != nil && allReachable(*e.status):
+			f.Message += ". All controllers answer each other, so this address may be outdated or blocked"
+			f.Next = "csm context set NAME --server …   # if that controller moved or was removed"
+			f.Runbook = doctor.Runbook("controller-moved")
+		}
+		out = append(out, f)
+	}
+	return out
+}
+
+func (e examination) credentialFindings() (out []doctor.Finding) {
+	if !e.ownExpiry.IsZero() && e.ownExpiry.Sub(e.now) <= 7*24*time.Hour {
+		out = append(out, doctor.Finding{Severity: doctor.Warning, Code: "own-certificate", Check: doctor.CheckExpiry,
+			Message: "your own client certificate expires " + ui.Ago(e.now, e.ownExpiry),
+			Next:    "csm-controller admin add NAME   # on a controller's host"})
+	}
+	// The connection succeeded, so the pinned root is still trusted. Another root already signs.
+	if e.status != nil && e.status.CAPin != "" && e.pin != "" && !strings.EqualFold(e.pin, e.status.CAPin) {
+		out = append(out, doctor.Finding{Severity: doctor.Warning, Code: "old-pin", Check: doctor.CheckExpiry,
+			Message: "the ca_pin of this context names the previous root of the system CA: " +
+				"once that root is retired, this context trusts no controller",
+			Next: "csm context set NAME --ca-pin " + e.status.CAPin})
+	}
+	return out
+}

@@ -1,0 +1,54 @@
+package authorityapi
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+)
+
+func (s *api) plans() {
+	s.Dangerous(rest.Danger{Grave: true, Action: plan.RetireRoot, Describe: s.describeRetire,
+		Effects: []string{"it signs no more certificates", "what it has signed stays valid"}}, "retireIssuer")
+	s.Dangerous(rest.Danger{Grave: true, Describe: describeReplacement,
+		Effects: []string{"a new certificate for the same key signs for its region"}}, "renewIssuer")
+	s.Dangerous(rest.Danger{Grave: true, Describe: describeReplacement,
+		Effects: []string{"an issuing CA with a new key signs for its region"}}, "rekeyIssuer")
+	s.Dangerous(rest.Danger{Action: plan.SignCA, Describe: describeCertification}, "signCA", "crossSignCA")
+}
+
+func (s *api) describeRetire(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	i, err := s.Authorities.Issuer(ctx, c.Name)
+	if err == nil && i.Kind != authority.Root {
+		p.Action = ""
+	}
+	return err
+}
+
+func describeReplacement(_ context.Context, c *rest.Call, p *plan.Plan) error {
+	p.Add("the previous issuer is retired: it signs revocation lists only")
+	p.Add("what it has signed stays valid")
+	if parent := rest.BodyOf[RenewIssuer](c).Parent; parent != "" {
+		p.Add("%s signs it", parent)
+	}
+	return nil
+}
+
+func describeCertification(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	preview, err := rest.Preview[rest.One[CertifiedCA]](ctx, c)
+	if err != nil {
+		return err
+	}
+	ca := preview.Body
+	p.Version = ca.Issuer
+	p.Add("%s signs a CA certificate for %s, valid until %s", ca.Issuer, ca.Subject, ca.NotAfter.UTC().Format(time.DateOnly))
+	if len(ca.Permitted) > 0 {
+		p.Add("its holder can issue certificates for %s", strings.Join(ca.Permitted, ", "))
+	} else {
+		p.Add("its holder can issue certificates for any name that the CAs above it allow")
+	}
+	return nil
+}

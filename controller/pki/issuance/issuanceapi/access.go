@@ -1,0 +1,173 @@
+package issuanceapi
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// A certificate's name shows only its tenant. A node's certificate also belongs to the node's cluster, and any other leaf
+// to the application that has all its names. The routes of certificates are therefore rest.Filtered, and decide here.
+
+// visibility is the set of certificates that a Reach includes.
+type visibility struct {
+	reach        rest.Reach
+	applications []*access.Application
+}
+
+func (s *api) visibilityOf(ctx context.Context, reach rest.Reach) (v visibility, err error) {
+	if v.reach = reach; !reach.Everything() {
+		v.applications, err = s.applications.Named(ctx, reach)
+	}
+	return v, err
+}
+
+func (s *api) visibility(ctx context.Context, permission string) (visibility, error) {
+	reach, err := rest.ReachOf(ctx, permission)
+	if err != nil {
+		return visibility{}, err
+	}
+	return s.visibilityOf(ctx, reach)
+}
+
+func (v visibility) includes(c *ledger.Certificate) bool {
+	if v.reach.Covers(c.Name) {
+		return true
+	}
+	if c.Node != "" || len(v.applications) == 0 {
+		return c.Cluster != "" && v.reach.Covers(c.Cluster)
+	}
+	leaf, err := c.Parsed()
+	return err == nil && !leaf.IsCA && slices.ContainsFunc(v.applications, func(app *access.Application) bool {
+		return resource.Segment(app.Name, "tenants") == c.Tenant && app.Owns(certificate.OfCertificate(leaf),
+			leaf.Subject.CommonName)
+	})
+}
+
+// scopes returns the ledger's filter for a list in a tenant, or nil if the whole list is visible.
+func (v visibility) scopes(tenant string) *ledger.Scopes {
+	if v.reach.Covers(resource.Tenant(cmp.Or(tenant, "-"))) {
+		return nil
+	}
+	scopes := &ledger.Scopes{Names: map[string][]string{}}
+	for _, scope := range v.reach {
+		if resource.Parent(scope) == "" {
+			scopes.Tenants = append(scopes.Tenants, resource.Last(scope))
+		} else if resource.Segment(scope, "clusters") != "" {
+			scopes.Clusters = append(scopes.Clusters, scope)
+		}
+	}
+	for _, app := range v.applications {
+		own := resource.Segment(app.Name, "tenants")
+		scopes.Names[own] = append(scopes.Names[own], app.Names()...)
+	}
+	return scopes
+}
+
+// listVisible returns one page of the certificates that match a filter and that the caller may list.
+func (s *api) listVisible(ctx context.Context, f ledger.Filter, page ledger.Page) ([]ledger.Certificate, string, error) {
+	v, err := s.visibility(ctx, "certificate:list")
+	if err != nil {
+		return nil, "", err
+	}
+	f.Scopes = v.scopes(f.Tenant)
+	items, next, err := s.Ledger.List(ctx, f, page)
+	// The ledger also finds certificates that share only some of their names with an application.
+	return slices.DeleteFunc(items, func(c ledger.Certificate) bool { return !v.includes(&c) }), next, err
+}
+
+// authorizeCertificate returns an error unless the caller holds a permission on a certificate. A caller who could not see
+// the certificate gets the same refusal whether it exists or not.
+func (s *api) authorizeCertificate(ctx context.Context, permission, name string) error {
+	v, err := s.visibility(ctx, permission)
+	if err != nil || v.reach.Covers(name) {
+		return err
+	}
+	if v.reach.Touches(name) {
+		c, err := s.issued(ctx, name)
+		if err == nil && v.includes(c) {
+			return nil
+		} else if err != nil && !fault.Is(err, fault.NotFound) {
+			return err
+		}
+	}
+	return rest.Refusal(ctx, permission, name)
+}
+
+func (s *api) certificateInReach(ctx context.Context, reach rest.Reach, name string) bool {
+	v, err := s.visibilityOf(ctx, reach)
+	if err != nil {
+		return false
+	}
+	c, err := s.Ledger.Get(ctx, name)
+	return err == nil && v.includes(c)
+}
+
+// keyInReach decides for a private key that a controller made, which belongs where its certificate does.
+func (s *api) keyInReach(ctx context.Context, reach rest.Reach, name string) bool {
+	k := CertificateKey{Name: name}
+	return s.nameCertificate(ctx, &k) == nil && k.Certificate != "" && s.certificateInReach(ctx, reach, k.Certificate)
+}
+
+// restrict limits a request to the caller's applications, unless the caller may issue in the whole tenant.
+func (s *api) restrict(ctx context.Context, r *issuance.Request, storeAs string) error {
+	v, err := s.visibility(ctx, "certificate:issue")
+	collection := resource.Tenant(r.Tenant) + "/certificates"
+	if err != nil || v.reach.Covers(collection) {
+		return err
+	}
+	own := slices.DeleteFunc(v.applications, func(app *access.Application) bool {
+		return resource.Segment(app.Name, "tenants") != r.Tenant
+	})
+	if len(own) == 0 {
+		return rest.Refusal(ctx, "certificate:issue", collection)
+	}
+	r.OnlyCommonName = true
+	r.Permit = func(g issuance.Granted) error {
+		i := slices.IndexFunc(own, func(app *access.Application) bool { return app.Owns(g.Names, g.CommonName) })
+		if i < 0 {
+			return foreignNames(own, g)
+		}
+		return checkUse(own[i], g, storeAs)
+	}
+	return nil
+}
+
+// foreignNames explains a refusal by the application that fits best.
+func foreignNames(own []*access.Application, g issuance.Granted) error {
+	nearest := slices.MinFunc(own, func(a, b *access.Application) int {
+		return len(a.Foreign(g.Names, g.CommonName)) - len(b.Foreign(g.Names, g.CommonName))
+	})
+	id, foreign := resource.Last(nearest.Name), nearest.Foreign(g.Names, g.CommonName)
+	if len(foreign) == 0 {
+		return fault.New(fault.Invalid, "no-names", "the request has no name").Do("use `csm certificate issue --app %s`", id)
+	}
+	return fault.New(fault.Refused, "not-allowed", "your application %s does not have the name %.300s", id,
+		strings.Join(foreign, ", ")).Do("ask only for the names that `csm app get %s` shows, or ask an operator to add more", id)
+}
+
+// checkUse refuses an authority, template or Vault path that is not the application's.
+func checkUse(app *access.Application, g issuance.Granted, storeAs string) error {
+	refuse := func(what, asked, allowed string) error {
+		return fault.New(fault.Refused, "not-allowed", "the application %s may not use the %s %.100s", resource.Last(app.Name),
+			what, asked).Do("use %s", allowed)
+	}
+	switch {
+	case app.Authority != "" && g.Authority != app.Authority:
+		return refuse("authority", resource.Last(g.Authority), resource.Last(app.Authority))
+	case len(app.Templates) > 0 && !slices.Contains(app.Templates, g.Template):
+		return refuse("template", g.Template, strings.Join(app.Templates, " or "))
+	case storeAs != "" && storeAs != resource.Last(app.Name):
+		return refuse("Vault name", storeAs, resource.Last(app.Name))
+	}
+	return nil
+}

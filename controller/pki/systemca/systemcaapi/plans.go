@@ -1,0 +1,20 @@
+package systemcaapi
+
+import (
+	"context"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+)
+
+// plans leaves out start and retire, whose bodies carry the hash of their own plans.
+func (s *api) plans() {
+	versioned := rest.Versioned(func(ctx context.Context, name string) (string, error) {
+		r, err := s.SystemCA.Get(ctx, name)
+		return rest.Etag(r.Revision), err
+	})
+	s.Dangerous(rest.Danger{Describe: versioned, Effects: []string{"controllers and agents continue when their checks pass"}},
+		"resumeSystemRotation")
+	s.Dangerous(rest.Danger{Describe: versioned, Effects: []string{
+		"controllers, then agents, get identities of the previous root again",
+		"when all are verified, the new root is no longer trusted"}}, "rollbackSystemRotation")
+}

@@ -1,0 +1,107 @@
+package events
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// Filter selects events. An event must match every field that is set.
+type Filter struct {
+	// Actor is a full actor, or only the name at its end.
+	Actor  string
+	Tenant string
+	// Type is a full type such as "cluster.create", or only its noun.
+	Type string
+	// Command is the full protobuf name of a command.
+	Command string
+	// Resource is a full name. If it ends in "/", it selects everything below that name.
+	Resource string
+	Result   Result
+	// Unsuccessful selects every result except OK.
+	Unsuccessful bool
+	// Severity selects this severity and worse ones.
+	Severity    Severity
+	Security    bool
+	Correlation string
+	// From and To select From <= time < To.
+	From, To time.Time
+}
+
+// Match reports whether the filter selects e.
+func (f Filter) Match(e Event) bool {
+	is := func(want string, have ...string) bool { return want == "" || slices.Contains(have, want) }
+	return is(f.Actor, e.Actor, shortActor(e.Actor)) && is(f.Tenant, e.Tenant) && is(f.Type, e.Type, noun(e.Type)) &&
+		is(f.Command, e.Command) && is(string(f.Result), string(e.Result)) && is(f.Correlation, e.Correlation) &&
+		(!f.Unsuccessful || e.Result != OK) && e.Severity >= f.Severity && (!f.Security || e.Security) &&
+		!e.Time.Before(f.From) && (f.To.IsZero() || e.Time.Before(f.To)) &&
+		(f.Resource == "" || slices.ContainsFunc(e.Resources(), f.matchResource))
+}
+
+func (f Filter) matchResource(name string) bool {
+	return name == f.Resource || strings.HasSuffix(f.Resource, "/") && strings.HasPrefix(name, f.Resource)
+}
+
+func shortActor(actor string) string { return actor[strings.LastIndexByte(actor, '/')+1:] }
+
+func noun(eventType string) string {
+	n, _, _ := strings.Cut(eventType, ".")
+	return n
+}
+
+// Terms returns the words under which an index lists the event. They may repeat. The terms are part of the replicated
+// state, so they can change only with the schema.
+func (e Event) Terms() []string {
+	terms := append(make([]string, 0, 24), "actor="+shortActor(e.Actor), "tenant="+e.Tenant, "type="+e.Type,
+		"type="+noun(e.Type), "command="+e.Command)
+	if e.Result != OK {
+		terms = append(terms, "result="+string(e.Result), "unsuccessful")
+	}
+	if e.Security {
+		terms = append(terms, "security")
+	}
+	for s := Low; s <= min(e.Severity, Critical); s++ {
+		terms = append(terms, "severity="+s.String())
+	}
+	for _, name := range e.Resources() {
+		term := "resource=" + name
+		terms = append(terms, term)
+		for i := range len(term) {
+			if term[i] == '/' {
+				terms = append(terms, term[:i+1])
+			}
+		}
+	}
+	return terms
+}
+
+// Terms returns terms that every selected event has. An event with all of them must still pass Match.
+func (f Filter) Terms() (terms []string) {
+	add := func(set bool, term string) {
+		if set {
+			terms = append(terms, term)
+		}
+	}
+	add(f.Resource != "", "resource="+f.Resource)
+	add(f.Actor != "", "actor="+shortActor(f.Actor))
+	add(f.Result != "" && f.Result != OK, "result="+string(f.Result))
+	add(f.Unsuccessful, "unsuccessful")
+	add(f.Security, "security")
+	add(f.Severity > Info, "severity="+f.Severity.String())
+	add(f.Type != "", "type="+f.Type)
+	add(f.Command != "", "command="+f.Command)
+	add(f.Tenant != "", "tenant="+f.Tenant)
+	return terms
+}
+
+// Substring returns bytes that the body of every selected event contains, so that a scan can skip most others without
+// decoding them. It may be empty.
+func (f Filter) Substring() []byte {
+	for _, s := range []string{f.Correlation, f.Resource, f.Actor, f.Type, f.Command, string(f.Result), f.Tenant} {
+		if s != "" {
+			quoted := appendString(nil, s)
+			return quoted[1 : len(quoted)-1]
+		}
+	}
+	return nil
+}

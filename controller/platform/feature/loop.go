@@ -1,0 +1,73 @@
+package feature
+
+import (
+	"context"
+	"time"
+)
+
+// Loop is a recurring background task.
+type Loop struct {
+	// Name identifies the loop in error logs.
+	Name string
+	// Leader restricts a loop with Every or Rest to the leader. A run is cancelled when leadership is lost.
+	Leader bool
+	// Every is the longest pause between two runs, Rest the shortest. A loop with neither runs once, until its context
+	// ends, and its error stops the controller.
+	Every, Rest time.Duration
+	// Sparing is for work that grows with the fleet. After each run, the loop also pauses for four times the run's
+	// duration, up to 5 s.
+	Sparing bool
+	// Wake names resources in the state. A change to any of them ends the pause.
+	Wake []string
+	// Run does the work once. An error is logged, and the work is tried again after the pause.
+	Run func(ctx context.Context) error
+}
+
+// Repeat runs the loop until ctx ends.
+func (l Loop) Repeat(ctx context.Context, env Env) error {
+	if l.Every == 0 && l.Rest == 0 {
+		return l.Run(ctx)
+	}
+	var wake <-chan struct{}
+	if len(l.Wake) > 0 {
+		w := env.Store.Watch(l.Wake...)
+		defer w.Close()
+		wake = w.C()
+	}
+	var rested time.Time
+	for env.pause(ctx, wake, l.Every) && env.pause(ctx, nil, max(l.Rest, env.Clock.Until(rested))) {
+		began := env.Clock.Now()
+		l.runOnce(ctx, env)
+		if l.Sparing {
+			rested = env.Clock.Now().Add(min(4*env.Clock.Since(began), 5*time.Second))
+		}
+	}
+	return nil
+}
+
+func (l Loop) runOnce(ctx context.Context, env Env) {
+	if l.Leader {
+		var cancel context.CancelFunc
+		ctx, cancel = env.Quorum.WhileLeader(ctx)
+		defer cancel()
+	}
+	if ctx.Err() != nil {
+		return
+	}
+	if err := l.Run(ctx); err != nil && ctx.Err() == nil {
+		env.Logger.Warn("background work failed; trying again", "work", l.Name, "error", err)
+	}
+}
+
+// pause blocks until wake is signalled, d has passed or ctx is done. It returns false if ctx is done.
+func (e Env) pause(ctx context.Context, wake <-chan struct{}, d time.Duration) bool {
+	t := e.Clock.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-ctx.Done():
+		return false
+	case <-wake:
+	case <-t.Chan():
+	}
+	return true
+}

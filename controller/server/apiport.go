@@ -1,0 +1,27 @@
+package server
+
+import (
+	"github.com/jonboulle/clockwork"
+
+	"github.com/cassandra-security-manager/csm/controller/access/apitls"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/shared/identity"
+)
+
+// apiPort returns the holder of the API port's certificates, with the source that api_tls names.
+func (s *Server) apiPort() *apitls.Port {
+	c, clock := s.cfg.APITLS, clockwork.NewRealClock()
+	p := &apitls.Port{AskClientCertificate: c.AskClientCertificate, Roots: s.id.roots, Clock: clock, Logger: s.log}
+	switch {
+	case c.Certificate != "":
+		p.Source = &apitls.File{Config: c, Clock: clock}
+	case c.Authority != "":
+		p.Source = &apitls.Issued{Config: c, Advertise: s.cfg.Advertise, Region: s.cfg.Region,
+			Actor: identity.ControllerID(s.in.trustDomain(), s.in.Name).String(),
+			Path:  s.id.dir.path("identity", "api.pem"),
+			Issue: s.dom.issuance.Issue, Record: s.dom.ledger.Get, Issuer: s.dom.authorities.Issuer, Clock: clock}
+	}
+	return p
+}
+
+func (s Services) apiPort() feature.Feature { return s.APIPort.Feature(s.Env.Controller) }

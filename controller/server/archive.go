@@ -1,0 +1,27 @@
+package server
+
+import (
+	"github.com/cassandra-security-manager/csm/controller/audit/auditarchive"
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archiveapi"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+)
+
+// archiveSources are the parts of the state whose old records move to the archive.
+var archiveSources = []archive.Source{ledger.ArchiveSource(), auditarchive.Source()}
+
+func archiveModule() state.Module {
+	return archive.Module(archiveSources, ledger.PruneHistory, fleet.PruneHistory, rotation.PruneRollouts)
+}
+
+func (s Services) archive() feature.Feature {
+	d := archiveapi.Deps{Archive: s.Archive, Sources: archiveSources}
+	if s.Backups != nil {
+		d.FromBackups = s.Backups.RecoverSegments
+	}
+	return archiveapi.Feature(s.Env, d)
+}

@@ -1,0 +1,91 @@
+import { keepPreviousData, QueryClient, queryOptions, useInfiniteQuery, useQuery } from '@tanstack/react-query'
+import { useMemo } from 'react'
+import { call } from './client'
+import { type ItemOf, type Operation, type OperationId, type QueryOf, targetOf } from './operation'
+import { Problem } from './problem'
+
+// Data stays fresh until live.ts reports a change, so nothing polls.
+export const queryClient = new QueryClient({
+  defaultOptions: {
+    queries: {
+      staleTime: Number.POSITIVE_INFINITY,
+      // Some values, such as a controller's lag, change without an event. Read them again when a screen opens.
+      refetchOnMount: (query) => (Date.now() - query.state.dataUpdatedAt > 5000 ? 'always' : true),
+      networkMode: 'always',
+      retry: (failures, error) => failures < 2 && error instanceof Problem && error.temporary,
+    },
+    mutations: { networkMode: 'always', gcTime: 0 },
+  },
+})
+
+/** Reads the data of the open screen again, and marks all other data as old. */
+export function refreshAll() {
+  return queryClient.invalidateQueries({ predicate: (query) => !!query.meta?.follows })
+}
+
+export interface ReadOptions<Id extends OperationId> {
+  query?: QueryOf<Id>
+  /** Further names whose changes, or whose children's changes, alter the result. '' follows everything. */
+  follows?: string[]
+  enabled?: boolean
+}
+
+export function readOptions<Id extends OperationId>(
+  operation: Operation<Id>,
+  name = '',
+  options: ReadOptions<Id> = {},
+) {
+  return queryOptions({
+    queryKey: ['read', name + operation.suffix, options.query],
+    queryFn: ({ signal }) => call(operation, name, { query: options.query, signal }),
+    meta: { follows: [targetOf(operation, name), ...(options.follows ?? [])] },
+    enabled: options.enabled,
+  })
+}
+
+/** Reads one resource and keeps it current. */
+export function useRead<Id extends OperationId>(operation: Operation<Id>, name = '', options: ReadOptions<Id> = {}) {
+  return useQuery(readOptions(operation, name, options))
+}
+
+interface Page<Item> {
+  items: Item[] | null
+  nextPageToken?: string
+}
+
+/**
+ * Reads a collection page by page and keeps it current. A change reads the loaded pages again from the server, so
+ * rows that no longer match the filter disappear.
+ */
+export function useList<Id extends OperationId>(operation: Operation<Id>, parent = '', options: ReadOptions<Id> = {}) {
+  const result = useInfiniteQuery({
+    queryKey: ['list', parent + operation.suffix, options.query],
+    queryFn: async ({ pageParam, signal }) => {
+      const query = { ...options.query, pageToken: pageParam } as QueryOf<Id>
+      return (await call(operation, parent, { query, signal })) as Page<ItemOf<Id>>
+    },
+    initialPageParam: '',
+    getNextPageParam: (page) => page.nextPageToken || undefined,
+    placeholderData: keepPreviousData,
+    meta: { follows: [targetOf(operation, parent), ...(options.follows ?? [])] },
+    enabled: options.enabled,
+  })
+  const data = useMemo(() => result.data?.pages.flatMap((page) => page.items ?? []), [result.data])
+  return {
+    data,
+    error: result.error,
+    refetch: result.refetch,
+    /** The rows are those of the previous filter. */
+    outdated: result.isPlaceholderData,
+    hasMore: result.hasNextPage,
+    fetching: result.isFetching,
+    loadingMore: result.isFetchingNextPage,
+    loadMore: result.fetchNextPage,
+  }
+}
+
+export type List<Item> = Omit<ReturnType<typeof useList>, 'data' | 'refetch' | 'loadMore'> & {
+  data: Item[] | undefined
+  refetch: () => unknown
+  loadMore: () => unknown
+}

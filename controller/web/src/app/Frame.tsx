@@ -1,0 +1,80 @@
+import { AppShell, Burger, Group } from '@mantine/core'
+import { useDisclosure } from '@mantine/hooks'
+import { Outlet, useRouter } from '@tanstack/react-router'
+import { useEffect, useRef } from 'react'
+import { useLiveUpdates } from '@/api/live'
+import { useIdleLogout } from '@/session/idle'
+import { SessionGate } from '@/session/SessionGate'
+import { useUser } from '@/session/session'
+import { Announcements } from '@/ui/Announcements'
+import { Brand } from './Brand'
+import { ConnectionBadge, ConnectionNotice } from './Connection'
+import classes from './Frame.module.css'
+import { Menu } from './Menu'
+import { SchemeToggle, UserMenu } from './UserMenu'
+
+/** What surrounds every screen: the login, the header and the menu. */
+export function Frame() {
+  return (
+    <SessionGate>
+      <Shell />
+    </SessionGate>
+  )
+}
+
+function Shell() {
+  const [menuOpen, { toggle, close }] = useDisclosure()
+  const connection = useLiveUpdates(!!useUser().grants?.some(({ permissions }) => permissions?.includes('event:watch')))
+  useIdleLogout()
+  const router = useRouter()
+  const main = useRef<HTMLElement>(null)
+  useEffect(
+    () =>
+      router.subscribe('onResolved', ({ pathChanged, fromLocation }) => {
+        if (!pathChanged || !fromLocation) return
+        close()
+        // As after a page load, the keyboard and the screen reader continue at the new content.
+        main.current?.focus({ preventScroll: true })
+      }),
+    [router, close],
+  )
+  return (
+    <AppShell
+      header={{ height: 56 }}
+      navbar={{ width: 240, breakpoint: 'sm', collapsed: { mobile: !menuOpen } }}
+      padding={{ base: 'sm', sm: 'xl' }}
+    >
+      <AppShell.Header className={classes.bar}>
+        <a href="#content" className={classes.skip}>
+          Skip to the content
+        </a>
+        <Group h="100%" px="md" gap="xs" wrap="nowrap">
+          <Burger
+            opened={menuOpen}
+            onClick={toggle}
+            hiddenFrom="sm"
+            size="sm"
+            aria-label="Menu"
+            aria-expanded={menuOpen}
+          />
+          <Brand />
+          <Group ml="auto" gap="xs" wrap="nowrap">
+            <ConnectionBadge connection={connection} />
+            <SchemeToggle />
+            <UserMenu />
+          </Group>
+        </Group>
+      </AppShell.Header>
+      <AppShell.Navbar className={classes.menu} mod={{ open: menuOpen }} aria-label="Main">
+        <Menu onChoose={close} />
+      </AppShell.Navbar>
+      <AppShell.Main id="content" ref={main} tabIndex={-1}>
+        <div className={classes.content}>
+          <ConnectionNotice connection={connection} />
+          <Outlet />
+        </div>
+        <Announcements />
+      </AppShell.Main>
+    </AppShell>
+  )
+}

@@ -1,0 +1,43 @@
+import { createRootRoute, createRoute, createRouter, lazyRouteComponent, useMatch } from '@tanstack/react-router'
+import { features } from '@/features'
+import { Skeletons } from '@/ui/Loaded'
+import { Frame } from './Frame'
+import type { Feature } from './feature'
+import { type Filters, ScreenName } from './location'
+import { NotFound, ScreenFailed } from './ScreenErrors'
+
+const root = createRootRoute({ component: Frame })
+
+function screenRoute([path, load]: [string, Feature['screens'][string]]) {
+  const Screen = lazyRouteComponent(load)
+  function NamedScreen() {
+    const name = useMatch({
+      strict: false,
+      select: (match) => decodeURIComponent(match.pathname).replace(/^\/|\/$/g, ''),
+    })
+    // The key drops the previous resource's rows and open dialogs.
+    return (
+      <ScreenName value={name}>
+        <Screen key={name} />
+      </ScreenName>
+    )
+  }
+  NamedScreen.preload = Screen.preload
+  return createRoute({ getParentRoute: () => root, path, component: NamedScreen })
+}
+
+export const router = createRouter({
+  routeTree: root.addChildren(features.flatMap((feature) => Object.entries(feature.screens)).map(screenRoute)),
+  defaultPreload: 'intent',
+  defaultPendingComponent: Skeletons,
+  defaultPendingMinMs: 0,
+  defaultNotFoundComponent: NotFound,
+  defaultErrorComponent: ScreenFailed,
+  scrollRestoration: true,
+  // The default reads values as JSON, which turns a search for the serial 12e4 into a number.
+  parseSearch: (search) => Object.fromEntries(new URLSearchParams(search)),
+  stringifySearch: (filters: Filters) => {
+    const search = new URLSearchParams(Object.entries(filters).filter((entry): entry is [string, string] => !!entry[1]))
+    return search.size > 0 ? `?${search}` : ''
+  },
+})

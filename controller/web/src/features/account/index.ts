@@ -1,0 +1,7 @@
+import type { Feature } from '@/app/feature'
+
+export const account: Feature = {
+  screens: {
+    '/account': () => import('./AccountScreen'),
+  },
+}

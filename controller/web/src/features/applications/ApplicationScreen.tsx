@@ -1,0 +1,106 @@
+import { Group } from '@mantine/core'
+import { useNavigate } from '@tanstack/react-router'
+import { FileBadge } from 'lucide-react'
+import { api, type Schemas, useList, useRead } from '@/api'
+import { useScreenName, useTenant } from '@/app/location'
+import { belongsTo, namesOf } from '@/features/certificates/describe'
+import { Revoke } from '@/features/certificates/Revoke'
+import { filterValue } from '@/text/format'
+import { lastId } from '@/text/names'
+import { Action } from '@/ui/Action'
+import { ListTable } from '@/ui/DataTable'
+import { Empty } from '@/ui/Empty'
+import { Facts } from '@/ui/Facts'
+import { Loaded } from '@/ui/Loaded'
+import { NameLink } from '@/ui/NameLink'
+import { Page, Section } from '@/ui/Page'
+import { Status } from '@/ui/Status'
+import { Time } from '@/ui/Time'
+import { EditApplication } from './EditApplication'
+import { RequestCertificate } from './RequestCertificate'
+
+type Application = Schemas['Application']
+
+export default function ApplicationScreen() {
+  const name = useScreenName()
+  const collection = `${useTenant()}/applications`
+  const navigate = useNavigate()
+  const query = useRead(api.getApplication, name)
+  const application = query.data
+  return (
+    <Page
+      title={lastId(name)}
+      parent={{ label: 'Applications', name: collection }}
+      description={application?.description}
+      actions={
+        application && (
+          <>
+            <Action
+              operation={api.deleteApplication}
+              name={name}
+              label="Delete"
+              danger
+              title={`Delete ${lastId(name)}`}
+              command={() => ['app', 'delete', lastId(name)]}
+              onDone={() => navigate({ to: `/${collection}` })}
+            />
+            <EditApplication application={application} />
+            <RequestCertificate application={application} />
+          </>
+        )
+      }
+    >
+      <Loaded query={query}>
+        {(application) => (
+          <>
+            <Certificates application={application} />
+            <Section title="Registration" description="The owners can get certificates for these names only.">
+              <Facts
+                facts={{
+                  Names: namesOf(application).map((name) => <div key={name}>{name}</div>),
+                  Owners: application.owners?.join(', ') || 'None',
+                  Authority: application.authority ? lastId(application.authority) : 'Any',
+                  Templates: application.templates?.join(', ') || 'Any',
+                }}
+              />
+            </Section>
+          </>
+        )}
+      </Loaded>
+    </Page>
+  )
+}
+
+function Certificates({ application }: { application: Application }) {
+  // Certificates from this page and from `csm app certificate` carry the application's URI, or else its ID.
+  const filter = `names=${filterValue(application.uris?.[0] ?? lastId(application.name))}`
+  const found = useList(api.listCertificates, useTenant(), { query: { filter, pageSize: 25 } })
+  const own = found.data?.filter((certificate) => belongsTo(certificate, application))
+  return (
+    <Section title="Certificates">
+      <ListTable
+        label="Certificates"
+        list={{ ...found, data: own }}
+        empty={
+          <Empty icon={FileBadge} title="No certificate yet" hint="Request one, then download it for your driver." />
+        }
+        columns={{
+          Certificate: ({ name, uid, algorithm }) => (
+            <NameLink name={name}>
+              {algorithm} · {uid.slice(0, 8)}
+            </NameLink>
+          ),
+          State: ({ state }) => <Status state={state} />,
+          Issued: ({ createTime }) => <Time value={createTime} />,
+          Expires: ({ notAfter }) => <Time value={notAfter} />,
+          '': (certificate) => (
+            <Group gap="xs" justify="end">
+              <RequestCertificate application={application} renews={certificate} />
+              <Revoke certificate={certificate} owner={application.name} small />
+            </Group>
+          ),
+        }}
+      />
+    </Section>
+  )
+}

@@ -1,0 +1,107 @@
+import { useNavigate } from '@tanstack/react-router'
+import { Pencil, Plus } from 'lucide-react'
+import { api, type Schemas } from '@/api'
+import type { Word } from '@/text/command'
+import { splitList } from '@/text/format'
+import { lastId, subjectOf } from '@/text/names'
+import { Action } from '@/ui/Action'
+import { announce } from '@/ui/Announcements'
+import type { Field, Values } from '@/ui/Fields'
+
+type Application = Schemas['Application']
+
+function fieldsOf(application: Partial<Application>): Field[] {
+  const list = (key: 'dns' | 'ips' | 'templates') => ({ key, initial: application[key]?.join(', ') })
+  return [
+    { key: 'description', label: 'Description', initial: application.description },
+    {
+      key: 'owners',
+      label: 'Owners',
+      description: 'Separated by semicolons. Each also needs the role developer.',
+      placeholder: 'alice; group:corp/payments',
+      initial: application.owners?.join('; '),
+    },
+    { ...list('dns'), label: 'DNS names', placeholder: 'orders.example.com', half: true },
+    { ...list('ips'), label: 'IP addresses', half: true },
+    {
+      key: 'authority',
+      label: 'Only this authority',
+      placeholder: 'Any',
+      initial: lastId(application.authority ?? ''),
+      half: true,
+    },
+    { ...list('templates'), label: 'Only these templates', placeholder: 'Any', half: true },
+  ]
+}
+
+function bodyOf({ description, owners = '', dns, ips, authority, templates }: Values) {
+  // The name of a user or group may hold spaces and commas.
+  const subjects = owners
+    .split(';')
+    .filter((owner) => owner.trim())
+    .map(subjectOf)
+  return {
+    description,
+    owners: subjects,
+    dns: splitList(dns),
+    ips: splitList(ips),
+    authority,
+    templates: splitList(templates),
+  }
+}
+
+function flagsOf(values: Values): Word[] {
+  const { description, owners, dns, ips, authority, templates } = bodyOf(values)
+  return [
+    ['--description', description],
+    ...owners.map((owner): Word => ['--owner', owner]),
+    ['--dns', dns.join(',')],
+    ['--ip', ips.join(',')],
+    ['--ca', authority],
+    ['--template', templates.join(',')],
+  ]
+}
+
+function showWarnings({ warnings }: Application) {
+  for (const warning of warnings ?? []) announce(warning, 'warn')
+}
+
+export function RegisterApplication({ tenant }: { tenant: string }) {
+  const navigate = useNavigate()
+  return (
+    <Action
+      operation={api.createApplication}
+      name={tenant}
+      label="Register an application"
+      confirmLabel="Register"
+      icon={Plus}
+      primary
+      fields={[{ key: 'id', label: 'Name', placeholder: 'orders', required: true }, ...fieldsOf({})]}
+      body={(values) => ({ id: values.id ?? '', ...bodyOf(values) })}
+      command={(values) => ['app', 'register', values.id ?? 'NAME', ...flagsOf(values)]}
+      onDone={(application) => {
+        showWarnings(application)
+        return navigate({ to: `/${application.name}` })
+      }}
+    />
+  )
+}
+
+export function EditApplication({ application }: { application: Application }) {
+  const body = (values: Values) => ({ ...bodyOf(values), uris: application.uris })
+  return (
+    <Action
+      operation={api.updateApplication}
+      name={application.name}
+      label="Edit"
+      confirmLabel="Save"
+      icon={Pencil}
+      title={`Edit ${lastId(application.name)}`}
+      fields={fieldsOf(application)}
+      body={body}
+      headers={{ 'If-Match': application.etag }}
+      command={(values) => ['api', 'POST', `/v1/${application.name}:update`, ['-d', JSON.stringify(body(values))]]}
+      onDone={showWarnings}
+    />
+  )
+}

@@ -1,0 +1,127 @@
+import { useNavigate } from '@tanstack/react-router'
+import { FileBadge, RefreshCw } from 'lucide-react'
+import { api, type BodyOf, type Schemas, useList } from '@/api'
+import type { Certificate } from '@/features/certificates/describe'
+import { useHolds } from '@/session/permissions'
+import { splitList } from '@/text/format'
+import { ancestor, lastId } from '@/text/names'
+import { Action, optionalReasonField } from '@/ui/Action'
+import { announce } from '@/ui/Announcements'
+import type { Values } from '@/ui/Fields'
+
+const keys = {
+  'P-384': 'CSM makes a P-384 key',
+  'RSA-4096': 'CSM makes an RSA-4096 key',
+  csr: 'I have a key and a signing request (CSR)',
+}
+
+interface Props {
+  application: Schemas['Application']
+  /** The certificate that the new one replaces. */
+  renews?: Certificate
+}
+
+export function RequestCertificate({ application, renews }: Props) {
+  const navigate = useNavigate()
+  const id = lastId(application.name)
+  const tenant = ancestor(application.name, 'tenants')
+  const { authorities, templates } = useChoices(application)
+  const hosts = renews?.dns ?? application.dns?.filter((name) => !name.startsWith('*.'))
+
+  const body = ({ authority = '', template, key, csr, dns, validity }: Values): BodyOf<'issueCertificate'> => ({
+    authority,
+    template,
+    subject: id,
+    dns: splitList(dns),
+    ips: (renews ?? application).ips,
+    uris: application.uris,
+    validity: validity || undefined,
+    renews: renews?.name,
+    ...(key === 'csr' ? { csr } : { serverKey: key as 'P-384' | 'RSA-4096' }),
+  })
+  return (
+    <Action
+      operation={api.issueCertificate}
+      name={tenant}
+      guard={application.name}
+      label={renews ? 'Renew' : 'Request a certificate'}
+      confirmLabel="Request"
+      icon={renews ? RefreshCw : FileBadge}
+      primary={!renews}
+      small={!!renews}
+      title={`Request a certificate for ${id}`}
+      description={renews && 'The current certificate stays valid until it expires or you revoke it.'}
+      fields={[
+        { key: 'key', label: 'Private key', choices: keys },
+        {
+          key: 'csr',
+          label: 'Signing request',
+          type: 'code',
+          placeholder: '-----BEGIN CERTIFICATE REQUEST-----',
+          required: true,
+          when: ({ key }) => key === 'csr',
+        },
+        {
+          key: 'authority',
+          label: 'Authority',
+          choices: authorities,
+          initial: renews && lastId(ancestor(renews.issuer, 'authorities')),
+          required: true,
+          half: true,
+        },
+        {
+          key: 'template',
+          label: 'Template',
+          choices: templates,
+          initial: renews?.template,
+          required: true,
+          half: true,
+        },
+        { key: 'dns', label: 'DNS names', initial: hosts?.join(', '), half: true },
+        { key: 'validity', label: 'Lifetime', placeholder: "The template's, or such as 14d", half: true },
+        optionalReasonField,
+      ]}
+      body={body}
+      command={(values) => {
+        const { authority, template, subject, dns, ips, uris, validity, serverKey, renews } = body(values)
+        return [
+          'certificate',
+          'issue',
+          serverKey ? ['--server-key', serverKey] : ['--csr', `${id}.csr`],
+          ['--ca', authority],
+          ['--template', template],
+          ['--subject', subject],
+          ['--dns', dns?.join(',')],
+          ['--ip', ips?.join(',')],
+          ['--uri', uris?.join(',')],
+          ['--validity', validity],
+          ['--renews', renews && lastId(renews)],
+          ['--reason', values.reason],
+          ['--out', `${id}.pem`],
+        ]
+      }}
+      onDone={({ name, warnings }) => {
+        for (const warning of warnings ?? []) announce(warning, 'warn')
+        return navigate({ to: `/${name}` })
+      }}
+    />
+  )
+}
+
+/** The authorities and templates that an application may use. A user who may not list them types their names. */
+function useChoices(application: Schemas['Application']) {
+  const tenant = ancestor(application.name, 'tenants')
+  const holds = useHolds(tenant)
+  const query = { pageSize: 1000 }
+  const authorities = useList(api.listAuthorities, tenant, { query, enabled: holds(api.listAuthorities) }).data
+  const templates = useList(api.listTemplates, tenant, { query, enabled: holds(api.listTemplates) }).data
+  const others = templates?.map(({ name }) => lastId(ancestor(name, 'templates'))).filter((id) => id !== 'node') ?? [
+    'server',
+  ]
+  return {
+    authorities: application.authority
+      ? [lastId(application.authority)]
+      : authorities?.filter(({ state }) => state === 'active').map(({ name }) => lastId(name)),
+    templates: application.templates?.length ? application.templates : [...new Set(['application', ...others])],
+  }
+}

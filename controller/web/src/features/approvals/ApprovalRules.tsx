@@ -1,0 +1,58 @@
+import { api, useRead } from '@/api'
+import { useCan } from '@/session/permissions'
+import { label, splitList } from '@/text/format'
+import { Action, reasonField } from '@/ui/Action'
+import { Facts } from '@/ui/Facts'
+import type { Values } from '@/ui/Fields'
+import { Loaded } from '@/ui/Loaded'
+import { Section } from '@/ui/Page'
+
+export function ApprovalRules({ tenant }: { tenant: string }) {
+  const enabled = useCan(api.getApprovalRules, tenant)
+  const query = useRead(api.getApprovalRules, tenant, { enabled })
+  if (!enabled) return null
+  const rules = query.data
+  const body = ({ templates, actions }: Values) => ({
+    templates: splitList(templates),
+    actions: splitList(actions),
+    expireAfter: rules?.expireAfter,
+  })
+  const edit = rules && (
+    <Action
+      operation={api.setApprovalRules}
+      name={tenant}
+      label="Edit"
+      confirmLabel="Save"
+      small
+      title="Edit the approval rules"
+      fields={[
+        {
+          key: 'templates',
+          label: 'Templates',
+          description: 'Separated by commas, or * for all',
+          initial: rules.templates?.join(', '),
+        },
+        {
+          key: 'actions',
+          label: 'Actions',
+          description: 'Any of change-policy, export-key, retire-root, shred, sign-ca',
+          initial: rules.actions?.join(', '),
+        },
+        reasonField,
+      ]}
+      body={body}
+      command={(values) => ['api', 'POST', `/v1/${tenant}/approvalRules:set`, ['-d', JSON.stringify(body(values))]]}
+    />
+  )
+  return (
+    <Section title="What needs approval" actions={edit}>
+      <Loaded query={query}>
+        {({ templates, actions }) => (
+          <Facts
+            facts={{ Templates: templates?.join(', ') || 'None', Actions: actions?.map(label).join(', ') || 'None' }}
+          />
+        )}
+      </Loaded>
+    </Section>
+  )
+}

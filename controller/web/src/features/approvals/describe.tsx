@@ -1,0 +1,17 @@
+import type { Schemas } from '@/api'
+import { label } from '@/text/format'
+import { shortName } from '@/text/names'
+import { Status } from '@/ui/Status'
+
+export type Approval = Schemas['Approval']
+
+export function titleOf({ action, plan, request }: Approval): string {
+  if (action !== 'issue') return `${label(plan.verb)} ${shortName(plan.name)}`
+  const { subject, dns } = (request.body ?? {}) as Partial<Schemas['IssueBody']>
+  return `Certificate for ${subject || dns?.[0] || `the template ${plan.template}`}`
+}
+
+export function ApprovalStatus({ approval: { state } }: { approval: Approval }) {
+  if (state === 'used') return <Status tone="ok">Completed</Status>
+  return <Status state={state} tone={state === 'expired' ? 'idle' : state === 'approved' ? 'busy' : undefined} />
+}

@@ -1,0 +1,89 @@
+import { Button, Group, Modal } from '@mantine/core'
+import { SearchX } from 'lucide-react'
+import { useState } from 'react'
+import { api, type Schemas, useList } from '@/api'
+import { type Filters, useFilters, useTenant } from '@/app/location'
+import { useCan } from '@/session/permissions'
+import { filterValue } from '@/text/format'
+import { actorName } from '@/text/names'
+import { ListTable } from '@/ui/DataTable'
+import { Empty } from '@/ui/Empty'
+import { ChoiceFilter, SearchFilter } from '@/ui/FilterBar'
+import { NameLink } from '@/ui/NameLink'
+import { Note, Page, Section } from '@/ui/Page'
+import { Prose } from '@/ui/Prose'
+import { Status } from '@/ui/Status'
+import { Time } from '@/ui/Time'
+import { EntryDetails } from './EntryDetails'
+
+function filterOf({ actor, action, resource, only }: Filters): string {
+  const terms = Object.entries({ actor, action, resource }).flatMap(([field, value]) =>
+    value?.trim() ? [`${field}=${filterValue(value.trim())}`] : [],
+  )
+  return [...terms, ...(only === 'security' || only === 'refused' ? [`${only}=true`] : [])].join(' AND ')
+}
+
+export default function AuditScreen() {
+  const tenant = useTenant()
+  const [filters] = useFilters()
+  const systemWide = useCan(api.listAuditEntries, '')
+  const everything = systemWide && filters.scope !== 'tenant'
+  const entries = useList<'listAuditEntries' | 'listTenantAuditEntries'>(
+    everything ? api.listAuditEntries : api.listTenantAuditEntries,
+    everything ? '' : tenant,
+    {
+      query: { filter: filterOf(filters), pageSize: 25 },
+      follows: [''],
+    },
+  )
+  const [open, setOpen] = useState<Schemas['AuditEntry']>()
+  return (
+    <Page title="Audit log" description="Who did what, from where, and why.">
+      <Section>
+        <Group gap="xs" mb="lg">
+          <SearchFilter param="actor" label="Actor, such as user:alice" />
+          <SearchFilter param="action" label="Action, such as key.export" />
+          <SearchFilter param="resource" label="Full name of a resource" />
+          <ChoiceFilter
+            param="only"
+            label="Kind of event"
+            choices={{ '': 'All events', security: 'Security events', refused: 'Refused or failed' }}
+          />
+          {systemWide && (
+            <ChoiceFilter param="scope" label="Scope" choices={{ '': 'Whole system', tenant: 'This tenant' }} />
+          )}
+        </Group>
+        <ListTable
+          label="Audit log"
+          list={entries}
+          rowKey={({ id }) => id}
+          empty={<Empty icon={SearchX} title="No event matches" hint="The filters take whole values." />}
+          columns={{
+            Event: ({ action, message }) => (
+              <>
+                {action}
+                {message && (
+                  <Note>
+                    <Prose text={message} />
+                  </Note>
+                )}
+              </>
+            ),
+            Result: ({ result }) => <Status state={result}>{result === 'ok' ? 'OK' : undefined}</Status>,
+            Actor: ({ actor }) => actorName(actor),
+            Resource: ({ resource }) => resource && <NameLink name={resource} />,
+            Time: ({ time }) => <Time value={time} />,
+            '': (entry) => (
+              <Button variant="default" size="xs" onClick={() => setOpen(entry)}>
+                Proof
+              </Button>
+            ),
+          }}
+        />
+      </Section>
+      <Modal opened={!!open} onClose={() => setOpen(undefined)} title={open?.action}>
+        {open && <EntryDetails entry={open} />}
+      </Modal>
+    </Page>
+  )
+}

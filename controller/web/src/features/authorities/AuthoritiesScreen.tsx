@@ -1,0 +1,58 @@
+import { Button } from '@mantine/core'
+import { Link } from '@tanstack/react-router'
+import { Landmark } from 'lucide-react'
+import { api, type Schemas, useList } from '@/api'
+import { useTenant } from '@/app/location'
+import { lastId } from '@/text/names'
+import { Empty } from '@/ui/Empty'
+import { Loaded } from '@/ui/Loaded'
+import { Page, Section } from '@/ui/Page'
+import { Prose } from '@/ui/Prose'
+import { Status } from '@/ui/Status'
+import { describeAuthority, Hierarchy } from './Hierarchy'
+import { KeyStores } from './KeyStores'
+
+export default function AuthoritiesScreen() {
+  const authorities = useList(api.listAuthorities, useTenant(), { query: { pageSize: 1000 } })
+  const hint = <Prose text="Run `csm ca create NAME`. See docs/guides/authorities.md" />
+  return (
+    <Page title="Authorities" description="Which CA signs what, and where its key is kept.">
+      <Loaded query={authorities}>
+        {(all) =>
+          all.length === 0 ? (
+            <Empty icon={Landmark} title="No authorities yet" hint={hint} />
+          ) : (
+            all.map((authority) => <AuthorityCard key={authority.name} authority={authority} />)
+          )
+        }
+      </Loaded>
+      <KeyStores />
+    </Page>
+  )
+}
+
+function AuthorityCard({ authority }: { authority: Schemas['Authority'] }) {
+  const id = lastId(authority.name)
+  return (
+    <Section
+      title={id}
+      description={describeAuthority(authority)}
+      actions={
+        <>
+          <Status state={authority.state} />
+          <Button
+            component={Link}
+            to={`/${authority.name}`}
+            variant="default"
+            size="xs"
+            aria-label={`Details of ${id}`}
+          >
+            Details
+          </Button>
+        </>
+      }
+    >
+      <Hierarchy authority={authority} />
+    </Section>
+  )
+}

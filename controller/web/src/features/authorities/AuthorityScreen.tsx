@@ -1,0 +1,96 @@
+import { Button } from '@mantine/core'
+import { Link } from '@tanstack/react-router'
+import { Download } from 'lucide-react'
+import { api, download, type Schemas, useRead } from '@/api'
+import { useScreenName, useTenant } from '@/app/location'
+import { commonName, lastId, shortName } from '@/text/names'
+import { Action, optionalReasonField } from '@/ui/Action'
+import { DataTable } from '@/ui/DataTable'
+import { saveFile } from '@/ui/download'
+import { Loaded } from '@/ui/Loaded'
+import { Note, Page, Section } from '@/ui/Page'
+import { Status } from '@/ui/Status'
+import { Time } from '@/ui/Time'
+import { describeAuthority, Hierarchy } from './Hierarchy'
+
+export default function AuthorityScreen() {
+  const name = useScreenName()
+  const tenant = useTenant()
+  const id = lastId(name)
+  const query = useRead(api.getAuthority, name)
+  return (
+    <Page
+      title={id}
+      parent={{ label: 'Authorities', name: `${tenant}/authorities` }}
+      status={query.data && <Status state={query.data.state} />}
+      description={query.data && describeAuthority(query.data)}
+      actions={
+        query.data && (
+          <>
+            <Button
+              renderRoot={(props) => <Link {...props} to={`/${tenant}/certificates`} search={{ authority: id }} />}
+              variant="default"
+            >
+              Issued certificates
+            </Button>
+            <Action
+              operation={api.getAnchors}
+              name={name}
+              label="Download the root"
+              icon={Download}
+              description="Clients need this PEM file to verify the certificates of this authority."
+              run={async () => saveFile(`${id}-root.pem`, await download(api.getAnchors, name))}
+              command={() => ['api', 'GET', `/v1/${name}:anchors`]}
+            />
+          </>
+        )
+      }
+    >
+      <Loaded query={query}>
+        {(authority) => (
+          <>
+            <Section title="Hierarchy">
+              <Hierarchy authority={authority} />
+            </Section>
+            <Section title="CA certificates">
+              <Issuers issuers={authority.issuers ?? []} />
+            </Section>
+          </>
+        )}
+      </Loaded>
+    </Page>
+  )
+}
+
+function Issuers({ issuers }: { issuers: Schemas['Issuer'][] }) {
+  return (
+    <DataTable
+      label="CA certificates"
+      rows={issuers}
+      columns={{
+        CA: ({ name, subject }) => (
+          <>
+            {lastId(name)}
+            <Note>{commonName(subject)}</Note>
+          </>
+        ),
+        'SHA-256': ({ sha256 }) => <code>{sha256}</code>,
+        Expires: ({ notAfter }) => <Time value={notAfter} exact />,
+        '': ({ name, kind, state }) => (
+          <Action
+            operation={api.renewIssuer}
+            name={name}
+            label="Renew"
+            small
+            hidden={kind !== 'issuing' || state !== 'active'}
+            title={`Renew ${shortName(name)}`}
+            description="The issuing CA gets a new certificate. Those that it has issued stay valid."
+            fields={[optionalReasonField]}
+            body={({ reason }) => ({ reason })}
+            command={({ reason }) => ['ca', 'renew', shortName(name), ['--reason', reason]]}
+          />
+        ),
+      }}
+    />
+  )
+}

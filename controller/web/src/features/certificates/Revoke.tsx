@@ -1,0 +1,40 @@
+import { Ban } from 'lucide-react'
+import { api } from '@/api'
+import { Action, optionalReasonField } from '@/ui/Action'
+import { type Certificate, titleOf } from './describe'
+
+// The reasons of RFC 5280, section 5.3.1, that fit a leaf.
+const causes = {
+  superseded: 'It was replaced',
+  cessationOfOperation: 'It is no longer used',
+  keyCompromise: 'Its private key is compromised',
+  affiliationChanged: 'Its names or its owner have changed',
+  privilegeWithdrawn: 'Its holder has lost access',
+  unspecified: 'Another cause',
+}
+
+export function Revoke({ certificate, owner, small }: { certificate: Certificate; owner?: string; small?: boolean }) {
+  return (
+    <Action
+      operation={api.revokeCertificate}
+      name={certificate.name}
+      guard={owner}
+      label="Revoke"
+      icon={Ban}
+      danger
+      small={small}
+      hidden={certificate.state !== 'active'}
+      title={`Revoke ${titleOf(certificate)}`}
+      description="The plan shows what the revocation does, and what it does not do."
+      fields={[{ key: 'cause', label: 'Cause', choices: causes }, optionalReasonField]}
+      body={({ cause }) => ({ reason: cause })}
+      command={({ cause, reason }) => [
+        'certificate',
+        'revoke',
+        certificate.uid.slice(0, 16),
+        ['--why', cause],
+        ['--reason', reason],
+      ]}
+    />
+  )
+}

@@ -1,0 +1,201 @@
+import { Group } from '@mantine/core'
+import { ShieldCheck } from 'lucide-react'
+import { Fragment } from 'react'
+import { api, type Schemas, useList, useRead } from '@/api'
+import { useFilters, useTenant } from '@/app/location'
+import { capitalize } from '@/text/format'
+import { actorName, lastId, shortName } from '@/text/names'
+import { Action, reasonField } from '@/ui/Action'
+import { type Columns, DataTable, ListTable } from '@/ui/DataTable'
+import { Empty } from '@/ui/Empty'
+import { ChoiceFilter } from '@/ui/FilterBar'
+import { NameLink } from '@/ui/NameLink'
+import { Note, Page, Section } from '@/ui/Page'
+import { Prose } from '@/ui/Prose'
+import { Status } from '@/ui/Status'
+import { Time } from '@/ui/Time'
+import classes from './compliance.module.css'
+
+type Finding = Schemas['RiskFinding']
+
+const tones = { critical: 'bad', high: 'warn', medium: 'busy', low: 'idle' } as const
+
+const columns: Columns<Finding> = {
+  Risk: ({ risk, level, reasons }) => (
+    <div style={{ minWidth: '11rem' }}>
+      <Status tone={tones[level]}>{`${risk} ${level}`}</Status>
+      {reasons?.map(({ points, reason }) => (
+        <Note key={reason}>
+          +{points} {reason}
+        </Note>
+      ))}
+    </div>
+  ),
+  'Not met': ({ title, advice }) => (
+    <div>
+      {title}
+      {advice && (
+        <Note>
+          <Prose text={advice} />
+        </Note>
+      )}
+    </div>
+  ),
+  Subject: ({ resource, label, evidence }) => (
+    <div>
+      <NameLink name={resource}>{label}</NameLink>
+      <Note>{evidence}</Note>
+    </div>
+  ),
+  Owner: ({ owner, state, exception }) => (
+    <div>
+      {owner ?? 'None'}
+      {state === 'accepted' && exception && (
+        <Note>
+          Accepted ({exception.reason}); expires <Time value={exception.expireTime} />
+        </Note>
+      )}
+    </div>
+  ),
+  '': (finding) => <Actions finding={finding} />,
+}
+
+function Actions({ finding: { name, state, owner, remedy } }: { finding: Finding }) {
+  const id = lastId(name)
+  return (
+    <Group gap={4} justify="end">
+      <Action
+        operation={api.remediateFinding}
+        name={name}
+        small
+        hidden={!remedy}
+        danger={remedy?.action === 'revoke'}
+        label={capitalize(remedy?.action ?? 'remedy')}
+        command={() => ['finding', 'remediate', id]}
+      />
+      <Action
+        operation={api.assignFinding}
+        name={name}
+        small
+        label="Assign"
+        fields={[{ key: 'owner', label: 'Owner', initial: owner, required: true }]}
+        body={({ owner = '' }) => ({ owner })}
+        command={({ owner = '' }) => ['finding', 'assign', id, owner]}
+      />
+      <Action
+        operation={api.acceptFinding}
+        name={name}
+        small
+        hidden={state === 'accepted'}
+        label="Accept"
+        description="The rule remains not met, but automatic remedies leave the finding alone."
+        fields={[{ key: 'duration', label: 'Expires after', choices: ['30d', '7d', '90d', '365d'] }, reasonField]}
+        body={({ duration = '', reason = '' }) => ({ duration, reason })}
+        command={({ duration, reason }) => ['finding', 'accept', id, ['--for', duration], ['--reason', reason]]}
+      />
+      <Action
+        operation={api.reopenFinding}
+        name={name}
+        small
+        hidden={state !== 'accepted'}
+        label="Reopen"
+        command={() => ['finding', 'reopen', id]}
+      />
+    </Group>
+  )
+}
+
+function RiskChart({ findings }: { findings: Finding[] }) {
+  const counts = Object.entries(tones).map(([level, tone]) => ({
+    level,
+    tone,
+    count: findings.filter((finding) => finding.level === level).length,
+  }))
+  const most = Math.max(1, ...counts.map(({ count }) => count))
+  return (
+    <div className={classes.bars}>
+      {counts.map(({ level, tone, count }) => (
+        <Fragment key={level}>
+          <span>{capitalize(level)}</span>
+          <div className={classes.bar} data-tone={tone} style={{ width: `${(100 * count) / most}%` }} />
+          <b>{count}</b>
+        </Fragment>
+      ))}
+    </div>
+  )
+}
+
+function Remediations({ tenant }: { tenant: string }) {
+  const all = useList(api.listRemediations, tenant, { query: { pageSize: 1000 } }).data ?? []
+  const stoppedBy = useRead(api.getComplianceSettings, tenant).data?.stoppedBy
+  if (all.length === 0) return null
+  const latest = [...all].sort((a, b) => Date.parse(b.startTime) - Date.parse(a.startTime)).slice(0, 10)
+  const resume = (
+    <Action
+      operation={api.resumeRemediation}
+      name={tenant}
+      hidden={!stoppedBy}
+      label="Resume automatic remedies"
+      command={() => ['compliance', 'resume']}
+    />
+  )
+  return (
+    <Section title="Latest remediations" actions={resume}>
+      <DataTable
+        label="Remediations"
+        rows={latest}
+        columns={{
+          Remedy: ({ action, target }) => `${capitalize(action)} ${shortName(target)}`,
+          State: ({ state, detail }) => (
+            <div>
+              <Status state={state} />
+              <Note>{detail}</Note>
+            </div>
+          ),
+          'Started by': ({ actor }) => actorName(actor),
+          Started: ({ startTime }) => <Time value={startTime} />,
+        }}
+      />
+    </Section>
+  )
+}
+
+export default function FindingsScreen() {
+  const tenant = useTenant()
+  const [{ level, state }] = useFilters()
+  const filter = [level && `level=${level}`, state && `state=${state}`].filter(Boolean).join(' AND ')
+  const findings = useList(api.listFindings, tenant, { query: { filter, pageSize: 25 } })
+  const open = useList(api.listFindings, tenant, { query: { filter: 'state=open', pageSize: 1000 } })
+  const assessment = useRead(api.getAssessment, tenant).data
+  const unlisted = (assessment?.rules ?? []).reduce((sum, rule) => sum + rule.unlisted, 0)
+  const notes = [
+    open.hasMore && 'The chart counts the 1,000 highest risks.',
+    unlisted > 0 && `${unlisted} more appear as others of their rule are resolved.`,
+  ]
+  const filters = (
+    <>
+      <ChoiceFilter
+        param="level"
+        label="Risk"
+        choices={{ '': 'Any risk', critical: 'Critical', high: 'High', medium: 'Medium', low: 'Low' }}
+      />
+      <ChoiceFilter param="state" label="State" choices={{ '': 'Any state', open: 'Open', accepted: 'Accepted' }} />
+    </>
+  )
+  return (
+    <Page title="Findings" description="What does not meet the rules of the enforced profiles.">
+      <Section title="Open findings by risk" description={notes.filter(Boolean).join(' ')}>
+        <RiskChart findings={open.data ?? []} />
+      </Section>
+      <Section title="All findings" actions={filters}>
+        <ListTable
+          label="Findings"
+          list={findings}
+          columns={columns}
+          empty={<Empty icon={ShieldCheck} title={assessment?.time ? 'No findings' : 'Not assessed yet'} />}
+        />
+      </Section>
+      <Remediations tenant={tenant} />
+    </Page>
+  )
+}

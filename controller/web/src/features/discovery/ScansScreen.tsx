@@ -1,0 +1,83 @@
+import { Plus, Radar } from 'lucide-react'
+import { api, useList } from '@/api'
+import { useTenant } from '@/app/location'
+import { lastId } from '@/text/names'
+import { Action } from '@/ui/Action'
+import { ListTable } from '@/ui/DataTable'
+import { Empty } from '@/ui/Empty'
+import { NameLink } from '@/ui/NameLink'
+import { Page, Section } from '@/ui/Page'
+import { Time } from '@/ui/Time'
+import { LastRun, RunScan } from './Run'
+
+const words = (text = '') => text.split(/[\s,]+/).filter(Boolean)
+
+function CreateScan({ tenant }: { tenant: string }) {
+  return (
+    <Action
+      operation={api.createScan}
+      name={tenant}
+      label="Create a scan"
+      confirmLabel="Create"
+      icon={Plus}
+      primary
+      fields={[
+        { key: 'id', label: 'Name', placeholder: 'office', required: true },
+        { key: 'targets', label: 'Ranges, addresses and DNS names', placeholder: '10.2.0.0/24', required: true },
+        { key: 'ports', label: 'Ports', description: 'By default, those of HTTPS and Cassandra.' },
+        { key: 'every', label: 'Repeat every', placeholder: '24h' },
+      ]}
+      body={({ id = '', targets, ports, every }) => ({ id, targets: words(targets), ports: words(ports), every })}
+      command={({ id, targets, ports, every }) => [
+        'scan',
+        'create',
+        id || 'NAME',
+        ...words(targets || 'TARGET'),
+        ...(ports ? ['--ports', words(ports).join(',')] : []),
+        ...(every ? ['--every', every] : []),
+      ]}
+    />
+  )
+}
+
+export default function ScansScreen() {
+  const tenant = useTenant()
+  const scans = useList(api.listScans, tenant)
+  const ranges = useList(api.listScanRanges, tenant)
+  return (
+    <Page
+      title="Scans"
+      description="Searches for certificates on the network."
+      actions={<CreateScan tenant={tenant} />}
+    >
+      <Section>
+        <ListTable
+          label="Scans"
+          list={scans}
+          empty={<Empty icon={Radar} title="No scans" />}
+          columns={{
+            Scan: ({ name }) => <NameLink name={name}>{lastId(name)}</NameLink>,
+            Targets: ({ targets }) => targets?.join(', '),
+            'Last run': (scan) => <LastRun scan={scan} />,
+            'Next run': ({ nextRunTime }) => (nextRunTime ? <Time value={nextRunTime} /> : 'Not scheduled'),
+            '': (scan) => <RunScan scan={scan} />,
+          }}
+        />
+      </Section>
+      <Section title="Allowed ranges">
+        <ListTable
+          label="Allowed ranges"
+          list={ranges}
+          empty={
+            <Empty
+              icon={Radar}
+              title="No range is allowed"
+              hint="A system administrator adds one with csm scan allow."
+            />
+          }
+          columns={{ Range: ({ range }) => range, 'Connections per second': ({ maxRate }) => maxRate }}
+        />
+      </Section>
+    </Page>
+  )
+}

@@ -1,0 +1,45 @@
+import type { Feature } from '@/app/feature'
+import { account } from './account'
+import { applications } from './applications'
+import { approvals } from './approvals'
+import { audit } from './audit'
+import { authorities } from './authorities'
+import { certificates } from './certificates'
+import { compliance } from './compliance'
+import { discovery } from './discovery'
+import { forecasts } from './forecasts'
+import { jobs } from './jobs'
+import { manual } from './manual'
+import { notifications } from './notifications'
+import { overview } from './overview'
+import { people } from './people'
+import { reports } from './reports'
+import { rings } from './rings'
+import { roles } from './roles'
+import { rules } from './rules'
+import { serviceLevels } from './servicelevels'
+import { tenants } from './tenants'
+
+/** All features, in the order of the menu. */
+export const features: Feature[] = [
+  overview,
+  rings,
+  serviceLevels,
+  forecasts,
+  applications,
+  certificates,
+  discovery,
+  authorities,
+  rules,
+  reports,
+  compliance,
+  approvals,
+  people,
+  roles,
+  tenants,
+  audit,
+  jobs,
+  notifications,
+  account,
+  manual,
+]

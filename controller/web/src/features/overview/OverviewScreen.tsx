@@ -1,0 +1,39 @@
+import { api, useList, useRead } from '@/api'
+import { useTenant } from '@/app/location'
+import { RingTable } from '@/features/rings/RingTable'
+import { useHolds } from '@/session/permissions'
+import { Loaded } from '@/ui/Loaded'
+import { Page, Section, SideBySide } from '@/ui/Page'
+import { Controllers } from './Controllers'
+import { Expiries } from './Expiries'
+import { NextSteps } from './NextSteps'
+import { Verdict } from './Verdict'
+
+export default function OverviewScreen() {
+  const tenant = useTenant()
+  const holds = useHolds(tenant)
+  const diagnosis = useRead(api.getDiagnosis, tenant, { follows: [tenant, 'system'] })
+  const clusters = useList(api.listClusters, tenant, { query: { pageSize: 20 }, enabled: holds(api.listClusters) })
+  const findings = diagnosis.data?.findings ?? []
+  return (
+    <Page title="Overview">
+      <Section>
+        <Loaded query={diagnosis}>{(data) => <Verdict diagnosis={data} />}</Loaded>
+      </Section>
+      <SideBySide
+        main={
+          <>
+            {findings.length > 0 && <NextSteps findings={findings} />}
+            {holds(api.listClusters) && (
+              <Section title="Rings">
+                <RingTable clusters={clusters} />
+              </Section>
+            )}
+            {holds(api.getSystem) && <Controllers />}
+          </>
+        }
+        side={holds(api.listExpiries) && <Expiries tenant={tenant} />}
+      />
+    </Page>
+  )
+}

@@ -1,0 +1,47 @@
+import { Text } from '@mantine/core'
+import { ShieldAlert, ShieldCheck } from 'lucide-react'
+import type { Schemas } from '@/api'
+import { count } from '@/text/format'
+import { Time } from '@/ui/Time'
+import classes from './Verdict.module.css'
+
+/** The answer to "is everything all right?", with the figures behind it. */
+export function Verdict({ diagnosis }: { diagnosis: Schemas['Diagnosis'] }) {
+  const { nodes, connectedNodes, firstExpiry } = diagnosis
+  const withSeverity = (wanted: string) => diagnosis.findings?.filter(({ severity }) => severity === wanted).length ?? 0
+  const [critical, warnings] = [withSeverity('critical'), withSeverity('warning')]
+  const tone = critical ? 'bad' : warnings ? 'warn' : 'ok'
+  const Icon = tone === 'ok' ? ShieldCheck : ShieldAlert
+  const counts = [critical && count(critical, 'critical problem'), warnings && count(warnings, 'warning')].filter(
+    Boolean,
+  )
+  return (
+    <div className={classes.verdict} data-tone={tone}>
+      <div className={classes.answer}>
+        <Icon size={48} />
+        <div role="status">
+          <Text size="xl" fw={620} lts="-0.01em" lh={1.3}>
+            {{ ok: 'Everything is all right', warn: 'Something needs a look', bad: 'Act now' }[tone]}
+          </Text>
+          <Text c="dimmed">{counts.join(' and ') || 'No check has found a problem.'}</Text>
+        </div>
+      </div>
+      <dl className={classes.figures}>
+        <div>
+          <dt>Agents connected</dt>
+          <dd>
+            {connectedNodes.toLocaleString('en')} <small>of {nodes.toLocaleString('en')}</small>
+          </dd>
+        </div>
+        {firstExpiry && (
+          <div>
+            <dt>First node expiry</dt>
+            <dd>
+              <Time value={firstExpiry} />
+            </dd>
+          </div>
+        )}
+      </dl>
+    </div>
+  )
+}

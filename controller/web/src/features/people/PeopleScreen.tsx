@@ -1,0 +1,70 @@
+import { useNavigate } from '@tanstack/react-router'
+import { Plus, Users } from 'lucide-react'
+import { api, useList } from '@/api'
+import { Action } from '@/ui/Action'
+import { ListTable } from '@/ui/DataTable'
+import { Empty } from '@/ui/Empty'
+import { NameLink } from '@/ui/NameLink'
+import { Note, Page, Section } from '@/ui/Page'
+import { Status } from '@/ui/Status'
+import { Time } from '@/ui/Time'
+import { Groups } from './Groups'
+
+export default function PeopleScreen() {
+  const users = useList(api.listUsers)
+  return (
+    <Page title="People" description="Who can log in." actions={<CreateUser />}>
+      <Section>
+        <ListTable
+          label="Users"
+          list={users}
+          empty={
+            <Empty icon={Users} title="No users yet" hint="Users of a directory appear here after their first login." />
+          }
+          columns={{
+            User: ({ name, username, displayName, email }) => (
+              <>
+                <NameLink name={name}>{username}</NameLink>
+                <Note>{[displayName, email].filter(Boolean).join(' · ')}</Note>
+              </>
+            ),
+            State: ({ state }) => <Status state={state} />,
+            Source: ({ source }) => source,
+            'Second factor': ({ mfa }) => (mfa ? 'Yes' : 'No'),
+            'Last login': ({ lastLoginTime }) => (lastLoginTime ? <Time value={lastLoginTime} /> : 'Never'),
+          }}
+        />
+      </Section>
+      <Groups />
+    </Page>
+  )
+}
+
+function CreateUser() {
+  const navigate = useNavigate()
+  return (
+    <Action
+      operation={api.createUser}
+      name=""
+      label="Add a user"
+      icon={Plus}
+      primary
+      description="Afterwards, give the user a role and a one-time login link."
+      fields={[
+        { key: 'username', label: 'User name', required: true },
+        { key: 'displayName', label: 'Full name', half: true },
+        { key: 'email', label: 'Email', half: true },
+      ]}
+      body={({ username = '', displayName, email }) => ({ username, displayName, email })}
+      command={({ username = 'NAME', displayName, email }) => [
+        'user',
+        'create',
+        username,
+        ['--display-name', displayName],
+        ['--email', email],
+        '--no-password',
+      ]}
+      onDone={({ name }) => navigate({ to: `/${name}` })}
+    />
+  )
+}

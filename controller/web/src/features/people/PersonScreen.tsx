@@ -1,0 +1,92 @@
+import { Text } from '@mantine/core'
+import { useNavigate } from '@tanstack/react-router'
+import { Link2 } from 'lucide-react'
+import { api, type Schemas, useRead } from '@/api'
+import { useScreenName } from '@/app/location'
+import { Bindings } from '@/features/roles/Bindings'
+import { actorName } from '@/text/names'
+import { Action, optionalReasonField } from '@/ui/Action'
+import { CodeBlock } from '@/ui/CodeBlock'
+import { Facts } from '@/ui/Facts'
+import { Loaded } from '@/ui/Loaded'
+import { Page, Section } from '@/ui/Page'
+import { Status } from '@/ui/Status'
+import { Time } from '@/ui/Time'
+
+export default function PersonScreen() {
+  const query = useRead(api.getUser, useScreenName())
+  const user = query.data
+  return (
+    <Page
+      title={user?.username ?? 'User'}
+      parent={{ label: 'People', name: 'system/users' }}
+      status={user && <Status state={user.state} />}
+      description={user?.displayName}
+      actions={user && <Actions user={user} />}
+    >
+      <Loaded query={query}>
+        {(user) => (
+          <>
+            <Section title="Login">
+              <Facts
+                facts={{
+                  Source: user.source,
+                  Email: user.email,
+                  'Last login': user.lastLoginTime ? <Time value={user.lastLoginTime} exact /> : 'Never',
+                  'Locked until': user.lockedUntil && <Time value={user.lockedUntil} exact />,
+                  'Second factors': user.factors?.map(({ label, kind }) => label || kind).join(', ') || 'None',
+                  Groups: user.groups?.join(', '),
+                }}
+              />
+            </Section>
+            <Bindings scope="system" subject={user.subject} />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  )
+}
+
+function Actions({ user }: { user: Schemas['User'] }) {
+  const navigate = useNavigate()
+  const { name, state } = user
+  const id = actorName(user.subject)
+  const change = (verb: string, label: string) => ({
+    name,
+    label,
+    title: `${label}: ${id}`,
+    fields: [optionalReasonField],
+    command: ({ reason }: { reason?: string }) => ['user', verb, id, ...(reason ? ['--reason', reason] : [])],
+  })
+  return (
+    <>
+      <Action
+        {...change('delete', 'Delete')}
+        operation={api.deleteUser}
+        danger
+        onDone={() => navigate({ to: '/system/users' })}
+      />
+      <Action {...change('disable', 'Disable')} operation={api.disableUser} danger hidden={state === 'disabled'} />
+      <Action {...change('enable', 'Enable')} operation={api.enableUser} hidden={state !== 'disabled'} />
+      <Action {...change('unlock', 'Unlock')} operation={api.unlockUser} hidden={state !== 'locked'} />
+      <Action {...change('reset-mfa', 'Reset MFA')} operation={api.resetMfaUser} danger hidden={!user.mfa} />
+      <Action {...change('logout', 'End sessions')} operation={api.logoutUser} />
+      <Action
+        {...change('link', 'Create a login link')}
+        operation={api.createLoginLink}
+        icon={Link2}
+        primary
+        hidden={user.source !== 'local' || state === 'disabled'}
+        body={() => ({})}
+        showResult={({ token, expireTime }) => (
+          <>
+            <Text>
+              This link logs {id} in once, and expires <Time value={expireTime} />. Treat it like a password.
+            </Text>
+            <CodeBlock code={`${location.origin}/login#link=${token}`} label="link" />
+          </>
+        )}
+      />
+    </>
+  )
+}

@@ -1,0 +1,163 @@
+import { Code, MultiSelect, NativeSelect, SimpleGrid, Stack, TextInput } from '@mantine/core'
+import { useDebouncedValue } from '@mantine/hooks'
+import { api, type Schemas, useRead } from '@/api'
+import { Action } from '@/ui/Action'
+import { DataTable } from '@/ui/DataTable'
+import { Loaded } from '@/ui/Loaded'
+import { Note, Section } from '@/ui/Page'
+import { Chart } from './Chart'
+
+export type Definition = Schemas['ReportDefinition']
+
+/** The report in the builder. It has an ID if it was saved before. */
+export interface Draft {
+  id?: string
+  definition: Definition
+}
+
+const shownRows = 10
+
+function Preview({ tenant, definition }: { tenant: string; definition: Definition }) {
+  const [{ title: _, ...query }] = useDebouncedValue(definition, 400)
+  const preview = useRead(api.previewReport, tenant, { query })
+  return (
+    <Loaded query={preview}>
+      {({ table, chart, total }) => (
+        <Stack gap="xs">
+          {chart && total > 0 && (
+            <Chart
+              label="Preview"
+              kind={chart.kind}
+              labels={chart.labels ?? []}
+              series={(chart.series ?? []).map(({ name, values }) => ({ name, values: values ?? [] }))}
+            />
+          )}
+          <DataTable
+            label="Preview"
+            rows={(table.rows ?? []).slice(0, shownRows).map((row) => row ?? [])}
+            columns={Object.fromEntries(
+              (table.columns ?? []).map(({ title, type }, i) => [
+                title,
+                (row: unknown[]) => String(row[i] ?? '').slice(0, type === 'time' ? 10 : undefined),
+              ]),
+            )}
+          />
+          <Note>
+            {Math.min(total, shownRows)} of {total} rows
+          </Note>
+        </Stack>
+      )}
+    </Loaded>
+  )
+}
+
+function Save({ tenant, draft: { id = '', definition } }: { tenant: string; draft: Draft }) {
+  const { source, filter, columns, groupBy, sum, chart } = definition
+  return (
+    <Action
+      operation={api.saveReport}
+      name={`${tenant}/reports/${id || 'new'}`}
+      nameOf={(values) => `${tenant}/reports/${values.id}`}
+      label="Save"
+      title="Save the report"
+      description="A saved report of the same name is replaced."
+      primary
+      fields={[
+        { key: 'id', label: 'Name', initial: id, required: true },
+        { key: 'title', label: 'Title', initial: definition.title },
+      ]}
+      body={({ title }) => ({ ...definition, title })}
+      command={(values) => [
+        ...['report', 'save', values.id || 'new', '--source', source],
+        ['--title', values.title],
+        ['--filter', filter],
+        ['--columns', columns?.join(',')],
+        ['--group-by', groupBy],
+        ['--sum', sum],
+        ['--chart', chart],
+      ]}
+    />
+  )
+}
+
+export function Builder({
+  tenant,
+  draft,
+  onChange,
+}: {
+  tenant: string
+  draft: Draft
+  onChange: (draft: Draft) => void
+}) {
+  const sources = useRead(api.listReportSources, tenant).data?.sources ?? []
+  const { definition } = draft
+  const set = (change: Partial<Definition>) => onChange({ ...draft, definition: { ...definition, ...change } })
+  const fields = sources.find(({ name }) => name === definition.source)?.fields ?? []
+  const choices = (of: { name: string; title: string }[]) =>
+    of.map(({ name, title }) => ({ value: name, label: title }))
+  return (
+    <Section title="Report builder" actions={<Save tenant={tenant} draft={draft} />}>
+      <Stack>
+        <SimpleGrid cols={{ base: 1, sm: definition.groupBy ? 4 : 3 }}>
+          <NativeSelect
+            label="Source"
+            data={choices(sources)}
+            value={definition.source}
+            onChange={({ target }) => onChange({ definition: { source: target.value } })}
+          />
+          <NativeSelect
+            label="Group by"
+            data={[{ value: '', label: 'Nothing: list the rows' }, ...choices(fields)]}
+            value={definition.groupBy ?? ''}
+            onChange={({ target: { value } }) =>
+              set({ groupBy: value, columns: undefined, ...(value ? {} : { sum: '', chart: '' }) })
+            }
+          />
+          {definition.groupBy ? (
+            <>
+              <NativeSelect
+                label="Add up"
+                data={[
+                  { value: '', label: 'Count the rows' },
+                  ...choices(fields.filter(({ type }) => type === 'number')),
+                ]}
+                value={definition.sum ?? ''}
+                onChange={({ target }) => set({ sum: target.value })}
+              />
+              <NativeSelect
+                label="Chart"
+                data={[
+                  { value: '', label: 'None' },
+                  { value: 'bar', label: 'Bars' },
+                  { value: 'line', label: 'Line' },
+                ]}
+                value={definition.chart ?? ''}
+                onChange={({ target }) => set({ chart: target.value })}
+              />
+            </>
+          ) : (
+            <MultiSelect
+              label="Columns"
+              placeholder={definition.columns ? undefined : 'The usual ones'}
+              data={choices(fields)}
+              value={definition.columns ?? []}
+              onChange={(columns) => set({ columns: columns.length > 0 ? columns : undefined })}
+            />
+          )}
+        </SimpleGrid>
+        <TextInput
+          label="Filter"
+          description={
+            <>
+              Conditions such as <Code>field=value AND field&lt;30d</Code> on{' '}
+              {fields.map(({ name }) => name).join(', ')}
+            </>
+          }
+          value={definition.filter ?? ''}
+          onChange={({ target }) => set({ filter: target.value })}
+        />
+        <Preview tenant={tenant} definition={definition} />
+      </Stack>
+    </Section>
+  )
+}

@@ -1,0 +1,150 @@
+import { Stack, Text } from '@mantine/core'
+import { api, call, type Schemas } from '@/api'
+import { count, splitList } from '@/text/format'
+import { actorName, lastId } from '@/text/names'
+import { Action, reasonField } from '@/ui/Action'
+import { Findings } from '@/ui/Notice'
+import { Section } from '@/ui/Page'
+import { Prose } from '@/ui/Prose'
+import { Status } from '@/ui/Status'
+import { Time } from '@/ui/Time'
+import { ClientsAtRisk, exceptField } from './StartRotation'
+import { type Step, Steps } from './Steps'
+
+type Rotation = Schemas['Rotation']
+
+const forward = [
+  { phase: 'distribute', title: 'Distribute', detail: 'Nodes trust the new CA' },
+  { phase: 'reissue', title: 'Reissue', detail: 'Nodes get its certificates' },
+  { phase: 'reissued', title: 'Confirm', detail: 'You retire the old CA' },
+  { phase: 'retire', title: 'Retire', detail: 'Nodes stop trusting the old CA' },
+]
+
+const backward = [
+  { phase: 'undo-reissue', title: 'Undo the reissue', detail: 'Nodes return to the old CA' },
+  { phase: 'undo-distribute', title: 'Undo the distribution', detail: 'Nodes stop trusting the new CA' },
+]
+
+function stepsOf({ phase }: Rotation): Step[] {
+  const phases = phase.startsWith('undo') ? backward : forward
+  const current = phases.findIndex((step) => step.phase === phase)
+  return phases.map((step, i) => ({
+    ...step,
+    tone: i < current ? 'ok' : i === current ? 'busy' : 'idle',
+    progress: i <= current ? 1 : 0,
+  }))
+}
+
+export function RotationProgress({ rotation }: { rotation: Rotation }) {
+  const { state, phase } = rotation
+  const stopped = state === 'paused' || state === 'halted'
+  const reversible = ['distribute', 'reissue', 'reissued'].includes(phase)
+  return (
+    <Section
+      title={`Rotation from ${lastId(rotation.authorityBefore)} to ${lastId(rotation.authorityAfter)}`}
+      description={
+        <>
+          {rotation.reason} · started by {actorName(rotation.creator)} <Time value={rotation.createTime} />
+        </>
+      }
+      actions={
+        <>
+          <Status state={state} />
+          <Control rotation={rotation} verb="pause" hidden={stopped} />
+          <Control rotation={rotation} verb="resume" hidden={!stopped} />
+          <Control rotation={rotation} verb="rollback" hidden={!reversible} />
+          <Retire rotation={rotation} />
+        </>
+      }
+    >
+      <Stack>
+        <Steps label="Phases" steps={stepsOf(rotation)} />
+        <Findings
+          findings={rotation.reasons?.filter(({ code }) => code !== 'waves')}
+          tone={stopped ? 'warn' : 'busy'}
+        />
+        {rotation.next && (
+          <Text>
+            Next: <Prose text={rotation.next} />
+          </Text>
+        )}
+      </Stack>
+    </Section>
+  )
+}
+
+const controls = {
+  pause: {
+    label: 'Pause',
+    operation: api.pauseRotation,
+    effect: 'No further node starts. Nodes that are changing finish.',
+  },
+  resume: { label: 'Resume', operation: api.resumeRotation, effect: 'The rotation continues with the next node.' },
+  rollback: {
+    label: 'Roll back',
+    operation: api.rollbackRotation,
+    effect: 'The ring returns to its previous CA, wave by wave.',
+  },
+}
+
+function Control({ rotation, verb, hidden }: { rotation: Rotation; verb: keyof typeof controls; hidden: boolean }) {
+  const { label, operation, effect } = controls[verb]
+  return (
+    <Action<`${typeof verb}Rotation`>
+      operation={operation}
+      name={rotation.name}
+      label={label}
+      small
+      hidden={hidden}
+      danger={verb === 'rollback'}
+      title={`${label} the rotation`}
+      description={effect}
+      fields={verb === 'resume' ? [exceptField, reasonField] : [reasonField]}
+      body={({ reason = '', except }) => ({ reason, except: splitList(except) })}
+      command={({ reason, except }) => [
+        'rotation',
+        verb,
+        ['-c', lastId(rotation.cluster)],
+        ['--except', splitList(except).join(',')],
+        ['--reason', reason],
+      ]}
+    />
+  )
+}
+
+function Retire({ rotation }: { rotation: Rotation }) {
+  return (
+    <Action
+      operation={api.retireRotation}
+      name={rotation.name}
+      label="Retire the old CA"
+      small
+      primary
+      danger
+      hidden={rotation.phase !== 'reissued'}
+      title={`Retire ${lastId(rotation.authorityBefore)} from ${lastId(rotation.cluster)}`}
+      description="The nodes stop trusting the old CA. After this you cannot roll back."
+      fields={[exceptField, reasonField]}
+      plan={() => call(api.planRetireRotation, rotation.name)}
+      showPlan={(plan) => (
+        <Stack>
+          <Text>
+            {count(plan.withdrawSha256?.length ?? 0, 'anchor')} will be removed from{' '}
+            {count(plan.members?.length ?? 0, 'node')}. After this you cannot roll back.
+          </Text>
+          <Findings findings={plan.reasons} />
+          <ClientsAtRisk clients={plan.clients} />
+        </Stack>
+      )}
+      body={({ reason = '', except }, plan) => ({ reason, except: splitList(except), planHash: plan.hash })}
+      command={({ reason, except }, plan) => [
+        'rotation',
+        'retire',
+        ['-c', lastId(rotation.cluster)],
+        plan ? ['--plan', plan.hash] : '--dry-run',
+        ['--except', splitList(except).join(',')],
+        ['--reason', reason],
+      ]}
+    />
+  )
+}

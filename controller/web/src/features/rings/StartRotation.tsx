@@ -1,0 +1,92 @@
+import { Stack, Text } from '@mantine/core'
+import { Replace } from 'lucide-react'
+import { api, call, type Schemas, useList } from '@/api'
+import { useCan } from '@/session/permissions'
+import { count, splitList } from '@/text/format'
+import { ancestor, lastId } from '@/text/names'
+import { Action, reasonField } from '@/ui/Action'
+import type { Field } from '@/ui/Fields'
+import { Findings } from '@/ui/Notice'
+import { Prose } from '@/ui/Prose'
+import { Timeline, TimelineItem } from '@/ui/Timeline'
+
+export const exceptField: Field = {
+  key: 'except',
+  label: 'Clients that may lose access',
+  description: 'As the plan names them, separated by commas',
+}
+
+export function StartRotation({ cluster, hidden }: { cluster: Schemas['Cluster']; hidden: boolean }) {
+  const { name, trustDomain } = cluster
+  const tenant = ancestor(name, 'tenants')
+  const authorities = useList(api.listAuthorities, tenant, { enabled: useCan(api.listAuthorities, tenant) }).data
+  const choices = authorities?.filter(({ state }) => state === 'active').map((authority) => lastId(authority.name))
+  return (
+    <Action
+      operation={api.startRotation}
+      name={trustDomain}
+      label="Rotate the CA"
+      confirmLabel="Start the rotation"
+      icon={Replace}
+      hidden={hidden}
+      title={`Rotate the CA of ${lastId(name)}`}
+      description="All nodes trust the new CA, then get its certificates. You can roll back until you retire the old CA."
+      fields={[
+        { key: 'authority', label: 'New authority', required: true, choices, half: true },
+        { key: 'bake', label: 'Pause between waves', initial: '1m', required: true, half: true },
+        exceptField,
+        reasonField,
+      ]}
+      plan={({ authority = '' }) => call(api.planRotation, trustDomain, { body: { authority } })}
+      showPlan={(plan) => <RotationPlan plan={plan} />}
+      body={({ authority = '', bake, except, reason = '' }, plan) => ({
+        authority,
+        bake,
+        reason,
+        except: splitList(except),
+        planHash: plan.hash,
+      })}
+      command={({ authority, bake, except, reason }, plan) => [
+        'rotation',
+        plan ? 'start' : 'plan',
+        ['-c', lastId(name)],
+        ['--to', authority],
+        ['--bake', !!plan && bake !== '1m' && bake],
+        ['--except', !!plan && splitList(except).join(',')],
+        ['--plan', plan?.hash],
+        ['--reason', !!plan && reason],
+      ]}
+    />
+  )
+}
+
+function RotationPlan({ plan }: { plan: Schemas['RotationPlan'] }) {
+  return (
+    <Stack>
+      <Text>
+        From <b>{lastId(plan.authorityBefore)}</b> to <b>{lastId(plan.authorityAfter)}</b>, on{' '}
+        {count(plan.members?.length ?? 0, 'node')}.
+      </Text>
+      <Findings findings={plan.blockers} tone="bad" />
+      <Findings findings={plan.risks} />
+      <Findings findings={plan.holds} />
+      <ClientsAtRisk clients={plan.clients} />
+      <Timeline label="Phases">
+        {plan.phases?.map((phase) => (
+          <TimelineItem key={phase} tone="busy">
+            <Prose text={phase} />
+          </TimelineItem>
+        ))}
+      </Timeline>
+      <Findings findings={plan.notes?.map((message) => ({ message }))} tone="idle" />
+    </Stack>
+  )
+}
+
+export function ClientsAtRisk({ clients }: { clients: Schemas['PlanClient'][] | null | undefined }) {
+  return (
+    <Findings
+      findings={clients?.map(({ name, detail }) => ({ message: `The client ${name} may lose access: ${detail}` }))}
+    />
+  )
+}

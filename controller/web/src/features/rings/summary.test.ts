@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest'
+import { type Node, nodeStatus } from './summary'
+
+const now = Date.parse('2030-01-01T00:00:00Z')
+const proved = { name: 'main', state: 'proven', generation: 2, installed: 2, notAfter: '2030-02-01T00:00:00Z' }
+const healthy = { state: 'active', agent: { connected: true, mode: 'manage' }, stores: [proved] }
+
+test.each([
+  ['Proved', {}],
+  ['Not proved', { stores: [proved, { ...proved, state: 'installed-unproven' }] }],
+  ['Not proved', { stores: [{ ...proved, state: 'a-state-of-a-later-release' }] }],
+  ['Waiting', { stores: [{ ...proved, generation: 3 }] }],
+  ['Expired', { stores: [proved, { ...proved, notAfter: '2030-01-01T01:00:00+02:00' }] }],
+  ['Revoked', { stores: [{ ...proved, revoked: true }] }],
+  ['Disconnected', { agent: { connected: false, mode: 'manage' } }],
+  ['Not managed', { stores: [{ ...proved, state: 'foreign' }] }],
+  ['No certificate', { stores: null }],
+])('%s: %j', (text, change) => {
+  expect(nodeStatus({ ...healthy, ...change } as unknown as Node, now).text).toBe(text)
+})

@@ -1,0 +1,90 @@
+import { KeyRound, Plus } from 'lucide-react'
+import { api, useList } from '@/api'
+import { useTenant } from '@/app/location'
+import { useCan } from '@/session/permissions'
+import { count, splitList } from '@/text/format'
+import { lastId } from '@/text/names'
+import { Action } from '@/ui/Action'
+import { ListTable } from '@/ui/DataTable'
+import { Empty } from '@/ui/Empty'
+import { Note, Page, Section } from '@/ui/Page'
+import { Prose } from '@/ui/Prose'
+import { Bindings } from './Bindings'
+
+export default function RolesScreen() {
+  const tenant = useTenant()
+  return (
+    <Page title="Roles" description="Who may do what, and where.">
+      <Bindings scope={useCan(api.listSystemRoleBindings, '') ? 'system' : tenant} />
+      {useCan(api.listTenantRoles, tenant) && <Definitions tenant={tenant} />}
+    </Page>
+  )
+}
+
+function Definitions({ tenant }: { tenant: string }) {
+  const roles = useList(api.listTenantRoles, tenant)
+  const create = (
+    <Action
+      operation={api.createTenantRole}
+      name={tenant}
+      label="New role"
+      icon={Plus}
+      small
+      fields={[
+        { key: 'id', label: 'Name', required: true, half: true },
+        { key: 'description', label: 'Description', half: true },
+        { key: 'permissions', label: 'Permissions', placeholder: 'node:renew, *:get, *:list', required: true },
+      ]}
+      body={({ id = '', description, permissions }) => ({ id, description, permissions: splitList(permissions) })}
+      command={({ id = 'NAME', description, permissions }) => [
+        'role',
+        'create',
+        id,
+        ['--allow', splitList(permissions).join(',')],
+        ['--description', description],
+      ]}
+    />
+  )
+  return (
+    <Section title="What each role allows" actions={create}>
+      <ListTable
+        label="Roles"
+        list={roles}
+        empty={<Empty icon={KeyRound} title="No roles" />}
+        columns={{
+          Role: ({ name, description }) => (
+            <>
+              {lastId(name)}
+              <Note>
+                <Prose text={description} />
+              </Note>
+            </>
+          ),
+          Allows: ({ permissions, ownerPermissions }) => {
+            const all = [...(permissions ?? []), ...(ownerPermissions ?? []).map((permission) => `${permission} (own)`)]
+            return (
+              <details>
+                <summary>{count(all.length, 'permission')}</summary>
+                <Note>{all.join(', ')}</Note>
+              </details>
+            )
+          },
+          '': ({ name, builtIn }) =>
+            !builtIn &&
+            name.startsWith('tenants/') && (
+              <Action
+                operation={api.deleteTenantRole}
+                name={name}
+                label="Delete"
+                small
+                danger
+                title={`Delete the role ${lastId(name)}`}
+                description="Only a role that nobody has can be deleted."
+                command={() => ['role', 'delete', lastId(name)]}
+              />
+            ),
+        }}
+      />
+    </Section>
+  )
+}

@@ -1,0 +1,88 @@
+import { Center } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
+import { lazy, type ReactNode, Suspense, useEffect, useState } from 'react'
+import { api, call, Problem } from '@/api'
+import { sessionChanges } from '@/api/client'
+import { queryClient } from '@/api/queries'
+import { ProblemNotice } from '@/ui/Notice'
+import { CurrentUser, otherTabs, type User } from './session'
+
+const Login = lazy(() => import('./login/Login'))
+const RequiredStep = lazy(() => import('./login/RequiredStep'))
+
+const queryKey = ['session']
+
+/** A user with a required step may ask who they are, but every other request is refused with that step's reason. */
+async function readRequiredStep(): Promise<User['required']> {
+  const checks = [{ permission: 'system:get', name: 'system' }]
+  const reason = await call(api.canI, '', { body: { checks } }).then(
+    () => '',
+    (error) => error.reason,
+  )
+  if (reason === 'password-change-required') return 'changePassword'
+  return reason === 'mfa-enrolment-required' ? 'enrolMfa' : undefined
+}
+
+async function readUser(): Promise<User | null> {
+  const user = await Promise.all([call(api.whoami), readRequiredStep()]).then(
+    ([who, required]) => ({ ...who, required }),
+    (error) => {
+      if (error instanceof Problem && error.status === 401) return null
+      throw error
+    },
+  )
+  // The next user must see nothing that was read for the previous one.
+  if (user?.actor !== queryClient.getQueryData<User>(queryKey)?.actor) {
+    queryClient.removeQueries({ predicate: (query) => !!query.meta?.follows && query.queryKey[0] !== queryKey[0] })
+  }
+  return user
+}
+
+/** Shows its children to a logged-in user, and the login to all others. The address stays, so deep links survive. */
+export function SessionGate({ children }: { children: ReactNode }) {
+  const {
+    data: user,
+    error,
+    refetch,
+  } = useQuery({ queryKey, queryFn: readUser, refetchOnWindowFocus: 'always', meta: { follows: ['system/access'] } })
+  // A link that logs in also replaces an existing session.
+  const [linkPending, setLinkPending] = useState(() => /^#(link|mfa)=/.test(location.hash))
+  const [hadSession, setHadSession] = useState(false)
+  if (user && !hadSession) setHadSession(true)
+
+  useEffect(() => {
+    const check = () => void refetch({ cancelRefetch: false })
+    sessionChanges.addEventListener('change', check)
+    otherTabs.addEventListener('message', check)
+    return () => {
+      sessionChanges.removeEventListener('change', check)
+      otherTabs.removeEventListener('message', check)
+    }
+  }, [refetch])
+
+  async function loggedIn() {
+    otherTabs.postMessage('changed')
+    await refetch()
+    setLinkPending(false)
+  }
+
+  if (user === null || linkPending) {
+    return (
+      <Suspense>
+        <Login ended={hadSession && !linkPending} onDone={loggedIn} />
+      </Suspense>
+    )
+  }
+  if (!user) {
+    return (
+      <Center component="main" h="100dvh" p="md">
+        {error && <ProblemNotice error={error} onRetry={refetch} />}
+      </Center>
+    )
+  }
+  return (
+    <CurrentUser key={user.actor} value={user}>
+      <Suspense>{user.required ? <RequiredStep step={user.required} onDone={loggedIn} /> : children}</Suspense>
+    </CurrentUser>
+  )
+}

@@ -1,0 +1,59 @@
+import { Button, Divider } from '@mantine/core'
+import { useMutation } from '@tanstack/react-query'
+import { Fingerprint } from 'lucide-react'
+import { api, call } from '@/api'
+import { Form } from '@/ui/Form'
+import { ProblemNotice } from '@/ui/Notice'
+import { signChallenge } from '../webauthn'
+import type { LoginResult } from './Login'
+import { LoginCard } from './LoginCard'
+
+export interface Challenge {
+  token: string
+  methods: string[]
+}
+
+interface Props {
+  challenge: Challenge
+  onResult: (result: LoginResult) => Promise<void>
+  onCancel: () => void
+}
+
+export function SecondFactor({ challenge: { token: mfaToken, methods }, onResult, onCancel }: Props) {
+  const securityKey = useMutation({
+    mutationFn: async () => {
+      const { token, options } = await call(api.beginWebauthnLogin, '', { body: { mfaToken } })
+      const credential = await signChallenge(options)
+      await onResult(await call(api.verifyLogin, '', { body: { mfaToken: token, credential } }))
+    },
+  })
+  const description = methods.includes('totp')
+    ? 'From your authenticator app, or a recovery code'
+    : 'One of your recovery codes'
+  return (
+    <LoginCard title="Confirm that it is you" description="Your account asks for a second factor.">
+      {methods.includes('webauthn') && (
+        <>
+          <Button
+            variant="default"
+            leftSection={<Fingerprint size={17} />}
+            loading={securityKey.isPending}
+            onClick={() => securityKey.mutate()}
+          >
+            Use a security key or passkey
+          </Button>
+          {securityKey.error && <ProblemNotice error={securityKey.error} />}
+          <Divider label="or" />
+        </>
+      )}
+      <Form
+        fields={[{ key: 'code', label: 'Code', description, required: true, autoComplete: 'one-time-code' }]}
+        submitLabel="Verify"
+        onSubmit={async ({ code }) => onResult(await call(api.verifyLogin, '', { body: { mfaToken, code } }))}
+      />
+      <Button variant="subtle" c="var(--link)" onClick={onCancel}>
+        Start again
+      </Button>
+    </LoginCard>
+  )
+}

@@ -1,0 +1,34 @@
+import type { Operation } from '@/api'
+import { targetOf } from '@/api/operation'
+import { ancestor, isWithin } from '@/text/names'
+import { type User, useUser } from './session'
+
+// These checks only decide what to offer. The controller decides again for each request.
+
+function scopesOf(user: User, permission: string): string[] {
+  return (user.grants ?? []).filter((grant) => grant.permissions?.includes(permission)).map((grant) => grant.scope)
+}
+
+/**
+ * Whether the user may run an operation on the named resource. A certificate's name shows only its tenant, so `owner`
+ * names the cluster or application that it belongs to. An undefined name is one that is still being loaded.
+ */
+export function useCan(operation: Operation, name: string | undefined, owner?: string): boolean {
+  const user = useUser()
+  if (name === undefined) return false
+  if (!operation.permission) return true
+  const targets = [targetOf(operation, name), owner ?? '']
+  return scopesOf(user, operation.permission).some(
+    (scope) => scope === 'system' || targets.some((target) => isWithin(target, scope)),
+  )
+}
+
+/** Returns a check for lists, which show each user their part: whether the user may see any part of one. */
+export function useHolds(tenant: string): (operation: Operation) => boolean {
+  const user = useUser()
+  return ({ permission, suffix }) =>
+    !permission ||
+    scopesOf(user, permission).some(
+      (scope) => scope === 'system' || (!suffix.startsWith('system') && ancestor(scope, 'tenants') === tenant),
+    )
+}

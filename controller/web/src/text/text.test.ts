@@ -1,0 +1,44 @@
+import { execFileSync } from 'node:child_process'
+import { expect, test } from 'vitest'
+import { csmCommand, shellQuote } from './command'
+import { day, label, relativeTime } from './format'
+import { ancestor, commonName, isWithin, shortName } from './names'
+
+test.each(["it's", '$HOME', '`date`', 'a b\nc', '<b>', '', '*', '~', 'a;b'])('a shell reads %j as text', (word) => {
+  expect(execFileSync('sh', ['-c', `printf %s ${shellQuote(word)}`]).toString()).toBe(word)
+})
+
+test('a command leaves out empty flags and names another tenant', () => {
+  expect(csmCommand('tenants/acme/clusters/a', ['node', ['--reason', ''], ['--yes', true], ['--canary', 0]])).toBe(
+    'csm node --yes --canary 0 -T acme',
+  )
+  expect(csmCommand('tenants/default', ['status'])).toBe('csm status')
+})
+
+test('names are read by position, because an ID may look like a collection', () => {
+  const node = 'tenants/clusters/clusters/nodes/nodes/n1'
+  expect(ancestor(node, 'clusters')).toBe('tenants/clusters/clusters/nodes')
+  expect(shortName(node)).toBe('nodes/n1')
+  expect(shortName('system/controllers/c1')).toBe('c1')
+  expect(shortName('tenants/a/certificates')).toBe('certificates')
+})
+
+test('a change concerns the queries that follow it or a parent', () => {
+  expect(isWithin('tenants/a/clusters/prod/nodes/n1', 'tenants/-/clusters')).toBe(true)
+  expect(isWithin('tenants/a/clusters/prod-eu', 'tenants/a/clusters/prod')).toBe(false)
+  expect(isWithin('tenants/a', 'tenants/a/clusters')).toBe(false)
+})
+
+test('the common name may hold escaped commas', () => {
+  expect(commonName('O=x\\,CN=no,CN=Doe\\, Jo,C=DE')).toBe('Doe, Jo')
+  expect(commonName('O=Example')).toBe('O=Example')
+})
+
+test('an expiry is never rounded up', () => {
+  expect(relativeTime(new Date(2.9 * day).toISOString(), 0)).toBe('in 2 days')
+  expect(relativeTime('1970-01-01T02:00:00+02:00', 3 * day)).toBe('3 days ago')
+})
+
+test('codes become words', () => {
+  expect([label('rolled-back'), label('keyCompromise')]).toEqual(['Rolled back', 'Key compromise'])
+})

@@ -1,0 +1,80 @@
+import { Button, Modal } from '@mantine/core'
+import type { LucideIcon } from 'lucide-react'
+import { type ReactNode, useState } from 'react'
+import type { BodyOf, Operation, OperationId, ResultOf } from '@/api'
+import { useCan } from '@/session/permissions'
+import type { Word } from '@/text/command'
+import { ActionForm } from './ActionForm'
+import type { Field, Values } from './Fields'
+
+/** The value of a field with the key "reason" also goes into the audit log. */
+export const reasonField: Field = {
+  key: 'reason',
+  label: 'Reason',
+  description: 'Recorded in the audit log',
+  required: true,
+}
+export const optionalReasonField: Field = { ...reasonField, required: false }
+
+export interface ActionProps<Id extends OperationId, Plan> {
+  operation: Operation<Id>
+  /** The resource, or the parent of the collection. */
+  name: string
+  /** Replaces name in the request, if the user types a part of it. */
+  nameOf?: (values: Values) => string
+  /** The resource whose permission counts, if that is not name. */
+  guard?: string
+
+  label: string
+  icon?: LucideIcon
+  primary?: boolean
+  small?: boolean
+  danger?: boolean
+  /** Hides the button, but leaves an open dialog in place. */
+  hidden?: boolean
+
+  title?: string
+  description?: string
+  confirmLabel?: string
+  fields?: Field[]
+
+  /** For operations with a plan of their own. The plans of planned operations need no code. */
+  plan?: (values: Values) => Promise<Plan>
+  showPlan?: (plan: Plan) => ReactNode
+  body?: (values: Values, plan: Plan) => BodyOf<Id>
+  headers?: Record<string, string>
+  /** Replaces the call of the operation. */
+  run?: (values: Values) => Promise<unknown>
+  /** The csm command that does the same. Only actions on the user's own login have none. */
+  command?: (values: Values, plan?: Plan) => Word[]
+  /** Keeps the dialog open to show the response. */
+  showResult?: (result: ResultOf<Id>) => ReactNode
+  /** Runs after the request. The dialog waits for it, and shows its error. */
+  onDone?: (result: ResultOf<Id>) => unknown
+}
+
+/** A button with a dialog that asks, shows the plan, and confirms. Users without the permission do not see it. */
+export function Action<Id extends OperationId, Plan = undefined>(props: ActionProps<Id, Plan>) {
+  const { operation, name, guard, label, icon: Icon, primary, small, hidden, title = label } = props
+  const allowed = useCan(operation, name, guard)
+  const [opened, setOpened] = useState(false)
+  const close = () => setOpened(false)
+  return (
+    <>
+      {allowed && !hidden && (
+        <Button
+          variant={primary ? 'filled' : 'default'}
+          size={small ? 'xs' : 'sm'}
+          aria-haspopup="dialog"
+          leftSection={Icon && <Icon size={small ? 14 : 16} />}
+          onClick={() => setOpened(true)}
+        >
+          {label}
+        </Button>
+      )}
+      <Modal opened={opened} onClose={close} title={title} closeOnClickOutside={false}>
+        <ActionForm action={props} onClose={close} />
+      </Modal>
+    </>
+  )
+}

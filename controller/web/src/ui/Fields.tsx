@@ -1,0 +1,94 @@
+import { Grid, NativeSelect, PasswordInput, Textarea, TextInput } from '@mantine/core'
+
+/** What the user typed, by the keys of the fields. */
+export type Values = Record<string, string | undefined>
+
+export interface Field {
+  key: string
+  label: string
+  description?: string
+  placeholder?: string
+  type?: 'number' | 'password' | 'code'
+  /** Makes the field a drop-down: its values, or labels by value. */
+  choices?: string[] | Record<string, string>
+  initial?: string
+  required?: boolean
+  autoComplete?: string
+  /** Shares its row with the next field. */
+  half?: boolean
+  when?: (values: Values) => boolean
+}
+
+function optionsOf(choices: NonNullable<Field['choices']>) {
+  const pairs = Array.isArray(choices) ? choices.map((value) => [value, value] as const) : Object.entries(choices)
+  return pairs.map(([value, label]) => ({ value, label }))
+}
+
+/** The values of the visible fields: what was typed, or else what each field starts with. */
+export function valuesOf(fields: Field[], typed: Values): Values {
+  const start = ({ initial, choices }: Field) => initial ?? (choices && optionsOf(choices)[0]?.value)
+  const all: Values = Object.fromEntries(fields.map((field) => [field.key, typed[field.key] ?? start(field)]))
+  return Object.fromEntries(fields.filter(({ when }) => when?.(all) ?? true).map(({ key }) => [key, all[key]]))
+}
+
+interface Props {
+  fields: Field[]
+  values: Values
+  onChange: (key: string, value: string) => void
+}
+
+export function Fields({ fields, values, onChange }: Props) {
+  if (fields.length === 0) return null
+  return (
+    <Grid>
+      {fields
+        .filter(({ key }) => key in values)
+        .map((field, i) => (
+          <Grid.Col key={field.key} span={{ base: 12, xs: field.half ? 6 : 12 }}>
+            <FieldInput
+              field={field}
+              first={i === 0}
+              value={values[field.key] ?? ''}
+              onChange={(value) => onChange(field.key, value)}
+            />
+          </Grid.Col>
+        ))}
+    </Grid>
+  )
+}
+
+interface InputProps {
+  field: Field
+  first: boolean
+  value: string
+  onChange: (value: string) => void
+}
+
+function FieldInput({ field, first, value, onChange }: InputProps) {
+  const { label, description, placeholder, required, type, choices, autoComplete = 'off' } = field
+  const props = {
+    label,
+    description,
+    required,
+    value,
+    autoComplete,
+    'data-autofocus': first || undefined,
+    onChange: (event: { target: { value: string } }) => onChange(event.target.value),
+  }
+  if (choices) return <NativeSelect {...props} data={optionsOf(choices)} />
+  if (type === 'password') return <PasswordInput {...props} />
+  if (type === 'code') {
+    const font = { fontFamily: 'var(--mantine-font-family-monospace)', fontSize: '0.79rem' }
+    return (
+      <Textarea
+        {...props}
+        placeholder={placeholder}
+        rows={10}
+        resize="vertical"
+        spellCheck={false}
+        styles={{ input: font }}
+      />
+    )
+  }
+  return <TextInput {...props} placeholder={placeholder} type={type} min={type && 0} />
+}

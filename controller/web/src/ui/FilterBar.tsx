@@ -1,0 +1,63 @@
+import { NativeSelect, TextInput } from '@mantine/core'
+import { useDebouncedCallback, useHotkeys } from '@mantine/hooks'
+import { Search } from 'lucide-react'
+import { useEffect, useRef, useState } from 'react'
+import { useFilters } from '@/app/location'
+
+/** A search box bound to a parameter of the link. */
+export function SearchFilter({ param = 'q', label }: { param?: string; label: string }) {
+  const [filters, setFilters] = useFilters()
+  const linked = filters[param] ?? ''
+  const [text, setText] = useState(linked)
+  const input = useRef<HTMLInputElement>(null)
+  const publish = useDebouncedCallback((value: string) => setFilters({ [param]: value }), 40)
+  useHotkeys(param === 'q' ? [['mod+K', () => input.current?.select()]] : [], [])
+  useEffect(() => {
+    if (document.activeElement !== input.current) setText(linked)
+  }, [linked])
+  return (
+    <TextInput
+      ref={input}
+      type="search"
+      aria-label={label}
+      placeholder={label}
+      maxLength={200}
+      leftSection={<Search size={16} />}
+      flex="1 1 18rem"
+      value={text}
+      onChange={({ target }) => {
+        setText(target.value)
+        publish(target.value)
+      }}
+    />
+  )
+}
+
+interface ChoiceProps {
+  param: string
+  label: string
+  /** Labels by value. The value '' is the choice that does not filter. */
+  choices: Record<string, string>
+}
+
+/** A drop-down bound to a parameter of the link. */
+export function ChoiceFilter({ param, label, choices }: ChoiceProps) {
+  const [filters, setFilters] = useFilters()
+  const value = filters[param] ?? ''
+  // A link may hold a value that is not offered. Show it, because it does filter the list.
+  const data = Object.entries({ [value]: value, ...choices })
+    .map(([value, label]) => ({ value, label }))
+    .sort((a, b) => order(choices, a.value) - order(choices, b.value))
+  return (
+    <NativeSelect
+      aria-label={label}
+      data={data}
+      value={value}
+      onChange={({ target }) => setFilters({ [param]: target.value })}
+    />
+  )
+}
+
+function order(choices: Record<string, string>, value: string): number {
+  return value === '' ? -2 : Object.keys(choices).indexOf(value)
+}

@@ -1,0 +1,84 @@
+import { Button, Stack, Text } from '@mantine/core'
+import { Link } from '@tanstack/react-router'
+import { CircleAlert, CircleCheck, Clock, Info, TriangleAlert } from 'lucide-react'
+import type { ReactNode } from 'react'
+import { Problem } from '@/api'
+import { Note } from './Page'
+import { Prose } from './Prose'
+import { type Tone, toneOf } from './Status'
+import classes from './ui.module.css'
+
+const icons = { ok: CircleCheck, busy: Clock, warn: TriangleAlert, bad: CircleAlert, idle: Info }
+
+interface NoticeProps {
+  tone: Tone
+  title: ReactNode
+  role?: 'alert' | 'status'
+  children?: ReactNode
+}
+
+export function Notice({ tone, title, role, children }: NoticeProps) {
+  const Icon = icons[tone]
+  return (
+    <div className={classes.notice} data-tone={tone} role={role}>
+      <Icon size={18} />
+      <Stack gap={2}>
+        <Text fw={550}>{title}</Text>
+        {children}
+      </Stack>
+    </div>
+  )
+}
+
+/** What failed, what to do next, and where the manual explains it. */
+export function ProblemNotice({ error, onRetry }: { error: Error; onRetry?: () => unknown }) {
+  const problem = error instanceof Problem ? error : undefined
+  return (
+    <Notice tone="bad" role="alert" title={<Prose text={error.message} />}>
+      {problem?.remedy && (
+        <Text>
+          <Prose text={problem.remedy} />
+        </Text>
+      )}
+      {problem?.requestId && (
+        <Note>
+          <Link to="/manual" search={{ q: problem.reason }}>
+            Look up “{problem.reason}” in the manual
+          </Link>{' '}
+          · Request {problem.requestId}
+        </Note>
+      )}
+      {onRetry && (!problem || problem.temporary) && (
+        <Button variant="default" size="xs" mt={6} w="fit-content" onClick={() => onRetry()}>
+          Try again
+        </Button>
+      )}
+    </Notice>
+  )
+}
+
+/** The common part of the API's conditions, gates, risks and obstacles. */
+export interface Finding {
+  message: string
+  remedy?: string
+  severity?: string
+}
+
+/** Lists findings with their remedies. Those without a severity get the given tone. */
+export function Findings({ findings, tone = 'warn' }: { findings: Finding[] | null | undefined; tone?: Tone }) {
+  const distinct = new Map(findings?.map((finding) => [finding.message, finding]))
+  if (distinct.size === 0) return null
+  return (
+    <Stack gap="xs">
+      {[...distinct.values()].map(({ message, remedy, severity }) => (
+        <Notice key={message} tone={severity ? toneOf(severity) : tone} title={<Prose text={message} />}>
+          {remedy && (
+            <Text>
+              <Prose text={remedy} />
+            </Text>
+          )}
+        </Notice>
+      ))}
+    </Stack>
+  )
+}

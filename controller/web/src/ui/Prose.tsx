@@ -1,0 +1,23 @@
+import { Link } from '@tanstack/react-router'
+import { createElement, Fragment } from 'react'
+import { capitalize } from '@/text/format'
+import classes from './ui.module.css'
+
+const markup = /(`[^`]+`|\bdocs\/[\w/-]+\.md(?:#[\w-]+)?)/
+
+/** A message from the controller. Commands in backquotes become code, and paths of the manual become links. */
+export function Prose({ text }: { text: string }) {
+  // A first word with a digit or punctuation is a name, whose case matters.
+  const sentence = /^[a-z]+(,|:? )/.test(text) ? capitalize(text) : text
+  return createElement(Fragment, null, ...sentence.split(markup).map((part, i) => (i % 2 ? marked(part) : part)))
+}
+
+function marked(part: string) {
+  if (part.startsWith('`')) return <code className={classes.inlineCode}>{part.slice(1, -1)}</code>
+  const [page, hash] = part.slice('docs/'.length).split(/\.md#?/)
+  return (
+    <Link to={`/manual/${page}`} hash={hash}>
+      {part}
+    </Link>
+  )
+}

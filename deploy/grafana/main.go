@@ -1,0 +1,85 @@
+// Command grafana writes CSM's Grafana dashboards into the current folder. Run it with `make generate`.
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"log"
+	"os"
+
+	"github.com/grafana/grafana-foundation-sdk/go/common"
+	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
+	"github.com/grafana/grafana-foundation-sdk/go/prometheus"
+	"github.com/grafana/grafana-foundation-sdk/go/stat"
+	"github.com/grafana/grafana-foundation-sdk/go/timeseries"
+)
+
+// A board shows a row of single values above rows of graphs.
+type board struct {
+	name, title    string
+	values, graphs []panel
+}
+
+// A panel shows one query. legend names the series of a graph. level colours a single value.
+type panel struct {
+	title, unit, query, legend string
+	level                      level
+}
+
+type level int
+
+const (
+	neutral level = iota
+	goodAtZero
+	goodAtOne
+)
+
+// Grafana's grid has 24 columns.
+const columns = 24
+
+var source = common.DataSourceRef{Type: new("prometheus"), Uid: new("${datasource}")}
+
+func main() {
+	for _, b := range boards {
+		if err := b.write(); err != nil {
+			log.Fatalf("%s: %v", b.name, err)
+		}
+	}
+}
+
+func (b board) write() error {
+	d := dashboard.NewDashboardBuilder("CSM / "+b.title).Uid("csm-"+b.name).Tags([]string{"csm"}).
+		Refresh("30s").Time("now-6h", "now").Tooltip(dashboard.DashboardCursorSyncCrosshair).
+		Link(dashboard.NewDashboardLinkBuilder("CSM").Type(dashboard.DashboardLinkTypeDashboards).Tags([]string{"csm"})).
+		WithVariable(dashboard.NewDatasourceVariableBuilder("datasource").Label("Prometheus").Type("prometheus"))
+	for _, p := range b.values {
+		d.WithPanel(stat.NewPanelBuilder().Title(p.title).Unit(p.unit).Datasource(source).Thresholds(p.level.thresholds()).
+			GraphMode(common.BigValueGraphModeNone).Height(4).Span(uint32(columns / len(b.values))).
+			ReduceOptions(common.NewReduceDataOptionsBuilder().Calcs([]string{"lastNotNull"})).
+			WithTarget(prometheus.NewDataqueryBuilder().RefId("A").Expr(p.query).Instant()))
+	}
+	for _, p := range b.graphs {
+		d.WithPanel(timeseries.NewPanelBuilder().Title(p.title).Unit(p.unit).Datasource(source).Height(8).Span(columns / 2).
+			Legend(common.NewVizLegendOptionsBuilder().ShowLegend(true).DisplayMode(common.LegendDisplayModeList).
+				Placement(common.LegendPlacementBottom)).
+			WithTarget(prometheus.NewDataqueryBuilder().RefId("A").Expr(p.query).LegendFormat(p.legend).Range()))
+	}
+	built, err := d.Build()
+	if err != nil {
+		return err
+	}
+	text, err := json.MarshalIndent(built, "", "  ")
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(fmt.Sprintf("csm-%s.json", b.name), append(text, '\n'), 0o644)
+}
+
+func (l level) thresholds() *dashboard.ThresholdsConfigBuilder {
+	steps := map[level][]dashboard.Threshold{
+		neutral:    {{Color: "text"}},
+		goodAtZero: {{Color: "green"}, {Color: "red", Value: new(1.0)}},
+		goodAtOne:  {{Color: "red"}, {Color: "green", Value: new(0.999)}},
+	}
+	return dashboard.NewThresholdsConfigBuilder().Mode(dashboard.ThresholdsModeAbsolute).Steps(steps[l])
+}

@@ -1,0 +1,9 @@
+// Package docs holds the manual, which the controller serves in its web interface.
+package docs
+
+import "embed"
+
+// Pages holds the Markdown files of the manual.
+//
+//go:embed *.md */*.md
+var Pages embed.FS

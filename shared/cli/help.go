@@ -1,0 +1,50 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+)
+
+// helpWidth is the number of columns at which help is wrapped. Examples are not wrapped, so that they can be copied.
+const helpWidth = 110
+
+// useHelp makes the help of every command open with what the command does, and wraps it.
+func useHelp(root *cobra.Command) {
+	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", fmt.Sprintf(".FlagUsagesWrapped %d ", helpWidth)))
+	root.SetHelpFunc(func(c *cobra.Command, _ []string) {
+		fmt.Fprintf(c.OutOrStdout(), "%s\n\n%s", wrap(description(c), helpWidth), c.UsageString())
+	})
+}
+
+// description returns a command's summary, followed by its details.
+func description(c *cobra.Command) string {
+	if strings.HasPrefix(c.Long, c.Short) {
+		return strings.TrimSpace(c.Long)
+	}
+	return strings.TrimSpace(c.Short + ".\n\n" + c.Long)
+}
+
+// wrap fills the paragraphs of a text to a width. Indented lines and list items keep their own lines.
+func wrap(text string, width int) string {
+	var lines []string
+	open := false // whether the last line may take more words
+	for line := range strings.SplitSeq(text, "\n") {
+		if line == "" || line[0] == ' ' || line[0] == '\t' {
+			lines, open = append(lines, line), false
+			continue
+		}
+		open = open && !strings.HasPrefix(line, "- ")
+		for word := range strings.FieldsSeq(line) {
+			if last := len(lines) - 1; open && utf8.RuneCountInString(lines[last]+word) < width {
+				lines[last] += " " + word
+			} else {
+				lines, open = append(lines, word), true
+			}
+		}
+		open = !strings.HasSuffix(line, ".") && !strings.HasSuffix(line, ":")
+	}
+	return strings.Join(lines, "\n")
+}

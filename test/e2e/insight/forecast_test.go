@@ -1,0 +1,31 @@
+//go:build linux
+
+package insight_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/harness/manual"
+)
+
+func TestTheForecastsGuide(t *testing.T) {
+	t.Parallel()
+	shell := startSimulatedRing(t)
+	var out string
+	for _, block := range manual.Read(t, "guides/forecasts.md").Blocks("sh") {
+		out += shell.Follow(t, block)
+	}
+	t.Log(out)
+	for _, want := range []string{"Pass: 2.", "still learning", "% used", "Renewals peak on", "baseline"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("the guide's commands do not print %q", want)
+		}
+	}
+
+	shell.Run(t, `echo 'rules: [{name: no-nodes, deny: "node.name != \"\"", message: nodes are refused}]' > policy.yaml
+		csm policy set strict -f policy.yaml --force`)
+	if out, code := shell.Try(t, "csm forecast --days 90"); code != 10 || strings.Count(out, "nodes are refused") != 2 {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+}

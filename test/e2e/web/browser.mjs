@@ -1,0 +1,109 @@
+// Starts Chromium, and checks what must hold on every page.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import axe from 'axe-core'
+import { chromium } from 'playwright-core'
+
+const [address, port] = process.env.CSM_ADDRESS.split(':')
+
+// WebAuthn needs a host name, so localhost leads to the controller. No other name resolves.
+export const origin = `https://localhost:${port}`
+
+export const desktop = { viewport: { width: 1360, height: 860 } }
+export const phone = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true }
+
+export const browser = await chromium.launch({
+  executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
+  args: [
+    `--host-resolver-rules=MAP localhost ${address}, MAP * ~NOTFOUND`,
+    '--ignore-certificate-errors',
+    '--disable-gpu',
+  ],
+})
+
+/** What no page may do: throw, break its content security policy, open an alert, or call another host. */
+const violations = []
+
+/** A test that also fails on a violation. On a failure it prints what the open pages show. CSM_SCENARIOS selects by name. */
+export function scenario(name, run) {
+  if (!name.match(process.env.CSM_SCENARIOS ?? '')) return
+  test(name, async (t) => {
+    try {
+      await run()
+      assert.deepEqual(violations.splice(0), [])
+    } catch (error) {
+      for (const page of browser.contexts().flatMap((context) => context.pages())) {
+        t.diagnostic(
+          `${page.url()}: ${(await page.locator('main, [role=dialog]').allInnerTexts()).reverse().join(' ').replace(/\s+/g, ' ')}`,
+        )
+      }
+      throw error
+    }
+  })
+}
+
+/** Opens a page in a browser profile of its own. */
+export async function openPage(options = desktop) {
+  const context = await browser.newContext({ baseURL: origin, reducedMotion: 'reduce', ...options })
+  context.setDefaultTimeout(Number(process.env.CSM_PATIENCE ?? 60_000))
+  context.on('weberror', (error) => violations.push(error.error().stack))
+  context.on('dialog', (dialog) => violations.push(`a dialog opened: ${dialog.message()}`) && dialog.dismiss())
+  context.on('request', (request) => new URL(request.url()).origin === origin || violations.push(request.url()))
+  context.on('console', (message) => /Content Security|Trusted/.test(message.text()) && violations.push(message.text()))
+  return context.newPage()
+}
+
+/** Waits until a screen has its heading and its data. */
+export async function settled(page) {
+  await page.waitForFunction(() => document.querySelector('h1') && !document.querySelector('[aria-busy=true]'))
+}
+
+/** Opens a path inside the running page, as a link does. */
+export async function visit(page, path) {
+  await page.evaluate(async (path) => {
+    const heading = document.querySelector('h1')
+    if (location.pathname === path) return
+    history.pushState({}, '', path)
+    while (heading?.isConnected) await new Promise(requestAnimationFrame)
+  }, path)
+  await settled(page)
+}
+
+/** Checks WCAG 2.2 AA with axe, and that the page does not scroll sideways. */
+export async function checkAccessible(page) {
+  if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axe.source)
+  const found = await page.evaluate(async (width) => {
+    const finite = document.getAnimations().filter((animation) => animation.effect.getTiming().iterations !== Infinity)
+    await Promise.allSettled(finite.map((animation) => animation.finished))
+    const runOnly = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa']
+    const { violations } = await window.axe.run({ runOnly, resultTypes: ['violations'] })
+    const problems = violations.map(({ id, nodes: [node] }) => `${id}: ${node.html} ${node.failureSummary}`)
+    return document.documentElement.scrollWidth > width ? [...problems, 'it scrolls sideways'] : problems
+  }, page.viewportSize().width)
+  assert.deepEqual(found, [], `${page.url()}\n${found.join('\n')}`)
+}
+
+export const button = (scope, name) => scope.getByRole('button', { name, exact: true })
+
+/** Waits for a text to be visible. */
+export const see = (scope, text) => scope.getByText(text).filter({ visible: true }).first().waitFor()
+
+/** Opens an action, fills its fields by their labels, and presses the given buttons in turn. */
+export async function act(page, label, fields, ...buttons) {
+  await button(page, label).first().click()
+  const dialog = page.getByRole('dialog')
+  for (const [name, value] of Object.entries(fields)) {
+    const field = dialog.getByLabel(new RegExp(`^${name}`))
+    await ((await field.evaluate((input) => input.tagName)) === 'SELECT'
+      ? field.selectOption(value)
+      : field.fill(value))
+  }
+  for (const name of buttons) {
+    await button(dialog, name).waitFor()
+    // A grave plan asks for the resource's name.
+    const [question] = await dialog.getByText(/^Type “.*” to confirm$/).allTextContents()
+    if (question) await dialog.getByLabel(question).fill(/“(.*)”/.exec(question)[1])
+    await button(dialog, name).click()
+  }
+  return dialog
+}

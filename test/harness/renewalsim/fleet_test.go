@@ -1,0 +1,20 @@
+package renewalsim
+
+import "testing"
+
+func TestEachPlantedFaultFailsItsRenewalAndIsNamedUnlessItIsSudden(t *testing.T) {
+	renewals, _ := Run(t, 7, 60)
+	planted := 0
+	for _, r := range renewals {
+		foreseeable := r.Fault != "" && r.Due.Sub(r.Onset) > 2*day
+		if r.Fault != "" {
+			planted++
+		}
+		if r.Failed != (r.Fault != "") || foreseeable && r.Warned.IsZero() || (r.Fault == "" || Sudden(r.Fault)) && !r.Warned.IsZero() {
+			t.Errorf("%+v", r)
+		}
+	}
+	if planted < 10 {
+		t.Errorf("only %d faults were planted", planted)
+	}
+}
