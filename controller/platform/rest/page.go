@@ -145,7 +145,7 @@ func permit(op huma.Operation, permission string) huma.Operation {
 	if permission == Public {
 		return op
 	}
-	op.Security = []map[string][]string{{"administrator": {}}}
+	op.Security = []map[string][]string{{"bearer": {}}, {"administrator": {}}}
 	op.Extensions = map[string]any{"x-csm-permission": permission}
 	return op
 }

@@ -206,14 +206,17 @@ func apiConfig() huma.Config {
 	c.Info.Description = "Resources are named after Google's AIP-122: the name of a resource is its path under /v1/. " +
 		"Errors are problem documents (RFC 9457) with a stable reason and a remedy. " +
 		"Reads answer from the controller asked (header CSM-Age says how old that is) or, with consistency=linearizable, as of now. " +
-		"A client certificate is needed but where it says otherwise; x-csm-permission is what its holder's role must allow."
+		"Send an API key, an access token or a client certificate; x-csm-permission is what the caller's role must allow. " +
+		"Later releases add fields and enum values to responses, so a client must accept unknown ones."
 	c.OpenAPIPath = "/v1/openapi"
 	c.DocsPath = ""
 	c.SchemasPath = ""
 	c.CreateHooks = nil // no $schema links in responses, so a resource looks the same everywhere
 	c.RejectUnknownQueryParameters = true
-	c.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"administrator": {Type: "mutualTLS",
-		Description: "client certificate made by `csm-controller admin add NAME`"}}
+	c.Components.SecuritySchemes = map[string]*huma.SecurityScheme{
+		"bearer":        {Type: "http", Scheme: "bearer", Description: "an API key, or the access token of a session"},
+		"administrator": {Type: "mutualTLS", Description: "client certificate made by `csm-controller admin add NAME`"},
+	}
 	return c
 }
 

@@ -10,7 +10,7 @@ var (
 		"closed": demanded, "authenticated": demanded, shape: free,
 	}
 	answerRules = Rules{
-		"type": answered, "enum": told, "format": same, "pattern": free, "default": free, "encoding": same, "required": always,
+		"type": answered, "enum": told, "format": kept, "pattern": free, "default": free, "encoding": same, "required": always,
 		"minimum": free, "minLength": free, "minItems": free, "maximum": free, "maxLength": free, "maxItems": free,
 		"closed": free, "authenticated": free, shape: free,
 	}

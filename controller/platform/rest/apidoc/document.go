@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 
 	"gopkg.in/yaml.v3"
 )
@@ -29,6 +30,7 @@ func Complete(derived json.Marshaler) (Document, error) {
 		return Document{}, err
 	}
 	doc["servers"] = []object{{"url": "/", "description": "the controller that serves this document"}}
+	markFiles(doc)
 	addExamples(doc)
 	shareErrors(doc)
 	shareParameters(doc)
@@ -69,6 +71,22 @@ func operations(doc object) (all []object) {
 func parameters(op object) []any {
 	list, _ := op["parameters"].([]any)
 	return list
+}
+
+// markFiles declares each response that is neither JSON nor a watch as binary. Without that, generated clients parse it
+// as a JSON string.
+func markFiles(doc object) {
+	for _, op := range operations(doc) {
+		for status := range child(op, "responses") {
+			content := child(op, "responses", status, "content")
+			for mediaType := range content {
+				isJSON := mediaType == "application/json" || strings.HasSuffix(mediaType, "+json")
+				if schema := child(content, mediaType, "schema"); !isJSON && mediaType != "text/event-stream" && schema["type"] == "string" {
+					schema["format"] = "binary"
+				}
+			}
+		}
+	}
 }
 
 // shareParameters defines the most common form of each repeated parameter once, and refers to that definition.
