@@ -44,6 +44,8 @@ func (r Rules) MayRequire(action string) bool {
 		return len(r.Templates) > 0
 	case plan.RelaxApprovals:
 		return len(r.Templates)+len(r.Actions) > 0
+	case plan.GrantAccess, plan.RemoveAccess:
+		return true
 	}
 	return slices.Contains(r.Actions, action)
 }

@@ -50,6 +50,9 @@ type Request struct {
 	Possession func() error
 	// Names are what the certificate carries: exactly these.
 	Names certificate.Names
+	// Reserved is an identity in this system's trust domain that the certificate may carry, although it is neither a node's
+	// nor an application's. It never comes from a request of a user.
+	Reserved string
 	// FromCSR takes the names from the CSR if Names is empty, the common name if Subject is empty, and the rest of the
 	// subject. Set it only for a caller who may ask for any name.
 	FromCSR bool

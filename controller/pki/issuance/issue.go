@@ -172,7 +172,7 @@ func (s *Issuance) order(ctx context.Context, r *Request) (order, error) {
 		}
 	}
 	if err = s.rule(ctx, book, own, &o); err == nil {
-		err = s.checkIdentities(ctx, &o)
+		err = s.checkIdentities(ctx, &o, r.Reserved)
 	}
 	if err == nil && r.Permit != nil {
 		err = r.Permit(Granted{Names: o.names, CommonName: o.subject.CommonName, Authority: o.authority, Template: o.template.Name})

@@ -15,9 +15,9 @@ import (
 //
 // Cassandra's mutual TLS authenticators accept a peer by its SPIFFE URI alone. The check sees the final names, so it covers
 // requests, flags and templates alike. It lists what is allowed, so no other spelling of a reserved identity passes.
-func (s *Issuance) checkIdentities(ctx context.Context, o *order) error {
+func (s *Issuance) checkIdentities(ctx context.Context, o *order, reserved string) error {
 	for _, name := range append(slices.Clip(o.names.URIs), o.subject.CommonName) {
-		if !inCSMTrustDomain(name) {
+		if name == reserved || !inCSMTrustDomain(name) {
 			continue
 		}
 		domain, err := s.authorities.TrustDomain(ctx)

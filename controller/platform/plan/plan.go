@@ -38,6 +38,10 @@ const (
 	Remediate    = "remediate"
 	// RelaxApprovals is a change that weakens the approval rules. It needs approval while the tenant has any rule.
 	RelaxApprovals = "relax-approvals"
+	// GrantAccess is temporary access to a ring, and RemoveAccess the removal of many members of a directory group. Both
+	// always need approval.
+	GrantAccess  = "grant-access"
+	RemoveAccess = "remove-access"
 )
 
 // Plan describes a change.
