@@ -665,7 +665,9 @@ type InstanceFacts struct {
 	// How this Cassandra is made to read its stores again; absent from agents that do not tell.
 	Reload *ReloadFacts `protobuf:"bytes,150,opt,name=reload,proto3" json:"reload,omitempty"`
 	// Local addresses of the internode connections that this Cassandra has opened, sorted; empty while none was seen.
-	LinkSources   []string `protobuf:"bytes,45,rep,name=link_sources,json=linkSources,proto3" json:"link_sources,omitempty"`
+	LinkSources []string `protobuf:"bytes,45,rep,name=link_sources,json=linkSources,proto3" json:"link_sources,omitempty"`
+	// Absent from agents that cannot take part in a migration.
+	Migration     *MigrationFacts `protobuf:"bytes,160,opt,name=migration,proto3" json:"migration,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -864,6 +866,13 @@ func (x *InstanceFacts) GetReload() *ReloadFacts {
 func (x *InstanceFacts) GetLinkSources() []string {
 	if x != nil {
 		return x.LinkSources
+	}
+	return nil
+}
+
+func (x *InstanceFacts) GetMigration() *MigrationFacts {
+	if x != nil {
+		return x.Migration
 	}
 	return nil
 }
@@ -3212,7 +3221,9 @@ type Target struct {
 	// not place, stays.
 	Withdrawn [][]byte `protobuf:"bytes,90,rep,name=withdrawn,proto3" json:"withdrawn,omitempty"`
 	// Raft index of the newest question how the ring is: an agent that has not answered it looks now, and says it in HealthFacts.look.
-	Look          uint64 `protobuf:"varint,110,opt,name=look,proto3" json:"look,omitempty"`
+	Look uint64 `protobuf:"varint,110,opt,name=look,proto3" json:"look,omitempty"`
+	// Absent unless a migration of the ring runs.
+	Migration     *MigrationTarget `protobuf:"bytes,160,opt,name=migration,proto3" json:"migration,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3336,6 +3347,13 @@ func (x *Target) GetLook() uint64 {
 		return x.Look
 	}
 	return 0
+}
+
+func (x *Target) GetMigration() *MigrationTarget {
+	if x != nil {
+		return x.Migration
+	}
+	return nil
 }
 
 // Frozen says that no effect may begin, and why.
@@ -5032,7 +5050,7 @@ var File_agent_v1_agent_proto protoreflect.FileDescriptor
 
 const file_agent_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x14agent/v1/agent.proto\x12\fcsm.agent.v1\x1a\x1aagent/v1/controllers.proto\x1a\x14agent/v1/login.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xff\x02\n" +
+	"\x14agent/v1/agent.proto\x12\fcsm.agent.v1\x1a\x1aagent/v1/controllers.proto\x1a\x14agent/v1/login.proto\x1a\x18agent/v1/migration.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xff\x02\n" +
 	"\n" +
 	"AgentFacts\x12 \n" +
 	"\aversion\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\aversion\x12\x1a\n" +
@@ -5044,7 +5062,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x04mode\x18\a \x01(\x0e2\x12.csm.agent.v1.ModeR\x04mode\x120\n" +
 	"\x05clock\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\x05clock\x12\x1b\n" +
 	"\x04hold\x18\t \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x04hold\x127\n" +
-	"\x06choice\x18\x8c\x06 \x01(\v2\x1e.csm.agent.v1.ControllerChoiceR\x06choice\"\xce\b\n" +
+	"\x06choice\x18\x8c\x06 \x01(\v2\x1e.csm.agent.v1.ControllerChoiceR\x06choice\"\x8b\t\n" +
 	"\rInstanceFacts\x12*\n" +
 	"\fcluster_name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\vclusterName\x12\x1f\n" +
 	"\ahost_id\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x06hostId\x12(\n" +
@@ -5075,7 +5093,8 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x05links\x18d \x01(\v2\x17.csm.agent.v1.LinkFactsR\x05links\x121\n" +
 	"\x06health\x18n \x01(\v2\x19.csm.agent.v1.HealthFactsR\x06health\x122\n" +
 	"\x06reload\x18\x96\x01 \x01(\v2\x19.csm.agent.v1.ReloadFactsR\x06reload\x12+\n" +
-	"\flink_sources\x18- \x03(\tB\b\xea\xe0\x18\x04\b@\x10\x10R\vlinkSources\"\xaa\x01\n" +
+	"\flink_sources\x18- \x03(\tB\b\xea\xe0\x18\x04\b@\x10\x10R\vlinkSources\x12;\n" +
+	"\tmigration\x18\xa0\x01 \x01(\v2\x1c.csm.agent.v1.MigrationFactsR\tmigration\"\xaa\x01\n" +
 	"\vReloadFacts\x12\x18\n" +
 	"\x03way\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x03way\x121\n" +
 	"\x06within\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x06within\x12\x1c\n" +
@@ -5278,7 +5297,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\fproof_result\x18\x03 \x01(\v2\x19.csm.agent.v1.ProofResultH\x00R\vproofResult\x121\n" +
 	"\acontrol\x18\x04 \x01(\v2\x15.csm.agent.v1.ControlH\x00R\acontrol\x12>\n" +
 	"\vcontrollers\x18\x8c\x06 \x01(\v2\x19.csm.agent.v1.ControllersH\x00R\vcontrollersB\t\n" +
-	"\amessage\"\xfd\x03\n" +
+	"\amessage\"\xbb\x04\n" +
 	"\x06Target\x12\x1b\n" +
 	"\x04node\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x04R\vincarnation\x12\x1e\n" +
@@ -5296,7 +5315,8 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\vcycle_until\x18e \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"cycleUntil\x12&\n" +
 	"\twithdrawn\x18Z \x03(\fB\b\xea\xe0\x18\x04\b \x10@R\twithdrawn\x12\x12\n" +
-	"\x04look\x18n \x01(\x04R\x04look\"\xe3\x01\n" +
+	"\x04look\x18n \x01(\x04R\x04look\x12<\n" +
+	"\tmigration\x18\xa0\x01 \x01(\v2\x1d.csm.agent.v1.MigrationTargetR\tmigration\"\xe3\x01\n" +
 	"\x06Frozen\x12\x16\n" +
 	"\x06active\x18\x01 \x01(\bR\x06active\x12\x1d\n" +
 	"\x05scope\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05scope\x12\x1d\n" +
@@ -5584,12 +5604,14 @@ var file_agent_v1_agent_proto_goTypes = []any{
 	(*ReportInventoryResponse)(nil),  // 59: csm.agent.v1.ReportInventoryResponse
 	(*timestamppb.Timestamp)(nil),    // 60: google.protobuf.Timestamp
 	(*ControllerChoice)(nil),         // 61: csm.agent.v1.ControllerChoice
-	(*durationpb.Duration)(nil),      // 62: google.protobuf.Duration
-	(*Controllers)(nil),              // 63: csm.agent.v1.Controllers
-	(*LeaseLoginRequest)(nil),        // 64: csm.agent.v1.LeaseLoginRequest
-	(*ReturnLoginRequest)(nil),       // 65: csm.agent.v1.ReturnLoginRequest
-	(*LeaseLoginResponse)(nil),       // 66: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginResponse)(nil),      // 67: csm.agent.v1.ReturnLoginResponse
+	(*MigrationFacts)(nil),           // 62: csm.agent.v1.MigrationFacts
+	(*durationpb.Duration)(nil),      // 63: google.protobuf.Duration
+	(*Controllers)(nil),              // 64: csm.agent.v1.Controllers
+	(*MigrationTarget)(nil),          // 65: csm.agent.v1.MigrationTarget
+	(*LeaseLoginRequest)(nil),        // 66: csm.agent.v1.LeaseLoginRequest
+	(*ReturnLoginRequest)(nil),       // 67: csm.agent.v1.ReturnLoginRequest
+	(*LeaseLoginResponse)(nil),       // 68: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginResponse)(nil),      // 69: csm.agent.v1.ReturnLoginResponse
 }
 var file_agent_v1_agent_proto_depIdxs = []int32{
 	0,  // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
@@ -5604,102 +5626,104 @@ var file_agent_v1_agent_proto_depIdxs = []int32{
 	11, // 9: csm.agent.v1.InstanceFacts.links:type_name -> csm.agent.v1.LinkFacts
 	18, // 10: csm.agent.v1.InstanceFacts.health:type_name -> csm.agent.v1.HealthFacts
 	10, // 11: csm.agent.v1.InstanceFacts.reload:type_name -> csm.agent.v1.ReloadFacts
-	62, // 12: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
-	60, // 13: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
-	60, // 14: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
-	60, // 15: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
-	13, // 16: csm.agent.v1.RingView.members:type_name -> csm.agent.v1.RingMember
-	5,  // 17: csm.agent.v1.RingMember.state:type_name -> csm.agent.v1.RingState
-	23, // 18: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
-	60, // 19: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
-	17, // 20: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
-	60, // 21: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
-	20, // 22: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
-	22, // 23: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
-	19, // 24: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
-	21, // 25: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
-	3,  // 26: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
-	1,  // 27: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
-	60, // 28: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
-	2,  // 29: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
-	25, // 30: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
-	39, // 31: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
-	60, // 32: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
-	8,  // 33: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
-	9,  // 34: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
-	28, // 35: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
-	39, // 36: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
-	33, // 37: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
-	34, // 38: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
-	8,  // 39: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
-	9,  // 40: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
-	26, // 41: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
-	8,  // 42: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
-	9,  // 43: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
-	26, // 44: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
-	36, // 45: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
-	47, // 46: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
-	53, // 47: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
-	40, // 48: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
-	63, // 49: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
-	38, // 50: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
-	37, // 51: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
-	60, // 52: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
-	60, // 53: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
-	60, // 54: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
-	39, // 55: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
-	60, // 56: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
-	6,  // 57: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
-	60, // 58: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
-	6,  // 59: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
-	60, // 60: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
-	60, // 61: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
-	25, // 62: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
-	25, // 63: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
-	60, // 64: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
-	25, // 65: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
-	4,  // 66: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
-	62, // 67: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
-	60, // 68: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
-	50, // 69: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
-	50, // 70: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
-	7,  // 71: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
-	26, // 72: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
-	50, // 73: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
-	62, // 74: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
-	55, // 75: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
-	60, // 76: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
-	60, // 77: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
-	58, // 78: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
-	27, // 79: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
-	30, // 80: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
-	32, // 81: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
-	41, // 82: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
-	43, // 83: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
-	45, // 84: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
-	48, // 85: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
-	51, // 86: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
-	54, // 87: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
-	57, // 88: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
-	64, // 89: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
-	65, // 90: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
-	29, // 91: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
-	31, // 92: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
-	35, // 93: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
-	42, // 94: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
-	44, // 95: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
-	46, // 96: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
-	49, // 97: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
-	52, // 98: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
-	56, // 99: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
-	59, // 100: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
-	66, // 101: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
-	67, // 102: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
-	91, // [91:103] is the sub-list for method output_type
-	79, // [79:91] is the sub-list for method input_type
-	79, // [79:79] is the sub-list for extension type_name
-	79, // [79:79] is the sub-list for extension extendee
-	0,  // [0:79] is the sub-list for field type_name
+	62, // 12: csm.agent.v1.InstanceFacts.migration:type_name -> csm.agent.v1.MigrationFacts
+	63, // 13: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
+	60, // 14: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
+	60, // 15: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
+	60, // 16: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
+	13, // 17: csm.agent.v1.RingView.members:type_name -> csm.agent.v1.RingMember
+	5,  // 18: csm.agent.v1.RingMember.state:type_name -> csm.agent.v1.RingState
+	23, // 19: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
+	60, // 20: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
+	17, // 21: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
+	60, // 22: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
+	20, // 23: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
+	22, // 24: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
+	19, // 25: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
+	21, // 26: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
+	3,  // 27: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
+	1,  // 28: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
+	60, // 29: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
+	2,  // 30: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
+	25, // 31: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
+	39, // 32: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
+	60, // 33: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
+	8,  // 34: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
+	9,  // 35: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
+	28, // 36: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
+	39, // 37: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
+	33, // 38: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
+	34, // 39: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
+	8,  // 40: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
+	9,  // 41: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
+	26, // 42: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
+	8,  // 43: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
+	9,  // 44: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
+	26, // 45: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
+	36, // 46: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
+	47, // 47: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
+	53, // 48: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
+	40, // 49: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
+	64, // 50: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
+	38, // 51: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
+	37, // 52: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
+	60, // 53: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
+	65, // 54: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
+	60, // 55: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
+	60, // 56: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
+	39, // 57: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
+	60, // 58: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
+	6,  // 59: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
+	60, // 60: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
+	6,  // 61: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
+	60, // 62: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
+	60, // 63: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
+	25, // 64: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
+	25, // 65: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
+	60, // 66: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
+	25, // 67: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
+	4,  // 68: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
+	63, // 69: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
+	60, // 70: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
+	50, // 71: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
+	50, // 72: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
+	7,  // 73: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
+	26, // 74: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
+	50, // 75: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
+	63, // 76: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
+	55, // 77: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
+	60, // 78: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
+	60, // 79: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
+	58, // 80: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
+	27, // 81: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
+	30, // 82: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
+	32, // 83: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
+	41, // 84: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
+	43, // 85: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
+	45, // 86: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
+	48, // 87: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
+	51, // 88: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
+	54, // 89: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
+	57, // 90: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
+	66, // 91: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
+	67, // 92: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
+	29, // 93: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
+	31, // 94: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
+	35, // 95: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
+	42, // 96: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
+	44, // 97: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
+	46, // 98: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
+	49, // 99: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
+	52, // 100: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
+	56, // 101: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
+	59, // 102: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
+	68, // 103: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
+	69, // 104: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
+	93, // [93:105] is the sub-list for method output_type
+	81, // [81:93] is the sub-list for method input_type
+	81, // [81:81] is the sub-list for extension type_name
+	81, // [81:81] is the sub-list for extension extendee
+	0,  // [0:81] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_agent_proto_init() }
@@ -5709,6 +5733,7 @@ func file_agent_v1_agent_proto_init() {
 	}
 	file_agent_v1_controllers_proto_init()
 	file_agent_v1_login_proto_init()
+	file_agent_v1_migration_proto_init()
 	file_agent_v1_agent_proto_msgTypes[19].OneofWrappers = []any{
 		(*JoinRequest_Possession)(nil),
 	}
