@@ -67,7 +67,12 @@ func (l *Limits) Check(n Names, commonName string, usages ...x509.ExtKeyUsage) e
 func forbidden(c *x509.Certificate, n Names) string {
 	for _, d := range n.DNS {
 		within := func(domain string) bool { return withinDomain(d, domain) }
-		if !permitted(c.PermittedDNSDomains, c.ExcludedDNSDomains, within, within) {
+		// A wildcard also stands for an excluded host one label below its domain.
+		excluded := func(domain string) bool {
+			_, parent, _ := strings.Cut(strings.ToLower(domain), ".")
+			return within(domain) || d == "*."+parent
+		}
+		if !permitted(c.PermittedDNSDomains, c.ExcludedDNSDomains, within, excluded) {
 			return "DNS:" + d
 		}
 	}

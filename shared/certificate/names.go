@@ -18,6 +18,8 @@ type Names struct {
 	DNS  []string
 	IPs  []netip.Addr
 	URIs []string
+	// Wildcards permits DNS names such as *.example.com. They are compared as text, not matched.
+	Wildcards bool `json:"-" yaml:"-"`
 }
 
 // ParseNames reads names as they stand on the wire or in a command and normalises them.
@@ -34,10 +36,10 @@ func ParseNames(dns, ips, uris []string) (Names, error) {
 }
 
 // Normalise sorts and deduplicates the names, lower-cases DNS names and drops their trailing dot, and unmaps
-// IPv4-in-IPv6 addresses. It refuses wildcards, bad labels, IPv6 zones, relative URIs, non-ASCII characters, and more
-// than MaxNames names of one type.
+// IPv4-in-IPv6 addresses. It refuses bad labels, IPv6 zones, relative URIs, non-ASCII characters, more than MaxNames
+// names of one type, and wildcards unless n.Wildcards is set.
 func (n Names) Normalise() (Names, error) {
-	var out Names
+	out := Names{Wildcards: n.Wildcards}
 	if len(n.DNS) > MaxNames || len(n.IPs) > MaxNames || len(n.URIs) > MaxNames {
 		return Names{}, fault.New(fault.Invalid, "too-many-names", "more than %d names of one sort", MaxNames)
 	}
@@ -47,7 +49,7 @@ func (n Names) Normalise() (Names, error) {
 			return Names{}, fault.New(fault.Invalid, "bad-name", "%.80q is not ASCII", d).
 				Do("write each label in its ASCII form, which begins with xn--")
 		}
-		if !validDNS(d) {
+		if !validDNS(d) && !(n.Wildcards && validWildcard(d)) {
 			return Names{}, fault.New(fault.Invalid, "bad-name", "%.80q is not a DNS name", d).
 				Do("use a full host name without wildcard; addresses go among the IPs")
 		}
@@ -74,6 +76,12 @@ func (n Names) Normalise() (Names, error) {
 	return out, nil
 }
 
+// validWildcard accepts a star only as the whole first label, and not for a top-level domain (RFC 9525, 6.3).
+func validWildcard(d string) bool {
+	domain, ok := strings.CutPrefix(d, "*.")
+	return ok && len(d) <= 253 && strings.Contains(domain, ".") && validDNS(domain)
+}
+
 func validDNS(d string) bool {
 	if d == "" || len(d) > 253 {
 		return false
@@ -98,7 +106,10 @@ func validDNS(d string) bool {
 func (n Names) Empty() bool { return len(n.DNS)+len(n.IPs)+len(n.URIs) == 0 }
 
 // Contains reports whether n has every name of o, compared in normal form. It is false if o cannot be normalized.
-func (n Names) Contains(o Names) bool { return n.missing(o).Empty() && o.normal() }
+func (n Names) Contains(o Names) bool {
+	o.Wildcards = o.Wildcards || n.Wildcards
+	return n.missing(o).Empty() && o.normal()
+}
 
 func (n Names) normal() bool { _, err := n.Normalise(); return err == nil }
 
@@ -106,6 +117,8 @@ func (n Names) normal() bool { _, err := n.Normalise(); return err == nil }
 func (n Names) Missing(o Names) Names { return n.missing(o) }
 
 func (n Names) missing(o Names) Names {
+	n.Wildcards = n.Wildcards || o.Wildcards
+	o.Wildcards = n.Wildcards
 	a, err := n.Normalise()
 	if err != nil {
 		return o
@@ -114,7 +127,7 @@ func (n Names) missing(o Names) Names {
 	if err != nil {
 		return o
 	}
-	return Names{without(b.DNS, a.DNS), without(b.IPs, a.IPs), without(b.URIs, a.URIs)}
+	return Names{DNS: without(b.DNS, a.DNS), IPs: without(b.IPs, a.IPs), URIs: without(b.URIs, a.URIs)}
 }
 
 func without[T comparable](all, known []T) (out []T) {

@@ -55,6 +55,7 @@ const (
 	ByLDAP        LoginMethod = "ldap"
 	ByOIDC        LoginMethod = "oidc"
 	ByAPIKey      LoginMethod = "apikey"
+	ByTrustRule   LoginMethod = "trustrule"
 )
 
 // Limit restricts a credential, usually an API key, to a part of its subject's rights. An empty list does not restrict.
