@@ -1,0 +1,3 @@
+module github.com/cassandra-security-manager/csm/deploy/sdk/go
+
+go 1.26.0
