@@ -28,6 +28,8 @@ type Renewal struct {
 	Fault      string
 	Onset, Due time.Time
 	Failed     bool
+	// LongestOutage is the longest harmless outage of the agent. One of over a day can cause a false alarm.
+	LongestOutage time.Duration
 	// Warned and BaselineWarned are the first warnings, even if they were withdrawn later.
 	Warned, BaselineWarned time.Time
 }
@@ -66,7 +68,7 @@ func Run(t testing.TB, seed uint64, nodes int) (renewals []Renewal, period time.
 		}
 		n := s.join(fmt.Sprintf("ring%d", i), r.Fault)
 		byNode[n.Node], r.Due = r, n.due
-		s.addNoise(n)
+		r.LongestOutage = s.addNoise(n)
 		if r.Fault != "" {
 			r.Onset = n.due.Add(-s.upTo(forecast.Horizon))
 			if Sudden(r.Fault) {
@@ -105,12 +107,14 @@ func Run(t testing.TB, seed uint64, nodes int) (renewals []Renewal, period time.
 }
 
 // addNoise plans events that look like faults but usually end in time. Their rates are assumptions, not measurements.
-func (s *simulation) addNoise(n *node) {
+func (s *simulation) addNoise(n *node) (longestOutage time.Duration) {
 	// Three outages of the agent, log-normal with a median of 20 minutes. One in 450 lasts over a day.
 	for range 3 {
 		from := n.due.Add(-s.upTo(forecast.Horizon))
+		outage := time.Duration(float64(20*time.Minute) * math.Exp(1.5*s.random.NormFloat64()))
 		s.at(from, n.stop)
-		s.at(from.Add(time.Duration(float64(20*time.Minute)*math.Exp(1.5*s.random.NormFloat64()))), n.start)
+		s.at(from.Add(outage), n.start)
+		longestOutage = max(longestOutage, outage)
 	}
 	from := n.due.Add(-day - s.upTo(forecast.Horizon-day))
 	switch s.random.IntN(10) {
@@ -119,6 +123,7 @@ func (s *simulation) addNoise(n *node) {
 	case 1:
 		s.at(from, n.rollBack)
 	}
+	return longestOutage
 }
 
 func (s *simulation) at(t time.Time, do func()) { s.steps = append(s.steps, step{t, do}) }
