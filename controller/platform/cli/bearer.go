@@ -158,11 +158,15 @@ func (c *client) sendAsBearer(ctx context.Context, q Call) (*Answer, error) {
 // HasSession reports whether requests use the session of `csm login`.
 func (s *Session) HasSession() bool { return s.Client.bearer != nil && s.Client.bearer.apiKey == "" }
 
-// OpenAnonymous is like Open, but its requests carry no credentials.
-func (a *App) OpenAnonymous(cmd *cobra.Command) (*Session, error) {
+// OpenAnonymous is like Open, but its requests carry no credentials. It uses the fallback servers if no flag,
+// variable or context names any.
+func (a *App) OpenAnonymous(cmd *cobra.Command, fallback ...string) (*Session, error) {
 	c, err := a.Resolve(ui.Of(cmd).Env)
 	if err != nil {
 		return nil, err
+	}
+	if len(c.Servers) == 0 {
+		c.Servers = fallback
 	}
 	c.Auth = Auth{}
 	return a.open(cmd, c, nil)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -48,7 +49,7 @@ func Login(a *cli.App) *cobra.Command {
 	c.MarkFlagsMutuallyExclusive("link", "source")
 	c.MarkFlagsMutuallyExclusive("link", "password-stdin")
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		s, err := a.OpenAnonymous(cmd)
+		s, err := a.OpenAnonymous(cmd, f.linkServers()...)
 		if err != nil {
 			return err
 		}
@@ -73,6 +74,14 @@ func Login(a *cli.App) *cobra.Command {
 			Text: fmt.Sprintf("logged in as %s\n", qualified(res.Source, res.Username))})
 	}
 	return c
+}
+
+// linkServers returns the controller that the login link names, if any.
+func (f *loginFlags) linkServers() []string {
+	if u, err := url.Parse(strings.TrimSpace(f.link)); err == nil && u.Scheme == "https" && u.Host != "" {
+		return []string{"https://" + u.Host}
+	}
+	return nil
 }
 
 func qualified(source, name string) string {

@@ -222,8 +222,8 @@ func TestALinkLetsAUserChooseAPassword(t *testing.T) {
 	admin := newAdmin(t, false)
 	admin.run(0, "", "user", "create", "eve", "--no-password", "--temporary")
 	link, _ := admin.run(0, "", "user", "link", "eve")
-	eve := admin.another()
-	eve.says(0, "csm account password", "login", "--link", link)
+	eve := shell{t, admin.w, map[string]string{"HOME": t.TempDir()}} // no context: the link names the controller
+	eve.says(0, "csm account password", "login", "--link", link, "--ca-pin", admin.w.Pin)
 	eve.says(3, "temporary", "session", "list")
 	eve.run(0, secret, "account", "password", "--password-stdin")
 	eve.says(0, "link", "session", "list")
