@@ -137,10 +137,12 @@ func unbind(a *state.Apply, where string, args ...any) error {
 	return err
 }
 
-// keepAdministrator makes a change, and refuses it if it removed the system's last administrator. API keys expire and
-// revoked certificates cannot log in, so neither counts. A group of a directory counts, because its members are unknown.
+// keepAdministrator makes a change, and refuses it if it removed the system's last administrator. API keys, trust rules
+// and revoked certificates do not count. A group of a directory counts, because its members are unknown.
 func keepAdministrator(a *state.Apply, change func() error) error {
-	canLogIn := func(column string) string { return column + ` NOT GLOB 'apikey:*' AND NOT ` + isRevoked(column) }
+	canLogIn := func(column string) string {
+		return column + ` NOT GLOB 'apikey:*' AND ` + column + ` NOT GLOB 'trustrule:*' AND NOT ` + isRevoked(column)
+	}
 	query := `SELECT EXISTS (SELECT 1 FROM role_bindings b WHERE role = 'administrator' AND scope = 'system' AND ` +
 		canLogIn("b.subject") + ` AND (b.subject NOT GLOB 'group:*' OR b.subject GLOB '*/*' OR EXISTS (
 			SELECT 1 FROM group_members m WHERE 'group:' || m.group_id = b.subject AND ` + canLogIn("m.member") + `)))`

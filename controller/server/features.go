@@ -18,6 +18,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/login/loginapi"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant/tenantapi"
+	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
+	"github.com/cassandra-security-manager/csm/controller/access/trustrule/trustruleapi"
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditapi"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditarchive"
@@ -160,6 +162,7 @@ var features = []struct {
 	{rotation.Module(rotation.Rollouts{}), Services.rotation},
 	{access.Module(), Services.people},
 	{grace.Module(), nil},
+	{trustrule.Module(), func(s Services) feature.Feature { return trustruleapi.Feature(s.Env, s.Logins) }}, // before logins
 	{login.Module(access.ForgetSubject), Services.logins},
 	{state.Module{Name: "directory"}, Services.directories},
 	{audit.Module(), Services.audit},
@@ -178,6 +181,7 @@ var features = []struct {
 	{state.Module{Name: "web"}, func(Services) feature.Feature { return web.Feature() }},
 	{tenant.Module(archive.RefuseHeld, authority.RetireTenant, rules.DeleteTenant, notify.DeleteTenant, access.DeleteTenant,
 		report.DeleteTenant, trend.DeleteTenant,
+		trustrule.DeleteTenant,
 		forecast.DeleteTenant,
 		servicelevel.DeleteTenant, compliance.DeleteTenant, scan.DeleteTenant),
 		Services.tenants},

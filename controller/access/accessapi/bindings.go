@@ -28,7 +28,7 @@ type RoleBinding struct {
 
 // RoleBindingBody names a binding within the scope of the URL.
 type RoleBindingBody struct {
-	Subject string `json:"subject" maxLength:"512" example:"user:alice" doc:"user:NAME, group:NAME, user:SOURCE/NAME, group:SOURCE/NAME, apikey:ID or certificate:NAME"`
+	Subject string `json:"subject" maxLength:"512" example:"user:alice" doc:"user:NAME, group:NAME, user:SOURCE/NAME, group:SOURCE/NAME, apikey:ID, certificate:NAME or trustrule:TENANT/NAME"`
 	Role    string `json:"role" maxLength:"256" example:"operator" doc:"ID or full name of a role"`
 }
 
@@ -113,7 +113,7 @@ func (s *api) authorizedBinding(ctx context.Context, body RoleBindingBody) (rbac
 	if err != nil {
 		return b, rbac.Role{}, err
 	}
-	role, err := findRole(rights.Policy, b.Scope, body.Role)
+	role, err := FindRole(rights.Policy, b.Scope, body.Role)
 	if err != nil {
 		return b, role, err
 	}

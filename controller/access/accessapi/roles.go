@@ -55,9 +55,9 @@ func roleOf(r access.CustomRole) Role {
 	return out
 }
 
-// findRole resolves the ID or full name of a role that can be bound in a scope. A tenant's role hides a system role of
+// FindRole resolves the ID or full name of a role that can be bound in a scope. A tenant's role hides a system role of
 // the same ID.
-func findRole(policy *rbac.Policy, scope, ref string) (rbac.Role, error) {
+func FindRole(policy *rbac.Policy, scope, ref string) (rbac.Role, error) {
 	id := resource.Last(ref)
 	if ref == "admin" { // as csm-controller spells it
 		ref, id = rbac.Administrator, rbac.Administrator

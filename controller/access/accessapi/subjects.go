@@ -7,6 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/login/username"
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
+	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -42,7 +43,7 @@ func canonicalAll(subjects []string) (all []string) {
 func (s *api) checkSubjects(ctx context.Context, subjects ...string) error {
 	for _, text := range subjects {
 		subject, err := rbac.ParseSubject(text)
-		if err == nil && subject.Source == "" {
+		if err == nil && (subject.Source == "" || subject.Kind == rbac.TrustRule) {
 			err = s.checkLocalSubject(ctx, subject)
 		}
 		if err != nil {
@@ -64,6 +65,9 @@ func (s *api) checkLocalSubject(ctx context.Context, subject rbac.Subject) (err 
 	case rbac.APIKey:
 		err = s.Lookup(ctx, login.APIKeyPrefix+subject.Name)
 		remedy = "look up its ID with `csm apikey list --all`"
+	case rbac.TrustRule: // no rule exists until every controller knows this kind of subject
+		err = s.Lookup(ctx, trustrule.Name(subject.Source, subject.Name))
+		remedy = "create it with `csm trust-rule create`"
 	case rbac.Certificate:
 		_, err = s.People.Admin(ctx, subject.Name)
 		remedy = "create it on a controller: `csm-controller admin add NAME --role none`"

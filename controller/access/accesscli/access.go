@@ -129,7 +129,7 @@ func grant(a *cli.App) *cobra.Command {
 func warnOfUnknownSource(s *cli.Session, subject string) {
 	_, qualified, _ := strings.Cut(subject, ":")
 	name, _, hasSource := strings.Cut(qualified, "/")
-	if !hasSource {
+	if !hasSource || strings.HasPrefix(subject, "trustrule:") {
 		return
 	}
 	type source struct{ Name string }

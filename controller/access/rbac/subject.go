@@ -16,26 +16,29 @@ const (
 	Group       = "group"
 	APIKey      = "apikey"
 	Certificate = "certificate"
+	TrustRule   = "trustrule"
 )
 
 const maxSubject = 512
 
-// Subject is the holder of a binding, taken apart. Source is the LDAP or OIDC source of a user or group, or empty.
+// Subject is the holder of a binding, taken apart. Source is the LDAP or OIDC source of a user or group, the
+// tenant of a trust rule, or empty.
 type Subject struct{ Kind, Source, Name string }
 
 // ParseSubject reads "KIND:NAME" or "KIND:SOURCE/NAME". A name from a source may hold any printable character.
 func ParseSubject(text string) (Subject, error) {
 	bad := func(why string) (Subject, error) {
 		return Subject{}, fault.New(fault.Invalid, "bad-subject", "%.100q is not a subject: %s", text, why).
-			Do("write user:NAME, group:NAME, user:SOURCE/NAME, group:SOURCE/NAME, apikey:ID or certificate:NAME")
+			Do("write user:NAME, group:NAME, user:SOURCE/NAME, group:SOURCE/NAME, apikey:ID, certificate:NAME or " +
+				"trustrule:TENANT/NAME")
 	}
 	var s Subject
 	s.Kind, s.Name, _ = strings.Cut(text, ":")
-	if s.Kind != User && s.Kind != Group && s.Kind != APIKey && s.Kind != Certificate {
+	if s.Kind != User && s.Kind != Group && s.Kind != APIKey && s.Kind != Certificate && s.Kind != TrustRule {
 		return bad("it does not begin with a kind")
 	}
 	if source, name, ok := strings.Cut(s.Name, "/"); ok {
-		if s.Kind != User && s.Kind != Group || resource.CheckID("source", source) != nil {
+		if s.Kind == APIKey || s.Kind == Certificate || resource.CheckID("source", source) != nil {
 			return bad("the part before the slash is not a login source")
 		}
 		s.Source, s.Name = source, name
@@ -45,6 +48,8 @@ func ParseSubject(text string) (Subject, error) {
 		return bad("its name is empty or too long")
 	case !utf8.ValidString(s.Name) || strings.ContainsFunc(s.Name, hidden) || strings.TrimSpace(s.Name) != s.Name:
 		return bad("its name has invisible characters, or spaces at its ends")
+	case s.Kind == TrustRule && (s.Source == "" || resource.CheckID("trust rule", s.Name) != nil):
+		return bad("a trust rule is named by its tenant and its ID")
 	case s.Source == "" && (s.Kind == Group || s.Kind == Certificate) && resource.CheckID(s.Kind, s.Name) != nil:
 		return bad("a local name has 1 to 63 lower-case letters, digits, '.', '-' or '_'")
 	}

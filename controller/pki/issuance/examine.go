@@ -29,7 +29,7 @@ type parsedRequest struct {
 // parseRequest reads a request from its CSR, or from the bare key of an ML-KEM receiver.
 func (s *Issuance) parseRequest(r *Request) (*parsedRequest, error) {
 	if r.Key == nil {
-		return s.examine(r.CSR)
+		return s.examine(r.CSR, r.Names.Wildcards)
 	}
 	key, err := challenge.Receiver(r.Key)
 	if err != nil {
@@ -40,7 +40,7 @@ func (s *Issuance) parseRequest(r *Request) (*parsedRequest, error) {
 }
 
 // examine reads a request from outside: size, form, key floor, names in normal form.
-func (s *Issuance) examine(csr []byte) (*parsedRequest, error) {
+func (s *Issuance) examine(csr []byte, wildcards bool) (*parsedRequest, error) {
 	r, err := certificate.ReadRequest(csr)
 	if err != nil {
 		return nil, err
@@ -55,8 +55,9 @@ func (s *Issuance) examine(csr []byte) (*parsedRequest, error) {
 	if len(r.EmailAddresses) > 0 {
 		return nil, fault.New(fault.Refused, "name-not-allowed", "the request contains an e-mail address").Do("leave it out")
 	}
-	names, err := certificate.OfRequest(r).Normalise()
-	if err != nil {
+	names := certificate.OfRequest(r)
+	names.Wildcards = wildcards
+	if names, err = names.Normalise(); err != nil {
 		return nil, err
 	}
 	return &parsedRequest{request: r, public: r.PublicKey, spki: r.RawSubjectPublicKeyInfo, algorithm: alg, names: names,

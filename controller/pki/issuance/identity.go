@@ -51,7 +51,7 @@ func (s *Issuance) issueIdentity(ctx context.Context, id identity.ID, csr []byte
 	if again, err := identity.Parse(id.String()); err != nil || again != id {
 		return nil, fault.New(fault.Invalid, "bad-identity", "%.200s is not a well-formed identity", id.String())
 	}
-	w, err := s.examine(csr)
+	w, err := s.examine(csr, false)
 	if err != nil {
 		return nil, err
 	}

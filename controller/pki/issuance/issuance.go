@@ -48,7 +48,7 @@ type Request struct {
 	// requester holds it.
 	Key        []byte
 	Possession func() error
-	// Names are what the certificate carries: exactly these.
+	// Names are what the certificate carries: exactly these. Set Names.Wildcards only after a dns-01 challenge.
 	Names certificate.Names
 	// Reserved is an identity in this system's trust domain that the certificate may carry, although it is neither a node's
 	// nor an application's. It never comes from a request of a user.

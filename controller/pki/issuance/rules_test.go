@@ -184,7 +184,7 @@ func FuzzExamine(f *testing.F) {
 	f.Add([]byte{0x30, 0x84, 0xff, 0xff, 0xff, 0xff})
 	s := &Issuance{}
 	f.Fuzz(func(t *testing.T, der []byte) {
-		w, err := s.examine(der)
+		w, err := s.examine(der, false)
 		if err != nil {
 			if e := fault.From(err); e.Code == fault.Internal {
 				t.Fatalf("outside bytes made an internal error: %v", err)

@@ -204,6 +204,8 @@ func (s *api) decision(verb string, to approval.State, summary string) {
 			return nil, fault.NoReason()
 		case to == approval.Approved && caller.Method == rest.ByAPIKey: // a key does not show that a second person has looked
 			return nil, fault.New(fault.Refused, "person-needed", "an API key cannot approve a request").Do("log in with `csm login`")
+		case to == approval.Approved && caller.Method == rest.ByTrustRule:
+			return nil, fault.New(fault.Refused, "person-needed", "a pipeline cannot approve a request").Do("log in with `csm login`")
 		}
 		if err := rest.Effect(s.approvals.Decide(ctx, in.name(), to, in.Body.Reason, caller.Subject, caller.Actor)); err != nil {
 			return nil, err

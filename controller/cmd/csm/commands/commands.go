@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/directory/directorycli"
 	"github.com/cassandra-security-manager/csm/controller/access/login/logincli"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant/tenantcli"
+	"github.com/cassandra-security-manager/csm/controller/access/trustrule/trustrulecli"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/adoptcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
@@ -89,6 +90,7 @@ func Root() *cobra.Command {
 		logincli.User,
 		logincli.Session,
 		logincli.APIKey,
+		trustrulecli.Command,
 	)
 	group(root)
 	return root

@@ -1,0 +1,125 @@
+package trustrule
+
+import (
+	"context"
+	"encoding/json"
+	"sync"
+	"time"
+
+	"github.com/jonboulle/clockwork"
+
+	"github.com/cassandra-security-manager/csm/controller/access/idtoken"
+	"github.com/cassandra-security-manager/csm/controller/access/rbac"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Rule is a stored trust rule.
+type Rule struct {
+	Name string
+	Spec
+	CreateTime, UpdateTime time.Time
+	Revision               uint64
+}
+
+// Name returns the full name of a rule.
+func Name(tenant, id string) string { return resource.Tenant(tenant) + "/trustRules/" + id }
+
+// Subject returns what role bindings, groups and applications call the rule with this full name.
+func Subject(name string) string {
+	return rbac.TrustRule + ":" + resource.Segment(name, "tenants") + "/" + resource.Last(name)
+}
+
+// maxVerifiers bounds the cache of issuers, which is emptied when it is full.
+const maxVerifiers = 1000
+
+// Rules reads rules and verifies tokens against them. Rules with the same issuer share its cached keys.
+type Rules struct {
+	store state.Viewer
+	clock clockwork.Clock
+
+	mu        sync.Mutex
+	verifiers map[idtoken.Issuer]*idtoken.Verifier
+}
+
+// New returns Rules.
+func New(store state.Viewer, clock clockwork.Clock) *Rules {
+	return &Rules{store: store, clock: clock, verifiers: map[idtoken.Issuer]*idtoken.Verifier{}}
+}
+
+// Get returns a rule by its full name.
+func (r *Rules) Get(ctx context.Context, name string) (Rule, error) {
+	found, err := r.query(ctx, `name = ?`, name)
+	if err != nil {
+		return Rule{}, err
+	}
+	if len(found) == 0 {
+		return Rule{}, notFound(name)
+	}
+	return found[0], nil
+}
+
+// List returns the rules of a tenant, or of all tenants for "-".
+func (r *Rules) List(ctx context.Context, tenant string) ([]Rule, error) {
+	return r.query(ctx, `? IN (tenant, '-')`, tenant)
+}
+
+func (r *Rules) query(ctx context.Context, where, arg string) ([]Rule, error) {
+	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) ([]Rule, error) {
+		return state.Collect(ctx, q, scanRule, `SELECT name, spec, create_ms, update_ms, revision FROM trust_rules WHERE `+where, arg)
+	})
+}
+
+func scanRule(row state.Scanner) (rule Rule, err error) {
+	var spec []byte
+	var created, updated int64
+	if err := row.Scan(&rule.Name, &spec, &created, &updated, &rule.Revision); err != nil {
+		return rule, err
+	}
+	rule.CreateTime, rule.UpdateTime = state.Time(created), state.Time(updated)
+	err = json.Unmarshal(spec, &rule.Spec)
+	return rule, err
+}
+
+// Verify returns the named rule and the token's claims, if the rule accepts the token. A refusal is a
+// fault.Unauthenticated. With a refusal for a claim, the verified claims are returned too.
+func (r *Rules) Verify(ctx context.Context, name, token string) (Rule, idtoken.Claims, error) {
+	issuer, err := idtoken.IssuerOf(token)
+	if err != nil {
+		return Rule{}, nil, err
+	}
+	rule, err := r.Get(ctx, name)
+	if fault.Is(err, fault.NotFound) || err == nil && rule.Issuer != issuer {
+		return rule, nil, fault.New(fault.Unauthenticated, "no-trust-rule", "there is no trust rule %.200q for the issuer %.200q", name, issuer).
+			Do("check the tenant, the name and the issuer with `csm trust-rule list`")
+	} else if err != nil {
+		return rule, nil, err
+	}
+	verifier, err := r.verifier(rule.source())
+	if err != nil {
+		return rule, nil, err
+	}
+	claims, err := verifier.Verify(ctx, token, rule.Audience)
+	if err != nil {
+		return rule, nil, err
+	}
+	return rule, claims, rule.match(claims)
+}
+
+func (r *Rules) verifier(issuer idtoken.Issuer) (*idtoken.Verifier, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if v := r.verifiers[issuer]; v != nil {
+		return v, nil
+	}
+	v, err := idtoken.New(issuer, r.clock)
+	if err != nil {
+		return nil, err
+	}
+	if len(r.verifiers) >= maxVerifiers {
+		clear(r.verifiers)
+	}
+	r.verifiers[issuer] = v
+	return v, nil
+}

@@ -1,0 +1,259 @@
+package trustruleapi
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"net/http"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
+	"github.com/cassandra-security-manager/csm/controller/access/rbac"
+	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// TrustRuleBody says which ID tokens a rule accepts.
+type TrustRuleBody struct {
+	Issuer   string              `json:"issuer" minLength:"1" maxLength:"512" example:"https://token.actions.githubusercontent.com" doc:"the claim iss"`
+	Audience string              `json:"audience" minLength:"1" maxLength:"256" example:"csm" doc:"a value of the claim aud"`
+	Claims   map[string][]string `json:"claims" example:"{\"repository\":[\"acme/orders\"]}" doc:"every claim must have one of its values; * matches any text, and / in a name steps into an object"`
+	TTL      string              `json:"ttl,omitempty" maxLength:"20" example:"15m" doc:"lifetime of an access token; default 15m, at most 12h"`
+	JWKS     string              `json:"jwks,omitempty" maxLength:"32768" doc:"the issuer's keys as JSON; without it, controllers fetch them by discovery"`
+	CA       string              `json:"ca,omitempty" maxLength:"16384" doc:"roots of the issuer's HTTPS certificate in PEM; default: those of the controller's machine"`
+}
+
+// NewTrustRule is a request to create a rule.
+type NewTrustRule struct {
+	ID string `json:"id" maxLength:"63" example:"deploy"`
+	TrustRuleBody
+	Role    string `json:"role,omitempty" maxLength:"256" example:"developer" doc:"a role to grant to the rule; role bindings can add more"`
+	Cluster string `json:"cluster,omitempty" maxLength:"63" example:"prod-eu" doc:"grant the role on this cluster, not on the tenant"`
+}
+
+// TrustRule lets the holders of matching ID tokens log in as one subject.
+type TrustRule struct {
+	Name string `json:"name" example:"tenants/default/trustRules/deploy"`
+	TrustRuleBody
+	Subject    string          `json:"subject" example:"trustrule:default/deploy" doc:"names the rule in role bindings, groups and applications"`
+	Roles      []TrustRuleRole `json:"roles" doc:"its roles in its own tenant and on the system"`
+	ETag       string          `json:"etag"`
+	CreateTime time.Time       `json:"createTime"`
+	UpdateTime time.Time       `json:"updateTime"`
+}
+
+// TrustRuleRole is a role that a rule has in a scope.
+type TrustRuleRole struct {
+	Role  string `json:"role" example:"developer"`
+	Scope string `json:"scope" example:"tenants/default"`
+}
+
+// TrustRulePath is the path of a rule.
+type TrustRulePath struct {
+	rest.TenantPath
+	Rule string `path:"trustRule" maxLength:"63" example:"deploy"`
+}
+
+func (p TrustRulePath) name() string { return trustrule.Name(p.Tenant, p.Rule) }
+
+type (
+	listRequest struct {
+		rest.TenantPath
+		rest.List
+	}
+	getRequest struct {
+		TrustRulePath
+		rest.Read
+	}
+	createRequest struct {
+		rest.TenantPath
+		rest.Created
+		Body NewTrustRule
+	}
+	updateRequest struct {
+		TrustRulePath
+		rest.Created
+		IfMatch string `header:"If-Match" doc:"the rule's etag, to refuse if it has changed"`
+		Body    TrustRuleBody
+	}
+	deleteRequest struct {
+		TrustRulePath
+		rest.Created
+	}
+)
+
+func (s *api) ruleRoutes() {
+	const all, one = "/v1/tenants/{tenant}/trustRules", "/v1/tenants/{tenant}/trustRules/{trustRule}"
+	s.Kind("trustRules", func(ctx context.Context, name string) (any, error) { return s.read(ctx, name) })
+	rest.Handle(s.API, s.Watchable(rest.Filtered(operation("listTrustRules", http.MethodGet, all, "List trust rules"))),
+		"trustRule:list", s.list)
+	rest.Handle(s.API, operation("getTrustRule", http.MethodGet, one, "Get a trust rule"), "trustRule:get",
+		func(ctx context.Context, in *getRequest) (*rest.One[TrustRule], error) { return s.one(ctx, in.name()) })
+	op := operation("createTrustRule", http.MethodPost, all, "Create a trust rule")
+	op.DefaultStatus = http.StatusCreated
+	rest.Handle(s.API, op, "trustRule:create", s.create)
+	op = operation("updateTrustRule", http.MethodPost, one+":update", "Replace what a trust rule accepts, and end its access tokens")
+	op.Description = "The caller must hold every permission of the rule."
+	rest.Handle(s.API, op, "trustRule:update", s.update)
+	rest.Handle(s.API, operation("deleteTrustRule", http.MethodDelete, one, "Delete a trust rule"), "trustRule:delete",
+		func(ctx context.Context, in *deleteRequest) (*struct{}, error) {
+			return nil, s.propose(ctx, in.Tenant, &clusterv1.DeleteTrustRule{Name: in.name()})
+		})
+	s.Dangerous(rest.Danger{Effects: []string{"its access tokens stop working", "it loses its roles, groups and applications"}},
+		"deleteTrustRule")
+}
+
+func (s *api) propose(ctx context.Context, tenant string, command proto.Message) error {
+	_, err := s.env.Log.Propose(ctx, state.Proposal{Actor: rest.Actor(ctx), Tenant: tenant, Command: command})
+	return err
+}
+
+func (s *api) rightsOfRule(ctx context.Context, name string) (*rbac.Rights, error) {
+	return s.authorizer.RightsOf(ctx, &rest.Principal{Subject: trustrule.Subject(name)})
+}
+
+func (s *api) view(ctx context.Context, r trustrule.Rule) (TrustRule, error) {
+	out := TrustRule{Name: r.Name, Subject: trustrule.Subject(r.Name), Roles: []TrustRuleRole{}, ETag: rest.Etag(r.Revision),
+		TrustRuleBody: TrustRuleBody{r.Issuer, r.Audience, r.Claims, r.TTL.String(), r.JWKS, r.CA},
+		CreateTime:    r.CreateTime, UpdateTime: r.UpdateTime}
+	rights, err := s.rightsOfRule(ctx, r.Name)
+	if err != nil {
+		return out, err
+	}
+	for _, b := range rights.Bindings {
+		if b.Scope == rest.SystemScope || rest.Contains(resource.Parent(r.Name), b.Scope) {
+			out.Roles = append(out.Roles, TrustRuleRole{b.Role, b.Scope})
+		}
+	}
+	return out, nil
+}
+
+func (s *api) read(ctx context.Context, name string) (TrustRule, error) {
+	rule, err := s.rules.Get(ctx, name)
+	if err != nil {
+		return TrustRule{}, err
+	}
+	return s.view(ctx, rule)
+}
+
+func (s *api) one(ctx context.Context, name string) (*rest.One[TrustRule], error) {
+	v, err := s.read(ctx, name)
+	return &rest.One[TrustRule]{ETag: v.ETag, Body: v}, err
+}
+
+func (s *api) list(ctx context.Context, in *listRequest) (*rest.PageOutput[TrustRule], error) {
+	if err := rest.PlainList(in.List, "trust rules"); err != nil {
+		return nil, err
+	}
+	all, err := s.rules.List(ctx, in.Tenant)
+	var viewErr error
+	page, err := rest.Listed(ctx, s.API, in.List, all, err, func(r trustrule.Rule) TrustRule {
+		v, err := s.view(ctx, r)
+		viewErr = cmp.Or(viewErr, err)
+		return v
+	}, func(r trustrule.Rule) string { return r.Name })
+	return page, cmp.Or(err, viewErr)
+}
+
+func (s *api) create(ctx context.Context, in *createRequest) (*rest.One[TrustRule], error) {
+	if err := cmp.Or(resource.CheckID("tenant", in.Tenant), resource.CheckID("trust rule", in.Body.ID)); err != nil {
+		return nil, err
+	}
+	c := &clusterv1.SetTrustRule{Name: trustrule.Name(in.Tenant, in.Body.ID)}
+	if err := s.addRole(ctx, c, in.Tenant, in.Body); err != nil {
+		return nil, err
+	}
+	return s.set(ctx, c, trustrule.Spec{}, in.Body.TrustRuleBody)
+}
+
+// addRole puts the requested role into the command, if the caller could also grant it by a role binding.
+func (s *api) addRole(ctx context.Context, c *clusterv1.SetTrustRule, tenant string, b NewTrustRule) error {
+	if b.Role == "" && b.Cluster != "" {
+		return fault.New(fault.Invalid, "bad-scope", "the request names a cluster but no role").Do("add the role")
+	} else if b.Role == "" {
+		return nil
+	}
+	c.Scope = resource.Tenant(tenant)
+	if b.Cluster != "" {
+		c.Scope = resource.Cluster(tenant, b.Cluster)
+		if err := cmp.Or(rbac.CheckScope(c.Scope), s.Exists(ctx, tenant, []string{c.Scope})); err != nil {
+			return err
+		}
+	}
+	rights, err := s.authorizer.RightsOf(ctx, rest.PrincipalOf(ctx))
+	if err != nil {
+		return err
+	}
+	role, err := accessapi.FindRole(rights.Policy, c.Scope, b.Role)
+	if err != nil {
+		return err
+	}
+	if len(role.OwnerPermissions) > 0 && b.Cluster != "" {
+		return fault.New(fault.Invalid, "bad-scope", "the role %s is for applications, which belong to a tenant", b.Role).
+			Do("leave the cluster out")
+	}
+	c.Role = role.Name
+	return cmp.Or(rest.Authorize(ctx, "roleBinding:create", c.Scope), rights.MayPassOn(role, c.Scope))
+}
+
+func (s *api) update(ctx context.Context, in *updateRequest) (*rest.One[TrustRule], error) {
+	old, err := s.rules.Get(ctx, in.name())
+	if err != nil {
+		return nil, err
+	}
+	if in.IfMatch != "" && in.IfMatch != "*" && in.IfMatch != rest.Etag(old.Revision) {
+		return nil, trustrule.Changed(old.Name)
+	}
+	if err := s.checkHoldsRightsOf(ctx, old.Name); err != nil {
+		return nil, err
+	}
+	return s.set(ctx, &clusterv1.SetTrustRule{Name: old.Name, Revision: old.Revision}, old.Spec, in.Body)
+}
+
+// checkHoldsRightsOf keeps a caller from gaining a rule's rights by pointing it at an issuer of their own.
+func (s *api) checkHoldsRightsOf(ctx context.Context, name string) error {
+	own, err := s.authorizer.RightsOf(ctx, rest.PrincipalOf(ctx))
+	if err != nil {
+		return err
+	}
+	rule, err := s.rightsOfRule(ctx, name)
+	if err != nil {
+		return err
+	}
+	for _, subject := range append(rule.Groups, trustrule.Subject(name)) {
+		if err := own.MayChangeGroup(subject); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *api) set(ctx context.Context, c *clusterv1.SetTrustRule, old trustrule.Spec, b TrustRuleBody) (*rest.One[TrustRule], error) {
+	ttl, err := rest.Span("ttl", b.TTL)
+	spec := trustrule.Spec{Issuer: b.Issuer, Audience: b.Audience, Claims: b.Claims, TTL: cmp.Or(ttl, trustrule.DefaultTTL),
+		JWKS: b.JWKS, CA: b.CA}
+	if err := cmp.Or(err, spec.Check()); err != nil {
+		return nil, err
+	}
+	if to := spec.ConnectsTo(); to.URL != "" && to != old.ConnectsTo() {
+		if err := rest.Authorize(ctx, discover, rest.SystemScope); fault.Is(err, fault.Refused) {
+			return nil, fault.New(fault.Refused, "not-allowed", "only an administrator of the system can make controllers connect to %s", to.URL).
+				Do("ask one to set the rule, or store the issuer's keys in it with --jwks")
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	if c.Spec, err = json.Marshal(spec); err != nil {
+		return nil, err
+	}
+	if err := s.propose(ctx, resource.Segment(c.Name, "tenants"), c); err != nil {
+		return nil, err
+	}
+	return s.one(ctx, c.Name)
+}

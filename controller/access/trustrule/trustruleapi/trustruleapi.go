@@ -1,0 +1,61 @@
+// Package trustruleapi serves trust rules over REST, exchanges ID tokens for access tokens, and authenticates those.
+package trustruleapi
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+)
+
+// discover is needed on the system for a rule that makes controllers connect to an address of its choice.
+const discover = "trustRule:discover"
+
+var permissions = rest.Permissions{
+	"trustRule:list trustRule:get":                       rest.SecurityOfficer | rest.Auditor,
+	"trustRule:create trustRule:update trustRule:delete": rest.AdministratorOnly,
+	discover: rest.AdministratorOnly,
+}
+
+// Sealer makes tokens that every controller can open until they expire. *login.Service implements it.
+type Sealer interface {
+	Seal(ctx context.Context, purpose string, v any, ttl time.Duration) (string, error)
+	Open(ctx context.Context, purpose, token string, v any) error
+}
+
+type api struct {
+	*rest.API
+	env        feature.Env
+	rules      *trustrule.Rules
+	sealer     Sealer
+	authorizer *access.Authorizer
+
+	succeeded, failed atomic.Uint64
+}
+
+// Feature returns the routes, the authenticator and the metrics of trust rules. It must precede the feature of logins,
+// whose authenticator refuses every bearer token that it does not know.
+func Feature(env feature.Env, sealer Sealer) feature.Feature {
+	s := &api{env: env, rules: trustrule.New(env.Store, env.Clock), sealer: sealer}
+	return feature.Feature{
+		Permissions:    permissions,
+		Events:         trustrule.Events,
+		Authenticators: []rest.Authenticator{s},
+		Routes: func(a *rest.API) {
+			s.API, s.authorizer = a, access.NewAuthorizer(env.Store, a.Catalogue())
+			s.ruleRoutes()
+			s.exchangeRoute()
+		},
+		Metrics: []feature.Metrics{s.metrics()},
+	}
+}
+
+func operation(id, method, path, summary string) huma.Operation {
+	return huma.Operation{OperationID: id, Method: method, Path: path, Summary: summary, Tags: []string{"trustRules"}}
+}
