@@ -24,7 +24,7 @@ func TestAKeyIsNeverAnAdministrator(t *testing.T) {
 		t.Errorf("an administrator without a fixed certificate: %v", err)
 	}
 	if _, err := p.AddPerson(ctx, "eve", "owner", leaf("e", "e"), "local"); !fault.Is(err, fault.Invalid) {
-		t.Errorf("a role that nobody knows: %v", err)
+		t.Errorf("an unknown role: %v", err)
 	}
 }
 

@@ -71,7 +71,7 @@ func TestTheBundleGrowsAndShrinksWithoutMovingAnyStore(t *testing.T) {
 		shrunk.Generation <= grown.Generation {
 		t.Errorf("shrunk = %v", shrunk)
 	}
-	wantReason(t, w.withdraw("anchor of nobody"), "no-anchor")
+	wantReason(t, w.withdraw("unknown anchor"), "no-anchor")
 	m.must(w.add("anchor one"))
 	if back := m.target(); len(back.Anchors) != 2 || len(back.Withdrawn) != 0 {
 		t.Errorf("the way back = %v", back)

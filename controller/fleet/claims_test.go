@@ -59,7 +59,7 @@ func TestEachGateRefusesAClaimByItsName(t *testing.T) {
 			return ask(func(*agentv1.ClaimMoveRequest) {})(w, r)
 		}},
 		"files of another owner": {"store-foreign", func(w *world, r map[string]*member) error {
-			r["n1"].store.State, r["n1"].store.LeafSha256 = agentv1.InstallState_INSTALL_STATE_FOREIGN, leafOf("somebody's")
+			r["n1"].store.State, r["n1"].store.LeafSha256 = agentv1.InstallState_INSTALL_STATE_FOREIGN, leafOf("foreign")
 			r["n1"].must(r["n1"].connect())
 			return ask(func(*agentv1.ClaimMoveRequest) {})(w, r)
 		}},

@@ -93,7 +93,7 @@ func TestANodeThatTwoPeersNoLongerSeeIsProposedForRemovalAndNotRemoved(t *testin
 	for _, got := range []string{condition(n3.view().Conditions, "removal-proposed"),
 		condition(c.Conditions, "removal-proposed"), n3.view().Why} {
 		if !strings.Contains(got, "prod/n3") || !strings.Contains(got, "n1 and n2") {
-			t.Errorf("it does not say who is gone by whose word: %q", got)
+			t.Errorf("it does not name the removed node and the actor: %q", got)
 		}
 	}
 	if v := n3.view(); v.State != record.Active {

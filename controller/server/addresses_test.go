@@ -25,7 +25,7 @@ func TestCertificatesNameMoreThanOneController(t *testing.T) {
 			[]members.Member{own, m("a2", "a", members.Unsealed), m("b1", "b", members.Unsealed),
 				m("b2", "b", members.Approved), m("c1", "c", members.Unsealed)},
 			[]string{"http://a1.example:9643", "http://b1.example:9643", "http://c1.example:9643"}},
-		{"who asks to join is no member", "", nil, []members.Member{own, m("b1", "b", members.Pending), m("a2", "a", members.Unsealed)},
+		{"a pending controller is no member", "", nil, []members.Member{own, m("b1", "b", members.Pending), m("a2", "a", members.Unsealed)},
 			[]string{"http://a1.example:9643", "http://a2.example:9643"}},
 		{"configured", "http://pki.example, http://pki2.example:81/csm", nil, []members.Member{own, m("b1", "b", members.Unsealed)},
 			[]string{"http://pki.example", "http://pki2.example:81/csm"}},

@@ -14,7 +14,7 @@ func TestTheDrainIsAsLongAsABalancerNeeds(t *testing.T) {
 		pauses []time.Duration // between probes, the last one until the stop
 		want   time.Duration
 	}{
-		"nobody asks":           {nil, 0},
+		"no requests":           {nil, 0},
 		"a person looked":       {[]time.Duration{time.Second}, 0},
 		"a person looked twice": {[]time.Duration{time.Second, time.Second}, 0},
 		"each second":           {[]time.Duration{time.Second, time.Second, time.Second}, 4 * time.Second},

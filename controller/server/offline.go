@@ -244,13 +244,13 @@ func revocation(der []byte) ([]string, error) {
 		return nil, err
 	}
 	out := []string{"it cannot be revoked before it is imported: until " + leaf.NotAfter.UTC().Format(time.RFC3339) +
-		" whoever holds its key is believed"}
+		" clients trust any holder of its key"}
 	if len(leaf.CRLDistributionPoints) == 0 {
 		return out, nil
 	}
 	return append(out,
 		"it names revocation lists that no controller serves now: "+strings.Join(leaf.CRLDistributionPoints, " "),
-		"who asks for them before it trusts (openssl verify -crl_check, clients with hard-fail revocation) refuses it as soon as the list that it holds has ended, "+
+		"a client that requires them (openssl verify -crl_check, or hard-fail revocation) refuses it once its copy of the list has expired, "+
 			strconv.Itoa(int(authority.DefaultCRLValidity.Hours()/24))+
 			" days after it was made at the latest; Cassandra, left at Java's default, asks for none"), nil
 }

@@ -178,7 +178,7 @@ func (w *reviver) run(ctx context.Context, scratch string, from backup.File) err
 		return err
 	}
 	w.res.Fingerprint = hex.EncodeToString(key[:])
-	w.step("giving the keys to " + w.in.Name + " and taking them from the controllers of before")
+	w.step("giving the keys to " + w.in.Name + " and taking them from the previous controllers")
 	self := &clusterv1.Member{Name: w.in.Name, Id: w.in.NodeID, Address: w.cfg.ClusterAddress(), Region: w.cfg.Region,
 		Zone: w.cfg.Zone, Key: key[:],
 		KekPublic: kek.Public(), Version: cli.Version}

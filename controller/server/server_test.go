@@ -145,7 +145,7 @@ func TestAViewerIsMadeBesideTheAdministrators(t *testing.T) {
 	defer start(t, cfg)()
 	dir := filepath.Dir(cfg.DataDir)
 	if _, err := server.AddAdmin(ctx, cfg, "nagios", "owner", filepath.Join(dir, "none.pem")); !fault.HasReason(err, "bad-role") {
-		t.Errorf("a role that nobody knows: %v", err)
+		t.Errorf("an unknown role: %v", err)
 	}
 	for _, role := range []string{"viewer", ""} { // an empty role keeps the current one
 		file := filepath.Join(dir, "nagios"+role+".pem")

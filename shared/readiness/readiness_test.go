@@ -194,7 +194,7 @@ func TestWhatIsWrongWithOneNodeIsSaidAndItsNeighbourIsNotBlamed(t *testing.T) {
 			n.Stores[0].Anchors = append(n.Stores[0].Anchors, old.p.SHA256[:])
 			n.Found = append(n.Found, readiness.Found{Parsed: old.p, Path: ts})
 		}},
-		{"an anchor of nobody", "warning anchor-unused", func(n *readiness.Node, _ *signer) {
+		{"an unused anchor", "warning anchor-unused", func(n *readiness.Node, _ *signer) {
 			old := ca(t, "unknown", time.Time{})
 			n.Stores[0].Anchors = append(n.Stores[0].Anchors, old.p.SHA256[:])
 			n.Found = append(n.Found, readiness.Found{Parsed: old.p, Path: ts})

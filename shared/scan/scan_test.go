@@ -120,7 +120,7 @@ func TestCertificatesAreFoundInEachFormat(t *testing.T) {
 func TestNothingIsLeftOutOfAnOrdinaryFile(t *testing.T) {
 	dir, key := t.TempDir(), newKey(t)
 	one, two := self(t, key, "n1", now.AddDate(1, 0, 0)), self(t, newKey(t), "ca", now.AddDate(1, 0, 0))
-	locked, err := keystore.EncodeKeyStore(keystore.JKS, key, []*x509.Certificate{one}, []byte("nobody told"))
+	locked, err := keystore.EncodeKeyStore(keystore.JKS, key, []*x509.Certificate{one}, []byte("unknown password"))
 	if err != nil {
 		t.Fatal(err)
 	}

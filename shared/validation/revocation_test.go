@@ -106,9 +106,9 @@ func TestRevocationListsDecide(t *testing.T) {
 	lax.Revocation = validation.RevocationOfTarget
 	mustPass(t, "the target alone", lax)
 	lax.CRLs, lax.Revocation = nil, validation.KnownRevocation
-	mustPass(t, "what is known", lax)
+	mustPass(t, "soft failure", lax)
 	lax.CRLs = []*validation.CRL{issuing.list([]*x509.Certificate{leaf})}
-	mustFail(t, "what is known, and revoked", lax, "revocation", "revoked on")
+	mustFail(t, "soft failure, and revoked", lax, "revocation", "revoked on")
 	lax.Revocation = validation.NoRevocation
 	mustPass(t, "none", lax)
 }

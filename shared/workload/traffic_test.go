@@ -31,7 +31,7 @@ func TestADialThatWeGaveUpIsNobodysFailure(t *testing.T) {
 		l := &Load{run: t.Context()}
 		l.now.errors = map[string]uint64{}
 		if _, err := (dialer{l}).DialHost(tt.ctx, host); err == nil {
-			t.Fatal("somebody listens")
+			t.Fatal("the port is open")
 		}
 		if l.now.failed != tt.want {
 			t.Errorf("%d failures, want %d: %v", l.now.failed, tt.want, l.now.errors)

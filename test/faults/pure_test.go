@@ -96,7 +96,7 @@ func TestContradictionsAreFoundAndCutToTheirSmallestPart(t *testing.T) {
 		{"an old value", []op{{get, is(0, ""), 0, 1}, {set("a", 0), is(1, "a"), 1, 2}, {get, is(1, "a"), 3, 4},
 			{get, is(0, ""), 5, 6}, {set("b", 1), is(2, "b"), 7, 8}}, 2},
 		{"an acknowledged write is lost", []op{{set("a", 0), is(1, "a"), 1, 2}, {set("b", 0), is(1, "b"), 3, 4}}, 2},
-		{"what nobody knows may be so or not",
+		{"an unknown outcome may go either way",
 			[]op{{set("a", 0), Output{Unknown: true}, 1, 0}, {get, is(0, ""), 3, 4}, {get, is(1, "a"), 5, 6}}, 0},
 		{"but not first so, then not",
 			[]op{{set("a", 0), Output{Unknown: true}, 1, 0}, {get, is(1, "a"), 3, 4}, {get, is(0, ""), 5, 6}}, 3},

@@ -259,7 +259,7 @@ func TestCodeNeedsEachGate(t *testing.T) {
 			t.Parallel()
 			for name, w := range compare(rotation.All().Without(g.Code), slices.Values(worlds)) {
 				if _, was := before[name]; !was {
-					t.Logf("without it the code asks nobody for %s: for example in\n%s", name, w)
+					t.Logf("without it the code never checks %s: for example in\n%s", name, w)
 					return
 				}
 			}

@@ -28,7 +28,7 @@ func TestAGraceHasAReasonAndAnEnd(t *testing.T) {
 		t.Errorf("a grace that is over: %v", err)
 	}
 	if g.Open() {
-		t.Fatal("open although nobody gave it")
+		t.Fatal("open although it was never granted")
 	}
 	if err := g.Give(ctx, now.Add(time.Hour), "the site was off", "ann"); err != nil {
 		t.Fatal(err)

@@ -153,7 +153,7 @@ func (k *walk) advance(t *rapid.T) {
 		k.sane(t, k.rollouts.Watch(ctx))
 		return
 	}
-	_, err := k.log.Propose(ctx, state.Proposal{Command: &clusterv1.AdvanceRollout{Rollout: k.name}, Actor: "anybody"})
+	_, err := k.log.Propose(ctx, state.Proposal{Command: &clusterv1.AdvanceRollout{Rollout: k.name}, Actor: "test"})
 	k.sane(t, err)
 }
 

@@ -115,7 +115,7 @@ func TestTheOthersWaitForTheClientsOfTheCanaryOnly(t *testing.T) {
 		t.Errorf("its client never spoke to the first, and yet %v", r)
 	}
 	if got := canary(v, []string{first, other}); got != "" {
-		t.Errorf("%q goes first though nobody of the first is waited for", got)
+		t.Errorf("%q goes first though no client of the first node is awaited", got)
 	}
 	v.Canary = ""
 	if got := canary(v, []string{first, other}); got != other {

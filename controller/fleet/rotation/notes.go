@@ -37,7 +37,7 @@ func (s *viewLoader) notes(v View) ([]string, error) {
 		return nil, err
 	}
 	if n := len(v.Members); n == 1 {
-		out = append(out, "a ring of one has no neighbour: the node proves itself, and nobody else sees what it serves")
+		out = append(out, "a ring of one has no neighbour: the node proves itself, and no other node checks what it serves")
 	}
 	if len(h.SingleReplica) > 0 {
 		out = append(out, fmt.Sprintf("keyspaces of one replica: %s: their data cannot be read while its node restarts; a rotation restarts none by itself, but a host that cannot end old connections needs it",

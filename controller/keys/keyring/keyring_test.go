@@ -104,7 +104,7 @@ func TestAKeyringIsInitialisedOnceAndAKeysNameIsUsedOnce(t *testing.T) {
 	wantReason(t, err, "key-exists")
 	_, err = one.CreateKey(ctx, "weak", "P-224", "test")
 	wantReason(t, err, "unknown-algorithm")
-	_, err = one.Signer(ctx, "nobody")
+	_, err = one.Signer(ctx, "missing")
 	wantReason(t, err, "no-key")
 }
 

@@ -124,7 +124,7 @@ func CheckCross(der []byte, subject, issuer *x509.Certificate) error {
 	case !c.IsCA || c.NotAfter.After(issuer.NotAfter):
 		return bad("it may not sign, or outlives who signed it")
 	case issuer.MaxPathLenZero:
-		return bad("a path length of 0 lets nobody follow")
+		return bad("a path length of 0 allows no CA below this one")
 	}
 	if err := c.CheckSignatureFrom(issuer); err != nil {
 		return bad(err.Error())

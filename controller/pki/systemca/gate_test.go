@@ -216,7 +216,7 @@ func TestWhatIsJustNotInTheWay(t *testing.T) {
 		"an administrator who went home a while ago": {systemca.StepRetire, func(v *systemca.View) {
 			v.Identities[4].Seen = now.Add(-time.Hour)
 		}},
-		"an administrator who was not there on the way back": {systemca.StepWithdraw,
+		"an administrator absent during the rollback": {systemca.StepWithdraw,
 			func(v *systemca.View) { v.Identities[4].Seen = time.Time{} }},
 		"an agent of the root before, before its turn": {systemca.StepTurn, func(v *systemca.View) {
 			v.Identities[2].Leaf = fleetphases.Before

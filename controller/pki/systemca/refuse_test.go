@@ -242,7 +242,7 @@ func TestWhoShowsALeafThatTheLedgerDoesNotKnowIsToldToRenew(t *testing.T) {
 		}
 		told.Close()
 		if woken == known {
-			t.Errorf("a leaf is known (%v), and who waits for news of the system's roots was woken: %v", known, woken)
+			t.Errorf("a leaf is known (%v), and a watch on the system's roots was woken: %v", known, woken)
 		}
 	}
 	w, err := k.DesiredRoots(ctx)

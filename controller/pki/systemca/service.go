@@ -364,7 +364,7 @@ func (w DesiredRoots) Due(id string, leaf *x509.Certificate) bool {
 		!leaf.NotAfter.After(w.Stray[id].NotAfter) || bytes.Equal(w.Foreign[id], sum[:])
 }
 
-// Moves reports whether who should now have an identity from the signing root. who is a controller's full name, or
+// Moves reports whether a member should now have an identity from the signing root. Pass a controller's full name, or
 // Agents.
 func (w DesiredRoots) Moves(who string) bool {
 	return w.Running && (w.Turn == who || w.Phase == phases.Reissued || moves(w.Phase) && who != Agents && w.Turn == Agents)

@@ -142,7 +142,7 @@ func TestABackupOfAHigherIndexIsRestoredAndTheNextWriteIsApplied(t *testing.T) {
 	for i := range 5 {
 		m.mustDo(wrapperspb.String(fmt.Sprint("box-", i)))
 	}
-	w := m.Watch("tenants/default/boxes/nobody")
+	w := m.Watch("tenants/default/boxes/missing")
 	if err := m.restore(backup); err != nil {
 		t.Fatal(err)
 	}

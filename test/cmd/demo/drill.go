@@ -179,7 +179,7 @@ func (d *drill) reconnect(reasons []rotation.Reason, code string) error {
 			return err
 		}
 	}
-	d.saw("the applications connect anew, for %s", cut(reasons[i].Message, 200))
+	d.saw("the applications reconnect, for %s", cut(reasons[i].Message, 200))
 	return nil
 }
 

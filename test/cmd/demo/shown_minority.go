@@ -80,7 +80,7 @@ func (d *demo) withoutQuorum(ctx context.Context, before []pair) (string, error)
 			return "", fmt.Errorf("the message does not say to start %s: %s", c.Name, o.stderr)
 		}
 	}
-	_, csr, err := request("nobody.demo.example")
+	_, csr, err := request("refused.demo.example")
 	if err != nil {
 		return "", err
 	}

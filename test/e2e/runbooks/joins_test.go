@@ -45,7 +45,7 @@ func joinsThatWait(o operator) {
 		list := o.expect("csm request list", 0, "prod-eu/"+name, "pending", "the rule does not cover")
 		found := waits.FindStringSubmatch(list)
 		if found == nil || found[2] != name {
-			o.t.Fatalf("who waits: %s", list)
+			o.t.Fatalf("pending requests: %s", list)
 		}
 		o.expect("csm node list --pending", 0, name)
 		o.expect("csm request get "+found[1], 0, "the rule does not cover "+a.Node.Address.String(), "possession")

@@ -196,7 +196,7 @@ func (h *host) probe(ctx context.Context, q probe.Request) probe.Result {
 func (h *host) ask(q probe.Request) probe.Result {
 	other := h.ring.hosts[q.Address]
 	if other == nil {
-		return probe.Result{Verdict: agentv1.Verdict_VERDICT_DOWN, Detail: "nobody has this address"}
+		return probe.Result{Verdict: agentv1.Verdict_VERDICT_DOWN, Detail: "no node has this address"}
 	}
 	if other != h && h.draw() < h.spec.Faults.Silent {
 		return probe.Result{Verdict: agentv1.Verdict_VERDICT_UNKNOWN, Detail: "no answer within 5s"}

@@ -4,7 +4,7 @@
 // required on both ports, endpoint verification, three racks, and a store format per node (PKCS#12, JKS, PEM).
 //
 // It owns the JVMs it starts and one work folder. It writes every configuration file, but never a keystore or a
-// truststore: those are the business of whoever is under test. It refuses to start a node whose stores are missing.
+// truststore: the code under test writes those. It refuses to start a node whose stores are missing.
 package ring
 
 import (

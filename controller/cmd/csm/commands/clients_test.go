@@ -65,7 +65,7 @@ func TestClientsThatWereSeenPlaintextFirst(t *testing.T) {
 	r := u.ok(u.run("app", "clients", "prod"))
 	u.golden("app_clients", r.out)
 	if all := r.out + r.err; !strings.Contains(all, "not seen on n2 (not-told)") {
-		t.Errorf("it does not say whose clients nobody saw: %s", all)
+		t.Errorf("it does not name the nodes whose clients are unknown: %s", all)
 	}
 	if out := u.ok(u.run("app", "clients", "prod", "--plaintext")).out; strings.Contains(out, "shop") || !strings.Contains(out, "batch") {
 		t.Errorf("--plaintext: %s", out)

@@ -54,7 +54,7 @@ type alone struct{ *statetest.Log }
 
 func (alone) Status(context.Context) (consensus.Status, error) { return consensus.Status{}, nil }
 func (alone) IsLeader() bool                                   { return true }
-func (alone) TransferLeadership(context.Context, string) error { return errors.New("nobody else") }
+func (alone) TransferLeadership(context.Context, string) error { return errors.New("no other voter") }
 
 // TestACustodianMayGiveHisShareWithAnExpiredCertificate: while every controller is sealed, none can be renewed.
 func TestACustodianMayGiveHisShareWithAnExpiredCertificate(t *testing.T) {

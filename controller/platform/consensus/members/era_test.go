@@ -52,7 +52,7 @@ func TestANewEraBeginsOnlyOutsideOfARunningLog(t *testing.T) {
 		t.Fatalf("within a log: %v", err)
 	}
 	if err := leap(t, l, state.Proposal{Actor: "t", Command: &clusterv1.BeginEra{Cause: "recover"}}); !fault.HasReason(err, "bad-era") {
-		t.Fatalf("with nobody: %v", err)
+		t.Fatalf("with no member: %v", err)
 	}
 }
 

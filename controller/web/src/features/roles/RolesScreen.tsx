@@ -79,7 +79,7 @@ function Definitions({ tenant }: { tenant: string }) {
                 small
                 danger
                 title={`Delete the role ${lastId(name)}`}
-                description="Only a role that nobody has can be deleted."
+                description="Only a role without bindings can be deleted."
                 command={() => ['role', 'delete', lastId(name)]}
               />
             ),
