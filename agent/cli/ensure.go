@@ -29,7 +29,7 @@ type ensured struct {
 }
 
 func ensureCommand() *cobra.Command {
-	var before bool
+	var before, fatalOnly bool
 	c := &cobra.Command{Use: "ensure [INSTANCE]", Short: "Check the stores before Cassandra starts (works offline)",
 		Args: cobra.MaximumNArgs(1),
 		Long: "ensure checks that the stores that cassandra.yaml names exist, open with their passwords, hold a key with its certificate, have not expired, and\n" +
@@ -40,11 +40,14 @@ func ensureCommand() *cobra.Command {
 			"Exit code 0: start it. 3 (with --before-start): do not. 10 (without): something is wrong.",
 		Example: "  csm-agent ensure --before-start\n  csm-agent ensure -o json"}
 	c.Flags().BoolVar(&before, "before-start", false, "exit with 3 only if Cassandra must not start; print everything else")
+	c.Flags().BoolVar(&fatalOnly, "fatal-only", false, "ignore findings with which Cassandra still works; for a startup probe")
+	c.MarkFlagsMutuallyExclusive("before-start", "fatal-only")
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		if before {
 			return beforeStart(cmd, args)
 		}
 		all, err := ensure(cmd, args)
+		all = slices.DeleteFunc(all, func(e ensured) bool { return fatalOnly && !e.Fatal })
 		if err != nil && len(all) == 0 {
 			return err
 		}

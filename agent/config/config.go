@@ -65,6 +65,7 @@ type Config struct {
 // Join says by what evidence an identity is asked for.
 type Join struct {
 	// `token`: a one-time token. `possession`: the key that Cassandra uses today, under a CA that is registered with the cluster.
+	// `kubernetes`: the service account token of the pod ([kubernetes.md](../guides/kubernetes.md)).
 	Method string `yaml:"method"`
 	// File that holds the token. It may stay there: a used token is worthless.
 	File string `yaml:"file"`
@@ -225,8 +226,8 @@ type discard struct{}
 func (discard) Write(b []byte) (int, error) { return len(b), nil }
 
 func checkJoin(p *config.Problems, key string, j Join) {
-	if j.Method != "" && j.Method != "token" && j.Method != "possession" {
-		p.Add(key+".method", fmt.Sprintf("%q is not a way to join", j.Method), "write token, or possession")
+	if j.Method != "" && j.Method != "token" && j.Method != "possession" && j.Method != "kubernetes" {
+		p.Add(key+".method", fmt.Sprintf("%q is not a way to join", j.Method), "write token, possession or kubernetes")
 	}
 	if j.Node != "" {
 		if err := resource.CheckID("node", j.Node); err != nil {

@@ -41,7 +41,7 @@ type Options struct {
 	EvidenceFile string
 	// Cassandra gives the certificate and key that Cassandra uses today, for possession.
 	Cassandra func() (*tls.Certificate, error)
-	// Request holds the names that the agent requests when it joins by possession.
+	// Request holds the names that the agent requests when it joins by possession or as a pod.
 	Request  Request
 	Agent    *agentv1.AgentFacts
 	Instance *agentv1.InstanceFacts
@@ -73,7 +73,7 @@ func Join(ctx context.Context, f *state.Folder, o Options) (*state.Identity, err
 		return nil, err
 	}
 	req := &agentv1.JoinRequest{Method: o.Method, Evidence: evidence, Csr: csr, Cluster: o.Cluster, Agent: o.Agent, Instance: o.Instance}
-	if inUse != nil {
+	if inUse != nil || o.Method == Kubernetes {
 		req.Node, req.Names = o.Request.Node, &agentv1.Names{Dns: o.Request.Names.DNS, Ips: o.Request.Names.IPStrings()}
 	}
 	err = fault.New(fault.Invalid, "no-controllers", "no controller is configured").Do("name them in agent.yaml")
@@ -102,7 +102,7 @@ func final(err error) bool {
 // evidenceOf returns the token, or the certificate whose key is to be proved.
 func evidenceOf(o Options) (token []byte, inUse *tls.Certificate, err error) {
 	switch o.Method {
-	case "token":
+	case "token", Kubernetes:
 		token, err = readEvidence(o)
 		return token, nil, err
 	case "possession":
@@ -110,7 +110,7 @@ func evidenceOf(o Options) (token []byte, inUse *tls.Certificate, err error) {
 		return nil, inUse, err
 	}
 	return nil, nil, fault.New(fault.Invalid, "unknown-method", "joining by %q is not known", o.Method).
-		Do("set join.method: token, or possession, in agent.yaml")
+		Do("set join.method in agent.yaml to token, possession or kubernetes")
 }
 
 func readEvidence(o Options) ([]byte, error) {

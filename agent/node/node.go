@@ -188,6 +188,10 @@ func Open(o Options) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := bindPod(f, o.Config.JoinFor(o.Instance)); err != nil {
+		f.Close()
+		return nil, err
+	}
 	if o.Read == nil {
 		o.Read = nodestatus.ReadingFor(o.Config, o.Instance, f.Identity)
 	}

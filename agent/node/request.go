@@ -50,7 +50,7 @@ func (n *Node) cassandraKey() (*tls.Certificate, error) {
 }
 
 // certificateRequest returns the names that the node requests when it joins: its configured name or host name, the addresses that its
-// certificates need, and the DNS names in its current certificate.
+// certificates need, and the DNS names in its current certificate. A pod gets its DNS name from its rule instead.
 func (n *Node) certificateRequest(j config.Join) join.Request {
 	w := join.Request{Node: j.Node}
 	if w.Node == "" {
@@ -64,7 +64,7 @@ func (n *Node) certificateRequest(j config.Join) join.Request {
 		need := n.inst.RequiredNamesFor(s.Name)
 		w.Names.IPs = append(w.Names.IPs, need.IPs...)
 		w.Names.DNS = append(w.Names.DNS, need.DNS...)
-		if c, err := install.Certificate(s); err == nil {
+		if c, err := install.Certificate(s); err == nil && j.Method != join.Kubernetes {
 			w.Names.DNS = append(w.Names.DNS, carried(c)...)
 		}
 	}

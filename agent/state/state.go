@@ -47,6 +47,8 @@ type memory struct {
 	// Frozen is the latest freeze, as protobuf JSON. Released is why the controllers stopped managing the cluster.
 	Frozen   json.RawMessage `json:"frozen,omitempty"`
 	Released string          `json:"released,omitempty"`
+	// Pod is the UID of the Kubernetes pod that the identity belongs to.
+	Pod string `json:"pod,omitempty"`
 }
 
 // Identity is who this agent is. The key never leaves the folder.

@@ -27,9 +27,9 @@ func (f *Fleet) Forget(ctx context.Context, name, reason, actor string) error {
 // by the column "node" or "cluster".
 var (
 	ofNode = []string{"stores", "port_proofs", "ring_health", "ring_seen", "link_wishes", "removals", "clients_seen",
-		"clients_looked", "node_tokens", "join_requests"}
+		"clients_looked", "node_tokens", "join_requests", "pod_joins"}
 	// A cluster's rows are deleted only after all its nodes are forgotten.
-	ofCluster = []string{"cluster_lives", "ring_looks", "ring_views", "external_anchors", "node_tokens", "join_requests"}
+	ofCluster = []string{"cluster_lives", "ring_looks", "ring_views", "external_anchors", "node_tokens", "join_requests", "pod_rules"}
 )
 
 func (g gated) applyForget(a *state.Apply, c *clusterv1.Forget) (*clusterv1.Empty, error) {

@@ -26,6 +26,7 @@ func Module(asked ...move.Gates) state.Module {
 			{Number: 550, SQL: ring.LinksSchema},
 			{Number: 555, SQL: ring.HealthSchema},
 			{Number: schemaPrunedAlarms, SQL: prunedAlarmsSchema, Opens: "a bound on the list of alarms"},
+			{Number: SchemaPods, SQL: podTables, Opens: "nodes that join with a Kubernetes service account token"},
 			{Number: ring.Leavers, SQL: ring.LeaversSchema, Opens: "rollouts that do not wait for nodes outside the ring"},
 		},
 		Alterations: []state.Alteration{

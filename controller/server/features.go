@@ -28,6 +28,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/pods"
+	"github.com/cassandra-security-manager/csm/controller/fleet/pods/podsapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutapi"
@@ -158,6 +160,7 @@ var features = []struct {
 	{serverkeys.Module(), nil},
 	{fleet.Module(rollout.Gate{}, rotation.Guard()), Services.fleet},
 	{joining.Module(), nil},
+	{pods.Module(), func(s Services) feature.Feature { return podsapi.Feature(s.Env) }},
 	{rollout.Module(), Services.rollout},
 	{rotation.Module(rotation.Rollouts{}), Services.rotation},
 	{access.Module(), Services.people},

@@ -12,6 +12,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/pods"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
@@ -20,11 +21,11 @@ import (
 // Join exchanges evidence for an identity. It runs every check that needs no state before it proposes a command.
 func (s *Server) Join(ctx context.Context, r *agentv1.JoinRequest) (*agentv1.JoinResponse, error) {
 	methods := map[string]func(context.Context, *agentv1.JoinRequest, *x509.CertificateRequest) (joining.Joined, string, error){
-		joining.MethodToken: s.byToken, joining.MethodPossession: s.byPossession}
+		joining.MethodToken: s.byToken, joining.MethodPossession: s.byPossession, pods.Method: s.byPod}
 	method, known := methods[r.Method]
 	if !known {
 		return nil, fault.New(fault.Invalid, "join-method", "joining by %q is not known here", r.Method).
-			Do("set join: {method: token, file: ...} or join: {method: possession} in agent.yaml")
+			Do("set join.method in agent.yaml to token, possession or kubernetes")
 	}
 	if err := s.sameTime(r.GetAgent().GetClock()); err != nil {
 		return nil, err

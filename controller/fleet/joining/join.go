@@ -185,10 +185,8 @@ func burn(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNod
 	if err := sameHost(a, t, instance.HostId); err != nil {
 		return nil, err
 	}
-	if twin, err := twinKey(a, c.KeySha256); err != nil {
+	if err := RequireNewKey(a, c.KeySha256); err != nil {
 		return nil, err
-	} else if twin {
-		return nil, keyReused()
 	}
 	how, waits, err := confirmed(a, c, t, &instance)
 	if waits != nil || err != nil {
@@ -220,9 +218,12 @@ func keyReused() error {
 		Do("let the agent make a new key: one state folder for each Cassandra")
 }
 
-// twinKey reports whether an agent already has this key.
-func twinKey(a *state.Apply, key []byte) (bool, error) {
+// RequireNewKey refuses a key that an agent already has.
+func RequireNewKey(a *state.Apply, key []byte) error {
 	var n int
 	err := a.QueryRow(`SELECT count(*) FROM agents WHERE key_sha256 = ?`, key).Scan(&n)
-	return n > 0, err
+	if err == nil && n > 0 {
+		return keyReused()
+	}
+	return err
 }

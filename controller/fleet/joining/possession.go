@@ -128,10 +128,8 @@ func applyJoinByPossession(a *state.Apply, c *clusterv1.JoinByPossession) (*clus
 	if err := fleet.SameRing(a, c.Cluster, &instance); err != nil {
 		return nil, err
 	}
-	if twin, err := twinKey(a, c.KeySha256); err != nil {
+	if err := RequireNewKey(a, c.KeySha256); err != nil {
 		return nil, err
-	} else if twin {
-		return nil, keyReused()
 	}
 	req, asked, err := requestOfKey(a.Context(), a.Querier(), c.KeySha256)
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/audit/auditcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/adoptcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/pods/podscli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationcli"
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivecli"
@@ -78,6 +79,7 @@ func Root() *cobra.Command {
 		vaultcli.Command,
 		keyringcli.Command,
 		offlinecli.Command,
+		podscli.Command,
 		servicelevelcli.Command,
 		scancli.Command,
 		inventorycli.Command,

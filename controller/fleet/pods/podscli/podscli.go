@@ -1,0 +1,107 @@
+// Package podscli is `csm pod-rule`.
+package podscli
+
+import (
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+type rule struct {
+	Name, Issuer, Namespace, ServiceAccount, Domain string
+	Networks                                        []string
+	UpdateTime                                      time.Time
+}
+
+// Command returns the `csm pod-rule` command.
+func Command(a *cli.App) *cobra.Command {
+	return cli.Group("pod-rule", "Rules by which Kubernetes pods join a cluster", list(a), set(a), remove(a))
+}
+
+func table(s *cli.Session, rules ...rule) *ui.Table {
+	t := &ui.Table{Columns: []ui.Column{{Name: "RULE"}, {Name: "NAMESPACE"}, {Name: "SERVICE ACCOUNT"}, {Name: "NETWORKS"},
+		{Name: "DOMAIN", Wide: true}, {Name: "ISSUER", Wide: true}, {Name: "UPDATED"}}}
+	for _, r := range rules {
+		t.Add(resource.Last(r.Name), r.Namespace, r.ServiceAccount, strings.Join(r.Networks, ","), r.Domain, r.Issuer, s.Ago(r.UpdateTime))
+	}
+	return t
+}
+
+func list(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "list", Short: "List the pod rules of a cluster", Args: cobra.NoArgs, Example: "  csm pod-rule list -c prod-eu -o wide"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		cluster, err := s.ClusterName("")
+		if err != nil {
+			return err
+		}
+		rules, raws, doc, err := cli.List[rule](s, cluster+"/podRules", nil, 0)
+		if err != nil {
+			return err
+		}
+		return s.Print(ui.View{Object: doc, Items: raws, Table: table(s, rules...)})
+	})
+}
+
+func set(a *cli.App) *cobra.Command {
+	var r rule
+	var keysFile string
+	c := &cobra.Command{Use: "set NAME", Short: "Create or replace a pod rule", Args: cobra.ExactArgs(1),
+		Long: "Every pod of the service account can then join as the node with the pod's name, without approval.\n" +
+			"Run the command again when Kubernetes changes its signing keys.",
+		Example: "  csm pod-rule set dc1 -c prod-eu --issuer https://kubernetes.default.svc.cluster.local --keys jwks.json \\\n" +
+			"    --namespace cassandra --service-account cassandra --network 10.244.0.0/16"}
+	f := c.Flags()
+	f.StringVar(&r.Issuer, "issuer", "", "issuer of the service account tokens")
+	f.StringVar(&keysFile, "keys", "", "file with the output of kubectl get --raw /openid/v1/jwks; - for stdin")
+	f.StringVar(&r.Namespace, "namespace", "", "namespace of the pods")
+	f.StringVar(&r.ServiceAccount, "service-account", "", "service account of the pods")
+	f.StringSliceVar(&r.Networks, "network", nil, "networks that hold the pods' addresses")
+	f.StringVar(&r.Domain, "domain", "", "give each pod the DNS name POD.DOMAIN")
+	for _, name := range []string{"issuer", "keys", "namespace", "service-account", "network"} {
+		_ = c.MarkFlagRequired(name)
+	}
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		cluster, err := s.ClusterName("")
+		if err != nil {
+			return err
+		}
+		keys, err := s.ReadInput(keysFile)
+		if err != nil {
+			return err
+		}
+		answer, err := s.Post(cluster+"/podRules", map[string]any{"id": args[0], "issuer": r.Issuer, "keys": string(keys),
+			"namespace": r.Namespace, "serviceAccount": r.ServiceAccount, "domain": r.Domain, "networks": r.Networks})
+		if err != nil {
+			return err
+		}
+		if err := cli.Decode(answer.Body, &r); err != nil {
+			return err
+		}
+		return s.Print(ui.View{Object: answer.Body, Table: table(s, r)})
+	})
+}
+
+func remove(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "delete NAME", Short: "Delete a pod rule; its nodes stay", Args: cobra.ExactArgs(1),
+		Example: "  csm pod-rule delete dc1 -c prod-eu --yes"}
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		cluster, err := s.ClusterName("")
+		if err != nil {
+			return err
+		}
+		if err := resource.CheckID("rule", args[0]); err != nil {
+			return err
+		}
+		if _, err := s.SendConfirmed(cli.Call{Method: http.MethodDelete, Path: "/v1/" + cluster + "/podRules/" + args[0]}); err != nil {
+			return err
+		}
+		s.Say("deleted the pod rule %s", args[0])
+		return nil
+	})
+}
