@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/ops/bootstrap"
 	"github.com/cassandra-security-manager/csm/controller/ops/dev"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/shared/cli"
@@ -29,6 +30,7 @@ func root() *cobra.Command {
 	r.PersistentFlags().String("config", defaultConfig, "configuration file")
 	r.AddCommand(dev.Command(), initCommand(), joinCommand(), runCommand(), adminCommand(), unsealCommand(),
 		snapshotCommand(), recoverCommand(), resetCommand(), offlineCommand(),
+		bootstrap.Command(load),
 		cli.ConfigCommand(server.DefaultConfig, options))
 	return r
 }

@@ -1,0 +1,48 @@
+{{- define "csm.labels" -}}
+app.kubernetes.io/name: csm-controller
+app.kubernetes.io/instance: {{ .Release.Name }}
+{{- end }}
+
+{{- define "csm.domain" -}}
+{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{/* controller.yaml, which all controllers share. The environment adds name and advertise. */}}
+{{- define "csm.config" -}}
+{{- range list "name" "advertise" "data_dir" "join_peers" "listen" "metrics" }}
+{{- if hasKey $.Values.config . }}{{ fail (printf "config.%s is set by the chart: remove it" .) }}{{ end }}
+{{- end }}
+{{- $peers := list }}
+{{- range until (int .Values.replicas) }}
+{{- $peers = append $peers (printf "%s-%d.%s-peers.%s:9642" $.Release.Name . $.Release.Name (include "csm.domain" $)) }}
+{{- end }}
+{{- $fixed := dict "data_dir" "/var/lib/csm/data" "join_peers" $peers "metrics" ":9644" }}
+{{- $defaults := dict "pki_url" (printf "http://%s.%s:9643" .Release.Name (include "csm.domain" .)) }}
+{{- merge $fixed (deepCopy .Values.config) $defaults | toYaml }}
+{{- end }}
+
+{{/* What the init container and the controller have in common. It ends with the list of mounts. */}}
+{{- define "csm.container" -}}
+image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+resources: {{ toJson .Values.resources }}
+env:
+  - name: CSM_NAME
+    valueFrom: {fieldRef: {fieldPath: metadata.name}}
+  - name: CSM_ADVERTISE
+    value: $(CSM_NAME).{{ .Release.Name }}-peers.{{ include "csm.domain" . }}
+  {{- range .Values.extraEnv }}
+  - {{ toJson . }}
+  {{- end }}
+volumeMounts:
+  - {name: data, mountPath: /var/lib/csm}
+  - {name: config, mountPath: /etc/csm, readOnly: true}
+  - {name: tmp, mountPath: /tmp}
+  {{- range .Values.extraVolumeMounts }}
+  - {{ toJson . }}
+  {{- end }}
+{{- end }}

@@ -1,0 +1,51 @@
+# docs/guides/kubernetes.md explains how to install this chart.
+image:
+  # `make images` builds the image. Push it to a registry that your nodes can reach.
+  repository: localhost/csm/csm-controller
+  # Default: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# Before you lower it, run `csm system remove` for each controller that goes.
+replicas: 3
+
+# The first CA, as for `csm-controller init --root`: lab, subordinate, offline or none.
+root: lab
+
+# Keys of controller.yaml (docs/reference/configuration.md). The chart sets name, advertise, data_dir, join_peers and metrics.
+config:
+  region: default
+
+clusterDomain: cluster.local
+
+storage:
+  size: 10Gi
+  # Default: the cluster's default class.
+  className: ""
+
+# The Service for the API (9640), agents (9641) and revocation lists (9643). It must pass TLS through.
+service:
+  type: ClusterIP
+  annotations: {}
+
+resources:
+  requests: {cpu: 250m, memory: 256Mi}
+  limits: {memory: 1Gi}
+
+# On OpenShift, set the three IDs to null.
+podSecurityContext:
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+# Default: spread the controllers over nodes and zones where that is possible.
+affinity: {}
+
+# For secrets and files that `config` names.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
