@@ -99,6 +99,12 @@ slowest: ## the ten packages that took longest in the last make test and make te
 test-packages: setup ## install, upgrade, downgrade, remove and purge under a real systemd (root, systemd-nspawn, debootstrap), with a real Cassandra
 	CSM_TEST_PACKAGES=1 $(TEST) -timeout 45m -count=1 -run UnderSystemd ./test/e2e/packages
 
+.PHONY: test-kubernetes
+test-kubernetes: ## the Helm charts, the agent's pod and the operator against a real kube-apiserver (root, micromamba)
+	@test/setup.sh e2e
+	cd deploy/operator && $(GO) build -o /dev/null . && $(TEST) ./...
+	CSM_TEST_FULL=1 $(TEST) -timeout 40m -count=1 -v ./test/interop/kubernetes
+
 model: setup ## search the models of install and rotation, the largest too; prints the outage behind each gate
 	CSM_TEST_FULL=1 $(GO) test -timeout 30m -count=1 -v ./test/model
 

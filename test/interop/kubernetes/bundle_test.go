@@ -1,0 +1,7 @@
+//go:build linux
+
+package kubernetes_test
+
+import "testing"
+
+func (s *scenario) keepBundle(t *testing.T) {}
