@@ -32,17 +32,16 @@ func (p Pods) Join(ctx context.Context, s joining.JoinSpec, requested nodenames.
 	if err != nil {
 		return none, err
 	}
-	rule, token, err := verify(s.Token, rules, p.Clock.Now())
+	rule, pod, err := p.verify(ctx, s.Token, rules)
 	if err != nil {
 		return none, err
 	}
-	pod := token.Kubernetes.Pod
-	names, err := rule.grant(pod.Name, requested)
+	names, err := rule.grant(pod.name, requested)
 	if err != nil {
 		return none, err
 	}
-	c := &clusterv1.JoinPod{Rule: rule.Name, RuleRevision: rule.Revision, Pod: pod.Name, PodUid: pod.UID,
-		IssuedMs: token.IssuedAt.Time().UnixMilli(), KeySha256: s.Key[:], Names: names.Wire(), Peer: s.Peer}
+	c := &clusterv1.JoinPod{Rule: rule.Name, RuleRevision: rule.Revision, Pod: pod.name, PodUid: pod.uid,
+		IssuedMs: pod.issuedMs, KeySha256: s.Key[:], Names: names.Wire(), Peer: s.Peer}
 	if c.Agent, c.Instance, err = record.EncodeFacts(s.Agent, s.Instance); err != nil {
 		return none, err
 	}

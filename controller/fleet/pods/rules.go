@@ -56,9 +56,6 @@ func (s RuleSpec) normalise() (RuleSpec, error) {
 				Do("write it like SERVICE.NAMESPACE.svc.cluster.local")
 		}
 	}
-	if _, err := parseKeys(s.Keys); err != nil {
-		return s, err
-	}
 	networks, err := nodenames.Rule{Networks: s.Networks}.Normalise()
 	s.Networks = networks.Networks
 	return s, err
@@ -71,6 +68,9 @@ func (p Pods) SetRule(ctx context.Context, cluster, id string, spec RuleSpec, ac
 	}
 	s, err := spec.normalise()
 	if err != nil {
+		return err
+	}
+	if _, err := p.verifier(s); err != nil {
 		return err
 	}
 	_, err = fleet.Propose(ctx, p.Log, cluster, actor, "", &clusterv1.SetPodRule{Name: RuleName(cluster, id), Issuer: s.Issuer,

@@ -1,14 +1,13 @@
 package pods
 
 import (
-	"encoding/json"
+	"context"
 	"net/netip"
 	"slices"
-	"time"
+	"strconv"
+	"strings"
 
-	"github.com/go-jose/go-jose/v4"
-	"github.com/go-jose/go-jose/v4/jwt"
-
+	"github.com/cassandra-security-manager/csm/controller/access/idtoken"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -17,76 +16,53 @@ import (
 // Audience is the audience of an agent's token. Tokens that a pod holds for other services do not have it.
 const Audience = "csm-agent"
 
-const maxKeys = 32
-
-// algorithms are those with which kube-apiserver signs.
-var algorithms = []jose.SignatureAlgorithm{jose.RS256, jose.ES256, jose.ES384, jose.ES512}
-
-// claims are those of a bound service account token.
-type claims struct {
-	jwt.Claims
-	Kubernetes struct {
-		Pod struct {
-			Name string `json:"name"`
-			UID  string `json:"uid"`
-		} `json:"pod"`
-	} `json:"kubernetes.io"`
+// boundPod is the pod that a service account token is bound to.
+type boundPod struct {
+	name, uid string
+	issuedMs  int64
 }
 
-func parseKeys(text string) ([]jose.JSONWebKey, error) {
-	var set jose.JSONWebKeySet
-	err := json.Unmarshal([]byte(text), &set)
-	if err != nil || len(set.Keys) == 0 || len(set.Keys) > maxKeys ||
-		slices.ContainsFunc(set.Keys, func(k jose.JSONWebKey) bool { return !k.IsPublic() }) {
-		return nil, fault.New(fault.Invalid, "bad-keys", "the keys are not a JSON Web Key Set with 1 to %d public keys", maxKeys).
-			Do("use the output of `kubectl get --raw /openid/v1/jwks`")
+func (p Pods) verifier(s RuleSpec) (*idtoken.Verifier, error) {
+	if s.Keys == "" { // idtoken would fetch them
+		return nil, fault.New(fault.Invalid, "bad-rule", "the rule has no keys").Do("use the output of `kubectl get --raw /openid/v1/jwks`")
 	}
-	return set.Keys, nil
+	return idtoken.New(idtoken.Issuer{URL: s.Issuer, JWKS: s.Keys}, p.Clock)
 }
 
-// verify returns the first rule that covers a token, and the token's claims. It is pure.
-func verify(raw string, rules []PodRule, now time.Time) (PodRule, claims, error) {
-	token, err := jwt.ParseSigned(raw, algorithms)
-	if err != nil {
-		return PodRule{}, claims{}, fault.New(fault.Unauthenticated, "pod-token-invalid", "the token is not a service account token").
-			Do("set join.file in agent.yaml to the file of a projected serviceAccountToken volume")
-	}
+// verify returns the first rule that covers a token, and the token's pod.
+func (p Pods) verify(ctx context.Context, token string, rules []PodRule) (PodRule, boundPod, error) {
 	for _, r := range rules {
-		c, signed := signedBy(token, r.Keys)
-		if signed && c.Issuer == r.Issuer && c.Subject == "system:serviceaccount:"+r.Namespace+":"+r.ServiceAccount {
-			return r, c, c.check(now)
+		v, err := p.verifier(r.RuleSpec)
+		if err != nil {
+			return r, boundPod{}, err
+		}
+		claims, err := v.Verify(ctx, token, Audience)
+		if fault.HasReason(err, "wrong-audience") || fault.HasReason(err, "id-token-expired") {
+			return r, boundPod{}, invalidToken(fault.From(err).Message)
+		}
+		if err == nil && claims.Subject() == "system:serviceaccount:"+r.Namespace+":"+r.ServiceAccount {
+			pod, err := podOf(claims)
+			return r, pod, err
 		}
 	}
-	return PodRule{}, claims{}, fault.New(fault.Unauthenticated, "pod-token-unknown", "no pod rule of this cluster covers the token").
+	return PodRule{}, boundPod{}, fault.New(fault.Unauthenticated, "pod-token-unknown", "no pod rule of this cluster covers the token").
 		Do("compare `csm pod-rule list -o wide` with the pod's service account and the API server's keys; " +
 			"outside the default tenant, write the cluster's full name in agent.yaml")
 }
 
-func signedBy(token *jwt.JSONWebToken, keySet string) (c claims, signed bool) {
-	keys, _ := parseKeys(keySet) // SetRule has checked them
-	for _, k := range keys {
-		if k.KeyID == token.Headers[0].KeyID && token.Claims(k, &c) == nil {
-			return c, true
-		}
+func podOf(claims idtoken.Claims) (boundPod, error) {
+	text := func(path string) string { return strings.Join(claims.Values(path), ",") }
+	issued, err := strconv.ParseInt(text("iat"), 10, 48)
+	pod := boundPod{name: text("kubernetes.io/pod/name"), uid: text("kubernetes.io/pod/uid"), issuedMs: issued * 1000}
+	if err != nil || pod.uid == "" {
+		return pod, invalidToken("the token is not bound to a pod")
 	}
-	return claims{}, false
+	return pod, resource.CheckID("pod", pod.name)
 }
 
-func (c claims) check(now time.Time) error {
-	pod := c.Kubernetes.Pod
-	switch {
-	case !c.Audience.Contains(Audience):
-		return fault.New(fault.Unauthenticated, "pod-token-invalid", "the token is for another audience").
-			Do("mount a projected serviceAccountToken with audience: %s", Audience)
-	case pod.UID == "" || c.Expiry == nil || c.IssuedAt == nil:
-		return fault.New(fault.Unauthenticated, "pod-token-invalid", "the token is not bound to a pod").
-			Do("mount a projected serviceAccountToken")
-	case c.ValidateWithLeeway(jwt.Expected{Time: now}, jwt.DefaultLeeway) != nil:
-		return fault.New(fault.Unauthenticated, "pod-token-expired", "the token is valid from %s to %s",
-			c.IssuedAt.Time().UTC().Format(time.RFC3339), c.Expiry.Time().UTC().Format(time.RFC3339)).
-			Do("check the clocks, and do not mount the token with subPath, which stops its renewal")
-	}
-	return resource.CheckID("pod", pod.Name)
+func invalidToken(problem string) error {
+	return fault.New(fault.Unauthenticated, "pod-token-invalid", "%s", problem).
+		Do("mount a projected serviceAccountToken with audience %s, and without subPath, which stops its renewal", Audience)
 }
 
 // grant returns the names of a pod's certificates. It refuses a requested name that the rule does not cover. It is pure.
