@@ -309,9 +309,11 @@ type MigrationFacts struct {
 	Phase  StepPhase `protobuf:"varint,8,opt,name=phase,proto3,enum=csm.agent.v1.StepPhase" json:"phase,omitempty"`
 	Detail string    `protobuf:"bytes,9,opt,name=detail,proto3" json:"detail,omitempty"`
 	// Absent unless a migration runs.
-	Links         *LinkCheck `protobuf:"bytes,10,opt,name=links,proto3" json:"links,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Links *LinkCheck `protobuf:"bytes,10,opt,name=links,proto3" json:"links,omitempty"`
+	// Truststore that client_encryption_options must name before it asks for certificates; empty if it already does.
+	ClientTruststore string `protobuf:"bytes,11,opt,name=client_truststore,json=clientTruststore,proto3" json:"client_truststore,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *MigrationFacts) Reset() {
@@ -412,6 +414,13 @@ func (x *MigrationFacts) GetLinks() *LinkCheck {
 		return x.Links
 	}
 	return nil
+}
+
+func (x *MigrationFacts) GetClientTruststore() string {
+	if x != nil {
+		return x.ClientTruststore
+	}
+	return ""
 }
 
 // LinkCheck describes the internode connections that other nodes have opened to this one.
@@ -549,7 +558,7 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\bsettings\x18\x02 \x01(\v2\x19.csm.agent.v1.TLSSettingsR\bsettings\x12\x14\n" +
 	"\x05force\x18\x03 \x01(\bR\x05force\x12?\n" +
 	"\rrestart_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\frestartUntil\x12\x1c\n" +
-	"\thandshake\x18\x05 \x01(\bR\thandshake\"\x8b\x03\n" +
+	"\thandshake\x18\x05 \x01(\bR\thandshake\"\xc1\x03\n" +
 	"\x0eMigrationFacts\x12-\n" +
 	"\x04file\x18\x01 \x01(\v2\x19.csm.agent.v1.TLSSettingsR\x04file\x123\n" +
 	"\arunning\x18\x02 \x01(\v2\x19.csm.agent.v1.TLSSettingsR\arunning\x12\x1f\n" +
@@ -562,7 +571,8 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x05phase\x18\b \x01(\x0e2\x17.csm.agent.v1.StepPhaseR\x05phase\x12\x1f\n" +
 	"\x06detail\x18\t \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06detail\x12-\n" +
 	"\x05links\x18\n" +
-	" \x01(\v2\x17.csm.agent.v1.LinkCheckR\x05links\"\xd9\x02\n" +
+	" \x01(\v2\x17.csm.agent.v1.LinkCheckR\x05links\x124\n" +
+	"\x11client_truststore\x18\v \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x10clientTruststore\"\xd9\x02\n" +
 	"\tLinkCheck\x12\x12\n" +
 	"\x04look\x18\x01 \x01(\x04R\x04look\x12\x1f\n" +
 	"\x06unseen\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06unseen\x12\x1c\n" +
