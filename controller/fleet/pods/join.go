@@ -52,7 +52,10 @@ func (p Pods) Join(ctx context.Context, s joining.JoinSpec, requested nodenames.
 	if err != nil {
 		return none, err
 	}
-	return joining.Joined{Node: r.Node, UID: r.Uid, Incarnation: r.Incarnation, Repeated: r.Repeated}, state.DecodeFault(r.Refused)
+	if err := state.DecodeFault(r.Refused); err != nil {
+		return none, err
+	}
+	return joining.Joined{Node: r.Node, UID: r.Uid, Incarnation: r.Incarnation, Repeated: r.Repeated}, nil
 }
 
 // lastJoin is how a node's current incarnation joined. It is zero unless that was by a pod rule.

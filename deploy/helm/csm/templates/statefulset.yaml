@@ -27,7 +27,7 @@ spec:
       serviceAccountName: {{ .Release.Name }}
       # Only the init container gets a token, because the token can read the administrator's Secret.
       automountServiceAccountToken: false
-      # A Service named csm would add CSM_* variables, which the controller reads as configuration.
+      # The variables of a Service named csm-… could collide with the controller's CSM_* settings.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 60
       securityContext:
