@@ -20,6 +20,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/tenant/tenantapi"
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule/trustruleapi"
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/apps/database/databaseapi"
+	"github.com/cassandra-security-manager/csm/controller/apps/jit"
+	"github.com/cassandra-security-manager/csm/controller/apps/review"
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditapi"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditarchive"
@@ -110,6 +114,8 @@ type Services struct {
 	Grace       *grace.Grace
 	// Logins is built from Env if it is nil.
 	Logins *login.Service
+	// Database is built from Env if it is nil.
+	Database *database.Service
 	// Traces is nil if tracing is off.
 	Traces *otlp.Exporter
 	// APIPort holds the certificates of the API port; optional.
@@ -186,11 +192,15 @@ var features = []struct {
 		report.DeleteTenant, trend.DeleteTenant,
 		trustrule.DeleteTenant,
 		forecast.DeleteTenant,
+		database.DeleteTenant, jit.DeleteTenant, review.DeleteTenant,
 		servicelevel.DeleteTenant, compliance.DeleteTenant, scan.DeleteTenant),
 		Services.tenants},
 	{scan.Module(), func(s Services) feature.Feature { return scanapi.Feature(s.Env) }},
 	{state.Module{Name: "inventory"}, func(s Services) feature.Feature { return inventoryapi.Feature(s.Env) }},
 	{approval.Module(), Services.approvals},
+	{database.Module(), func(s Services) feature.Feature { return databaseapi.Feature(s.Database) }},
+	{jit.Module(), Services.temporaryAccess},
+	{review.Module(), Services.accessReviews},
 	{compliance.Module(), Services.compliance},
 	{servicelevel.Module(), func(s Services) feature.Feature { return servicelevelapi.Feature(s.Env) }},
 }
@@ -334,6 +344,9 @@ func (s Services) features() (out []feature.Feature) {
 	s.health = &health.Sources{}
 	if s.Logins == nil {
 		s.Logins = login.New(s.Env, s.Config.Login, s.Keyring, login.Costs{})
+	}
+	if s.Database == nil {
+		s.Database = s.newDatabase()
 	}
 	for _, f := range features {
 		if f.serve != nil {

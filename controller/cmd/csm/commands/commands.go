@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/login/logincli"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant/tenantcli"
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule/trustrulecli"
+	"github.com/cassandra-security-manager/csm/controller/apps/database/databasecli"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/adoptcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
@@ -82,6 +83,7 @@ func Root() *cobra.Command {
 		podscli.Command,
 		servicelevelcli.Command,
 		scancli.Command,
+		databasecli.Command,
 		inventorycli.Command,
 		forecastcli.Command,
 		compliancecli.Command,

@@ -1,0 +1,165 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/crypto/bcrypt"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
+	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Connection is how the controllers log in to a ring, and what they last saw there.
+type Connection struct {
+	Cluster, Role, Authority string
+	Groups                   []roles.Group
+	GroupProblems            []GroupProblem
+	Status                   Status
+
+	sealedPassword                []byte
+	passwordHash                  string
+	loginRevision, groupsRevision uint64
+}
+
+// Status is the result of the latest survey. It is zero before the first one.
+type Status struct {
+	Capabilities
+	// Problem says why the survey failed.
+	Problem string `json:"problem,omitempty"`
+}
+
+// NotConnected is the reason of the fault for a cluster without a connection.
+const NotConnected = "database-not-connected"
+
+const selectConnections = `SELECT cluster, role, authority, sealed_password, password_hash, login_revision, groups, groups_revision,
+  group_problems, status FROM databases `
+
+func scanConnection(row state.Scanner) (c Connection, err error) {
+	var groups, problems, status []byte
+	if err := row.Scan(&c.Cluster, &c.Role, &c.Authority, &c.sealedPassword, &c.passwordHash, &c.loginRevision, &groups,
+		&c.groupsRevision, &problems, &status); err != nil {
+		return c, err
+	}
+	return c, errors.Join(json.Unmarshal(groups, &c.Groups), json.Unmarshal(problems, &c.GroupProblems), json.Unmarshal(status, &c.Status))
+}
+
+// ReadConnection returns the connection of a cluster.
+func ReadConnection(ctx context.Context, q state.Querier, cluster string) (Connection, error) {
+	c, err := scanConnection(q.QueryRowContext(ctx, selectConnections+`WHERE cluster = ?`, cluster))
+	if found, err := state.Found(err); err == nil && !found {
+		id := resource.Last(cluster)
+		return c, fault.New(fault.NotFound, NotConnected, "CSM has no login to the ring of the cluster %.63s", id).
+			Do("run `csm db connect -c %.63s`", id)
+	}
+	return c, err
+}
+
+// Connection is ReadConnection on this controller's state.
+func (s *Service) Connection(ctx context.Context, cluster string) (Connection, error) {
+	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (Connection, error) { return ReadConnection(ctx, q, cluster) })
+}
+
+// Connections returns the connections of all clusters.
+func (s *Service) Connections(ctx context.Context) ([]Connection, error) {
+	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]Connection, error) {
+		return state.Collect(ctx, q, scanConnection, selectConnections+`ORDER BY cluster`)
+	})
+}
+
+// Connect stores the login of a cluster. It keeps the present password unless newPassword is set. No person ever sees
+// the password: Setup shows only its hash.
+func (s *Service) Connect(ctx context.Context, cluster, role, authority string, newPassword bool, actor string) error {
+	if problem := roles.NameProblem(role); problem != "" {
+		return fault.New(fault.Invalid, "bad-role", "%.60q: %s", role, problem).Do("choose another name")
+	}
+	if _, err := s.instances(ctx, cluster); err != nil {
+		return err
+	}
+	password := []byte(rand.Text())
+	hash, err := bcrypt.GenerateFromPassword(password, bcrypt.DefaultCost)
+	if err != nil {
+		return err
+	}
+	sealed, err := s.deps.Keyring.SealFor(ctx, cluster, Name(cluster), keyring.NewSecret(password))
+	if err != nil {
+		return err
+	}
+	return s.propose(ctx, cluster, actor, &clusterv1.ConnectDatabase{Cluster: cluster, Role: role, Authority: authority,
+		SealedPassword: sealed, PasswordHash: string(hash), NewPassword: newPassword})
+}
+
+// Disconnect makes CSM forget a ring's roles. It sends no statement.
+func (s *Service) Disconnect(ctx context.Context, cluster, actor string) error {
+	return s.propose(ctx, cluster, actor, &clusterv1.DisconnectDatabase{Cluster: cluster})
+}
+
+// Setup returns the statements that a superuser runs once, for the settings that the agents report.
+func (s *Service) Setup(ctx context.Context, c Connection) ([]string, error) {
+	instances, err := s.instances(ctx, c.Cluster)
+	if err != nil || allowsAll(instances) {
+		return nil, err
+	}
+	var hash, identity string
+	if slices.ContainsFunc(instances, func(i *agentv1.InstanceFacts) bool { return strings.Contains(i.Authenticator, "Password") }) {
+		hash = c.passwordHash
+	}
+	// Also under PasswordAuthenticator, so that the login survives a later change to certificates.
+	if !slices.ContainsFunc(instances, func(i *agentv1.InstanceFacts) bool { return strings.HasPrefix(i.CassandraVersion, "4.") }) {
+		if identity, err = s.identity(ctx, c.Cluster); err != nil {
+			return nil, err
+		}
+	}
+	return roles.Setup(c.Role, hash, identity, !c.Status.NoAuthorizer), nil
+}
+
+// identity returns the SPIFFE ID of the controllers on a ring. Issuance gives it to no request of a user.
+func (s *Service) identity(ctx context.Context, cluster string) (string, error) {
+	domain, err := s.deps.TrustDomain(ctx)
+	return "spiffe://" + domain + "/database/" + resource.Segment(cluster, "tenants") + "/" + resource.Last(cluster), err
+}
+
+func allowsAll(instances []*agentv1.InstanceFacts) bool {
+	return !slices.ContainsFunc(instances, func(i *agentv1.InstanceFacts) bool { return i.Authenticator != allowAllAuthenticator })
+}
+
+// instances returns what the active agents of a cluster report about their Cassandra. It refuses a cluster without any.
+func (s *Service) instances(ctx context.Context, cluster string) ([]*agentv1.InstanceFacts, error) {
+	all, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]*agentv1.InstanceFacts, error) {
+		return state.Collect(ctx, q, func(row state.Scanner) (*agentv1.InstanceFacts, error) {
+			facts := &agentv1.InstanceFacts{}
+			encoded, err := state.Bytes(row)
+			return facts, cmp.Or(err, proto.Unmarshal(encoded, facts))
+		}, `SELECT n.instance FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
+			WHERE n.cluster = ? AND g.state = 'active' AND length(n.instance) > 0 ORDER BY n.running DESC, n.name`, cluster)
+	})
+	if err == nil && len(all) == 0 {
+		err = fault.New(fault.NotFound, "no-nodes", "no agent reports a node of the cluster %.63s", resource.Last(cluster)).
+			Do("check the name with `csm cluster list`, and let an agent join")
+	}
+	return all, err
+}
+
+// contactPoint returns where a node serves CQL, by the order in which Cassandra chooses its own address.
+func contactPoint(i *agentv1.InstanceFacts) ringdb.Node {
+	rpc := i.RpcAddress
+	if net.ParseIP(rpc).IsUnspecified() {
+		rpc = ""
+	}
+	host := cmp.Or(i.BroadcastRpcAddress, rpc, i.BroadcastAddress, i.ListenAddress)
+	return ringdb.Node{HostID: i.HostId, Datacenter: i.Datacenter, Address: net.JoinHostPort(host, strconv.Itoa(int(i.NativePort)))}
+}

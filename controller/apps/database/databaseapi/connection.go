@@ -1,0 +1,136 @@
+package databaseapi
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Database is the login of the controllers to a ring, and what they last saw there.
+type Database struct {
+	Name       string              `json:"name" example:"tenants/default/clusters/prod-eu/database"`
+	Role       string              `json:"role" example:"csm" doc:"Cassandra role of the controllers"`
+	Authority  string              `json:"authority,omitempty" doc:"signs their client certificate; default: the cluster's"`
+	Setup      []string            `json:"setup" doc:"CQL that a superuser runs once"`
+	State      string              `json:"state" enum:"unchecked,ready,unreachable"`
+	Login      string              `json:"login,omitempty" enum:"certificate,password,none" doc:"how clients log in"`
+	EndsWithin float64             `json:"endsWithinSeconds" doc:"how long the nodes' caches may delay the end of access"`
+	Roles      database.RoleCounts `json:"roles"`
+	Conditions []health.Condition  `json:"conditions,omitempty"`
+}
+
+// DatabaseLogin is the body of a request to connect.
+type DatabaseLogin struct {
+	Role        string `json:"role,omitempty" maxLength:"128" example:"csm" doc:"default: the present one, or csm"`
+	Authority   string `json:"authority,omitempty" maxLength:"63" doc:"ID of the tenant's authority that signs the client certificate"`
+	NewPassword bool   `json:"newPassword,omitempty" doc:"replace the password; CSM cannot log in until the new setup has run"`
+}
+
+type (
+	getRequest struct {
+		rest.ClusterPath
+		rest.Read
+	}
+	changeRequest struct {
+		rest.ClusterPath
+		rest.Created
+	}
+	connectRequest struct {
+		rest.ClusterPath
+		rest.Created
+		Body DatabaseLogin
+	}
+)
+
+func (s api) connectionRoutes() {
+	rest.Handle(s.API, operation("getDatabase", http.MethodGet, "/database", "Get CSM's login to a ring and the status of its roles"),
+		"database:get", func(ctx context.Context, in *getRequest) (*rest.Body[Database], error) {
+			return s.database(ctx, in.Name())
+		})
+	rest.Handle(s.API, operation("connectDatabase", http.MethodPost, "/database:connect", "Create CSM's login to a ring"),
+		"database:connect", s.connect)
+	rest.Handle(s.API, operation("checkDatabase", http.MethodPost, "/database:check", "Survey a ring and read its directory groups now"),
+		"database:check", s.check)
+	rest.Handle(s.API, operation("disconnectDatabase", http.MethodPost, "/database:disconnect", "Stop managing the roles of a ring"),
+		"database:disconnect", func(ctx context.Context, in *changeRequest) (*struct{}, error) {
+			return nil, s.db.Disconnect(ctx, in.Name(), rest.Actor(ctx))
+		})
+	s.Dangerous(rest.Danger{Grave: true, Describe: s.describeDisconnect}, "disconnectDatabase")
+}
+
+// clusterOf returns the cluster that a call's resource belongs to.
+func clusterOf(c *rest.Call) string {
+	return resource.Cluster(c.Tenant, resource.Segment(c.Name, "clusters"))
+}
+
+func (s api) describeDisconnect(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	all, err := s.db.Counts(ctx)
+	counts := all[clusterOf(c)]
+	p.Add("CSM deletes its password and its records of the ring's roles")
+	p.Add("%d roles stay on the ring and keep their access, also those of bundles that expire or are revoked",
+		counts.Pending+counts.Active+counts.Ending)
+	p.Version = p.Effects[1]
+	return err
+}
+
+func (s api) database(ctx context.Context, cluster string) (*rest.Body[Database], error) {
+	c, err := s.db.Connection(ctx, cluster)
+	if err != nil {
+		return nil, err
+	}
+	counts, err := s.db.Counts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	setup, err := s.db.Setup(ctx, c)
+	if err != nil && !fault.Is(err, fault.NotFound) { // all nodes may have been removed
+		return nil, err
+	}
+	d := Database{Name: database.Name(cluster), Role: c.Role, Authority: c.Authority, Setup: append([]string{}, setup...), State: "ready",
+		Login: c.Status.Login, EndsWithin: c.Status.EndsWithin.Seconds(), Roles: counts[cluster], Conditions: c.Conditions(counts[cluster])}
+	if c.Status.Problem != "" {
+		d.State = "unreachable"
+	} else if c.Status.Login == "" {
+		d.State = "unchecked"
+	}
+	return &rest.Body[Database]{Body: d}, nil
+}
+
+func (s api) connect(ctx context.Context, in *connectRequest) (*rest.Body[Database], error) {
+	present, err := s.db.Connection(ctx, in.Name())
+	if err != nil && !fault.HasReason(err, database.NotConnected) {
+		return nil, err
+	}
+	authority := present.Authority
+	if in.Body.Authority != "" {
+		authority = resource.Authority(in.Tenant, in.Body.Authority)
+		if err := cmp.Or(resource.CheckID("authority", in.Body.Authority), rest.Authorize(ctx, "database:connect", authority)); err != nil {
+			return nil, err
+		}
+		if err := s.Lookup(ctx, authority); err != nil {
+			return nil, err
+		}
+	}
+	role := cmp.Or(in.Body.Role, present.Role, "csm")
+	if err := s.db.Connect(ctx, in.Name(), role, authority, in.Body.NewPassword, rest.Actor(ctx)); err != nil {
+		return nil, err
+	}
+	return s.database(ctx, in.Name())
+}
+
+func (s api) check(ctx context.Context, in *changeRequest) (*rest.Body[Database], error) {
+	if err := s.db.SyncGroups(ctx, in.Name()); err != nil {
+		return nil, err
+	}
+	if err := s.db.Survey(ctx, in.Name()); err != nil {
+		return nil, err
+	}
+	return s.database(ctx, in.Name())
+}

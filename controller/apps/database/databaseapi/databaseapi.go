@@ -1,0 +1,79 @@
+// Package databaseapi serves the roles of rings over REST.
+package databaseapi
+
+import (
+	"context"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+)
+
+var permissions = rest.Permissions{
+	"database:get databaseRole:list databaseRole:get":     rest.Readers,
+	"database:plan database:check":                        rest.SecurityOfficer | rest.Operator,
+	"database:connect database:disconnect database:apply": rest.SecurityOfficer | rest.Operator,
+	"databaseRole:create databaseRole:delete":             rest.SecurityOfficer | rest.Operator,
+}
+
+type api struct {
+	*rest.API
+	db *database.Service
+}
+
+// Feature returns the routes, loops, conditions and metrics of database roles.
+func Feature(db *database.Service) feature.Feature {
+	return feature.Feature{
+		Permissions: permissions,
+		Events:      database.Events,
+		Routes: func(a *rest.API) {
+			s := api{a, db}
+			s.connectionRoutes()
+			s.planRoutes()
+			s.roleRoutes()
+		},
+		Loops:      db.Loops(),
+		Conditions: db.Conditions,
+		Metrics:    []feature.Metrics{metrics(db)},
+	}
+}
+
+func operation(id, method, path, summary string) huma.Operation {
+	return huma.Operation{OperationID: id, Method: method, Path: "/v1/tenants/{tenant}/clusters/{cluster}" + path, Summary: summary,
+		Tags: []string{"database roles"}}
+}
+
+var (
+	roleCount = feature.Desc("csm_database_roles", "Cassandra roles that CSM owns, by state: pending, active or ending.", "cluster", "state")
+	drifted   = feature.Desc("csm_database_roles_drifted", "Owned roles that were changed outside CSM.", "cluster")
+	reachable = feature.Desc("csm_database_reachable", "1 if the latest survey could read the ring's roles.", "cluster")
+)
+
+func metrics(db *database.Service) feature.Metrics {
+	collect := func(ctx context.Context, to chan<- prometheus.Metric) error {
+		connections, err := db.Connections(ctx)
+		if err != nil {
+			return err
+		}
+		all, err := db.Counts(ctx)
+		if err != nil {
+			return err
+		}
+		for _, c := range connections {
+			counts, up := all[c.Cluster], 0.0
+			if c.Status.Problem == "" && c.Status.Login != "" {
+				up = 1
+			}
+			feature.Gauge(to, roleCount, float64(counts.Pending), c.Cluster, database.Pending)
+			feature.Gauge(to, roleCount, float64(counts.Active), c.Cluster, database.Active)
+			feature.Gauge(to, roleCount, float64(counts.Ending), c.Cluster, database.Ending)
+			feature.Gauge(to, drifted, float64(counts.Drifted), c.Cluster)
+			feature.Gauge(to, reachable, up, c.Cluster)
+		}
+		return nil
+	}
+	return feature.Metrics{Descs: []*prometheus.Desc{roleCount, drifted, reachable}, Collect: collect}
+}

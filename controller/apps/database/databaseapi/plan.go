@@ -1,0 +1,88 @@
+package databaseapi
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/config"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// maxEffects bounds a confirmation. The route :plan returns all statements.
+const maxEffects = 100
+
+// DatabasePlan is the difference between a roles file and a ring.
+type DatabasePlan database.Plan
+
+// RolesFile is the body of a request to plan or apply.
+type RolesFile struct {
+	File     *string `json:"file,omitempty" example:"roles: [{name: reader}]" doc:"YAML; default: the file that was last applied"`
+	FileName string  `json:"fileName,omitempty" maxLength:"256" example:"roles.yaml" doc:"for error messages"`
+}
+
+type planRequest struct {
+	rest.ClusterPath
+	rest.Created
+	Body RolesFile
+}
+
+func (s api) planRoutes() {
+	rest.Handle(s.API, operation("planDatabase", http.MethodPost, "/database:plan", "Compare a roles file with a ring"), "database:plan",
+		func(ctx context.Context, in *planRequest) (*rest.Body[*DatabasePlan], error) {
+			p, err := s.plan(ctx, in.Name(), in.Body)
+			return &rest.Body[*DatabasePlan]{Body: (*DatabasePlan)(p)}, err
+		})
+	rest.Handle(s.API, operation("applyDatabase", http.MethodPost, "/database:apply", "Declare the roles of a ring; the leader then changes it"),
+		"database:apply", s.apply)
+	s.Dangerous(rest.Danger{Action: plan.RemoveAccess, Describe: s.describeApply}, "applyDatabase")
+}
+
+func (s api) plan(ctx context.Context, cluster string, body RolesFile) (*database.Plan, error) {
+	if body.File == nil {
+		return s.db.Plan(ctx, cluster, nil)
+	}
+	file, err := config.Text[roles.File](cmp.Or(body.FileName, "file"), []byte(*body.File))
+	if err != nil {
+		return nil, err
+	}
+	return s.db.Plan(ctx, cluster, &file)
+}
+
+func (s api) describeApply(ctx context.Context, c *rest.Call, out *plan.Plan) error {
+	p, err := s.plan(ctx, clusterOf(c), rest.BodyOf[RolesFile](c))
+	if err != nil {
+		return err
+	}
+	if out.Version = p.Version(); len(p.MassRemovals) == 0 {
+		out.Action = ""
+	}
+	effects := slices.Clone(p.MassRemovals)
+	for _, statement := range p.Statements {
+		effects = append(effects, statement.Text)
+	}
+	effects = append(effects, p.Records...)
+	if out.Effects = append(out.Effects, effects[:min(len(effects), maxEffects)]...); len(effects) > maxEffects {
+		out.Add("and %d more; `csm db plan` shows all", len(effects)-maxEffects)
+	}
+	return nil
+}
+
+func (s api) apply(ctx context.Context, in *planRequest) (*rest.Body[*DatabasePlan], error) {
+	p, err := s.plan(ctx, in.Name(), in.Body)
+	switch {
+	case err != nil:
+	case in.ValidateOnly:
+		err = p.Refusal()
+	case len(p.MassRemovals) > 0 && rest.RequestOf(ctx).Approval == "":
+		err = fault.New(fault.Stale, "plan-hash", "the directory has changed since the plan was made").Do("send the request again")
+	default:
+		err = s.db.Apply(ctx, p, rest.Actor(ctx))
+	}
+	return &rest.Body[*DatabasePlan]{Body: (*DatabasePlan)(p)}, err
+}

@@ -1,0 +1,108 @@
+package databaseapi
+
+import (
+	"context"
+	"net/http"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// DatabaseRole is a Cassandra role that CSM owns.
+type DatabaseRole database.Role
+
+// NewDatabaseRole is a role that belongs to no file.
+type NewDatabaseRole roles.Spec
+
+// RolePath is the path of a role.
+type RolePath struct {
+	rest.ClusterPath
+	ID string `path:"databaseRole" maxLength:"63" example:"shop_reader"`
+}
+
+func (p RolePath) name() string { return p.Name() + "/databaseRoles/" + p.ID }
+
+type (
+	listRolesRequest struct {
+		rest.ClusterPath
+		rest.List
+		State string `query:"state" enum:"pending,active,ending,ended" doc:"only roles in this state"`
+	}
+	createRoleRequest struct {
+		rest.ClusterPath
+		rest.Created
+		Body NewDatabaseRole
+	}
+	getRoleRequest struct {
+		RolePath
+		rest.Read
+	}
+	deleteRoleRequest struct {
+		RolePath
+		rest.Created
+	}
+)
+
+func (s api) roleRoutes() {
+	const all, one = "/databaseRoles", "/databaseRoles/{databaseRole}"
+	s.Kind("databaseRoles", func(ctx context.Context, name string) (any, error) { return s.db.RoleByName(ctx, name) })
+	rest.Handle(s.API, s.Watchable(operation("listDatabaseRoles", http.MethodGet, all, "List the Cassandra roles that CSM owns")),
+		"databaseRole:list", s.listRoles)
+	rest.Handle(s.API, operation("getDatabaseRole", http.MethodGet, one, "Get a Cassandra role with its drift and proofs"), "databaseRole:get",
+		func(ctx context.Context, in *getRoleRequest) (*rest.One[DatabaseRole], error) {
+			return oneRole(s.db.RoleByName(ctx, in.name()))
+		})
+
+	op := operation("createDatabaseRole", http.MethodPost, all, "Create a Cassandra role, and wait up to 20 s for the ring")
+	op.DefaultStatus = http.StatusCreated
+	rest.Handle(s.API, op, "databaseRole:create", func(ctx context.Context, in *createRoleRequest) (*rest.One[DatabaseRole], error) {
+		if err := s.db.Create(ctx, in.Name(), roles.Spec(in.Body), rest.Actor(ctx)); err != nil {
+			return nil, err
+		}
+		return oneRole(s.db.Await(ctx, in.Name(), in.Body.Name))
+	})
+
+	rest.Handle(s.API, operation("deleteDatabaseRole", http.MethodDelete, one, "End a Cassandra role, and wait up to 20 s for the proof"),
+		"databaseRole:delete", s.deleteRole)
+	s.Dangerous(rest.Danger{Effects: []string{"the role is dropped; its sessions and its members lose its permissions"}}, "deleteDatabaseRole")
+}
+
+func oneRole(r database.Role, err error) (*rest.One[DatabaseRole], error) {
+	return &rest.One[DatabaseRole]{ETag: rest.Etag(r.Revision), Body: DatabaseRole(r)}, err
+}
+
+func (s api) listRoles(ctx context.Context, in *listRolesRequest) (*rest.PageOutput[DatabaseRole], error) {
+	if err := rest.PlainList(in.List, "database roles"); err != nil {
+		return nil, err
+	}
+	if _, err := s.db.Connection(ctx, in.Name()); err != nil {
+		return nil, err
+	}
+	all, err := s.db.Roles(ctx, in.Name())
+	all = slices.DeleteFunc(all, func(r database.Role) bool { return in.State != "" && r.State != in.State })
+	return rest.Listed(ctx, s.API, in.List, all, err, func(r database.Role) DatabaseRole { return DatabaseRole(r) },
+		func(r database.Role) string { return r.Name })
+}
+
+var howToEnd = map[string]string{
+	database.FromFile:   "remove it from the roles file, and run `csm db apply`",
+	database.FromGroup:  "remove the person from the directory group",
+	database.FromBundle: "revoke the bundle",
+}
+
+func (s api) deleteRole(ctx context.Context, in *deleteRoleRequest) (*rest.One[DatabaseRole], error) {
+	r, err := s.db.RoleByName(ctx, in.name())
+	if err != nil {
+		return nil, err
+	}
+	if r.Source != database.FromAPI {
+		return nil, fault.New(fault.Conflict, "other-source", "the role %q has the source %s", r.Spec.Name, r.Source).Do("%s", howToEnd[r.Source])
+	}
+	if err := s.db.End(ctx, in.Name(), r.Spec.Name, "deleted", rest.Actor(ctx)); err != nil {
+		return nil, err
+	}
+	return oneRole(s.db.Await(ctx, in.Name(), r.Spec.Name))
+}

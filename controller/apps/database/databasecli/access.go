@@ -1,0 +1,103 @@
+package databasecli
+
+import (
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+type accessRequest struct {
+	progress
+	Name, Requester, Role, Reason, Approval, Bundle, LoginRole string
+}
+
+func access(a *cli.App) *cobra.Command {
+	return cli.Group("access", "Request and end temporary access to a ring", requestAccess(a), listAccess(a), getAccess(a), revokeAccess(a))
+}
+
+func requestAccess(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "request", Short: "Request a role for some time, and get its bundle once approved", Args: cobra.NoArgs,
+		Long: "A second person must approve. Until then csm exits with 9: repeat the command afterwards, or use --wait. " +
+			"The time starts when the bundle is made.",
+		Example: "  csm db access request -c prod-eu --role shop_reader --for 2h --reason 'incident 4711' --wait"}
+	role := c.Flags().String("role", "", "Cassandra role whose permissions you need")
+	duration := c.Flags().String("for", "1h", "how long, at most 24h")
+	_ = c.MarkFlagRequired("role") // fails only for an unknown flag
+	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
+		if err := s.NeedReason(); err != nil {
+			return err
+		}
+		path, body := cluster+"/accessRequests", map[string]any{"role": *role, "duration": *duration, "reason": s.Reason}
+		if s.DryRun {
+			_, err := s.PostConfirmed(path, body)
+			return err
+		}
+		answer, err := s.Post(path, body)
+		if err != nil {
+			return err
+		}
+		_, err = printAccess(s, answer)
+		return err
+	})
+}
+
+func printAccess(s *cli.Session, answer *cli.Answer) (r accessRequest, err error) {
+	if err := cli.Decode(answer.Body, &r); err != nil {
+		return r, err
+	}
+	var p ui.Pairs
+	p.Add("Request", "%s", resource.Last(r.Name))
+	p.Add("Requester", "%s", r.Requester)
+	p.Add("Role", "%s", r.Role)
+	p.Add("Reason", "%s", r.Reason)
+	p.Add("Bundle", "%s", resource.Last(r.Bundle))
+	p.Add("Login role", "%s", r.LoginRole)
+	r.addTo(s, &p)
+	return r, s.Print(ui.View{Object: answer.Body, Pairs: p})
+}
+
+func listAccess(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "list", Short: "List the temporary access of the last 90 days", Args: cobra.NoArgs,
+		Long: "Requests that wait for approval are in `csm approval list`.", Example: "  csm db access list -c prod-eu"}
+	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
+		all, raws, doc, err := cli.List[accessRequest](s, cluster+"/accessRequests", nil, 0)
+		if err != nil {
+			return err
+		}
+		slices.SortFunc(all, func(a, b accessRequest) int { return b.CreateTime.Compare(a.CreateTime) })
+		t := &ui.Table{Columns: []ui.Column{{Name: "ID"}, {Name: "REQUESTER"}, {Name: "ROLE"}, {Name: "STATE", Style: cli.StateStyle},
+			{Name: "EXPIRES"}, {Name: "LAST USE"}, {Name: "REASON"}}}
+		for _, r := range all {
+			t.Add(resource.Last(r.Name), r.Requester, r.Role, r.State, ago(s, r.ExpireTime), ago(s, r.LastUseTime), r.Reason)
+		}
+		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+	})
+}
+
+func getAccess(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "get ID", Short: "Show temporary access with the proofs of its end", Args: cobra.ExactArgs(1),
+		Long: "A request has the ID of its approval.", Example: "  csm db access get k3m7q2xw4d -c prod-eu"}
+	return inCluster(a, c, func(s *cli.Session, cluster string, args []string) error {
+		answer, err := s.Get(cluster+"/accessRequests/"+resource.Last(args[0]), nil)
+		if err == nil {
+			_, err = printAccess(s, answer)
+		}
+		return err
+	})
+}
+
+func revokeAccess(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "revoke ID", Short: "End temporary access early", Args: cobra.ExactArgs(1),
+		Long: "`csm db access get` shows the state ended once every node has proved it.", Example: "  csm db access revoke k3m7q2xw4d -c prod-eu"}
+	return inCluster(a, c, func(s *cli.Session, cluster string, args []string) error {
+		answer, err := s.PostConfirmed(cluster+"/accessRequests/"+resource.Last(args[0])+":revoke", nil)
+		if err == nil && !s.DryRun {
+			_, err = printAccess(s, answer)
+		}
+		return err
+	})
+}

@@ -1,0 +1,130 @@
+// Package databasecli is `csm db`: roles as code, temporary access and access reviews.
+package databasecli
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Command returns the `csm db` command.
+func Command(a *cli.App) *cobra.Command {
+	return cli.Group("db", "Manage Cassandra roles, temporary access and access reviews",
+		connect(a), status(a), check(a), plan(a), apply(a), listRoles(a), getRole(a), access(a), review(a), disconnect(a))
+}
+
+// inCluster sets c to call do with the full name of the cluster that -c or the context names.
+func inCluster(a *cli.App, c *cobra.Command, do func(s *cli.Session, cluster string, args []string) error) *cobra.Command {
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		cluster, err := s.ClusterName("")
+		if err != nil {
+			return err
+		}
+		return do(s, cluster, args)
+	})
+}
+
+type database struct {
+	Name, Role, State, Login string
+	Setup                    []string
+	EndsWithinSeconds        float64
+	Roles                    struct{ Pending, Active, Ending, Drifted int }
+	Conditions               []view.Condition
+}
+
+func connect(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "connect", Short: "Create CSM's login to a ring, and print the CQL that it needs", Args: cobra.NoArgs,
+		Long: "A superuser of the ring runs the printed statements once. They create a role that is no superuser. " +
+			"Repeating the command prints them again.",
+		Example: "  csm db connect -c prod-eu > setup.cql"}
+	role := c.Flags().String("role", "", "Cassandra role of the controllers (default: csm)")
+	authority := c.Flags().String("ca", "", "authority that signs their client certificate (default: the cluster's)")
+	newPassword := c.Flags().Bool("new-password", false, "replace the password; CSM cannot log in until the new statements have run")
+	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
+		answer, err := s.Post(cluster+"/database:connect",
+			map[string]any{"role": *role, "authority": resource.Last(*authority), "newPassword": *newPassword})
+		if err != nil || s.DryRun {
+			return err
+		}
+		var d database
+		if err := cli.Decode(answer.Body, &d); err != nil {
+			return err
+		}
+		if len(d.Setup) == 0 {
+			s.Say("the ring runs with AllowAllAuthenticator, so it has no roles to manage")
+			return s.Print(ui.View{Object: answer.Body, Text: "\n"})
+		}
+		s.Say("run these statements as a superuser, then `csm db check -c %s`", resource.Last(cluster))
+		return s.Print(ui.View{Object: answer.Body, Text: strings.Join(d.Setup, ";\n") + ";\n"})
+	})
+}
+
+func status(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "status", Short: "Show what the latest survey found on a ring", Args: cobra.NoArgs,
+		Long: "The leader surveys each connected ring every 30 seconds.", Example: "  csm db status -c prod-eu"}
+	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
+		answer, err := s.Get(cluster+"/database", nil)
+		if err != nil {
+			return err
+		}
+		_, err = printDatabase(s, answer)
+		return err
+	})
+}
+
+func check(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "check", Short: "Survey a ring and read its directory groups now", Args: cobra.NoArgs,
+		Long: "Exits with 10 if it finds drift or another problem.", Example: "  csm db check -c prod-eu"}
+	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
+		answer, err := s.Post(cluster+"/database:check", nil)
+		if err != nil || s.DryRun {
+			return err
+		}
+		d, err := printDatabase(s, answer)
+		if err == nil && len(d.Conditions) > 0 {
+			return errDiffers
+		}
+		return err
+	})
+}
+
+func printDatabase(s *cli.Session, answer *cli.Answer) (d database, err error) {
+	if err := cli.Decode(answer.Body, &d); err != nil {
+		return d, err
+	}
+	var p ui.Pairs
+	p.Add("State", "%s", d.State)
+	p.Add("CSM's role", "%s", d.Role)
+	p.Add("Clients log in by", "%s", cmp.Or(d.Login, "unknown"))
+	if d.EndsWithinSeconds > 0 {
+		p.Add("Caches", "%gs", d.EndsWithinSeconds)
+	}
+	p.Add("Roles", "%d active (%d drifted), %d pending, %d ending", d.Roles.Active, d.Roles.Drifted, d.Roles.Pending, d.Roles.Ending)
+	for _, c := range d.Conditions {
+		p.Add(c.Type, "%s", strings.TrimSuffix(c.Message+"; "+c.Remedy, "; "))
+	}
+	return d, s.Print(ui.View{Object: answer.Body, Pairs: p})
+}
+
+func disconnect(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "disconnect", Short: "Stop managing the roles of a ring", Args: cobra.NoArgs,
+		Long:    "The roles stay on the ring and keep their access. CSM can then no longer end any of them.",
+		Example: "  csm db disconnect -c prod-eu --dry-run"}
+	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
+		_, err := s.PostConfirmed(cluster+"/database:disconnect", nil)
+		if err == nil && !s.DryRun {
+			s.Say("disconnected; a superuser can now drop CSM's role")
+		}
+		return err
+	})
+}
+
+// errDiffers ends a command that has printed its findings.
+var errDiffers = ui.Exit(fault.ExitCode(fault.New(fault.Differs, "differs", "")))

@@ -1,0 +1,157 @@
+package databasecli
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// maxFile leaves room for JSON's escapes within the API's limit on a request.
+const maxFile = 220 << 10
+
+type difference struct {
+	Statements                                      []struct{ Role, Statement string }
+	Problems                                        []struct{ Role, Message string }
+	Records, Drifted, Needs, MassRemovals, Warnings []string
+}
+
+func (d difference) empty() bool { return len(d.Statements)+len(d.Records)+len(d.Problems) == 0 }
+
+// text is valid CQL: all but the statements are comments.
+func (d difference) text() string {
+	var b strings.Builder
+	comments := func(label string, lines ...string) {
+		for _, line := range lines {
+			fmt.Fprintf(&b, "-- %s%s\n", label, ui.OneLine(line))
+		}
+	}
+	comments("warning: ", d.Warnings...)
+	comments("changed outside CSM: ", d.Drifted...)
+	comments("needs approval: ", d.MassRemovals...)
+	for _, s := range d.Statements {
+		b.WriteString(s.Statement + ";\n")
+	}
+	comments("", d.Records...)
+	for _, p := range d.Problems {
+		comments("problem: ", p.Role+": "+p.Message)
+	}
+	if d.empty() {
+		comments("", "no changes")
+	}
+	return b.String()
+}
+
+func fileFlag(c *cobra.Command) *string {
+	return c.Flags().StringP("file", "f", "", "roles file, or - for stdin (default: the file that was last applied)")
+}
+
+func bodyOf(s *cli.Session, path string) (map[string]any, error) {
+	if !s.Cmd.Flags().Changed("file") {
+		return map[string]any{}, nil
+	}
+	text, err := cli.ReadFile(s.In, path, maxFile)
+	if err == nil && !utf8.Valid(text) { // JSON would replace the bytes in silence
+		err = fault.New(fault.Invalid, "bad-config", "%s is not UTF-8", path).Do("save it as UTF-8")
+	}
+	return map[string]any{"file": string(text), "fileName": fmt.Sprintf("%.200s", path)}, err
+}
+
+func plan(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "plan", Short: "Show the CQL that would give a ring the roles of a file", Args: cobra.NoArgs,
+		Long:    "Changes nothing. Exits with 10 if the ring differs from the file and the directory groups.",
+		Example: "  csm db plan -c prod-eu -f roles.yaml\n  csm db plan -c prod-eu"}
+	file := fileFlag(c)
+	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
+		body, err := bodyOf(s, *file)
+		if err != nil {
+			return err
+		}
+		answer, err := s.Post(cluster+"/database:plan", body)
+		if err != nil {
+			return err
+		}
+		d, err := printDifference(s, answer)
+		if err == nil && !d.empty() {
+			return errDiffers
+		}
+		return err
+	})
+}
+
+func printDifference(s *cli.Session, answer *cli.Answer) (d difference, err error) {
+	if err := cli.Decode(answer.Body, &d); err != nil {
+		return d, err
+	}
+	if err := s.Print(ui.View{Object: answer.Body, Text: d.text()}); err != nil {
+		return d, err
+	}
+	if len(d.Needs) > 0 {
+		s.Say("CSM needs these grants from a superuser:")
+	}
+	for _, grant := range d.Needs {
+		s.Say("  %s;", grant)
+	}
+	return d, nil
+}
+
+func apply(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "apply", Short: "Give a ring the roles of a file, and undo drift", Args: cobra.NoArgs,
+		Long: "Shows the difference, asks for confirmation, and waits until the ring has changed. A role that an earlier file declared " +
+			"and this one lacks is dropped. If the wait ends first, csm exits with 9 and the leader continues.",
+		Example: "  csm db apply -c prod-eu -f roles.yaml\n  csm db apply -c prod-eu --yes"}
+	file := fileFlag(c)
+	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
+		body, err := bodyOf(s, *file)
+		if err != nil {
+			return err
+		}
+		answer, err := s.PostConfirmed(cluster+"/database:apply", body)
+		if err != nil || s.DryRun {
+			return err
+		}
+		d, err := printDifference(s, answer)
+		if err != nil {
+			return err
+		}
+		changed := map[string]bool{}
+		for _, statement := range d.Statements {
+			changed[statement.Role] = true
+		}
+		return awaitRoles(s, cluster, func(r role) bool { return changed[r.Role] })
+	})
+}
+
+const pollEvery = 250 * time.Millisecond
+
+// awaitRoles returns when none of the selected roles is pending or ending.
+func awaitRoles(s *cli.Session, cluster string, selected func(role) bool) error {
+	ctx, cancel := s.Global.Context(s.Cmd.Context())
+	defer cancel()
+	for _, state := range []string{"pending", "ending"} {
+		for {
+			all, _, _, err := cli.List[role](s, cluster+"/databaseRoles", url.Values{"state": {state}, "consistency": {"linearizable"}}, 0)
+			if err != nil {
+				return err
+			}
+			if all = slices.DeleteFunc(all, func(r role) bool { return !selected(r) }); len(all) == 0 {
+				break
+			}
+			if cli.Pause(ctx, pollEvery) != nil {
+				return fault.New(fault.Running, "roles-pending", "roles still %s: %d, such as %s", state, len(all),
+					strings.TrimSuffix(all[0].Role+": "+all[0].Problem, ": ")).
+					Do("the leader continues; see `csm db roles -c %s --state %s`", resource.Last(cluster), state)
+			}
+		}
+	}
+	return nil
+}

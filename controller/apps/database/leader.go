@@ -1,0 +1,124 @@
+package database
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+)
+
+const (
+	// tick is how often the leader looks for expired roles and for tasks whose pause is over.
+	tick = 500 * time.Millisecond
+	// retryAfter is the least pause after a task that could not finish.
+	retryAfter = 5 * time.Second
+)
+
+// task is one kind of work on one cluster. Tasks run side by side, so that neither a dead ring nor a large file delays a
+// revocation.
+type task struct{ kind, cluster string }
+
+// taskState is a task's latest run. A new generation ends the pause.
+type taskState struct {
+	running    bool
+	generation uint64
+	notBefore  time.Time
+}
+
+type taskKind struct {
+	run   func(s *Service, ctx context.Context, cluster string) error
+	pause time.Duration
+}
+
+var taskKinds = map[string]taskKind{
+	Pending:  {(*Service).converge, tick},
+	Ending:   {(*Service).drop, tick},
+	dropped:  {(*Service).prove, tick},
+	"expire": {(*Service).expire, tick},
+	"survey": {(*Service).Survey, 30 * time.Second},
+	"groups": {(*Service).SyncGroups, time.Minute},
+}
+
+const selectTasks = `
+SELECT state, cluster, max(generation) FROM database_roles WHERE state IN ('pending', 'ending', 'dropped') GROUP BY 1, 2
+UNION ALL SELECT 'expire', cluster, max(generation) FROM database_roles WHERE ` + expired + ` GROUP BY 2
+UNION ALL SELECT 'survey', cluster, login_revision FROM databases
+UNION ALL SELECT 'groups', cluster, 0 FROM databases WHERE groups <> '[]'`
+
+func (s *Service) dueTasks(ctx context.Context) (map[task]uint64, error) {
+	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (map[task]uint64, error) {
+		due := map[task]uint64{}
+		_, err := state.Collect(ctx, q, func(row state.Scanner) (t task, err error) {
+			var generation uint64
+			err = row.Scan(&t.kind, &t.cluster, &generation)
+			due[t] = generation
+			return t, err
+		}, selectTasks, s.Clock.Now().UnixMilli())
+		return due, err
+	})
+}
+
+// lead does the leader's work until ctx ends, or until no cluster is connected.
+func (s *Service) lead(ctx context.Context) error {
+	wake := s.Store.Watch(workSignal)
+	defer wake.Close()
+	ticker := s.Clock.NewTicker(tick)
+	defer ticker.Stop()
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	states, finished := map[task]*taskState{}, make(chan func())
+	for {
+		due, err := s.dueTasks(ctx)
+		if err != nil || len(due) == 0 {
+			return err
+		}
+		for t, generation := range due {
+			if last := states[t]; last != nil && (last.running || last.generation == generation && s.Clock.Now().Before(last.notBefore)) {
+				continue
+			}
+			current := &taskState{running: true, generation: generation}
+			states[t] = current
+			running.Go(func() {
+				pause := s.runTask(ctx, t)
+				select {
+				case finished <- func() { current.running, current.notBefore = false, s.Clock.Now().Add(pause) }:
+				case <-ctx.Done():
+				}
+			})
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case record := <-finished:
+			record()
+		case <-wake.C():
+		case <-ticker.Chan():
+		}
+	}
+}
+
+// runTask returns the pause before the next run.
+func (s *Service) runTask(ctx context.Context, t task) time.Duration {
+	kind := taskKinds[t.kind]
+	err := kind.run(s, ctx, t.cluster)
+	if err == nil {
+		return kind.pause
+	}
+	if !errors.Is(err, errUnfinished) && ctx.Err() == nil {
+		s.Logger.Warn("failed to update database roles; will retry", "cluster", t.cluster, "task", t.kind, "error", err)
+	}
+	return max(kind.pause, retryAfter)
+}
+
+// Loops returns the background work of the service.
+func (s *Service) Loops() []feature.Loop {
+	return []feature.Loop{
+		{Name: "update database roles", Leader: true, Every: 2 * time.Second, Wake: []string{workSignal}, Run: s.lead},
+		{Name: "close idle CQL sessions", Run: s.closeIdle},
+	}
+}

@@ -1,0 +1,230 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
+	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+const (
+	// certificateLife is short, so that the controllers' certificates do not hold up the retirement of a CA.
+	certificateLife = 24 * time.Hour
+	// handshakeLimit bounds the work inside a TLS handshake, which outlives the request that began it.
+	handshakeLimit = 5 * time.Second
+	idleLimit      = 5 * time.Minute
+)
+
+// link holds this controller's sessions on one ring, and its client certificate. The key never leaves memory.
+type link struct {
+	*ringdb.Pool
+	revision uint64
+	lastUse  time.Time
+
+	mu          sync.Mutex
+	certificate *tls.Certificate
+	authority   string
+	renewAt     time.Time
+}
+
+// ring is a link with the nodes to try first.
+type ring struct {
+	*ringdb.Pool
+	Connection
+	contactPoints []ringdb.Node
+}
+
+func (s *Service) open(ctx context.Context, cluster string) (*ring, error) {
+	c, err := s.Connection(ctx, cluster)
+	if err != nil {
+		return nil, err
+	}
+	instances, err := s.instances(ctx, cluster)
+	if err != nil {
+		return nil, err
+	}
+	password, err := s.deps.Keyring.Open(ctx, Name(cluster), c.sealedPassword)
+	if err != nil {
+		return nil, err
+	}
+	defer password.Zero()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	l := s.links[cluster]
+	if l == nil || l.revision != c.loginRevision {
+		if l != nil {
+			l.Close()
+		}
+		l = &link{revision: c.loginRevision}
+		l.Pool = ringdb.NewPool(ringdb.Login{Role: c.Role, Password: string(password.Reveal()),
+			TLS: func(host string) *tls.Config { return s.tlsConfig(l, c, host) }})
+		s.links[cluster] = l
+	}
+	l.lastUse = s.Clock.Now()
+	r := &ring{Pool: l.Pool, Connection: c}
+	for _, i := range instances {
+		r.contactPoints = append(r.contactPoints, contactPoint(i))
+	}
+	return r, nil
+}
+
+// closeIdle closes sessions that are no longer used, and all of them when ctx ends.
+func (s *Service) closeIdle(ctx context.Context) error {
+	for ctx.Err() == nil {
+		select {
+		case <-ctx.Done():
+		case <-s.Clock.After(idleLimit):
+		}
+		s.mu.Lock()
+		for cluster, l := range s.links {
+			if ctx.Err() != nil || s.Clock.Since(l.lastUse) > idleLimit {
+				l.Close()
+				delete(s.links, cluster)
+			}
+		}
+		s.mu.Unlock()
+	}
+	return nil
+}
+
+// members returns all nodes of the ring. The ring is asked, because a node without an agent serves clients too.
+func (r *ring) members(ctx context.Context) (nodes []ringdb.Node, err error) {
+	err = r.Any(ctx, r.contactPoints, func(c *ringdb.Conn) (err error) {
+		nodes, err = c.Members(ctx)
+		return err
+	})
+	for i, n := range nodes {
+		if known := slices.IndexFunc(r.contactPoints, func(p ringdb.Node) bool { return p.HostID == n.HostID }); known >= 0 {
+			nodes[i].Address = r.contactPoints[known].Address
+		}
+	}
+	slices.SortFunc(nodes, func(a, b ringdb.Node) int {
+		return cmp.Or(cmp.Compare(a.Datacenter, b.Datacenter), cmp.Compare(a.Address, b.Address))
+	})
+	return nodes, err
+}
+
+// read returns the ring's roles and the node that gave them. recorded are roles that CSM may take for its own.
+func (r *ring) read(ctx context.Context, from []ringdb.Node, recorded []Role) (actual *roles.Ring, node ringdb.Node, err error) {
+	err = r.Any(ctx, from, func(c *ringdb.Conn) (err error) {
+		node = c.Node
+		actual, err = c.Ring(ctx)
+		return err
+	})
+	if err != nil {
+		return nil, node, err
+	}
+	actual.Recorded = map[string]bool{}
+	for _, role := range recorded {
+		actual.Recorded[role.Spec.Name] = role.Source == FromBundle
+	}
+	return actual, node, nil
+}
+
+// ReadRing returns all roles that a cluster's ring has now.
+func (s *Service) ReadRing(ctx context.Context, cluster string) (*roles.Ring, error) {
+	r, err := s.open(ctx, cluster)
+	if err != nil {
+		return nil, err
+	}
+	actual, _, err := r.read(ctx, r.contactPoints, nil)
+	return actual, err
+}
+
+func (s *Service) tlsConfig(l *link, c Connection, host string) *tls.Config {
+	return &tls.Config{
+		MinVersion:         tls.VersionTLS12,
+		InsecureSkipVerify: true, // VerifyConnection does it, with the anchors of the moment
+		VerifyConnection: func(cs tls.ConnectionState) error {
+			ctx, cancel := context.WithTimeout(context.Background(), handshakeLimit)
+			defer cancel()
+			return s.verifyNode(ctx, c.Cluster, host, cs.PeerCertificates)
+		},
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			ctx, cancel := context.WithTimeout(context.Background(), handshakeLimit)
+			defer cancel()
+			return s.clientCertificate(ctx, l, c)
+		},
+	}
+}
+
+// verifyNode accepts a leaf that an agent of the cluster reports as installed, whoever issued it. Any other leaf must
+// lead to the cluster's anchors and name the host.
+func (s *Service) verifyNode(ctx context.Context, cluster, host string, chain []*x509.Certificate) error {
+	var installed bool
+	sum := sha256.Sum256(chain[0].Raw)
+	anchors, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([][]byte, error) {
+		if err := q.QueryRowContext(ctx, `SELECT count(*) > 0 FROM nodes n JOIN stores s ON s.node = n.name
+			WHERE n.cluster = ? AND s.leaf_sha256 = ?`, cluster, sum[:]).Scan(&installed); err != nil {
+			return nil, err
+		}
+		return state.Collect(ctx, q, state.Bytes, `SELECT der FROM trust_anchors JOIN clusters USING (trust_domain) WHERE name = ?`, cluster)
+	})
+	if err != nil || installed {
+		return err
+	}
+	options := x509.VerifyOptions{DNSName: host, Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(), CurrentTime: s.Clock.Now()}
+	for _, der := range anchors {
+		if anchor, err := x509.ParseCertificate(der); err == nil { // one with an unknown algorithm verifies nothing here
+			options.Roots.AddCert(anchor)
+		}
+	}
+	for _, c := range chain[1:] {
+		options.Intermediates.AddCert(c)
+	}
+	_, err = chain[0].Verify(options)
+	return err
+}
+
+func (s *Service) clientCertificate(ctx context.Context, l *link, c Connection) (*tls.Certificate, error) {
+	t, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (trust.Trust, error) {
+		return trust.TrustOf(ctx, q, c.Cluster)
+	})
+	if err != nil {
+		return nil, err
+	}
+	authority := cmp.Or(c.Authority, t.Authority)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.authority == authority && s.Clock.Now().Before(l.renewAt) {
+		return l.certificate, nil
+	}
+	id, err := s.identity(ctx, c.Cluster)
+	if err != nil {
+		return nil, err
+	}
+	key, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
+	if err != nil {
+		return nil, err
+	}
+	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, key)
+	if err != nil {
+		return nil, err
+	}
+	issued, err := s.deps.Issuance.Issue(ctx, issuance.Request{Actor: systemActor, Reason: "login of " + s.Controller + " to " + c.Cluster,
+		Tenant: resource.Segment(c.Cluster, "tenants"), Authority: authority, Region: t.Region, Template: "application", CSR: csr,
+		Names: certificate.Names{URIs: []string{id}}, Reserved: id, Subject: fmt.Sprintf("csm-db.%.56s", resource.Last(c.Cluster)),
+		Validity: certificateLife})
+	if err != nil {
+		return nil, fmt.Errorf("failed to issue the controller's client certificate: %w", err)
+	}
+	l.certificate = &tls.Certificate{Certificate: issued.Chain, PrivateKey: key}
+	l.authority, l.renewAt = authority, s.Clock.Now().Add(certificateLife/2)
+	return l.certificate, nil
+}

@@ -1,0 +1,190 @@
+// Package database owns the Cassandra roles that CSM manages: those of a roles file, of directory groups, of bundles and
+// of single REST requests.
+//
+// The state holds the desired roles, and only the leader sends statements to a ring. It never changes a role that CSM
+// does not own. A role counts as ended only after every node of the ring has shown that it is gone.
+package database
+
+import (
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Schema is the number from which the tables of this package are in force.
+const Schema = 1120
+
+const (
+	// workSignal wakes the leader when a role needs statements.
+	workSignal = "system/databaseWork"
+
+	// maxRoles bounds the roles of one cluster, and separately the roles whose last use is kept.
+	maxRoles  = 20_000
+	keepEnded = 90 * 24 * time.Hour
+	keepUse   = 400 * 24 * time.Hour
+)
+
+// database_uses also covers roles that CSM does not own, for access reviews.
+const tables = `
+CREATE TABLE databases (
+  cluster TEXT PRIMARY KEY,
+  role TEXT NOT NULL,
+  authority TEXT NOT NULL,
+  sealed_password BLOB NOT NULL,
+  password_hash TEXT NOT NULL,
+  login_revision INTEGER NOT NULL,
+  groups TEXT NOT NULL DEFAULT '[]',
+  groups_revision INTEGER NOT NULL,
+  group_problems TEXT NOT NULL DEFAULT '[]',
+  status TEXT NOT NULL DEFAULT '{}'
+) STRICT, WITHOUT ROWID;
+CREATE TABLE database_roles (
+  name TEXT NOT NULL UNIQUE,
+  cluster TEXT NOT NULL,
+  role TEXT NOT NULL,
+  source TEXT NOT NULL,
+  holder TEXT NOT NULL,
+  state TEXT NOT NULL,
+  generation INTEGER NOT NULL,
+  revision INTEGER NOT NULL,
+  create_ms INTEGER NOT NULL,
+  active_ms INTEGER NOT NULL DEFAULT 0,
+  expire_ms INTEGER NOT NULL,
+  end_ms INTEGER NOT NULL DEFAULT 0,
+  end_reason TEXT NOT NULL DEFAULT '',
+  revoked_by TEXT NOT NULL DEFAULT '',
+  status TEXT NOT NULL DEFAULT '{}',
+  spec TEXT NOT NULL,
+  UNIQUE (cluster, role)
+) STRICT;
+CREATE INDEX database_roles_work ON database_roles (state, expire_ms);
+CREATE TABLE database_uses (
+  cluster TEXT NOT NULL,
+  role TEXT NOT NULL,
+  last_ms INTEGER NOT NULL,
+  PRIMARY KEY (cluster, role)
+) STRICT, WITHOUT ROWID;`
+
+var (
+	eventConnect = events.Type{Name: "database.connect", Severity: events.Medium, Security: true,
+		Doc: "The login of the controllers to a ring was set."}
+	eventDisconnect = events.Type{Name: "database.disconnect", Severity: events.Medium, Security: true,
+		Doc: "CSM stopped managing the roles of a ring."}
+	eventGroups = events.Type{Name: "database.set-groups", Severity: events.Low, Security: true,
+		Doc: "The directory groups that have access to a ring changed."}
+	eventSet      = events.Type{Name: "database-role.set", Severity: events.Low, Security: true, Doc: "A Cassandra role was declared."}
+	eventActivate = events.Type{Name: "database-role.activate", Doc: "A ring has a role as it was declared."}
+	eventDrift    = events.Type{Name: "database-role.drift", Severity: events.Medium, Security: true,
+		Doc: "A role was changed on the ring, outside CSM."}
+	eventRepair = events.Type{Name: "database-role.repair", Severity: events.Low, Security: true,
+		Doc: "A role that was changed outside CSM is being restored, or dropped again."}
+	eventEnd   = events.Type{Name: "database-role.end", Severity: events.Low, Security: true, Doc: "The access of a role must end."}
+	eventProve = events.Type{Name: "database-role.prove-end", Security: true, Doc: "Every node has shown that a role's access has ended."}
+)
+
+// Events lists the types of this package's audit events.
+var Events = []events.Type{eventConnect, eventDisconnect, eventGroups, eventSet, eventActivate, eventDrift, eventRepair, eventEnd,
+	eventProve}
+
+// Module returns the tables and commands.
+func Module() state.Module {
+	return state.Module{
+		Name:       "database",
+		Migrations: []state.Migration{{Number: Schema, SQL: tables, Opens: "Cassandra roles and grants as code (csm db)"}},
+		Commands: func(r *state.Registry) {
+			state.HandleSince(r, Schema, applyConnect)
+			state.HandleSince(r, Schema, applyDisconnect)
+			state.HandleSince(r, Schema, applySurvey)
+			state.HandleSince(r, Schema, applyRoles)
+			state.HandleSince(r, Schema, applyReports)
+			r.Audit(&clusterv1.ConnectDatabase{}, eventConnect)
+			r.Audit(&clusterv1.DisconnectDatabase{}, eventDisconnect)
+			r.Audit(&clusterv1.SetDatabaseRoles{}, eventSet)
+			r.Routine(&clusterv1.ReportDatabase{}, &clusterv1.ReportDatabaseRoles{})
+		},
+	}
+}
+
+// Name returns the resource name of a cluster's database.
+func Name(cluster string) string { return cluster + "/database" }
+
+func applyConnect(a *state.Apply, c *clusterv1.ConnectDatabase) (*clusterv1.Empty, error) {
+	if err := record.ScopeExists(a, c.Cluster); err != nil {
+		return nil, err
+	}
+	var other bool // the owner of the roles is the role that created them
+	if err := a.QueryRow(`SELECT count(*) > 0 FROM databases JOIN database_roles r USING (cluster)
+		WHERE cluster = ? AND databases.role <> ? AND r.state <> 'ended'`, c.Cluster, c.Role).Scan(&other); err != nil {
+		return nil, err
+	}
+	if other {
+		return nil, fault.New(fault.Conflict, "database-in-use", "CSM owns roles on this ring under another name").
+			Do("keep the name, or run `csm db disconnect` first")
+	}
+	a.Touch(state.Updated, Name(c.Cluster))
+	a.Record(eventConnect.On(Name(c.Cluster)).With("role", c.Role).With("authority", c.Authority))
+	_, err := a.Exec(`INSERT INTO databases (cluster, role, authority, sealed_password, password_hash, login_revision, groups_revision)
+		VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?6) ON CONFLICT DO UPDATE SET role = ?2, authority = ?3, login_revision = ?6,
+		sealed_password = iif(?7, ?4, sealed_password), password_hash = iif(?7, ?5, password_hash)`,
+		c.Cluster, c.Role, c.Authority, c.SealedPassword, c.PasswordHash, a.Index, c.NewPassword)
+	return &clusterv1.Empty{}, err
+}
+
+func applyDisconnect(a *state.Apply, c *clusterv1.DisconnectDatabase) (*clusterv1.Empty, error) {
+	if _, err := ReadConnection(a.Context(), a.Querier(), c.Cluster); err != nil {
+		return nil, err
+	}
+	a.Touch(state.Deleted, Name(c.Cluster))
+	a.Record(eventDisconnect.On(Name(c.Cluster)))
+	return &clusterv1.Empty{}, deleteWhere(a, `cluster = ?`, c.Cluster)
+}
+
+func deleteWhere(a *state.Apply, condition, value string) error {
+	for _, table := range []string{"databases", "database_roles", "database_uses"} {
+		if _, err := a.Exec(`DELETE FROM `+table+` WHERE `+condition, value); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// DeleteTenant deletes the records of a tenant's rings. It refuses while a role could still log in. It runs in Apply.
+func DeleteTenant(a *state.Apply, tenant string) error {
+	var cluster string
+	prefix := "tenants/" + tenant + "/"
+	live, err := state.Found(a.QueryRow(`SELECT cluster FROM database_roles WHERE instr(cluster, ?) = 1 AND state <> 'ended'
+		ORDER BY cluster LIMIT 1`, prefix).Scan(&cluster))
+	if err != nil {
+		return err
+	}
+	if live {
+		return fault.New(fault.Conflict, "database-in-use", "CSM still owns Cassandra roles in %s", cluster).
+			Do("end them, or leave them on the ring with `csm db disconnect`")
+	}
+	return deleteWhere(a, `instr(cluster, ?) = 1`, prefix)
+}
+
+func applySurvey(a *state.Apply, c *clusterv1.ReportDatabase) (*clusterv1.Empty, error) {
+	n, err := state.Affected(a.Exec(`UPDATE databases SET status = coalesce(nullif(?, ''), status),
+		group_problems = coalesce(nullif(?, ''), group_problems) WHERE cluster = ?`, string(c.Status), string(c.GroupProblems), c.Cluster))
+	if err != nil || n == 0 {
+		return &clusterv1.Empty{}, err
+	}
+	a.Touch(state.Signalled, Name(c.Cluster))
+	for _, role := range c.UsedRoles {
+		if _, err := a.Exec(`INSERT OR REPLACE INTO database_uses VALUES (?, ?, ?)`, c.Cluster, role, a.Now.UnixMilli()); err != nil {
+			return nil, err
+		}
+	}
+	if _, err := a.Exec(`DELETE FROM database_uses WHERE cluster = ?1 AND (last_ms < ?2 OR role IN (SELECT role FROM database_uses
+		WHERE cluster = ?1 ORDER BY last_ms DESC, role LIMIT -1 OFFSET ?3))`, c.Cluster, a.Now.Add(-keepUse).UnixMilli(), maxRoles); err != nil {
+		return nil, err
+	}
+	_, err = a.Exec(`DELETE FROM database_roles WHERE cluster = ? AND state = 'ended' AND revoked_by = '' AND end_ms < ?`,
+		c.Cluster, a.Now.Add(-keepEnded).UnixMilli())
+	return &clusterv1.Empty{}, err
+}

@@ -1,0 +1,218 @@
+package database
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Plan is the difference between a roles file and a ring.
+type Plan struct {
+	Statements   []roles.RoleStatement `json:"statements" doc:"what the leader sends, in this order"`
+	Records      []string              `json:"records,omitempty" doc:"changes in CSM that need no statement"`
+	Drifted      []string              `json:"drifted,omitempty" doc:"roles that were changed outside CSM"`
+	Problems     []roles.RoleProblem   `json:"problems,omitempty" doc:"apply refuses a plan that has any"`
+	Needs        []string              `json:"needs,omitempty" doc:"grants that CSM lacks, as statements for a superuser"`
+	MassRemovals []string              `json:"massRemovals,omitempty" doc:"removals that need a second person's approval"`
+	Warnings     []string              `json:"warnings,omitempty"`
+
+	cluster string
+	changes []*clusterv1.DatabaseRoleChange
+	repairs reports
+	// groups is nil if they stay.
+	groups []byte
+}
+
+// Version changes whenever applying the plan would do something else.
+func (p *Plan) Version() string {
+	sum := sha256.Sum256(encode([]any{p.Statements, p.changes, p.groups}))
+	return hex.EncodeToString(sum[:])
+}
+
+// Refusal returns why the plan cannot be applied, or nil.
+func (p *Plan) Refusal() error { return refusal(p.Problems) }
+
+// Plan compares a ring with a roles file, or with the file that was last applied if file is nil. It changes nothing.
+func (s *Service) Plan(ctx context.Context, cluster string, file *roles.File) (*Plan, error) {
+	r, err := s.open(ctx, cluster)
+	if err != nil {
+		return nil, err
+	}
+	recorded, err := s.Roles(ctx, cluster)
+	if err != nil {
+		return nil, err
+	}
+	if file == nil {
+		file = appliedFile(r.Connection, recorded)
+	}
+	actual, _, err := r.read(ctx, r.contactPoints, recorded)
+	if err != nil {
+		return nil, err
+	}
+	if !actual.Authorizer {
+		return nil, noAuthorizer()
+	}
+	members := map[string][]string{}
+	for _, g := range file.Groups {
+		if members[g.Key()], err = s.membersOf(ctx, g); err != nil {
+			return nil, err
+		}
+	}
+	p := newPlan(actual, recorded, file, members)
+	p.cluster, p.Warnings = cluster, append(p.Warnings, r.Status.Warnings...)
+	if groups := encode(append([]roles.Group{}, file.Groups...)); !bytes.Equal(groups, encode(r.Groups)) {
+		p.groups, p.Records = groups, append(p.Records, "the directory groups change")
+	}
+	return p, nil
+}
+
+func appliedFile(c Connection, recorded []Role) *roles.File {
+	file := &roles.File{Groups: c.Groups}
+	for _, r := range recorded {
+		if r.Source == FromFile && (r.Live() || r.RevokedBy != "") {
+			file.Roles = append(file.Roles, r.Spec)
+		}
+	}
+	return file
+}
+
+// newPlan also restores the roles of bundles and REST requests. Their problems are only warnings, because no change of
+// the file could solve them.
+func newPlan(actual *roles.Ring, recorded []Role, file *roles.File, members map[string][]string) *Plan {
+	p := &Plan{}
+	var declared []roles.Role
+	for _, spec := range file.Roles {
+		declared = append(declared, roles.Role{Spec: spec})
+	}
+	people, skipped := roles.People(file.Groups, members)
+	previous := previousMembers(recorded)
+	for _, g := range file.Groups {
+		if left, mass := roles.Leavers(previous[g.Key()], members[g.Key()]); mass {
+			p.MassRemovals = append(p.MassRemovals, describeRemoval(g, left, previous[g.Key()]))
+		}
+	}
+	d := declaration{recorded: recorded, wanted: map[string]bool{}}
+	d.declare(FromFile, declared)
+	d.declare(FromGroup, people)
+	want, unchanged := d.want, d.unchanged
+	for _, r := range recorded {
+		if r.Live() && (r.Source == FromAPI || r.Source == FromBundle) {
+			want, unchanged = append(want, r.desired), append(unchanged, r)
+		}
+	}
+	diff := roles.Diff(actual, want, d.drop)
+	p.Statements, p.Needs, p.changes, p.Problems = append([]roles.RoleStatement{}, diff.Statements...), diff.Needs, d.changes, d.conflicts
+	warnings := slices.Concat(skipped, d.revoked, diff.Unmanaged)
+	for _, problem := range diff.Problems {
+		if d.wanted[problem.Role] {
+			p.Problems = append(p.Problems, problem)
+		} else {
+			warnings = append(warnings, problem)
+		}
+	}
+	for _, w := range warnings {
+		p.Warnings = append(p.Warnings, w.Role+": "+w.Message)
+	}
+	p.addRecords(unchanged, actual)
+	return p
+}
+
+// addRecords finds the drifted roles, and the changes for which the ring needs no statement.
+func (p *Plan) addRecords(unchanged []Role, actual *roles.Ring) {
+	sent := map[string]bool{}
+	for _, s := range p.Statements {
+		sent[s.Role] = true
+	}
+	for _, r := range unchanged {
+		if sent[r.Spec.Name] && r.State == Active {
+			p.Drifted = append(p.Drifted, r.Spec.Name)
+			p.repairs.add(r, Pending, Progress{})
+		}
+	}
+	for _, c := range p.changes {
+		_, exists := actual.Roles[c.Role]
+		switch {
+		case sent[c.Role]:
+		case len(c.Spec) == 0:
+			p.Records = append(p.Records, fmt.Sprintf("the role %q is no longer declared", c.Role))
+		case exists:
+			p.Records = append(p.Records, fmt.Sprintf("the declaration of the role %q changes", c.Role))
+		}
+	}
+}
+
+// Apply records a plan. The leader then sends the statements. An interrupted Apply is completed by the next one.
+func (s *Service) Apply(ctx context.Context, p *Plan, actor string) error {
+	if err := p.Refusal(); err != nil {
+		return err
+	}
+	if p.groups != nil {
+		if err := s.propose(ctx, p.cluster, actor, &clusterv1.SetDatabaseRoles{Cluster: p.cluster, Groups: p.groups}); err != nil {
+			return err
+		}
+	}
+	if err := s.change(ctx, p.cluster, actor, p.changes, 0); err != nil {
+		return err
+	}
+	return s.report(ctx, p.cluster, actor, p.repairs)
+}
+
+// declaration compares declared roles with the records.
+type declaration struct {
+	recorded []Role
+
+	changes []*clusterv1.DatabaseRoleChange
+	// want are the declared roles that can exist, and unchanged the records of those that need no change.
+	want               []roles.Role
+	unchanged          []Role
+	wanted             map[string]bool
+	drop               []string
+	conflicts, revoked []roles.RoleProblem
+}
+
+var endReasons = map[string]string{FromFile: "removed from the roles file", FromGroup: "in no directory group of the roles file"}
+
+// declare sets all roles of one source. Its other roles end.
+func (d *declaration) declare(source string, declared []roles.Role) {
+	records := map[string]Role{}
+	for _, r := range d.recorded {
+		records[r.Spec.Name] = r
+	}
+	for _, role := range declared {
+		old, found := records[role.Name]
+		delete(records, role.Name)
+		conflict := fault.From(old.conflict(source))
+		switch {
+		case d.wanted[role.Name]:
+			d.conflicts = append(d.conflicts, roles.RoleProblem{Role: role.Name, Message: "a member of a group has the same name"})
+			continue
+		case found && old.RevokedBy != "":
+			d.revoked = append(d.revoked, roles.RoleProblem{Role: role.Name, Message: conflict.Message + "; " + conflict.Remedy})
+			continue
+		case found && conflict != nil:
+			d.conflicts = append(d.conflicts, roles.RoleProblem{Role: role.Name, Message: conflict.Message + "; " + conflict.Remedy})
+			continue
+		}
+		d.want, d.wanted[role.Name] = append(d.want, role), true
+		if spec := encode(role); old.Live() && old.spec == string(spec) {
+			d.unchanged = append(d.unchanged, old)
+		} else {
+			d.changes = append(d.changes, &clusterv1.DatabaseRoleChange{Role: role.Name, Source: source, Spec: spec, Holder: holderOf(role)})
+		}
+	}
+	for _, r := range d.recorded {
+		if _, undeclared := records[r.Spec.Name]; undeclared && r.Source == source && (r.Live() || r.RevokedBy != "") {
+			d.changes = append(d.changes, &clusterv1.DatabaseRoleChange{Role: r.Spec.Name, Source: source, Reason: endReasons[source]})
+			if r.Live() {
+				d.drop = append(d.drop, r.Spec.Name)
+			}
+		}
+	}
+}

@@ -1,0 +1,128 @@
+// Package ringdb is a controller's CQL connection to the nodes of a ring.
+//
+// Each Conn speaks to exactly one node, because the end of a role is proved node by node. It refuses plaintext.
+package ringdb
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"time"
+
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
+
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+const (
+	connectTimeout = 5 * time.Second
+	// queryTimeout is above Cassandra's own limits for reads and writes, so that its error arrives first.
+	queryTimeout = 12 * time.Second
+)
+
+// Node is a member of a ring.
+type Node struct {
+	// HostID is empty for a contact point whose agent does not know it.
+	HostID, Datacenter string
+	// Address is the host and port for CQL clients.
+	Address string
+}
+
+// Login is how a controller logs in.
+type Login struct {
+	Role, Password string
+	// TLS returns the configuration for one host.
+	TLS func(host string) *tls.Config
+}
+
+// Conn is a session on one node. It is safe for concurrent use.
+type Conn struct {
+	Node    Node
+	role    string
+	session *gocql.Session
+}
+
+// nodeDialer sends every connection of a session to one address, whatever the node says about itself.
+type nodeDialer struct {
+	address string
+	tls     *tls.Config
+}
+
+func (d nodeDialer) DialHost(ctx context.Context, _ *gocql.HostInfo) (*gocql.DialedHost, error) {
+	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: connectTimeout}, Config: d.tls}
+	conn, err := dialer.DialContext(ctx, "tcp", d.address)
+	return &gocql.DialedHost{Conn: conn, DisableCoalesce: true}, err
+}
+
+// Dial logs in to a node.
+func Dial(node Node, login Login) (*Conn, error) {
+	host, _, err := net.SplitHostPort(node.Address)
+	if err != nil {
+		return nil, err
+	}
+	c := gocql.NewCluster(node.Address)
+	c.HostDialer = nodeDialer{node.Address, login.TLS(host)}
+	// Cassandra 5.0 starts a password exchange even when the certificate decides.
+	c.Authenticator = gocql.PasswordAuthenticator{Username: login.Role, Password: login.Password}
+	c.ProtoVersion, c.NumConns, c.Timeout, c.ConnectTimeout = 4, 1, queryTimeout, connectTimeout
+	c.DisableInitialHostLookup, c.Metadata.CacheMode, c.ReconnectInterval = true, gocql.Disabled, 0
+	c.Events.DisableNodeStatusEvents, c.Events.DisableTopologyEvents, c.Events.DisableSchemaEvents = true, true, true
+	c.ReconnectionPolicy = &gocql.ConstantReconnectionPolicy{MaxRetries: 1}
+	c.Logger = gocql.NewLogger(gocql.LogLevelNone)
+	session, err := c.CreateSession()
+	if err != nil {
+		return nil, fault.Wrap(err, fault.Unavailable, "ring-unreachable", "cannot log in to %s as %q", node.Address, login.Role).
+			Do("check that the node runs with TLS for clients, and that a superuser has run the statements of `csm db connect`")
+	}
+	return &Conn{Node: node, role: login.Role, session: session}, nil
+}
+
+// Close ends the session.
+func (c *Conn) Close() { c.session.Close() }
+
+// Exec sends a statement about roles. The node's own settings decide its consistency level.
+func (c *Conn) Exec(ctx context.Context, cql string) error {
+	return c.explain(c.session.Query(cql).ExecContext(ctx))
+}
+
+// scan runs a query, and calls row after it has filled columns from each row.
+func (c *Conn) scan(ctx context.Context, level gocql.Consistency, query string, row func(), columns ...any) error {
+	return c.each(ctx, c.session.Query(query).Consistency(level), row, columns...)
+}
+
+func (c *Conn) each(ctx context.Context, q *gocql.Query, row func(), columns ...any) error {
+	rows := q.IterContext(ctx)
+	for rows.Scan(columns...) {
+		row()
+	}
+	return c.explain(rows.Close())
+}
+
+// Reasons of this package's faults.
+const (
+	reasonBroken      = "ring-unreachable"
+	reasonUnavailable = "ring-unavailable"
+)
+
+func (c *Conn) explain(err error) error {
+	answer, answered := errors.AsType[gocql.RequestError](err)
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
+		return fault.From(err)
+	case !answered:
+		return fault.Wrap(err, fault.Unavailable, reasonBroken, "%s does not answer", c.Node.Address).Do("check that the node runs")
+	case answer.Code() == gocql.ErrCodeUnauthorized:
+		return fault.Wrap(err, fault.Refused, "ring-refused", "%s refused", c.Node.Address).
+			Do("check that a superuser has run the statements of `csm db connect`")
+	case answer.Code() == gocql.ErrCodeInvalid, answer.Code() == gocql.ErrCodeSyntax:
+		return fault.Wrap(err, fault.Conflict, "ring-refused", "%s refused", c.Node.Address)
+	}
+	return fault.Wrap(err, fault.Unavailable, reasonUnavailable, "%s cannot use system_auth", c.Node.Address).
+		Do("a change of roles needs a quorum of system_auth in every data centre; start the nodes that are down")
+}
+
+// Refused reports whether Cassandra rejected one statement, so that others may still succeed.
+func Refused(err error) bool { return fault.HasReason(err, "ring-refused") }

@@ -1,0 +1,115 @@
+package ringdb
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"slices"
+	"strconv"
+
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Members returns all nodes that this node knows, itself included, whether they run or not.
+func (c *Conn) Members(ctx context.Context) ([]Node, error) {
+	own := c.Node
+	var id gocql.UUID
+	err := c.scan(ctx, gocql.One, `SELECT host_id, data_center FROM system.local`, func() { own.HostID = id.String() }, &id, &own.Datacenter)
+	if err != nil {
+		return nil, err
+	}
+	members := []Node{own}
+	var datacenter string
+	var peer, native net.IP
+	var port int
+	err = c.scan(ctx, gocql.One, `SELECT host_id, data_center, peer, native_address, native_port FROM system.peers_v2`, func() {
+		if len(native) == 0 || native.IsUnspecified() {
+			native = peer
+		}
+		if id != (gocql.UUID{}) { // a row without an ID is a remnant of gossip
+			members = append(members, Node{id.String(), datacenter, net.JoinHostPort(native.String(), strconv.Itoa(cmp.Or(port, 9042)))})
+		}
+		native, peer = nil, nil
+	}, &id, &datacenter, &peer, &native, &port)
+	return members, err
+}
+
+// Sessions returns the roles that have an open session on the node.
+func (c *Conn) Sessions(ctx context.Context) (map[string]bool, error) {
+	var role string
+	open := map[string]bool{}
+	return open, c.scan(ctx, gocql.One, `SELECT username FROM system_views.clients`, func() { open[role] = true }, &role)
+}
+
+// Existing returns those of the named roles that the node can still find when it reloads its caches.
+func (c *Conn) Existing(ctx context.Context, s Settings, names []string) (map[string]bool, error) {
+	level, err := gocql.ParseConsistencyWrapper(s.ReadLevel)
+	if err != nil || !slices.Contains([]gocql.Consistency{gocql.LocalQuorum, gocql.Quorum, gocql.EachQuorum}, level) {
+		level = gocql.All // below a quorum, the node's next read may go to any replica
+	}
+	var role string
+	found := map[string]bool{}
+	for some := range slices.Chunk(names, 16) { // a guardrail may limit the keys of one query
+		q := c.session.Query(`SELECT role FROM system_auth.roles WHERE role IN ?`, some).Consistency(level)
+		if err := c.each(ctx, q, func() { found[role] = true }, &role); err != nil {
+			return nil, err
+		}
+	}
+	return found, nil
+}
+
+// Ring reads all roles with their permissions and identities.
+func (c *Conn) Ring(ctx context.Context) (*roles.Ring, error) {
+	s, err := c.Settings(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r, err := c.readRoles(ctx, s, gocql.LocalQuorum)
+	if fault.HasReason(err, reasonUnavailable) { // with SimpleStrategy, some ranges never have a local quorum
+		r, err = c.readRoles(ctx, s, gocql.Quorum)
+	}
+	if err != nil {
+		return nil, err
+	}
+	r.Resources = map[string]bool{}
+	var keyspace, table string
+	note := func() {
+		r.Resources[roles.DataResource(keyspace, "")], r.Resources[roles.DataResource(keyspace, table)] = true, true
+	}
+	err = c.scan(ctx, gocql.One, `SELECT keyspace_name FROM system_schema.keyspaces`, note, &keyspace)
+	for _, tables := range []string{"system_schema.tables", "system_virtual_schema.tables"} {
+		if err == nil {
+			err = c.scan(ctx, gocql.One, `SELECT keyspace_name, table_name FROM `+tables, note, &keyspace, &table)
+		}
+	}
+	return r, err
+}
+
+func (c *Conn) readRoles(ctx context.Context, s Settings, level gocql.Consistency) (*roles.Ring, error) {
+	r := &roles.Ring{Manager: c.role, Version5: AtLeast(s.Version, 5, 0, 0), Authorizer: s.Enforces(), Roles: map[string]roles.Actual{},
+		Permissions: map[string]map[string][]string{}, Identities: map[string]string{}}
+	var role, key string
+	var a roles.Actual
+	err := c.scan(ctx, level, `SELECT role, can_login, is_superuser, salted_hash, member_of FROM system_auth.roles`, func() {
+		r.Roles[role], a = a, roles.Actual{}
+	}, &role, &a.Login, &a.Superuser, &a.PasswordHash, &a.MemberOf)
+	if err != nil {
+		return nil, err
+	}
+	var permissions []string
+	err = c.scan(ctx, level, `SELECT role, resource, permissions FROM system_auth.role_permissions`, func() {
+		if r.Permissions[role] == nil {
+			r.Permissions[role] = map[string][]string{}
+		}
+		if len(permissions) > 0 {
+			r.Permissions[role][key], permissions = permissions, nil
+		}
+	}, &role, &key, &permissions)
+	if err != nil || !r.Version5 {
+		return r, err
+	}
+	return r, c.scan(ctx, level, `SELECT identity, role FROM system_auth.identity_to_role`, func() { r.Identities[key] = role }, &key, &role)
+}

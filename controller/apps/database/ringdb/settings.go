@@ -1,0 +1,77 @@
+package ringdb
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
+
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Settings are those of a running node that decide how access begins and ends.
+type Settings struct {
+	Version string
+	// Authenticator and Authorizer are class names without their package.
+	Authenticator, Authorizer string
+	// CacheTime is the longest time for which the node acts on a dropped role. The roles cache feeds the permissions
+	// cache, so it is the sum of their validities.
+	CacheTime time.Duration
+	// ReadLevel is auth_read_consistency_level.
+	ReadLevel string
+}
+
+// Enforces reports whether the node checks the permissions in system_auth at each statement.
+func (s Settings) Enforces() bool { return s.Authorizer == "CassandraAuthorizer" }
+
+// AtLeast reports whether a Cassandra version is the given one or newer.
+func AtLeast(version string, major, minor, patch int) bool {
+	var v [3]int
+	_, _ = fmt.Sscanf(version, "%d.%d.%d", &v[0], &v[1], &v[2]) // "6.0-alpha2" has no third number
+	return cmp.Or(cmp.Compare(v[0], major), cmp.Compare(v[1], minor), cmp.Compare(v[2], patch)) >= 0
+}
+
+// Settings reads the values in force, which JMX may have changed since the node started.
+func (c *Conn) Settings(ctx context.Context) (s Settings, err error) {
+	if err := c.scan(ctx, gocql.One, `SELECT release_version FROM system.local`, func() {}, &s.Version); err != nil {
+		return s, err
+	}
+	if !AtLeast(s.Version, 4, 1, 0) {
+		return s, fault.New(fault.Refused, "cassandra-too-old", "%s runs Cassandra %s", c.Node.Address, s.Version).
+			Do("CSM manages roles from Cassandra 4.1 on; upgrade the ring")
+	}
+	var name, value string
+	values := map[string]string{}
+	if err := c.scan(ctx, gocql.One, `SELECT name, value FROM system_views.settings WHERE name IN ('authenticator',
+		'authenticator.class_name', 'authorizer', 'authorizer.class_name', 'roles_validity', 'permissions_validity',
+		'auth_read_consistency_level')`, func() { values[name] = value }, &name, &value); err != nil {
+		return s, err
+	}
+	class := func(key, unset string) string {
+		full := cmp.Or(values[key+".class_name"], values[key], unset)
+		return full[strings.LastIndexByte(full, '.')+1:]
+	}
+	s.Authenticator, s.Authorizer = class("authenticator", "AllowAllAuthenticator"), class("authorizer", "AllowAllAuthorizer")
+	s.ReadLevel = values["auth_read_consistency_level"]
+	for _, key := range []string{"roles_validity", "permissions_validity"} {
+		d, err := parseDuration(values[key])
+		if err != nil {
+			return s, fault.Wrap(err, fault.Conflict, "unknown-setting", "cannot read %s of %s", key, c.Node.Address)
+		}
+		s.CacheTime += d
+	}
+	return s, nil
+}
+
+// parseDuration reads Cassandra's notation, which is Go's with days.
+func parseDuration(text string) (time.Duration, error) {
+	if days, ok := strings.CutSuffix(text, "d"); ok {
+		n, err := strconv.Atoi(days)
+		return time.Duration(n) * 24 * time.Hour, err
+	}
+	return time.ParseDuration(text)
+}

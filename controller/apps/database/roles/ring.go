@@ -1,0 +1,99 @@
+package roles
+
+import (
+	"maps"
+	"slices"
+)
+
+// Ring is what the tables of a ring say about its roles at one time.
+type Ring struct {
+	// Manager is the role that the controllers log in with.
+	Manager string
+	// Version5 is set from Cassandra 5.0 on, which has identities and masking permissions.
+	Version5 bool
+	// Authorizer is set if the ring enforces permissions.
+	Authorizer bool
+	Roles      map[string]Actual
+	// Permissions are by role and then by resource. Identities gives the role of each identity. Both may name roles that
+	// no longer exist, because DROP ROLE is several writes.
+	Permissions map[string]map[string][]string
+	Identities  map[string]string
+	// Resources holds the names of the keyspaces and tables.
+	Resources map[string]bool
+	// Recorded holds the roles that CSM has a record of. It matters only on a ring without an authorizer.
+	Recorded map[string]bool
+}
+
+// Actual is a role as the ring has it.
+type Actual struct {
+	Login, Superuser bool
+	PasswordHash     string
+	MemberOf         []string
+}
+
+// Owns reports whether a role is CSM's. Cassandra gives the creator of a role all permissions on it, and takes them away
+// when the role is dropped. The ring thus remembers the owner even if the controller died just after CREATE ROLE.
+func (r *Ring) Owns(role string) bool {
+	if role == r.Manager {
+		return false
+	}
+	if !r.Authorizer {
+		return r.Recorded[role]
+	}
+	held := r.Permissions[r.Manager][roleResource(role)]
+	return slices.Contains(held, "ALTER") && slices.Contains(held, "DROP")
+}
+
+// inherited returns a role and all roles that it is a member of, directly or not.
+func (r *Ring) inherited(role string) []string {
+	all := []string{role}
+	for i := 0; i < len(all); i++ {
+		all = append(all, without(r.Roles[all[i]].MemberOf, all)...)
+	}
+	return all
+}
+
+// IsSuperuser reports whether a role is a superuser or inherits from one.
+func (r *Ring) IsSuperuser(role string) bool {
+	return slices.ContainsFunc(r.inherited(role), func(name string) bool { return r.Roles[name].Superuser })
+}
+
+// lacks returns those of the permissions that a role does not hold on a resource in any way.
+func (r *Ring) lacks(role string, permissions []string, resource string) []string {
+	if !r.Authorizer || r.IsSuperuser(role) {
+		return nil
+	}
+	for _, name := range r.inherited(role) {
+		for _, level := range lineage(resource) {
+			permissions = without(permissions, r.Permissions[name][level])
+		}
+	}
+	return permissions
+}
+
+// Access describes all that a role may do, directly or through other roles, one line for each resource.
+func (r *Ring) Access(role string) []string {
+	if r.IsSuperuser(role) {
+		return []string{"SUPERUSER"}
+	}
+	held := map[string][]string{}
+	for _, name := range r.inherited(role) {
+		for resource, permissions := range r.Permissions[name] {
+			held[resource] = append(held[resource], permissions...)
+		}
+	}
+	var lines []string
+	for _, resource := range slices.Sorted(maps.Keys(held)) {
+		lines = append(lines, permissionsOn(sorted(held[resource]), resource))
+	}
+	return lines
+}
+
+// IdentitiesByRole returns the sorted identities of each role.
+func (r *Ring) IdentitiesByRole() map[string][]string {
+	out := map[string][]string{}
+	for _, id := range slices.Sorted(maps.Keys(r.Identities)) {
+		out[r.Identities[id]] = append(out[r.Identities[id]], id)
+	}
+	return out
+}

@@ -1,0 +1,161 @@
+// Package roles decides which CQL statements turn the roles of a ring into the desired ones. It has no effects.
+//
+// It plans no statement about a role that CSM does not own, and it never makes a role a member of a superuser.
+package roles
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/cassandra-security-manager/csm/shared/config"
+)
+
+// Bounds of one role.
+const (
+	maxName     = 128
+	maxIdentity = 512
+	maxItems    = 100
+)
+
+// Spec is a role as users declare it.
+type Spec struct {
+	Name       string      `yaml:"name" json:"role" example:"shop_reader" doc:"name in Cassandra; capitals count"`
+	Login      bool        `yaml:"login" json:"login,omitempty"`
+	Identities []string    `yaml:"identities" json:"identities,omitempty" doc:"SPIFFE IDs that log in as the role"`
+	MemberOf   []string    `yaml:"member_of" json:"memberOf,omitempty" doc:"roles whose permissions it inherits"`
+	Grants     []DataGrant `yaml:"grants" json:"grants,omitempty"`
+	Owner      string      `yaml:"owner" json:"owner,omitempty" example:"user:alice" doc:"subject that decides in access reviews"`
+}
+
+// DataGrant gives permissions on a table, a keyspace or all keyspaces.
+type DataGrant struct {
+	Keyspace    string   `yaml:"keyspace" json:"keyspace" example:"shop" doc:"* for all keyspaces"`
+	Table       string   `yaml:"table" json:"table,omitempty" example:"orders"`
+	Permissions []string `yaml:"permissions" json:"permissions" example:"[\"SELECT\"]"`
+}
+
+// Role is a desired role.
+type Role struct {
+	Spec
+	// PasswordHash is a bcrypt hash. If it is empty, the role keeps the password that it has.
+	PasswordHash string `json:"passwordHash,omitempty"`
+	// Groups are the keys of the directory groups through which a person has the role.
+	Groups []string `json:"groups,omitempty"`
+}
+
+// File is the roles file of one cluster.
+type File struct {
+	Roles  []Spec  `yaml:"roles"`
+	Groups []Group `yaml:"groups"`
+}
+
+// Check reports the problems of a file, and brings its roles into their normal form.
+func (f *File) Check(p *config.Problems) {
+	names := map[string]bool{}
+	for i := range f.Roles {
+		key, s := fmt.Sprintf("roles[%d]", i), &f.Roles[i]
+		if s.Check(p, key); names[s.Name] {
+			p.Add(key+".name", fmt.Sprintf("the role %q is declared twice", s.Name), "merge the two entries")
+		}
+		names[s.Name] = true
+	}
+	checkGroups(p, f.Groups)
+}
+
+// Check reports problems under key. It sorts and merges the lists, so that equal roles have equal encodings.
+func (s *Spec) Check(p *config.Problems, key string) {
+	checkNames(p, key+".name", s.Name)
+	checkNames(p, key+".member_of", s.MemberOf...)
+	checkOwner(p, key+".owner", s.Owner)
+	for _, id := range s.Identities {
+		checkIdentity(p, key+".identities", id)
+	}
+	if len(s.Identities) > 0 && !s.Login {
+		p.Add(key+".identities", "the role has an identity but may not log in", "add login: true")
+	}
+	if len(s.Identities)+len(s.MemberOf)+len(s.Grants) > maxItems {
+		p.Add(key, fmt.Sprintf("a role has at most %d identities, memberships and grants", maxItems), "split it into several roles")
+	}
+	merged := map[string]DataGrant{}
+	for i, g := range s.Grants {
+		g.check(p, fmt.Sprintf("%s.grants[%d]", key, i))
+		g.Permissions = sorted(append(g.Permissions, merged[g.resource()].Permissions...))
+		merged[g.resource()] = g
+	}
+	s.Grants = slices.SortedFunc(maps.Values(merged), func(a, b DataGrant) int { return cmp.Compare(a.resource(), b.resource()) })
+	s.Identities, s.MemberOf = sorted(s.Identities), sorted(s.MemberOf)
+}
+
+var schemaName = regexp.MustCompile(`^\w{1,222}$`)
+
+func (g *DataGrant) check(p *config.Problems, key string) {
+	switch {
+	case g.Keyspace == allKeyspaces && g.Table != "":
+		p.Add(key+".table", "a table needs the name of its keyspace", "replace * by that name")
+	case g.Keyspace != allKeyspaces && !schemaName.MatchString(g.Keyspace):
+		p.Add(key+".keyspace", fmt.Sprintf("%.60q is not the name of a keyspace", g.Keyspace), `write a name, or "*" for all keyspaces`)
+	case g.Table != "" && !schemaName.MatchString(g.Table):
+		p.Add(key+".table", fmt.Sprintf("%.60q is not the name of a table", g.Table), "leave it out for the whole keyspace")
+	}
+	if len(g.Permissions) == 0 {
+		p.Add(key+".permissions", "the grant has no permission", "for example [SELECT, MODIFY]")
+	}
+	known := applicable(g.resource(), true)
+	g.Permissions = slices.Clone(g.Permissions)
+	for i, name := range g.Permissions {
+		if g.Permissions[i] = strings.ToUpper(name); g.Permissions[i] != allPermissions && !slices.Contains(known, g.Permissions[i]) {
+			p.Add(key+".permissions", fmt.Sprintf("%.40q is not a permission on this resource", name),
+				"use ALL, "+strings.Join(known, ", "))
+		}
+	}
+}
+
+// NameProblem returns why a text cannot be the name of a role, or "".
+func NameProblem(name string) string {
+	switch {
+	case name == "" || len(name) > maxName:
+		return fmt.Sprintf("a role name has 1 to %d bytes", maxName)
+	case strings.Contains(name, "'"):
+		// CassandraRoleManager and CassandraAuthorizer format names into their own CQL, and do not escape all of them.
+		return "Cassandra mishandles an apostrophe in a role name, even a correctly quoted one"
+	case name != strings.TrimSpace(name) || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) }):
+		return "a role name has only printable characters, and no space at either end"
+	}
+	return ""
+}
+
+func checkNames(p *config.Problems, key string, names ...string) {
+	for _, name := range names {
+		if problem := NameProblem(name); problem != "" {
+			p.Add(key, fmt.Sprintf("%.60q: %s", name, problem), "choose another name")
+		}
+	}
+}
+
+var spiffeID = regexp.MustCompile(`^spiffe://[a-z0-9._-]+(/[\w.~%@+=:$&-]+)+$`)
+
+func checkIdentity(p *config.Problems, key, id string) {
+	if len(id) > maxIdentity || !spiffeID.MatchString(id) {
+		p.Add(key, fmt.Sprintf("%.80q is not a SPIFFE ID", id), "write it like spiffe://example.net/shop")
+	}
+}
+
+var subject = regexp.MustCompile(`^(user|group|certificate|apikey):\PC{1,250}$`)
+
+func checkOwner(p *config.Problems, key, owner string) {
+	if owner != "" && !subject.MatchString(owner) {
+		p.Add(key, fmt.Sprintf("%.80q is not a subject", owner), "write it like user:alice or group:corp/dbas")
+	}
+}
+
+func sorted(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
+
+// without returns the elements of list that other lacks.
+func without(list, other []string) []string {
+	return slices.DeleteFunc(slices.Clone(list), func(s string) bool { return slices.Contains(other, s) })
+}

@@ -1,0 +1,101 @@
+package database
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
+	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+)
+
+// usePrecision keeps a busy role from causing a write at each survey.
+const usePrecision = 5 * time.Minute
+
+// Survey records the settings of a ring, the roles in use, and drift. A ring that cannot be read is a result, not an error.
+func (s *Service) Survey(ctx context.Context, cluster string) error {
+	c, err := s.Connection(ctx, cluster)
+	if err != nil {
+		return err
+	}
+	status, used := c.Status, map[string]bool{}
+	status.Problem = ""
+	if err := s.inspect(ctx, cluster, &status, used); ctx.Err() != nil {
+		return ctx.Err()
+	} else if err != nil {
+		status.Problem = shorten(describe(err))
+	}
+	uses, err := s.LastUses(ctx, cluster)
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(used, func(role string, _ bool) bool {
+		return roles.NameProblem(role) != "" || s.Clock.Since(uses[role]) < usePrecision
+	})
+	batches := Batches(slices.Sorted(maps.Keys(used)), func(role string) int { return len(role) })
+	if len(batches) == 0 && !bytes.Equal(encode(status), encode(c.Status)) {
+		batches = [][]string{nil}
+	}
+	for _, names := range batches {
+		command := &clusterv1.ReportDatabase{Cluster: cluster, Status: encode(status), UsedRoles: names}
+		if err := s.propose(ctx, cluster, systemActor, command); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// inspect fills in status and used as far as it gets, and reports drift.
+func (s *Service) inspect(ctx context.Context, cluster string, status *Status, used map[string]bool) error {
+	r, err := s.open(ctx, cluster)
+	if err != nil {
+		return err
+	}
+	var mu sync.Mutex
+	capabilities, err := r.capabilities(ctx, func(c *ringdb.Conn) error {
+		open, err := c.Sessions(ctx)
+		mu.Lock()
+		defer mu.Unlock()
+		maps.Copy(used, open)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	status.Capabilities = capabilities
+	// The records come first: a role that changes while the ring is read has another generation, so its report is ignored.
+	recorded, err := s.Roles(ctx, cluster)
+	if err != nil {
+		return err
+	}
+	actual, _, err := r.read(ctx, r.contactPoints, recorded)
+	if err != nil {
+		return err
+	}
+	return s.report(ctx, cluster, systemActor, findDrift(actual, recorded))
+}
+
+// findDrift compares the active roles with the ring. It also ends a role again that has come back, as it does when
+// system_auth is restored from a backup.
+func findDrift(actual *roles.Ring, recorded []Role) (out reports) {
+	active := slices.DeleteFunc(slices.Clone(recorded), func(r Role) bool { return r.State != Active })
+	plan, drift := diff(actual, active), map[string][]string{}
+	for _, s := range plan.Statements {
+		drift[s.Role] = append(drift[s.Role], s.Text)
+	}
+	for _, p := range slices.Concat(plan.Problems, plan.Unmanaged) {
+		drift[p.Role] = append(drift[p.Role], p.Message)
+	}
+	for _, r := range recorded {
+		if r.State == Active {
+			out.add(r, Active, Progress{Drift: drift[r.Spec.Name]})
+		} else if _, exists := actual.Roles[r.Spec.Name]; exists && r.State == Ended && r.Source == FromBundle && actual.Owns(r.Spec.Name) {
+			out.add(r, Ending, Progress{})
+		}
+	}
+	return out
+}

@@ -1,0 +1,120 @@
+package review
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Bundles revokes a bundle by its full name, so that a renewal cannot bring revoked access back.
+type Bundles interface {
+	Revoke(ctx context.Context, bundle, reason, actor string) error
+}
+
+// Service starts, decides and reads reviews.
+type Service struct {
+	Database *database.Service
+	Bundles  Bundles
+}
+
+func (s Service) propose(ctx context.Context, name, actor string, command proto.Message) error {
+	_, err := s.Database.Log.Propose(ctx, state.Proposal{Actor: actor, Tenant: resource.Segment(name, "tenants"), Command: command})
+	return err
+}
+
+// Start lists the logins that a ring has now. It reads the ring and not the records, so it also shows drift and the roles
+// that CSM does not own.
+func (s Service) Start(ctx context.Context, name, title string, due time.Time, actor string) error {
+	cluster := resource.Parent(name)
+	ring, err := s.Database.ReadRing(ctx, cluster)
+	if err != nil {
+		return err
+	}
+	recorded, err := s.Database.Roles(ctx, cluster)
+	if err != nil {
+		return err
+	}
+	uses, err := s.Database.LastUses(ctx, cluster)
+	if err != nil {
+		return err
+	}
+	var items [][]byte
+	for _, l := range logins(ring, recorded, uses) {
+		item, err := json.Marshal(l)
+		if err != nil {
+			return err
+		}
+		items = append(items, item)
+	}
+	commands := []*clusterv1.StartAccessReview{{Name: name, Title: title, DueMs: due.UnixMilli()}}
+	for _, some := range database.Batches(items, func(item []byte) int { return len(item) }) {
+		commands = append(commands, &clusterv1.StartAccessReview{Name: name, Items: some})
+	}
+	commands[len(commands)-1].Complete = true
+	for _, command := range commands {
+		if err := s.propose(ctx, name, actor, command); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func logins(ring *roles.Ring, recorded []database.Role, uses map[string]time.Time) (all []Login) {
+	owned := map[string]database.Role{}
+	for _, r := range recorded {
+		if r.State != database.Ended && (ring.Owns(r.Spec.Name) || !ring.Authorizer) {
+			owned[r.Spec.Name] = r
+		}
+	}
+	identities := ring.IdentitiesByRole()
+	for _, name := range slices.Sorted(maps.Keys(ring.Roles)) {
+		if !ring.Roles[name].Login {
+			continue
+		}
+		l := Login{Role: name, Source: Foreign, Identities: bounded(identities[name]), MemberOf: bounded(ring.Roles[name].MemberOf),
+			Access: bounded(ring.Access(name)), LastUseTime: uses[name]}
+		if name == ring.Manager {
+			l.Holder = "CSM"
+		}
+		if r, ok := owned[name]; ok {
+			l.Source, l.Holder, l.Owner, l.SinceTime = r.Source, r.Holder, r.Owner, r.ActiveTime
+		}
+		all = append(all, l)
+	}
+	return all
+}
+
+// bounded keeps an item within the size of a command, and says so.
+func bounded(list []string) []string {
+	const shown = 40
+	if len(list) > shown {
+		return append(slices.Clone(list[:shown]), fmt.Sprintf("and %d more", len(list)-shown))
+	}
+	return list
+}
+
+// Decide keeps or revokes one login. The caller has checked that the subject may decide. Repeating the call is safe.
+func (s Service) Decide(ctx context.Context, name string, item Login, decision, comment, subject, actor string) error {
+	err := s.propose(ctx, name, actor, &clusterv1.DecideAccessReview{Name: name, Role: item.Role, Decision: decision, Decider: subject,
+		Comment: comment})
+	if err != nil || decision != Revoke || item.Source != database.FromBundle {
+		return err
+	}
+	return s.Bundles.Revoke(ctx, item.Holder, "revoked in "+name, actor)
+}
+
+// Close ends a review. Undecided logins keep their access, and the result says so.
+func (s Service) Close(ctx context.Context, name, actor string) error {
+	return s.propose(ctx, name, actor, &clusterv1.CloseAccessReview{Name: name})
+}
