@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -76,6 +77,12 @@ func (g gated) forgetCluster(a *state.Apply, name string) error {
 	case nodes > 0:
 		return fault.New(fault.Refused, "cluster-has-nodes", "%s still has %d nodes", resource.Short(name), nodes).
 			Do("remove and forget each of them first: `csm node list -c %s`", resource.Short(name))
+	}
+	if owners, err := nodenames.Sharers(a.Context(), a.Querier(), name); err != nil {
+		return err
+	} else if len(owners) > 0 {
+		return fault.New(fault.Refused, "cluster-has-gateways", "%s still has a gateway", resource.Short(name)).
+			Do("delete it first: `csm gateway delete %s`", owners[0])
 	}
 	if err := g.MayRaise(a, name, ""); err != nil {
 		return err

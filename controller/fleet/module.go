@@ -3,12 +3,13 @@ package fleet
 import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Module returns the tables and commands of this package (migrations 500 to 559). asked are the gates of higher
+// Module returns the tables and commands of this package (migrations 500 to 559, and 1110). asked are the gates of higher
 // packages that take part in moves.
 func Module(asked ...move.Gates) state.Module {
 	g := gated{move.AllGates(asked)}
@@ -28,6 +29,7 @@ func Module(asked ...move.Gates) state.Module {
 			{Number: schemaPrunedAlarms, SQL: prunedAlarmsSchema, Opens: "a bound on the list of alarms"},
 			{Number: SchemaPods, SQL: podTables, Opens: "nodes that join with a Kubernetes service account token"},
 			{Number: ring.Leavers, SQL: ring.LeaversSchema, Opens: "rollouts that do not wait for nodes outside the ring"},
+			{Number: nodenames.SchemaShared, SQL: nodenames.SharedSchema, Opens: "names that all nodes of a cluster share"},
 		},
 		Alterations: []state.Alteration{
 			{Number: move.SchemaParallelAfterAbsence, Opens: "a ring that was off for months renews its nodes side by side"},

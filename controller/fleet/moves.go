@@ -89,7 +89,10 @@ func (f *Fleet) OpenClaim(ctx context.Context, claim string) (move.OpenClaim, er
 		if o.Kind == agentv1.MoveKind_MOVE_KIND_RENEW && due > 0 {
 			o.Due = state.Time(due)
 		}
-		o.Names, err = nodenames.FromColumn(names)
+		if o.Names, err = nodenames.FromColumn(names); err != nil {
+			return o, err
+		}
+		o.Names, err = o.Names.WithShared(ctx, q, o.Cluster, o.Store)
 		return o, err
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/oidc"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
+	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
@@ -47,6 +48,8 @@ type Config struct {
 	Listen Listen `yaml:"listen"`
 	// The certificate that browsers and other clients without a pin get on the API port ([api-port.md](../guides/api-port.md)).
 	APITLS apitls.Config `yaml:"api_tls"`
+	// Gateways that run inside this controller ([gateway.md](../guides/gateway.md)).
+	Gateways []gateway.Config `yaml:"gateways"`
 	// Listen address of Prometheus metrics. Empty: no metrics.
 	Metrics string `yaml:"metrics"`
 	// Raft timers: `lan` for round trips up to 10 ms between controllers, `wan` up to 150 ms.
@@ -151,6 +154,7 @@ func (c *Config) Check(p *config.Problems) {
 	}
 	c.checkListen(p)
 	c.APITLS.Check(p, c.Advertise)
+	gateway.Check(p, c.Gateways)
 	c.checkLog(p)
 	c.Tracing.Check(p)
 	if c.Timers != "lan" && c.Timers != "wan" {

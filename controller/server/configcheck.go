@@ -27,6 +27,10 @@ func (c *Config) listenAddresses() []listenAddress {
 	if c.Metrics != "" {
 		all = append(all, listenAddress{"metrics", c.Metrics})
 	}
+	for i, g := range c.Gateways {
+		all = append(all, listenAddress{fmt.Sprintf("gateways[%d].listen_metadata", i), g.ListenMetadata},
+			listenAddress{fmt.Sprintf("gateways[%d].listen_cql", i), g.ListenCQL})
+	}
 	return all
 }
 

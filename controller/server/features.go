@@ -22,6 +22,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule/trustruleapi"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/databaseapi"
+	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
+	"github.com/cassandra-security-manager/csm/controller/apps/gateway/gatewayapi"
 	"github.com/cassandra-security-manager/csm/controller/apps/jit"
 	"github.com/cassandra-security-manager/csm/controller/apps/review"
 	"github.com/cassandra-security-manager/csm/controller/audit"
@@ -167,6 +169,7 @@ var features = []struct {
 	{fleet.Module(rollout.Gate{}, rotation.Guard()), Services.fleet},
 	{joining.Module(), nil},
 	{pods.Module(), func(s Services) feature.Feature { return podsapi.Feature(s.Env) }},
+	{gateway.Module(), Services.gateways},
 	{rollout.Module(), Services.rollout},
 	{rotation.Module(rotation.Rollouts{}), Services.rotation},
 	{access.Module(), Services.people},
@@ -260,6 +263,11 @@ func (s Services) rules() feature.Feature {
 func (s Services) fleet() feature.Feature {
 	return fleetapi.Feature(fleetapi.Deps{Fleet: s.Fleet, Joining: s.Joining, Rollouts: s.Rollouts, Rotations: s.Rotations,
 		Readiness: s.readiness()})
+}
+
+func (s Services) gateways() feature.Feature {
+	return gatewayapi.Feature(s.Env, gatewayapi.Deps{Authorities: s.Authorities, Issuance: s.Issuance, Ledger: s.Ledger,
+		Hosted: s.Config.Gateways})
 }
 
 func (s Services) rollout() feature.Feature {

@@ -51,7 +51,7 @@ func Guard(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	if err := mayAct(a, n); err != nil {
 		return err
 	}
-	if err := namesAllowed(a, n, c.Names); err != nil {
+	if err := namesAllowed(a, n, m.Store, c.Names); err != nil {
 		return err
 	}
 	if err := authorityFits(a, m, c.Issuer); err != nil {
@@ -92,14 +92,17 @@ func identityAllowed(a *state.Apply, spiffe string) error {
 	return err
 }
 
-// namesAllowed accepts only the node's current names and the SPIFFE ID of its full name.
-func namesAllowed(a *state.Apply, n record.Node, names []*clusterv1.CertificateName) error {
+// namesAllowed accepts only the node's current names, those that its cluster shares, and the SPIFFE ID of its full name.
+func namesAllowed(a *state.Apply, n record.Node, store string, names []*clusterv1.CertificateName) error {
 	var column string
 	if err := a.QueryRow(`SELECT names FROM nodes WHERE name = ?`, n.Name).Scan(&column); err != nil {
 		return err
 	}
 	allowed, err := nodenames.FromColumn(column)
 	if err != nil {
+		return err
+	}
+	if allowed, err = allowed.WithShared(a.Context(), a.Querier(), n.Cluster, store); err != nil {
 		return err
 	}
 	spiffe := "/node/" + strings.Join([]string{resource.Segment(n.Name, "tenants"), resource.Segment(n.Name, "clusters"),

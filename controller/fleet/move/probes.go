@@ -57,5 +57,5 @@ func probeAllowed(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	if err := (record.Caller{Node: n.Name, State: n.Agent.State, Reason: n.Agent.Reason}).Allowed(); err != nil {
 		return err
 	}
-	return namesAllowed(a, n, c.Names)
+	return namesAllowed(a, n, c.Store, c.Names)
 }

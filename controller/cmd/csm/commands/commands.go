@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/tenant/tenantcli"
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule/trustrulecli"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/databasecli"
+	"github.com/cassandra-security-manager/csm/controller/apps/gateway/gatewaycli"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/adoptcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
@@ -63,6 +64,7 @@ func Root() *cobra.Command {
 		accesscli.Group,
 		directorycli.Command,
 		fleetcli.Emergency,
+		gatewaycli.Command,
 		rolloutcli.Command,
 		rotationcli.Command,
 		issuancecli.Command,

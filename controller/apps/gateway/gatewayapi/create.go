@@ -1,0 +1,137 @@
+package gatewayapi
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// NewGateway is a request to create a gateway.
+type NewGateway struct {
+	ID           string `json:"id" maxLength:"63" example:"main"`
+	Host         string `json:"host" maxLength:"254" example:"cql.example.com" doc:"the DNS name that clients connect to"`
+	MetadataPort int    `json:"metadataPort,omitempty" minimum:"1" maximum:"65535" default:"29080"`
+	CQLPort      int    `json:"cqlPort,omitempty" minimum:"1" maximum:"65535" default:"29042"`
+	Datacenter   string `json:"datacenter,omitempty" maxLength:"256" doc:"local for drivers; required if the ring has several"`
+}
+
+func (s *service) create(ctx context.Context, in *createRequest) (*rest.Body[Gateway], error) {
+	b := in.Body
+	host, badHost := parseHost(b.Host)
+	if err := cmp.Or(resource.CheckID("gateway", b.ID), badHost); err != nil {
+		return nil, err
+	}
+	if b.MetadataPort == b.CQLPort {
+		return nil, fault.New(fault.Invalid, "same-ports", "the metadata service and CQL both have port %d", b.CQLPort).
+			Do("give each a port of its own")
+	}
+	g := gateway.Gateway{Name: gateway.Name(in.Name(), b.ID), Cluster: in.Name(), Host: host}
+	ring, err := s.readRing(ctx, g.Cluster)
+	if err != nil {
+		return nil, err
+	}
+	if g.Datacenter, err = chooseDatacenter(b.Datacenter, ring.Datacenters()); err != nil {
+		return nil, err
+	}
+	if err := s.rehearse(ctx, g, ring); err != nil {
+		return nil, err
+	}
+	if _, err := s.Log.Propose(ctx, state.Proposal{Actor: rest.Actor(ctx), Tenant: in.Tenant, Command: &clusterv1.CreateGateway{
+		Name: g.Name, Host: host, MetadataPort: uint32(b.MetadataPort), CqlPort: uint32(b.CQLPort), Datacenter: g.Datacenter}}); err != nil {
+		return nil, err
+	}
+	return s.get(ctx, g.Name)
+}
+
+func parseHost(typed string) (string, error) {
+	_, notAddress := netip.ParseAddr(typed)
+	names, err := certificate.ParseNames([]string{typed}, nil, nil)
+	if err != nil || notAddress == nil || strings.Contains(typed, "*") {
+		return "", fault.New(fault.Invalid, "bad-host", "%.100q is not a DNS name", typed).
+			Do("give a name such as cql.example.com, without a port; the Node.js driver cannot verify an address")
+	}
+	return names.DNS[0], nil
+}
+
+// chooseDatacenter fixes the local data centre now, so that a new one, which may hold no data yet, never becomes local.
+func chooseDatacenter(asked string, known []string) (string, error) {
+	switch {
+	case len(known) == 0 || slices.Contains(known, asked):
+		return asked, nil
+	case asked == "" && len(known) == 1:
+		return known[0], nil
+	}
+	return "", fault.New(fault.Invalid, "bad-datacenter", "the gateway needs one of the ring's data centres: %.500s",
+		strings.Join(known, ", ")).Do("choose it with --datacenter")
+}
+
+// rehearse refuses a host that a template, a policy or the CA's constraints forbid. Otherwise no node could renew any more.
+func (s *service) rehearse(ctx context.Context, g gateway.Gateway, ring gateway.Ring) error {
+	now := s.Clock.Now()
+	issuer, issuerEnd, err := s.Authorities.IssuerAt(ctx, ring.Authority, ring.Region, now)
+	if err != nil {
+		return err
+	}
+	requests, err := s.futureRequests(ctx, g, ring)
+	if err != nil {
+		return err
+	}
+	for _, r := range requests {
+		if _, err := s.Issuance.Rehearse(ctx, r, now, issuer, issuerEnd); err != nil {
+			f := fault.From(err)
+			return fault.New(f.Code, f.Reason, "%s would get no certificate with the name %s: %s",
+				cmp.Or(resource.Short(r.Node), "the metadata service"), g.Host, f.Message).Do("%s", f.Remedy)
+		}
+	}
+	return nil
+}
+
+// futureRequests returns the requests that the gateway and each node will make once the gateway exists.
+func (s *service) futureRequests(ctx context.Context, g gateway.Gateway, ring gateway.Ring) ([]issuance.Request, error) {
+	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
+	if err != nil {
+		return nil, err
+	}
+	csr, err := certificate.NewRequest(key, certificate.Names{})
+	if err != nil {
+		return nil, err
+	}
+	domain, err := s.Authorities.TrustDomain(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := []issuance.Request{metadataRequest(g, ring, csr, rest.Actor(ctx))}
+	for _, n := range ring.Nodes {
+		r := issuance.Request{RequestID: "rehearsal", Actor: identity.AgentID(domain, n.UID, n.Incarnation).String(),
+			Tenant: all[0].Tenant, Authority: ring.Authority, Region: ring.Region, Template: fleet.TemplateNode, CSR: csr,
+			Node: n.Name, Incarnation: n.Incarnation, Store: cmp.Or(n.Store, "node")}
+		names, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (nodenames.Names, error) {
+			return n.Names.WithShared(ctx, q, g.Cluster, r.Store)
+		})
+		if err != nil {
+			return nil, err
+		}
+		uri := identity.NodeID(domain, r.Tenant, resource.Last(g.Cluster), resource.Last(n.Name)).String()
+		if r.Names, err = certificate.ParseNames(append(slices.Clip(names.DNS), g.Host), names.IPs, []string{uri}); err != nil {
+			return nil, err
+		}
+		all = append(all, r)
+	}
+	return all, nil
+}

@@ -1,0 +1,108 @@
+package gatewayapi
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+const (
+	stateReady        = "ready"
+	stateNeedsRollout = "needsRollout"
+	stateNoNodes      = "noNodes"
+)
+
+// Gateway is the address under which Secure Connect Bundles reach a ring.
+type Gateway struct {
+	Name         string        `json:"name" example:"tenants/default/clusters/prod-eu/gateways/main"`
+	Host         string        `json:"host" example:"cql.example.com"`
+	MetadataPort int           `json:"metadataPort" example:"29080"`
+	CQLPort      int           `json:"cqlPort" example:"29042"`
+	Datacenter   string        `json:"datacenter" example:"dc1" doc:"the data centre that drivers treat as local"`
+	State        string        `json:"state" enum:"ready,needsRollout,noNodes" doc:"of the ring; it does not say whether a process runs"`
+	Problem      string        `json:"problem,omitempty" doc:"why the state is not ready"`
+	Remedy       string        `json:"remedy,omitempty"`
+	Nodes        []GatewayNode `json:"nodes"`
+	CreateTime   time.Time     `json:"createTime"`
+}
+
+// GatewayNode is a node as a gateway sees it.
+type GatewayNode struct {
+	Node       string `json:"node" example:"tenants/default/clusters/prod-eu/nodes/n1"`
+	HostID     string `json:"hostId,omitempty" example:"0b9a1c1e-5d0c-4f0e-9a55-3c1f2f6f7a10"`
+	Address    string `json:"address,omitempty" example:"10.0.0.1:9042"`
+	Datacenter string `json:"datacenter,omitempty" example:"dc1"`
+	Running    bool   `json:"running"`
+	HasName    bool   `json:"hasName" doc:"its certificate comes from CSM and carries the gateway's host"`
+	Excluded   string `json:"excluded,omitempty" doc:"why the gateway does not route to it"`
+}
+
+func (s *service) readRing(ctx context.Context, cluster string) (gateway.Ring, error) {
+	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (gateway.Ring, error) {
+		return gateway.ReadRing(ctx, q, cluster)
+	})
+}
+
+func (s *service) describe(ctx context.Context, g gateway.Gateway) (Gateway, error) {
+	ring, err := s.readRing(ctx, g.Cluster)
+	if err != nil {
+		return Gateway{}, err
+	}
+	v := Gateway{Name: g.Name, Host: g.Host, MetadataPort: g.MetadataPort, CQLPort: g.CQLPort, Datacenter: ring.LocalDatacenter(g),
+		Nodes: []GatewayNode{}, CreateTime: g.CreateTime}
+	for _, n := range ring.Nodes {
+		hasName, err := s.carries(ctx, n, g.Host)
+		if err != nil {
+			return Gateway{}, err
+		}
+		v.Nodes = append(v.Nodes, GatewayNode{Node: n.Name, HostID: n.HostID, Address: n.Address(), Datacenter: n.Datacenter,
+			Running: n.Running, HasName: hasName, Excluded: n.Excluded})
+	}
+	v.State, v.Problem, v.Remedy = judge(v)
+	return v, nil
+}
+
+// carries reports whether the certificate in a node's keystore is in the ledger and has the name.
+func (s *service) carries(ctx context.Context, n gateway.Node, host string) (bool, error) {
+	if len(n.Leaf) == 0 {
+		return false, nil
+	}
+	c, err := s.Ledger.Get(ctx, resource.Certificate(resource.Segment(n.Name, "tenants"), hex.EncodeToString(n.Leaf)))
+	if fault.Is(err, fault.NotFound) {
+		return false, nil
+	}
+	return err == nil && slices.Contains(c.Names.DNS, host), err
+}
+
+func judge(g Gateway) (state, problem, remedy string) {
+	var routed, local, unnamed int
+	for _, n := range g.Nodes {
+		if n.Excluded != "" {
+			continue
+		}
+		routed++
+		if n.Datacenter == g.Datacenter {
+			local++
+		}
+		if !n.HasName {
+			unnamed++
+		}
+	}
+	switch {
+	case local == 0:
+		return stateNoNodes, "no node of the local data centre has a route",
+			fmt.Sprintf("enrol the nodes; `csm gateway get %s` says why an enrolled one has no route", gateway.ShortName(g.Name))
+	case unnamed > 0:
+		return stateNeedsRollout,
+			fmt.Sprintf("the certificates of %d of %d nodes lack the name %s, so drivers refuse these nodes", unnamed, routed, g.Host),
+			fmt.Sprintf("renew them: `csm rollout plan -c %s`", resource.Segment(g.Name, "clusters"))
+	}
+	return stateReady, "", ""
+}

@@ -1,0 +1,114 @@
+// Package gatewayapi serves gateways over REST, and runs those that controller.yaml lists inside the controller.
+package gatewayapi
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
+	"github.com/cassandra-security-manager/csm/controller/apps/gateway/proxy"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/identity"
+)
+
+var permissions = rest.Permissions{
+	"gateway:list gateway:get":                    rest.Readers | rest.Developer,
+	"gateway:create gateway:delete gateway:serve": rest.Operator,
+}
+
+// Deps are the other features that gateways use.
+type Deps struct {
+	Authorities *authority.Authorities
+	Issuance    *issuance.Issuance
+	Ledger      ledger.Ledger
+	// Hosted are the gateways that run inside this controller.
+	Hosted []gateway.Config
+}
+
+type service struct {
+	feature.Env
+	Deps
+	proxies []*proxy.Proxy
+}
+
+// Feature returns the routes of gateways, and the ports, loops and metrics of the hosted ones.
+func Feature(env feature.Env, d Deps) feature.Feature {
+	s := &service{Env: env, Deps: d}
+	f := feature.Feature{Permissions: permissions, Events: gateway.Events(), Routes: s.register,
+		Conditions: s.hostedConditions, Diagnose: s.diagnose,
+		Metrics: []feature.Metrics{{Descs: proxy.Descs(), Collect: s.collect}}}
+	for i, c := range d.Hosted {
+		p := proxy.New(proxy.Options{Name: c.FullName(), Source: hostedSource{s, c.FullName()}, MaxConnections: c.MaxConnections,
+			Clock: env.Clock, Logger: env.Logger})
+		key, stop := fmt.Sprintf("gateways[%d].", i), func(context.Context) { p.Close() }
+		s.proxies = append(s.proxies, p)
+		f.Loops = append(f.Loops, feature.Loop{Name: "follow the ring of gateway " + c.Name, Run: p.Follow})
+		f.Listeners = append(f.Listeners,
+			feature.Listener{Key: key + "listen_metadata", Address: c.ListenMetadata, Serve: p.ServeMetadata, Stop: stop},
+			feature.Listener{Key: key + "listen_cql", Address: c.ListenCQL, Serve: p.ServeCQL, Stop: stop})
+	}
+	return f
+}
+
+// hostedSource gives a hosted gateway what a standalone one gets over REST.
+type hostedSource struct {
+	service *service
+	name    string
+}
+
+func (h hostedSource) Routes(ctx context.Context) (proxy.RoutingTable, error) {
+	return h.service.routingTable(ctx, h.name)
+}
+
+func (h hostedSource) Certify(ctx context.Context, csr []byte) (proxy.MetadataCertificate, error) {
+	domain, err := h.service.Authorities.TrustDomain(ctx)
+	if err != nil {
+		return proxy.MetadataCertificate{}, err
+	}
+	return h.service.certify(ctx, h.name, csr, identity.ControllerID(domain, h.service.Controller).String())
+}
+
+func (s *service) collect(_ context.Context, to chan<- prometheus.Metric) error {
+	for _, p := range s.proxies {
+		p.Collect(to)
+	}
+	return nil
+}
+
+func (s *service) hostedConditions(context.Context) (found []health.Condition, err error) {
+	for _, p := range s.proxies {
+		if err := p.Ready(); err != nil {
+			found = append(found, health.Condition{Type: "gateway-not-ready", Severity: health.Warning, Resource: p.Name,
+				Message: fmt.Sprintf("controller %s cannot serve the gateway: %v", s.Controller, err),
+				Remedy:  fmt.Sprintf("see `csm gateway get %s` and the controller's log", p.Name)})
+		}
+	}
+	return found, nil
+}
+
+// diagnose reports the gateways whose clients would be refused by some node's certificate, or find no node.
+func (s *service) diagnose(ctx context.Context) (found []health.Condition, err error) {
+	all, err := state.Read(ctx, s.Store, gateway.All)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range all {
+		v, err := s.describe(ctx, g)
+		if err != nil {
+			return found, err
+		}
+		if v.State != stateReady {
+			found = append(found, health.Condition{Type: "gateway-not-ready", Severity: health.Warning, Resource: g.Name,
+				Message: v.Problem, Remedy: v.Remedy})
+		}
+	}
+	return found, nil
+}

@@ -1,0 +1,62 @@
+package gatewayapi
+
+import (
+	"context"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
+	"github.com/cassandra-security-manager/csm/controller/apps/gateway/proxy"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// routingTable returns what a gateway process needs, from one version of the state.
+func (s *service) routingTable(ctx context.Context, name string) (proxy.RoutingTable, error) {
+	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (t proxy.RoutingTable, err error) {
+		g, err := gateway.Get(ctx, q, name)
+		if err != nil {
+			return t, err
+		}
+		ring, err := gateway.ReadRing(ctx, q, g.Cluster)
+		if err != nil {
+			return t, err
+		}
+		t = proxy.RoutingTable{Host: g.Host, MetadataPort: g.MetadataPort, CQLPort: g.CQLPort, Datacenter: ring.LocalDatacenter(g),
+			Authority: ring.ServedAuthority(), Routes: []proxy.NodeRoute{}}
+		for _, n := range ring.Nodes {
+			if n.Excluded == "" {
+				t.Routes = append(t.Routes,
+					proxy.NodeRoute{HostID: n.HostID, Address: n.Address(), Local: n.Datacenter == t.Datacenter, Running: n.Running})
+			}
+		}
+		t.Anchors, err = gateway.Anchors(ctx, q, g.Cluster)
+		return t, err
+	})
+}
+
+// certify signs a certificate that carries the gateway's host and no other name.
+func (s *service) certify(ctx context.Context, name string, csr []byte, actor string) (proxy.MetadataCertificate, error) {
+	r, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (issuance.Request, error) {
+		g, err := gateway.Get(ctx, q, name)
+		if err != nil {
+			return issuance.Request{}, err
+		}
+		ring, err := gateway.ReadRing(ctx, q, g.Cluster)
+		return metadataRequest(g, ring, csr, actor), err
+	})
+	if err != nil {
+		return proxy.MetadataCertificate{}, err
+	}
+	issued, err := s.Issuance.Issue(ctx, r)
+	if err != nil {
+		return proxy.MetadataCertificate{}, err
+	}
+	return proxy.MetadataCertificate{Chain: issued.Chain, Authority: r.Authority, RenewTime: issued.RenewAt}, nil
+}
+
+func metadataRequest(g gateway.Gateway, ring gateway.Ring, csr []byte, actor string) issuance.Request {
+	return issuance.Request{Actor: actor, Reason: "metadata service of gateway " + gateway.ShortName(g.Name),
+		Tenant: resource.Segment(g.Name, "tenants"), Authority: ring.ServedAuthority(), Region: ring.Region, Template: "server",
+		CSR: csr, Names: certificate.Names{DNS: []string{g.Host}}}
+}

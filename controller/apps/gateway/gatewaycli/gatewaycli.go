@@ -1,0 +1,154 @@
+// Package gatewaycli is `csm gateway`.
+package gatewaycli
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+type gateway struct {
+	Name, Host, Datacenter, State, Problem, Remedy string
+	MetadataPort, CQLPort                          int
+	Nodes                                          []node
+}
+
+type node struct {
+	Node, HostID, Address, Datacenter, Excluded string
+	Running, HasName                            bool
+}
+
+// Command returns the `csm gateway` command.
+func Command(a *cli.App) *cobra.Command {
+	return cli.Group("gateway", "Let drivers reach a ring through one name", create(a), list(a), get(a), run(a), remove(a))
+}
+
+// withGateway resolves the argument: a full name, CLUSTER/GATEWAY, or a gateway of the context's cluster.
+func withGateway(a *cli.App, c *cobra.Command, do func(s *cli.Session, name string) error) *cobra.Command {
+	c.Args = cobra.ExactArgs(1)
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		if strings.HasPrefix(args[0], "tenants/") && strings.Contains(args[0], "/gateways/") {
+			return do(s, args[0])
+		}
+		clusterID, id, qualified := strings.Cut(args[0], "/")
+		if !qualified {
+			clusterID, id = "", args[0]
+		}
+		cluster, err := s.ClusterName(clusterID)
+		if err := cmp.Or(resource.CheckID("gateway", id), err); err != nil {
+			return err
+		}
+		return do(s, cluster+"/gateways/"+id)
+	})
+}
+
+func shortName(name string) string {
+	return resource.Segment(name, "clusters") + "/" + resource.Last(name)
+}
+
+func create(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "create NAME --host HOST", Short: "Define a gateway, and add its host to the nodes' next certificates",
+		Long:    "No node changes until you start a rollout or its renewal is due. `csm gateway run` serves the gateway.",
+		Example: "  csm gateway create main -c prod-eu --host cql.example.com"}
+	f := c.Flags()
+	host := f.String("host", "", "DNS name that clients connect to")
+	metadataPort := f.Uint16("metadata-port", 29080, "port of the metadata service, as clients see it")
+	cqlPort := f.Uint16("cql-port", 29042, "port of CQL connections, as clients see it")
+	datacenter := f.String("datacenter", "", "data centre that drivers treat as local (required if the ring has several)")
+	_ = c.MarkFlagRequired("host")
+	return withGateway(a, c, func(s *cli.Session, name string) error {
+		answer, err := s.Post(resource.Parent(name)+"/gateways", map[string]any{"id": resource.Last(name), "host": *host,
+			"metadataPort": *metadataPort, "cqlPort": *cqlPort, "datacenter": *datacenter})
+		if err != nil || s.DryRun {
+			return err
+		}
+		return show(s, answer.Body)
+	})
+}
+
+func get(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "get NAME", Short: "Show a gateway and its route to each node", Example: "  csm gateway get prod-eu/main",
+		Long: "Shows which nodes lack the gateway's name in their certificate, and why a node has no route."}
+	return withGateway(a, c, func(s *cli.Session, name string) error {
+		answer, err := s.Get(name, nil)
+		if err != nil {
+			return err
+		}
+		return show(s, answer.Body)
+	})
+}
+
+func show(s *cli.Session, raw json.RawMessage) error {
+	var g gateway
+	if err := cli.Decode(raw, &g); err != nil {
+		return err
+	}
+	var p ui.Pairs
+	p.Add("gateway", "%s", g.Name)
+	p.Add("metadata", "https://%s:%d/metadata", g.Host, g.MetadataPort)
+	p.Add("cql", "%s:%d", g.Host, g.CQLPort)
+	p.Add("data centre", "%s", cmp.Or(g.Datacenter, "that of the first node"))
+	p.Add("state", "%s", g.State)
+	if g.Problem != "" {
+		p.Add("problem", "%s", g.Problem)
+		p.Add("next", "%s", g.Remedy)
+	}
+	for _, n := range g.Nodes {
+		p.Add("node "+resource.Last(n.Node), "%s", n.text())
+	}
+	return s.Print(ui.View{Object: raw, Pairs: p})
+}
+
+func (n node) text() string {
+	if n.Excluded != "" {
+		return "no route: " + n.Excluded
+	}
+	text := fmt.Sprintf("%s in %s, host ID %s", n.Address, n.Datacenter, n.HostID)
+	if !n.Running {
+		text += "; not running"
+	}
+	if !n.HasName {
+		text += "; its certificate lacks the name"
+	}
+	return text
+}
+
+func list(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "list", Short: "List gateways", Args: cobra.NoArgs, Example: "  csm gateway list",
+		Long: "Lists the gateways of the tenant's clusters, or with --cluster those of one."}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		cluster, err := s.ClusterName(cmp.Or(s.Target.Cluster, "-"))
+		if err != nil {
+			return err
+		}
+		all, raws, doc, err := cli.List[gateway](s, cluster+"/gateways", nil, 0)
+		if err != nil {
+			return err
+		}
+		t := &ui.Table{Columns: []ui.Column{{Name: "GATEWAY"}, {Name: "HOST"}, {Name: "PORTS"}, {Name: "DC"}, {Name: "STATE"}}}
+		for _, g := range all {
+			t.Add(shortName(g.Name), g.Host, fmt.Sprintf("%d, %d", g.MetadataPort, g.CQLPort), g.Datacenter, g.State)
+		}
+		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+	})
+}
+
+func remove(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "delete NAME", Short: "Delete a gateway", Example: "  csm gateway delete prod-eu/main",
+		Long: "Its processes close their connections and refuse new ones. The nodes lose its name at their next renewal."}
+	return withGateway(a, c, func(s *cli.Session, name string) error {
+		_, err := s.SendConfirmed(cli.Call{Method: http.MethodDelete, Path: "/v1/" + name})
+		if err == nil && !s.DryRun {
+			s.Say("deleted the gateway %s", shortName(name))
+		}
+		return err
+	})
+}

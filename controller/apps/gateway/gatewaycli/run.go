@@ -1,0 +1,166 @@
+package gatewaycli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/jonboulle/clockwork"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/gateway/proxy"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+type runOptions struct {
+	bind, metrics         string
+	metadataPort, cqlPort uint16
+	maxConnections        uint32
+	log                   ui.Log
+}
+
+func run(a *cli.App) *cobra.Command {
+	var o runOptions
+	c := &cobra.Command{Use: "run NAME", Short: "Serve a gateway until stopped",
+		Long: "Serves the metadata of Secure Connect Bundles, and routes CQL connections to the nodes without decrypting them.\n" +
+			"It needs the permission gateway:serve and stores nothing. Run it on several hosts behind the gateway's name.",
+		Example: "  csm gateway run prod-eu/main --api-key-file gateway.key --metrics 127.0.0.1:9645"}
+	f := c.Flags()
+	f.StringVar(&o.bind, "bind", "", "local address to listen on (default: all)")
+	f.Uint16Var(&o.metadataPort, "metadata-port", 0, "local port of the metadata service (default: the gateway's)")
+	f.Uint16Var(&o.cqlPort, "cql-port", 0, "local port of CQL connections (default: the gateway's)")
+	f.Uint32Var(&o.maxConnections, "max-connections", proxy.DefaultMaxConnections, "most open CQL connections")
+	f.StringVar(&o.metrics, "metrics", "", "listen address of /metrics and /readyz, in plain HTTP (default: none)")
+	f.StringVar(&o.log.Level, "log-level", "info", "debug, info, warn or error; debug shows each refused client")
+	f.StringVar(&o.log.Format, "log-format", "text", "text or json")
+	return withGateway(a, c, func(s *cli.Session, name string) error {
+		log, err := o.log.Logger(s.Err)
+		if err != nil {
+			return err
+		}
+		ctx, source := s.Cmd.Context(), restSource{s, name}
+		table, err := source.awaitRoutes(ctx, log)
+		if err == nil && !s.DryRun {
+			err = o.serve(ctx, table, proxy.New(proxy.Options{Name: name, Source: source, MaxConnections: int(o.maxConnections),
+				Clock: clockwork.NewRealClock(), Logger: log}))
+		}
+		if ctx.Err() != nil {
+			return nil
+		}
+		return err
+	})
+}
+
+// port is a listen address with what serves it.
+type port struct {
+	address string
+	serve   func(net.Listener) error
+}
+
+func (o runOptions) serve(ctx context.Context, t proxy.RoutingTable, p *proxy.Proxy) error {
+	local := func(flag uint16, advertised int) string {
+		return net.JoinHostPort(o.bind, strconv.Itoa(cmp.Or(int(flag), advertised)))
+	}
+	ports := []port{{local(o.metadataPort, t.MetadataPort), p.ServeMetadata}, {local(o.cqlPort, t.CQLPort), p.ServeCQL}}
+	monitor := monitorServer(p)
+	if o.metrics != "" {
+		ports = append(ports, port{o.metrics, monitor.Serve})
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	defer monitor.Close()
+	defer p.Close()
+	for _, port := range ports {
+		l, err := net.Listen("tcp", port.address)
+		if err != nil {
+			return fault.Wrap(err, fault.Invalid, "listen", "failed to listen on %s", port.address).
+				Do("stop what uses the port, or choose another address with --bind, --metadata-port, --cql-port or --metrics")
+		}
+		group.Go(func() error { return port.serve(l) })
+	}
+	p.Logger.Info("listening", "metadata", ports[0].address, "cql", ports[1].address)
+	ui.Ready(p.Logger)
+	group.Go(func() error { return p.Follow(ctx) })
+	group.Go(func() error {
+		for p.Ready() != nil {
+			if cli.Pause(ctx, 50*time.Millisecond) != nil {
+				return nil
+			}
+		}
+		p.Logger.Info("gateway is ready")
+		return nil
+	})
+	<-ctx.Done()
+	p.Close()
+	monitor.Close()
+	if err := group.Wait(); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
+}
+
+func monitorServer(p *proxy.Proxy) *http.Server {
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(prometheus.CollectorFunc(p.Collect), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	mux := http.NewServeMux()
+	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
+		if err := p.Ready(); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+		fmt.Fprintln(w, "ready")
+	})
+	return &http.Server{Handler: mux, ReadTimeout: 10 * time.Second, WriteTimeout: 10 * time.Second}
+}
+
+// restSource reads one gateway from the controllers' REST API.
+type restSource struct {
+	session *cli.Session
+	name    string
+}
+
+func (r restSource) Routes(ctx context.Context) (t proxy.RoutingTable, err error) {
+	err = r.call(ctx, cli.Call{Method: http.MethodGet, Path: "/v1/" + r.name + "/routes"}, &t)
+	return t, err
+}
+
+func (r restSource) Certify(ctx context.Context, csr []byte) (c proxy.MetadataCertificate, err error) {
+	err = r.call(ctx, cli.Call{Method: http.MethodPost, Path: "/v1/" + r.name + ":certify", Body: map[string]any{"csr": csr}}, &c)
+	return c, err
+}
+
+func (r restSource) call(ctx context.Context, q cli.Call, into any) error {
+	answer, err := r.session.Client.Do(ctx, q)
+	if err != nil {
+		return err
+	}
+	return cli.Decode(answer.Body, into)
+}
+
+// awaitRoutes waits until a controller answers. Any other failure, such as a wrong name or key, ends the command.
+func (r restSource) awaitRoutes(ctx context.Context, log *slog.Logger) (proxy.RoutingTable, error) {
+	for {
+		attempt, cancel := r.session.Global.Context(ctx)
+		t, err := r.Routes(attempt)
+		cancel()
+		if !fault.Is(err, fault.Unavailable) {
+			return t, err
+		}
+		log.Warn("waiting for a controller", "error", err)
+		if err := cli.Pause(ctx, 2*time.Second); err != nil {
+			return t, err
+		}
+	}
+}

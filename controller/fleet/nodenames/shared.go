@@ -1,0 +1,52 @@
+package nodenames
+
+import (
+	"context"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+)
+
+// SchemaShared is the migration from which the nodes of a cluster can share DNS names.
+const SchemaShared = 1110
+
+// SharedSchema holds the names under which clients reach any node of a cluster. owner is the resource that needs the name.
+const SharedSchema = `
+CREATE TABLE shared_names (owner TEXT PRIMARY KEY, cluster TEXT NOT NULL, dns TEXT NOT NULL) STRICT, WITHOUT ROWID;
+CREATE INDEX shared_names_cluster ON shared_names (cluster);`
+
+// Share adds a DNS name to the next certificates of a cluster's nodes. It moves no store.
+func Share(a *state.Apply, owner, cluster, dns string) error {
+	_, err := a.Exec(`INSERT INTO shared_names VALUES (?,?,?)`, owner, cluster, dns)
+	return err
+}
+
+// Unshare undoes Share.
+func Unshare(a *state.Apply, owner string) error {
+	_, err := a.Exec(`DELETE FROM shared_names WHERE owner = ?`, owner)
+	return err
+}
+
+// Sharers returns the owners of a cluster's shared names, sorted.
+func Sharers(ctx context.Context, q state.Querier, cluster string) ([]string, error) {
+	return readShared(ctx, q, `SELECT owner FROM shared_names WHERE cluster = ? ORDER BY owner`, cluster)
+}
+
+// WithShared returns the names of a store's certificate: the node's own, and those that its cluster shares. A store that
+// serves only other nodes gets no shared name.
+func (n Names) WithShared(ctx context.Context, q state.Querier, cluster, store string) (Names, error) {
+	if store == "internode" {
+		return n, nil
+	}
+	shared, err := readShared(ctx, q, `SELECT dns FROM shared_names WHERE cluster = ? ORDER BY dns`, cluster)
+	if err != nil || len(shared) == 0 {
+		return n, err
+	}
+	return Names{DNS: append(shared, n.DNS...), IPs: n.IPs}.Normalise()
+}
+
+func readShared(ctx context.Context, q state.Querier, query, cluster string) ([]string, error) {
+	if inForce, err := state.InForce(ctx, q, SchemaShared); err != nil || !inForce {
+		return nil, err
+	}
+	return state.Collect(ctx, q, state.Text, query, cluster)
+}
