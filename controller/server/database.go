@@ -2,6 +2,7 @@ package server
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/access/ldap"
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle/lifecycle"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/jit"
 	"github.com/cassandra-security-manager/csm/controller/apps/jit/jitapi"
@@ -19,12 +20,15 @@ func (s Services) newDatabase() *database.Service {
 		Directories: directories})
 }
 
-func (s Services) temporaryBundles() jit.Bundles { return nil }
+func (s Services) bundles() *lifecycle.Service {
+	return &lifecycle.Service{Env: s.Env, Database: s.Database, Fleet: s.Fleet, Authorities: s.Authorities, Issuance: s.Issuance,
+		Keyring: s.Keyring}
+}
 
 func (s Services) temporaryAccess() feature.Feature {
-	return jitapi.Feature(jit.Service{Database: s.Database, Bundles: s.temporaryBundles()})
+	return jitapi.Feature(jit.Service{Database: s.Database, Bundles: s.bundles()})
 }
 
 func (s Services) accessReviews() feature.Feature {
-	return reviewapi.Feature(review.Service{Database: s.Database, Bundles: s.temporaryBundles()})
+	return reviewapi.Feature(review.Service{Database: s.Database, Bundles: s.bundles()})
 }

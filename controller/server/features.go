@@ -20,6 +20,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/tenant/tenantapi"
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule/trustruleapi"
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundleapi"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/databaseapi"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
@@ -195,6 +197,7 @@ var features = []struct {
 		report.DeleteTenant, trend.DeleteTenant,
 		trustrule.DeleteTenant,
 		forecast.DeleteTenant,
+		bundle.DeleteTenant,
 		database.DeleteTenant, jit.DeleteTenant, review.DeleteTenant,
 		servicelevel.DeleteTenant, compliance.DeleteTenant, scan.DeleteTenant),
 		Services.tenants},
@@ -202,6 +205,7 @@ var features = []struct {
 	{state.Module{Name: "inventory"}, func(s Services) feature.Feature { return inventoryapi.Feature(s.Env) }},
 	{approval.Module(), Services.approvals},
 	{database.Module(), func(s Services) feature.Feature { return databaseapi.Feature(s.Database) }},
+	{bundle.Module(database.End), func(s Services) feature.Feature { return bundleapi.Feature(s.bundles()) }},
 	{jit.Module(), Services.temporaryAccess},
 	{review.Module(), Services.accessReviews},
 	{compliance.Module(), Services.compliance},

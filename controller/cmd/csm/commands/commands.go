@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule/trustrulecli"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/databasecli"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway/gatewaycli"
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlecli"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/adoptcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
@@ -59,6 +60,7 @@ func Root() *cobra.Command {
 		fleetcli.Trust,
 		fleetcli.Request,
 		accesscli.App(fleetcli.AppClients),
+		bundlecli.Command,
 		accesscli.Access,
 		accesscli.Role,
 		accesscli.Group,

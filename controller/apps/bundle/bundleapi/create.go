@@ -1,0 +1,188 @@
+package bundleapi
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/rbac"
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle/lifecycle"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+const defaultOverlap = "7d"
+
+// NewBundleBody asks for a bundle.
+type NewBundleBody struct {
+	Application string   `json:"application" minLength:"1" maxLength:"256" example:"orders"`
+	Cluster     string   `json:"cluster" minLength:"1" maxLength:"256" example:"prod-eu"`
+	ID          string   `json:"id,omitempty" maxLength:"63" doc:"last segment of its name; default: APPLICATION-CLUSTER"`
+	Roles       []string `json:"roles,omitempty" maxItems:"16" doc:"database roles; default: the one named after the application. Others need bundle:grant"`
+	Owner       string   `json:"owner,omitempty" maxLength:"256" doc:"the subject that answers for it in access reviews; default: the caller"`
+	Keyspace    string   `json:"keyspace,omitempty" maxLength:"48" doc:"the default keyspace of cqlsh and of direct connections"`
+	Datacenter  string   `json:"datacenter,omitempty" maxLength:"128" doc:"the application's local data centre; default: the gateway's"`
+	Gateway     string   `json:"gateway,omitempty" maxLength:"63" doc:"ID of a gateway of the cluster; default: the first that fits"`
+	Validity    string   `json:"validity,omitempty" maxLength:"32" example:"30d" doc:"lifetime of each version; default: the template's"`
+	BundleOptions
+}
+
+// RenewBundleBody asks for a new version of a bundle.
+type RenewBundleBody struct {
+	Overlap string `json:"overlap,omitempty" maxLength:"32" example:"7d" doc:"how long older versions work after this one is downloaded; default: 7d"`
+	BundleOptions
+}
+
+// BundleOptions apply to one version.
+type BundleOptions struct {
+	CSR              string `json:"csr,omitempty" maxLength:"32768" doc:"a certificate request without names, in PEM; the file then holds no key"`
+	AllowUnrevocable bool   `json:"allowUnrevocable,omitempty" doc:"accept a ring whose settings keep CSM from ending open sessions"`
+}
+
+func (o BundleOptions) order(ctx context.Context, name string, spec bundle.Spec) (order lifecycle.Order, err error) {
+	order = lifecycle.Order{Name: name, Spec: spec, AllowUnrevocable: o.AllowUnrevocable, Actor: rest.Actor(ctx)}
+	if o.CSR != "" {
+		order.CSR, err = certificate.FindRequest([]byte(o.CSR))
+	}
+	return order, err
+}
+
+func (s *api) create(ctx context.Context, in *struct {
+	rest.TenantPath
+	rest.Created
+	Body NewBundleBody
+}) (*rest.One[Bundle], error) {
+	d, err := s.draftCreate(ctx, in.Tenant, in.Body)
+	if err != nil {
+		return nil, err
+	}
+	return s.make(ctx, d)
+}
+
+func (s *api) renew(ctx context.Context, in *struct {
+	BundlePath
+	rest.Created
+	Body RenewBundleBody
+}) (*rest.One[Bundle], error) {
+	d, err := s.draftRenew(ctx, in.name(), in.Body)
+	if err != nil {
+		return nil, err
+	}
+	return s.make(ctx, d)
+}
+
+func (s *api) make(ctx context.Context, d *lifecycle.Draft) (*rest.One[Bundle], error) {
+	if err := rest.Effect(s.bundles.Make(ctx, d)); err != nil {
+		return nil, err
+	}
+	if state.OnlyTries(ctx) {
+		out := viewOfSpec(d.Name, d.Spec)
+		out.Login, out.Warnings = d.Login, d.Warnings
+		return &rest.One[Bundle]{Body: out}, nil
+	}
+	return s.one(ctx, d.Name, d.Warnings...)
+}
+
+func (s *api) draftCreate(ctx context.Context, tenant string, b NewBundleBody) (*lifecycle.Draft, error) {
+	spec, err := specOf(tenant, b, rest.PrincipalOf(ctx).Subject)
+	if err != nil {
+		return nil, err
+	}
+	app := resource.Last(spec.Application)
+	reach, err := rest.ReachOf(ctx, "bundle:create")
+	if err != nil {
+		return nil, err
+	}
+	if !covers(reach, spec) {
+		return nil, rest.Refusal(ctx, "bundle:create", spec.Application)
+	}
+	if !slices.Equal(spec.Roles, []string{app}) {
+		if err := rest.Authorize(ctx, "bundle:grant", spec.Cluster); err != nil {
+			return nil, err
+		}
+	}
+	id := cmp.Or(b.ID, app+"-"+resource.Last(spec.Cluster))
+	if err := resource.CheckID("bundle", id); err != nil {
+		return nil, err
+	}
+	o, err := b.order(ctx, bundle.Name(tenant, id), spec)
+	if err != nil {
+		return nil, err
+	}
+	return s.bundles.Check(ctx, o)
+}
+
+func specOf(tenant string, b NewBundleBody, caller string) (spec bundle.Spec, err error) {
+	app, cluster := resource.Last(b.Application), resource.Last(b.Cluster)
+	spec = bundle.Spec{Application: access.ApplicationName(tenant, app), Cluster: resource.Cluster(tenant, cluster),
+		Owner: cmp.Or(b.Owner, caller), Roles: slices.Compact(slices.Sorted(slices.Values(b.Roles))), Keyspace: b.Keyspace,
+		Datacenter: b.Datacenter, Gateway: b.Gateway}
+	if b.Application != app && b.Application != spec.Application || b.Cluster != cluster && b.Cluster != spec.Cluster {
+		return spec, fault.New(fault.Refused, "wrong-tenant", "the application and the cluster must belong to the tenant %s", tenant).
+			Do("name them by their IDs")
+	}
+	if len(spec.Roles) == 0 {
+		spec.Roles = []string{app}
+	}
+	if _, err := rbac.ParseSubject(spec.Owner); err != nil {
+		return spec, err
+	}
+	spec.Validity, err = rest.Span("validity", b.Validity)
+	return spec, err
+}
+
+func (s *api) draftRenew(ctx context.Context, name string, body RenewBundleBody) (*lifecycle.Draft, error) {
+	b, err := s.latest(ctx, "bundle:renew", name)
+	if err == nil {
+		err = b.CheckRenew()
+	}
+	if err != nil {
+		return nil, err
+	}
+	o, err := body.order(ctx, name, b.Spec)
+	if err != nil {
+		return nil, err
+	}
+	o.Renew, o.AllowUnrevocable = true, o.AllowUnrevocable || b.Current().Unrevocable != ""
+	if o.Overlap, err = rest.Span("overlap", cmp.Or(body.Overlap, defaultOverlap)); err != nil {
+		return nil, err
+	}
+	return s.bundles.Check(ctx, o)
+}
+
+func (s *api) describeCreate(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	d, err := s.draftCreate(ctx, c.Tenant, rest.BodyOf[NewBundleBody](c))
+	if err == nil {
+		describeDraft(d, p)
+	}
+	return err
+}
+
+func (s *api) describeRenew(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	body := rest.BodyOf[RenewBundleBody](c)
+	d, err := s.draftRenew(ctx, c.Name, body)
+	if err == nil {
+		describeDraft(d, p)
+		p.Add("older versions end %s after the new one is downloaded", cmp.Or(body.Overlap, defaultOverlap))
+	}
+	return err
+}
+
+func describeDraft(d *lifecycle.Draft, p *plan.Plan) {
+	p.Name, p.Template = d.Name, d.Template
+	p.Version = fmt.Sprintf("%q", append([]string{d.Spec.Application, d.Spec.Cluster, d.Template}, d.Spec.Roles...))
+	p.Add("%s gets access to %s with the database roles %s", resource.Last(d.Spec.Application), resource.Last(d.Spec.Cluster),
+		strings.Join(d.Spec.Roles, ", "))
+	p.Add("login: %s", d.Login)
+	for _, w := range d.Warnings {
+		p.Add("warning: %s", w)
+	}
+}

@@ -1,0 +1,98 @@
+package bundleapi
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle/lifecycle"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// endPatience is how long an end may take before it is a condition.
+const endPatience = time.Minute
+
+func conditions(s *lifecycle.Service) health.Source {
+	return func(ctx context.Context) (out []health.Condition, err error) {
+		all, err := readAll(ctx, s, "-")
+		if err != nil {
+			return nil, err
+		}
+		for _, b := range all {
+			out = append(out, conditionsOf(b, s.Clock.Now())...)
+		}
+		return out, nil
+	}
+}
+
+func conditionsOf(b Bundle, now time.Time) (out []health.Condition) {
+	id := resource.Last(b.Name)
+	renew := fmt.Sprintf("its owner %s runs `csm bundle renew %s` and gives the application the new file", b.Owner, id)
+	if b.newCA {
+		out = append(out, health.Condition{Type: "bundle-old-ca", Severity: health.Warning, Resource: b.Name, Remedy: renew,
+			Message: fmt.Sprintf("the bundle %s was made before the cluster %s got its present CA", id, resource.Last(b.Cluster))})
+	}
+	if c, due := expiryOf(b, now); due {
+		c.Remedy = renew
+		out = append(out, c)
+	}
+	if i := slices.IndexFunc(b.Versions, func(v BundleVersion) bool {
+		return v.State == string(bundle.Ending) && now.Sub(v.ExpireTime) > endPatience
+	}); i >= 0 {
+		v := b.Versions[i]
+		out = append(out, health.Condition{Type: "bundle-end-pending", Severity: health.Error, Resource: b.Name, Since: v.ExpireTime,
+			Message: fmt.Sprintf("version %d of the bundle %s may still work on some nodes: %s", v.Number, id, v.Detail),
+			Remedy:  "bring the nodes back; CSM keeps trying"})
+	}
+	return out
+}
+
+// expiryOf warns from the renewal time on. The last third of the time that is then left is an error.
+func expiryOf(b Bundle, now time.Time) (c health.Condition, due bool) {
+	if b.RenewTime.IsZero() || now.Before(b.RenewTime) {
+		return c, false
+	}
+	c = health.Condition{Type: "bundle-expires", Severity: health.Warning, Resource: b.Name, Since: b.RenewTime,
+		Message: fmt.Sprintf("the bundle %s expires at %s, and its open sessions end then", resource.Last(b.Name),
+			b.ExpireTime.UTC().Format(time.RFC3339))}
+	if b.ExpireTime.Sub(now) < b.ExpireTime.Sub(b.RenewTime)/3 {
+		c.Severity = health.Error
+	}
+	return c, true
+}
+
+var bundleCount = feature.Desc("csm_bundles",
+	"Bundles of a cluster by state: active, due (active, and its renewal is due) or ending (not yet proved on every node).",
+	"cluster", "state")
+
+func metrics(s *lifecycle.Service) feature.Metrics {
+	collect := func(ctx context.Context, to chan<- prometheus.Metric) error {
+		all, err := readAll(ctx, s, "-")
+		if err != nil {
+			return err
+		}
+		counts := map[string]map[string]int{}
+		for _, b := range all {
+			if counts[b.Cluster] == nil {
+				counts[b.Cluster] = map[string]int{}
+			}
+			if b.RenewalDue {
+				b.State = "due"
+			}
+			counts[b.Cluster][b.State]++
+		}
+		for cluster, byState := range counts {
+			for _, state := range []string{"active", "due", "ending"} {
+				feature.Gauge(to, bundleCount, float64(byState[state]), cluster, state)
+			}
+		}
+		return nil
+	}
+	return feature.Metrics{Descs: []*prometheus.Desc{bundleCount}, Collect: collect}
+}

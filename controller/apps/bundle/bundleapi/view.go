@@ -1,0 +1,166 @@
+package bundleapi
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle/lifecycle"
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Bundle is a series of files with which one application or person reaches one cluster.
+type Bundle struct {
+	Name        string    `json:"name" example:"tenants/default/bundles/orders-prod-eu"`
+	ETag        string    `json:"etag"`
+	Revision    uint64    `json:"revision"`
+	CreateTime  time.Time `json:"createTime,omitzero"`
+	Application string    `json:"application,omitempty" doc:"absent for a person's temporary bundle"`
+	Cluster     string    `json:"cluster"`
+	Owner       string    `json:"owner" example:"user:alice"`
+	Roles       []string  `json:"roles" doc:"database roles that the login role of each version is granted"`
+	Keyspace    string    `json:"keyspace,omitempty"`
+	Datacenter  string    `json:"datacenter,omitempty"`
+	Gateway     string    `json:"gateway,omitempty"`
+	Login       string    `json:"login" enum:"certificate,password,none"`
+	State       string    `json:"state" enum:"active,ending,revoked,expired,failed" doc:"ending lasts until the nodes are proved to refuse it"`
+	Version     uint32    `json:"version" doc:"the newest version that works; the times below are its own"`
+	ExpireTime  time.Time `json:"expireTime,omitzero"`
+	RenewTime   time.Time `json:"renewTime,omitzero"`
+	RenewalDue  bool      `json:"renewalDue" doc:"renewTime has passed, or the cluster has a new CA"`
+	LastUseTime time.Time `json:"lastUseTime,omitzero" doc:"when a session of any version was last seen; short sessions can be missed"`
+	Warnings    []string  `json:"warnings,omitempty"`
+
+	Versions []BundleVersion `json:"versions" doc:"oldest first"`
+
+	// newCA is true if the current version is older than the cluster's CA.
+	newCA bool
+}
+
+// BundleVersion is one file of a bundle.
+type BundleVersion struct {
+	Number       uint32    `json:"number"`
+	State        string    `json:"state" enum:"creating,waiting,active,ending,revoked,expired,failed" doc:"waiting: not downloaded yet"`
+	Role         string    `json:"role,omitempty" doc:"its own login role"`
+	Identity     string    `json:"identity" doc:"the SPIFFE ID in its certificate"`
+	Certificate  string    `json:"certificate,omitempty"`
+	ClientKey    bool      `json:"clientKey,omitempty" doc:"the requester made the private key, and the file does not hold it"`
+	CreateTime   time.Time `json:"createTime"`
+	DownloadTime time.Time `json:"downloadTime,omitzero"`
+	ExpireTime   time.Time `json:"expireTime" doc:"when it ends or ended; while it is waiting, the deadline of its download"`
+	LastUseTime  time.Time `json:"lastUseTime,omitzero"`
+	Detail       string    `json:"detail,omitempty" doc:"why it failed, what its end waits for, or how its end was proved"`
+}
+
+// viewer adds to bundles what other features know. It lives for one read transaction.
+type viewer struct {
+	q       state.Querier
+	now     time.Time
+	signers map[string]signer
+}
+
+// signer is the authority of a cluster, and the SHA-256 of its roots. It is zero if the cluster no longer exists.
+type signer struct {
+	authority string
+	roots     []string
+}
+
+func newViewer(q state.Querier, now time.Time) *viewer { return &viewer{q, now, map[string]signer{}} }
+
+func readAll(ctx context.Context, s *lifecycle.Service, tenant string) ([]Bundle, error) {
+	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]Bundle, error) {
+		all, err := bundle.OfTenant(ctx, q, tenant)
+		out, w := make([]Bundle, len(all)), newViewer(q, s.Clock.Now())
+		for i := 0; i < len(all) && err == nil; i++ {
+			out[i], err = w.view(ctx, all[i])
+		}
+		return out, err
+	})
+}
+
+func viewOfSpec(name string, s bundle.Spec) Bundle {
+	return Bundle{Name: name, Application: s.Application, Cluster: s.Cluster, Owner: s.Owner, Roles: append([]string{}, s.Roles...),
+		Keyspace: s.Keyspace, Datacenter: s.Datacenter, Gateway: s.Gateway, State: string(bundle.Active), Versions: []BundleVersion{}}
+}
+
+func (w *viewer) view(ctx context.Context, b bundle.Bundle) (Bundle, error) {
+	out, current := viewOfSpec(b.Name, b.Spec), b.Current()
+	out.ETag, out.Revision, out.CreateTime, out.State = rest.Etag(b.Revision), b.Revision, b.CreateTime, string(b.State())
+	out.Login, out.Version, out.ExpireTime = current.Login, current.Number, current.EndTime
+	if current.State == bundle.Waiting {
+		out.ExpireTime = current.NotAfter
+	}
+	if current.Unrevocable != "" {
+		out.Warnings = append(out.Warnings, "CSM cannot end this bundle's access: "+current.Unrevocable)
+	}
+	if !b.Temporary() && current.State.Works() {
+		s, err := w.signerOf(ctx, b.Cluster)
+		if err != nil {
+			return out, err
+		}
+		out.newCA = s.authority != "" && (s.authority != current.Authority || !current.Trusts(s.roots))
+		out.RenewTime, out.RenewalDue = current.RenewTime, out.newCA || !w.now.Before(current.RenewTime)
+	}
+	for _, v := range b.Versions {
+		role, err := database.ReadRole(ctx, w.q, b.Cluster, v.Role)
+		if err != nil && !fault.Is(err, fault.NotFound) {
+			return out, err
+		}
+		out.Versions = append(out.Versions, viewOfVersion(v, role))
+	}
+	out.LastUseTime = slices.MaxFunc(out.Versions, func(a, b BundleVersion) int { return a.LastUseTime.Compare(b.LastUseTime) }).LastUseTime
+	return out, nil
+}
+
+func viewOfVersion(v bundle.Version, role database.Role) BundleVersion {
+	out := BundleVersion{Number: v.Number, State: string(v.State), Identity: v.Identity, Certificate: v.Certificate, ClientKey: v.ClientKey,
+		CreateTime: v.CreateTime, DownloadTime: v.DownloadTime, ExpireTime: v.EndTime, LastUseTime: role.LastUseTime, Detail: role.Problem}
+	if v.Login != database.LoginNone {
+		out.Role = v.Role
+	}
+	switch {
+	case v.State.Live(), v.State == bundle.Ending:
+	case v.Failure != "":
+		out.Detail = v.Failure
+	case v.Unrevocable != "":
+		out.Detail = "its access may not have ended: " + v.Unrevocable
+	case role.Name == "" && v.Certificate != "":
+		out.Detail = "CSM has no record of its role any more; make sure that the ring does not have it"
+	case len(role.Proofs) > 0:
+		out.Detail = fmt.Sprintf("the end of its role is proved on every node (%d)", len(role.Proofs))
+	}
+	return out
+}
+
+func (w *viewer) signerOf(ctx context.Context, cluster string) (signer, error) {
+	if s, known := w.signers[cluster]; known {
+		return s, nil
+	}
+	t, err := trust.TrustOf(ctx, w.q, cluster)
+	if fault.Is(err, fault.NotFound) {
+		return signer{}, nil
+	} else if err != nil {
+		return signer{}, err
+	}
+	ca, err := authority.InState(ctx, w.q, t.Authority)
+	if err != nil {
+		return signer{}, err
+	}
+	s := signer{authority: t.Authority}
+	for _, der := range ca.Roots(w.now) {
+		// A root that the nodes do not trust yet would not be in a new file either.
+		if sum := certificate.Fingerprint(der); slices.ContainsFunc(t.Anchors, func(a []byte) bool { return string(a) == string(sum[:]) }) {
+			s.roots = append(s.roots, certificate.Hex(sum))
+		}
+	}
+	w.signers[cluster] = s
+	return s, nil
+}

@@ -1,0 +1,151 @@
+// Package bundlefile writes the zip file of a Secure Connect Bundle, in the form that the Java, Python, Node and Go
+// drivers of Apache Cassandra read. Controllers and csm both use it, because the private key may be on either side.
+package bundlefile
+
+import (
+	"archive/zip"
+	"bytes"
+	"crypto"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/keystore"
+)
+
+// Contents is what a bundle says. The private key is added with AddKey.
+type Contents struct {
+	// Title names the bundle and its version for people.
+	Title                  string
+	CreateTime, ExpireTime time.Time
+	// Chain starts with the leaf. Anchors are the CAs that the nodes' certificates chain to.
+	Chain, Anchors []*x509.Certificate
+	// Host and Port are those of a gateway's metadata service. Host is empty if the cluster has no gateway.
+	Host string
+	Port int
+	// Nodes are the contact points of direct connections. There is at least one.
+	Nodes                []Address
+	Keyspace, Datacenter string
+	// Username and Password are empty if the ring asks for no login.
+	Username, Password string
+}
+
+// Address is the CQL port of a node.
+type Address struct{ Host, Port string }
+
+func (a Address) String() string { return net.JoinHostPort(a.Host, a.Port) }
+
+// Config is the file config.json.
+type Config struct {
+	Host               string `json:"host,omitempty"`
+	Port               int    `json:"port,omitempty"`
+	Keyspace           string `json:"keyspace,omitempty"`
+	LocalDC            string `json:"localDC"`
+	Username           string `json:"username,omitempty"`
+	Password           string `json:"password,omitempty"`
+	KeyStorePassword   string `json:"keyStorePassword"`
+	TrustStorePassword string `json:"trustStorePassword"`
+}
+
+// FileName returns the usual name of the file of the bundle with this ID.
+func FileName(id string) string { return "secure-connect-" + id + ".zip" }
+
+// Encode returns the zip file without the private key.
+func Encode(c Contents) ([]byte, error) {
+	storePassword := rand.Text()
+	config, err := json.MarshalIndent(Config{Host: c.Host, Port: c.Port, Keyspace: c.Keyspace, LocalDC: c.Datacenter,
+		Username: c.Username, Password: c.Password, KeyStorePassword: storePassword, TrustStorePassword: storePassword}, "", "  ")
+	if err != nil {
+		return nil, err
+	}
+	truststore, err := keystore.EncodeTrustStore(keystore.JKS, c.Anchors, []byte(storePassword))
+	if err != nil {
+		return nil, err
+	}
+	return pack(c.CreateTime, map[string][]byte{
+		"config.json":      append(config, '\n'),
+		"ca.crt":           certificate.EncodePEM(c.Anchors...),
+		"cert":             certificate.EncodePEM(c.Chain...),
+		"trustStore.jks":   truststore,
+		"cqlshrc":          c.cqlshrc(),
+		"application.conf": c.javaConfig(storePassword),
+		"README.txt":       c.readme(),
+	})
+}
+
+// AddKey returns a file from Encode with the private key of its certificate: as PEM, and as a keystore for Java.
+func AddKey(archive []byte, key crypto.Signer) ([]byte, error) {
+	files, modified, err := unpack(archive)
+	if err != nil {
+		return nil, fmt.Errorf("read the bundle: %w", err)
+	}
+	var config Config
+	if err := json.Unmarshal(files["config.json"], &config); err != nil {
+		return nil, fmt.Errorf("read config.json of the bundle: %w", err)
+	}
+	chain, err := certificate.DecodePEM(files["cert"])
+	if err != nil {
+		return nil, err
+	}
+	if len(chain) == 0 || !certificate.SameKey(certificate.KeyOf(chain[0]), key.Public()) {
+		return nil, errors.New("the certificate in the bundle is for another key")
+	}
+	if files["key"], err = certificate.EncodeKeyPEM(key); err != nil {
+		return nil, err
+	}
+	format := keystore.JKS
+	if keystore.CheckJKS() != nil { // FIPS mode. Java also opens PKCS#12 when it is asked for JKS (JEP 229).
+		format = keystore.PKCS12
+	}
+	if files["identity.jks"], err = keystore.EncodeKeyStore(format, key, chain, []byte(config.KeyStorePassword)); err != nil {
+		return nil, err
+	}
+	return pack(modified, files)
+}
+
+func pack(modified time.Time, files map[string][]byte) ([]byte, error) {
+	var out bytes.Buffer
+	archive := zip.NewWriter(&out)
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		header := &zip.FileHeader{Name: name, Method: zip.Deflate, Modified: modified}
+		header.SetMode(0o600)
+		w, err := archive.CreateHeader(header)
+		if err == nil {
+			_, err = w.Write(files[name])
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	err := archive.Close()
+	return out.Bytes(), err
+}
+
+// maxFiles and keystore.MaxSize bound what unpack reads.
+const maxFiles = 32
+
+func unpack(archive []byte) (files map[string][]byte, modified time.Time, err error) {
+	r, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
+	if err != nil {
+		return nil, modified, err
+	}
+	files = map[string][]byte{}
+	for i, f := range r.File {
+		if i == maxFiles || f.UncompressedSize64 > keystore.MaxSize {
+			return nil, modified, errors.New("it is too large")
+		}
+		if files[f.Name], err = fs.ReadFile(r, f.Name); err != nil {
+			return nil, modified, err
+		}
+		modified = f.Modified
+	}
+	return files, modified, nil
+}

@@ -1,0 +1,114 @@
+package bundle
+
+import (
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+)
+
+// Conditions on a version v. ?1 is now, and ?2 is keepEnded earlier.
+const (
+	overdue     = `v.state IN ('creating', 'waiting', 'active') AND v.end_ms <= ?1`
+	ended       = `v.state IN ('revoked', 'expired', 'failed')`
+	forgettable = ended + ` AND v.end_ms <= ?2`
+)
+
+// expireBatch limits the bundles that one command changes.
+const expireBatch = 100
+
+// ender holds the handlers that end versions.
+type ender struct{ endRole EndRole }
+
+var endEvents = map[State]events.Type{Revoked: revoked, Expired: expired, Failed: abandoned}
+
+func (e ender) revoke(a *state.Apply, c *clusterv1.RevokeBundle) (*clusterv1.Empty, error) {
+	b, err := Get(a.Context(), a.Querier(), c.Name)
+	if err == nil && c.Number != 0 {
+		_, err = b.Version(c.Number)
+	}
+	outcome := Revoked
+	if c.Failure != "" {
+		outcome = Failed
+	}
+	for _, v := range b.Versions {
+		if err != nil || c.Number != 0 && c.Number != v.Number {
+			continue
+		}
+		if v.State.Live() {
+			err = e.end(a, b, v, outcome, c.Failure)
+		} else if outcome == Failed { // revoked while it was being made, so its role may be newer than its end
+			err = e.endRole(a, b.Cluster, v.Role, "bundle "+string(v.Outcome))
+		}
+	}
+	return &clusterv1.Empty{}, err
+}
+
+func (e ender) expire(a *state.Apply, _ *clusterv1.ExpireBundles) (*clusterv1.Empty, error) {
+	a.Routine()
+	due, err := selectBundles(a.Context(), a.Querier(), overdue, a.Now.UnixMilli())
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range due[:min(len(due), expireBatch)] {
+		for _, v := range b.Versions {
+			outcome, failure := Expired, ""
+			if v.State == Creating {
+				outcome, failure = Failed, "the controller stopped before the file was made"
+			}
+			if err := e.end(a, b, v, outcome, failure); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return &clusterv1.Empty{}, forget(a)
+}
+
+func (e ender) end(a *state.Apply, b Bundle, v Version, outcome State, failure string) error {
+	if _, err := a.Exec(`UPDATE bundle_versions SET state = 'ending', outcome = ?, failure = ?, end_ms = ?, `+forgetFile+`
+		WHERE bundle = ? AND number = ?`, string(outcome), failure, a.Now.UnixMilli(), b.Name, v.Number); err != nil {
+		return err
+	}
+	if err := e.endRole(a, b.Cluster, v.Role, "bundle "+string(outcome)); err != nil {
+		return err
+	}
+	a.Touch(state.Signalled, EndingSignal)
+	return record(a, b, event(endEvents[outcome], b, v).With("failure", failure))
+}
+
+func finish(a *state.Apply, c *clusterv1.FinishBundleVersion) (*clusterv1.Empty, error) {
+	b, v, err := version(a, c.Name, c.Number)
+	if err != nil || v.State != Ending {
+		return &clusterv1.Empty{}, err
+	}
+	if _, err := a.Exec(`UPDATE bundle_versions SET state = outcome WHERE bundle = ? AND number = ?`, c.Name, c.Number); err != nil {
+		return nil, err
+	}
+	if _, err := a.Exec(`DELETE FROM bundle_versions WHERE bundle = ?1 AND number IN (SELECT number FROM bundle_versions v
+		WHERE bundle = ?1 AND `+ended+` ORDER BY number DESC LIMIT -1 OFFSET ?2)`, c.Name, maxEnded); err != nil {
+		return nil, err
+	}
+	return &clusterv1.Empty{}, record(a, b, event(finished, b, v).With("unrevocable", v.Unrevocable))
+}
+
+// forget deletes versions that ended long ago, and the bundles that then have none.
+func forget(a *state.Apply) error {
+	now, cutoff := a.Now.UnixMilli(), a.Now.Add(-keepEnded).UnixMilli()
+	old, err := selectBundles(a.Context(), a.Querier(), forgettable, now, cutoff)
+	if err != nil {
+		return err
+	}
+	for _, b := range old[:min(len(old), expireBatch)] {
+		if _, err := a.Exec(`DELETE FROM bundle_versions AS v WHERE `+forgettable+` AND bundle = ?3`, now, cutoff, b.Name); err != nil {
+			return err
+		}
+		deleted, err := state.Affected(a.Exec(`DELETE FROM bundles WHERE name = ?1
+			AND NOT EXISTS (SELECT 1 FROM bundle_versions WHERE bundle = ?1)`, b.Name))
+		if err != nil {
+			return err
+		}
+		if deleted > 0 {
+			a.Touch(state.Deleted, b.Name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,76 @@
+package lifecycle
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+const systemActor = "system"
+
+// Sweep starts to end the versions whose time is over, and finishes those whose role has ended. The leader runs it.
+func (s *Service) Sweep(ctx context.Context) error {
+	due, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (bool, error) {
+		return bundle.AnyDue(ctx, q, s.Clock.Now())
+	})
+	if err == nil && due {
+		_, err = s.Log.Propose(ctx, state.Proposal{Command: &clusterv1.ExpireBundles{}, Actor: systemActor})
+	}
+	if err != nil {
+		return err
+	}
+	ending, err := state.Read(ctx, s.Store, bundle.BeingEnded)
+	for _, b := range ending {
+		for _, v := range b.Versions {
+			err = errors.Join(err, s.finish(ctx, b, v))
+		}
+	}
+	return err
+}
+
+// finish revokes a version's certificate at once, and records the end when the nodes refuse its role.
+func (s *Service) finish(ctx context.Context, b bundle.Bundle, v bundle.Version) error {
+	var revoke bool
+	role, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (role database.Role, err error) {
+		if revoke, err = s.needsRevocation(ctx, q, b, v); err != nil {
+			return role, err
+		}
+		return database.ReadRole(ctx, q, b.Cluster, v.Role)
+	})
+	neverMade := fault.Is(err, fault.NotFound)
+	if err != nil && !neverMade {
+		return err
+	}
+	if revoke {
+		_, err := s.Issuance.Revoke(ctx, v.Certificate, ledger.CessationOfOperation, systemActor)
+		if err != nil && !fault.Is(err, fault.NotFound) { // the ledger archives expired certificates
+			return err
+		}
+	}
+	if !neverMade && role.State != database.Ended {
+		return nil
+	}
+	return s.propose(ctx, b.Name, systemActor, &clusterv1.FinishBundleVersion{Name: b.Name, Number: v.Number})
+}
+
+// needsRevocation reports whether a version has a certificate that is not revoked yet. One that has expired needs none.
+// The certificate of a temporary bundle outlives its version.
+func (s *Service) needsRevocation(ctx context.Context, q state.Querier, b bundle.Bundle, v bundle.Version) (bool, error) {
+	if v.Certificate == "" || !b.Temporary() && !s.Clock.Now().Before(v.NotAfter) {
+		return false, nil
+	}
+	sum, err := hex.DecodeString(resource.Last(v.Certificate))
+	if err != nil {
+		return false, err
+	}
+	revoked, err := ledger.IsRevoked(ctx, q, sum)
+	return !revoked, err
+}

@@ -1,0 +1,138 @@
+package lifecycle
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlefile"
+	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// maxContactPoints is enough for a driver, which learns the other nodes from the first one that answers.
+const maxContactPoints = 5
+
+// target is what a bundle's file says about its cluster.
+type target struct {
+	authority string
+	// anchors are in DER.
+	anchors [][]byte
+	// gateway is zero if the cluster has none.
+	gateway    gateway.Gateway
+	datacenter string
+	nodes      []bundlefile.Address
+	warnings   []string
+}
+
+func (s *Service) targetOf(ctx context.Context, spec bundle.Spec) (target, error) {
+	t, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (t target, err error) {
+		trusted, err := trust.TrustOf(ctx, q, spec.Cluster)
+		if err != nil {
+			return t, err
+		}
+		t.authority = trusted.Authority
+		if t.anchors, err = gateway.Anchors(ctx, q, spec.Cluster); err != nil {
+			return t, err
+		}
+		gateways, err := gateway.OfCluster(ctx, q, spec.Cluster)
+		if err == nil {
+			t.gateway, err = chooseGateway(gateways, spec)
+		}
+		return t, err
+	})
+	if err != nil {
+		return t, err
+	}
+	nodes, err := s.Fleet.Facts(ctx, spec.Cluster)
+	if err != nil {
+		return t, err
+	}
+	nodes = slices.DeleteFunc(nodes, func(n fleet.NodeFacts) bool { return n.State != "active" || n.Instance.GetDatacenter() == "" })
+	t.warnings = warningsOf(t.gateway, nodes)
+	t.datacenter, t.nodes, err = contactPoints(nodes, cmp.Or(spec.Datacenter, t.gateway.Datacenter))
+	return t, err
+}
+
+// chooseGateway returns the gateway that a bundle names, or else the first one that fits its data centre. Drivers take
+// their local data centre from the gateway.
+func chooseGateway(all []gateway.Gateway, spec bundle.Spec) (gateway.Gateway, error) {
+	i := slices.IndexFunc(all, func(g gateway.Gateway) bool {
+		return (spec.Gateway == "" || spec.Gateway == resource.Last(g.Name)) && (spec.Datacenter == "" || spec.Datacenter == g.Datacenter)
+	})
+	switch {
+	case i >= 0:
+		return all[i], nil
+	case len(all) == 0 && spec.Gateway == "":
+		return gateway.Gateway{}, nil
+	}
+	id := resource.Last(spec.Cluster)
+	return gateway.Gateway{}, fault.New(fault.Invalid, "no-gateway", "the cluster %s has no gateway with this ID or for this data centre", id).
+		Do("`csm gateway list -c %s` shows its gateways", id)
+}
+
+// contactPoints returns nodes of a data centre, which defaults to the first by name.
+func contactPoints(nodes []fleet.NodeFacts, datacenter string) (string, []bundlefile.Address, error) {
+	var known []string
+	for _, n := range nodes {
+		known = append(known, n.Instance.Datacenter)
+	}
+	known = slices.Compact(slices.Sorted(slices.Values(known)))
+	if len(known) == 0 {
+		return "", nil, fault.New(fault.Refused, "no-nodes", "no node of the cluster has reported its data centre").
+			Do("start Cassandra and the agents; `csm node list` shows them")
+	}
+	datacenter = cmp.Or(datacenter, known[0])
+	var out []bundlefile.Address
+	for _, n := range nodes {
+		if host := hostOf(n); n.Instance.Datacenter == datacenter && host != "" && len(out) < maxContactPoints {
+			out = append(out, bundlefile.Address{Host: host, Port: strconv.Itoa(int(n.Instance.NativePort))})
+		}
+	}
+	if len(out) == 0 {
+		return "", nil, fault.New(fault.Invalid, "no-datacenter", "the cluster has no node in the data centre %.100q", datacenter).
+			Do("use one of: %.300s", strings.Join(known, ", "))
+	}
+	return datacenter, out, nil
+}
+
+// hostOf returns a name of the node's certificate, and prefers the address on which the node serves clients.
+func hostOf(n fleet.NodeFacts) string {
+	names := n.Names.All()
+	for _, address := range []string{n.Instance.BroadcastRpcAddress, n.Instance.RpcAddress} {
+		if ip, err := netip.ParseAddr(address); err == nil {
+			address = ip.String()
+		}
+		if slices.Contains(names, address) {
+			return address
+		}
+	}
+	return cmp.Or(names...)
+}
+
+func warningsOf(g gateway.Gateway, nodes []fleet.NodeFacts) (warnings []string) {
+	if g.Name == "" {
+		warnings = append(warnings, "the cluster has no gateway, so this file works only for direct connections; see `csm gateway create`")
+	}
+	if slices.ContainsFunc(nodes, func(n fleet.NodeFacts) bool {
+		return slices.ContainsFunc(n.Stores, func(s *agentv1.StoreFacts) bool { return s.State == agentv1.InstallState_INSTALL_STATE_FOREIGN })
+	}) {
+		warnings = append(warnings, "some nodes still serve a certificate of another CA, which this file does not trust; take the ring over first")
+	}
+	if slices.ContainsFunc(nodes, func(n fleet.NodeFacts) bool {
+		return slices.ContainsFunc(n.Instance.Findings, func(f *agentv1.Finding) bool { return f.Code == "internode-accepts-applications" })
+	}) {
+		warnings = append(warnings, "the nodes report internode-accepts-applications: keep this bundle's holder away from the internode port, "+
+			"which asks for no login and checks no revocation")
+	}
+	return warnings
+}
