@@ -236,9 +236,10 @@ func TestCodeOpensEachPhase(t *testing.T) {
 // Each pure gate of the code that is about trust is needed: without it the code opens where the model does not.
 func TestCodeNeedsEachGate(t *testing.T) {
 	t.Parallel()
-	// These gates concern time, load, operators, signing keys, unregistered clients, or the rollback of a take-over.
+	// These gates concern time, load, operators, signing keys, unregistered clients, bundles, or the rollback of a take-over.
 	// Their own package tests them. A member without an agent has no known store, which closes every store gate.
-	others := []string{"frozen", "paused", "settled", "one-version", "signer", "installed", "enrolled", "seen", "kept", "trusted-before"}
+	others := []string{"frozen", "paused", "settled", "one-version", "signer", "installed", "enrolled", "seen", "kept", "trusted-before",
+		"bundle-trust", "bundles"}
 	stranger := begin(false, false)
 	stranger.n[joiner] = bUp | bGossip | bDiskO | bServerO | bClientO
 	worlds := walks(500)

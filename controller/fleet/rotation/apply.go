@@ -409,6 +409,7 @@ func except(a *state.Apply, r row, v View, names []string, reason string) error 
 
 func nameExceptions(v View, names []string) (View, error) {
 	clients, seen, members := slices.Clone(v.Clients), slices.Clone(v.Seen), slices.Clone(v.Members)
+	v.Bundles = slices.Clone(v.Bundles)
 	for _, n := range names {
 		v.LinksAccepted = v.LinksAccepted || n == exceptLinks
 		found := n == exceptLinks || n == exceptSeen || n == exceptUnseen
@@ -420,6 +421,11 @@ func nameExceptions(v View, names []string) (View, error) {
 		for i := range clients {
 			if clients[i].Name == n {
 				clients[i].Named, found = true, true
+			}
+		}
+		for i := range v.Bundles {
+			if v.Bundles[i].Name == n || n == exceptBundles {
+				v.Bundles[i].Named, found = true, true
 			}
 		}
 		for i := range seen {

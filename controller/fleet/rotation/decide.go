@@ -66,6 +66,9 @@ func (g Gates) Decide(v View) Decision {
 	if v.Idle {
 		state = rolloutDone
 	}
+	if waits := g.waitsForBundles(v); len(waits) > 0 && (state == "" || state == rolloutDone) {
+		return Decision{Action: Wait, Reasons: waits}
+	}
 	switch state {
 	case "":
 		return Decision{Action: Begin, Reasons: reasons}

@@ -86,6 +86,8 @@ func All() Gates {
 		{"still", []Step{StepReissued, StepRetire, StepWithdraw, StepDone, StepUndone}, stores(stillGate)},
 		{"links", []Step{StepRetire}, members(linksGate)},
 		{"clients", []Step{StepRetire, StepWithdraw}, clientsGate},
+		{"bundle-trust", []Step{StepLeaf}, bundleTrustGate},
+		{"bundles", []Step{StepRetire, StepWithdraw}, bundlesGate},
 		{"canary", []Step{StepLeaf}, canaryGate},
 		{"seen", []Step{StepRetire}, seenGate},
 	}

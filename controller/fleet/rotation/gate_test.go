@@ -79,6 +79,8 @@ var faults = []struct {
 	{"links", "old links live on", func(v *View) { v.Members[0].OldLinks = 2 }},
 	{"links", "links are not known", func(v *View) { v.Members[0].OldLinks = -1 }},
 	{"clients", "an application would break", func(v *View) { v.Clients = []Client{{Name: "shop", Detail: "x", Until: time.Now()}} }},
+	{"bundle-trust", "a bundle does not trust the new CA", func(v *View) { v.Bundles = []Bundle{{Distrusts: true}} }},
+	{"bundles", "a bundle has a certificate of the outgoing CA", func(v *View) { v.Bundles = []Bundle{{}} }},
 	{"canary", "a client of the first node has not come back", func(v *View) {
 		v.Canary, v.Seen = v.Members[0].Node, awaits(v.Members[0].Node)
 	}},

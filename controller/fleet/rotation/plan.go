@@ -120,7 +120,7 @@ func (s *viewLoader) plan(w Wanted, gates Gates) (p RotationPlan, draft row, err
 	if err != nil {
 		return p, draft, err
 	}
-	p.Notes = append(p.Notes, spread...)
+	p.Notes = slices.Concat(p.Notes, spread, bundleNotes(v))
 	if prev.Algorithm != next.Algorithm {
 		p.Notes = append(p.Notes, keyTypeNote(prev.Algorithm, next.Algorithm))
 	}
@@ -196,6 +196,9 @@ func describe(c setting, r row, v View) RotationPlan {
 		p.Members = append(p.Members, x)
 	}
 	for _, x := range v.Clients {
+		p.Clients = append(p.Clients, PlanClient{Name: x.Name, Detail: x.Detail, Named: x.Named})
+	}
+	for _, x := range v.Bundles {
 		p.Clients = append(p.Clients, PlanClient{Name: x.Name, Detail: x.Detail, Named: x.Named})
 	}
 	for _, x := range v.Seen {

@@ -46,6 +46,9 @@ type View struct {
 	Signer string
 	// Clients would break if the old CA were retired.
 	Clients []Client
+	// Bundles would break. WorkingBundles counts all bundles of the cluster that work.
+	Bundles        []Bundle
+	WorkingBundles int
 	// Seen holds the clients that are not known to trust the new CA.
 	Seen []Seen
 	// Canary is the full name of the node that got the first new leaf, while the rotation waits for clients.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
@@ -40,7 +41,7 @@ func (v View) awaited(node string) (out []Seen) {
 }
 
 // seen reads the seen clients. There are none in a rekey or a rollback, because clients already trust the root.
-func (s *viewLoader) seen(members []Member) ([]Seen, error) {
+func (s *viewLoader) seen(members []Member, bundles []bundle.Bundle) ([]Seen, error) {
 	speak := make(map[string]bool, len(members))
 	for _, m := range members {
 		if m.Node != "" && slices.ContainsFunc(m.Stores, func(x Store) bool {
@@ -60,7 +61,7 @@ func (s *viewLoader) seen(members []Member) ([]Seen, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, err := s.seenOf(all.Clients, named)
+	out, err := s.seenOf(withoutBundles(all.Clients, bundles), named)
 	if x := unseenClients(all.Looks, speak); x != nil {
 		x.Named = named[exceptUnseen]
 		out = append(out, *x)

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"slices"
 	"time"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
@@ -74,13 +76,18 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 	if v.Signer, err = s.signer(); err != nil {
 		return v, err
 	}
-	if v.Seen, err = s.seen(v.Members); err != nil {
+	bundles, err := bundle.OfCluster(s.ctx, s.q, s.r.cluster)
+	if err != nil {
+		return v, err
+	}
+	if v.Seen, err = s.seen(v.Members, bundles); err != nil {
 		return v, err
 	}
 	named, err := exceptionsOf(s.ctx, s.q, s.r.name)
 	if err != nil {
 		return v, err
 	}
+	v.Bundles, v.WorkingBundles = s.r.breakingBundles(bundles, named)
 	v.LinksAccepted = named[exceptLinks]
 	for i := range v.Members {
 		if m := &v.Members[i]; s.r.kind == Takeover && m.Node != "" && named[keepsOurs(*m)] {
@@ -373,9 +380,13 @@ func (s *viewLoader) clients() ([]Client, error) {
 	if _, err := s.validCertificates(stays, func(l ledger.Living) { have[l.Subject] = true }); err != nil {
 		return nil, err
 	}
+	ofBundles, err := s.bundleCertificates()
+	if err != nil {
+		return nil, err
+	}
 	var out []Client
 	more, err := s.validCertificates(withdrawnAnchors, func(l ledger.Living) {
-		if !have[l.Subject] {
+		if !have[l.Subject] && !ofBundles[hex.EncodeToString(l.SHA256)] {
 			id := fmt.Sprintf("%.16x", l.SHA256)
 			out = append(out, Client{Name: id, Until: l.NotAfter, Named: named[id],
 				Detail: fmt.Sprintf("%s uses a certificate of %s until %s, and has none of %s", l.Subject, which,

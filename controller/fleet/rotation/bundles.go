@@ -1,0 +1,139 @@
+package rotation
+
+import (
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Bundle is a version of a Secure Connect Bundle that the rotation would break. Its file cannot learn of another CA.
+type Bundle struct {
+	Client
+	// Distrusts is true if the file lacks the new CA, so the first new leaf breaks it. Otherwise its certificate is from
+	// the outgoing CA, and the withdrawal of that CA breaks it.
+	Distrusts bool
+	remedy    string
+}
+
+// exceptBundles is the exception that covers all bundles.
+const exceptBundles = "bundles"
+
+// breakingBundles returns the versions that the rotation would break, and counts the bundles that work. It is pure.
+func (r row) breakingBundles(all []bundle.Bundle, named map[string]bool) (out []Bundle, working int) {
+	for _, b := range all {
+		if b.Current().State.Works() {
+			working++
+		}
+		for _, v := range b.Versions {
+			if x, breaks := r.judgeBundle(b, v); breaks {
+				x.Named = named[x.Name] || named[exceptBundles]
+				out = append(out, x)
+			}
+		}
+	}
+	return out, working
+}
+
+// withoutBundles drops the seen clients that logged in with a bundle. What a bundle trusts is known, and the role of an
+// ended version never connects again.
+func withoutBundles(clients []ring.Client, bundles []bundle.Bundle) []ring.Client {
+	roles := map[string]bool{}
+	for _, b := range bundles {
+		for _, v := range b.Versions {
+			roles[v.Role] = true
+		}
+	}
+	return slices.DeleteFunc(clients, func(c ring.Client) bool { return roles[c.User] })
+}
+
+// judgeBundle reports whether the rotation would break a version.
+func (r row) judgeBundle(b bundle.Bundle, v bundle.Version) (x Bundle, breaks bool) {
+	if !v.State.Works() {
+		return x, false
+	}
+	var anchors []string
+	for _, sum := range r.sumsAfter {
+		anchors = append(anchors, hex.EncodeToString(sum))
+	}
+	outgoing := r.before
+	if r.phase.Undo() {
+		outgoing = r.after
+	}
+	id, problem := resource.Last(b.Name), "has a certificate of the outgoing CA"
+	if x.Distrusts = !r.phase.Undo() && !v.Trusts(anchors); x.Distrusts {
+		problem = "does not trust the new CA"
+	} else if r.kind == Rekey || r.before == r.after || v.Authority != outgoing {
+		return x, false
+	}
+	x.Name, x.Until = v.Role, v.NotAfter
+	x.Detail = fmt.Sprintf("version %d of the bundle %s (owner %s, until %s) %s", v.Number, id, b.Owner,
+		v.NotAfter.UTC().Format(time.DateOnly), problem)
+	x.remedy = fmt.Sprintf("run `csm bundle renew %s`, give the application the new file, and run `csm bundle revoke %[1]s --version %d`",
+		id, v.Number)
+	if b.Temporary() {
+		x.remedy = fmt.Sprintf("wait until this temporary access ends, or run `csm bundle revoke %s`", id)
+	}
+	return x, true
+}
+
+// bundleCertificates returns the SHA-256 of the certificates of the tenant's bundles, in hex. Each serves only
+// its own cluster, and breakingBundles reports it there.
+func (s *viewLoader) bundleCertificates() (map[string]bool, error) {
+	all, err := bundle.OfTenant(s.ctx, s.q, resource.Segment(s.r.cluster, "tenants"))
+	sums := map[string]bool{}
+	for _, b := range all {
+		for _, v := range b.Versions {
+			sums[resource.Last(v.Certificate)] = true
+		}
+	}
+	return sums, err
+}
+
+// bundleTrustGate holds the first leaf of the new CA until every bundle trusts it. It waits in the phase reissue, because
+// the cluster's CA is the new one by then, so one renewal is enough.
+func bundleTrustGate(v View, _ string) []Reason {
+	return bundleReasons(v, slices.DeleteFunc(slices.Clone(v.Bundles), func(b Bundle) bool { return !b.Distrusts }))
+}
+
+// bundlesGate holds the withdrawal of a CA that a bundle still depends on.
+func bundlesGate(v View, _ string) []Reason { return bundleReasons(v, v.Bundles) }
+
+func bundleReasons(v View, bundles []Bundle) (out []Reason) {
+	verb := "resume"
+	if v.Phase == phases.Reissued {
+		verb = "retire"
+	}
+	for _, b := range bundles {
+		if !b.Named {
+			out = append(out, Reason{Node: b.Name, Message: "would break: " + b.Detail,
+				Remedy: fmt.Sprintf("%s; or let it break: `csm rotation %s --except %s --reason ...`", b.remedy, verb, b.Name)})
+		}
+	}
+	return out
+}
+
+// waitsForBundles explains why the waves of new leaves cannot start.
+func (g Gates) waitsForBundles(v View) []Reason {
+	if v.Phase != phases.Reissue || len(v.Bundles) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(g.Ask(StepLeaf, v, ""), func(r Reason) bool { return r.Code != "bundle-trust" })
+}
+
+// bundleNotes counts the bundles for the plan.
+func bundleNotes(v View) []string {
+	if v.WorkingBundles == 0 {
+		return nil
+	}
+	note := fmt.Sprintf("live bundles: %d; versions that would break: %d", v.WorkingBundles, len(v.Bundles))
+	if len(v.Bundles) > 0 {
+		note += ". Renew them when the phase reissue has begun; it waits for that"
+	}
+	return []string{note}
+}

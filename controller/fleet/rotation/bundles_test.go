@@ -1,0 +1,43 @@
+package rotation
+
+import (
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+)
+
+func TestABundleBreaksByWhatItTrustsAndByWhoSignedIt(t *testing.T) {
+	old, both := []string{"01"}, []string{"01", "02"}
+	for _, c := range []struct {
+		name              string
+		phase             phases.Phase
+		version           bundle.Version
+		breaks, distrusts bool
+	}{
+		{"from before the rotation", phases.Reissue, bundle.Version{State: bundle.Active, Authority: "old", Anchors: old}, true, true},
+		{"revoked", phases.Reissue, bundle.Version{State: bundle.Ending, Authority: "old", Anchors: old}, false, false},
+		{"renewed too early", phases.Reissue, bundle.Version{State: bundle.Waiting, Authority: "old", Anchors: both}, true, false},
+		{"renewed in time", phases.Reissue, bundle.Version{State: bundle.Active, Authority: "new", Anchors: both}, false, false},
+		{"renewed before a rollback", phases.Undoing, bundle.Version{State: bundle.Active, Authority: "new", Anchors: both}, true, false},
+		{"not renewed before a rollback", phases.Undoing, bundle.Version{State: bundle.Active, Authority: "old", Anchors: old}, false, false},
+	} {
+		r := row{kind: Root, phase: c.phase, before: "old", after: "new", sumsAfter: [][]byte{{2}}}
+		if x, breaks := r.judgeBundle(bundle.Bundle{}, c.version); breaks != c.breaks || x.Distrusts != c.distrusts {
+			t.Errorf("%s: breaks %t, distrusts %t", c.name, breaks, x.Distrusts)
+		}
+	}
+}
+
+func TestNoWaveOfLeavesBeginsUntilBundlesTrustTheNewCAOrAreNamed(t *testing.T) {
+	v := good(phases.Reissue)
+	v.Rollout, v.Bundles = Rollout{}, []Bundle{{Client: Client{Name: "bundle_a"}, Distrusts: true}}
+	if d := All().Decide(v); d.Action != Wait || d.Reasons[0].Code != "bundle-trust" {
+		t.Errorf("with a bundle that would break: %+v", d)
+	}
+	for _, name := range []string{"bundle_a", exceptBundles} {
+		if named, err := nameExceptions(v, []string{name}); err != nil || All().Decide(named).Action != Begin {
+			t.Errorf("with the exception %s: %+v, %v", name, All().Decide(named), err)
+		}
+	}
+}
