@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -275,7 +276,10 @@ func openToken(token, id string) (key, seq int64, err error) {
 	return key, seq, nil
 }
 
+// queryID identifies a query across its pages. It leaves out the times, which are the arguments of type int64, because
+// those of state=active and notAfter<30d move with the clock.
 func queryID(where string, args []any, order string) string {
+	args = slices.DeleteFunc(slices.Clone(args), func(arg any) bool { _, isTime := arg.(int64); return isTime })
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%s\x00%v\x00%s", where, args, order)
 	return strconv.FormatUint(h.Sum64(), 36)

@@ -217,6 +217,23 @@ func tokens(t *testing.T, b *book) {
 	}
 }
 
+func tokensOutliveTheClock(t *testing.T, b *book) {
+	for range 3 {
+		b.mustRecord(nil)
+	}
+	filter := func() ledger.Filter {
+		return ledger.Filter{State: ledger.Active, ExpiresAfter: b.Now().Add(time.Minute)}
+	}
+	_, next, err := b.Ledger.List(b.ctx, filter(), ledger.Page{Size: 1})
+	check(t, err)
+	b.Advance(time.Second)
+	rest, _, err := b.Ledger.List(b.ctx, filter(), ledger.Page{Token: next})
+	check(t, err)
+	if len(rest) != 2 {
+		t.Errorf("the second page has %d certificates, want 2", len(rest))
+	}
+}
+
 func revocation(t *testing.T, b *book) {
 	name := b.mustRecord(nil)
 	at := b.Now()

@@ -52,6 +52,7 @@ func Run(t *testing.T, factory func(t *testing.T) *Fixture) {
 		"names are found by part and prefix, whatever their case":    names,
 		"pages neither skip nor repeat while rows are added":         pages,
 		"a page token fits one query only":                           tokens,
+		"a page token stays valid while the clock moves":             tokensOutliveTheClock,
 		"a revocation is final and says when it was":                 revocation,
 		"an unrecorded certificate is not found":                     unknown,
 		"a graver reason replaces a milder one":                      graverReason,
