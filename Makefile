@@ -105,13 +105,42 @@ test-kubernetes: ## the Helm charts, the agent's pod and the operator against a 
 	cd deploy/operator && $(GO) build -o /dev/null . && $(TEST) ./...
 	CSM_TEST_FULL=1 $(TEST) -timeout 40m -count=1 -v ./test/interop/kubernetes
 
+.PHONY: sdks install-terraform test-sdks test-terraform test-integrations lint-deploy
+sdks: $(foreach language,python java typescript,build/sdk/$(language)/packed) ## the Go SDK's generated code, and the packages for Python, Java and TypeScript into build/sdk
+	$(GO) run ./deploy/sdk/generate
+
+build/sdk/%/packed: protocol/rest/openapi.yaml $(shell find deploy/sdk -type f -not -path '*/node_modules/*')
+	@test/setup.sh sdks
+	deploy/sdk/build.sh $* build/sdk
+	@touch $@
+
+TERRAFORM_PLUGINS ?= $(HOME)/.terraform.d/plugins
+install-terraform: ## build the provider for Terraform and OpenTofu into ~/.terraform.d/plugins
+	cd deploy/terraform && $(BUILD) -buildvcs=false -o "$(TERRAFORM_PLUGINS)/csm.internal/csm/csm/1.0.0/$$(go env GOOS)_$$(go env GOARCH)/terraform-provider-csm$$(go env GOEXE)" .
+
+test-sdks: sdks ## the example of each SDK against a real controller
+	cd deploy/sdk/go && $(TEST) ./...
+	CSM_TEST_FULL=1 $(TEST) -count=1 -timeout 30m -run TestSDK ./test/e2e/integrations
+
+test-terraform: ## the provider with OpenTofu and Terraform against a real controller (needs micromamba)
+	@test/setup.sh test
+	CSM_TEST_FULL=1 $(TEST) -count=1 -timeout 30m ./test/interop/terraform
+
+test-integrations: test-sdks test-terraform test-images test-kubernetes test-pipelines ## SDKs, Terraform, images, Kubernetes and pipelines (root)
+
+lint-deploy: ## vet and staticcheck for each Go module in deploy/
+	@mkdir -p build/tools && cd test/tools && go build -o ../../build/tools/ honnef.co/go/tools/cmd/staticcheck
+	@for module in $$(find deploy -name go.mod -exec dirname {} \;); do \
+		echo "$$module"; (cd "$$module" && go vet ./... && "$(CURDIR)/build/tools/staticcheck" ./...) || exit; \
+	done
+
 model: setup ## search the models of install and rotation, the largest too; prints the outage behind each gate
 	CSM_TEST_FULL=1 $(GO) test -timeout 30m -count=1 -v ./test/model
 
 mutants: ## take each gate of the code out in turn: the tests of its package must notice
 	CSM_TEST_MUTANTS=all $(GO) test -timeout 4h -count=1 -v -run Mutants ./test/model
 
-test-full: setup test-packages ## every test: fault seeds, long random walks, models, other vendors' software, mutants (hours; root)
+test-full: setup test-packages test-integrations ## every test: fault seeds, long random walks, models, other vendors' software, mutants (hours; root)
 	CSM_TEST_FULL=1 $(TEST) -timeout 90m -p 1 -count=1 ./...
 	@$(MAKE) mutants
 	@test/fuzz.sh 30s all
@@ -133,9 +162,10 @@ fuzz: ## a short fuzz of every parser of outside input (FUZZTIME=10s); `test/fuz
 
 lint: ## gofmt, vet, staticcheck, buf lint, freshness of generated code
 	@bad=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$bad" ]; then echo "not gofmt-ed:"; echo "$$bad"; exit 1; fi
-	@$(MAKE) analyse proto-fresh
+	@$(MAKE) analyse lint-deploy proto-fresh
 	cd protocol && ../build/tools/buf lint
-	cd deploy/grafana && go vet . && $(GO) run . && git diff --exit-code --stat -- .
+	cd deploy/grafana && $(GO) run . && git diff --exit-code --stat -- .
+	$(GO) run ./deploy/sdk/generate && git diff --exit-code --stat -- deploy/sdk/go/api
 
 .PHONY: analyse proto-tools fill-caches
 analyse:
@@ -145,7 +175,7 @@ analyse:
 	CGO_ENABLED=1 $(TOOL) staticcheck ./controller/keys/hsm/module ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
 
 # The slow part of cross, lint, race and fuzz. It changes no source file, so CI runs it beside the tests.
-fill-caches: cross analyse proto-tools
+fill-caches: cross analyse lint-deploy proto-tools
 	CGO_ENABLED=1 $(GO) list -race -test -export $(RACE)
 	test/fuzz.sh compile
 
@@ -170,6 +200,7 @@ openapi: ## write protocol/rest/openapi.yaml from the code (a test says when it 
 generate: proto openapi web ## write all generated code and reference pages (tests say when they are outdated)
 	$(TEST) -count=1 ./test/checks/contract/reference -update
 	cd deploy/grafana && $(GO) run .
+	$(GO) run ./deploy/sdk/generate
 
 NODE_MODULES = controller/web/node_modules/.package-lock.json
 $(NODE_MODULES): controller/web/package-lock.json

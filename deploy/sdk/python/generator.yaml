@@ -1,0 +1,2 @@
+# The default hooks only reformat the generated code.
+post_hooks: []
