@@ -68,7 +68,7 @@ func joinCommand() *cobra.Command {
 		}
 		var ids []*state.Identity
 		for _, in := range list {
-			id, err := joinInstance(cmd, conf, in)
+			id, err := joinInstance(cmd, conf, in, pushed{})
 			if err != nil {
 				return err
 			}
@@ -79,10 +79,10 @@ func joinCommand() *cobra.Command {
 	return c
 }
 
-func joinInstance(cmd *cobra.Command, conf config.Config, in config.Instance) (*state.Identity, error) {
+func joinInstance(cmd *cobra.Command, conf config.Config, in config.Instance, p pushed) (*state.Identity, error) {
 	ctx, cancel := cli.Of(cmd).Context(cmd.Context())
 	defer cancel()
-	n, err := node.Open(node.Options{Config: conf, Instance: in, Reloader: noReload{}, Clock: clockwork.NewRealClock(),
+	n, err := p.open(node.Options{Config: conf, Instance: in, Reloader: noReload{}, Clock: clockwork.NewRealClock(),
 		Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return nil, err
@@ -176,7 +176,7 @@ func joinHost(cmd *cobra.Command, h *setup.Host, rejoin bool, unit setup.Unit) e
 			Do("stop it, then run this command again")
 	}
 	join := func() (err error) {
-		h.Identity, err = joinInstance(cmd, h.Config, h.Instance())
+		h.Identity, err = joinInstance(cmd, h.Config, h.Instance(), pushed{})
 		return err
 	}
 	err := h.Account.Do(func() error {

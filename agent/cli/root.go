@@ -32,7 +32,7 @@ func Root() *cobra.Command {
 	r.AddCommand(runCommand(), joinCommand(), inspectCommand(), planCommand(), doctorCommand(), probeCommand(),
 		statusCommand(), ensureCommand(), sealCommand(),
 		holdCommand(), releaseCommand(), helperCommand(), serviceCommand(), cli.ConfigCommand(config.Defaults, options))
-	r.AddCommand(renewCommand(), modeCommand())
+	r.AddCommand(renewCommand(), modeCommand(), onceCommand())
 	return r
 }
 

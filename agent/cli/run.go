@@ -47,7 +47,7 @@ func runCommand() *cobra.Command {
 			}
 			limitMemory()
 			path := options(cmd).Path
-			return run(cmd.Context(), conf, path, ceiling(cmd, conf, path), log)
+			return run(cmd.Context(), conf, path, ceiling(cmd, conf, path), log, pushed{})
 		}}
 	c.Flags().String("mode", "", "observe, stage or manage (overrides the file)")
 	c.Flags().String("state-dir", "", "state folder (overrides the file)")
@@ -64,7 +64,7 @@ func ceiling(cmd *cobra.Command, conf config.Config, path string) func() agentv1
 }
 
 // run runs one node for each Cassandra. If one node fails for good, the others continue.
-func run(ctx context.Context, conf config.Config, path string, mode func() agentv1.Mode, log *slog.Logger) error {
+func run(ctx context.Context, conf config.Config, path string, mode func() agentv1.Mode, log *slog.Logger, p pushed) error {
 	self, err := os.Executable()
 	if err != nil {
 		return fault.Wrap(err, fault.Internal, "no-helper", "the agent does not know its own program")
@@ -107,7 +107,7 @@ func run(ctx context.Context, conf config.Config, path string, mode func() agent
 			}
 			r = shared.Reloader(in.Config)
 		}
-		n, err := node.Open(node.Options{Config: conf, Instance: in, Reloader: r, Cutter: cutter,
+		n, err := p.open(node.Options{Config: conf, Instance: in, Reloader: r, Cutter: cutter,
 			Clock: clockwork.NewRealClock(), Logger: log, Mode: mode, Watched: path})
 		if err != nil {
 			return err

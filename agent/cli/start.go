@@ -92,7 +92,7 @@ func runUntilChanged(cmd *cobra.Command, path string) error {
 			}
 		}
 	}()
-	return run(ctx, conf, path, config.Ceiling(path, conf.AgentMode()), log)
+	return run(ctx, conf, path, config.Ceiling(path, conf.AgentMode()), log, pushed{})
 }
 
 // pause reports false if the context ended first.

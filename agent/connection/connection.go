@@ -61,9 +61,11 @@ type Options struct {
 	Controllers []string
 	TLS         *tls.Config
 	// Dialer may be nil.
-	Dialer  Dialer
-	Handler Handler
-	Clock   clockwork.Clock
+	Dialer Dialer
+	// Tunnelled is set if Dialer leads to one controller, whatever the address. The client then seeks no nearer one.
+	Tunnelled bool
+	Handler   Handler
+	Clock     clockwork.Clock
 	// Jitter draws from [0, 1).
 	Jitter func() float64
 	Logger *slog.Logger
@@ -309,7 +311,7 @@ func (c *Client) dispatch(ctx context.Context, address string, m *agentv1.SyncRe
 		h.ProofResult(m.GetProofResult())
 	case m.GetControl() != nil:
 		h.Control(m.GetControl())
-	case m.GetControllers() != nil:
+	case m.GetControllers() != nil && !c.o.Tunnelled:
 		c.heard(address, m.GetControllers())
 		c.measure(ctx)
 	}

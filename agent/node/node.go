@@ -22,6 +22,7 @@ import (
 	"runtime"
 	"slices"
 	stdsync "sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jonboulle/clockwork"
@@ -90,6 +91,8 @@ type Options struct {
 	// Dialer opens connections to controllers and may be nil. Jitter returns a number in [0, 1); nil means random.
 	Dialer connection.Dialer
 	Jitter func() float64
+	// Tunnelled is set if Dialer leads to one controller, whatever the address.
+	Tunnelled bool
 	// Unwatched turns file notifications off and relies on polling. One kernel can notify hundreds of agents, but not
 	// thousands.
 	Unwatched bool
@@ -107,6 +110,7 @@ type Node struct {
 	watch     *watch.Watch
 	wake      chan struct{}
 	tasks     chan *agentv1.ProofTask
+	finishing atomic.Bool
 
 	// known is what the last run learnt of the controllers.
 	known connection.Known
@@ -261,21 +265,33 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 	n.client = connection.New(connection.Options{Controllers: n.o.Config.Controllers, TLS: connection.IdentityTLS(n.folder.Identity, n.now),
 		Handler: n, Clock: n.o.Clock, Dialer: n.o.Dialer, Jitter: n.o.Jitter, Logger: n.log, Hopeless: n.expired,
-		Region: n.o.Config.Region, Datacenter: n.datacenter, Known: n.known, Learnt: n.poke})
+		Region: n.o.Config.Region, Datacenter: n.datacenter, Known: n.known, Learnt: n.poke, Tunnelled: n.o.Tunnelled})
 	n.borrow()
 	n.prepareHello()
+	ctx, stop := context.WithCancel(ctx)
 	var wg stdsync.WaitGroup
 	wg.Go(func() { _ = n.client.Run(ctx) })
 	wg.Go(func() { n.probeNeighbours(ctx) })
 	wg.Go(func() { n.watchRing(ctx) })
 	wg.Go(func() { n.watchHealth(ctx) })
 	defer wg.Wait()
+	defer stop()
 	for ctx.Err() == nil {
+		last := n.finishing.Load()
 		again := n.step(ctx)
+		if last {
+			break
+		}
 		n.pause(ctx, again)
 	}
 	n.publish()
 	return nil
+}
+
+// Finish makes Run return after one more complete step. Unlike the end of Run's context, it interrupts nothing.
+func (n *Node) Finish() {
+	n.finishing.Store(true)
+	n.poke()
 }
 
 // Join asks for an identity once, if there is none yet.

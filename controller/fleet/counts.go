@@ -12,7 +12,7 @@ import (
 
 // Counts holds the values of the fleet's metrics. They are per cluster, so that 600 nodes do not create 600 series.
 type Counts struct {
-	// Agents counts agents by state: "connected" or "disconnected" if active, else "pending", "suspended" or "revoked".
+	// Agents counts agents by state: "connected", "disconnected" or "pushed" if active, else "pending", "suspended" or "revoked".
 	Agents map[Subject]int
 	// Expiring counts stores by the narrowest window in which their leaf expires: "expired", "24h", "7d" or "21d".
 	Expiring map[Subject]int
@@ -35,8 +35,12 @@ var windows = []struct {
 func (f *Fleet) Count(ctx context.Context) (Counts, error) {
 	now := f.clock.Now()
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (t Counts, err error) {
+		pushed, err := record.IsPushedSQL(ctx, q)
+		if err != nil {
+			return t, err
+		}
 		if t.Agents, err = counts(ctx, q, `SELECT n.cluster, CASE WHEN g.state IS NULL THEN 'pending' WHEN g.state <> 'active' THEN g.state
-			WHEN g.connected = 1 THEN 'connected' ELSE 'disconnected' END AS what, count(*)
+			WHEN g.connected = 1 THEN 'connected' WHEN `+pushed+` THEN 'pushed' ELSE 'disconnected' END AS what, count(*)
 			FROM nodes n LEFT JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation GROUP BY 1, 2`); err != nil {
 			return t, err
 		}

@@ -110,5 +110,5 @@ func drop(a *state.Apply, table, name string) error {
 		return err
 	}
 	a.Touch(state.Deleted, name)
-	return nil
+	return record.ForgetPush(a, name)
 }

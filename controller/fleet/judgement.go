@@ -57,7 +57,7 @@ func judgeIdentity(n Node, _ time.Time) []Condition {
 }
 
 func judgeAgent(n Node, now time.Time) []Condition {
-	if n.State != record.Active || n.Agent.Connected || n.Claim != nil {
+	if n.State != record.Active || n.Agent.Connected || n.Claim != nil || n.Agent.Pushed { // package push reports failed pushes
 		return nil
 	}
 	since := n.Agent.Transition

@@ -21,11 +21,13 @@ type nodeReading struct {
 	now      time.Time
 	freezes  freeze.List
 	lives    map[string]trust.Lifecycle
+	pushed   map[string]map[string]bool // by cluster, then by node
 	blockers move.Blockers
 }
 
 func newNodeReading(ctx context.Context, q state.Querier, now time.Time) (r *nodeReading, err error) {
-	r = &nodeReading{q: q, now: now, lives: map[string]trust.Lifecycle{}, blockers: move.Blockers{}}
+	r = &nodeReading{q: q, now: now, lives: map[string]trust.Lifecycle{}, pushed: map[string]map[string]bool{},
+		blockers: move.Blockers{}}
 	r.freezes, err = freeze.ListAt(ctx, q, r.now)
 	return r, err
 }
@@ -42,7 +44,11 @@ func (r *nodeReading) load(ctx context.Context, n *Node) (err error) {
 			return err
 		}
 		r.lives[n.Cluster] = n.lifecycle
+		if r.pushed[n.Cluster], err = record.PushedNodes(ctx, r.q, n.Cluster); err != nil {
+			return err
+		}
 	}
+	n.Agent.Pushed = r.pushed[n.Cluster][n.Name]
 	newest, err := readMoves(ctx, r.q, r.now, `m.claim = (SELECT claim FROM moves WHERE node = ? ORDER BY opened DESC LIMIT 1)
 		AND (m.state = 'open' OR m.outcome IN (?,?,?))`, n.Name, int(agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED),
 		int(agentv1.MoveOutcome_MOVE_OUTCOME_ROLLED_BACK), int(agentv1.MoveOutcome_MOVE_OUTCOME_FAILED))

@@ -72,6 +72,9 @@ func (f *Fleet) clusters(ctx context.Context, q state.Querier, where string, lim
 		if err != nil {
 			break
 		}
+		if c.Pushed, err = idlePushed(ctx, q, c.Name); err != nil {
+			return nil, err
+		}
 		if c.Connected, err = f.connected(ctx, q, c.Name); err != nil {
 			break
 		}
@@ -93,6 +96,16 @@ func (f *Fleet) clusters(ctx context.Context, q state.Querier, where string, lim
 			`SELECT lower(hex(sha256)) FROM trust_anchors WHERE trust_domain = ? ORDER BY sha256`, c.TrustDomain)
 	}
 	return list, err
+}
+
+// idlePushed counts the nodes of a cluster that are between two pushes.
+func idlePushed(ctx context.Context, q state.Querier, cluster string) (n int, err error) {
+	pushed, err := record.IsPushedSQL(ctx, q)
+	if err == nil {
+		err = q.QueryRowContext(ctx, `SELECT count(*) FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
+			WHERE `+pushed+` AND n.cluster = ? AND g.state = 'active' AND g.connected = 0`, cluster).Scan(&n)
+	}
+	return n, err
 }
 
 // connected counts the nodes of a cluster that have a stream to a reachable controller.

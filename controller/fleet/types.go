@@ -22,6 +22,7 @@ type Cluster struct {
 	Anchors       []string       `json:"anchors,omitempty" doc:"SHA-256 of each trust anchor"`
 	Nodes         int            `json:"nodes" doc:"number of nodes"`
 	Connected     int            `json:"connected" doc:"nodes whose agent has an open stream to some controller"`
+	Pushed        int            `json:"pushed,omitempty" doc:"nodes that are reached over SSH and whose agent does not run now"`
 	Moving        []string       `json:"moving,omitempty" doc:"nodes with an open claim"`
 	Frozen        *freeze.Freeze `json:"frozen,omitempty"`
 	Onboarded     time.Time      `json:"onboardTime,omitzero" doc:"since when stores of another CA may take our anchors"`
@@ -87,6 +88,7 @@ type AgentView struct {
 	Mode       string `json:"mode,omitempty" enum:"observe,stage,manage"`
 	Hold       string `json:"hold,omitempty" doc:"reason of a local HOLD file"`
 	Connected  bool   `json:"connected" doc:"its stream is open, and the controller that holds it answers"`
+	Pushed     bool   `json:"pushed,omitempty" doc:"the controllers start it over SSH, and only while there is work"`
 	Controller string `json:"controller,omitempty" doc:"controller that holds, or last held, its stream"`
 	// Region is the agent's region and RegionSource its origin. WhyController relates both to the controller's region.
 	Region        string    `json:"region,omitempty" doc:"region whose controllers it prefers"`

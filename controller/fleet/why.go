@@ -16,7 +16,7 @@ type policy func(n Node, b *move.Blocking, now time.Time) string
 func why(n Node, b *move.Blocking, now time.Time) string {
 	said := "the agent is about to claim its move"
 	for _, p := range []policy{whyGone, whyMembership, whyAgent, whyFailed, whyMoving, whyObstacle, whyTurnedBack, whyForeign, whyNothing,
-		whyHeld, whyWave, whyRefused, whyUnproved} {
+		whyHeld, whyPush, whyWave, whyRefused, whyUnproved} {
 		if s := p(n, b, now); s != "" {
 			said = s
 			break
@@ -48,6 +48,8 @@ func whyMembership(n Node, _ *move.Blocking, _ time.Time) string {
 
 func whyAgent(n Node, _ *move.Blocking, _ time.Time) string {
 	switch {
+	case n.Agent.Pushed && len(n.Stores) > 0:
+		return ""
 	case n.Claim == nil && !n.Agent.Connected && n.Agent.Transition.IsZero():
 		return "the agent has joined and has not connected yet"
 	case n.Claim == nil && n.Agent.orphaned:
@@ -167,6 +169,13 @@ func whyHeld(n Node, _ *move.Blocking, _ time.Time) string {
 	}
 	if o := stopObstacle(n); o != nil {
 		return o.sentence()
+	}
+	return ""
+}
+
+func whyPush(n Node, _ *move.Blocking, _ time.Time) string {
+	if n.Agent.Pushed && !n.Agent.Connected {
+		return "waits for a push over SSH; see `csm push list -c " + resource.Last(n.Cluster) + "`"
 	}
 	return ""
 }

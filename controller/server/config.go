@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/oidc"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
+	"github.com/cassandra-security-manager/csm/controller/fleet/push"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
@@ -75,6 +76,8 @@ type Config struct {
 	// `true`: grave changes, such as a freeze or a shred, need the hash of their plan from every client, not only from `csm`
 	// ([approvals.md](../guides/approvals.md)).
 	RequirePlan bool `yaml:"require_plan"`
+	// Nodes that are reached over SSH ([push.md](../guides/push.md)).
+	Push push.Config `yaml:"push"`
 	// How tenants are created.
 	Tenants tenant.Config `yaml:"tenants"`
 	// Limits of the store that holds the signing keys.
@@ -127,6 +130,7 @@ func DefaultConfig() Config {
 		Metrics:   "127.0.0.1:9644",
 		CARenewal: true,
 		Timers:    "lan",
+		Push:      push.DefaultConfig(),
 		Backup:    backup.Config{Keep: 30},
 		Tenants:   tenant.Config{CreateOnWrite: true},
 		Vault:     vault.DefaultConfig(),
@@ -162,6 +166,7 @@ func (c *Config) Check(p *config.Problems) {
 	}
 	c.checkSeal(p)
 	c.Backup.Check(p)
+	c.Push.Check(p)
 	c.Signer.check(p)
 	c.Login.Check(p)
 	c.checkLoginSources(p)

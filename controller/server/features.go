@@ -38,6 +38,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/pods"
 	"github.com/cassandra-security-manager/csm/controller/fleet/pods/podsapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/push"
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutapi"
@@ -124,6 +125,9 @@ type Services struct {
 	Traces *otlp.Exporter
 	// APIPort holds the certificates of the API port; optional.
 	APIPort *apitls.Port
+	// PushPort takes the connections of pushed agents, and AgentAddresses lists the agent ports. Only loops use them.
+	PushPort       *push.Port
+	AgentAddresses func() []string
 	// Backups of this controller; optional.
 	Backups *backup.Backups
 	Keyring *keyring.Keyring
@@ -174,6 +178,7 @@ var features = []struct {
 	{gateway.Module(), Services.gateways},
 	{rollout.Module(), Services.rollout},
 	{rotation.Module(rotation.Rollouts{}), Services.rotation},
+	{push.Module(), Services.push},
 	{access.Module(), Services.people},
 	{grace.Module(), nil},
 	{trustrule.Module(), func(s Services) feature.Feature { return trustruleapi.Feature(s.Env, s.Logins) }}, // before logins
@@ -194,6 +199,7 @@ var features = []struct {
 	{state.Module{Name: "expiry"}, func(s Services) feature.Feature { return expiryapi.Feature(s.Fleet, s.Ledger) }},
 	{state.Module{Name: "web"}, func(Services) feature.Feature { return web.Feature() }},
 	{tenant.Module(archive.RefuseHeld, authority.RetireTenant, rules.DeleteTenant, notify.DeleteTenant, access.DeleteTenant,
+		push.DeleteTenant,
 		report.DeleteTenant, trend.DeleteTenant,
 		trustrule.DeleteTenant,
 		forecast.DeleteTenant,

@@ -22,6 +22,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/push"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
@@ -198,6 +199,7 @@ func (s *Server) serve(stop context.Context, ready func()) error {
 	defer endWatches()
 	services := s.services()
 	services.APIPort, services.Traces = s.apiPort(), s.traces
+	services.PushPort, services.AgentAddresses = push.NewPort(), s.agentAddresses
 	services.APIPort.Refresh(ctx)
 	routes, served := API(s.restDeps(), services)
 	s.dom.node.ServePeers(peerServices(served)...)
@@ -247,6 +249,7 @@ func (s *Server) serve(stop context.Context, ready func()) error {
 			return nil
 		})
 	}
+	group.Go(func() error { return ended(agentServer.Serve(lost(services.PushPort))) })
 	group.Go(func() error { return admin.run(ctx) })
 	group.Go(func() error { return s.unsealLoop(ctx) })
 	if s.vault != nil {

@@ -19,7 +19,10 @@ var riskFindings = []string{"names-not-keepable", "rsa-only-suites", "store-read
 // missingFacts lists what agents report within seconds of their start. A plan without it would be incomplete.
 func missingFacts(r ring) (out []reason) {
 	for _, n := range r.Nodes {
-		if n.State == "active" && !n.Agent.Connected {
+		if n.State == "active" && !n.Agent.Connected && n.Agent.Pushed {
+			out = append(out, reason{"agent-away", resource.Last(n.Name), "its agent runs only during a push",
+				"keep the agents running: `csm push run -c " + cli.Short(r.Cluster.Name) + " --stay 2h`"})
+		} else if n.State == "active" && !n.Agent.Connected {
 			out = append(out, reason{"agent-away", resource.Last(n.Name), "its agent is not connected",
 				"on the node: `csm-agent join --start`; `csm-agent status` shows why an agent cannot connect"})
 		}

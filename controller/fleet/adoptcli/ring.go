@@ -42,8 +42,8 @@ type node struct {
 	Incarnation      uint64
 	Names            readiness.HostNames
 	Agent            struct {
-		Mode      string
-		Connected bool
+		Mode              string
+		Connected, Pushed bool
 	}
 	Instance struct {
 		Datacenter, Rack                            string

@@ -38,7 +38,7 @@ func nodeTable(s *cli.Session, ns []view.Node) *ui.Table {
 		if n.Agent.Hold != "" {
 			mode += "*"
 		}
-		t.Add(cli.Short(n.Name), n.State, mode, cli.YesNo(n.Agent.Connected),
+		t.Add(cli.Short(n.Name), n.State, mode, connectedCell(n),
 			strings.Trim(n.Instance.Datacenter+"/"+n.Instance.Rack, "/"), stores, s.Ago(until),
 			cli.NamesCell(n.Names.DNS, n.Names.IPs), n.Instance.Version, n.Agent.Version, n.Why)
 	}
@@ -335,6 +335,13 @@ func stuck(n view.Node, store string) error {
 	return cli.NeedsOperator(n.Name, n.Obstacle.Message, n.Obstacle.Remedy)
 }
 
+func connectedCell(n view.Node) string {
+	if n.Agent.Pushed && !n.Agent.Connected {
+		return "push"
+	}
+	return cli.YesNo(n.Agent.Connected)
+}
+
 // timedOut is the error when --timeout ends before the renewal.
 func timedOut(n view.Node) error {
 	name := cli.Short(n.Name)
@@ -344,7 +351,7 @@ func timedOut(n view.Node) error {
 		return err.Do("it continues by itself; see `csm why %s`", name)
 	case n.Obstacle != nil:
 		return cli.NeedsOperator(n.Name, n.Obstacle.Message, n.Obstacle.Remedy)
-	case !n.Agent.Connected:
+	case !n.Agent.Connected && !n.Agent.Pushed:
 		return err.Do("it continues when the agent connects; run `csm-agent doctor` on the node")
 	}
 	return err.Do("the request stays; see `csm why %s`", name)

@@ -65,7 +65,7 @@ func planOf(a *state.Apply, s Spec) (Plan, error) {
 			short(r.name), r.state).
 			Do("wait for its end, or `csm rollout abort %s`", short(r.name))
 	}
-	nodes, err := move.Standings(a.Context(), a.Querier(), s.Cluster, a.Now)
+	nodes, err := plannable(a.Context(), a.Querier(), s.Cluster, a.Now)
 	if err != nil {
 		return Plan{}, err
 	}

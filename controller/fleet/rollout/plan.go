@@ -66,9 +66,22 @@ type Left struct {
 	Remedy string `json:"remedy,omitempty" doc:"what an operator must do so that it can take part"`
 }
 
+// plannable reads the nodes for a plan. A pushed node counts as connected, because the rollout starts its agent.
+func plannable(ctx context.Context, q state.Querier, cluster string, now time.Time) ([]move.Standing, error) {
+	nodes, err := move.Standings(ctx, q, cluster, now)
+	if err != nil {
+		return nil, err
+	}
+	pushed, err := record.PushedNodes(ctx, q, cluster)
+	for i, n := range nodes {
+		nodes[i].Connected = n.Connected || pushed[n.Node]
+	}
+	return nodes, err
+}
+
 // planned builds a plan from the current state.
 func planned(ctx context.Context, q state.Querier, s Spec, now time.Time) (Plan, error) {
-	nodes, err := move.Standings(ctx, q, s.Cluster, now)
+	nodes, err := plannable(ctx, q, s.Cluster, now)
 	if err != nil {
 		return Plan{}, err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/adoptcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/pods/podscli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/push/pushcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationcli"
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivecli"
@@ -88,6 +89,7 @@ func Root() *cobra.Command {
 		servicelevelcli.Command,
 		scancli.Command,
 		databasecli.Command,
+		pushcli.Command,
 		inventorycli.Command,
 		forecastcli.Command,
 		compliancecli.Command,

@@ -76,7 +76,7 @@ type Node struct {
 	Agent                                             struct {
 		Version, Mode, Hold, Controller string
 		Region, WhyController           string
-		Connected                       bool
+		Connected, Pushed               bool
 		TransitionTime, JoinTime        time.Time
 	}
 	Instance struct {

@@ -1,0 +1,105 @@
+package push
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"io"
+	"time"
+
+	"github.com/hashicorp/yamux"
+
+	"github.com/cassandra-security-manager/csm/protocol/tunnel"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+const (
+	// finishWait limits the agent's last step. exitWait limits the end of its command after that.
+	finishWait, exitWait = 4 * time.Minute, 15 * time.Second
+	// maxStreams bounds what one host can open. An agent needs two or three.
+	maxStreams = 16
+)
+
+// runAgent uploads the agent's program and runs it until the session is told to finish.
+func (v *visit) runAgent(ctx context.Context) error {
+	if v.folder.NoExec {
+		return fault.New(fault.Refused, "upload-dir-noexec", "%s on %s is mounted noexec, so the agent cannot run there",
+			v.settings.UploadDir, v.spec.Host.Address).Do("choose another folder with `csm push setup --upload-dir`")
+	}
+	local, err := v.Config.program(v.folder.Platform)
+	if err != nil {
+		return err
+	}
+	program, err := v.folder.Upload(local, programName, 0o755)
+	if err != nil {
+		return err
+	}
+	v.freePlace()
+	if !v.awaitStart(ctx) {
+		return fault.New(fault.Unavailable, "push-cancelled", "the target was removed before its agent started")
+	}
+	command, err := v.host.Start(v.folder.RemoveAfter(v.host.As(v.settings.RunAs, program, "once")...)...)
+	if err != nil {
+		return err
+	}
+	silent := v.Clock.AfterFunc(connectWait, v.host.Close)
+	streams, err := tunnel.Connect(command.Stdout, command.Stdin)
+	silent.Stop()
+	if err != nil {
+		return cmp.Or(command.Wait(exitWait), error(fault.Wrap(err, fault.Unavailable, "command-failed", "%s ended at once", program)))
+	}
+	result, err := v.serve(ctx, streams)
+	streams.Close()
+	exit := command.Wait(exitWait)
+	switch {
+	case err != nil:
+		return cmp.Or(exit, err)
+	case result.Reason != "":
+		return fault.New(fault.Unavailable, result.Reason, "%s", result.Message).Do("%s", result.Remedy)
+	}
+	return exit
+}
+
+// serve sends the request, passes the agent's connections to the agent port, and returns the agent's result.
+func (v *visit) serve(ctx context.Context, streams *yamux.Session) (result tunnel.Result, err error) {
+	request := tunnel.Request{Controllers: v.Controllers(), Pin: v.Pin(ctx), Cluster: v.target.Cluster, Node: resource.Last(v.target.Node),
+		Mode: v.settings.Mode, CassandraYAML: v.spec.CassandraYAML, AgentYAML: v.spec.AgentYAML}
+	if v.target.MayJoin {
+		request.Rejoin = v.target.Incarnation > 0
+		if request.Token, err = v.createToken(ctx); err != nil {
+			return result, err
+		}
+	}
+	control, err := streams.Open()
+	if err == nil {
+		err = json.NewEncoder(control).Encode(request)
+	}
+	if err != nil {
+		return result, v.host.Lost(err)
+	}
+	go v.forward(streams)
+	go func() {
+		select {
+		case <-v.finished:
+			_ = control.SetReadDeadline(time.Now().Add(finishWait))
+			control.Close() // closes only our direction
+		case <-streams.CloseChan():
+		}
+	}()
+	if err := json.NewDecoder(io.LimitReader(control, tunnel.MaxMessage)).Decode(&result); err != nil {
+		return result, v.host.Lost(err)
+	}
+	return result, nil
+}
+
+func (v *visit) forward(streams *yamux.Session) {
+	defer streams.Close()
+	for {
+		stream, err := streams.Accept()
+		if err != nil || streams.NumStreams() > maxStreams {
+			return
+		}
+		v.Port.deliver(stream, v.spec.Host.Address)
+	}
+}

@@ -1,0 +1,211 @@
+package push
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"path"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+	"unicode"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/push/sshhost"
+	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+const (
+	systemActor = "system"
+	tokenTTL    = 10 * time.Minute
+	// maxText is the bound of RecordPush's message and remedy, in bytes.
+	maxText = 2048
+)
+
+// session is one push to one target. The leader's loop moves it from phase to phase, and its own goroutine does the work.
+type session struct {
+	*leader
+	target  Target
+	install bool
+	// started and finished are closed when the agent may start, and when it should end.
+	started, finished chan struct{}
+	ended             atomic.Bool
+
+	mu sync.Mutex
+	progress
+	// agentStart tells this agent's stream from one that the state still shows for an earlier agent.
+	agentStart time.Time
+	// request is the newest request that this push serves.
+	request uint64
+}
+
+func newSession(l *leader, t Target, install bool) *session {
+	s := &session{leader: l, target: t, install: install, started: make(chan struct{}), finished: make(chan struct{}),
+		progress: progress{uploading, l.Clock.Now()}}
+	if install == t.InstallAgent {
+		s.request = t.Requested
+	}
+	return s
+}
+
+// observe updates the phase from the target's state, and returns it.
+func (s *session) observe(t Target, now time.Time) progress {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	streaming := !t.ConnectedSince.Before(s.agentStart)
+	if s.phase == connecting && streaming {
+		s.progress = progress{connected, now}
+	} else if s.phase == connected && !streaming {
+		s.progress = progress{connecting, now}
+	}
+	if s.phase == connected && !t.InstallAgent && !t.MayJoin {
+		s.request = t.Requested
+	}
+	return s.progress
+}
+
+func (s *session) awaitStart(ctx context.Context) bool {
+	s.mu.Lock()
+	if s.phase == uploading {
+		s.progress = progress{uploaded, s.Clock.Now()}
+	}
+	s.mu.Unlock()
+	select {
+	case <-s.started:
+		return true
+	case <-s.finished:
+	case <-ctx.Done():
+	}
+	return false
+}
+
+func (s *session) start() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.agentStart = s.Clock.Now().Truncate(time.Millisecond)
+	s.progress = progress{connecting, s.agentStart}
+	close(s.started)
+}
+
+func (s *session) finish() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.phase != finishing {
+		s.progress = progress{finishing, s.Clock.Now()}
+		close(s.finished)
+	}
+}
+
+// run does the push and records its result.
+func (s *session) run(ctx context.Context) {
+	defer s.ended.Store(true)
+	failure := fault.From(s.push(ctx))
+	if ctx.Err() != nil {
+		return
+	}
+	s.mu.Lock()
+	result := &clusterv1.RecordPush{Target: s.target.Name, Request: s.request, InstallAgent: s.install}
+	s.mu.Unlock()
+	if failure != nil {
+		result.Reason, result.Message, result.Remedy = printable(failure.Reason, 64), printable(failure.Message, maxText),
+			printable(failure.Remedy, maxText)
+		s.Logger.Warn("push failed", "target", s.target.Name, "reason", result.Reason, "error", result.Message)
+	}
+	if err := s.Propose(ctx, systemActor, s.target.Cluster, result); err != nil {
+		s.Logger.Warn("failed to record a push; it will be repeated", "target", s.target.Name, "error", err)
+		select {
+		case <-ctx.Done():
+		case <-s.Clock.After(time.Minute):
+		}
+	}
+}
+
+// printable makes text from a host safe for terminals and for the log.
+func printable(text string, limit int) string {
+	text = strings.ToValidUTF8(text[:min(len(text), limit)], "")
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return ' '
+		}
+		return r
+	}, text)
+}
+
+// visit is a host that a session has logged in to.
+type visit struct {
+	*session
+	settings Settings
+	spec     TargetSpec
+	host     *sshhost.Client
+	folder   *sshhost.Folder
+	// freePlace lets the next upload begin.
+	freePlace func()
+}
+
+func (s *session) push(ctx context.Context) (err error) {
+	select {
+	case s.places <- struct{}{}:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	v := &visit{session: s, freePlace: sync.OnceFunc(func() { <-s.places })}
+	defer v.freePlace()
+	ctx, disconnect := context.WithCancel(ctx)
+	defer disconnect()
+	if err := v.login(ctx); err != nil {
+		return err
+	}
+	// Two nodes can share a host, and so can two systems.
+	id := sha256.Sum256([]byte(s.SystemID + s.target.Name))
+	if v.folder, err = v.host.MakeFolder(path.Join(v.settings.UploadDir, fmt.Sprintf("%s%x-", folderPrefix, id[:4]))); err != nil {
+		return err
+	}
+	rule := v.settings.SudoRule()
+	if s.install {
+		rule, err = v.settings.InstallSudoRule(), v.installAgent(ctx)
+	} else {
+		err = v.runAgent(ctx)
+	}
+	v.folder.Remove()
+	if fault.HasReason(err, sshhost.SudoRefused) {
+		return fault.From(err).Do("add this line to sudoers on the host: %s", rule)
+	}
+	return err
+}
+
+func (v *visit) login(ctx context.Context) (err error) {
+	if v.settings, err = ReadSettings(ctx, v.Store, v.target.Cluster); err != nil {
+		return err
+	}
+	if v.spec, err = v.target.Spec(); err != nil {
+		return err
+	}
+	allowed, err := sender.ParseAllowlist(v.Config.Allow)
+	if err != nil {
+		return err
+	}
+	signer, err := v.signer(ctx, v.target.Cluster, v.settings)
+	if err != nil {
+		return err
+	}
+	v.host, err = sshhost.Dialer{Signer: signer, Allows: allowed.Allows, Now: v.Clock.Now}.Dial(ctx, v.settings.route(v.spec.Host))
+	return err
+}
+
+// createToken returns a join token for the node, and creates the node if it is new.
+func (v *visit) createToken(ctx context.Context) (string, error) {
+	spec := joining.TokenSpec{Node: resource.Last(v.target.Node), TTL: tokenTTL, Rejoin: v.target.Incarnation > 0}
+	if !spec.Rejoin {
+		spec.Names = v.spec.Names
+	}
+	secret, _, err := v.Joining.CreateToken(ctx, v.target.Cluster, spec, systemActor)
+	if fault.HasReason(err, "no-names") {
+		spec.Names = v.spec.namesOfNewNode()
+		secret, _, err = v.Joining.CreateToken(ctx, v.target.Cluster, spec, systemActor)
+	}
+	return secret, err
+}

@@ -1,0 +1,44 @@
+package record
+
+import (
+	"context"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+)
+
+// PushSchema is the migration that creates the tables of package push.
+const PushSchema = 1160
+
+// PushedNodes returns the nodes of a cluster that are push targets. Their agents run only while there is work, so a
+// disconnected one is no fault.
+func PushedNodes(ctx context.Context, q state.Querier, cluster string) (map[string]bool, error) {
+	if in, err := state.InForce(ctx, q, PushSchema); !in {
+		return nil, err
+	}
+	nodes, err := state.Collect(ctx, q, state.Text, `SELECT node FROM push_targets WHERE cluster = ? ORDER BY node`, cluster)
+	pushed := make(map[string]bool, len(nodes))
+	for _, n := range nodes {
+		pushed[n] = true
+	}
+	return pushed, err
+}
+
+// IsPushedSQL returns the SQL condition that the node n is a push target.
+func IsPushedSQL(ctx context.Context, q state.Querier) (string, error) {
+	if in, err := state.InForce(ctx, q, PushSchema); !in {
+		return `0`, err
+	}
+	return `n.name IN (SELECT node FROM push_targets)`, nil
+}
+
+// ForgetPush deletes the push target of a node, or the push settings and targets of a cluster.
+func ForgetPush(a *state.Apply, name string) error {
+	if !a.InForce(PushSchema) {
+		return nil
+	}
+	if _, err := a.Exec(`DELETE FROM push_targets WHERE node = ?1 OR cluster = ?1`, name); err != nil {
+		return err
+	}
+	_, err := a.Exec(`DELETE FROM push_settings WHERE cluster = ?`, name)
+	return err
+}
