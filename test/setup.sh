@@ -46,6 +46,8 @@ e2e)
   need curl curl
   [ -x /usr/sbin/nginx ] || need nginx nginx-light
   need nmap nmap
+  need sudo sudo
+  [ -x /usr/sbin/sshd ] || missing+=(openssh-server)
   need chromium chromium
   need promtool prometheus
   compgen -G '/usr/lib/*/rsyslog/lmnsd_gtls.so' >/dev/null || missing+=(rsyslog rsyslog-gnutls)

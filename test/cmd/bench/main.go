@@ -111,6 +111,7 @@ func (b *bench) run(ctx context.Context, only, out string) (err error) {
 		{"directory", b.directory},
 		{"tracing", b.tracing},
 		{"scan", b.scan},
+		{"push", b.push},
 		{"certificates", b.certificates},
 		{"login-flood", b.loginFlood},
 		{"growth", b.growth},
