@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/harness/process"
-	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
 )
 
 // machine is a Debian with systemd as its first process and a network of its own, in systemd-nspawn.
@@ -33,11 +32,11 @@ func debian(t *testing.T) string {
 		}
 	}
 	base := filepath.Join(source(t), "build/nspawn/bookworm")
-	if _, err := os.Stat(filepath.Join(base, rudehsm.SoftHSM)); err == nil {
+	if _, err := os.Stat(filepath.Join(base, "usr/sbin/sshd")); err == nil {
 		return base
 	}
 	half := base + ".half"
-	for _, old := range []string{half, base} { // base: made for older tests, without SoftHSM
+	for _, old := range []string{half, base} { // base: made for older tests, without sshd
 		if err := os.RemoveAll(old); err != nil {
 			t.Fatal(err)
 		}
@@ -45,7 +44,7 @@ func debian(t *testing.T) string {
 	if err := os.MkdirAll(half, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	run(t, "debootstrap", "--variant=minbase", "--include=systemd,systemd-sysv,dbus,iproute2,rpm,softhsm2", "bookworm", half)
+	run(t, "debootstrap", "--variant=minbase", "--include=systemd,systemd-sysv,dbus,iproute2,rpm,softhsm2,openssh-server,sudo", "bookworm", half)
 	if err := os.Rename(half, base); err != nil {
 		t.Fatal(err)
 	}

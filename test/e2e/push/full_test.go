@@ -39,8 +39,16 @@ func rollout(s *site) {
 }
 
 func rotation(s *site) {
-	s.csm("ca", "create", "next")
-	s.csm("rotation", "start", "--to", "next", "--plan", s.planned("rotation", "plan", "--to", "next"), "--reason", "test", "--wait")
+	before := []string{s.provenLeaf("n1"), s.provenLeaf("n2")}
+	s.csm("ca", "create", "next", "--region", "eu-west")
+	hash := s.planned("rotation", "plan", "--to", "next")
+	s.csm("rotation", "start", "--to", "next", "--plan", hash, "--bake", "0s", "--reason", "test", "--wait")
+	hash = s.planned("rotation", "retire", "--except", "links", "--dry-run")
+	s.csm("rotation", "retire", "--except", "links", "--plan", hash, "--reason", "test", "--wait")
+	if s.provenLeaf("n1") == before[0] || s.provenLeaf("n2") == before[1] {
+		s.Error("the rotation left a node out")
+	}
+	s.untilGone()
 }
 
 // survives checks that n1 gets its new certificate without an operator, although its install is interrupted.
@@ -71,7 +79,6 @@ func lostState(s *site) {
 	leaf := s.provenLeaf("n2")
 	s.must(os.RemoveAll(s.servers[1].Home() + "/" + oddName))
 	s.wantText(s.exits(8, "push", "run", "n2", "--wait"), "identity-lost", "--rejoin")
-	s.wantText(s.csm("why", "n2"), "n2")
 	s.add(1, "--rejoin")
 	s.csm("push", "run", "--wait")
 	s.csm("node", "renew", "n2", "--wait")

@@ -42,7 +42,8 @@ export default function RingScreen() {
       description={
         cluster && (
           <>
-            {count(cluster.nodes, 'node')}, signed by <NameLink name={cluster.authority} />
+            {count(cluster.nodes, 'node')}, signed by <NameLink name={cluster.authority} /> ·{' '}
+            <NameLink name={`${name}/pushTargets`}>Push over SSH</NameLink>
           </>
         )
       }

@@ -15,8 +15,8 @@ export function RingStatus({ cluster }: { cluster: Cluster }) {
   if (cluster.state !== 'active') return <Status state={cluster.state} />
   if (cluster.moving?.length) return <Status tone="busy">{count(cluster.moving.length, 'node')} changing</Status>
   if (cluster.nodes === 0) return <Status tone="idle">No nodes</Status>
-  if (cluster.connected < cluster.nodes)
-    return <Status tone="warn">{cluster.nodes - cluster.connected} disconnected</Status>
+  const disconnected = cluster.nodes - cluster.connected - (cluster.pushed ?? 0)
+  if (disconnected > 0) return <Status tone="warn">{disconnected} disconnected</Status>
   return <Status state="active" />
 }
 
@@ -28,7 +28,7 @@ const columns: Columns<Cluster> = {
     </>
   ),
   State: (cluster) => <RingStatus cluster={cluster} />,
-  Agents: (cluster) => `${cluster.connected} of ${cluster.nodes} connected`,
+  Agents: ({ connected, nodes, pushed }) => `${connected} of ${nodes} connected${pushed ? `, ${pushed} by push` : ''}`,
   Authority: (cluster) => <NameLink name={cluster.authority} />,
 }
 

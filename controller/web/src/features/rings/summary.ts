@@ -19,7 +19,7 @@ export function nodeStatus(node: Node, now: number): { tone: Tone; text: string 
   if (has('contested')) return { tone: 'bad', text: 'Contested' }
   if (node.conditions?.some((condition) => condition.severity === 'error')) return { tone: 'bad', text: 'Needs action' }
   if (node.state === 'suspended') return { tone: 'warn', text: 'Suspended' }
-  if (!node.agent.connected) return { tone: 'warn', text: 'Disconnected' }
+  if (!node.agent.connected && !node.agent.pushed) return { tone: 'warn', text: 'Disconnected' }
   if (node.frozen) return { tone: 'warn', text: 'Frozen' }
   if (has('rolled-back')) return { tone: 'warn', text: 'Rolled back' }
   if (has('foreign') || node.agent.mode !== 'manage') return { tone: 'idle', text: 'Not managed' }
