@@ -92,6 +92,7 @@ export async function populate(text) {
     'clusters',
     'clusters/prod',
     'clusters/prod/nodes',
+    'clusters/prod/pushTargets',
     'applications',
     'applications/billing',
     'certificates',
