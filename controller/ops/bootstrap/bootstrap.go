@@ -86,7 +86,7 @@ func (b *bootstrap) run(ctx context.Context) (err error) {
 			return err
 		}
 		if f := fault.From(err); f.Reason != logged {
-			b.log.Info("waiting", "for", f.Error(), "do", f.Remedy)
+			b.log.Info("waiting", "reason", f.Error())
 			logged = f.Reason
 		}
 		select {

@@ -36,8 +36,8 @@ type issueRequest struct {
 }
 
 type certificate struct {
-	Name, State, Chain  string
-	NotAfter, RenewTime time.Time
+	Name, State, Chain              string
+	CreateTime, NotAfter, RenewTime time.Time
 }
 
 var keyPair = []string{corev1.TLSCertKey, corev1.TLSPrivateKeyKey}
@@ -70,7 +70,7 @@ func (o operator) syncApplication(ctx context.Context, a *objects.Application) e
 	if err != nil {
 		return err
 	}
-	if current.State == "active" && time.Now().Before(current.RenewTime) {
+	if current.State == "active" && (time.Now().Before(current.RenewTime) || time.Since(current.CreateTime) < minAge) {
 		err = s.write(ctx, map[string][]byte{caKey: anchors}, "")
 	} else {
 		current, err = o.issueInto(ctx, s, request, current.Name, anchors)

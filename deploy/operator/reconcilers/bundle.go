@@ -25,20 +25,23 @@ type bundle struct {
 	Version                           int
 	RenewalDue                        bool
 	CreateTime, ExpireTime, RenewTime time.Time
-	Versions                          []struct {
-		Number int
-		State  string
-	}
+	Versions                          []bundleVersion
 }
 
-// newestIs reports whether the newest version is in a state.
-func (b bundle) newestIs(state string) bool {
+type bundleVersion struct {
+	Number     int
+	State      string
+	CreateTime time.Time
+}
+
+// current returns the newest version that works.
+func (b bundle) current() bundleVersion {
 	for _, v := range b.Versions {
 		if v.Number == b.Version {
-			return v.State == state
+			return v
 		}
 	}
-	return false
+	return bundleVersion{}
 }
 
 // identify tells versions apart, even if an expired bundle was created again and counts from 1.
@@ -60,7 +63,7 @@ func (o operator) syncBundle(ctx context.Context, object *objects.Bundle) error 
 		return err
 	}
 	object.Status.Resource = name
-	if b.RenewalDue || !b.newestIs("active") || !s.holds(b.identify(), bundleKeys) {
+	if v := b.current(); v.State != "active" || b.RenewalDue && time.Since(v.CreateTime) > minAge || !s.holds(b.identify(), bundleKeys) {
 		if b, err = o.downloadInto(ctx, s, name, b); err != nil {
 			return err
 		}
@@ -69,16 +72,20 @@ func (o operator) syncBundle(ctx context.Context, object *objects.Bundle) error 
 	return nil
 }
 
-// ensureBundle creates a bundle that is missing or has expired. It does not undo a revocation.
+// ensureBundle creates a bundle that is missing, has expired or could not be made. It does not undo a revocation.
 func (o operator) ensureBundle(ctx context.Context, name string, spec objects.BundleSpec) (b bundle, err error) {
 	err = o.csm.get(ctx, name, &b)
-	if csm.IsNotFound(err) || err == nil && b.State == "expired" {
+	if csm.IsNotFound(err) || err == nil && (b.State == "expired" || b.State == "failed") {
 		b = bundle{}
 		err = o.csm.post(ctx, path.Dir(name), map[string]string{"id": path.Base(name), "application": spec.Application,
 			"cluster": spec.Cluster, "keyspace": spec.Keyspace, "datacenter": spec.Datacenter, "validity": spec.Validity}, &b)
 	}
-	if err == nil && b.State != "active" {
-		err = refuse("Revoked", "the bundle %s is %s; to get a new one, delete this object and create it again", path.Base(name), b.State)
+	switch {
+	case err != nil || b.State == "active":
+	case b.State == "revoked":
+		err = refuse("Revoked", "the bundle %s was revoked; to get a new one, delete this object and create it again", path.Base(name))
+	default:
+		err = fmt.Errorf("the bundle %s is %s; see `csm bundle get %[1]s`", path.Base(name), b.State)
 	}
 	return b, err
 }
@@ -88,7 +95,7 @@ func (o operator) downloadInto(ctx context.Context, s *secret, name string, b bu
 	if err := s.checkWritable(ctx, bundleKeys); err != nil {
 		return b, err
 	}
-	if !b.newestIs("waiting") {
+	if b.current().State != "waiting" {
 		b = bundle{}
 		if err := o.csm.post(ctx, name+":renew", struct{}{}, &b); err != nil {
 			return b, err

@@ -31,6 +31,10 @@ import (
 
 const finalizer = objects.Group + "/cleanup"
 
+// minAge is how long a credential is kept even if it is due. One can be due at once, for example if its CA is about to
+// expire, and each write of a Secret starts another check.
+const minAge = 30 * time.Second
+
 type operator struct {
 	csm *API
 	// kube reads from the API server, not from a cache: a stale Secret would cost a certificate.

@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
 )
 
-const patience = 5 * time.Minute
+const patience = 90 * time.Second
 
 // cluster is a Kubernetes control plane without nodes, in a network of its own. Its shell is an administrator's.
 type cluster struct {
@@ -85,9 +85,10 @@ func (c *cluster) start(t *testing.T, spec process.Spec) *process.Process {
 	p, err := process.Start(spec)
 	must(t, err)
 	c.root.Cleanup(func() {
+		running := p.Running()
 		p.Kill()
-		if c.root.Failed() {
-			c.root.Logf("%s:\n%s", spec.Name, p.Tail(6))
+		if running && c.root.Failed() {
+			c.root.Logf("%s:\n%s", spec.Name, p.Tail(5))
 		}
 	})
 	return p

@@ -7,6 +7,7 @@ package kubernetes_test
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -32,7 +33,7 @@ func TestTheGuideWorksOnARealAPIServer(t *testing.T) {
 		{"the operator keeps a bundle", s.keepBundle},
 		{"a new Cassandra pod gets a certificate for its address", s.moveCassandra},
 	} {
-		if !t.Run(step.name, step.run) {
+		if !t.Run(step.name, step.run) && s.cassandra == nil { // the later steps hardly depend on each other
 			return
 		}
 	}
@@ -67,6 +68,7 @@ func (s *scenario) runController(t *testing.T, i int, bootstrap *process.Process
 
 func (s *scenario) awaitThreeVoters(t *testing.T) {
 	s.await(t, `csm system controllers -o json | jq -c '[.items[].state] | sort'`, `["leader","voter","voter"]`)
+	s.await(t, "csm check quorum controllers", "OK")
 }
 
 func (s *scenario) installControllers(t *testing.T) {
@@ -103,7 +105,9 @@ func (s *scenario) loseFirstVolume(t *testing.T) {
 	s.Run(t, "kubectl -n csm create configmap csm-system --from-file=pin")
 	waiting := s.controllers[0].start(t, "bootstrap")
 	awaitLog(t, waiting, "kubectl create secret generic csm-admin")
-	s.await(t, s.block(t, "Replace a controller that lost its volume", "sh", 0), "")
+	plan := s.await(t, s.block(t, "Replace a controller that lost its volume", "sh", 0), "--plan")
+	s.Words["HASH"] = regexp.MustCompile(`--plan (\w+)`).FindStringSubmatch(plan)[1]
+	s.Run(t, s.block(t, "Replace a controller that lost its volume", "sh", 1))
 	s.runController(t, 0, waiting)
 	s.awaitThreeVoters(t)
 }
