@@ -40,6 +40,11 @@ type certificate struct {
 	CreateTime, NotAfter, RenewTime time.Time
 }
 
+// due reports whether the certificate must be replaced. The zero certificate must.
+func (c certificate) due(now time.Time) bool {
+	return c.State != "active" || !now.Before(c.RenewTime) && now.Sub(c.CreateTime) > minAge
+}
+
 var keyPair = []string{corev1.TLSCertKey, corev1.TLSPrivateKeyKey}
 
 // description marks an application as the one that an object manages.
@@ -70,7 +75,7 @@ func (o operator) syncApplication(ctx context.Context, a *objects.Application) e
 	if err != nil {
 		return err
 	}
-	if current.State == "active" && (time.Now().Before(current.RenewTime) || time.Since(current.CreateTime) < minAge) {
+	if !current.due(time.Now()) {
 		err = s.write(ctx, map[string][]byte{caKey: anchors}, "")
 	} else {
 		current, err = o.issueInto(ctx, s, request, current.Name, anchors)

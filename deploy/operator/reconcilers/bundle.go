@@ -44,6 +44,12 @@ func (b bundle) current() bundleVersion {
 	return bundleVersion{}
 }
 
+// due reports whether the Secret needs another version, even if it holds the current one.
+func (b bundle) due(now time.Time) bool {
+	v := b.current()
+	return v.State != "active" || b.RenewalDue && now.Sub(v.CreateTime) > minAge
+}
+
 // identify tells versions apart, even if an expired bundle was created again and counts from 1.
 func (b bundle) identify() string { return fmt.Sprint(b.CreateTime.UnixMilli(), b.Version) }
 
@@ -63,7 +69,7 @@ func (o operator) syncBundle(ctx context.Context, object *objects.Bundle) error 
 		return err
 	}
 	object.Status.Resource = name
-	if v := b.current(); v.State != "active" || b.RenewalDue && time.Since(v.CreateTime) > minAge || !s.holds(b.identify(), bundleKeys) {
+	if b.due(time.Now()) || !s.holds(b.identify(), bundleKeys) {
 		if b, err = o.downloadInto(ctx, s, name, b); err != nil {
 			return err
 		}

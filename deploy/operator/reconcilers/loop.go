@@ -112,7 +112,7 @@ func (l loop[S]) Reconcile(ctx context.Context, request reconcile.Request) (reco
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	return reconcile.Result{RequeueAfter: nextCheck(object.Status, l.resync)}, nil
+	return reconcile.Result{RequeueAfter: nextCheck(object.Status, l.resync, time.Now())}, nil
 }
 
 func (l loop[S]) finalize(ctx context.Context, object *objects.Object[S]) error {
@@ -125,11 +125,11 @@ func (l loop[S]) finalize(ctx context.Context, object *objects.Object[S]) error 
 	return l.kube.Update(ctx, object)
 }
 
-func nextCheck(status objects.Status, resync time.Duration) time.Duration {
-	if status.RenewTime == nil || status.RenewTime.Time.Before(time.Now()) {
+func nextCheck(status objects.Status, resync time.Duration, now time.Time) time.Duration {
+	if status.RenewTime == nil || status.RenewTime.Time.Before(now) {
 		return resync
 	}
-	return min(resync, time.Until(status.RenewTime.Time)+time.Second)
+	return min(resync, status.RenewTime.Sub(now)+time.Second)
 }
 
 // refusal is a problem that a person must solve. reason becomes the reason of the Ready condition.

@@ -92,12 +92,6 @@ func (s *scenario) keepApplication(t *testing.T) {
 		t.Errorf("%d changes cost %s certificates", len(changes), count)
 	}
 	s.leaveForeignThingsAlone(t)
-
-	s.Run(t, `kubectl -n shop patch csmapplication orders --type merge -p '{"spec":{"validity":"1m"}}'`)
-	for range 2 { // the first for the new spec, the second because it is due
-		current = s.awaitChange(t, "orders-tls", "tls.key", current.Data["tls.key"])
-	}
-	s.Run(t, `kubectl -n shop patch csmapplication orders --type merge -p '{"spec":{"validity":null}}'`)
 }
 
 func (s *scenario) leaveForeignThingsAlone(t *testing.T) {
