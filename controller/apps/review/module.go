@@ -54,7 +54,7 @@ CREATE TABLE access_review_items (
   comment TEXT NOT NULL DEFAULT '',
   decide_ms INTEGER NOT NULL DEFAULT 0,
   login TEXT NOT NULL,
-  UNIQUE (review, role)
+  PRIMARY KEY (review, role)
 ) STRICT;`
 
 var (
