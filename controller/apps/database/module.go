@@ -174,7 +174,7 @@ func applySurvey(a *state.Apply, c *clusterv1.ReportDatabase) (*clusterv1.Empty,
 	if err != nil || n == 0 {
 		return &clusterv1.Empty{}, err
 	}
-	a.Touch(state.Signalled, Name(c.Cluster))
+	a.Touch(state.Updated, Name(c.Cluster))
 	for _, role := range c.UsedRoles {
 		if _, err := a.Exec(`INSERT OR REPLACE INTO database_uses VALUES (?, ?, ?)`, c.Cluster, role, a.Now.UnixMilli()); err != nil {
 			return nil, err

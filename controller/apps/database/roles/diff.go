@@ -110,6 +110,12 @@ func (p *planner) drop(name string, identities []string) {
 	if !p.mayChange(name) {
 		return
 	}
+	// DROP ROLE leaves the role's own memberships in system_auth.role_members, which would grow with every bundle.
+	for _, parent := range p.Roles[name].MemberOf {
+		if _, exists := p.Roles[parent]; exists && len(p.lacks(p.Manager, []string{"AUTHORIZE"}, roleResource(parent))) == 0 {
+			p.send(name, "REVOKE "+Quote(parent)+" FROM "+Quote(name))
+		}
+	}
 	p.send(name, "DROP ROLE IF EXISTS "+Quote(name))
 	delete(p.Roles, name)
 	for _, id := range identities {

@@ -6,6 +6,7 @@ import { audit } from './audit'
 import { authorities } from './authorities'
 import { certificates } from './certificates'
 import { compliance } from './compliance'
+import { database } from './database'
 import { discovery } from './discovery'
 import { forecasts } from './forecasts'
 import { jobs } from './jobs'
@@ -34,6 +35,7 @@ export const features: Feature[] = [
   reports,
   compliance,
   approvals,
+  database,
   people,
   roles,
   tenants,

@@ -16,7 +16,7 @@ export function Complete({ approval, hidden }: { approval: Approval; hidden: boo
     const headers = { 'CSM-Approval': name, 'CSM-Plan': plan.hash }
     const response = await download(held, '', { body: request.body as never, headers })
     const result = response.type.includes('json') ? JSON.parse(await response.text()) : undefined
-    if (action === 'issue') await navigate({ to: `/${result.name}` })
+    if (action === 'issue' || action === 'grant-access') await navigate({ to: `/${result.name}` })
     else if (result?.keystore || result?.privateKey)
       saveFile(`${lastId(name)}.zip`, await packDriverFiles(result.certificate, result))
     else if (action === 'export-key' || action === 'sign-ca')

@@ -1,0 +1,24 @@
+//go:build linux
+
+package ldap
+
+import (
+	"slices"
+	"testing"
+
+	harness "github.com/cassandra-security-manager/csm/test/harness/directory"
+)
+
+func TestMembersIncludeNestedGroupsAndNoStrangers(t *testing.T) {
+	s := startServer(t)
+	must(t, s.AddUser("Bob (x)*", password), s.AddUser("carol", password),
+		s.AddGroup("staff", harness.UserDN("Bob (x)*"), harness.UserDN("deleted"), harness.GroupDN("dbas"), harness.GroupDN("staff")))
+	for directOnly, want := range map[bool][]string{false: {"alice", "bob (x)*"}, true: {"bob (x)*"}} {
+		got, err := open(t, s, func(c *Config) { c.Groups.DirectOnly = directOnly }).Members(t.Context(), "staff")
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("direct_only %t: got %q, %v", directOnly, got, err)
+		}
+	}
+	_, err := open(t, s).Members(t.Context(), "sta*")
+	wantReason(t, err, "no-group")
+}

@@ -1,0 +1,88 @@
+package database
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
+	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+)
+
+func TestCapabilitiesAreThoseOfTheWorstNode(t *testing.T) {
+	good := nodeSettings{Settings: ringdb.Settings{Version: "5.0.7", Authenticator: "MutualTlsAuthenticator",
+		Authorizer: "CassandraAuthorizer", CacheTime: 4 * time.Second}}
+	for _, c := range []struct {
+		change                    func(*nodeSettings)
+		login, cannotEnd, warning string
+	}{
+		{func(*nodeSettings) {}, LoginCertificate, "", ""},
+		{func(n *nodeSettings) { n.Version = "6.0-alpha2" }, LoginCertificate, "", ""},
+		{func(n *nodeSettings) { n.Version = "5.0.6" }, LoginCertificate, "", "CVE-2026-27314"},
+		{func(n *nodeSettings) { n.Version, n.Authenticator = "4.1.10", "PasswordAuthenticator" }, LoginPassword, "", ""},
+		{func(n *nodeSettings) { n.Authorizer = "AllowAllAuthorizer" }, LoginCertificate, "AllowAllAuthorizer", ""},
+		{func(n *nodeSettings) { n.Authenticator = allowAllAuthenticator }, LoginNone, allowAllAuthenticator, ""},
+		{func(n *nodeSettings) { n.CacheTime = time.Hour }, LoginCertificate, "", "1h0m0s late"},
+		{func(n *nodeSettings) { n.err = errors.New("down") }, LoginCertificate, "", "until these nodes answer"},
+	} {
+		other := good
+		c.change(&other)
+		got, err := judge([]nodeSettings{good, other, good})
+		if err != nil || got.Login != c.login || !says(got.CannotEnd, c.cannotEnd) || !says(strings.Join(got.Warnings, ""), c.warning) {
+			t.Errorf("%+v: got %+v, %v", other, got, err)
+		}
+	}
+}
+
+// says reports whether text has part, or is empty if part is.
+func says(text, part string) bool {
+	return (text == "") == (part == "") && strings.Contains(text, part)
+}
+
+func TestAnEndIsProvedOnlyByTheNodeItself(t *testing.T) {
+	earlier, now := time.Unix(100, 0), time.Unix(200, 0)
+	node, has := ringdb.Node{Address: "n1", Datacenter: "dc2"}, map[string]bool{"app": true}
+	for _, c := range []struct {
+		proved  time.Time
+		seen    sighting
+		want    time.Time
+		problem string
+	}{
+		{seen: sighting{forgets: now}, want: now},
+		{seen: sighting{err: errors.New("down")}, problem: "not proved on n1 in dc2"},
+		{seen: sighting{forgets: now, existing: has}, problem: "still has the role"},
+		{seen: sighting{forgets: now, connected: has}, problem: "open session"},
+		{proved: earlier, seen: sighting{err: errors.New("down")}, want: earlier},
+		{proved: earlier, seen: sighting{forgets: now, existing: has}, problem: "still has the role"},
+	} {
+		r := Role{Spec: roles.Spec{Name: "app"}, Progress: Progress{Proofs: []EndProof{{Node: "n1", EndTime: c.proved}, {Node: "removed"}}}}
+		c.seen.node = node
+		if got := proofsOf(r, []sighting{c.seen}, nil); len(got.Proofs) != 1 || !got.Proofs[0].EndTime.Equal(c.want) || !says(got.Problem, c.problem) {
+			t.Errorf("%+v: got %+v", c, got)
+		}
+	}
+}
+
+func TestAnEndedBundleThatComesBackIsEndedAgain(t *testing.T) {
+	ring := &roles.Ring{Manager: "csm", Authorizer: true, Roles: map[string]roles.Actual{"restored": {}, "replaced": {}},
+		Permissions: map[string]map[string][]string{"csm": {"roles/restored": {"ALTER", "DROP"}}}}
+	var recorded []Role
+	for _, name := range []string{"restored", "replaced", "gone"} {
+		recorded = append(recorded, Role{Spec: roles.Spec{Name: name}, Source: FromBundle, State: Ended, phase: Ended})
+	}
+	if got := findDrift(ring, recorded); len(got) != 1 || got[0].Role != "restored" || got[0].State != Ending {
+		t.Errorf("%v", got)
+	}
+}
+
+func TestBatchesKeepEveryItemWithinACommand(t *testing.T) {
+	sizes := append(make([]int, 600), 60_000, 60_000, 200_000, 1)
+	var lengths []int
+	for _, batch := range Batches(sizes, func(size int) int { return size }) {
+		lengths = append(lengths, len(batch))
+	}
+	if got := string(encode(lengths)); got != "[250,250,101,1,1,1]" {
+		t.Error(got)
+	}
+}

@@ -1,0 +1,60 @@
+import { Text } from '@mantine/core'
+import { api, call, type Schemas } from '@/api'
+import { Action } from '@/ui/Action'
+import { CodeBlock } from '@/ui/CodeBlock'
+import type { Field, Values } from '@/ui/Fields'
+import { Findings } from '@/ui/Notice'
+import { useCluster } from './cluster'
+
+const fileField: Field = {
+  key: 'file',
+  label: 'Roles file (YAML)',
+  description: 'Leave it empty to apply the last file again, which undoes drift',
+  placeholder: 'roles:\n  - name: shop_reader\n    grants:\n      - {keyspace: shop, permissions: [SELECT]}',
+  type: 'code',
+}
+
+const bodyOf = ({ file }: Values) => ({ file: file?.trim() ? file : undefined })
+const findings = (messages: string[] | null | undefined) => messages?.map((message) => ({ message }))
+
+export const asScript = (statements: string[]) => statements.map((statement) => `${statement};`).join('\n')
+
+function Difference({ plan }: { plan: Schemas['DatabasePlan'] }) {
+  const statements = (plan.statements ?? []).map(({ statement }) => statement)
+  return (
+    <>
+      <Findings findings={findings(plan.massRemovals)} tone="bad" />
+      <Findings findings={findings(plan.warnings)} />
+      {statements.length > 0 ? (
+        <CodeBlock code={asScript(statements)} label="statements" />
+      ) : (
+        <Text>No statements.</Text>
+      )}
+      <Findings findings={findings(plan.records)} tone="idle" />
+      {plan.needs && (
+        <>
+          <Text>CSM needs these grants from a superuser:</Text>
+          <CodeBlock code={asScript(plan.needs)} label="grants" />
+        </>
+      )}
+    </>
+  )
+}
+
+export function ApplyRoles() {
+  const cluster = useCluster()
+  return (
+    <Action
+      operation={api.applyDatabase}
+      name={cluster.name}
+      label="Apply roles"
+      primary
+      description="A role that the last file declared and this one lacks is dropped. You see the statements first."
+      fields={[fileField]}
+      plan={(values) => call(api.planDatabase, cluster.name, { body: bodyOf(values) })}
+      showPlan={(plan) => <Difference plan={plan} />}
+      body={bodyOf}
+      command={(values) => cluster.command('apply', ['-f', bodyOf(values).file && 'roles.yaml'])}
+    />
+  )
+}

@@ -1,0 +1,106 @@
+import { Database } from 'lucide-react'
+import { api, Problem, type Schemas, useList, useRead } from '@/api'
+import { label } from '@/text/format'
+import { Action } from '@/ui/Action'
+import { CodeBlock } from '@/ui/CodeBlock'
+import { type Columns, ListTable } from '@/ui/DataTable'
+import { Empty } from '@/ui/Empty'
+import { Loaded } from '@/ui/Loaded'
+import { NameLink } from '@/ui/NameLink'
+import { Findings } from '@/ui/Notice'
+import { Note, Page, Section } from '@/ui/Page'
+import { Status } from '@/ui/Status'
+import { Time } from '@/ui/Time'
+import { ApplyRoles, asScript } from './ApplyRoles'
+import { ClusterLinks, useCluster } from './cluster'
+import { RoleStatus } from './Progress'
+
+const columns: Columns<Schemas['DatabaseRole']> = {
+  Role: ({ name, role }) => <NameLink name={name}>{role}</NameLink>,
+  Source: ({ source }) => (source === 'api' ? 'API' : label(source)),
+  State: (role) => (
+    <div>
+      <RoleStatus of={role} />
+      {role.problem && <Note>{role.problem}</Note>}
+    </div>
+  ),
+  'Member of': ({ memberOf }) => memberOf?.join(', '),
+  'Last use': ({ lastUseTime }) => <Time value={lastUseTime} />,
+}
+
+function Connected({ database }: { database: Schemas['Database'] }) {
+  const cluster = useCluster()
+  const roles = useList(api.listDatabaseRoles, cluster.name, { follows: [database.name] })
+  return (
+    <>
+      <Findings findings={database.conditions} />
+      {database.state !== 'ready' && !!database.setup?.length && (
+        <Section title="Setup" description="A superuser of the ring runs these statements once.">
+          <CodeBlock code={asScript(database.setup)} label="statements" />
+        </Section>
+      )}
+      <Section title="Roles that CSM owns">
+        <ListTable
+          label="Roles"
+          list={roles}
+          columns={columns}
+          empty={<Empty icon={Database} title="No roles" hint="Apply a roles file to create some." />}
+        />
+      </Section>
+    </>
+  )
+}
+
+export default function DatabaseScreen() {
+  const cluster = useCluster()
+  const query = useRead(api.getDatabase, cluster.name, { follows: [`${cluster.name}/databaseRoles`] })
+  const unconnected = query.error instanceof Problem && query.error.reason === 'database-not-connected'
+  const database = unconnected ? undefined : query.data
+  return (
+    <Page
+      title={`Roles of ${cluster.id}`}
+      parent={cluster.parent}
+      status={database && <Status state={database.state} />}
+      description={<ClusterLinks cluster={cluster.name} />}
+      actions={
+        database && (
+          <>
+            <Action
+              operation={api.disconnectDatabase}
+              name={cluster.name}
+              label="Disconnect"
+              danger
+              command={() => cluster.command('disconnect')}
+            />
+            <Action
+              operation={api.checkDatabase}
+              name={cluster.name}
+              label="Check now"
+              description="CSM reads the ring and the directory groups."
+              command={() => cluster.command('check')}
+            />
+            <ApplyRoles />
+          </>
+        )
+      }
+    >
+      {unconnected ? (
+        <Section>
+          <Empty icon={Database} title="CSM has no login to this ring" hint="It needs one to manage roles.">
+            <Action
+              operation={api.connectDatabase}
+              name={cluster.name}
+              label="Connect"
+              primary
+              description="You get a few CQL statements, which a superuser of the ring runs once."
+              body={() => ({})}
+              command={() => cluster.command('connect')}
+            />
+          </Empty>
+        </Section>
+      ) : (
+        <Loaded query={query}>{(loaded) => <Connected database={loaded} />}</Loaded>
+      )}
+    </Page>
+  )
+}

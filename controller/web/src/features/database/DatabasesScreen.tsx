@@ -1,0 +1,41 @@
+import { Stack, TextInput } from '@mantine/core'
+import { Database } from 'lucide-react'
+import { api, useList } from '@/api'
+import { useFilters, useTenant } from '@/app/location'
+import { useHolds } from '@/session/permissions'
+import { lastId } from '@/text/names'
+import { ListTable } from '@/ui/DataTable'
+import { Empty } from '@/ui/Empty'
+import { Page, Section } from '@/ui/Page'
+import { ClusterLinks } from './cluster'
+
+export default function DatabasesScreen() {
+  const tenant = useTenant()
+  const listsRings = useHolds(tenant)(api.listClusters)
+  const clusters = useList(api.listClusters, tenant, { enabled: listsRings })
+  const [{ cluster = '' }, setFilters] = useFilters()
+  return (
+    <Page title="Database access" description="Cassandra roles, temporary access and access reviews of each ring.">
+      <Section>
+        {listsRings ? (
+          <ListTable
+            label="Rings"
+            list={clusters}
+            empty={<Empty icon={Database} title="No rings" />}
+            columns={{ Ring: ({ name }) => lastId(name), Access: ({ name }) => <ClusterLinks cluster={name} /> }}
+          />
+        ) : (
+          <Stack maw={420}>
+            <TextInput
+              label="Ring"
+              description="The name of the cluster, such as prod-eu"
+              value={cluster}
+              onChange={({ target }) => setFilters({ cluster: target.value.trim() })}
+            />
+            {cluster && <ClusterLinks cluster={`${tenant}/clusters/${cluster}`} />}
+          </Stack>
+        )}
+      </Section>
+    </Page>
+  )
+}

@@ -1,0 +1,33 @@
+import type { Schemas } from '@/api'
+import { DataTable } from '@/ui/DataTable'
+import { Section } from '@/ui/Page'
+import { Status } from '@/ui/Status'
+import { Time } from '@/ui/Time'
+
+type Progress = Pick<Schemas['AccessRequest'], 'state' | 'problem' | 'drift' | 'proofs'>
+
+/** The state of a role, or of the temporary access that it carries. */
+export function RoleStatus({ of: { state, problem, drift } }: { of: Progress }) {
+  if (drift?.length) return <Status tone="warn">Changed outside CSM</Status>
+  if (state === 'ending') return <Status tone={problem ? 'bad' : 'busy'} state={state} />
+  return <Status state={state} />
+}
+
+export function Proofs({ of: { proofs } }: { of: Progress }) {
+  if (!proofs?.length) return null
+  return (
+    <Section title="Proof of the end" description="Each node no longer finds the role, and its caches have expired.">
+      <DataTable
+        label="Proofs"
+        rows={proofs}
+        rowKey={({ node }) => node}
+        columns={{
+          Node: ({ node }) => node,
+          'Data centre': ({ datacenter }) => datacenter,
+          'No access from': ({ endTime }) =>
+            endTime ? <Time value={endTime} exact /> : <Status tone="warn">Not proved</Status>,
+        }}
+      />
+    </Section>
+  )
+}

@@ -1,0 +1,60 @@
+import { api, useRead } from '@/api'
+import { useScreenName } from '@/app/location'
+import { actorName, lastId } from '@/text/names'
+import { Action } from '@/ui/Action'
+import { Facts } from '@/ui/Facts'
+import { Loaded } from '@/ui/Loaded'
+import { NameLink } from '@/ui/NameLink'
+import { Notice } from '@/ui/Notice'
+import { Page, Section } from '@/ui/Page'
+import { Time } from '@/ui/Time'
+import { useCluster } from './cluster'
+import { Proofs, RoleStatus } from './Progress'
+
+export default function RequestScreen() {
+  const name = useScreenName()
+  const cluster = useCluster()
+  const query = useRead(api.getAccessRequest, name, { follows: [`${cluster.name}/databaseRoles`] })
+  return (
+    <Page
+      title={`Temporary access ${lastId(name)}`}
+      parent={{ label: `Temporary access to ${cluster.id}`, name: `${cluster.name}/accessRequests` }}
+      status={query.data && <RoleStatus of={query.data} />}
+      actions={
+        <Action
+          operation={api.revokeAccessRequest}
+          name={name}
+          label="End now"
+          danger
+          hidden={query.data?.state !== 'active'}
+          command={() => cluster.command('access', 'revoke', lastId(name))}
+        />
+      }
+    >
+      <Loaded query={query}>
+        {(request) => (
+          <>
+            {request.problem && <Notice tone="warn" title={request.problem} />}
+            <Section>
+              <Facts
+                facts={{
+                  Requester: actorName(request.requester),
+                  Role: request.role,
+                  Reason: request.reason,
+                  Bundle: <NameLink name={request.bundle} />,
+                  Approval: <NameLink name={request.approval} />,
+                  'Login role': request.loginRole,
+                  Granted: <Time value={request.createTime} exact />,
+                  Expires: request.expireTime && <Time value={request.expireTime} exact />,
+                  'Last use': request.lastUseTime ? <Time value={request.lastUseTime} /> : 'Not seen',
+                  'Why it ends': request.endReason,
+                }}
+              />
+            </Section>
+            <Proofs of={request} />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  )
+}

@@ -1,0 +1,58 @@
+import { api, useRead } from '@/api'
+import { useScreenName } from '@/app/location'
+import { lastId } from '@/text/names'
+import { CodeBlock } from '@/ui/CodeBlock'
+import { Facts } from '@/ui/Facts'
+import { Loaded } from '@/ui/Loaded'
+import { NameLink } from '@/ui/NameLink'
+import { Notice } from '@/ui/Notice'
+import { Page, Section } from '@/ui/Page'
+import { Time } from '@/ui/Time'
+import { useCluster } from './cluster'
+import { Proofs, RoleStatus } from './Progress'
+
+export default function RoleScreen() {
+  const name = useScreenName()
+  const cluster = useCluster()
+  const query = useRead(api.getDatabaseRole, name, { follows: [`${cluster.name}/database`] })
+  return (
+    <Page
+      title={query.data?.role ?? lastId(name)}
+      parent={{ label: `Roles of ${cluster.id}`, name: `${cluster.name}/database` }}
+      status={query.data && <RoleStatus of={query.data} />}
+    >
+      <Loaded query={query}>
+        {(role) => (
+          <>
+            {role.problem && <Notice tone="warn" title={role.problem} />}
+            <Section>
+              <Facts
+                facts={{
+                  Source: role.source,
+                  Holder: role.holder && <NameLink name={role.holder}>{role.holder}</NameLink>,
+                  Owner: role.owner,
+                  Login: role.login ? 'Yes' : 'No',
+                  Identities: role.identities?.join(', '),
+                  'Member of': role.memberOf?.join(', '),
+                  Grants: role.grants
+                    ?.map((g) => `${g.permissions?.join(', ')} on ${g.keyspace}${g.table ? `.${g.table}` : ''}`)
+                    .join('; '),
+                  Since: role.activeTime && <Time value={role.activeTime} exact />,
+                  'Last use': role.lastUseTime ? <Time value={role.lastUseTime} /> : role.login && 'Not seen',
+                  Expires: role.expireTime && <Time value={role.expireTime} exact />,
+                  'Why it ends': role.endReason,
+                }}
+              />
+            </Section>
+            {role.drift && (
+              <Section title="Drift" description="Applying the roles again sends these statements.">
+                <CodeBlock code={role.drift.join('\n')} label="drift" />
+              </Section>
+            )}
+            <Proofs of={role} />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  )
+}

@@ -1,0 +1,26 @@
+import { Database } from 'lucide-react'
+import { api } from '@/api'
+import type { Feature } from '@/app/feature'
+
+const cluster = '/tenants/$tenant/clusters/$cluster'
+
+export const database: Feature = {
+  menu: [
+    {
+      label: 'Database access',
+      icon: Database,
+      group: 'Access',
+      path: '/tenants/$tenant/databases',
+      needs: api.listAccessRequests,
+    },
+  ],
+  screens: {
+    '/tenants/$tenant/databases': () => import('./DatabasesScreen'),
+    [`${cluster}/database`]: () => import('./DatabaseScreen'),
+    [`${cluster}/databaseRoles/$role`]: () => import('./RoleScreen'),
+    [`${cluster}/accessRequests`]: () => import('./RequestsScreen'),
+    [`${cluster}/accessRequests/$request`]: () => import('./RequestScreen'),
+    [`${cluster}/accessReviews`]: () => import('./ReviewsScreen'),
+    [`${cluster}/accessReviews/$review`]: () => import('./ReviewScreen'),
+  },
+}
