@@ -40,6 +40,7 @@ func applyRoles(a *state.Apply, c *clusterv1.SetDatabaseRoles) (*clusterv1.Empty
 	if count > maxRoles {
 		return nil, fault.New(fault.Exhausted, "too-many-roles", "a cluster has at most %d roles, recently ended ones included", maxRoles)
 	}
+	a.Routine() // each change has recorded its own event
 	return &clusterv1.Empty{}, nil
 }
 

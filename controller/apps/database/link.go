@@ -109,6 +109,9 @@ func (r *ring) members(ctx context.Context) (nodes []ringdb.Node, err error) {
 		nodes, err = c.Members(ctx)
 		return err
 	})
+	if err != nil {
+		return nil, err
+	}
 	for i, n := range nodes {
 		if known := slices.IndexFunc(r.contactPoints, func(p ringdb.Node) bool { return p.HostID == n.HostID }); known >= 0 {
 			nodes[i].Address = r.contactPoints[known].Address
@@ -117,7 +120,8 @@ func (r *ring) members(ctx context.Context) (nodes []ringdb.Node, err error) {
 	slices.SortFunc(nodes, func(a, b ringdb.Node) int {
 		return cmp.Or(cmp.Compare(a.Datacenter, b.Datacenter), cmp.Compare(a.Address, b.Address))
 	})
-	return nodes, err
+	r.Retain(slices.Concat(nodes, r.contactPoints))
+	return nodes, nil
 }
 
 // read returns the ring's roles and the node that gave them. recorded are roles that CSM may take for its own.

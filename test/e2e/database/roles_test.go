@@ -66,7 +66,7 @@ func appliesOnce(h harness, file string) {
 	if h.contains(h.apply(file), "no changes"); h.lastWrite() != before {
 		h.t.Error("the second run wrote to the ring")
 	}
-	own := regexp.MustCompile(`spiffe://[^']+`).FindString(h.csm("db", "connect"))
+	own := regexp.MustCompile(`spiffe://[^']+`).FindString(h.csm("db", "connect", "--ca", "root"))
 	if _, err := h.certificate(own); err == nil || !strings.Contains(err.Error(), "is reserved") {
 		h.t.Errorf("a user asks for the identity of the controllers: %v", err)
 	}
@@ -115,7 +115,8 @@ func reviews(h harness) {
 	h.csm("db", "review", "close", "q4", "--yes")
 	h.exits(refused, "db", "review", "keep", "q4", "bob@corp")
 	h.contains(h.csm("db", "review", "export", "q4"), "'=still in the team", ",undecided,", ",ended\n", ",manual\n")
-	h.contains(h.csm("audit", "search", "--limit", "200", "-o", "json"), "access-review.decide", "database-role.prove-end", "database-role.drift")
+	h.contains(h.csm("audit", "search", "--limit", "200", "-o", "json"), "access-review.decide", "database-role.end",
+		"database-role.prove-end", "database-role.drift")
 }
 
 func followsGroup(h harness, ldap *directory.OpenLDAP) {

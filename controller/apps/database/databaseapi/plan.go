@@ -66,7 +66,9 @@ func (s api) describeApply(ctx context.Context, c *rest.Call, out *plan.Plan) er
 	for _, statement := range p.Statements {
 		effects = append(effects, statement.Text)
 	}
-	effects = append(effects, p.Records...)
+	if effects = append(effects, p.Records...); len(effects) == 0 {
+		out.Add("nothing changes")
+	}
 	if out.Effects = append(out.Effects, effects[:min(len(effects), maxEffects)]...); len(effects) > maxEffects {
 		out.Add("and %d more; `csm db plan` shows all", len(effects)-maxEffects)
 	}

@@ -78,8 +78,8 @@ func Dial(node Node, login Login) (*Conn, error) {
 	return &Conn{Node: node, role: login.Role, session: session}, nil
 }
 
-// Close ends the session.
-func (c *Conn) Close() { c.session.Close() }
+// Close ends the session. It does not wait, because the driver can block while it reconnects to a dead node.
+func (c *Conn) Close() { go c.session.Close() }
 
 // Exec sends a statement about roles. The node's own settings decide its consistency level.
 func (c *Conn) Exec(ctx context.Context, cql string) error {

@@ -39,6 +39,22 @@ func (p *Pool) Close() {
 	p.closed = true
 }
 
+// Retain closes the sessions on all other nodes, which have left the ring.
+func (p *Pool) Retain(nodes []Node) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for address := range p.failed { // it has an entry for every address that was dialled
+		if slices.ContainsFunc(nodes, func(n Node) bool { return n.Address == address }) {
+			continue
+		}
+		if c := p.conns[address]; c != nil {
+			c.Close()
+		}
+		delete(p.conns, address)
+		delete(p.failed, address)
+	}
+}
+
 func (p *Pool) conn(ctx context.Context, node Node) (c *Conn, reused bool, err error) {
 	p.mu.Lock()
 	c = p.conns[node.Address]

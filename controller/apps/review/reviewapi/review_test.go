@@ -86,7 +86,7 @@ func TestOwnersSeeAndDecideOnlyTheirRoles(t *testing.T) {
 	f.call(f.Ada, f.review+":decide", `{"role":"legacy","decision":"revoke"}`, `"outcome":"manual"`)
 	f.call(f.Ada, f.review+":export?format=json", "", `"undecided": 1`)
 	f.Pass(2 * time.Hour)
-	f.call(f.Ada, "system:diagnose", "{}", "review-overdue")
+	f.call(f.Ada, "tenants/default/diagnosis", "", "review-overdue")
 }
 
 func TestARevokedRoleStaysAwayUntilItIsDeclaredAgain(t *testing.T) {
