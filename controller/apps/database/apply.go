@@ -54,7 +54,7 @@ func applyChange(a *state.Apply, cluster string, c *clusterv1.DatabaseRoleChange
 	case !found || old.Source != c.Source:
 		return nil
 	case old.RevokedBy != "": // the role is no longer declared, so a later declaration is a new decision
-		return updateRole(a, old.Name, `revoked_by = ''`)
+		return updateRole(a, old.FullName, `revoked_by = ''`)
 	}
 	return End(a, cluster, c.Role, c.Reason)
 }
@@ -63,14 +63,14 @@ func applyChange(a *state.Apply, cluster string, c *clusterv1.DatabaseRoleChange
 func (r Role) conflict(source string) error {
 	switch {
 	case r.RevokedBy != "":
-		return fault.New(fault.Conflict, "role-revoked", "the role %q was revoked in %s", r.Spec.Name, r.RevokedBy).
+		return fault.New(fault.Conflict, "role-revoked", "the role %q was revoked in %s", r.Name, r.RevokedBy).
 			Do("remove it from the roles file or the directory group; to give it back, add it again afterwards")
 	case r.State == Ending:
-		return fault.New(fault.Conflict, "role-ending", "the role %q is still ending", r.Spec.Name).Do("try again when it has ended")
+		return fault.New(fault.Conflict, "role-ending", "the role %q is still ending", r.Name).Do("try again when it has ended")
 	case r.State == Ended && r.Source == FromBundle && source == FromBundle:
-		return fault.New(fault.Conflict, "role-ended", "the role %q has ended: %s", r.Spec.Name, r.EndReason).Do("create a new bundle")
+		return fault.New(fault.Conflict, "role-ended", "the role %q has ended: %s", r.Name, r.EndReason).Do("create a new bundle")
 	case r.Live() && (r.Source != source || source == FromAPI):
-		return fault.New(fault.Conflict, "role-exists", "the role %q exists already, with the source %s", r.Spec.Name, r.Source).
+		return fault.New(fault.Conflict, "role-exists", "the role %q exists already, with the source %s", r.Name, r.Source).
 			Do("choose another name")
 	}
 	return nil
@@ -127,8 +127,8 @@ func End(a *state.Apply, cluster, role, reason string) error {
 		return err
 	}
 	a.Touch(state.Signalled, workSignal)
-	a.RecordAlso(eventEnd.On(r.Name).With("role", role).With("holder", r.Holder).With("cause", reason))
-	return updateRole(a, r.Name, `state = 'ending', status = '{}', generation = ?, end_reason = ?`, a.Index, reason)
+	a.RecordAlso(eventEnd.On(r.FullName).With("role", role).With("holder", r.Holder).With("cause", reason))
+	return updateRole(a, r.FullName, `state = 'ending', status = '{}', generation = ?, end_reason = ?`, a.Index, reason)
 }
 
 // Revoke is End for an access review. The roles file or directory group that still lists the role does not bring it back.
@@ -160,13 +160,13 @@ func applyReport(a *state.Apply, r Role, report *clusterv1.DatabaseRoleReport) e
 		return fault.New(fault.Invalid, "bad-report", "the report cannot be read")
 	}
 	on := func(t events.Type) events.Event {
-		return t.On(r.Name).With("role", r.Spec.Name).With("holder", r.Holder)
+		return t.On(r.FullName).With("role", r.Name).With("holder", r.Holder)
 	}
 	if report.State == r.phase {
 		if len(r.Drift) == 0 && len(progress.Drift) > 0 {
 			a.Record(on(eventDrift).With("drift", strings.Join(progress.Drift, "; ")))
 		}
-		return updateRole(a, r.Name, `status = ?`, string(report.Status))
+		return updateRole(a, r.FullName, `status = ?`, string(report.Status))
 	}
 	var active, ended int64
 	switch report.State {
@@ -180,6 +180,6 @@ func applyReport(a *state.Apply, r Role, report *clusterv1.DatabaseRoleReport) e
 		a.Record(on(eventRepair))
 	}
 	a.Touch(state.Signalled, workSignal)
-	return updateRole(a, r.Name, `state = ?, status = ?, generation = ?, active_ms = iif(active_ms = 0, ?, active_ms), end_ms = ?`,
+	return updateRole(a, r.FullName, `state = ?, status = ?, generation = ?, active_ms = iif(active_ms = 0, ?, active_ms), end_ms = ?`,
 		report.State, string(report.Status), a.Index, active, ended)
 }

@@ -40,7 +40,7 @@ func (s *Service) advance(ctx context.Context, cluster string, all []Role, next 
 	var out reports
 	var unfinished error
 	for _, r := range all {
-		problem := strings.Join(result.waits[r.Spec.Name], "; ")
+		problem := strings.Join(result.waits[r.Name], "; ")
 		if failure != nil {
 			problem = describe(failure)
 		}
@@ -104,7 +104,7 @@ func diff(actual *roles.Ring, all []Role) roles.Plan {
 		if r.Live() {
 			want = append(want, r.desired)
 		} else if !r.foreign(actual) {
-			drop = append(drop, r.Spec.Name)
+			drop = append(drop, r.Name)
 		}
 	}
 	return roles.Diff(actual, want, drop)
@@ -112,8 +112,8 @@ func diff(actual *roles.Ring, all []Role) roles.Plan {
 
 // foreign reports whether the ring has another's role of this name, and never had ours.
 func (r Role) foreign(actual *roles.Ring) bool {
-	_, exists := actual.Roles[r.Spec.Name]
-	return exists && r.ActiveTime.IsZero() && !actual.Owns(r.Spec.Name)
+	_, exists := actual.Roles[r.Name]
+	return exists && r.ActiveTime.IsZero() && !actual.Owns(r.Name)
 }
 
 // send runs statements in order, and returns Cassandra's refusals by role. It skips those of a role that has changed
@@ -121,7 +121,7 @@ func (r Role) foreign(actual *roles.Ring) bool {
 func (s *Service) send(ctx context.Context, r *ring, node ringdb.Node, all []Role, list []roles.RoleStatement) (map[string][]string, error) {
 	generations, refused := map[string]uint64{}, map[string][]string{}
 	for _, role := range all {
-		generations[role.Spec.Name] = role.generation
+		generations[role.Name] = role.generation
 	}
 	for _, statement := range list {
 		if refused[statement.Role] != nil {

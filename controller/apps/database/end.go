@@ -15,7 +15,7 @@ func (s *Service) expire(ctx context.Context, cluster string) error {
 	due, err := s.roles(ctx, `cluster = ? AND `+expired, cluster, s.Clock.Now().UnixMilli())
 	var changes []*clusterv1.DatabaseRoleChange
 	for _, r := range due {
-		changes = append(changes, &clusterv1.DatabaseRoleChange{Role: r.Spec.Name, Source: r.Source, Reason: "expired"})
+		changes = append(changes, &clusterv1.DatabaseRoleChange{Role: r.Name, Source: r.Source, Reason: "expired"})
 	}
 	return cmp.Or(err, s.change(ctx, cluster, systemActor, changes, 0))
 }
@@ -106,7 +106,7 @@ func (s *Service) sight(ctx context.Context, cluster string, open []Role) ([]sig
 	}
 	var names []string
 	for _, role := range open {
-		names = append(names, role.Spec.Name)
+		names = append(names, role.Name)
 	}
 	all := make([]sighting, len(members))
 	errs := r.Each(ctx, members, func(i int, c *ringdb.Conn) error {
@@ -141,11 +141,11 @@ func proofsOf(r Role, sightings []sighting, redrop error) (p Progress) {
 	for _, seen := range sightings {
 		proof, why := EndProof{Node: seen.node.Address, Datacenter: seen.node.Datacenter}, ""
 		switch earlier := proved[proof.Node]; {
-		case seen.existing[r.Spec.Name] && redrop != nil:
+		case seen.existing[r.Name] && redrop != nil:
 			why = describe(redrop)
-		case seen.existing[r.Spec.Name]:
+		case seen.existing[r.Name]:
 			why = proof.Node + " still has the role"
-		case seen.connected[r.Spec.Name]:
+		case seen.connected[r.Name]:
 			why = "the role has an open session on " + proof.Node + ", which does not enforce permissions; stop the client"
 		case !earlier.IsZero():
 			proof.EndTime = earlier

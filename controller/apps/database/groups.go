@@ -34,7 +34,7 @@ func previousMembers(recorded []Role) map[string][]string {
 		if !r.Live() && r.RevokedBy == "" {
 			continue
 		}
-		_, user := roles.UserOf(r.Spec.Name)
+		_, user := roles.UserOf(r.Name)
 		for _, key := range r.desired.Groups {
 			members[key] = append(members[key], user)
 		}

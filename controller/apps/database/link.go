@@ -136,7 +136,7 @@ func (r *ring) read(ctx context.Context, from []ringdb.Node, recorded []Role) (a
 	}
 	actual.Recorded = map[string]bool{}
 	for _, role := range recorded {
-		actual.Recorded[role.Spec.Name] = role.Source == FromBundle
+		actual.Recorded[role.Name] = role.Source == FromBundle
 	}
 	return actual, node, nil
 }

@@ -138,6 +138,16 @@ func applyDisconnect(a *state.Apply, c *clusterv1.DisconnectDatabase) (*clusterv
 	if _, err := ReadConnection(a.Context(), a.Querier(), c.Cluster); err != nil {
 		return nil, err
 	}
+	var bundle string
+	live, err := state.Found(a.QueryRow(`SELECT holder FROM database_roles WHERE cluster = ? AND source = 'bundle'
+		AND state IN ('pending', 'active') ORDER BY role LIMIT 1`, c.Cluster).Scan(&bundle))
+	if err != nil {
+		return nil, err
+	}
+	if live {
+		return nil, fault.New(fault.Conflict, "database-in-use", "%s still has access, which could then never end", bundle).
+			Do("revoke the bundles of the cluster first")
+	}
 	a.Touch(state.Deleted, Name(c.Cluster))
 	a.Record(eventDisconnect.On(Name(c.Cluster)))
 	return &clusterv1.Empty{}, deleteWhere(a, `cluster = ?`, c.Cluster)

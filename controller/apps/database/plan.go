@@ -131,8 +131,8 @@ func (p *Plan) addRecords(unchanged []Role, actual *roles.Ring) {
 		sent[s.Role] = true
 	}
 	for _, r := range unchanged {
-		if sent[r.Spec.Name] && r.State == Active {
-			p.Drifted = append(p.Drifted, r.Spec.Name)
+		if sent[r.Name] && r.State == Active {
+			p.Drifted = append(p.Drifted, r.Name)
 			p.repairs.add(r, Pending, Progress{})
 		}
 	}
@@ -183,7 +183,7 @@ var endReasons = map[string]string{FromFile: "removed from the roles file", From
 func (d *declaration) declare(source string, declared []roles.Role) {
 	records := map[string]Role{}
 	for _, r := range d.recorded {
-		records[r.Spec.Name] = r
+		records[r.Name] = r
 	}
 	for _, role := range declared {
 		old, found := records[role.Name]
@@ -208,10 +208,10 @@ func (d *declaration) declare(source string, declared []roles.Role) {
 		}
 	}
 	for _, r := range d.recorded {
-		if _, undeclared := records[r.Spec.Name]; undeclared && r.Source == source && (r.Live() || r.RevokedBy != "") {
-			d.changes = append(d.changes, &clusterv1.DatabaseRoleChange{Role: r.Spec.Name, Source: source, Reason: endReasons[source]})
+		if _, undeclared := records[r.Name]; undeclared && r.Source == source && (r.Live() || r.RevokedBy != "") {
+			d.changes = append(d.changes, &clusterv1.DatabaseRoleChange{Role: r.Name, Source: source, Reason: endReasons[source]})
 			if r.Live() {
-				d.drop = append(d.drop, r.Spec.Name)
+				d.drop = append(d.drop, r.Name)
 			}
 		}
 	}

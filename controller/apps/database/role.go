@@ -36,7 +36,8 @@ const (
 
 // Role is a Cassandra role that CSM owns.
 type Role struct {
-	Name string `json:"name" example:"tenants/default/clusters/prod-eu/databaseRoles/shop_reader"`
+	// FullName is the resource name. Name, in Spec, is the name in Cassandra.
+	FullName string `json:"name" example:"tenants/default/clusters/prod-eu/databaseRoles/shop_reader"`
 	roles.Spec
 	Source string `json:"source" enum:"file,group,api,bundle"`
 	Holder string `json:"holder,omitempty" doc:"the bundle or the directory user that the role is for"`
@@ -90,7 +91,7 @@ const selectRoles = `SELECT name, source, holder, state, generation, revision, c
 
 func scanRole(row state.Scanner) (r Role, err error) {
 	var created, active, expires, ended, used int64
-	if err := row.Scan(&r.Name, &r.Source, &r.Holder, &r.phase, &r.generation, &r.Revision, &created, &active, &expires, &ended,
+	if err := row.Scan(&r.FullName, &r.Source, &r.Holder, &r.phase, &r.generation, &r.Revision, &created, &active, &expires, &ended,
 		&r.EndReason, &r.RevokedBy, &r.progress, &r.spec, &used); err != nil {
 		return r, err
 	}
@@ -145,11 +146,6 @@ func (s *Service) RoleByName(ctx context.Context, name string) (Role, error) {
 // Roles returns all roles of a cluster, ended ones included.
 func (s *Service) Roles(ctx context.Context, cluster string) ([]Role, error) {
 	return s.roles(ctx, `cluster = ?`, cluster)
-}
-
-// RolesOf returns the roles of one holder.
-func (s *Service) RolesOf(ctx context.Context, cluster, holder string) ([]Role, error) {
-	return s.roles(ctx, `cluster = ? AND holder = ?`, cluster, holder)
 }
 
 func (s *Service) rolesIn(ctx context.Context, cluster, phase string) ([]Role, error) {

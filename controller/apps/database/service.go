@@ -100,7 +100,7 @@ func (l *reports) add(r Role, phase string, p Progress) {
 	}
 	p.Problem = shorten(p.Problem)
 	if status := encode(p); phase != r.phase || string(status) != r.progress {
-		*l = append(*l, &clusterv1.DatabaseRoleReport{Role: r.Spec.Name, Generation: r.generation, State: phase, Status: status})
+		*l = append(*l, &clusterv1.DatabaseRoleReport{Role: r.Name, Generation: r.generation, State: phase, Status: status})
 	}
 }
 

@@ -92,8 +92,8 @@ func findDrift(actual *roles.Ring, recorded []Role) (out reports) {
 	}
 	for _, r := range recorded {
 		if r.State == Active {
-			out.add(r, Active, Progress{Drift: drift[r.Spec.Name]})
-		} else if _, exists := actual.Roles[r.Spec.Name]; exists && r.State == Ended && r.Source == FromBundle && actual.Owns(r.Spec.Name) {
+			out.add(r, Active, Progress{Drift: drift[r.Name]})
+		} else if _, exists := actual.Roles[r.Name]; exists && r.State == Ended && r.Source == FromBundle && actual.Owns(r.Name) {
 			out.add(r, Ending, Progress{})
 		}
 	}

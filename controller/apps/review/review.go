@@ -73,8 +73,8 @@ func (s Service) Start(ctx context.Context, name, title string, due time.Time, a
 func logins(ring *roles.Ring, recorded []database.Role, uses map[string]time.Time) (all []Login) {
 	owned := map[string]database.Role{}
 	for _, r := range recorded {
-		if r.State != database.Ended && (ring.Owns(r.Spec.Name) || !ring.Authorizer) {
-			owned[r.Spec.Name] = r
+		if r.State != database.Ended && (ring.Owns(r.Name) || !ring.Authorizer) {
+			owned[r.Name] = r
 		}
 	}
 	identities := ring.IdentitiesByRole()

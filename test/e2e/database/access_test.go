@@ -3,7 +3,14 @@
 package database_test
 
 import (
+	"archive/zip"
+	"crypto/tls"
+	"encoding/json"
+	"io/fs"
+	"path/filepath"
 	"testing"
+
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/cassandra-security-manager/csm/test/harness/rolering"
 )
@@ -26,6 +33,8 @@ func TestARingWithPasswords(t *testing.T) {
 		h.contains(h.exits(differs, "db", "plan", "-f", h.write("bad.yaml", "roles: [{name: x, login: true, identities: [spiffe://example.net/x]}]")),
 			"needs Cassandra 5.0")
 	})
+	h.run("temporary access expires on an open session", expires)
+	h.run("temporary access is revoked", revokesAccess)
 	h.run("access that could not end is refused", func(h harness) {
 		node.Kill()
 		h.must(rolering.EditYAML(node, "CassandraAuthorizer", "AllowAllAuthorizer"))
@@ -34,4 +43,65 @@ func TestARingWithPasswords(t *testing.T) {
 		h.contains(h.exits(refused, "db", "access", "request", "--role", "shop_reader", "--reason", "test"), "AllowAllAuthorizer", "keeps its access")
 		h.contains(h.exits(refused, "db", "plan"), "does not enforce permissions")
 	})
+}
+
+type accessRequest struct{ Name, LoginRole, Bundle, Reason string }
+
+// temporaryAccess requests the role shop_reader, has it approved, and opens a session with the bundle's credentials.
+func (h harness) temporaryAccess(duration, reason string) (accessRequest, *gocql.Session) {
+	h.t.Helper()
+	file := filepath.Join(h.t.TempDir(), "access.zip")
+	request := []string{"db", "access", "request", "--role", "shop_reader", "--for", duration, "--reason", reason, "--out", file}
+	h.approve(h.exits(running, request...))
+	h.csm(request...)
+
+	archive, err := zip.OpenReader(file)
+	h.must(err)
+	defer archive.Close()
+	read := func(name string) []byte {
+		content, err := fs.ReadFile(archive, name)
+		h.must(err)
+		return content
+	}
+	var login struct{ Username, Password string }
+	h.must(json.Unmarshal(read("config.json"), &login))
+	certificate, err := tls.X509KeyPair(read("cert"), read("key"))
+	h.must(err)
+	session := h.reader(client(h.Ring.Nodes[0], certificate, login.Username, login.Password))
+
+	var list struct{ Items []accessRequest }
+	h.must(json.Unmarshal([]byte(h.csm("db", "access", "list", "-o", "json")), &list))
+	for _, r := range list.Items {
+		if r.Reason == reason {
+			return r, session
+		}
+	}
+	h.t.Fatalf("the request is not listed: %+v", list)
+	return accessRequest{}, nil
+}
+
+func expires(h harness) {
+	h.contains(h.exits(refused, "db", "access", "request", "--role", "cassandra", "--reason", "test"), "superuser")
+	h.contains(h.exits(refused, "db", "access", "request", "--role", "Shop_reader", "--reason", "test"), "does not exist")
+	h.exits(invalid, "db", "access", "request", "--role", "shop_reader", "--for", "25h", "--reason", "test")
+	r, session := h.temporaryAccess("45s", "incident")
+	h.await(r.LoginRole, is("ended"))
+	h.isRefused(session)
+	h.contains(h.csm("db", "access", "get", r.Name), "expired", "no access from")
+}
+
+func revokesAccess(h harness) {
+	early, session := h.temporaryAccess("1h", "ended early")
+	reviewed, other := h.temporaryAccess("1h", "reviewed")
+	h.contains(h.exits(refused, "db", "disconnect", "--dry-run"), "still has access")
+	h.csm("db", "access", "revoke", early.Name, "--yes")
+	h.await(early.LoginRole, is("ended"))
+	h.isRefused(session)
+	h.must(h.read(other))
+
+	h.csm("db", "review", "start", "bundles")
+	h.csm("db", "review", "revoke", "bundles", reviewed.LoginRole, "--yes")
+	h.await(reviewed.LoginRole, is("ended"))
+	h.isRefused(other)
+	h.contains(h.csm("bundle", "get", reviewed.Bundle), "revoked")
 }

@@ -40,6 +40,7 @@ func TestRolesOnARingWithCertificateLogin(t *testing.T) {
 	h.run("people follow their group", func(h harness) { followsGroup(h, ldap) })
 	h.run("names stay text", keepsNames)
 	h.run("a single role", singleRole)
+	h.run("temporary access is revoked", revokesAccess)
 	h.run("a killed controller resumes", resumes)
 }
 

@@ -74,8 +74,8 @@ func (s api) describeDisconnect(ctx context.Context, c *rest.Call, p *plan.Plan)
 	all, err := s.db.Counts(ctx)
 	counts := all[clusterOf(c)]
 	p.Add("CSM deletes its password and its records of the ring's roles")
-	p.Add("%d roles stay on the ring and keep their access, also those of bundles that expire or are revoked",
-		counts.Pending+counts.Active+counts.Ending)
+	p.Add("%d roles stay on the ring and keep their access; CSM gives up ending %d more, which may keep theirs",
+		counts.Pending+counts.Active, counts.Ending)
 	p.Version = p.Effects[1]
 	return err
 }

@@ -84,7 +84,7 @@ func (s api) listRoles(ctx context.Context, in *listRolesRequest) (*rest.PageOut
 	all, err := s.db.Roles(ctx, in.Name())
 	all = slices.DeleteFunc(all, func(r database.Role) bool { return in.State != "" && r.State != in.State })
 	return rest.Listed(ctx, s.API, in.List, all, err, func(r database.Role) DatabaseRole { return DatabaseRole(r) },
-		func(r database.Role) string { return r.Name })
+		func(r database.Role) string { return r.FullName })
 }
 
 var howToEnd = map[string]string{
@@ -99,10 +99,10 @@ func (s api) deleteRole(ctx context.Context, in *deleteRoleRequest) (*rest.One[D
 		return nil, err
 	}
 	if r.Source != database.FromAPI {
-		return nil, fault.New(fault.Conflict, "other-source", "the role %q has the source %s", r.Spec.Name, r.Source).Do("%s", howToEnd[r.Source])
+		return nil, fault.New(fault.Conflict, "other-source", "the role %q has the source %s", r.Name, r.Source).Do("%s", howToEnd[r.Source])
 	}
-	if err := s.db.End(ctx, in.Name(), r.Spec.Name, "deleted", rest.Actor(ctx)); err != nil {
+	if err := s.db.End(ctx, in.Name(), r.Name, "deleted", rest.Actor(ctx)); err != nil {
 		return nil, err
 	}
-	return oneRole(s.db.Await(ctx, in.Name(), r.Spec.Name))
+	return oneRole(s.db.Await(ctx, in.Name(), r.Name))
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlecli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -26,9 +27,13 @@ func requestAccess(a *cli.App) *cobra.Command {
 		Example: "  csm db access request -c prod-eu --role shop_reader --for 2h --reason 'incident 4711' --wait"}
 	role := c.Flags().String("role", "", "Cassandra role whose permissions you need")
 	duration := c.Flags().String("for", "1h", "how long, at most 24h")
+	out := c.Flags().String("out", "", "file for the bundle (default: secure-connect-access-ID.zip)")
 	_ = c.MarkFlagRequired("role") // fails only for an unknown flag
 	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
 		if err := s.NeedReason(); err != nil {
+			return err
+		}
+		if err := cli.Unused(*out); *out != "" && err != nil { // before the time starts
 			return err
 		}
 		path, body := cluster+"/accessRequests", map[string]any{"role": *role, "duration": *duration, "reason": s.Reason}
@@ -40,14 +45,19 @@ func requestAccess(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		_, err = printAccess(s, answer)
-		return err
+		var r accessRequest
+		if err := cli.Decode(answer.Body, &r); err != nil {
+			return err
+		}
+		s.Say("request %s is granted until %s", resource.Last(r.Name), s.At(r.ExpireTime))
+		return bundlecli.Download(s, r.Bundle, *out)
 	})
 }
 
-func printAccess(s *cli.Session, answer *cli.Answer) (r accessRequest, err error) {
+func printAccess(s *cli.Session, answer *cli.Answer) error {
+	var r accessRequest
 	if err := cli.Decode(answer.Body, &r); err != nil {
-		return r, err
+		return err
 	}
 	var p ui.Pairs
 	p.Add("Request", "%s", resource.Last(r.Name))
@@ -57,7 +67,7 @@ func printAccess(s *cli.Session, answer *cli.Answer) (r accessRequest, err error
 	p.Add("Bundle", "%s", resource.Last(r.Bundle))
 	p.Add("Login role", "%s", r.LoginRole)
 	r.addTo(s, &p)
-	return r, s.Print(ui.View{Object: answer.Body, Pairs: p})
+	return s.Print(ui.View{Object: answer.Body, Pairs: p})
 }
 
 func listAccess(a *cli.App) *cobra.Command {
@@ -83,10 +93,10 @@ func getAccess(a *cli.App) *cobra.Command {
 		Long: "A request has the ID of its approval.", Example: "  csm db access get k3m7q2xw4d -c prod-eu"}
 	return inCluster(a, c, func(s *cli.Session, cluster string, args []string) error {
 		answer, err := s.Get(cluster+"/accessRequests/"+resource.Last(args[0]), nil)
-		if err == nil {
-			_, err = printAccess(s, answer)
+		if err != nil {
+			return err
 		}
-		return err
+		return printAccess(s, answer)
 	})
 }
 
@@ -95,9 +105,9 @@ func revokeAccess(a *cli.App) *cobra.Command {
 		Long: "`csm db access get` shows the state ended once every node has proved it.", Example: "  csm db access revoke k3m7q2xw4d -c prod-eu"}
 	return inCluster(a, c, func(s *cli.Session, cluster string, args []string) error {
 		answer, err := s.PostConfirmed(cluster+"/accessRequests/"+resource.Last(args[0])+":revoke", nil)
-		if err == nil && !s.DryRun {
-			_, err = printAccess(s, answer)
+		if err != nil || s.DryRun {
+			return err
 		}
-		return err
+		return printAccess(s, answer)
 	})
 }
