@@ -12,7 +12,6 @@ import (
 
 func TestARevocationWaitsForADataCentreThatIsDown(t *testing.T) {
 	h := start(t, ring.Version, rolering.Options{Datacenters: []string{"dc1", "dc2"}, Certificates: true})
-	h.cql("ALTER KEYSPACE system_auth WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 1, 'dc2': 1}")
 	h.apply(readerOnly + "  - {name: shop, login: true, member_of: [shop_reader], identities: [spiffe://example.net/shop]}\n")
 	near, far := h.Ring.Nodes[0], h.Ring.Nodes[1]
 	session := h.readerAs(near, "spiffe://example.net/shop")

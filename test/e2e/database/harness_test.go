@@ -62,8 +62,9 @@ func start(t *testing.T, version string, o rolering.Options) harness {
 	h.System, err = rolering.Start(t.Context(), o)
 	t.Cleanup(h.Stop)
 	h.must(err)
-	replication := "{'class': 'NetworkTopologyStrategy', 'replication_factor': 1}"
-	h.cql("CREATE KEYSPACE shop WITH replication = "+replication, "CREATE TABLE shop.orders (id int PRIMARY KEY)")
+	replication := "{'class': 'NetworkTopologyStrategy', '" + strings.Join(o.Datacenters, "': 1, '") + "': 1}"
+	h.cql("ALTER KEYSPACE system_auth WITH replication = "+replication, "CREATE KEYSPACE shop WITH replication = "+replication,
+		"CREATE TABLE shop.orders (id int PRIMARY KEY)")
 	h.must(h.Connect(t.Context()))
 	h.cql("GRANT AUTHORIZE, SELECT, MODIFY ON KEYSPACE shop TO csm")
 	h.must(h.Plane.Controllers[0].Admin(t.Context(), "second", filepath.Join(h.Dir, "second.pem")))

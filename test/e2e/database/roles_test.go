@@ -41,6 +41,7 @@ func TestRolesOnARingWithCertificateLogin(t *testing.T) {
 	h.run("names stay text", keepsNames)
 	h.run("a single role", singleRole)
 	h.run("temporary access is revoked", revokesAccess)
+	h.run("the screens", screens)
 	h.run("a killed controller resumes", resumes)
 }
 

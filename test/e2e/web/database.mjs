@@ -1,0 +1,64 @@
+// The screens of database access. test/e2e/database runs this against a real ring, on which CSM may grant SELECT on shop.
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { after } from 'node:test'
+import { act, browser, button, checkAccessible, phone, scenario, see, visit } from './browser.mjs'
+import { createUser, logIn, tenant } from './system.mjs'
+
+after(() => browser.close())
+
+const cluster = `/${tenant}/clusters/prod`
+const markup = '<b>Zoë</b>'
+const page = await logIn(await createUser('ada', 'administrator', 'system'))
+const developer = await logIn(await createUser('dev', 'developer', tenant), { ...phone, colorScheme: 'dark' })
+
+scenario('an administrator sees the statements before applying a file', async () => {
+  await visit(page, `${cluster}/database`)
+  const file = `roles:
+  - {name: shop_reader, grants: [{keyspace: shop, permissions: [SELECT]}]}
+  - {name: "${markup}", login: true, member_of: [shop_reader], owner: "user:dev"}`
+  const dialog = await act(page, 'Apply roles', { 'Roles file': file }, 'Show the plan')
+  await see(dialog, `CREATE ROLE '${markup}'`)
+  await checkAccessible(page)
+  await button(dialog, 'Apply roles').click()
+  await see(page.getByRole('row').filter({ hasText: markup }), 'Active')
+  await checkAccessible(page)
+})
+
+scenario('on a phone, a developer gets temporary access and ends it', async () => {
+  await visit(developer, `/${tenant}/databases`)
+  await developer.getByLabel('Ring').fill('prod')
+  await developer.getByRole('link', { name: 'Temporary access' }).click()
+  const fields = { 'Cassandra role': 'shop_reader', Reason: markup }
+  const dialog = await act(developer, 'Request access', fields, 'Show the plan', 'Ask for approval')
+  await dialog.getByRole('link', { name: 'Follow the approval' }).click()
+  await see(developer, 'Waiting for a second person')
+
+  await visit(page, new URL(developer.url()).pathname)
+  await see(page, 'SELECT ON KEYSPACE')
+  await act(page, 'Approve', {}, 'Show the plan', 'Approve')
+  await act(developer, 'Complete the request', {}, 'Complete the request')
+  await see(developer, 'Login role')
+  await act(developer, 'End now', {}, 'End now')
+  await see(developer, 'Proof of the end')
+  await see(developer, /^Ended$/)
+  await checkAccessible(developer)
+})
+
+scenario('an owner revokes a role in a review, and the result is exported', async () => {
+  await visit(page, `${cluster}/accessReviews`)
+  await act(page, 'Start a review', { Name: 'web' }, 'Start a review')
+  await page.getByRole('link', { name: 'web', exact: true }).click()
+  await see(page, 'SUPERUSER')
+
+  await visit(developer, `${cluster}/accessReviews/web`)
+  assert.equal(await button(developer, 'Revoke').count(), 1)
+  await act(developer, 'Revoke', { Reason: 'unused' }, 'Show the plan', 'Revoke')
+  await see(page, /^Revoked$/)
+  await checkAccessible(developer)
+  await checkAccessible(page)
+
+  const saved = page.waitForEvent('download')
+  await act(page, 'Export', {}, 'Export')
+  assert.match(readFileSync(await (await saved).path(), 'utf8'), /revoke,user:dev,unused/)
+})
