@@ -43,7 +43,7 @@ CREATE TABLE databases (
   status TEXT NOT NULL DEFAULT '{}'
 ) STRICT, WITHOUT ROWID;
 CREATE TABLE database_roles (
-  name TEXT NOT NULL UNIQUE,
+  name TEXT NOT NULL PRIMARY KEY,
   cluster TEXT NOT NULL,
   role TEXT NOT NULL,
   source TEXT NOT NULL,
