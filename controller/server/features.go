@@ -76,6 +76,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/servicelevel"
 	"github.com/cassandra-security-manager/csm/controller/ops/servicelevel/servicelevelapi"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/systemapi"
+	"github.com/cassandra-security-manager/csm/controller/pki/acme"
+	"github.com/cassandra-security-manager/csm/controller/pki/acme/acmeapi"
+	"github.com/cassandra-security-manager/csm/controller/pki/acme/endpoint"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/authorityapi"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
@@ -170,8 +173,9 @@ var features = []struct {
 	{state.Module{Name: "tracing"}, func(s Services) feature.Feature { return s.Traces.Feature() }},
 	{authority.Module(), Services.authority},
 	{rules.Module(), Services.rules},
-	{ledger.Module(authority.Issuers{}, rules.Guard(move.Guard), tenant.Guard), Services.issuance},
+	{ledger.Module(authority.Issuers{}, rules.Guard(move.Guard), tenant.Guard, acme.Guard), Services.issuance},
 	{serverkeys.Module(), nil},
+	{acme.Module(), Services.acme},
 	{fleet.Module(rollout.Gate{}, rotation.Guard()), Services.fleet},
 	{joining.Module(), nil},
 	{pods.Module(), func(s Services) feature.Feature { return podsapi.Feature(s.Env) }},
@@ -201,7 +205,7 @@ var features = []struct {
 	{tenant.Module(archive.RefuseHeld, authority.RetireTenant, rules.DeleteTenant, notify.DeleteTenant, access.DeleteTenant,
 		push.DeleteTenant,
 		report.DeleteTenant, trend.DeleteTenant,
-		trustrule.DeleteTenant,
+		trustrule.DeleteTenant, acme.DeleteTenant,
 		forecast.DeleteTenant,
 		bundle.DeleteTenant,
 		database.DeleteTenant, jit.DeleteTenant, review.DeleteTenant,
@@ -264,6 +268,11 @@ func (s Services) issuance() feature.Feature {
 		d.Delivery = s.Vault
 	}
 	return issuanceapi.Feature(d)
+}
+
+func (s Services) acme() feature.Feature {
+	return acmeapi.Feature(endpoint.Deps{Env: s.Env, Issuance: s.Issuance, Authorities: s.Authorities, Ledger: s.Ledger,
+		Keyring: s.Keyring}, s.Rules)
 }
 
 func (s Services) rules() feature.Feature {

@@ -34,6 +34,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/notifycli"
 	"github.com/cassandra-security-manager/csm/controller/ops/servicelevel/servicelevelcli"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/systemcli"
+	"github.com/cassandra-security-manager/csm/controller/pki/acme/acmecli"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/authoritycli"
 	"github.com/cassandra-security-manager/csm/controller/pki/ceremony/ceremonycli"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuancecli"
@@ -71,6 +72,7 @@ func Root() *cobra.Command {
 		rolloutcli.Command,
 		rotationcli.Command,
 		issuancecli.Command,
+		acmecli.Command,
 		rulescli.Template,
 		rulescli.Policy,
 		authoritycli.Command,
