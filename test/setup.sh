@@ -48,6 +48,7 @@ e2e)
   need nmap nmap
   need sudo sudo
   [ -x /usr/sbin/sshd ] || missing+=(openssh-server)
+  need lego lego
   need chromium chromium
   need promtool prometheus
   compgen -G '/usr/lib/*/rsyslog/lmnsd_gtls.so' >/dev/null || missing+=(rsyslog rsyslog-gnutls)

@@ -93,6 +93,7 @@ func (b *bench) run(ctx context.Context, only, out string) (err error) {
 	}
 	parts := []part{
 		{"issue", b.issuing},
+		{"acme", b.acmeOrders},
 		{"tokens", b.tokens},
 		{"failover", b.failover},
 		{"regions", b.regions},

@@ -61,7 +61,7 @@ func tool(ctx context.Context, module string) (string, error) {
 	return path, c.Run()
 }
 
-func startStepCA(ctx context.Context, work string) (*stepCA, error) {
+func startStepCA(ctx context.Context, work string, flags ...string) (*stepCA, error) {
 	server, err := tool(ctx, stepCAModule)
 	if err != nil {
 		return nil, err
@@ -103,8 +103,9 @@ func startStepCA(ctx context.Context, work string) (*stepCA, error) {
 	pool.AppendCertsFromPEM(root)
 	s.client = &http.Client{Timeout: 20 * time.Second,
 		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}, MaxIdleConnsPerHost: 128}}
-	s.process, err = process.Start(process.Spec{Name: "step-ca", Path: server, Args: []string{config, "--password-file", password},
-		Env: []string{"STEPPATH=" + dir}, Dir: dir, Log: filepath.Join(dir, "log")})
+	s.process, err = process.Start(process.Spec{Name: "step-ca", Path: server,
+		Args: append([]string{config, "--password-file", password}, flags...),
+		Env:  []string{"STEPPATH=" + dir}, Dir: dir, Log: filepath.Join(dir, "log")})
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +120,7 @@ func startStepCA(ctx context.Context, work string) (*stepCA, error) {
 
 func (s *stepCA) stop() { s.process.Kill() }
 
-// provisioner gives step-ca a JWK whose key we hold, so that tokens can be made before the clock starts.
+// provisioner gives step-ca an ACME directory, and a JWK whose key we hold, so that tokens can be made before the clock starts.
 func (s *stepCA) provisioner(config string) (err error) {
 	if s.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
 		return err
@@ -142,7 +143,8 @@ func (s *stepCA) provisioner(config string) (err error) {
 		return err
 	}
 	conf["authority"].(map[string]any)["provisioners"] = []any{map[string]any{"type": "JWK", "name": "bench",
-		"key": map[string]string{"use": "sig", "kty": "EC", "kid": s.kid, "crv": "P-256", "alg": "ES256", "x": x, "y": y}}}
+		"key": map[string]string{"use": "sig", "kty": "EC", "kid": s.kid, "crv": "P-256", "alg": "ES256", "x": x, "y": y}},
+		map[string]any{"type": "ACME", "name": "acme"}}
 	if raw, err = json.Marshal(conf); err != nil {
 		return err
 	}

@@ -87,6 +87,10 @@ export async function populate(text) {
   await admin(`${tenant}/approvalRules:set`, { templates: ['short-lived'] })
   await issue('billing', { template: 'short-lived' }).catch(() => {}) // it waits for approval
   const approval = (await admin(`${tenant}/approvals`)).items[0]
+  await admin(`${tenant}/acmeDirectories`, { id: 'web', authority: 'root', domains: ['*.apps.example.com'] })
+  await admin(`${tenant}/acmeDirectories/web/acmeKeys`, { application: 'billing' })
+  const rule = { issuer: 'https://ci.invalid', audience: 'csm', claims: { sub: [text] } }
+  await admin(`${tenant}/trustRules`, { id: 'deploy', role: 'viewer', ...rule })
   await admin('system/backups', {})
   const inTenant = [
     'clusters',
@@ -111,6 +115,9 @@ export async function populate(text) {
     'inventory',
     'expiryCalendar',
     'scans',
+    'acmeDirectories',
+    'acmeDirectories/web',
+    'trustRules',
     'serviceLevels',
     'reports',
     'dailyFigures',

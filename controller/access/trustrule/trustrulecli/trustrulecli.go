@@ -134,30 +134,39 @@ func login(a *cli.App) *cobra.Command {
 		if s.DryRun {
 			return fault.New(fault.Invalid, "usage", "a login has no dry run").Do("leave --dry-run out")
 		}
-		name, err := ruleName(s, args[0])
+		idToken, err := s.ReadInput(*file)
 		if err != nil {
 			return err
 		}
-		token, err := s.ReadInput(*file)
+		accessToken, answer, err := Exchange(s, args[0], string(idToken))
 		if err != nil {
 			return err
 		}
-		ctx, cancel := s.Global.Context(cmd.Context())
-		defer cancel()
-		answer, err := s.Client.Do(ctx, cli.Call{Method: http.MethodPost, Path: "/v1/auth:exchange",
-			Body: map[string]string{"rule": name, "idToken": strings.TrimSpace(string(token))}})
-		if err != nil {
-			return err
-		}
-		var result struct {
-			AccessToken, Subject string
-			ExpireTime           time.Time
-		}
-		if err := cli.Decode(answer.Body, &result); err != nil {
-			return err
-		}
-		s.Say("logged in as %s; the access token expires %s", result.Subject, s.At(result.ExpireTime))
-		return s.Print(ui.View{Object: answer.Body, Text: result.AccessToken + "\n"})
+		return s.Print(ui.View{Object: answer.Body, Text: accessToken + "\n"})
 	}
 	return c
+}
+
+// Exchange logs in by a rule, given by its ID or full name, and returns the access token with the whole response.
+func Exchange(s *cli.Session, rule, idToken string) (string, *cli.Answer, error) {
+	name, err := ruleName(s, rule)
+	if err != nil {
+		return "", nil, err
+	}
+	ctx, cancel := s.Global.Context(s.Cmd.Context())
+	defer cancel()
+	answer, err := s.Client.Do(ctx, cli.Call{Method: http.MethodPost, Path: "/v1/auth:exchange",
+		Body: map[string]string{"rule": name, "idToken": strings.TrimSpace(strings.TrimPrefix(idToken, "\ufeff"))}})
+	if err != nil {
+		return "", nil, err
+	}
+	var result struct {
+		AccessToken, Subject string
+		ExpireTime           time.Time
+	}
+	if err := cli.Decode(answer.Body, &result); err != nil {
+		return "", nil, err
+	}
+	s.Say("logged in as %s; the access token expires %s", result.Subject, s.At(result.ExpireTime))
+	return result.AccessToken, answer, nil
 }

@@ -32,6 +32,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/backup/backupcli"
 	"github.com/cassandra-security-manager/csm/controller/ops/drill/drillcli"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/notifycli"
+	"github.com/cassandra-security-manager/csm/controller/ops/pipelinecli"
 	"github.com/cassandra-security-manager/csm/controller/ops/servicelevel/servicelevelcli"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/systemcli"
 	"github.com/cassandra-security-manager/csm/controller/pki/acme/acmecli"
@@ -103,6 +104,7 @@ func Root() *cobra.Command {
 		logincli.Session,
 		logincli.APIKey,
 		trustrulecli.Command,
+		pipelinecli.Command,
 	)
 	group(root)
 	return root

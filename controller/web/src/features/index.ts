@@ -1,5 +1,6 @@
 import type { Feature } from '@/app/feature'
 import { account } from './account'
+import { acme } from './acme'
 import { applications } from './applications'
 import { approvals } from './approvals'
 import { audit } from './audit'
@@ -20,6 +21,7 @@ import { roles } from './roles'
 import { rules } from './rules'
 import { serviceLevels } from './servicelevels'
 import { tenants } from './tenants'
+import { trustRules } from './trustrules'
 
 /** All features, in the order of the menu. */
 export const features: Feature[] = [
@@ -29,6 +31,7 @@ export const features: Feature[] = [
   forecasts,
   applications,
   certificates,
+  acme,
   discovery,
   authorities,
   rules,
@@ -38,6 +41,7 @@ export const features: Feature[] = [
   database,
   people,
   roles,
+  trustRules,
   tenants,
   audit,
   jobs,

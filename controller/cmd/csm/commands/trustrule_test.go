@@ -1,0 +1,106 @@
+package commands_test
+
+import (
+	"crypto/tls"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/cassandra-security-manager/csm/controller/access/idtoken/idtokentest"
+)
+
+// pipeline returns a user without credentials, and an issuer that the rule "deploy" trusts for acme/orders.
+func (u user) pipeline(role string) (user, *idtokentest.Issuer) {
+	issuer := idtokentest.New(u.t)
+	issuer.Now = u.w.Log.Clock.Now
+	u.prints(0, "trust-rule create deploy --issuer "+issuer.URL+" --issuer-ca "+u.save("issuer.pem", issuer.CA)+
+		" --claim repository=acme/orders --role "+role, "trustrule:default/deploy", role+" on tenants/default")
+	return user{u.t, u.w, map[string]string{"HOME": u.t.TempDir(), "CSM_SERVER": u.w.Server.URL, "CSM_CA_PIN": u.w.Pin}}, issuer
+}
+
+func pipelineClaims(repository, audience string) map[string]any {
+	return map[string]any{"sub": "repo:" + repository, "repository": repository, "aud": audience, "run_id": "42"}
+}
+
+func TestATrustRuleAdmitsOnlyItsPipelineAndOnlyWhileUnchanged(t *testing.T) {
+	ada := newUser(t)
+	job, issuer := ada.pipeline("viewer")
+	login := func(code int, rule, repository, audience string, parts ...string) {
+		t.Helper()
+		token := job.save("token", issuer.Token(t, pipelineClaims(repository, audience)))
+		job.env["CSM_API_KEY"] = strings.TrimSpace(job.prints(code, "trust-rule login "+rule+" --id-token-file "+token, parts...))
+	}
+	login(7, "deploy", "acme/other", "csm", `repository="acme/other"`)
+	login(7, "deploy", "acme/orders", "vault", "another audience")
+	login(7, "missing", "acme/orders", "csm", "no trust rule")
+	login(0, "deploy", "acme/orders", "csm")
+	job.prints(0, "whoami", "trustrule:default/deploy")
+	job.prints(0, "cluster list")
+	job.prints(3, "cluster create prod --ca internal", "lacks the permission")
+	if err := ada.w.Env.Events.Flush(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	ada.prints(0, "audit search --type trust-rule.login -o json", "deploy#repo:acme/orders", "deploy#repo:acme/other", `"42"`)
+
+	ada.w.Pass(16 * time.Minute)
+	job.prints(7, "cluster list", "has expired")
+	login(0, "deploy", "acme/orders", "csm")
+	ada.prints(0, "trust-rule update deploy --ttl 1h", "1h0m0s", "repository=acme/orders")
+	job.prints(7, "cluster list", "has changed")
+	login(0, "deploy", "acme/orders", "csm")
+	ada.prints(0, "trust-rule delete deploy --yes")
+	job.prints(7, "cluster list")
+	if out := ada.prints(0, "access list"); strings.Contains(out, "trustrule") {
+		t.Errorf("the deleted rule has kept a role:\n%s", out)
+	}
+	ada.prints(4, "access grant viewer trustrule:default/deploy --yes", "csm trust-rule create")
+}
+
+func TestATenantsAdministratorGainsNothingByATrustRule(t *testing.T) {
+	ada := newUser(t)
+	_, issuer := ada.pipeline("viewer")
+	tom := ada.holderWithoutRole("tom")
+	ada.prints(0, "access grant administrator certificate:tom -T default --yes")
+	create := "trust-rule create own --claim sub=a --issuer " + issuer.URL
+	tom.prints(3, create, "only an administrator of the system")
+	tom.prints(0, create+" --jwks "+tom.save("keys.json", issuer.JWKS), "stored in the rule")
+	tom.prints(0, "trust-rule update deploy --claim sub=a")
+	ada.prints(0, "access grant administrator trustrule:default/deploy --system --yes")
+	tom.prints(3, "trust-rule update deploy --claim sub=b", "cannot pass on")
+	ada.prints(3, "access revoke administrator certificate:ada --system --yes", "without an administrator")
+	ada.prints(0, "trust-rule list", "administrator on system", "sub=a")
+}
+
+func TestAPipelineRunsItsChecksBeforeItGetsACertificate(t *testing.T) {
+	ada := newUser(t)
+	job, issuer := ada.pipeline("developer")
+	job.env["CSM_ID_TOKEN"] = issuer.Token(t, pipelineClaims("acme/orders", "csm"))
+	ada.prints(0, "app register orders --dns orders.example.com --owner trustrule:default/deploy")
+	ada.prints(0, "app register billing --dns billing.example.com")
+	dir := filepath.Join(job.env["HOME"], "out")
+	run := "pipeline run --trust-rule deploy --dir " + dir + " "
+	job.prints(3, run+"--certificate billing")
+	job.prints(0, run+"--certificate orders --bundle= --fail-on-expiry=")
+	pair, err := tls.LoadX509KeyPair(filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem"))
+	if err != nil || pair.Leaf.DNSNames[0] != "orders.example.com" || pair.Leaf.NotAfter.Sub(ada.w.Log.Clock.Now()) > 24*time.Hour {
+		t.Fatal("the files are not a key and a certificate of orders for one day: ", err)
+	}
+
+	job.prints(3, run+"--fail-on-expiry 14d", "inventory:list")
+	ada.prints(0, "access grant viewer trustrule:default/deploy --yes")
+	job.prints(5, run+"--fail-on-findings low", "not assessed")
+	job.prints(2, run+"--fail-on-findings severe", "critical")
+	job.prints(0, run+"--fail-on-expiry 14d", "the checks passed")
+	node := ada.w.Join(ada.w.Cluster("prod"), "n1")
+	node.Store.NotAfter = timestamppb.New(ada.w.Log.Clock.Now().Add(time.Hour))
+	node.Install()
+	ada.prints(0, "compliance assess")
+	job.prints(10, run+"--fail-on-expiry 100d --certificate orders", "CN=n1", "valid until")
+	job.prints(10, run+"--fail-on-findings low", "the checks failed")
+	if n := ada.leaves("application"); n != 1 {
+		t.Errorf("%d certificates were issued, although the checks failed", n)
+	}
+}

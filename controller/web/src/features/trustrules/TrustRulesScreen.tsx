@@ -1,0 +1,97 @@
+import { Plus, Workflow } from 'lucide-react'
+import { api, useList } from '@/api'
+import { useTenant } from '@/app/location'
+import type { Word } from '@/text/command'
+import { lastId } from '@/text/names'
+import { Action } from '@/ui/Action'
+import { ListTable } from '@/ui/DataTable'
+import { Empty } from '@/ui/Empty'
+import { Note, Page, Section } from '@/ui/Page'
+
+const lines = (text = '') => text.split('\n').map((line) => line.trim()).filter(Boolean)
+
+/** A line without a value gives an empty one, which the controller refuses. */
+function claimsOf(text?: string): Record<string, string[]> {
+  const claims = new Map<string, string[]>()
+  for (const line of lines(text)) {
+    const [name = '', ...value] = line.split('=')
+    claims.set(name, [...(claims.get(name) ?? []), value.join('=')])
+  }
+  return Object.fromEntries(claims)
+}
+
+function CreateRule({ tenant }: { tenant: string }) {
+  return (
+    <Action
+      operation={api.createTrustRule}
+      name={tenant}
+      label="Create a trust rule"
+      confirmLabel="Create"
+      icon={Plus}
+      primary
+      fields={[
+        { key: 'id', label: 'Name', placeholder: 'deploy', required: true },
+        { key: 'issuer', label: 'Issuer', placeholder: 'https://token.actions.githubusercontent.com', required: true },
+        { key: 'audience', label: 'Audience', initial: 'csm', required: true, half: true },
+        { key: 'role', label: 'Role in this tenant', placeholder: 'developer', half: true },
+        {
+          key: 'claims',
+          label: 'Claims',
+          type: 'code',
+          description: 'One NAME=VALUE on each line. * matches any text.',
+          placeholder: 'repository=acme/orders\nref=refs/heads/main',
+          required: true,
+        },
+      ]}
+      body={({ id = '', issuer = '', audience = '', role, claims }) => ({ id, issuer, audience, role, claims: claimsOf(claims) })}
+      command={({ id, issuer, audience, role, claims }) => [
+        'trust-rule',
+        'create',
+        id || 'NAME',
+        ['--issuer', issuer || 'ISSUER'],
+        ['--audience', audience],
+        ...lines(claims || 'NAME=VALUE').map((claim): Word => ['--claim', claim]),
+        ['--role', role],
+      ]}
+    />
+  )
+}
+
+export default function TrustRulesScreen() {
+  const tenant = useTenant()
+  const rules = useList(api.listTrustRules, tenant, { follows: [`${tenant}/roleBindings`] })
+  return (
+    <Page
+      title="Trust rules"
+      description="Pipelines and pods that log in with their OIDC token, without a stored secret."
+      actions={<CreateRule tenant={tenant} />}
+    >
+      <Section>
+        <ListTable
+          label="Trust rules"
+          list={rules}
+          empty={<Empty icon={Workflow} title="No trust rules" />}
+          columns={{
+            Rule: ({ name, subject }) => (
+              <div>
+                {lastId(name)}
+                <Note>{subject}</Note>
+              </div>
+            ),
+            Issuer: ({ issuer, audience }) => (
+              <div>
+                {issuer}
+                <Note>Audience {audience}</Note>
+              </div>
+            ),
+            Claims: ({ claims }) => Object.entries(claims).map(([name, values]) => <div key={name}>{`${name} = ${values?.join(' or ')}`}</div>),
+            Roles: ({ roles }) => roles?.map(({ role, scope }) => `${lastId(role)} on ${scope}`).join(', ') || 'None',
+            '': ({ name }) => (
+              <Action operation={api.deleteTrustRule} name={name} label="Delete" small danger command={() => ['trust-rule', 'delete', lastId(name)]} />
+            ),
+          }}
+        />
+      </Section>
+    </Page>
+  )
+}
