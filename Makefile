@@ -137,6 +137,10 @@ lint-deploy: ## vet and staticcheck for each Go module in deploy/
 model: setup ## search the models of install and rotation, the largest too; prints the outage behind each gate
 	CSM_TEST_FULL=1 $(GO) test -timeout 30m -count=1 -v ./test/model
 
+.PHONY: test-pipelines
+test-pipelines: ## the GitHub Action, the GitLab component and the Jenkins step against a real controller, and actionlint
+	CSM_TEST_FULL=1 $(GO) test -timeout 20m -count=1 ./test/interop/pipelines
+
 mutants: ## take each gate of the code out in turn: the tests of its package must notice
 	CSM_TEST_MUTANTS=all $(GO) test -timeout 4h -count=1 -v -run Mutants ./test/model
 

@@ -19,8 +19,8 @@ import (
 const (
 	systemScope = "system"
 
-	subjectHelp = "A subject is user:NAME, group:NAME, apikey:ID or certificate:NAME. Write a user or group of an LDAP or OIDC source\n" +
-		"as user:SOURCE/NAME or group:SOURCE/NAME. A plain NAME means user:NAME."
+	subjectHelp = "A subject is user:NAME, group:NAME, apikey:ID, certificate:NAME or trustrule:TENANT/NAME. Write a user or group of an\n" +
+		"LDAP or OIDC source as user:SOURCE/NAME or group:SOURCE/NAME. A plain NAME means user:NAME."
 	scopeHelp = "The scope is the current tenant, or one cluster with -c, or the whole system with --system."
 )
 

@@ -166,6 +166,7 @@ func start(t *testing.T, issuer *idtokentest.Issuer) *controllers.Plane {
 		csm trust-rule create deploy --issuer %s --issuer-ca %s --claim repository=acme/orders --role developer
 		csm app register orders --dns orders.example.com --owner trustrule:default/deploy
 		csm access grant viewer trustrule:default/deploy --yes
+		csm compliance configure --enforce pci-dss --yes
 		csm compliance assess`, issuer.URL, ca)); !ok {
 		t.Fatal(out)
 	}

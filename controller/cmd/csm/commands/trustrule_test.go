@@ -7,8 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/types/known/timestamppb"
-
 	"github.com/cassandra-security-manager/csm/controller/access/idtoken/idtokentest"
 )
 
@@ -43,7 +41,7 @@ func TestATrustRuleAdmitsOnlyItsPipelineAndOnlyWhileUnchanged(t *testing.T) {
 	if err := ada.w.Env.Events.Flush(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	ada.prints(0, "audit search --type trust-rule.login -o json", "deploy#repo:acme/orders", "deploy#repo:acme/other", `"42"`)
+	ada.prints(0, "audit search --action trust-rule.login -o json", "deploy#repo:acme/orders", "deploy#repo:acme/other", `"42"`)
 
 	ada.w.Pass(16 * time.Minute)
 	job.prints(7, "cluster list", "has expired")
@@ -94,11 +92,10 @@ func TestAPipelineRunsItsChecksBeforeItGetsACertificate(t *testing.T) {
 	job.prints(5, run+"--fail-on-findings low", "not assessed")
 	job.prints(2, run+"--fail-on-findings severe", "critical")
 	job.prints(0, run+"--fail-on-expiry 14d", "the checks passed")
-	node := ada.w.Join(ada.w.Cluster("prod"), "n1")
-	node.Store.NotAfter = timestamppb.New(ada.w.Log.Clock.Now().Add(time.Hour))
-	node.Install()
+	ada.w.Join(ada.w.Cluster("prod"), "n1").Foreign(pair.Leaf.Raw)
+	ada.prints(0, "compliance configure --enforce pci-dss --yes")
 	ada.prints(0, "compliance assess")
-	job.prints(10, run+"--fail-on-expiry 100d --certificate orders", "CN=n1", "valid until")
+	job.prints(10, run+"--fail-on-expiry 14d --certificate orders", "CN=orders", "valid until")
 	job.prints(10, run+"--fail-on-findings low", "the checks failed")
 	if n := ada.leaves("application"); n != 1 {
 		t.Errorf("%d certificates were issued, although the checks failed", n)
