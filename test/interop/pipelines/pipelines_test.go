@@ -144,7 +144,8 @@ func (b build) jenkins() (string, bool) {
 	delete(options, "audience") // the credential has it
 	prefix := thirdparty.Conda(b.t, "groovy=5_0_4")
 	return b.run(map[string]string{"OPTIONS": string(must(json.Marshal(options))), "BODY": useFiles, "TEMP": b.dir,
-		"TOKEN": b.token(b.inputs["audience"]), "JAVA_HOME": prefix + "/lib/jvm", "JAVA_OPTS": "-XX:TieredStopAtLevel=1"},
+		"TOKEN": b.token(b.inputs["audience"]), "CONDA_PREFIX": prefix, "JAVA_HOME": prefix + "/lib/jvm",
+		"JAVA_OPTS": "-XX:TieredStopAtLevel=1"},
 		filepath.Join(prefix, "bin", "groovy"), "testdata/jenkins.groovy", deploy+"jenkins/vars/withCsm.groovy")
 }
 

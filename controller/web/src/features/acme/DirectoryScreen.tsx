@@ -32,15 +32,31 @@ function CreateKey({ directory }: Props) {
       confirmLabel="Create"
       icon={KeyRound}
       fields={[
-        { key: 'application', label: 'Application', description: 'Limits its accounts to the names of this application.' },
+        {
+          key: 'application',
+          label: 'Application',
+          description: 'Limits its accounts to the names of this application.',
+        },
         { key: 'uses', label: 'Accounts that it can register', type: 'number', initial: '1', half: true },
         { key: 'ttl', label: 'Lifetime', initial: '7d', half: true },
       ]}
       body={({ application, uses, ttl }) => ({ application, uses: Number(uses), ttl })}
-      command={({ application, uses, ttl }) => ['acme', 'key', 'create', lastId(directory), ['--app', application], ['--uses', uses], ['--ttl', ttl]]}
+      command={({ application, uses, ttl }) => [
+        'acme',
+        'key',
+        'create',
+        lastId(directory),
+        ['--app', application],
+        ['--uses', uses],
+        ['--ttl', ttl],
+      ]}
       showResult={({ keyId, hmacKey = '' }) => (
         <>
-          <Notice tone="warn" role="status" title="Copy the key ID and the HMAC key now. The HMAC key is not shown again." />
+          <Notice
+            tone="warn"
+            role="status"
+            title="Copy the key ID and the HMAC key now. The HMAC key is not shown again."
+          />
           <CodeBlock code={keyId} label="key ID" />
           <CodeBlock code={hmacKey} label="HMAC key" />
         </>
@@ -63,7 +79,14 @@ function Keys({ directory }: Props) {
           'Uses left': ({ usesLeft }) => usesLeft,
           Expires: ({ expireTime }) => <Time value={expireTime} />,
           '': ({ name, keyId }) => (
-            <Action operation={api.deleteAcmeKey} name={name} label="Delete" small danger command={() => ['acme', 'key', 'delete', lastId(directory), keyId]} />
+            <Action
+              operation={api.deleteAcmeKey}
+              name={name}
+              label="Delete"
+              small
+              danger
+              command={() => ['acme', 'key', 'delete', lastId(directory), keyId]}
+            />
           ),
         }}
       />
@@ -86,12 +109,20 @@ function Accounts({ directory }: Props) {
               <Note>{client}</Note>
             </div>
           ),
-          State: ({ state }) => (state === 'active' ? <Status tone="ok">Active</Status> : <Status tone="idle">Deactivated</Status>),
+          State: ({ state }) =>
+            state === 'active' ? <Status tone="ok">Active</Status> : <Status tone="idle">Deactivated</Status>,
           Application: ({ application }) => <Link name={application} />,
           Contact: ({ contact }) => contact?.join(', ').replaceAll('mailto:', ''),
           'Last order': ({ lastOrderTime }) => (lastOrderTime ? <Time value={lastOrderTime} /> : 'Never'),
           '': ({ name }) => (
-            <Action operation={api.deleteAcmeAccount} name={name} label="Delete" small danger command={() => ['acme', 'account', 'delete', lastId(directory), lastId(name)]} />
+            <Action
+              operation={api.deleteAcmeAccount}
+              name={name}
+              label="Delete"
+              small
+              danger
+              command={() => ['acme', 'account', 'delete', lastId(directory), lastId(name)]}
+            />
           ),
         }}
       />
@@ -104,7 +135,15 @@ export default function DirectoryScreen() {
   const query = useRead(api.getAcmeDirectory, name)
   const seesKeys = useCan(api.listAcmeKeys, name)
   const seesAccounts = useCan(api.listAcmeAccounts, name)
-  const remove = <Action operation={api.deleteAcmeDirectory} name={name} label="Delete" danger command={() => ['acme', 'delete', lastId(name)]} />
+  const remove = (
+    <Action
+      operation={api.deleteAcmeDirectory}
+      name={name}
+      label="Delete"
+      danger
+      command={() => ['acme', 'delete', lastId(name)]}
+    />
+  )
   return (
     <Page title={`ACME directory ${lastId(name)}`} actions={query.data && remove}>
       <Section>

@@ -4,7 +4,13 @@ import type { Feature } from '@/app/feature'
 
 export const acme: Feature = {
   menu: [
-    { label: 'ACME', icon: Bot, group: 'Certificates', path: '/tenants/$tenant/acmeDirectories', needs: api.listAcmeDirectories },
+    {
+      label: 'ACME',
+      icon: Bot,
+      group: 'Certificates',
+      path: '/tenants/$tenant/acmeDirectories',
+      needs: api.listAcmeDirectories,
+    },
   ],
   screens: {
     '/tenants/$tenant/acmeDirectories': () => import('./DirectoriesScreen'),

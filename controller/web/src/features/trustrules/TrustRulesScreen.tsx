@@ -8,7 +8,11 @@ import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { Note, Page, Section } from '@/ui/Page'
 
-const lines = (text = '') => text.split('\n').map((line) => line.trim()).filter(Boolean)
+const lines = (text = '') =>
+  text
+    .split('\n')
+    .map((line) => line.trim())
+    .filter(Boolean)
 
 /** A line without a value gives an empty one, which the controller refuses. */
 function claimsOf(text?: string): Record<string, string[]> {
@@ -43,7 +47,13 @@ function CreateRule({ tenant }: { tenant: string }) {
           required: true,
         },
       ]}
-      body={({ id = '', issuer = '', audience = '', role, claims }) => ({ id, issuer, audience, role, claims: claimsOf(claims) })}
+      body={({ id = '', issuer = '', audience = '', role, claims }) => ({
+        id,
+        issuer,
+        audience,
+        role,
+        claims: claimsOf(claims),
+      })}
       command={({ id, issuer, audience, role, claims }) => [
         'trust-rule',
         'create',
@@ -84,10 +94,20 @@ export default function TrustRulesScreen() {
                 <Note>Audience {audience}</Note>
               </div>
             ),
-            Claims: ({ claims }) => Object.entries(claims).map(([name, values]) => <div key={name}>{`${name} = ${values?.join(' or ')}`}</div>),
+            Claims: ({ claims }) =>
+              Object.entries(claims).map(([name, values]) => (
+                <div key={name}>{`${name} = ${values?.join(' or ')}`}</div>
+              )),
             Roles: ({ roles }) => roles?.map(({ role, scope }) => `${lastId(role)} on ${scope}`).join(', ') || 'None',
             '': ({ name }) => (
-              <Action operation={api.deleteTrustRule} name={name} label="Delete" small danger command={() => ['trust-rule', 'delete', lastId(name)]} />
+              <Action
+                operation={api.deleteTrustRule}
+                name={name}
+                label="Delete"
+                small
+                danger
+                command={() => ['trust-rule', 'delete', lastId(name)]}
+              />
             ),
           }}
         />
