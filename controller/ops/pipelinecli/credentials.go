@@ -109,8 +109,9 @@ func (j *job) getBundle(s *cli.Session) error {
 	}
 	id := fmt.Sprintf("%.20s-ci-%s", resource.Last(j.bundle), strings.ToLower(rand.Text()[:10]))
 	var created struct{ Name string }
-	if err := post(s, s.TenantName()+"/bundles",
-		map[string]string{"id": id, "application": j.bundle, "cluster": cluster, "validity": j.validity}, &created); err != nil {
+	request := map[string]any{"id": id, "application": j.bundle, "cluster": cluster, "validity": j.validity,
+		"allowUnrevocable": j.allowUnrevocable}
+	if err := post(s, s.TenantName()+"/bundles", request, &created); err != nil {
 		return err
 	}
 	s.Say("created the bundle %s", id)

@@ -20,6 +20,7 @@ type job struct {
 
 	certificate, bundle         string
 	ca, template, validity, dir string
+	allowUnrevocable            bool
 
 	expiry, findings string
 }
@@ -38,6 +39,7 @@ func Command(a *cli.App) *cobra.Command {
 	f.StringVar(&j.githubAudience, "github-audience", "", "request the ID token from GitHub Actions, for this audience")
 	f.StringVar(&j.certificate, "certificate", "", "get a certificate for this application, with a key that is made here")
 	f.StringVar(&j.bundle, "bundle", "", "get a bundle with which this application reaches the cluster of --cluster")
+	f.BoolVar(&j.allowUnrevocable, "allow-unrevocable", false, "accept a ring whose settings keep CSM from ending a bundle's sessions")
 	f.StringVar(&j.ca, "ca", "", "CA of the certificate (default: the application's, or the tenant's only one)")
 	f.StringVar(&j.template, "template", "", "template of the certificate (default: the application's only one, or application)")
 	f.StringVar(&j.validity, "validity", "", "lifetime of the certificate or bundle (default 1d, the shortest)")

@@ -23,6 +23,9 @@ inputs:
     description: Application to get a certificate for
   bundle:
     description: Application to get a bundle for
+  allow-unrevocable:
+    description: Accept a cluster whose settings keep CSM from ending a bundle's sessions
+    default: "false"
   ca:
     description: CA of the certificate, if the application names none
   template:
@@ -59,6 +62,7 @@ runs:
         AUDIENCE: ${{ inputs.audience }}
         CERTIFICATE: ${{ inputs.certificate }}
         BUNDLE: ${{ inputs.bundle }}
+        UNREVOCABLE: ${{ inputs.allow-unrevocable }}
         CA: ${{ inputs.ca }}
         TEMPLATE: ${{ inputs.template }}
         VALIDITY: ${{ inputs.validity }}
@@ -68,5 +72,5 @@ runs:
         dir=$(mktemp -d "$RUNNER_TEMP/csm.XXXXXX")
         "$PROGRAM" pipeline run --trust-rule="$TRUST_RULE" --github-audience="$AUDIENCE" --dir="$dir" \
           --certificate="$CERTIFICATE" --bundle="$BUNDLE" --ca="$CA" --template="$TEMPLATE" --validity="$VALIDITY" \
-          --fail-on-expiry="$EXPIRY" --fail-on-findings="$FINDINGS"
+          --allow-unrevocable="$UNREVOCABLE" --fail-on-expiry="$EXPIRY" --fail-on-findings="$FINDINGS"
         echo "dir=$dir" >>"$GITHUB_OUTPUT"

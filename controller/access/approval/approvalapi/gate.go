@@ -130,6 +130,10 @@ func (s *api) isRepeat(ctx context.Context, a approval.Approval, named bool) boo
 }
 
 func (s *api) ask(ctx context.Context, c *rest.Call, r approval.Request, p *plan.Plan) error {
+	if rest.PrincipalOf(ctx).Method == rest.ByTrustRule { // the rule's author could approve, and would be the only person involved
+		return fault.New(fault.Refused, "person-needed", "this request needs approval, which a pipeline cannot ask for").
+			Do("let a person make the request")
+	}
 	name, err := s.approvals.Ask(ctx, c.Tenant, r, p, rest.PrincipalOf(ctx).Subject, rest.Actor(ctx))
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package commands_test
 
 import (
+	"archive/zip"
 	"crypto/tls"
 	"path/filepath"
 	"strings"
@@ -100,4 +101,31 @@ func TestAPipelineRunsItsChecksBeforeItGetsACertificate(t *testing.T) {
 	if n := ada.leaves("application"); n != 1 {
 		t.Errorf("%d certificates were issued, although the checks failed", n)
 	}
+}
+
+func TestEachRunOfAPipelineGetsItsOwnBundle(t *testing.T) {
+	ada := newUser(t)
+	job, issuer := ada.pipeline("developer")
+	job.env["CSM_ID_TOKEN"] = issuer.Token(t, pipelineClaims("acme/orders", "csm"))
+	node := ada.w.Join(ada.w.Cluster("prod"), "n1")
+	node.Instance.Authenticator = "AllowAllAuthenticator" // so that the bundle needs no Cassandra
+	node.Report()
+	ada.prints(0, "gateway create main -c prod --host cql.example")
+	ada.prints(0, "app register orders --owner trustrule:default/deploy")
+	run := "pipeline run --trust-rule deploy --bundle orders -c prod --allow-unrevocable --dir " + job.env["HOME"]
+	job.prints(0, run)
+	job.prints(0, run)
+	archive, err := zip.OpenReader(filepath.Join(job.env["HOME"], "secure-connect.zip"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer archive.Close()
+	if _, err := archive.Open("config.json"); err != nil || strings.Count(ada.prints(0, "bundle list -o name"), "orders-ci-") != 2 {
+		t.Errorf("want two bundles with a config.json: %v", err)
+	}
+
+	ada.prints(0, "approval require --template * --yes")
+	job.prints(3, run, "a pipeline cannot ask for")
+	job.env["CSM_API_KEY"] = strings.TrimSpace(job.prints(0, "trust-rule login deploy --id-token-file "+job.save("token", job.env["CSM_ID_TOKEN"])))
+	job.prints(3, "api POST /v1/account/apiKeys --data {\"label\":\"mine\"}")
 }

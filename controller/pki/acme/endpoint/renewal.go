@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"strings"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/acme"
@@ -19,15 +20,17 @@ const (
 	maxCertificateID = 128
 )
 
-// findCertificate resolves the identifier of RFC 9773, 4.1: the authority key identifier and the serial number.
-func (e *Endpoint) findCertificate(ctx context.Context, q *request, id string) (*ledger.Certificate, error) {
+// findCertificate resolves the identifier of RFC 9773, 4.1: the authority key identifier and the serial number. The
+// zero time also finds expired certificates, which can take a search of the archive.
+func (e *Endpoint) findCertificate(ctx context.Context, q *request, id string, validAt time.Time) (*ledger.Certificate, error) {
 	first, second, _ := strings.Cut(id, ".")
 	keyID, badKeyID := base64.RawURLEncoding.DecodeString(strings.TrimRight(first, "="))
 	serial, badSerial := base64.RawURLEncoding.DecodeString(strings.TrimRight(second, "="))
 	if badKeyID != nil || badSerial != nil || len(serial) == 0 || len(id) > maxCertificateID {
 		return nil, malformed("%.130q is not a certificate identifier of RFC 9773", id)
 	}
-	found, _, err := e.Ledger.List(ctx, ledger.Filter{Tenant: q.directory.Tenant, Serial: "0x" + hex.EncodeToString(serial)}, ledger.Page{})
+	filter := ledger.Filter{Tenant: q.directory.Tenant, Serial: "0x" + hex.EncodeToString(serial), ExpiresAfter: validAt}
+	found, _, err := e.Ledger.List(ctx, filter, ledger.Page{})
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +43,7 @@ func (e *Endpoint) findCertificate(ctx context.Context, q *request, id string) (
 }
 
 func (e *Endpoint) getRenewalInfo(ctx context.Context, q *request) (response, error) {
-	c, err := e.findCertificate(ctx, q, q.PathValue("id"))
+	c, err := e.findCertificate(ctx, q, q.PathValue("id"), e.Env.Clock.Now())
 	if err != nil {
 		return response{}, err
 	}
@@ -58,7 +61,7 @@ func (e *Endpoint) checkReplaces(ctx context.Context, q *request, id string, nam
 	if id == "" {
 		return nil
 	}
-	c, err := e.findCertificate(ctx, q, id)
+	c, err := e.findCertificate(ctx, q, id, time.Time{})
 	if err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ const searchedOrders = 100
 func fromACME(c *ledger.Certificate) bool { return strings.HasPrefix(c.Actor, acme.ActorPrefix) }
 
 func noCertificate() error {
-	return fault.New(fault.NotFound, "no-certificate", "this tenant has not issued the certificate by ACME").
+	return fault.New(fault.NotFound, "no-certificate", "this tenant has not issued the certificate by ACME, or it has expired").
 		Do("use the directory that issued it, or `csm certificate`")
 }
 

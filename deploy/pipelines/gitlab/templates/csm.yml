@@ -21,6 +21,10 @@ spec:
     bundle:
       description: Application to get a bundle for
       default: ""
+    allow-unrevocable:
+      description: Accept a cluster whose settings keep CSM from ending a bundle's sessions
+      options: ["false", "true"]
+      default: "false"
     ca:
       description: CA of the certificate, if the application names none
       default: ""
@@ -59,6 +63,7 @@ spec:
     CSM_INPUT_TRUST_RULE: $[[ inputs.trust-rule ]]
     CSM_INPUT_CERTIFICATE: $[[ inputs.certificate ]]
     CSM_INPUT_BUNDLE: $[[ inputs.bundle ]]
+    CSM_INPUT_UNREVOCABLE: $[[ inputs.allow-unrevocable ]]
     CSM_INPUT_CA: $[[ inputs.ca ]]
     CSM_INPUT_TEMPLATE: $[[ inputs.template ]]
     CSM_INPUT_VALIDITY: $[[ inputs.validity ]]
@@ -69,7 +74,7 @@ spec:
     - >-
       "$CSM_INPUT_PROGRAM" pipeline run --trust-rule="$CSM_INPUT_TRUST_RULE" --dir="$CSM_DIR"
       --certificate="$CSM_INPUT_CERTIFICATE" --bundle="$CSM_INPUT_BUNDLE" --ca="$CSM_INPUT_CA"
-      --template="$CSM_INPUT_TEMPLATE" --validity="$CSM_INPUT_VALIDITY"
+      --template="$CSM_INPUT_TEMPLATE" --validity="$CSM_INPUT_VALIDITY" --allow-unrevocable="$CSM_INPUT_UNREVOCABLE"
       --fail-on-expiry="$CSM_INPUT_EXPIRY" --fail-on-findings="$CSM_INPUT_FINDINGS"
   after_script:
     - rm -rf "$CI_PROJECT_DIR.tmp/csm-$CI_JOB_ID"

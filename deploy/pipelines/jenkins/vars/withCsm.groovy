@@ -11,6 +11,7 @@ def call(Map options, Closure body = null) {
         trustRule: 'CSM_INPUT_TRUST_RULE', certificate: 'CSM_INPUT_CERTIFICATE', bundle: 'CSM_INPUT_BUNDLE',
         ca: 'CSM_INPUT_CA', template: 'CSM_INPUT_TEMPLATE', validity: 'CSM_INPUT_VALIDITY',
         failOnExpiry: 'CSM_INPUT_EXPIRY', failOnFindings: 'CSM_INPUT_FINDINGS', csm: 'CSM_INPUT_PROGRAM',
+        allowUnrevocable: 'CSM_INPUT_UNREVOCABLE',
     ]
     List unknown = options.keySet().toList() - variables.keySet().toList() - ['credentialsId']
     if (unknown) {
@@ -32,6 +33,7 @@ def call(Map options, Closure body = null) {
                     "${CSM_INPUT_PROGRAM:-csm}" pipeline run --trust-rule="$CSM_INPUT_TRUST_RULE" --dir="$CSM_DIR" \\
                       --certificate="$CSM_INPUT_CERTIFICATE" --bundle="$CSM_INPUT_BUNDLE" --ca="$CSM_INPUT_CA" \\
                       --template="$CSM_INPUT_TEMPLATE" --validity="$CSM_INPUT_VALIDITY" \\
+                      --allow-unrevocable="${CSM_INPUT_UNREVOCABLE:-false}" \\
                       --fail-on-expiry="$CSM_INPUT_EXPIRY" --fail-on-findings="$CSM_INPUT_FINDINGS"
                 ''')
             }
