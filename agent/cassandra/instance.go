@@ -107,7 +107,7 @@ type Section struct {
 	Unknown bool
 	// Optional says that plaintext is accepted beside TLS.
 	Optional bool
-	// Fallback says that an internode link whose TLS handshake fails is dialled again in plaintext, on releases that do so (5.0 and later).
+	// Fallback says that an internode link is dialled again in plaintext if the peer hangs up during the TLS handshake (5.0 and later).
 	Fallback bool
 	// ClientAuth is require_client_auth: "true", "false" or (6.0) "optional".
 	ClientAuth string
@@ -161,6 +161,9 @@ type Store struct {
 	TrustUnused bool
 	// Manageable is true if the agent may write these files. If not, the blocking findings say why.
 	Manageable bool
+	// Dormant is true if the running Cassandra started before cassandra.yaml turned TLS on, and so does not serve the store.
+	// Read leaves it to its caller.
+	Dormant bool
 
 	sections []*Section
 	needsRSA bool

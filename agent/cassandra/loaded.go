@@ -86,11 +86,12 @@ func (r *reader) fallback(server *Section) {
 		return
 	}
 	f := Finding{Code: "plaintext-fallback", Severity: Warning, Line: server.Line,
-		Message: fmt.Sprintf("optional is not set: Cassandra %s dials a node again in plaintext when the TLS handshake fails",
+		Message: fmt.Sprintf("optional is not set: Cassandra %s retries in plaintext if a peer keeps hanging up during the TLS handshake",
 			r.inst.Process.Version),
 		Remedy: "write optional: false into server_encryption_options and restart node by node"}
 	if !known {
-		f.Severity, f.Message = Info, "optional is not set: Cassandra 5.0 and later dial a node again in plaintext when the TLS handshake fails"
+		f.Severity = Info
+		f.Message = "optional is not set: Cassandra 5.0 and later retry in plaintext if a peer keeps hanging up during the TLS handshake"
 	}
 	r.add(f)
 }

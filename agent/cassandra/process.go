@@ -14,6 +14,10 @@ type Process struct {
 	PID int
 	// Started is when it started; zero when that is not known.
 	Started time.Time
+	// ID differs after each restart, even if the PID does not. It is empty if Started is zero.
+	ID string
+	// LogFile is system.log in the folder that the command line names; empty if it names none.
+	LogFile string
 	// WorkDir is its working directory; empty if this user cannot see it.
 	WorkDir string
 	// Version comes from the name of its jar; empty if unknown.
@@ -42,7 +46,8 @@ func findProcess(proc, config string) Process {
 		if !startedWith(args, p.WorkDir, config) {
 			continue
 		}
-		p.Started = startTime(dir)
+		p.Started, p.ID = startTime(dir)
+		p.LogFile = logFile(args, p.WorkDir)
 		p.Version = versionOf(args, p.WorkDir)
 		p.JMX = readJMX(args)
 		found = append(found, p)
@@ -51,6 +56,15 @@ func findProcess(proc, config string) Process {
 		return Process{}
 	}
 	return found[0]
+}
+
+func logFile(args []string, work string) (path string) {
+	for _, a := range args {
+		if dir, ok := strings.CutPrefix(a, "-Dcassandra.logdir="); ok {
+			path = from(work, filepath.Join(dir, "system.log"))
+		}
+	}
+	return path
 }
 
 // versionOf reads the release from the name of Cassandra's jar, on the command line or in a wildcard folder of the

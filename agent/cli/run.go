@@ -107,7 +107,7 @@ func run(ctx context.Context, conf config.Config, path string, mode func() agent
 			}
 			r = shared.Reloader(in.Config)
 		}
-		n, err := p.open(node.Options{Config: conf, Instance: in, Reloader: r, Cutter: cutter,
+		n, err := p.open(node.Options{Config: conf, Instance: in, Reloader: r, Cutter: cutter, Restarter: restartHost(conf, in, self, path),
 			Clock: clockwork.NewRealClock(), Logger: log, Mode: mode, Watched: path})
 		if err != nil {
 			return err
@@ -142,10 +142,11 @@ func (noReload) Reload(context.Context) (reload.Output, error) {
 }
 
 func helperCommand() *cobra.Command {
-	return &cobra.Command{Use: "helper [links]", Short: "Run reload commands for the agent (started by the agent)",
-		Args: cobra.MaximumNArgs(1), ValidArgs: []string{"links"}, Hidden: true,
+	return &cobra.Command{Use: "helper [links|restart]", Short: "Run reload commands for the agent (started by the agent)",
+		Args: cobra.MaximumNArgs(1), ValidArgs: []string{"links", "restart"}, Hidden: true,
 		Long: "helper reads requests from standard input and runs only the reload commands in its own agent.yaml. The agent starts it once, so that the agent itself never starts a\n" +
-			"program. `helper links` starts no program: it closes connections of the internode ports in its own agent.yaml, and needs CAP_NET_ADMIN.",
+			"program. `helper links` starts no program: it closes connections of the internode ports in its own agent.yaml, and needs CAP_NET_ADMIN.\n" +
+			"`helper restart` edits cassandra.yaml and runs the restart hook for a migration, if agent.yaml allows it.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conf, err := load(cmd)
 			if err != nil {
@@ -157,9 +158,11 @@ func helperCommand() *cobra.Command {
 				return reload.Serve(cmd.Context(), rw, conf.Commands())
 			case args[0] == "links":
 				return links.Serve(rw, linkSites(conf), links.Kernel())
+			case args[0] == "restart":
+				return serveRestarts(cmd.Context(), rw, conf, options(cmd).Path)
 			}
 			return fault.New(fault.Invalid, "no-such-helper", "there is no helper %.40q", args[0]).
-				Do("csm-agent helper, or csm-agent helper links")
+				Do("csm-agent helper, csm-agent helper links, or csm-agent helper restart")
 		}}
 }
 
@@ -175,18 +178,20 @@ func linkSites(conf config.Config) map[string]links.Site {
 				}
 				return links.PortOf(inst), nil
 			},
-			Stopped: func() error {
-				if why, held := install.Held(conf.HoldFile); held {
-					return fault.New(fault.Refused, "held", "the HOLD file stops all changes: %s", why).
-						Do("`csm-agent release` when it may act again")
-				}
-				if conf.Mode != "manage" {
-					return fault.New(fault.Refused, "mode", "mode in agent.yaml is %s", conf.Mode).Do("write mode: manage")
-				}
-				return nil
-			}}
+			Stopped: func() error { return stopped(conf) }}
 	}
 	return out
+}
+
+// stopped returns an error while the local files forbid changes.
+func stopped(conf config.Config) error {
+	if why, held := install.Held(conf.HoldFile); held {
+		return fault.New(fault.Refused, "held", "the HOLD file stops all changes: %s", why).Do("`csm-agent release` when it may act again")
+	}
+	if conf.Mode != "manage" {
+		return fault.New(fault.Refused, "mode", "mode in agent.yaml is %s", conf.Mode).Do("write mode: manage")
+	}
+	return nil
 }
 
 type pipe struct {

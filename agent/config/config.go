@@ -54,6 +54,9 @@ type Config struct {
 	// Socket on which systemd starts the helper that closes old internode connections. The packaged unit sets it by `CSM_LINKS_SOCKET`.
 	// Default: the agent starts the helper itself, with the rights of its own user.
 	LinksSocket string `yaml:"links_socket"`
+	// Socket on which systemd starts the helper that edits cassandra.yaml and runs the restart hook, as root. The packaged unit sets it by
+	// `CSM_RESTART_SOCKET`. Default: the agent starts the helper itself, with the rights of its own user.
+	RestartSocket string `yaml:"restart_socket"`
 	// While this file exists, the agent changes nothing on the node. `csm-agent hold REASON` writes it.
 	HoldFile string `yaml:"hold_file"`
 	// The search for certificates on this host.
@@ -89,6 +92,14 @@ type Instance struct {
 	CQL CQL `yaml:"cql"`
 	// How Cassandra is made to read its stores again.
 	Reload Reload `yaml:"reload"`
+	// `true`: a migration may edit the TLS options in cassandra.yaml. New stores go into the first of `store_roots`, else into
+	// /etc/cassandra/tls.
+	ManageYAML bool `yaml:"manage_yaml"`
+	// Local programs that a migration may call.
+	Hooks Hooks `yaml:"hooks"`
+	// Cassandra's log, in which a migration reads whether links are encrypted. Default: system.log in the folder that the command line
+	// of Cassandra names.
+	LogFile string `yaml:"log_file"`
 	// Overrides the common `join` for this instance.
 	Join Join `yaml:"join"`
 }
@@ -197,6 +208,9 @@ func (c *Config) Check(p *config.Problems) {
 	if c.LinksSocket != "" && !filepath.IsAbs(c.LinksSocket) {
 		p.Add("links_socket", "the path of the helper's socket is not absolute", "write /run/csm-agent/links.sock, or leave it out")
 	}
+	if c.RestartSocket != "" && !filepath.IsAbs(c.RestartSocket) {
+		p.Add("restart_socket", "the path of the helper's socket is not absolute", "write /run/csm-agent/restart.sock, or leave it out")
+	}
 	if c.Scan.Every < time.Hour {
 		p.Add("scan.every", "scanning more often than each hour costs more than it tells",
 			"write 24h; changes in store folders are seen at once")
@@ -276,6 +290,7 @@ func (in Instance) check(p *config.Problems, key string) {
 	if in.Reload.Timeout < 0 {
 		p.Add(key+".reload.timeout", "a command cannot end before it begins", "write 30s")
 	}
+	in.checkRestart(p, key)
 	checkJoin(p, key+".join", in.Join)
 }
 

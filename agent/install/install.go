@@ -199,6 +199,14 @@ func New(o Options) (*Installer, error) {
 	return &Installer{o: o, turn: make(chan struct{}, 1), tried: map[string]time.Time{}}, nil
 }
 
+// detect says which ports serve a store. For a dormant store, Cassandra counts as stopped.
+func (i *Installer) detect(ctx context.Context, site Site) cassandra.Presence {
+	if site.Store.Dormant {
+		return cassandra.Presence{}
+	}
+	return i.o.Detect(ctx, site.Instance)
+}
+
 func orElse(d, otherwise time.Duration) time.Duration {
 	if d <= 0 {
 		return otherwise

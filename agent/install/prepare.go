@@ -274,7 +274,7 @@ func (t *transaction) oldBroken() error {
 
 // preflightOld checks that a rollback is possible. This is required only while Cassandra runs.
 func (t *transaction) preflightOld(ctx context.Context) error {
-	p := t.i.o.Detect(ctx, t.site.Instance)
+	p := t.i.detect(ctx, t.site)
 	t.running = !p.Down()
 	if t.running && !p.Normal() {
 		return fault.New(fault.Refused, "node-not-normal",

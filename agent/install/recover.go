@@ -86,7 +86,7 @@ func (i *Installer) Recover(ctx context.Context, site Site) (*Outcome, error) {
 	if err := t.otherPassword(disk); err != nil && c == alien {
 		return nil, err
 	}
-	p := i.o.Detect(ctx, site.Instance)
+	p := i.detect(ctx, site)
 	t.running = !p.Down()
 	o, err := t.resume(context.WithoutCancel(ctx), c, disk, p.Normal())
 	return &o, err

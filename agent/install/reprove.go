@@ -111,7 +111,7 @@ func (i *Installer) Reprove(ctx context.Context, site Site) (*Outcome, error) {
 	if err != nil || j != nil || t.rec == nil || len(t.rec.History) == 0 {
 		return nil, err
 	}
-	p := i.o.Detect(ctx, site.Instance)
+	p := i.detect(ctx, site)
 	if !p.Normal() {
 		return nil, nil
 	}

@@ -113,7 +113,7 @@ func (t *transaction) rewrite(ctx context.Context, disk pair) (Outcome, error) {
 		return t.failedRestore(err)
 	}
 	t.i.o.Logger.Warn("another program changed the store; restoring it", "store", t.site.Store.Name, "keystore", t.site.Store.KeystorePath)
-	t.running = t.i.o.Detect(ctx, t.site.Instance).Normal()
+	t.running = t.i.detect(ctx, t.site).Normal()
 	t.new = ours
 	s := t.site.Store
 	for _, f := range []struct {

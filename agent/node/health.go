@@ -40,6 +40,7 @@ type health struct {
 	facts   *agentv1.HealthFacts
 	clients *agentv1.ClientFacts
 	finding *agentv1.Finding
+	links   *agentv1.LinkCheck
 	// asked is the number of the controllers' latest request for a check.
 	asked uint64
 	soon  chan struct{}
@@ -155,7 +156,7 @@ func (n *Node) healthSoon() {
 // lookHealth runs one health check. A requested check also lists the ring, so that the gossip state is equally fresh.
 func (n *Node) lookHealth(ctx context.Context) {
 	n.mu.Lock()
-	inst, up, look := n.ownCert, n.up, n.health.asked
+	inst, up, look, migration := n.ownCert, n.up, n.health.asked, n.target.GetMigration()
 	asked := look > n.health.facts.GetLook()
 	n.mu.Unlock()
 	if inst == nil {
@@ -167,6 +168,7 @@ func (n *Node) lookHealth(ctx context.Context) {
 	}
 	h, c, finding := n.survey(ctx, inst, up)
 	listed.Wait()
+	linkCheck := n.checkLinks(ctx, inst, migration, look)
 	if ctx.Err() != nil {
 		return
 	}
@@ -177,6 +179,7 @@ func (n *Node) lookHealth(ctx context.Context) {
 		h.Works = append([]*agentv1.Work{w}, h.Works[:min(len(h.Works), 19)]...)
 	}
 	n.health.facts, n.health.clients, n.health.finding, n.health.looked = h, c, finding, n.o.Clock.Now()
+	n.health.links = linkCheck
 	n.mu.Unlock()
 	n.poke()
 }

@@ -133,6 +133,9 @@ func (n *Node) cqlTLS(inst *cassandra.Instance) (*tls.Config, error) {
 		return nil, fault.New(fault.Unavailable, "cql-no-certificate", "the CQL port speaks TLS with stores that cannot be read")
 	}
 	store := storeFor(inst, agentv1.PortKind_PORT_KIND_CQL)
+	if store.Dormant {
+		return nil, nil
+	}
 	own, err := install.Certificate(store)
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Unavailable, "cql-no-certificate", "the node's own certificate cannot be read")

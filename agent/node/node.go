@@ -40,6 +40,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/reload"
+	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/agent/state"
 	"github.com/cassandra-security-manager/csm/agent/watch"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -78,6 +79,8 @@ type Options struct {
 	// Links is the connection table; nil means the kernel's. Cutter closes connections; if it is nil, none are closed.
 	Links  links.Table
 	Cutter *links.Cutter
+	// Restarter edits cassandra.yaml and restarts Cassandra for a migration. If it is nil, the operator does both.
+	Restarter restart.Host
 	// Mode returns the current mode in agent.yaml. A mode below the one at startup stops a running move. If Mode is
 	// nil, the mode never changes.
 	Mode func() agentv1.Mode
@@ -145,6 +148,7 @@ type Node struct {
 	counters   nodestatus.Counters
 	links      linkWork
 	waits      pollWait
+	migration  migration
 
 	mu         stdsync.Mutex
 	online     nodestatus.Link
@@ -219,6 +223,7 @@ func Open(o Options) (*Node, error) {
 	}
 	n.frozenBy, n.released = f.Stop()
 	n.openLinks()
+	n.openMigration()
 	n.watch = watch.None()
 	if !o.Unwatched {
 		n.watch = watch.New(n.log)
@@ -341,6 +346,7 @@ func (n *Node) step(ctx context.Context) time.Time {
 	n.flush(ctx)
 	n.adoptRoots()
 	n.renewIdentity(ctx)
+	n.migrate(ctx)
 	n.sendFacts()
 	acted := false
 	var next time.Time
@@ -382,6 +388,9 @@ func (n *Node) step(ctx context.Context) time.Time {
 func (n *Node) pause(ctx context.Context, again time.Time) {
 	d := n.pace
 	n.pace = min(n.pace*3/2, tick)
+	if poll := n.migration.runner.Poll(); poll > 0 {
+		d = min(d, poll)
+	}
 	if !again.IsZero() {
 		d = min(d, max(again.Sub(n.o.Clock.Now()), 10*time.Millisecond))
 	}
@@ -409,6 +418,7 @@ func (n *Node) look(ctx context.Context, full bool) {
 			inst.LinkSources = n.linkSources(inst)
 			n.log.Debug("cassandra.yaml read", "findings", len(findings))
 		}
+		n.migration.runner.Observe(n.inst)
 		n.looked = n.o.Clock.Now()
 	}
 	n.watchClock()
@@ -419,7 +429,7 @@ func (n *Node) look(ctx context.Context, full bool) {
 	n.presence = n.o.Detect(ctx, n.inst)
 	if was != n.presence {
 		if !full {
-			n.looked = time.Time{} // Cassandra started or stopped: reread its command line next time
+			n.look(ctx, true) // Cassandra started or stopped: reread its command line
 		}
 		n.pace = firstTick
 		n.ringMoved()
@@ -519,8 +529,9 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 		return f
 	}
 	f := n.inst.Facts(!n.presence.Down())
+	f.Migration = n.migration.runner.Facts()
 	n.mu.Lock()
-	f.Ring, f.Health, f.Clients = n.ring.view, n.health.facts, n.health.clients
+	f.Ring, f.Health, f.Clients, f.Migration.Links = n.ring.view, n.health.facts, n.health.clients, n.health.links
 	if n.health.finding != nil && len(f.Findings) < 99 {
 		f.Findings = append(f.Findings, n.health.finding)
 	}
@@ -567,7 +578,7 @@ func (n *Node) sendFacts() {
 // view gathers what Decide needs.
 func (n *Node) view(s *cassandra.Store) decide.View {
 	f := n.factsOf(s.Name)
-	v := decide.View{Now: n.o.Clock.Now(), Mode: n.mode(), Copied: n.folder.Copied(), Running: !n.presence.Down(),
+	v := decide.View{Now: n.o.Clock.Now(), Mode: n.mode(), Copied: n.folder.Copied(), Running: !n.presence.Down() && !s.Dormant,
 		Settled: n.presence.Normal() || n.presence.Down(),
 		Last:    n.attempts[s.Name], Unreported: !n.flushBroken && len(n.folder.Reports()) > 0}
 	if why, held := install.Held(n.o.Config.HoldFile); held {

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
@@ -301,6 +302,9 @@ func report(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clusterv1
 	}
 	if err := ring.ReportClients(a, n.RingReporter(), c); err != nil {
 		return nil, n, err
+	}
+	if instance.Migration.GetStep() > 0 {
+		a.Touch(state.Signalled, nodetarget.ReportSignal)
 	}
 	a.Touch(state.Updated, n.Name)
 	return &clusterv1.AgentReportedReply{Node: n.Name, RingWanted: wanted}, n, nil

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
@@ -83,6 +84,9 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 			return nil, err
 		}
 		if t.Look, err = ring.LookOf(ctx, q, cluster); err != nil {
+			return nil, err
+		}
+		if t.Migration, err = nodetarget.Read(ctx, q, node); err != nil {
 			return nil, err
 		}
 		return t, lived(ctx, q, cluster, t)

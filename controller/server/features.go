@@ -35,6 +35,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration/migrationapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/pods"
 	"github.com/cassandra-security-manager/csm/controller/fleet/pods/podsapi"
@@ -176,13 +178,14 @@ var features = []struct {
 	{ledger.Module(authority.Issuers{}, rules.Guard(move.Guard), tenant.Guard, acme.Guard), Services.issuance},
 	{serverkeys.Module(), nil},
 	{acme.Module(), Services.acme},
-	{fleet.Module(rollout.Gate{}, rotation.Guard()), Services.fleet},
+	{fleet.Module(rollout.Gate{}, rotation.Guard(), migration.Gate{}), Services.fleet},
 	{joining.Module(), nil},
 	{pods.Module(), func(s Services) feature.Feature { return podsapi.Feature(s.Env) }},
 	{gateway.Module(), Services.gateways},
 	{rollout.Module(), Services.rollout},
 	{rotation.Module(rotation.Rollouts{}), Services.rotation},
 	{push.Module(), Services.push},
+	{migration.Module(), func(s Services) feature.Feature { return migrationapi.Feature(s.Env) }},
 	{access.Module(), Services.people},
 	{grace.Module(), nil},
 	{trustrule.Module(), func(s Services) feature.Feature { return trustruleapi.Feature(s.Env, s.Logins) }}, // before logins
@@ -209,6 +212,7 @@ var features = []struct {
 		forecast.DeleteTenant,
 		bundle.DeleteTenant,
 		database.DeleteTenant, jit.DeleteTenant, review.DeleteTenant,
+		migration.DeleteTenant,
 		servicelevel.DeleteTenant, compliance.DeleteTenant, scan.DeleteTenant),
 		Services.tenants},
 	{scan.Module(), func(s Services) feature.Feature { return scanapi.Feature(s.Env) }},

@@ -89,9 +89,12 @@ func nodeBlocker(r ring, n node) reason {
 			Remedy: "run its join command on the node; `csm cluster join-command " + cli.Short(n.Name) + "` prints a new one"}
 	case !n.Agent.Connected:
 		return reason{} // its facts may be old; missingFacts reports it
+	case len(n.Stores) == 0 && n.Instance.Running:
+		return reason{Code: "no-tls", Message: "Cassandra runs in plaintext",
+			Remedy: "take the running ring to mutual TLS with `csm migration plan -c " + cli.Short(r.Cluster.Name) + "`"}
 	case len(n.Stores) == 0:
-		return reason{Code: "no-tls", Message: "its cassandra.yaml names no keystore in use, and CSM does not edit that file",
-			Remedy: "stop Cassandra, turn on TLS as docs/reference/configuration.md shows, and run this command again; it creates the stores"}
+		return reason{Code: "no-tls", Message: "its cassandra.yaml names no keystore in use, and adopt does not edit that file",
+			Remedy: "before Cassandra starts, turn on TLS as docs/reference/configuration.md shows, and run this command again; it creates the stores"}
 	case r.takeover() && n.has(store.absent):
 		return reason{Code: "mixed-stores", Message: "it has no stores, so it would not trust the CA that the other nodes use",
 			Remedy: "give it stores like those of its peers, or remove it (`csm node remove`) and add it after the adoption"}

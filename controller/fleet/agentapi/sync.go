@@ -51,6 +51,7 @@ type pusher struct {
 	reported   sum
 	pending    *clusterv1.AgentReported
 	answered   uint64 // the newest health request that the agent answered
+	finished   uint64 // the newest step of a migration that the agent finished
 	reportedAt time.Time
 	// at holds the due time of each scheduled action, by name.
 	at map[string]time.Time
@@ -247,6 +248,10 @@ func (p *pusher) received(ctx context.Context, r received) error {
 	p.pending = report
 	if look := m.GetInstance().GetHealth().GetLook(); look > p.answered { // a wave waits for it
 		p.answered, p.reportedAt = look, time.Time{}
+	}
+	if step := m.GetInstance().GetMigration().GetStep(); step > p.finished &&
+		m.Instance.Migration.Phase == agentv1.StepPhase_STEP_PHASE_DONE { // the next restart waits for it
+		p.finished, p.reportedAt = step, time.Time{}
 	}
 	return p.report(ctx)
 }

@@ -29,6 +29,11 @@ type Standing struct {
 	Met bool
 	// Internode and CQL are the TLS sections of cassandra.yaml, or nil if the agent reported none.
 	Internode, CQL *agentv1.TLSSection
+	// Version is Cassandra's release, and Migration the node's part in a migration. Older agents report no Migration.
+	Version   string
+	Migration *agentv1.MigrationFacts
+	// Connections counts the CQL clients at the last health check.
+	Connections uint32
 	// Waits is until when the node's move waits for Cassandra to poll its files. It is zero if the move is not waiting.
 	Waits  time.Time
 	Stores []StoreStanding
@@ -174,6 +179,7 @@ func scanStanding(r state.Scanner) (s Standing, err error) {
 		s.Waits = r.Until.AsTime()
 	}
 	s.Mode, s.Datacenter, s.Rack, s.Internode, s.CQL = record.ModeName(mode), i.Datacenter, i.Rack, i.Internode, i.Client
+	s.Version, s.Migration, s.Connections = i.CassandraVersion, i.Migration, i.Clients.GetEncrypted()+i.Clients.GetPlaintext()
 	return s, nil
 }
 

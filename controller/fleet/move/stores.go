@@ -79,6 +79,13 @@ func writeFacts(a *state.Apply, n record.Node, s *agentv1.StoreFacts, facts []by
 	return err
 }
 
+// ForgetStores deletes the stores of a node whose cassandra.yaml names none. A report without stores does not do that,
+// because an agent that cannot read the file sends one too.
+func ForgetStores(a *state.Apply, node string) error {
+	_, err := forgetStores(a, record.Node{Name: node}, nil)
+	return err
+}
+
 func forgetStores(a *state.Apply, n record.Node, seen []string) (bool, error) {
 	held, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT store FROM stores WHERE node = ? ORDER BY store`, n.Name)
 	if err != nil {

@@ -61,6 +61,11 @@ func maxParallelNodes(nodes []move.Standing, p ring.Placement) (width int, why s
 	return wideLeaf, ""
 }
 
+// RackWidth is maxParallelNodes for restarts, which take a replica away like a failed move.
+func RackWidth(nodes []move.Standing, p ring.Placement) (width int, why string) {
+	return maxParallelNodes(nodes, p)
+}
+
 // pace tells people how fast leaves go.
 func pace(nodes []move.Standing, p ring.Placement) string {
 	width, why := maxParallelNodes(nodes, p)

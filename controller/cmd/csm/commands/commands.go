@@ -10,12 +10,13 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/login/logincli"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant/tenantcli"
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule/trustrulecli"
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlecli"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/databasecli"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway/gatewaycli"
-	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlecli"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/adoptcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration/migrationcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/pods/podscli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push/pushcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
@@ -72,6 +73,7 @@ func Root() *cobra.Command {
 		gatewaycli.Command,
 		rolloutcli.Command,
 		rotationcli.Command,
+		migrationcli.Command,
 		issuancecli.Command,
 		acmecli.Command,
 		rulescli.Template,

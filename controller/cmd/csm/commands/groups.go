@@ -10,7 +10,7 @@ import (
 // groups sorts the top-level commands for `csm --help`.
 var groups = []struct{ title, commands string }{
 	{"See what is going on", "status doctor why check events job service-level forecast"},
-	{"Rings and nodes", "cluster node push pod-rule rollout rotation trust gateway emergency"},
+	{"Rings and nodes", "cluster node push pod-rule rollout rotation migration trust gateway emergency"},
 	{"Certificates and CAs", "certificate inventory scan app bundle request acme pipeline template policy ca ceremony offline"},
 	{"People and tenants", "login logout whoami account user session apikey trust-rule group role access approval tenant directory db"},
 	{"Audit and notifications", "audit compliance finding report notify retention"},

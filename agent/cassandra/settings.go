@@ -1,0 +1,44 @@
+package cassandra
+
+import (
+	"bytes"
+
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// Settings returns the options that a migration changes, or nil if a TLS section is not understood.
+func (i *Instance) Settings() *tlschange.Settings {
+	n, c := &i.Internode, &i.Client
+	if n.Unknown || c.Unknown {
+		return nil
+	}
+	return &tlschange.Settings{Authenticator: i.Authenticator,
+		Internode: tlschange.Internode{Mode: n.Mode, Optional: n.Optional, OptionalUnset: n.Fallback && !n.Optional,
+			ClientAuth: n.ClientAuth, VerifyEndpoints: n.EndpointVerification},
+		Client: tlschange.Client{Enabled: c.Enabled, Optional: c.Optional, ClientAuth: c.ClientAuth}}
+}
+
+// UnnamedClientTrust returns the store of the CQL port if the client section does not name its truststore and password.
+// That is harmless until the port asks for certificates. It returns nil otherwise.
+func (i *Instance) UnnamedClientTrust() *Store {
+	for _, s := range i.Stores {
+		if s.Name != StoreInternode && !i.Client.loadsTrust() &&
+			(i.Client.truststore != s.TruststorePath || !bytes.Equal(i.Client.truststorePw, s.TruststorePassword)) {
+			return s
+		}
+	}
+	return nil
+}
+
+// MarkDormant marks the stores that cassandra.yaml names, but that a Cassandra with these settings does not serve.
+func (i *Instance) MarkDormant(running tlschange.Settings) {
+	for _, s := range i.Stores {
+		s.Dormant = s.Name != StoreClient && !running.Internode.AcceptsTLS() || s.Name != StoreInternode && !running.Client.AcceptsTLS()
+	}
+}
+
+// Parse is Read for content that is not on disk yet. path must be absolute.
+func (o Options) Parse(path string, data []byte) (*Instance, error) {
+	i, _, err := o.parse(path, data)
+	return i, err
+}

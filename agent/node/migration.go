@@ -1,0 +1,153 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"path/filepath"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/install"
+	"github.com/cassandra-security-manager/csm/agent/linklog"
+	"github.com/cassandra-security-manager/csm/agent/links"
+	"github.com/cassandra-security-manager/csm/agent/node/decide"
+	"github.com/cassandra-security-manager/csm/agent/probe"
+	"github.com/cassandra-security-manager/csm/agent/restart"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// migration is the node's part in a migration. The main loop uses runner, and the health goroutine uses log.
+type migration struct {
+	runner *restart.Runner
+	log    *linklog.Follower
+}
+
+func (n *Node) openMigration() {
+	site := n.o.Instance.RestartSite(n.o.Watched)
+	if n.o.Restarter == nil {
+		site.ManageYAML, site.Hook = false, ""
+	}
+	n.migration = migration{log: linklog.New(filepath.Join(n.folder.Dir(), "link-encryption.json")),
+		runner: restart.Open(restart.Options{Site: site, Host: n.o.Restarter, Dir: n.folder.Dir(), Logger: n.log, Wake: n.poke})}
+}
+
+// migrate advances the node's step of a migration, if it has one.
+func (n *Node) migrate(ctx context.Context) {
+	n.mu.Lock()
+	target := n.target
+	n.mu.Unlock()
+	if target.GetMigration() == nil && n.migration.runner.Step.ID == 0 {
+		return
+	}
+	v := restart.View{Now: n.now(), Target: target.GetMigration(), Informed: target != nil, Held: n.halted(),
+		Up: n.inst != nil && n.presence.Normal(), Stores: n.unusableStores(), Isolated: func() string { return n.isolated(ctx) }}
+	if why, held := install.Held(n.o.Config.HoldFile); held {
+		v.Held = fault.New(fault.Refused, "held", "the HOLD file stops all changes: %s", why)
+	}
+	if n.migration.runner.Advance(ctx, v) {
+		n.look(ctx, true)
+		n.poke()
+	}
+	n.prepareHello()
+}
+
+// unusableStores says why Cassandra must not be restarted with the stores that are on disk, or "".
+func (n *Node) unusableStores() string {
+	for _, s := range n.storesNow() {
+		f, a := n.factsOf(s.Name), decide.Next(n.view(s))
+		missing := len(f.LeafSha256) == 0 || len(f.Anchors) == 0 && !s.TrustUnused
+		broken := f.State == agentv1.InstallState_INSTALL_STATE_MOVING || f.State == agentv1.InstallState_INSTALL_STATE_FAILED
+		if missing || broken || s.Dormant && (a.Do != decide.Rest || a.Reason == "no-target") {
+			return "store " + s.Name + " is not ready: " + cmp.Or(f.Detail, a.Message)
+		}
+	}
+	return ""
+}
+
+// isolated says why the node has not found its ring after a restart, or "". Open ports do not show that: a node whose TLS
+// settings its peers refuse starts like any other.
+func (n *Node) isolated(ctx context.Context) string {
+	n.listRing(ctx)
+	n.mu.Lock()
+	view := n.ring.view
+	n.mu.Unlock()
+	up := 0
+	for _, m := range view.GetMembers() {
+		if m.Up {
+			up++
+		}
+	}
+	switch {
+	case view.GetError() != "":
+		return "the ring cannot be listed: " + view.Error
+	case up < min(2, len(view.GetMembers())):
+		return "Cassandra sees no other node up"
+	}
+	return ""
+}
+
+// checkLinks tells which inbound links are encrypted, and tries a mutual handshake if asked to. It returns nil unless a
+// migration runs.
+func (n *Node) checkLinks(ctx context.Context, inst *cassandra.Instance, t *agentv1.MigrationTarget, look uint64) *agentv1.LinkCheck {
+	if t == nil {
+		return nil
+	}
+	c, err := n.judgeLinks(inst)
+	if err != nil {
+		c = &agentv1.LinkCheck{Unseen: clip(err.Error(), 500)}
+	}
+	c.Look = look
+	if peer := successor(inst.Broadcast, n.memberAddresses()); t.Handshake && peer.IsValid() {
+		c.HandshakePeer, c.HandshakeError = peer.String(), clip(n.handshake(ctx, inst, peer), 500)
+	}
+	return c
+}
+
+func (n *Node) judgeLinks(inst *cassandra.Instance) (*agentv1.LinkCheck, error) {
+	all, err := n.links.table.Links(links.PortOf(inst))
+	if err != nil {
+		return nil, err
+	}
+	var inbound []netip.AddrPort
+	for _, l := range all {
+		if !l.Outbound {
+			inbound = append(inbound, l.Remote)
+		}
+	}
+	return n.migration.log.Check(cmp.Or(n.o.Instance.LogFile, inst.Process.LogFile, "/var/log/cassandra/system.log"), inbound)
+}
+
+// successor returns the member after own in the order of addresses. So each node is once client and once server.
+func successor(own netip.Addr, members []netip.Addr) netip.Addr {
+	members = slices.DeleteFunc(members, func(a netip.Addr) bool { return a == own })
+	if len(members) == 0 {
+		return netip.Addr{}
+	}
+	slices.SortFunc(members, netip.Addr.Compare)
+	at, _ := slices.BinarySearchFunc(members, own, netip.Addr.Compare)
+	return members[at%len(members)]
+}
+
+// handshake dials a peer as Cassandra will, with the node's own stores. It returns why that failed, or "".
+func (n *Node) handshake(ctx context.Context, inst *cassandra.Instance, peer netip.Addr) string {
+	const kind = agentv1.PortKind_PORT_KIND_INTERNODE
+	own, err := ownCertificate(inst, kind)
+	if err != nil {
+		return err.Error()
+	}
+	r := n.o.Probe(ctx, probe.Request{Kind: kind, Address: peer.String(), Port: inst.StoragePort, Local: local(inst), Certificate: own,
+		Roots: install.Trusted(storeFor(inst, kind)), Now: n.now})
+	switch {
+	case r.Verdict != agentv1.Verdict_VERDICT_ACCEPTED:
+		return r.Detail
+	case r.Anchor == nil:
+		return "this node does not trust its certificate: " + r.Untrusted
+	case !r.Asked:
+		return "it asked for no certificate"
+	case inst.Internode.EndpointVerification && r.Chain[0].VerifyHostname(peer.String()) != nil:
+		return "its certificate does not name that address"
+	}
+	return ""
+}

@@ -1,0 +1,80 @@
+package restart
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/yamledit"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// paths returns the files that a node chooses for a migration.
+func (s Site) paths(inst *cassandra.Instance) tlschange.Paths {
+	p := tlschange.Paths{StoreFolder: s.StoreFolder}
+	if store := inst.UnnamedClientTrust(); store != nil {
+		p.ClientTruststore = store.TruststorePath
+	}
+	return p
+}
+
+// edited returns cassandra.yaml with the wanted settings. password protects new stores. It reads the result as Cassandra
+// would, and refuses it unless it has those settings and the agent can create its stores.
+func (s Site) edited(data []byte, want tlschange.Settings, password string) ([]byte, error) {
+	inst, err := s.Read.Parse(s.Config, data)
+	if err != nil {
+		return nil, err
+	}
+	have := inst.Settings()
+	if have == nil {
+		return nil, notEditable("a TLS section is not understood")
+	}
+	if err := tlschange.Check(*have, want); err != nil {
+		return nil, err
+	}
+	out := data
+	for _, c := range tlschange.Changes(*have, want, s.paths(inst)) {
+		if c.Password {
+			if c.To = passwordFor(inst, data, out, c, password); c.To == "" {
+				continue
+			}
+		}
+		if out, err = yamledit.Set(out, c.Section, c.Key, c.To); err != nil {
+			return nil, err
+		}
+	}
+	after, err := s.Read.Parse(s.Config, out)
+	if err != nil {
+		return nil, err
+	}
+	if !tlschange.Same(after.Settings(), &want) {
+		return nil, notEditable("Cassandra would compute other settings from the edited file")
+	}
+	for _, f := range after.Findings {
+		if f.Blocks && !slices.ContainsFunc(inst.Findings, func(old cassandra.Finding) bool { return old.Blocks && old.Code == f.Code }) {
+			return nil, fault.New(fault.Refused, "yaml-not-editable", "with TLS turned on, %s", f.Message).Do("%s", f.Remedy)
+		}
+	}
+	return out, nil
+}
+
+// passwordFor returns the YAML value of a password key, or "" to leave the key alone. A file that exists keeps its password.
+func passwordFor(inst *cassandra.Instance, before, after []byte, c tlschange.KeyChange, fresh string) string {
+	if store := inst.UnnamedClientTrust(); store != nil && c.Section == tlschange.ClientSection {
+		if store.TruststorePassword == nil {
+			return ""
+		}
+		return tlschange.Quote(string(store.TruststorePassword))
+	}
+	file := strings.TrimSuffix(c.Key, "_password")
+	if yamledit.Get(before, c.Section, file) == yamledit.Get(after, c.Section, file) && yamledit.Get(before, c.Section, c.Key) != "" {
+		return ""
+	}
+	return tlschange.Quote(fresh)
+}
+
+func notEditable(why string) error {
+	return fault.New(fault.Refused, "yaml-not-editable", "cannot edit cassandra.yaml: %s", why).
+		Do("run `csm-agent inspect` on the node and correct what it finds")
+}

@@ -1,0 +1,24 @@
+//go:build !unix
+
+package restart
+
+import (
+	"os/exec"
+
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+const noFollow = 0
+
+func unsupported() error {
+	return fault.New(fault.Refused, "helper-refused", "manage_yaml and hooks need a Unix host").Do("remove them from agent.yaml")
+}
+
+// Trusted refuses every file: this system has no owner and mode to check.
+func Trusted(string) (string, error) { return "", unsupported() }
+
+func resolve(string) (string, error) { return "", unsupported() }
+
+func rewrite(string, []byte) error { return unsupported() }
+
+func ownGroup(*exec.Cmd) {}

@@ -1,0 +1,91 @@
+//go:build unix
+
+package restart
+
+import (
+	"crypto/rand"
+	"errors"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+
+	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// noFollow opens neither a symbolic link nor, with a wait, a named pipe.
+const noFollow = syscall.O_NOFOLLOW | syscall.O_NONBLOCK
+
+func ownedByUs(info fs.FileInfo) bool {
+	uid := int(info.Sys().(*syscall.Stat_t).Uid)
+	return uid == 0 || uid == os.Geteuid()
+}
+
+// Trusted returns the real path of a file that only root or this process's user can change or replace.
+func Trusted(path string) (string, error) {
+	real, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return "", fault.New(fault.NotFound, "untrusted-file", "cannot use %s: %v", path, err).Do("see docs/guides/migration.md")
+	}
+	for _, p := range []string{real, filepath.Dir(path)} {
+		for ; p != filepath.Dir(p); p = filepath.Dir(p) {
+			info, err := os.Stat(p)
+			if err != nil {
+				return "", err
+			}
+			sticky := info.IsDir() && info.Mode()&fs.ModeSticky != 0
+			if !ownedByUs(info) || info.Mode().Perm()&0o022 != 0 && !sticky {
+				return "", fault.New(fault.Refused, "untrusted-file", "cannot use %s: a user other than root can change %s", path, p).
+					Do("run `chown root %[1]s && chmod go-w %[1]s`", p)
+			}
+		}
+	}
+	return real, nil
+}
+
+// resolve follows the symbolic links in the path of cassandra.yaml. It refuses a link of another user, who could point it
+// at any file that root may write.
+func resolve(path string) (string, error) {
+	for p := path; p != filepath.Dir(p); p = filepath.Dir(p) {
+		if info, err := os.Lstat(p); err == nil && info.Mode()&fs.ModeSymlink != 0 && !ownedByUs(info) {
+			return "", fault.New(fault.Refused, "untrusted-file", "the symbolic link %s does not belong to root", p).
+				Do("name the real path of cassandra.yaml in agent.yaml")
+		}
+	}
+	return filepath.EvalSymlinks(path)
+}
+
+// rewrite replaces a file atomically, with its owner and mode. Unlike atomicfile.Update it changes the owner through the
+// open file, because Cassandra's user may own the folder and swap a name for a link.
+func rewrite(path string, data []byte) error {
+	old, err := os.Lstat(path)
+	if err != nil {
+		return err
+	}
+	if !old.Mode().IsRegular() {
+		return errors.New("not a regular file")
+	}
+	staged := filepath.Join(filepath.Dir(path), ".csm-"+rand.Text())
+	f, err := os.OpenFile(staged, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	defer os.Remove(staged)
+	owner := old.Sys().(*syscall.Stat_t)
+	_, err = f.Write(data)
+	if err := errors.Join(err, f.Chown(int(owner.Uid), int(owner.Gid)), f.Chmod(old.Mode().Perm()), f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	if err := os.Rename(staged, path); err != nil {
+		return err
+	}
+	return atomicfile.SyncFolder(filepath.Dir(path))
+}
+
+// ownGroup makes a timeout kill the hook's children too.
+func ownGroup(cmd *exec.Cmd) {
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+}

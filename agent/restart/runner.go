@@ -1,0 +1,198 @@
+// Package restart takes one Cassandra through a step of a migration: edit cassandra.yaml, wait for the stores, restart, and
+// wait until the node is back. README.md explains the design.
+//
+// It calls the hook only with the controllers' leave, and at most twice in a step: once to restart, and once after it has
+// restored the previous file. It saves each phase before the effect, so a killed agent never repeats a restart.
+package restart
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// Files in the instance's state folder.
+const (
+	stateFile    = "restart.json"
+	passwordFile = "store-password"
+)
+
+// startSlack covers the error of a process start time that is computed from the uptime.
+const startSlack = 100 * time.Millisecond
+
+// Options of a Runner.
+type Options struct {
+	Site Site
+	// Host may be nil if the Site allows neither edits nor a hook.
+	Host Host
+	// Dir is the instance's state folder.
+	Dir    string
+	Logger *slog.Logger
+	// Wake is called when a hook has ended.
+	Wake func()
+}
+
+// saved is the content of stateFile.
+type saved struct {
+	// Process is the last Cassandra that was seen, and Loaded the settings that it started with, if they are known.
+	Process string              `json:"process"`
+	Loaded  *tlschange.Settings `json:"loaded"`
+	Step    step                `json:"step"`
+}
+
+// Runner runs the steps of one Cassandra. Only the node's main loop may use it.
+type Runner struct {
+	Options
+	saved
+	written string
+	// inst is nil while cassandra.yaml cannot be read. problem says why the node cannot take part.
+	inst    *cassandra.Instance
+	problem string
+	// hook delivers the result of the running hook. It is nil while none runs.
+	hook chan error
+}
+
+// Open reads what the previous run saved. Without it, the controllers' step starts again from what the node shows.
+func Open(o Options) *Runner {
+	r := &Runner{Options: o}
+	data, err := os.ReadFile(filepath.Join(o.Dir, stateFile))
+	if err == nil {
+		err = json.Unmarshal(data, &r.saved)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		o.Logger.Warn("failed to read the state of the last restart", "error", err)
+		r.saved = saved{}
+	}
+	return r
+}
+
+func (r *Runner) save() error {
+	data, err := json.Marshal(r.saved)
+	if err != nil || string(data) == r.written {
+		return err
+	}
+	if err := atomicfile.Replace(filepath.Join(r.Dir, stateFile), data, 0o600); err != nil {
+		r.Logger.Error("failed to save the state of the restart", "error", err)
+		return err
+	}
+	r.written = string(data)
+	return nil
+}
+
+// Observe takes a newly read cassandra.yaml, or nil. It marks the stores that the running Cassandra does not serve yet.
+func (r *Runner) Observe(inst *cassandra.Instance) {
+	if r.inst = inst; inst == nil {
+		r.problem = "cassandra.yaml cannot be read"
+		return
+	}
+	if p := inst.Process; p.ID != "" && p.ID != r.Process {
+		r.Process, r.Loaded = p.ID, nil
+		if info, err := os.Stat(inst.ConfigPath); err == nil && info.ModTime().Before(p.Started.Add(startSlack)) {
+			r.Loaded = inst.Settings()
+		}
+		_ = r.save() // logged; the next run compares the times again
+	}
+	if running := r.running(); running != nil {
+		inst.MarkDormant(*running)
+	}
+	r.problem = r.check()
+}
+
+// running returns the settings of the running Cassandra, or nil if there is none or they are not known.
+func (r *Runner) running() *tlschange.Settings {
+	if r.inst == nil || r.inst.Process.ID != r.Process {
+		return nil
+	}
+	return r.Loaded
+}
+
+// check tries what a migration will need, so that its plan can name a problem before anything changes.
+func (r *Runner) check() string {
+	settings := r.inst.Settings()
+	switch {
+	case r.inst.Product != "":
+		return "CSM does not manage " + r.inst.Product
+	case settings == nil:
+		return "a TLS section of cassandra.yaml is not understood; `csm-agent inspect` shows the line"
+	}
+	if r.Site.Hook != "" {
+		if _, err := Trusted(r.Site.Hook); err != nil {
+			return describe(err)
+		}
+	}
+	if !r.Site.ManageYAML {
+		return ""
+	}
+	data, err := os.ReadFile(r.Site.Config)
+	for pass := tlschange.Accept; pass <= tlschange.Require && err == nil; pass++ {
+		if next := settings.After(pass, false); next != *settings {
+			data, err = r.Site.edited(data, next, rand.Text())
+		}
+	}
+	return describe(err)
+}
+
+// describe returns an error with its remedy, or "" for nil.
+func describe(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}
+
+// Facts returns the node's part of its report.
+func (r *Runner) Facts() *agentv1.MigrationFacts {
+	f := &agentv1.MigrationFacts{Running: r.running().Proto(), ManageYaml: r.Site.ManageYAML, Hook: r.Site.Hook != "",
+		StoreFolder: r.Site.StoreFolder, Problem: clip(r.problem), Step: r.Step.ID, Phase: r.Step.Phase, Detail: clip(r.Step.Detail)}
+	if r.inst != nil {
+		f.File, f.ClientTruststore = r.inst.Settings().Proto(), r.Site.paths(r.inst).ClientTruststore
+	}
+	return f
+}
+
+// clip keeps a text within the protocol's bound.
+func clip(s string) string { return strings.ToValidUTF8(s[:min(len(s), 1000)], "") }
+
+// storePassword returns the password for new stores. It is kept, because the stores outlive a restored cassandra.yaml.
+func (r *Runner) storePassword() (string, error) {
+	path := filepath.Join(r.Dir, passwordFile)
+	if err := atomicfile.Create(path, []byte(rand.Text()), 0o600); err != nil && !errors.Is(err, fs.ErrExist) {
+		return "", err
+	}
+	data, err := os.ReadFile(path)
+	return string(data), err
+}
+
+// startHook runs the hook in the background, because the main loop must go on reporting.
+func (r *Runner) startHook(ctx context.Context) {
+	done := make(chan error, 1)
+	r.hook = done
+	go func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.Site.Timeout+helperFor)
+		defer cancel()
+		done <- r.Host.Restart(ctx)
+		r.Wake()
+	}()
+}
+
+// hookResult reports whether the hook still runs. It returns the hook's error once.
+func (r *Runner) hookResult() (runs bool, err error) {
+	select {
+	case err = <-r.hook:
+		r.hook = nil
+	default:
+	}
+	return r.hook != nil, err
+}

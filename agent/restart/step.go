@@ -1,0 +1,226 @@
+package restart
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+const (
+	editing    = agentv1.StepPhase_STEP_PHASE_EDITING
+	installing = agentv1.StepPhase_STEP_PHASE_INSTALLING
+	ready      = agentv1.StepPhase_STEP_PHASE_READY
+	restarting = agentv1.StepPhase_STEP_PHASE_RESTARTING
+	restoring  = agentv1.StepPhase_STEP_PHASE_RESTORING
+	done       = agentv1.StepPhase_STEP_PHASE_DONE
+	failed     = agentv1.StepPhase_STEP_PHASE_FAILED
+)
+
+// helperFor limits a call to the helper, beside the time of a hook.
+const helperFor = 30 * time.Second
+
+// step is the node's progress with one MigrationTarget.
+type step struct {
+	ID     uint64            `json:"id"`
+	Phase  agentv1.StepPhase `json:"phase"`
+	Detail string            `json:"detail,omitempty"`
+	// Want is nil for a restart that changes no settings. Force asks for a restart even if Cassandra runs with Want.
+	Want  *tlschange.Settings `json:"want,omitempty"`
+	Force bool                `json:"force,omitempty"`
+	// Process is the Cassandra to be replaced, and Before its settings.
+	Process string              `json:"process,omitempty"`
+	Before  *tlschange.Settings `json:"before,omitempty"`
+	// Edited and Hooked are true once this step has edited the file, and called the hook.
+	Edited   bool      `json:"edited,omitempty"`
+	Hooked   bool      `json:"hooked,omitempty"`
+	Deadline time.Time `json:"deadline,omitzero"`
+}
+
+// View is what the node shows now.
+type View struct {
+	Now time.Time
+	// Target is nil if no migration runs. Informed is false until a controller has said so.
+	Target   *agentv1.MigrationTarget
+	Informed bool
+	// Held is why the agent may change nothing, or nil.
+	Held error
+	// Up is true if all of Cassandra's ports listen.
+	Up bool
+	// Stores says why the stores in cassandra.yaml are not usable; empty if they are.
+	Stores string
+	// Isolated says why the node has not found its ring; empty if it has. It is called only after a restart.
+	Isolated func() string
+}
+
+// Poll returns how soon the node should look again, or 0 if the step does not care.
+func (r *Runner) Poll() time.Duration {
+	switch r.Step.Phase {
+	case restarting, restoring:
+		return 200 * time.Millisecond
+	case editing, installing, ready:
+		return time.Second
+	}
+	return 0
+}
+
+// Advance takes the step as far as it can go now. It returns true if it changed cassandra.yaml, which the caller must then
+// read again.
+func (r *Runner) Advance(ctx context.Context, v View) (changedFile bool) {
+	s, was := &r.Step, r.Step
+	// A restart that has begun is finished first, whatever the controllers want by now.
+	if v.Informed && v.Target.GetStep() != s.ID && s.Phase != restarting && s.Phase != restoring {
+		*s = step{}
+		if t := v.Target; t.GetStep() != 0 {
+			*s = step{ID: t.Step, Phase: editing, Want: tlschange.FromProto(t.Settings), Force: t.Force}
+		}
+	}
+	switch s.Phase {
+	case editing, installing, ready:
+		changedFile = r.inst != nil && r.prepare(ctx, v)
+	case restarting:
+		changedFile = r.awaitNode(ctx, v)
+	case restoring:
+		r.awaitRestored(v)
+	}
+	if s.ID != was.ID || s.Phase != was.Phase {
+		r.Logger.Info("migration step", "step", s.ID, "phase", s.Phase.String(), "detail", s.Detail)
+		_ = r.save() // logged; a restart, the one effect that must not be repeated, saves before it begins
+	}
+	return changedFile
+}
+
+func (r *Runner) process() string {
+	if r.inst == nil {
+		return ""
+	}
+	return r.inst.Process.ID
+}
+
+func (r *Runner) prepare(ctx context.Context, v View) (changedFile bool) {
+	s := &r.Step
+	if s.Phase == ready && r.process() != s.Process { // an operator restarts it
+		s.Phase, s.Detail, s.Deadline = restarting, "", v.Now.Add(r.Site.Timeout)
+		return false
+	}
+	s.Process, s.Before, s.Detail = r.process(), cmp.Or(r.running(), s.Before), ""
+	switch {
+	case s.Want != nil && !tlschange.Same(r.inst.Settings(), s.Want):
+		return r.edit(ctx, v)
+	case v.Stores != "" && s.Edited && s.Phase == installing && v.Now.After(s.Deadline):
+		return r.giveUp(ctx, v, "the stores were not installed in time: "+v.Stores)
+	case v.Stores != "":
+		if s.Phase != installing {
+			s.Deadline = v.Now.Add(r.Site.Timeout)
+		}
+		s.Phase, s.Detail = installing, v.Stores
+	case !s.Force && tlschange.Same(r.running(), s.Want) && v.Up:
+		s.Phase = done
+	default:
+		s.Phase, s.Detail = ready, describe(v.Held)
+		if until := v.Target.GetRestartUntil(); until != nil && v.Now.Before(until.AsTime()) && r.Site.Hook != "" && v.Held == nil && v.Up {
+			r.restart(ctx, v)
+		}
+	}
+	return false
+}
+
+func (r *Runner) edit(ctx context.Context, v View) (changedFile bool) {
+	s := &r.Step
+	s.Phase = editing
+	switch {
+	case !r.Site.ManageYAML:
+		return false
+	case s.Edited:
+		s.Phase, s.Detail = failed, "another program changed the TLS settings in cassandra.yaml after the agent wrote them"
+		return false
+	case v.Held != nil:
+		s.Detail = describe(v.Held)
+		return false
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), helperFor)
+	defer cancel()
+	password, err := r.storePassword()
+	if err == nil {
+		err = r.Host.Edit(ctx, *s.Want, password)
+	}
+	if s.Edited = err == nil; err != nil {
+		s.Phase, s.Detail = failed, describe(err)
+	}
+	return true
+}
+
+func (r *Runner) restart(ctx context.Context, v View) {
+	s := &r.Step
+	s.Phase, s.Hooked, s.Deadline = restarting, true, v.Now.Add(r.Site.Timeout)
+	if err := r.save(); err != nil {
+		s.Phase, s.Detail = failed, "cannot write the agent's state folder: "+err.Error()
+		return
+	}
+	r.startHook(ctx)
+}
+
+func (r *Runner) awaitNode(ctx context.Context, v View) (changedFile bool) {
+	s := &r.Step
+	runs, err := r.hookResult()
+	switch {
+	case err != nil:
+		return r.giveUp(ctx, v, describe(err))
+	case runs:
+		s.Detail = "the hook runs"
+		return false
+	case r.process() == "":
+		s.Detail = "Cassandra is not running"
+	case r.process() == s.Process:
+		s.Detail = "the previous Cassandra process still runs"
+	case !v.Up:
+		s.Detail = "Cassandra does not listen on all its ports"
+	case s.Want != nil && !tlschange.Same(r.running(), s.Want):
+		s.Phase, s.Detail = failed, "another program changed cassandra.yaml during the restart"
+		return false
+	default:
+		if s.Detail = v.Isolated(); s.Detail == "" {
+			s.Phase = done
+			return false
+		}
+	}
+	return v.Now.After(s.Deadline) && r.giveUp(ctx, v, fmt.Sprintf("the node was not back within %s: %s", r.Site.Timeout, s.Detail))
+}
+
+// giveUp restores the previous cassandra.yaml. If the hook took the node down, it calls the hook once more.
+func (r *Runner) giveUp(ctx context.Context, v View, why string) (changedFile bool) {
+	s := &r.Step
+	s.Phase, s.Detail = failed, why
+	if !r.Site.ManageYAML || s.Want == nil || s.Before == nil || *s.Before == *s.Want {
+		return false
+	}
+	call, cancel := context.WithTimeout(context.WithoutCancel(ctx), helperFor)
+	defer cancel()
+	if err := r.Host.Restore(call, *s.Before); err != nil {
+		s.Detail += ". Restoring cassandra.yaml failed: " + describe(err)
+		return false
+	}
+	s.Detail += ". The previous cassandra.yaml is back"
+	if s.Hooked && (r.process() != s.Process || !v.Up) {
+		s.Phase, s.Deadline = restoring, v.Now.Add(r.Site.Timeout)
+		_ = r.save() // logged; bringing the node back matters more
+		r.startHook(ctx)
+	}
+	return true
+}
+
+func (r *Runner) awaitRestored(v View) {
+	s := &r.Step
+	switch runs, err := r.hookResult(); {
+	case runs:
+	case err != nil:
+		s.Phase, s.Detail = failed, s.Detail+", but the restart with it failed too: "+describe(err)
+	case v.Up && tlschange.Same(r.running(), s.Before):
+		s.Phase, s.Detail = failed, s.Detail+", and Cassandra runs with it"
+	case v.Now.After(s.Deadline):
+		s.Phase, s.Detail = failed, s.Detail+", but Cassandra has not come back with it either"
+	}
+}

@@ -1,0 +1,267 @@
+package migration
+
+import (
+	"encoding/hex"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+var (
+	started    = events.Type{Name: "migration.start", Severity: events.Medium, Doc: "A migration of a ring began."}
+	controlled = events.Type{Name: "migration.control", Severity: events.Medium, Security: true,
+		Doc: "A migration was paused, resumed, aborted or sent back towards plaintext."}
+	advanced  = events.Type{Name: "migration.advance", Severity: events.Info, Doc: "A migration began a pass, halted or ended."}
+	restarted = events.Type{Name: "migration.restart", Severity: events.Info, Doc: "A node was allowed to call its restart hook."}
+)
+
+// Events lists the types of this package's audit events.
+var Events = []events.Type{started, controlled, advanced, restarted}
+
+// maxAllowed bounds the clients that an operator may allow for one pass.
+const maxAllowed = 1024
+
+func applyStart(a *state.Apply, c *clusterv1.StartMigration) (*clusterv1.MigrationReply, error) {
+	s := specOf(c.Spec)
+	r, p, err := planned(a.Context(), a.Querier(), s, a.Now)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(p.Blockers) > 0:
+		return nil, fault.New(fault.Refused, "migration-blocked", "%s", p.Blockers[0].Message).Do("see `csm migration plan`")
+	case len(p.Passes) == 0:
+		return nil, fault.New(fault.Refused, "nothing-to-do", "%s has already reached the goal %s", resource.Short(s.Cluster), s.Goal)
+	case p.Hash != hex.EncodeToString(c.PlanHash):
+		return nil, fault.New(fault.Stale, "plan-stale", "the nodes or their settings have changed since the plan").
+			Do("check it again with `csm migration plan`")
+	}
+	if err := prune(a, s.Cluster); err != nil {
+		return nil, err
+	}
+	r.name = s.Cluster + "/migrations/" + s.Goal + "-" + strconv.FormatUint(a.Index, 10)
+	r.Creator, r.Reason, r.Created, r.Progress = a.Envelope.GetActor(), a.Envelope.GetReason(), a.Now.UnixMilli(), a.Now.UnixMilli()
+	r.setState(Running, "", a.Now)
+	a.Touch(state.Created, r.name)
+	a.Record(started.On(r.name).With("goal", s.Goal).With("planHash", p.Hash))
+	return r.apply(a, func(facts) error { return nil })
+}
+
+func applyAdvance(a *state.Apply, c *clusterv1.AdvanceMigration) (*clusterv1.MigrationReply, error) {
+	a.Routine()
+	r, err := readRun(a.Context(), a.Querier(), c.Migration)
+	if err != nil || r.Ended != 0 {
+		return &clusterv1.MigrationReply{Migration: c.Migration}, err
+	}
+	a.Touch(state.Updated, r.name)
+	return r.apply(a, func(facts) error { return nil })
+}
+
+func applySet(a *state.Apply, c *clusterv1.SetMigration) (*clusterv1.MigrationReply, error) {
+	r, err := readRun(a.Context(), a.Querier(), c.Migration)
+	if err != nil {
+		return nil, err
+	}
+	// A cluster that was forgotten and created again is another ring.
+	var superseded bool
+	if err := a.QueryRow(`SELECT EXISTS (SELECT 1 FROM ring_migrations WHERE cluster = ?1 AND started > (SELECT started FROM ring_migrations WHERE name = ?2))
+		OR NOT EXISTS (SELECT 1 FROM clusters WHERE name = ?1 AND created_ms <= ?3)`, r.Spec.Cluster, r.name, r.Created).Scan(&superseded); err != nil {
+		return nil, err
+	}
+	if superseded && r.Ended != 0 {
+		return nil, r.refuse(c.Verb, "it is not the newest migration of the cluster")
+	}
+	a.Touch(state.Updated, r.name)
+	a.Record(controlled.On(r.name).With("verb", c.Verb).With("allowClients", strings.Join(c.AllowClients, " ")).
+		With("restart", strings.Join(c.Restart, " ")))
+	return r.apply(a, func(f facts) error { return r.set(f, c) })
+}
+
+func (r *run) refuse(verb, why string) error {
+	return fault.New(fault.Refused, "migration-state", "%.16s is not possible for %s: %s", verb, resource.Last(r.name), why).
+		Do("see `csm migration status`")
+}
+
+// set carries out an operator's command.
+func (r *run) set(f facts, c *clusterv1.SetMigration) error {
+	r.followMembership(f)
+	switch {
+	case c.Verb == Back && r.Spec.Goal == Restart:
+		return r.refuse(c.Verb, "it changes no settings")
+	case c.Verb == Back && r.Back && r.State != Aborted:
+		return r.refuse(c.Verb, "it was already sent back")
+	case c.Verb == Back:
+		r.turn(f)
+	case r.Ended != 0 || c.Verb == Pause && r.State != Running:
+		return r.refuse(c.Verb, "it is "+r.State)
+	case c.Verb == Pause:
+		r.setState(Paused, c.Reason, f.now)
+	case c.Verb == Abort:
+		r.setState(Aborted, c.Reason, f.now)
+	case c.Verb == Resume:
+		return r.resume(f, c)
+	default:
+		return fault.New(fault.Invalid, "bad-verb", "%.16q is not a verb of a migration", c.Verb)
+	}
+	return nil
+}
+
+// turn abandons the current pass. A restart that may have begun keeps its step, so that the next one waits for it.
+func (r *run) turn(f facts) {
+	if r.Back { // an aborted way back goes on where it stopped
+		r.retry(f)
+		return
+	}
+	r.Back, r.Turning, r.Handshake, r.Watched, r.Listed, r.Allowed = true, true, false, 0, 0, nil
+	for _, m := range r.members {
+		if m.Until == 0 {
+			m.Step = 0
+		}
+	}
+	r.proceed(f)
+}
+
+func (r *run) resume(f facts, c *clusterv1.SetMigration) error {
+	if r.State == Running && len(c.AllowClients)+len(c.Restart) == 0 {
+		return r.refuse(c.Verb, "it is running")
+	}
+	for _, client := range c.AllowClients {
+		network, err := networkOf(client)
+		if err != nil {
+			return err
+		}
+		if !slices.Contains(r.Allowed, network) {
+			r.Allowed = append(r.Allowed, network)
+		}
+	}
+	if len(r.Allowed) > maxAllowed {
+		return fault.New(fault.Invalid, "bad-client", "more than %d clients are allowed", maxAllowed).Do("name networks, such as 10.1.0.0/16")
+	}
+	for _, name := range c.Restart {
+		m := r.member(r.Spec.Cluster + "/nodes/" + name)
+		if m == nil {
+			return fault.New(fault.NotFound, "no-node", "%s has no node %.63q", resource.Short(r.Spec.Cluster), name).Do("see `csm node list`")
+		}
+		if m.Done {
+			m.Done, m.Force, m.Step = false, true, 0
+		}
+	}
+	r.retry(f)
+	return nil
+}
+
+// retry gives a new step to each node that failed or drifted.
+func (r *run) retry(f facts) {
+	for _, m := range r.members {
+		if n := f.node(m.node); m.Done && r.drifted(m, n) || phaseOf(m, n) == agentv1.StepPhase_STEP_PHASE_FAILED {
+			m.Done, m.Step, m.Until = false, 0, 0
+		}
+	}
+	r.proceed(f)
+}
+
+func (r *run) proceed(f facts) {
+	r.setState(Running, "", f.now)
+	r.Progress = f.now.UnixMilli()
+	r.ask(f)
+}
+
+func networkOf(client string) (string, error) {
+	if a, err := netip.ParseAddr(client); err == nil {
+		client = fmt.Sprintf("%s/%d", a.Unmap(), a.Unmap().BitLen())
+	}
+	p, err := netip.ParsePrefix(client)
+	switch {
+	case client == allClients:
+		return client, nil
+	case err != nil:
+		return "", fault.New(fault.Invalid, "bad-client", "%.64q is not an address or a network", client).Do("write 10.1.2.3, 10.1.0.0/16 or all")
+	}
+	return p.Masked().String(), nil
+}
+
+// apply lets change alter the run, advances it, and stores the result.
+func (r *run) apply(a *state.Apply, change func(facts) error) (*clusterv1.MigrationReply, error) {
+	f, err := readFacts(a.Context(), a.Querier(), r.Spec, a.Now)
+	if err != nil {
+		return nil, err
+	}
+	f.index = a.Index
+	if err := change(f); err != nil {
+		return nil, err
+	}
+	before, leave := r.progress(), map[string]int64{}
+	for _, m := range r.members {
+		leave[m.node] = m.Until
+	}
+	r.advance(f)
+	if after := r.progress(); after["state"] != before["state"] || after["level"] != before["level"] {
+		a.Record(advanced.On(r.name).Changed(before, after))
+	}
+	for _, m := range r.members {
+		if m.Until > leave[m.node] {
+			a.Record(restarted.On(m.node).With("migration", r.name))
+		}
+	}
+	if r.Look == a.Index {
+		if _, err := fleet.AskHealth(a, r.Spec.Cluster); err != nil && r.Ended == 0 {
+			return nil, err
+		}
+	}
+	if r.Ended != 0 {
+		if err := forgetUnusedStores(a, f); err != nil {
+			return nil, err
+		}
+	}
+	return &clusterv1.MigrationReply{Migration: r.name}, r.write(a)
+}
+
+func (r *run) progress() events.Values {
+	return events.Values{"state": r.State, "level": strconv.Itoa(r.Level), "note": r.Note}
+}
+
+// forgetUnusedStores stops tracking the stores of plaintext nodes. They would never be renewed, and raise alerts.
+func forgetUnusedStores(a *state.Apply, f facts) error {
+	for i := range f.nodes {
+		if s := inFile(&f.nodes[i]); s != nil && !s.Internode.AcceptsTLS() && !s.Client.AcceptsTLS() {
+			if err := move.ForgetStores(a, f.nodes[i].Node); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// Gate implements move.Gates.
+type Gate struct{}
+
+// MayMove lets the stores of the first pass be written and proved side by side. The ring does not depend on them yet, and
+// they cannot be proved one after the other, because each proof needs a restart.
+func (Gate) MayMove(a *state.Apply, m move.Moving) (owned bool, err error) {
+	runs, err := readRuns(a.Context(), a.Querier(), `cluster = ? AND end_ms = 0`, m.Cluster)
+	if err != nil || len(runs) == 0 || runs[0].Spec.Goal == Restart || runs[0].Level > tlschange.Accept {
+		return false, err
+	}
+	nodes, err := move.Standings(a.Context(), a.Querier(), m.Cluster, a.Now)
+	if err != nil {
+		return false, err
+	}
+	return m.Kind == agentv1.MoveKind_MOVE_KIND_FIRST || storesOutOfUse(*move.StandingOf(nodes, m.Node)), nil
+}
+
+// Moved implements move.Gates.
+func (Gate) Moved(*state.Apply, move.Moving) error { return nil }
+
+// MayRaise implements move.Gates.
+func (Gate) MayRaise(*state.Apply, string, string) error { return nil }

@@ -1,0 +1,151 @@
+package migration
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// Reason says what a migration waits for.
+type Reason = rollout.Reason
+
+// facts are all that a decision depends on, beside the run.
+type facts struct {
+	now time.Time
+	// index names the steps and the health request that the decision makes. Outside Apply it is above every real one.
+	index uint64
+	// nodes are the nodes with an agent, sorted by name.
+	nodes []move.Standing
+	// strangers are the members without an agent. gated are the closed gates that rollouts have too.
+	strangers, gated []Reason
+	// frozen describes the freeze of each frozen node.
+	frozen  map[string]string
+	health  ring.RingHealth
+	clients ring.SeenClients
+	// names maps addresses to short node names.
+	names map[string]string
+	// width is how many nodes of a rack may restart at once. If it is 1, narrow says why.
+	width  int
+	narrow string
+}
+
+func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f facts, err error) {
+	f = facts{now: now, index: math.MaxUint64, width: 1, frozen: map[string]string{}}
+	if f.nodes, err = move.Standings(ctx, q, s.Cluster, now); err != nil {
+		return f, err
+	}
+	f.nodes = slices.DeleteFunc(f.nodes, func(n move.Standing) bool { return n.Incarnation == 0 || n.Agent == record.Revoked })
+	if err := f.readGates(ctx, q, s); err != nil {
+		return f, err
+	}
+	if f.health, err = ring.Health(ctx, q, s.Cluster); err != nil {
+		return f, err
+	}
+	f.nameMembers(s.Cluster)
+	if f.clients, err = ring.Clients(ctx, q, s.Cluster); err != nil || !s.ByRack {
+		return f, err
+	}
+	placement, err := ring.PlacementOf(ctx, q, s.Cluster)
+	f.width, f.narrow = rotation.RackWidth(f.nodes, placement)
+	return f, err
+}
+
+func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err error) {
+	spec := rollout.Spec{Cluster: s.Cluster, Windows: s.Windows}
+	for _, n := range f.nodes {
+		if storesOutOfUse(n) {
+			spec.Aside = append(spec.Aside, n.Node)
+		}
+	}
+	if f.gated, err = rollout.Gated(ctx, q, spec, f.nodes, f.now); err != nil {
+		return err
+	}
+	for i := range f.gated {
+		r := &f.gated[i]
+		r.Message = strings.Replace(r.Message, ", and not by this rollout", "", 1)
+		r.Message = strings.Replace(r.Message, ", not by this rollout,", "", 1)
+		if r.Code == "member-down" {
+			r.Remedy = "start it; if it is gone for good, run `nodetool removenode` and `csm node remove`"
+		}
+	}
+	freezes, err := freeze.ListAt(ctx, q, f.now)
+	for _, n := range f.nodes {
+		if z := freezes.On(n.Node); z != nil {
+			f.frozen[n.Node] = z.Words()
+		}
+	}
+	return err
+}
+
+func (f *facts) nameMembers(cluster string) {
+	f.names = map[string]string{}
+	for _, m := range f.health.Members {
+		if f.node(m.Node) != nil {
+			f.names[m.Address] = resource.Last(m.Node)
+		} else if m.Address != "" {
+			f.strangers = append(f.strangers, Reason{Code: "no-agent", Message: "the ring member " + m.Address + " has no agent",
+				Remedy: fmt.Sprintf("enrol it: `csm cluster join-command %s/NODE --ip %s`", resource.Last(cluster), m.Address)})
+		}
+	}
+}
+
+// storesOutOfUse reports whether the node's Cassandra has a port without TLS. A store for that port cannot be proved
+// before the restart, so the restart must not wait for its proof.
+func storesOutOfUse(n move.Standing) bool {
+	s := running(&n)
+	return s != nil && !(s.Internode.AcceptsTLS() && s.Client.AcceptsTLS())
+}
+
+func (f facts) node(name string) *move.Standing { return move.StandingOf(f.nodes, name) }
+
+// peer names an address by its node, if it is that of a member.
+func (f facts) peer(address string) string {
+	if name := f.names[address]; name != "" {
+		return name + " (" + address + ")"
+	}
+	return address
+}
+
+// answered reports whether each connected agent has answered a health request.
+func (f facts) answered(look uint64) bool {
+	return !slices.ContainsFunc(f.nodes, func(n move.Standing) bool { return n.Connected && n.Migration.GetLinks().GetLook() < look })
+}
+
+func inFile(n *move.Standing) *tlschange.Settings { return tlschange.FromProto(n.Migration.GetFile()) }
+
+func running(n *move.Standing) *tlschange.Settings {
+	return tlschange.FromProto(n.Migration.GetRunning())
+}
+
+// unfit returns why a node cannot take a step now.
+func unfit(n *move.Standing) []Reason {
+	r := Reason{Code: "agent", Node: n.Node, Message: rollout.Unable(*n), Remedy: "see `csm node get " + resource.Short(n.Node) + "`"}
+	switch {
+	case r.Message != "" && n.Mode != "manage":
+		r.Remedy = "run `csm-agent mode manage` on the node"
+	case r.Message != "":
+	case n.Migration == nil:
+		r.Message, r.Remedy = "its agent is too old, or cannot read cassandra.yaml", "upgrade the agent; "+r.Remedy
+	case n.Migration.Problem != "":
+		r.Code, r.Message, r.Remedy = "node-problem", n.Migration.Problem, ""
+	case !n.Running:
+		r.Code, r.Message, r.Remedy = "not-running", "Cassandra is not running", "start it, or take it out with `csm node remove`"
+	default:
+		return nil
+	}
+	r.Message = resource.Last(n.Node) + ": " + r.Message
+	return []Reason{r}
+}

@@ -1,0 +1,196 @@
+package migration
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+const (
+	// allClients in run.Allowed opens the gate for clients.
+	allClients = "all"
+	// maxBlind is the longest gap in the listing of clients that does not start the quiet period again. It allows for a
+	// restart of a node or a change of leader.
+	maxBlind = 10 * time.Minute
+	// maxConnections is how many CQL connections an agent reads (agent/survey).
+	maxConnections = 10_000
+)
+
+// gate returns why the pass to a level must not begin.
+func (r *run) gate(f facts, next int) []Reason {
+	if r.Spec.Goal == Restart {
+		return nil
+	}
+	var waits []Reason
+	if !r.Back {
+		waits = slices.Clone(f.strangers)
+		for i := range f.nodes {
+			waits = append(waits, unfit(&f.nodes[i])...)
+		}
+	}
+	internode := !r.Back && r.changes(r.Level, next, internodeDiffers)
+	if internode && next == tlschange.Encrypt {
+		if !r.Handshake {
+			r.Handshake = true
+			r.ask(f)
+		}
+		waits = append(waits, failedHandshakes(f)...)
+	}
+	if internode && next == tlschange.Require {
+		waits = append(waits, openLinks(f)...)
+	}
+	c := r.cutOff(r.Level, next)
+	clients := c != cut{} && !slices.Contains(r.Allowed, allClients)
+	if clients {
+		waits = append(waits, r.clientsAtRisk(f, c, next)...)
+	}
+	if len(waits) == 0 && (clients || internode && next > tlschange.Accept) && !(r.looked(f) && f.answered(r.Look)) {
+		return []Reason{checking}
+	}
+	return waits
+}
+
+func internodeDiffers(a, b tlschange.Settings) bool { return a.Internode != b.Internode }
+
+// failedHandshakes returns a reason for each node that has not completed a mutual handshake with its neighbour.
+func failedHandshakes(f facts) (out []Reason) {
+	for _, n := range f.nodes {
+		switch c := n.Migration.GetLinks(); {
+		case c.GetHandshakeError() != "":
+			out = append(out, Reason{Code: "handshake-failed", Node: n.Node,
+				Message: fmt.Sprintf("%s failed a mutual handshake with %s: %s", resource.Last(n.Node), f.peer(c.HandshakePeer), c.HandshakeError),
+				Remedy:  "compare the stores of both nodes with `csm-agent doctor`"})
+		case c.GetHandshakePeer() == "" && len(f.nodes) > 1:
+			out = append(out, Reason{Code: "handshake-missing", Node: n.Node,
+				Message: resource.Last(n.Node) + " has not reported a handshake with a neighbour yet"})
+		}
+	}
+	return out
+}
+
+// openLinks returns a reason for each link that is not known to be encrypted. Each link is reported by the node that
+// accepted it.
+func openLinks(f facts) (out []Reason) {
+	for _, n := range f.nodes {
+		c, name := n.Migration.GetLinks(), resource.Last(n.Node)
+		say := func(code, remedy, format string, args ...any) {
+			out = append(out, Reason{Code: code, Node: n.Node, Message: fmt.Sprintf(format, args...), Remedy: remedy})
+		}
+		const logHelp = "set log_file in agent.yaml to Cassandra's system.log, with org.apache.cassandra.net at level INFO"
+		redial := "`csm migration resume --restart " + name + "` makes its peers dial again"
+		for _, peer := range c.GetPlaintextPeers() {
+			say("plaintext-link", "find what cuts TLS handshakes between them; then "+redial,
+				"the link from %s to %s is in plaintext", f.peer(peer), name)
+		}
+		switch {
+		case c.GetUnseen() != "":
+			say("links-unknown", logHelp, "%s cannot check its links: %s", name, c.Unseen)
+		case c.GetUnknown() > 0:
+			say("links-unknown", logHelp+"; if the log was rotated, "+redial,
+				"the log of %s does not show whether its links from %s are encrypted", name, strings.Join(c.UnknownPeers, ", "))
+		case c.GetEncrypted()+c.GetPlaintext() == 0 && len(f.nodes) > 1:
+			say("links-unknown", "", "%s has reported no link from another node yet", name)
+		}
+	}
+	return out
+}
+
+// cut holds the remedy for each kind of client that a pass may cut off. It is empty for a kind that the pass leaves alone.
+type cut struct{ plaintext, tls string }
+
+// cutOff returns what the change between two levels does to clients.
+func (r *run) cutOff(from, to int) (c cut) {
+	for _, m := range r.members {
+		a, b := r.settings(m, from), r.settings(m, to)
+		if a.Client.AcceptsPlaintext() && !b.Client.AcceptsPlaintext() {
+			c.plaintext = "move it to TLS with a certificate"
+		}
+		switch {
+		case !a.Client.AcceptsTLS():
+		case !b.Client.AcceptsTLS():
+			c.tls = "move it back to plaintext"
+		case a.Client.ClientAuth != "true" && b.Client.ClientAuth == "true":
+			c.tls = "Cassandra does not show whether it has a client certificate; give it one"
+		case a.Authenticator != b.Authenticator && b.Authenticator == tlschange.Certificates:
+			c.tls = "its certificate will be its login; map its identity with ADD IDENTITY"
+		case a.Authenticator != b.Authenticator:
+			c.tls = "it will log in by password; give it one"
+		}
+	}
+	return c
+}
+
+// clientsAtRisk names the clients of the quiet period that the pass would cut off, and waits until the whole period was
+// watched.
+func (r *run) clientsAtRisk(f facts, c cut, next int) (out []Reason) {
+	for _, x := range r.recentClients(f) {
+		code, how, remedy := "plaintext-client", "in plaintext", c.plaintext
+		if x.TLS != "" {
+			code, how, remedy = "tls-client", "with TLS", c.tls
+		}
+		if remedy != "" && !r.allows(x.Address) {
+			out = append(out, Reason{Code: code, Since: x.First,
+				Message: fmt.Sprintf("client %s (user %q, driver %q) connects %s", x.Address, x.User,
+					strings.TrimSpace(x.Driver+" "+x.DriverVersion), how),
+				Remedy: fmt.Sprintf("%s. To go on regardless: `csm migration resume --allow-client %s`", remedy, x.Address)})
+		}
+	}
+	if blind := blindNodes(f, c); len(blind) > 0 {
+		return append(out, blind...)
+	}
+	if r.looked(f) && f.answered(r.Look) {
+		if r.Asked-r.Listed > maxBlind.Milliseconds() {
+			r.Watched = r.Asked
+		}
+		r.Listed = r.Asked
+	}
+	switch {
+	case r.Listed == 0 || f.now.Sub(time.UnixMilli(r.Listed)) > maxBlind:
+		return append(out, checking)
+	case r.Listed-r.Watched < r.Spec.Quiet.Milliseconds():
+		return append(out, Reason{Code: "quiet-period", Until: time.UnixMilli(r.Watched).Add(r.Spec.Quiet).UTC(),
+			Message: fmt.Sprintf("watching the clients for %s before pass %d", r.Spec.Quiet, r.passTo(next))})
+	}
+	return out
+}
+
+// recentClients returns the clients that were seen in the quiet period before the last health request, or since.
+func (r *run) recentClients(f facts) []ring.Client {
+	since := time.UnixMilli(r.Asked).Add(-r.Spec.Quiet)
+	return slices.DeleteFunc(slices.Clone(f.clients.Clients), func(c ring.Client) bool { return c.Last.Before(since) })
+}
+
+// blindNodes returns a reason for each node that cannot list all the clients that matter.
+func blindNodes(f facts, c cut) (out []Reason) {
+	for _, l := range f.clients.Looks {
+		n, why := f.node(l.Node), l.Unseen
+		switch {
+		case n == nil:
+			continue
+		case !n.Connected:
+			why = "its agent is not connected"
+		case l.Truncated && (c.tls != "" || n.Connections >= maxConnections): // an agent reports plaintext clients first
+			why = "it has more clients than its agent reports"
+		}
+		if why != "" {
+			out = append(out, Reason{Code: "clients-unknown", Node: l.Node,
+				Message: fmt.Sprintf("%s cannot list its clients: %s", resource.Last(l.Node), why),
+				Remedy:  "see `cql` in agent.yaml. To go on without this check: `csm migration resume --allow-client all`"})
+		}
+	}
+	return out
+}
+
+func (r *run) allows(address string) bool {
+	a, err := netip.ParseAddr(address)
+	return err == nil && slices.ContainsFunc(r.Allowed, func(network string) bool {
+		p, err := netip.ParsePrefix(network)
+		return err == nil && p.Contains(a)
+	})
+}

@@ -1,0 +1,148 @@
+// Package migration takes a running ring from plaintext to mutual TLS in rolling restarts, and back. README.md explains the
+// design.
+//
+// It keeps these invariants:
+//   - A pass begins only when every node runs with the previous one, and its gate holds.
+//   - A hook is called only on a healthy ring, and never while another wave restarts.
+//   - A node that fails, or whose settings another program changes, halts the migration.
+package migration
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/jonboulle/clockwork"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// Goals of a migration.
+const (
+	MutualTLS = "mutual-tls"
+	Logins    = "logins"  // mutual TLS, then logins by certificate
+	Restart   = "restart" // one rolling restart that changes no settings
+)
+
+// States of a migration.
+const (
+	Running    = "running"
+	Paused     = "paused"
+	Halted     = "halted"
+	Done       = "done"
+	RolledBack = "rolled-back"
+	Aborted    = "aborted"
+)
+
+// Verbs of Set.
+const (
+	Pause  = "pause"
+	Resume = "resume"
+	Back   = "back"
+	Abort  = "abort"
+)
+
+// MaxQuiet is the longest quiet period. The state forgets a client after that time.
+const MaxQuiet = 30 * 24 * time.Hour
+
+// Spec describes a requested migration.
+type Spec struct {
+	Cluster, Goal           string
+	VerifyEndpoints, ByRack bool
+	// Quiet is how long no client may have been seen that a pass would cut off.
+	Quiet time.Duration
+	// Windows are the times when nodes may restart.
+	Windows []string
+}
+
+func (s Spec) check() error {
+	switch {
+	case s.Goal != MutualTLS && s.Goal != Logins && s.Goal != Restart:
+		return fault.New(fault.Invalid, "bad-goal", "%.40q is not a goal", s.Goal).Do("use mutual-tls, logins or restart")
+	case s.Quiet < 0 || s.Quiet > MaxQuiet:
+		return fault.New(fault.Invalid, "bad-quiet", "the quiet period must be between 0s and %s", MaxQuiet).Do("write it like 24h")
+	}
+	return rollout.CheckWindows(s.Windows)
+}
+
+// lastPass returns the number of the goal's last pass.
+func (s Spec) lastPass() int {
+	return map[string]int{Restart: 1, MutualTLS: tlschange.Require, Logins: tlschange.Logins}[s.Goal]
+}
+
+func (s Spec) title(pass int) string {
+	if s.Goal == Restart {
+		return "restart"
+	}
+	return []string{"prepare", "accept TLS", "encrypt links", "refuse plaintext", "log in by certificate"}[pass]
+}
+
+func specOf(w *clusterv1.MigrationSpec) Spec {
+	return Spec{w.GetCluster(), w.GetGoal(), w.GetVerifyEndpoints(), w.GetByRack(),
+		time.Duration(w.GetQuietMs()) * time.Millisecond, w.GetWindows()}
+}
+
+// Migrations proposes commands and reads the state. It holds no state itself.
+type Migrations struct {
+	Store *state.Store
+	Log   state.Log
+	Clock clockwork.Clock
+}
+
+func (m Migrations) propose(ctx context.Context, name, actor, reason string, c proto.Message) (string, error) {
+	r, err := state.Reply[*clusterv1.MigrationReply](ctx, m.Log,
+		state.Proposal{Command: c, Actor: actor, Tenant: resource.Segment(name, "tenants"), Reason: reason})
+	return r.GetMigration(), err
+}
+
+// Start starts a migration and returns its name. It refuses a hash that the state no longer produces.
+func (m Migrations) Start(ctx context.Context, s Spec, hash []byte, reason, actor string) (string, error) {
+	return m.propose(ctx, s.Cluster, actor, reason, &clusterv1.StartMigration{PlanHash: hash,
+		Spec: &clusterv1.MigrationSpec{Cluster: s.Cluster, Goal: s.Goal, VerifyEndpoints: s.VerifyEndpoints, ByRack: s.ByRack,
+			QuietMs: s.Quiet.Milliseconds(), Windows: s.Windows}})
+}
+
+// Set pauses, resumes, turns around or aborts a migration.
+func (m Migrations) Set(ctx context.Context, c *clusterv1.SetMigration, actor string) error {
+	_, err := m.propose(ctx, c.Migration, actor, c.Reason, c)
+	return err
+}
+
+// Watch advances each migration that can take a step. The leader calls it after reports, and as time passes.
+func (m Migrations) Watch(ctx context.Context) error {
+	if !m.Store.InForce(nodetarget.Since) {
+		return nil
+	}
+	due, err := state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (due []string, err error) {
+		runs, err := readRuns(ctx, q, `end_ms = 0`)
+		for _, r := range runs {
+			f, err := readFacts(ctx, q, r.Spec, m.Clock.Now())
+			if err != nil {
+				return nil, err
+			}
+			before := r.encoded()
+			if r.advance(f); r.encoded() != before {
+				due = append(due, r.name)
+			}
+		}
+		return due, err
+	})
+	for _, name := range due {
+		if _, failed := m.propose(ctx, name, "migration watch", "", &clusterv1.AdvanceMigration{Migration: name}); failed != nil {
+			err = failed
+		}
+	}
+	return err
+}
+
+func noMigration(name string) error {
+	return fault.New(fault.NotFound, "no-migration", "there is no migration %.200q", strings.TrimPrefix(name, "tenants/")).
+		Do("see `csm migration list`")
+}

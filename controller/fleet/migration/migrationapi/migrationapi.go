@@ -1,0 +1,69 @@
+// Package migrationapi serves migrations over REST, and runs them on the leader.
+package migrationapi
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+var permissions = rest.Permissions{
+	"migration:list migration:get":                    rest.Readers,
+	"migration:plan migration:start migration:resume": rest.Operator,
+	"migration:pause migration:abort migration:back":  rest.SecurityOfficer | rest.Operator,
+}
+
+// Feature returns the routes, the loop, the condition and the metrics of migrations.
+func Feature(env feature.Env) feature.Feature {
+	m := migration.Migrations{Store: env.Store, Log: env.Log, Clock: env.Clock}
+	return feature.Feature{Permissions: permissions, Events: migration.Events,
+		Routes:     func(a *rest.API) { api{a, m}.routes() },
+		Conditions: func(ctx context.Context) ([]health.Condition, error) { return conditions(ctx, m) },
+		Metrics:    []feature.Metrics{metrics(m)},
+		Loops: []feature.Loop{{Name: "carry on migrations", Leader: true, Every: time.Second, Rest: 50 * time.Millisecond, Sparing: true,
+			Wake: []string{ring.LookSignal, nodetarget.ReportSignal}, Run: m.Watch}}}
+}
+
+func conditions(ctx context.Context, m migration.Migrations) (out []health.Condition, err error) {
+	live, err := m.Live(ctx)
+	for _, x := range live {
+		if x.State == migration.Halted {
+			out = append(out, health.Condition{Type: "migration-halted", Severity: health.Error, Resource: x.Cluster, Since: x.StateTime,
+				Message: "the migration has halted: " + x.Note, Remedy: "see `csm migration status -c " + resource.Last(x.Cluster) + "`"})
+		}
+	}
+	return out, err
+}
+
+var (
+	passes  = feature.Desc("csm_migration_passes_left", "Passes that a migration under way has not finished.", "cluster", "state")
+	blocked = feature.Desc("csm_migration_blocked", "1 for each thing that a migration under way waits for.", "cluster", "gate")
+)
+
+func metrics(m migration.Migrations) feature.Metrics {
+	return feature.Metrics{Descs: []*prometheus.Desc{passes, blocked}, Collect: func(ctx context.Context, to chan<- prometheus.Metric) error {
+		live, err := m.Live(ctx)
+		for _, x := range live {
+			left := slices.DeleteFunc(x.Passes, func(p migration.MigrationPass) bool { return p.State == "done" })
+			feature.Gauge(to, passes, float64(len(left)), x.Cluster, x.State)
+			said := map[string]bool{}
+			for _, r := range x.Awaits {
+				if !said[r.Code] {
+					feature.Gauge(to, blocked, 1, x.Cluster, r.Code)
+				}
+				said[r.Code] = true
+			}
+		}
+		return err
+	}}
+}

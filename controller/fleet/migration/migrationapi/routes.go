@@ -1,0 +1,199 @@
+package migrationapi
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+const base = "/v1/tenants/{tenant}/clusters/{cluster}/migrations"
+
+type api struct {
+	*rest.API
+	migrations migration.Migrations
+}
+
+// Migration is a migration with its etag.
+type Migration struct {
+	migration.Migration
+	ETag string `json:"etag"`
+}
+
+func withETag(m migration.Migration) Migration { return Migration{m, rest.Etag(m.Revision)} }
+
+// MigrationPath is the path of a migration.
+type MigrationPath struct {
+	rest.ClusterPath
+	Migration string `path:"migration" maxLength:"63"`
+}
+
+func (p MigrationPath) name() string { return p.ClusterPath.Name() + "/migrations/" + p.Migration }
+
+// MigrationBody is what is asked for.
+type MigrationBody struct {
+	Goal            string   `json:"goal,omitempty" enum:"mutual-tls,logins,restart" doc:"default mutual-tls"`
+	Quiet           string   `json:"quiet,omitempty" maxLength:"32" example:"168h" doc:"how long no client may have been seen that a pass would cut off; default 24h"`
+	VerifyEndpoints bool     `json:"verifyEndpoints,omitempty" doc:"turn on require_endpoint_verification between nodes"`
+	ByRack          bool     `json:"byRack,omitempty" doc:"restart up to 16 nodes of a rack at once"`
+	Windows         []string `json:"windows,omitempty" maxItems:"32" example:"Mon-Fri 01:00-05:00" doc:"nodes restart only then, UTC"`
+}
+
+func (b MigrationBody) spec(cluster string) (migration.Spec, error) {
+	quiet, err := time.ParseDuration(cmp.Or(b.Quiet, "24h"))
+	if err != nil {
+		return migration.Spec{}, fault.New(fault.Invalid, "bad-quiet", "quiet: %q is not a time span", b.Quiet).Do("write it like 24h")
+	}
+	s := migration.Spec{Cluster: cluster, Goal: cmp.Or(b.Goal, migration.MutualTLS), VerifyEndpoints: b.VerifyEndpoints, ByRack: b.ByRack,
+		Quiet: quiet.Truncate(time.Millisecond)}
+	s.Windows = append(s.Windows, b.Windows...) // an empty list must hash like a missing one
+	return s, nil
+}
+
+// MigrationStart begins a plan that was looked at.
+type MigrationStart struct {
+	MigrationBody
+	PlanHash string `json:"planHash" minLength:"64" maxLength:"64" doc:"of migrations:plan for the same body"`
+	Reason   string `json:"reason" minLength:"1" maxLength:"1024"`
+}
+
+// MigrationControl is the body of pause, back and abort.
+type MigrationControl struct {
+	Reason string `json:"reason" minLength:"1" maxLength:"1024"`
+}
+
+// MigrationResume is the body of resume.
+type MigrationResume struct {
+	MigrationControl
+	AllowClients []string `json:"allowClients,omitempty" maxItems:"256" example:"10.1.0.0/16" doc:"addresses or networks that do not block the next pass, or all"`
+	Restart      []string `json:"restart,omitempty" maxItems:"1000" example:"n3" doc:"short names of nodes to restart once more"`
+}
+
+func (b MigrationControl) command() *clusterv1.SetMigration {
+	return &clusterv1.SetMigration{Reason: b.Reason}
+}
+
+func (b MigrationResume) command() *clusterv1.SetMigration {
+	return &clusterv1.SetMigration{Reason: b.Reason, AllowClients: b.AllowClients, Restart: b.Restart}
+}
+
+func operation(id, method, path, summary string) huma.Operation {
+	return huma.Operation{OperationID: id, Method: method, Path: base + path, Summary: summary, Tags: []string{"migrations"}}
+}
+
+func (s api) routes() {
+	rest.Handle(s.API, s.Watchable(rest.Filtered(operation("listMigrations", http.MethodGet, "",
+		"List the migrations of a cluster; use - as the cluster for all clusters"))), "migration:list", s.list)
+	rest.Handle(s.API, operation("getMigration", http.MethodGet, "/{migration}",
+		"Get a migration: its passes, nodes, links and plaintext clients, and what it waits for"), "migration:get",
+		func(ctx context.Context, in *struct {
+			MigrationPath
+			rest.Read
+		}) (*rest.One[Migration], error) {
+			return s.one(ctx, in.name())
+		})
+	rest.Handle(s.API, operation("planMigration", http.MethodPost, ":plan",
+		"Show what each pass changes in each cassandra.yaml; nothing is changed or stored"), "migration:plan", s.plan)
+	start := operation("startMigration", http.MethodPost, ":start", "Start a planned migration; refused as stale when the plan is outdated")
+	start.DefaultStatus = http.StatusCreated
+	rest.Handle(s.API, start, "migration:start", s.start)
+
+	verb[MigrationControl](s, migration.Pause, "Let no further node restart")
+	verb[MigrationResume](s, migration.Resume, "Let a migration go on, allow clients, or restart a node once more",
+		"nodes restart as planned, and those that failed are retried", "clients that you allow may lose access in the next pass")
+	verb[MigrationControl](s, migration.Back, "Undo the passes in reverse order",
+		"each node restarts once for each pass that it has made", "the ring ends with the settings that it had before, which may be plaintext")
+	verb[MigrationControl](s, migration.Abort, "End a migration and leave each node as it is",
+		"nodes keep their cassandra.yaml, also where it has settings that Cassandra has not loaded yet")
+}
+
+func (s api) list(ctx context.Context, in *struct {
+	rest.ClusterPath
+	rest.List
+}) (*rest.PageOutput[Migration], error) {
+	if err := rest.PlainList(in.List, "migrations"); err != nil {
+		return nil, err
+	}
+	reach, err := rest.ReachOf(ctx, "migration:list")
+	if err != nil {
+		return nil, err
+	}
+	all, err := s.migrations.List(ctx, func(cluster string) bool {
+		return rest.Selects(in.ClusterPath.Name(), cluster) && reach.Covers(cluster)
+	})
+	return rest.Listed(ctx, s.API, in.List, all, err, withETag, func(m migration.Migration) string { return m.Name })
+}
+
+func (s api) plan(ctx context.Context, in *struct {
+	rest.ClusterPath
+	Body MigrationBody
+}) (*rest.Body[migration.MigrationPlan], error) {
+	spec, err := in.Body.spec(in.Name())
+	if err != nil {
+		return nil, err
+	}
+	p, err := s.migrations.Plan(ctx, spec)
+	return &rest.Body[migration.MigrationPlan]{Body: p}, err
+}
+
+func (s api) start(ctx context.Context, in *struct {
+	rest.ClusterPath
+	rest.Created
+	Body MigrationStart
+}) (*rest.One[Migration], error) {
+	spec, err := in.Body.spec(in.Name())
+	if err != nil {
+		return nil, err
+	}
+	hash, err := hex.DecodeString(in.Body.PlanHash)
+	if err != nil {
+		return nil, fault.New(fault.Invalid, "bad-hash", "planHash is not hexadecimal").Do("use the planHash of migrations:plan")
+	}
+	name, err := s.migrations.Start(ctx, spec, hash, in.Body.Reason, rest.Actor(ctx))
+	if err != nil {
+		return nil, err
+	}
+	return s.one(ctx, name)
+}
+
+// verb registers a verb of a migration. One with effects must be confirmed.
+func verb[B interface {
+	command() *clusterv1.SetMigration
+}](s api, verb, summary string, effects ...string) {
+	id := verb + "Migration"
+	rest.Handle(s.API, operation(id, http.MethodPost, "/{migration}:"+verb, summary), "migration:"+verb,
+		func(ctx context.Context, in *struct {
+			MigrationPath
+			rest.Created
+			Body B
+		}) (*rest.One[Migration], error) {
+			c := in.Body.command()
+			c.Migration, c.Verb = in.name(), verb
+			if err := rest.Effect(s.migrations.Set(ctx, c, rest.Actor(ctx))); err != nil {
+				return nil, err
+			}
+			return s.one(ctx, in.name())
+		})
+	if len(effects) > 0 {
+		// Not the etag: each health request changes it, so a confirmation would soon be stale.
+		s.Dangerous(rest.Danger{Effects: effects, Describe: rest.Versioned(func(ctx context.Context, name string) (string, error) {
+			m, err := s.migrations.Get(ctx, name)
+			return fmt.Sprint(m.State, m.Back, m.Passes), err
+		})}, id)
+	}
+}
+
+func (s api) one(ctx context.Context, name string) (*rest.One[Migration], error) {
+	m, err := s.migrations.Get(ctx, name)
+	out := withETag(m)
+	return &rest.One[Migration]{ETag: out.ETag, Body: out}, err
+}

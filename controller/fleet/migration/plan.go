@@ -1,0 +1,181 @@
+package migration
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/release"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// MigrationPlan says what each pass changes on each node.
+type MigrationPlan struct {
+	Cluster string `json:"cluster"`
+	Goal    string `json:"goal"`
+	// Passes leaves out those that change nothing.
+	Passes   []PlannedPass `json:"passes" doc:"empty if the ring has reached the goal"`
+	Blockers []Reason      `json:"blockers,omitempty" doc:"the migration cannot start until these are corrected"`
+	Hash     string        `json:"planHash"`
+}
+
+// PlannedPass is one rolling restart.
+type PlannedPass struct {
+	Number int           `json:"number"`
+	Title  string        `json:"title"`
+	Gates  []string      `json:"gates,omitempty" doc:"what must be proved before it begins"`
+	Nodes  []PlannedNode `json:"nodes" doc:"in the order of their restarts"`
+}
+
+// PlannedNode is a node's part in a pass.
+type PlannedNode struct {
+	Node       string                `json:"node"`
+	ManageYAML bool                  `json:"manageYaml" doc:"the agent edits cassandra.yaml; otherwise the operator does"`
+	Hook       bool                  `json:"hook" doc:"a hook restarts the node; otherwise the operator does"`
+	Changes    []tlschange.KeyChange `json:"changes,omitempty"`
+}
+
+// safeLogins is the first release in which a role cannot map its certificate to a superuser (CVE-2026-27314).
+var safeLogins = release.Release{Major: 5, Patch: 7}
+
+// Plan builds a plan from this controller's state. While a migration runs, it returns the plan of that one.
+func (m Migrations) Plan(ctx context.Context, s Spec) (MigrationPlan, error) {
+	return state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (MigrationPlan, error) {
+		_, p, err := planned(ctx, q, s, m.Clock.Now())
+		return p, err
+	})
+}
+
+func planned(ctx context.Context, q state.Querier, s Spec, now time.Time) (*run, MigrationPlan, error) {
+	if err := s.check(); err != nil {
+		return nil, MigrationPlan{}, err
+	}
+	if found, err := state.Found(q.QueryRowContext(ctx, `SELECT 1 FROM clusters WHERE name = ?`, s.Cluster).Scan(new(int))); err != nil {
+		return nil, MigrationPlan{}, err
+	} else if !found {
+		return nil, MigrationPlan{}, record.NoCluster(s.Cluster)
+	}
+	f, err := readFacts(ctx, q, s, now)
+	if err != nil {
+		return nil, MigrationPlan{}, err
+	}
+	live, err := readRuns(ctx, q, `cluster = ? AND end_ms = 0`, s.Cluster)
+	if err != nil {
+		return nil, MigrationPlan{}, err
+	}
+	if len(live) > 0 {
+		r := live[0]
+		r.followMembership(f)
+		return r, r.plan(f, []Reason{{Code: "migration-runs", Remedy: "see `csm migration status`",
+			Message: fmt.Sprintf("this is the plan of %s, which is %s", resource.Last(r.name), r.State)}}), nil
+	}
+	r := &run{Spec: s}
+	for i := range f.nodes {
+		m := &member{node: f.nodes[i].Node, Done: true}
+		if settings := inFile(&f.nodes[i]); settings != nil {
+			m.Origin = *settings
+		}
+		r.members = append(r.members, m)
+	}
+	return r, r.plan(f, blockers(s, f)), nil
+}
+
+// blockers returns why a migration cannot start.
+func blockers(s Spec, f facts) []Reason {
+	if len(f.nodes) == 0 {
+		return []Reason{{Code: "no-nodes", Message: "no agent has joined the cluster", Remedy: "see `csm cluster join-command`"}}
+	}
+	out := slices.Clone(f.strangers)
+	for i := range f.nodes {
+		n := &f.nodes[i]
+		if why := unfit(n); why != nil {
+			out = append(out, why...)
+		} else if message, remedy := unsuited(s, n); message != "" {
+			out = append(out, Reason{Code: "node-problem", Node: n.Node, Message: resource.Last(n.Node) + ": " + message, Remedy: remedy})
+		}
+	}
+	if s.ByRack && f.narrow != "" {
+		out = append(out, Reason{Code: "rack-unsafe", Message: "a rack cannot restart at once: " + f.narrow, Remedy: "leave out --by-rack"})
+	}
+	return out
+}
+
+// unsuited says why a node that works is no starting point for the goal.
+func unsuited(s Spec, n *move.Standing) (message, remedy string) {
+	version, known := release.Parse(n.Version)
+	switch file := inFile(n); {
+	case n.Version == "" && running(n) == nil:
+		return "its agent cannot see the Cassandra process", "run the agent as Cassandra's user, in its process namespace"
+	case s.Goal == Restart:
+	case !tlschange.Same(file, running(n)):
+		return "cassandra.yaml was changed after Cassandra started, so a restart may do more than the plan shows",
+			"check the file, then restart the node; `csm migration plan --goal restart` does it for the ring"
+	case s.Goal != Logins || file.Authenticator == tlschange.Certificates:
+	case !known || version.Before(safeLogins):
+		return "logins by certificate need Cassandra " + safeLogins.String() + " or later", "upgrade it, or use --goal mutual-tls"
+	case file.Authenticator != tlschange.Passwords:
+		return "logins by certificate start from " + tlschange.Passwords, "turn on passwords and create the roles first"
+	}
+	return "", ""
+}
+
+func (r *run) plan(f facts, blockers []Reason) MigrationPlan {
+	p := MigrationPlan{Cluster: r.Spec.Cluster, Goal: r.Spec.Goal, Passes: []PlannedPass{}, Blockers: blockers}
+	waves := rollout.Waves(f.nodes)
+	for pass := 1; pass <= r.Spec.lastPass(); pass++ {
+		planned := PlannedPass{Number: pass, Title: r.Spec.title(pass), Gates: r.describeGates(pass)}
+		for _, w := range waves {
+			for _, x := range w.Nodes {
+				if n, takesPart := r.planNode(f.node(x.Node), pass); takesPart {
+					planned.Nodes = append(planned.Nodes, n)
+				}
+			}
+		}
+		if len(planned.Nodes) > 0 {
+			p.Passes = append(p.Passes, planned)
+		}
+	}
+	sum := sha256.Sum256([]byte(encode(r.Spec) + encode(p.Passes)))
+	p.Hash = hex.EncodeToString(sum[:])
+	return p
+}
+
+func (r *run) planNode(n *move.Standing, pass int) (p PlannedNode, takesPart bool) {
+	p = PlannedNode{Node: n.Node, ManageYAML: n.Migration.GetManageYaml(), Hook: n.Migration.GetHook()}
+	m := r.member(n.Node)
+	if r.Spec.Goal == Restart || m == nil || m.Origin == (tlschange.Settings{}) {
+		return p, r.Spec.Goal == Restart
+	}
+	p.Changes = tlschange.Changes(*r.settings(m, pass-1), *r.settings(m, pass), pathsOf(n))
+	return p, len(p.Changes) > 0
+}
+
+// describeGates says in words what gate checks before a pass.
+func (r *run) describeGates(pass int) (out []string) {
+	if r.Spec.Goal == Restart {
+		return nil
+	}
+	internode := r.changes(pass-1, pass, internodeDiffers)
+	if internode && pass == tlschange.Encrypt {
+		out = append(out, "every node completes a mutual handshake with a neighbour")
+	}
+	if internode && pass == tlschange.Require {
+		out = append(out, "every link between nodes is encrypted")
+	}
+	c := r.cutOff(pass-1, pass)
+	if c.plaintext != "" {
+		out = append(out, fmt.Sprintf("no plaintext client is seen for %s", r.Spec.Quiet))
+	}
+	if c.tls != "" {
+		out = append(out, fmt.Sprintf("you have confirmed each TLS client seen in %s (%s)", r.Spec.Quiet, c.tls))
+	}
+	return out
+}

@@ -1,0 +1,157 @@
+package migration
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// "run" and "member" are JSON. The table named migrations is the state's own, for its schema.
+const schema = `
+CREATE TABLE ring_migrations (
+	name TEXT PRIMARY KEY,
+	cluster TEXT NOT NULL,
+	run TEXT NOT NULL,
+	started INTEGER NOT NULL,
+	end_ms INTEGER NOT NULL,
+	revision INTEGER NOT NULL
+) STRICT, WITHOUT ROWID;
+CREATE INDEX ring_migrations_cluster ON ring_migrations (cluster, started);
+CREATE UNIQUE INDEX ring_migrations_live ON ring_migrations (cluster) WHERE end_ms = 0;
+CREATE TABLE migration_members (
+	migration TEXT NOT NULL,
+	node TEXT NOT NULL,
+	member TEXT NOT NULL,
+	PRIMARY KEY (migration, node)
+) STRICT, WITHOUT ROWID;
+`
+
+// keepMigrations is how many migrations of a cluster the state keeps.
+const keepMigrations = 10
+
+// Module returns the tables and commands of this package.
+func Module() state.Module {
+	return state.Module{
+		Name: "migration",
+		Migrations: []state.Migration{{Number: nodetarget.Since, SQL: schema + nodetarget.Schema,
+			Opens: "migrations of running rings to mutual TLS (csm migration)"}},
+		Commands: func(r *state.Registry) {
+			state.HandleSince(r, nodetarget.Since, applyStart)
+			state.HandleSince(r, nodetarget.Since, applyAdvance)
+			state.HandleSince(r, nodetarget.Since, applySet)
+		},
+	}
+}
+
+func encode(v any) string {
+	data, _ := json.Marshal(v) // cannot fail for strings, numbers and booleans
+	return string(data)
+}
+
+// encoded returns all that the state stores of a run, for comparisons.
+func (r *run) encoded() string {
+	var b strings.Builder
+	b.WriteString(encode(r))
+	for _, m := range r.members {
+		b.WriteString(m.node + encode(m))
+	}
+	return b.String()
+}
+
+// readRuns reads the runs that match a condition, newest first.
+func readRuns(ctx context.Context, q state.Querier, where string, args ...any) ([]*run, error) {
+	if in, err := state.InForce(ctx, q, nodetarget.Since); !in {
+		return nil, err
+	}
+	runs, err := state.Collect(ctx, q, func(row state.Scanner) (*run, error) {
+		r, data := &run{}, []byte(nil)
+		if err := row.Scan(&r.name, &data, &r.revision); err != nil {
+			return nil, err
+		}
+		return r, json.Unmarshal(data, r)
+	}, `SELECT name, run, revision FROM ring_migrations WHERE `+where+` ORDER BY started DESC`, args...)
+	for _, r := range runs {
+		if err == nil {
+			r.members, err = state.Collect(ctx, q, scanMember, `SELECT node, member FROM migration_members WHERE migration = ? ORDER BY node`, r.name)
+		}
+	}
+	return runs, err
+}
+
+func scanMember(row state.Scanner) (*member, error) {
+	m, data := &member{}, []byte(nil)
+	if err := row.Scan(&m.node, &data); err != nil {
+		return nil, err
+	}
+	return m, json.Unmarshal(data, m)
+}
+
+func readRun(ctx context.Context, q state.Querier, name string) (*run, error) {
+	runs, err := readRuns(ctx, q, `name = ?`, name)
+	if err != nil {
+		return nil, err
+	}
+	if len(runs) == 0 {
+		return nil, noMigration(name)
+	}
+	return runs[0], nil
+}
+
+// write stores a run, its members and their targets.
+func (r *run) write(a *state.Apply) error {
+	if _, err := a.Exec(`INSERT INTO ring_migrations VALUES (?1, ?2, ?3, ?5, ?4, ?5)
+		ON CONFLICT (name) DO UPDATE SET run = ?3, end_ms = ?4, revision = ?5`, r.name, r.Spec.Cluster, encode(r), r.Ended, a.Index); err != nil {
+		return err
+	}
+	stored, err := state.Collect(a.Context(), a.Querier(), state.Text,
+		`SELECT node FROM migration_members WHERE migration = ? ORDER BY node`, r.name)
+	for _, node := range stored {
+		if err == nil && r.member(node) == nil {
+			if _, err = a.Exec(`DELETE FROM migration_members WHERE migration = ? AND node = ?`, r.name, node); err == nil {
+				err = nodetarget.Write(a, node, nil)
+			}
+		}
+	}
+	for _, m := range r.members {
+		if err != nil {
+			break
+		}
+		if _, err = a.Exec(`INSERT INTO migration_members VALUES (?1, ?2, ?3)
+			ON CONFLICT DO UPDATE SET member = ?3 WHERE member <> ?3`, r.name, m.node, encode(m)); err == nil {
+			err = nodetarget.Write(a, m.node, r.target(m))
+		}
+	}
+	return err
+}
+
+// prune deletes the oldest migrations of a cluster, to make room for a new one.
+func prune(a *state.Apply, cluster string) error {
+	old, err := state.Collect(a.Context(), a.Querier(), state.Text,
+		`SELECT name FROM ring_migrations WHERE cluster = ? ORDER BY started DESC LIMIT -1 OFFSET ?`, cluster, keepMigrations-1)
+	for _, name := range old {
+		for _, rows := range []string{"migration_members WHERE migration", "ring_migrations WHERE name"} {
+			if _, err := a.Exec(`DELETE FROM `+rows+` = ?`, name); err != nil {
+				return err
+			}
+		}
+		a.Touch(state.Deleted, name)
+	}
+	return err
+}
+
+// DeleteTenant deletes the migrations of a tenant's clusters. It runs in Apply.
+func DeleteTenant(a *state.Apply, tenant string) error {
+	if !a.InForce(nodetarget.Since) {
+		return nil
+	}
+	for _, rows := range []string{"ring_migrations WHERE instr(name", "migration_members WHERE instr(node", "migration_targets WHERE instr(node"} {
+		if _, err := a.Exec(`DELETE FROM `+rows+`, ?) = 1`, resource.Tenant(tenant)+"/"); err != nil {
+			return err
+		}
+	}
+	return nil
+}

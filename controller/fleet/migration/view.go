@@ -1,0 +1,170 @@
+package migration
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// Migration is a migration as operators see it.
+type Migration struct {
+	Name    string          `json:"name"`
+	Cluster string          `json:"cluster"`
+	Goal    string          `json:"goal" enum:"mutual-tls,logins,restart"`
+	State   string          `json:"state" enum:"running,paused,halted,done,rolled-back,aborted"`
+	Back    bool            `json:"back" doc:"it undoes its passes"`
+	Note    string          `json:"note,omitempty" doc:"why it is paused, halted or aborted"`
+	Passes  []MigrationPass `json:"passes" doc:"in the order in which they run"`
+	// Nodes, Awaits and PlaintextClients are empty after the end.
+	Nodes            []MigrationNode `json:"nodes"`
+	Awaits           []Reason        `json:"awaits"`
+	PlaintextClients []ring.Client   `json:"plaintextClients" doc:"seen during the quiet period"`
+	AllowedClients   []string        `json:"allowedClients,omitempty" doc:"networks that do not block the next pass"`
+	QuietSeconds     float64         `json:"quietSeconds"`
+	Creator          string          `json:"creator"`
+	Reason           string          `json:"reason"`
+	CreateTime       time.Time       `json:"createTime"`
+	StateTime        time.Time       `json:"stateTime"`
+	EndTime          time.Time       `json:"endTime,omitzero"`
+	Revision         uint64          `json:"revision"`
+}
+
+// MigrationPass is one rolling restart.
+type MigrationPass struct {
+	Number int    `json:"number"`
+	Title  string `json:"title"`
+	State  string `json:"state" enum:"pending,gated,running,done" doc:"gated: it is next, and waits for its gate"`
+}
+
+// MigrationNode is a node in the current pass.
+type MigrationNode struct {
+	Node       string                `json:"node"`
+	Datacenter string                `json:"datacenter,omitempty"`
+	Rack       string                `json:"rack,omitempty"`
+	Phase      string                `json:"phase" enum:"pending,preparing,ready,restarting,done,failed"`
+	Detail     string                `json:"detail,omitempty"`
+	Changes    []tlschange.KeyChange `json:"changes,omitempty" doc:"what its cassandra.yaml still lacks"`
+	Links      *MigrationLinks       `json:"links,omitempty" doc:"absent if they are not known"`
+}
+
+// MigrationLinks counts the internode connections that a node has accepted.
+type MigrationLinks struct {
+	Encrypted     uint32   `json:"encrypted"`
+	Plaintext     uint32   `json:"plaintext"`
+	Unknown       uint32   `json:"unknown"`
+	PlaintextFrom []string `json:"plaintextFrom,omitempty"`
+}
+
+// Get returns one migration.
+func (m Migrations) Get(ctx context.Context, name string) (Migration, error) {
+	all, err := m.read(ctx, `name = ?`, name)
+	if err != nil {
+		return Migration{}, err
+	}
+	if len(all) == 0 {
+		return Migration{}, noMigration(name)
+	}
+	return all[0], nil
+}
+
+// List returns the migrations of the clusters that selected accepts, newest first.
+func (m Migrations) List(ctx context.Context, selected func(cluster string) bool) ([]Migration, error) {
+	all, err := m.read(ctx, `true`)
+	return slices.DeleteFunc(all, func(x Migration) bool { return !selected(x.Cluster) }), err
+}
+
+// Live returns the migrations that have not ended.
+func (m Migrations) Live(ctx context.Context) ([]Migration, error) { return m.read(ctx, `end_ms = 0`) }
+
+func (m Migrations) read(ctx context.Context, where string, args ...any) ([]Migration, error) {
+	return state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (out []Migration, err error) {
+		runs, err := readRuns(ctx, q, where, args...)
+		for _, r := range runs {
+			v := r.view()
+			if r.Ended == 0 {
+				f, err := readFacts(ctx, q, r.Spec, m.Clock.Now())
+				if err != nil {
+					return nil, err
+				}
+				r.describeProgress(f, &v)
+			}
+			out = append(out, v)
+		}
+		return out, err
+	})
+}
+
+func (r *run) view() Migration {
+	v := Migration{Name: r.name, Cluster: r.Spec.Cluster, Goal: r.Spec.Goal, State: r.State, Back: r.Back, Note: r.Note,
+		Passes: []MigrationPass{}, Nodes: []MigrationNode{}, Awaits: []Reason{}, PlaintextClients: []ring.Client{},
+		AllowedClients: r.Allowed, QuietSeconds: r.Spec.Quiet.Seconds(), Creator: r.Creator, Reason: r.Reason,
+		CreateTime: state.Time(r.Created), StateTime: state.Time(r.Since), EndTime: state.Time(r.Ended), Revision: r.revision}
+	next, more := r.nextLevel()
+	for pass := 1; pass <= r.Spec.lastPass(); pass++ {
+		p := MigrationPass{pass, r.Spec.title(pass), "pending"}
+		switch {
+		case !r.needs(pass):
+			continue
+		case r.passRuns() && pass == r.passTo(r.Level):
+			p.State = "running"
+		case r.Back == (pass > r.Level):
+			p.State = "done"
+		case !r.passRuns() && more && pass == r.passTo(next):
+			p.State = "gated"
+		}
+		v.Passes = append(v.Passes, p)
+	}
+	if r.Back {
+		slices.Reverse(v.Passes)
+	}
+	return v
+}
+
+// describeProgress adds what depends on the nodes' reports. It advances this copy of the run.
+func (r *run) describeProgress(f facts, v *Migration) {
+	r.followMembership(f)
+	for _, w := range rollout.Waves(f.nodes) {
+		for _, x := range w.Nodes {
+			v.Nodes = append(v.Nodes, r.describeNode(f, r.member(x.Node), f.node(x.Node)))
+		}
+	}
+	for _, c := range r.recentClients(f) {
+		if c.TLS == "" {
+			v.PlaintextClients = append(v.PlaintextClients, c)
+		}
+	}
+	v.Awaits = append(v.Awaits, r.advance(f)...)
+}
+
+func (r *run) describeNode(f facts, m *member, n *move.Standing) MigrationNode {
+	v := MigrationNode{Node: n.Node, Datacenter: n.Datacenter, Rack: n.Rack, Phase: "preparing"}
+	switch phase := phaseOf(m, n); {
+	case isRestarting(n) || m.Until != 0:
+		v.Phase, v.Detail = "restarting", n.Migration.GetDetail()
+	case m.Done && !r.Turning:
+		v.Phase = "done"
+	case m.Step == 0:
+		v.Phase = "pending"
+	case phase == agentv1.StepPhase_STEP_PHASE_FAILED:
+		v.Phase, v.Detail = "failed", n.Migration.Detail
+	case phase == agentv1.StepPhase_STEP_PHASE_READY:
+		v.Phase = "ready"
+	}
+	if !r.Turning {
+		v.Changes = r.missing(m, n)
+	}
+	if c := n.Migration.GetLinks(); c != nil && c.Unseen == "" {
+		v.Links = &MigrationLinks{Encrypted: c.Encrypted, Plaintext: c.Plaintext, Unknown: c.Unknown}
+		for _, peer := range c.PlaintextPeers {
+			v.Links.PlaintextFrom = append(v.Links.PlaintextFrom, f.peer(peer))
+		}
+	}
+	return v
+}
