@@ -112,7 +112,7 @@ func (r *run) noteReports(f facts) {
 		case m.Until != 0 && !isRestarting(n) && n.Connected && f.now.After(time.UnixMilli(m.Until).Add(leaveSlack)):
 			m.Until = 0
 		}
-		if trouble != "" && r.State == Running && !r.Turning {
+		if trouble != "" && r.State != Halted && !r.Turning {
 			r.setState(Halted, trouble, f.now)
 		}
 	}

@@ -136,6 +136,9 @@ func (r *run) resume(f facts, c *clusterv1.SetMigration) error {
 	if r.State == Running && len(c.AllowClients)+len(c.Restart) == 0 {
 		return r.refuse(c.Verb, "it is running")
 	}
+	if r.Turning && len(c.Restart) > 0 {
+		return r.refuse("--restart", "the first pass back has not begun")
+	}
 	for _, client := range c.AllowClients {
 		network, err := networkOf(client)
 		if err != nil {
