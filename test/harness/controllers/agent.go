@@ -23,7 +23,9 @@ type Agent struct {
 	// Reload is the local reload command. While the file Trap is there, its next run spoils the keystore first.
 	Reload, Trap string
 	// Plain agents have no such command: they reload as agent.yaml has it by default.
-	Plain   bool
+	Plain bool
+	// Local holds further keys of the instance in agent.yaml.
+	Local   string
 	Process *process.Process
 	program string
 }
@@ -53,6 +55,9 @@ func (a *Agent) Write(f Fleet, mode string) error {
 		a.Node.Nodetool)
 	if a.Plain {
 		reload = fmt.Sprintf("jmx: {port: %d}", a.Node.JMX)
+	}
+	if a.Local != "" {
+		reload += "\n    " + a.Local
 	}
 	config := fmt.Sprintf(`controllers: [%s]
 pin: %s

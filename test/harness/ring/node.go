@@ -46,6 +46,8 @@ type Node struct {
 	dist    *Distribution
 	process *process.Process
 	ready   int64
+	// plaintext nodes start without the stores above.
+	plaintext bool
 }
 
 func (n *Node) rackdc() string {
@@ -58,7 +60,7 @@ func (n *Node) Start() error {
 		return fmt.Errorf("%s runs already", n.Name)
 	}
 	for _, f := range []string{n.Keystore, n.Truststore} {
-		if _, err := os.Stat(f); err != nil {
+		if _, err := os.Stat(f); err != nil && !n.plaintext {
 			return fmt.Errorf("%s has no stores yet: %w", n.Name, err)
 		}
 	}

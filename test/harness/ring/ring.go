@@ -53,6 +53,8 @@ type Options struct {
 	Passwords bool
 	// PlaintextClients takes CQL clients without TLS beside those with it, and asks none for a certificate.
 	PlaintextClients bool
+	// Plaintext turns TLS off on both ports, as in a new installation. The nodes then need no stores.
+	Plaintext bool
 }
 
 // Ring is a set of nodes that know each other.
@@ -130,7 +132,7 @@ func (r *Ring) node(address netip.Addr, datacenter, token string) (*Node, error)
 		Stores:   filepath.Join(dir, "tls"),
 		Keystore: filepath.Join(dir, "tls", "keystore."+ext), Truststore: filepath.Join(dir, "tls", "truststore."+ext),
 		Log: filepath.Join(dir, "logs", "system.log"), Nodetool: filepath.Join(dir, "bin", "nodetool"),
-		dist: r.dist,
+		dist: r.dist, plaintext: r.Plaintext,
 	}
 	if r.Passwords {
 		// Roles on each node, and the first of them at once.
@@ -161,7 +163,7 @@ func (r *Ring) write(n *Node, token string) error {
 	err := render("cassandra.yaml.tmpl", n.Config, map[string]any{
 		"Cluster": r.Cluster, "Token": token, "Address": n.Address, "StoragePort": StoragePort, "NativePort": NativePort,
 		"Seed":      netip.AddrPortFrom(r.Addresses[0], StoragePort),
-		"Passwords": r.Passwords, "PlaintextClients": r.PlaintextClients,
+		"Passwords": r.Passwords, "PlaintextClients": r.PlaintextClients, "Plaintext": r.Plaintext,
 		"Format": n.Format, "DiskAccessMode": !strings.HasPrefix(r.dist.Release.Version, "4."), "Keystore": n.Keystore,
 		"Truststore": n.Truststore, "Password": n.Password,
 	})

@@ -1,0 +1,117 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
+)
+
+const (
+	workers = 4
+	// pairEvery makes 40 queries a second over all workers.
+	pairEvery = 200 * time.Millisecond
+)
+
+// tally counts queries. A read that does not return what was written has failed.
+type tally struct {
+	sent, failed, retried int
+	errors                []string
+}
+
+// load writes and reads at QUORUM. Unlike package workload it lets the driver try another node, because nodes restart.
+type load struct {
+	cancel context.CancelFunc
+	done   sync.WaitGroup
+
+	// inUse is held for reading during a query.
+	inUse   sync.RWMutex
+	session *gocql.Session
+
+	mu sync.Mutex
+	tally
+}
+
+func startLoad(ctx context.Context, c *gocql.ClusterConfig) (*load, error) {
+	l := &load{}
+	if err := l.moveTo(c); err != nil {
+		return nil, err
+	}
+	for _, statement := range []string{
+		`CREATE KEYSPACE IF NOT EXISTS shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 3}`,
+		`CREATE TABLE IF NOT EXISTS shop.counts (worker int PRIMARY KEY, n int)`,
+	} {
+		if err := l.session.Query(statement).ExecContext(ctx); err != nil {
+			return nil, err
+		}
+	}
+	ctx, l.cancel = context.WithCancel(ctx)
+	for w := range workers {
+		l.done.Go(func() {
+			for n := 0; ctx.Err() == nil; n++ {
+				l.pair(w, n)
+				time.Sleep(pairEvery)
+			}
+		})
+	}
+	return l, nil
+}
+
+// moveTo replaces the connections, like a rolling deployment of the application.
+func (l *load) moveTo(c *gocql.ClusterConfig) error {
+	c.QueryObserver = l
+	next, err := c.CreateSession()
+	if err != nil {
+		return err
+	}
+	l.inUse.Lock()
+	old := l.session
+	l.session = next
+	l.inUse.Unlock()
+	if old != nil {
+		old.Close()
+	}
+	return nil
+}
+
+func (l *load) pair(worker, n int) {
+	l.inUse.RLock()
+	defer l.inUse.RUnlock()
+	l.count(l.session.Query(`INSERT INTO shop.counts (worker, n) VALUES (?, ?)`, worker, n).Exec())
+	var read int
+	err := l.session.Query(`SELECT n FROM shop.counts WHERE worker = ?`, worker).Scan(&read)
+	if err == nil && read != n {
+		err = fmt.Errorf("read %d after writing %d", read, n)
+	}
+	l.count(err)
+}
+
+func (l *load) count(err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.sent++; err == nil {
+		return
+	}
+	if l.failed++; len(l.errors) < 5 {
+		l.errors = append(l.errors, time.Now().Format(time.TimeOnly)+" "+err.Error())
+	}
+}
+
+// ObserveQuery implements gocql.QueryObserver.
+func (l *load) ObserveQuery(_ context.Context, q gocql.ObservedQuery) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if q.Attempt == 1 {
+		l.retried++
+	}
+}
+
+func (l *load) stop() tally {
+	l.cancel()
+	l.done.Wait()
+	return l.tally
+}

@@ -1,0 +1,59 @@
+//go:build linux
+
+// Command migrationdrill is `make drill-migration`: a real plaintext ring of three goes to mutual TLS under a QUORUM load.
+// A middlebox makes links fall back to plaintext, a forgotten client stays in plaintext, and the leader is killed.
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/plainring"
+)
+
+func main() {
+	bin := flag.String("bin", "build/bin", "folder of csm, csm-controller and csm-agent")
+	cache := flag.String("cache", "build/cassandra", "folder where Cassandra's jars are kept")
+	flag.Parse()
+	d := &drill{began: time.Now()}
+	switch err := d.start(*bin, *cache); {
+	case err != nil:
+		fmt.Fprintln(os.Stderr, "the drill ended early:", err)
+	case d.broken > 0:
+		fmt.Printf("%d OF %d CHECKS FAILED\n", d.broken, d.checks)
+	default:
+		fmt.Printf("ALL %d CHECKS HELD\n", d.checks)
+		os.RemoveAll(d.Dir)
+		return
+	}
+	os.Exit(1)
+}
+
+func (d *drill) start(bin, cache string) error {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Minute)
+	defer cancel()
+	bin, err := filepath.Abs(bin)
+	if err != nil {
+		return err
+	}
+	// Not in the checkout: the agent refuses a hook in a folder that a group may write.
+	dir, err := os.MkdirTemp("", "csm-drill-migration-")
+	if err != nil {
+		return err
+	}
+	d.say("starting three plaintext nodes, their agents and three controllers; logs stay in " + dir + " if a check fails")
+	d.System, err = plainring.Start(ctx, plainring.Options{Dir: dir, Bin: bin, Cache: cache, Nodes: 3, Controllers: 3, Relayed: true, Say: d.say})
+	defer d.Close()
+	if err != nil {
+		return err
+	}
+	return d.run(ctx)
+}

@@ -1,0 +1,127 @@
+//go:build linux
+
+package plainring
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/ring"
+)
+
+// hook asks this process for the restart, as a real hook asks systemd. The JVM thus stays a child of the test.
+const hook = `#!/bin/sh
+cd "$(dirname "$0")"
+echo > request
+read -r result < answer
+echo "$result"
+[ "$result" = ok ]
+`
+
+// Restart is one restart: from the call of the hook until Cassandra takes clients.
+type Restart struct {
+	Node         string
+	Began, Ended time.Time
+}
+
+// Restarts returns the finished restarts, oldest first.
+func (s *System) Restarts() []Restart {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.restarts)
+}
+
+// Gaps returns the time from the end of each restart to the beginning of the next.
+func Gaps(restarts []Restart) (gaps []time.Duration) {
+	for i := 1; i < len(restarts); i++ {
+		gaps = append(gaps, restarts[i].Began.Sub(restarts[i-1].Ended))
+	}
+	return gaps
+}
+
+// FailNextStart makes Cassandra exit at the next start of a node.
+func (s *System) FailNextStart(node string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.failing = node
+}
+
+func (s *System) serveHook(ctx context.Context, a *controllers.Agent) error {
+	dir := filepath.Join(a.Dir, "hooks")
+	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "restart-cassandra"), []byte(hook), 0o755)); err != nil {
+		return err
+	}
+	var pipes []*os.File
+	for _, name := range []string{"request", "answer"} {
+		path := filepath.Join(dir, name)
+		if err := syscall.Mkfifo(path, 0o600); err != nil {
+			return err
+		}
+		f, err := os.OpenFile(path, os.O_RDWR, 0) // both ways, so that neither side waits for the other to open it
+		if err != nil {
+			return err
+		}
+		pipes = append(pipes, f)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	ended := make(chan struct{})
+	s.stop = append(s.stop, func() {
+		cancel()
+		pipes[0].Close()
+		<-ended
+		pipes[1].Close()
+	})
+	go func() {
+		defer close(ended)
+		for requests := bufio.NewScanner(pipes[0]); requests.Scan(); {
+			if err := s.Restart(ctx, a.Node); err != nil {
+				fmt.Fprintf(pipes[1], "%.200q\n", err)
+			} else {
+				fmt.Fprintln(pipes[1], "ok")
+			}
+		}
+	}()
+	return nil
+}
+
+// Restart drains a node, starts it again and waits until it takes clients.
+func (s *System) Restart(ctx context.Context, n *ring.Node) error {
+	r := Restart{Node: n.Name, Began: time.Now()}
+	if n.Running() {
+		if _, err := n.RunNodetool(ctx, "drain"); err != nil {
+			return err
+		}
+	}
+	if s.Relay != nil && s.Relay.node == n {
+		s.Relay.close()
+	}
+	n.Kill()
+	if s.Relay != nil && s.Relay.node == n {
+		go s.Relay.openWhenListening(ctx)
+	}
+	s.mu.Lock()
+	usual := n.JVM
+	if s.failing == n.Name {
+		n.JVM, s.failing = []string{"-Dcassandra.config=file:///missing.yaml"}, ""
+	}
+	err := n.Start()
+	n.JVM = usual
+	s.mu.Unlock()
+	if err = errors.Join(err, n.WaitReady(ctx)); err != nil {
+		return err
+	}
+	r.Ended = time.Now()
+	s.Say(fmt.Sprintf("%s was drained and restarted in %.0f s", n.Name, r.Ended.Sub(r.Began).Seconds()))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.restarts = append(s.restarts, r)
+	return nil
+}

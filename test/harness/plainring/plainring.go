@@ -1,0 +1,241 @@
+//go:build linux
+
+// Package plainring runs a real plaintext ring with its agents and controllers, ready for a migration. The drill, the
+// benchmark and the full tests share it.
+package plainring
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/process"
+	"github.com/cassandra-security-manager/csm/test/harness/ring"
+)
+
+const cluster = "/v1/tenants/default/clusters/shop"
+
+// Options say what to run.
+type Options struct {
+	// Dir takes everything. Like a hook's folder, it must be writable only by its owner. Bin holds the programs, and Cache
+	// Cassandra's jars.
+	Dir, Bin, Cache string
+	// Release is the default one if it is zero.
+	Release            ring.Release
+	Nodes, Controllers int
+	Passwords          bool
+	// Relayed puts a Relay before the internode port of the last node.
+	Relayed bool
+	// Local are the keys of each instance in agent.yaml. Empty means manage_yaml and the hook.
+	Local string
+	// Say prints progress.
+	Say func(string)
+}
+
+// System is what runs.
+type System struct {
+	Options
+	Plane  *controllers.Plane
+	Ring   *ring.Ring
+	Agents []*controllers.Agent
+	Relay  *Relay
+	stop   []func()
+
+	mu       sync.Mutex
+	restarts []Restart
+	failing  string
+}
+
+// Start starts everything, and waits until a migration could begin. Call Close even after an error.
+func Start(ctx context.Context, o Options) (*System, error) {
+	s := &System{Options: o}
+	// The ring's hosts come first, then the relay's, then the controllers'.
+	hosts, err := process.Claim(170, o.Nodes+1+o.Controllers, ring.StoragePort, ring.NativePort, 9640, 9641, 9642, 9643, 9644)
+	if err != nil {
+		return s, err
+	}
+	s.stop = append(s.stop, hosts.Release)
+	for _, step := range []func(context.Context, *process.Range) error{s.startRing, s.startControllers, s.startAgents} {
+		if err := step(ctx, hosts); err != nil {
+			return s, err
+		}
+	}
+	return s, controllers.Eventually(ctx, 2*time.Minute, func() error {
+		_, err := s.CSM(ctx, "migration", "plan")
+		return err
+	})
+}
+
+// Close stops all that Start started.
+func (s *System) Close() {
+	for i := len(s.stop) - 1; i >= 0; i-- {
+		s.stop[i]()
+	}
+}
+
+func (s *System) startRing(ctx context.Context, hosts *process.Range) error {
+	dist, err := cmp.Or(s.Release, ring.Release{Version: ring.Version}).Prepare(ctx, s.Cache, true, s.Say)
+	if err != nil {
+		return err
+	}
+	o := ring.Options{Dir: filepath.Join(s.Dir, "ring"), Cluster: "shop", Plaintext: true, Passwords: s.Passwords}
+	for n := range s.Nodes {
+		o.Addresses = append(o.Addresses, hosts.Host(n+1))
+	}
+	if s.Ring, err = ring.New(dist, o); err != nil {
+		return err
+	}
+	s.stop = append(s.stop, s.Ring.Kill)
+	if s.Relayed {
+		if s.Relay, err = newRelay(s.Ring.Nodes[s.Nodes-1], hosts.Host(s.Nodes+1)); err != nil {
+			return err
+		}
+		s.stop = append(s.stop, s.Relay.close)
+		go s.Relay.openWhenListening(ctx)
+	}
+	if err := s.Ring.Start(ctx); err != nil {
+		return err
+	}
+	return s.Ring.WaitUp(ctx)
+}
+
+func (s *System) startControllers(ctx context.Context, hosts *process.Range) (err error) {
+	o := controllers.Options{Dir: filepath.Join(s.Dir, "controllers"), Bin: s.Bin, Root: "lab",
+		Regions: []string{"eu", "us", "ap"}[:s.Controllers], Host: func(n int) netip.Addr { return hosts.Host(s.Nodes + 1 + n) }}
+	if s.Plane, err = controllers.Start(ctx, o); s.Plane != nil {
+		s.stop = append(s.stop, s.Plane.Stop)
+	}
+	if err != nil {
+		return err
+	}
+	return s.Plane.API.Do(ctx, http.MethodPost, filepath.Dir(cluster), map[string]any{"id": "shop", "authority": "root", "cassandraName": "shop"}, nil)
+}
+
+func (s *System) startAgents(ctx context.Context, _ *process.Range) error {
+	for _, n := range s.Ring.Nodes {
+		a := controllers.NewAgent(filepath.Join(s.Dir, "agent-"+n.Name), s.Bin, n)
+		a.Plain, a.Local = true, cmp.Or(s.Local, "manage_yaml: true\n    hooks: {restart: restart-cassandra, timeout: 5m}")
+		dns, ips := a.Names("shop.example")
+		if s.Relay != nil && s.Relay.node == n {
+			ips = append(ips, s.Relay.Address.String())
+		}
+		var token struct{ Token string }
+		err := s.Plane.API.Do(ctx, http.MethodPost, cluster+"/joinTokens", map[string]any{"node": n.Name, "dns": dns, "ips": ips}, &token)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(a.Write(s.Plane.Fleet("shop"), "manage"), os.WriteFile(a.Token, []byte(token.Token), 0o600),
+			s.serveHook(ctx, a)); err != nil {
+			return err
+		}
+		if err := a.Start(); err != nil {
+			return err
+		}
+		s.Agents, s.stop = append(s.Agents, a), append(s.stop, func() { a.Process.Kill() })
+	}
+	return nil
+}
+
+// CSM runs csm as the administrator, for the ring's cluster, and returns its standard output.
+func (s *System) CSM(ctx context.Context, args ...string) (string, error) {
+	var servers []string
+	for _, c := range s.Plane.Controllers {
+		servers = append(servers, "https://"+c.Address(9640))
+	}
+	c := exec.CommandContext(ctx, filepath.Join(s.Bin, "csm"), args...)
+	c.Env = []string{"CSM_CONFIG=" + filepath.Join(s.Dir, "csm.yaml"), "CSM_SERVER=" + strings.Join(servers, ","), "CSM_CLUSTER=shop",
+		"CSM_CA_PIN=" + s.Plane.API.Pin, "CSM_CERT=" + s.Plane.AdminFile, "NO_COLOR=1"}
+	var stderr bytes.Buffer
+	c.Stderr = &stderr
+	out, err := c.Output()
+	if err != nil {
+		err = fmt.Errorf("csm %s: %w: %s", strings.Join(args, " "), err, stderr.String())
+	}
+	return string(out), err
+}
+
+// Begin plans a migration with these flags, and starts it.
+func (s *System) Begin(ctx context.Context, flags ...string) error {
+	out, err := s.CSM(ctx, append([]string{"migration", "plan", "-o", "json"}, flags...)...)
+	var plan struct{ PlanHash string }
+	if err = cmp.Or(err, json.Unmarshal([]byte(out), &plan)); err != nil {
+		return err
+	}
+	_, err = s.CSM(ctx, append([]string{"migration", "start", "--reason", "test", "--plan", plan.PlanHash}, flags...)...)
+	return err
+}
+
+// Control runs a verb of csm migration.
+func (s *System) Control(ctx context.Context, verb string, flags ...string) error {
+	_, err := s.CSM(ctx, append([]string{"migration", verb, "--reason", "test", "--yes"}, flags...)...)
+	return err
+}
+
+// Status is the part of a migration that scenarios wait for.
+type Status struct {
+	State, Note string
+	Revision    uint64
+	Passes      []struct {
+		Number int
+		State  string
+	}
+	Awaits []struct{ Code, Message string }
+}
+
+// Waiting returns the first message with a code, or "".
+func (m Status) Waiting(code string) string {
+	for _, w := range m.Awaits {
+		if w.Code == code {
+			return w.Message
+		}
+	}
+	return ""
+}
+
+// In reports whether a pass is in a state.
+func (m Status) In(pass int, state string) bool {
+	for _, p := range m.Passes {
+		if p.Number == pass {
+			return p.State == state
+		}
+	}
+	return false
+}
+
+// Until polls the newest migration until reached holds. It fails if the migration stops running first.
+func (s *System) Until(ctx context.Context, reached func(Status) bool) (m Status, err error) {
+	for {
+		var page struct{ Items []Status }
+		// An error may be a change of leader, so only the context ends the wait.
+		if err = s.Plane.API.Do(ctx, http.MethodGet, cluster+"/migrations", nil, &page); err == nil && len(page.Items) > 0 {
+			m = slices.MaxFunc(page.Items, func(a, b Status) int { return cmp.Compare(a.Revision, b.Revision) })
+			if reached(m) {
+				return m, nil
+			}
+			if m.State != "running" {
+				return m, fmt.Errorf("the migration is %s: %s", m.State, m.Note)
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return m, fmt.Errorf("%w; the migration waits for %v", errors.Join(ctx.Err(), err), m.Awaits)
+		case <-time.After(500 * time.Millisecond):
+		}
+	}
+}
+
+// State returns a condition for Until.
+func State(state string) func(Status) bool { return func(m Status) bool { return m.State == state } }
