@@ -26,6 +26,8 @@ contents:
   - {src: systemd/csm-agent-reload@.service, dst: /usr/lib/systemd/system/csm-agent-reload@.service, file_info: {mode: 0644}}
   - {src: systemd/csm-agent-links.socket, dst: /usr/lib/systemd/system/csm-agent-links.socket, file_info: {mode: 0644}}
   - {src: systemd/csm-agent-links@.service, dst: /usr/lib/systemd/system/csm-agent-links@.service, file_info: {mode: 0644}}
+  - {src: systemd/csm-agent-restart.socket, dst: /usr/lib/systemd/system/csm-agent-restart.socket, file_info: {mode: 0644}}
+  - {src: systemd/csm-agent-restart@.service, dst: /usr/lib/systemd/system/csm-agent-restart@.service, file_info: {mode: 0644}}
   - {src: packaging/sysusers/csm-agent.conf, dst: /usr/lib/sysusers.d/csm-agent.conf, file_info: {mode: 0644}}
   - {dst: /etc/csm, type: dir, file_info: {mode: 0755}}
   - {src: packaging/etc/agent.yaml, dst: /etc/csm/agent.yaml, type: config|noreplace, file_info: {mode: 0644}}

@@ -18,6 +18,7 @@ var want = map[string][]string{
 	"csm-agent": {"/usr/bin/csm-agent", "/etc/csm/agent.yaml", "/usr/lib/systemd/system/csm-agent.service",
 		"/usr/lib/systemd/system/csm-agent-reload.socket", "/usr/lib/systemd/system/csm-agent-reload@.service",
 		"/usr/lib/systemd/system/csm-agent-links.socket", "/usr/lib/systemd/system/csm-agent-links@.service",
+		"/usr/lib/systemd/system/csm-agent-restart.socket", "/usr/lib/systemd/system/csm-agent-restart@.service",
 		"/usr/lib/sysusers.d/csm-agent.conf"},
 	"csm-controller": {"/usr/bin/csm-controller", "/usr/bin/csm-pkcs11", "/etc/csm/controller.yaml",
 		"/usr/lib/systemd/system/csm-controller.service",
@@ -113,7 +114,8 @@ func TestUnitsAreSoundAndClosed(t *testing.T) {
 	units := filepath.Join(unpacked(t), "usr/lib/systemd/system")
 	root := strings.TrimSuffix(units, "/usr/lib/systemd/system")
 	for _, u := range []string{"csm-agent.service", "csm-agent-reload.socket", "csm-agent-reload@.service",
-		"csm-agent-links.socket", "csm-agent-links@.service", "csm-controller.service"} {
+		"csm-agent-links.socket", "csm-agent-links@.service", "csm-agent-restart.socket", "csm-agent-restart@.service",
+		"csm-controller.service"} {
 		run(t, "systemd-analyze", "verify", "--root="+root, "--man=no", filepath.Join(units, u))
 		if most, is := exposure[u]; is {
 			run(t, "systemd-analyze", "security", "--offline=yes", fmt.Sprintf("--threshold=%d", most), filepath.Join(units, u))

@@ -48,7 +48,7 @@ func (s *System) ClientTLS(ctx context.Context) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	csr, err := certificate.NewRequest(key, certificate.Names{DNS: []string{"app.shop.example"}})
+	csr, err := certificate.NewRequest(key, certificate.Names{DNS: []string{"app.shop.example"}, URIs: []string{"spiffe://shop.example/app"}})
 	if err != nil {
 		return nil, err
 	}

@@ -157,7 +157,7 @@ func (s *System) CSM(ctx context.Context, args ...string) (string, error) {
 	}
 	c := exec.CommandContext(ctx, filepath.Join(s.Bin, "csm"), args...)
 	c.Env = []string{"CSM_CONFIG=" + filepath.Join(s.Dir, "csm.yaml"), "CSM_SERVER=" + strings.Join(servers, ","), "CSM_CLUSTER=shop",
-		"CSM_CA_PIN=" + s.Plane.API.Pin, "CSM_CERT=" + s.Plane.AdminFile, "NO_COLOR=1"}
+		"CSM_CA_PIN=" + s.Plane.API.Pin, "CSM_CERT=" + s.Plane.AdminFile, "CSM_KEY=" + s.Plane.AdminFile, "NO_COLOR=1"}
 	var stderr bytes.Buffer
 	c.Stderr = &stderr
 	out, err := c.Output()

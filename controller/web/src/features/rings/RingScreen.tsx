@@ -9,6 +9,7 @@ import { Findings } from '@/ui/Notice'
 import { Page } from '@/ui/Page'
 import { FreezeAction, FreezeNotice } from './Freeze'
 import { History } from './History'
+import { MigrationProgress } from './MigrationProgress'
 import { Nodes } from './Nodes'
 import { RingStatus } from './RingTable'
 import { RolloutProgress } from './RolloutProgress'
@@ -31,6 +32,9 @@ export default function RingScreen() {
       follows: [name],
       enabled: useCan(api.listRotations, cluster?.trustDomain),
     }).data ?? []
+  const migrations =
+    useList(api.listMigrations, name, { follows: [name], enabled: useCan(api.listMigrations, name) }).data ?? []
+  const migration = migrations.find(({ state }) => !ended.includes(state))
   const rollout = rollouts.find(({ state }) => !ended.includes(state))
   const rotation = rotations.find(({ state }) => !ended.includes(state))
 
@@ -67,6 +71,7 @@ export default function RingScreen() {
           )}
         </Loaded>
       )}
+      {migration && <MigrationProgress migration={migration} />}
       {rotation && <RotationProgress rotation={rotation} />}
       {rollout && <RolloutProgress rollout={rollout} controls={!rotation} />}
       {(cluster || !ring.error) && <Nodes cluster={name} />}

@@ -1,0 +1,54 @@
+package commands_test
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"gopkg.in/yaml.v3"
+
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
+
+func TestAMigrationIsPlannedExportedStartedAndStopped(t *testing.T) {
+	u := newUser(t)
+	agent := u.w.Join(u.w.Cluster("prod"), "n1")
+	migration := func(args ...string) []string { return append(append([]string{"migration"}, args...), "-c", "prod") }
+	u.exits(3, u.run(migration("plan")...)) // its agent has told nothing
+	plaintext := &agentv1.TLSSettings{Internode: "none", InternodeClientAuth: "false", ClientAuth: "false"}
+	agent.Instance.Running, agent.Instance.Migration = true, &agentv1.MigrationFacts{File: plaintext, Running: plaintext, StoreFolder: "/my tls"}
+	agent.Report()
+	u.exits(2, u.run(migration("plan", "--quiet-period", "soon")...))
+	u.exits(4, u.run(migration("status")...))
+
+	dir := t.TempDir()
+	plan := u.ok(u.run(migration("plan", "--out", dir)...)).out
+	for _, want := range []string{"n1 (you edit, you restart)", "server_encryption_options.internode_encryption: none -> all",
+		"begins when no plaintext client is seen for 24h"} {
+		if !strings.Contains(plan, want) {
+			t.Errorf("%q is not in the plan:\n%s", want, plan)
+		}
+	}
+	var vars map[string]map[string]map[string]any
+	data, _ := os.ReadFile(filepath.Join(dir, "pass-3", "n1.yaml"))
+	err := yaml.Unmarshal(data, &vars)
+	if s := vars["csm_cassandra_yaml"]["server_encryption_options"]; err != nil || s["optional"] != false ||
+		s["keystore"] != "/my tls/node-keystore.p12" || s["keystore_password"] != "{{ csm_store_password }}" {
+		t.Errorf("%v:\n%s", err, data)
+	}
+
+	start := migration("start", "--reason", "test", "--plan", regexp.MustCompile(`--plan (\w+)`).FindStringSubmatch(plan)[1])
+	u.exits(6, u.run(append(start, "--verify-endpoints")...))
+	u.ok(u.run(start...))
+	u.exits(3, u.run(start...)) // one at a time
+	u.exits(2, u.run(migration("resume", "--reason", "test", "--yes", "--allow-client", "billing")...))
+	u.ok(u.run(migration("pause", "--reason", "pager")...))
+	u.exits(9, u.run(migration("status", "--wait")...))
+	u.exits(3, u.run(migration("back", "--reason", "test")...)) // not confirmed
+	u.ok(u.run(migration("abort", "--reason", "enough", "--yes")...))
+	if list := u.ok(u.run("migration", "list")).out; !strings.Contains(list, "aborted") {
+		t.Errorf("list prints %s", list)
+	}
+}

@@ -1,0 +1,129 @@
+import { Stack } from '@mantine/core'
+import { api, type Schemas } from '@/api'
+import { actorName, lastId } from '@/text/names'
+import { Action, reasonField } from '@/ui/Action'
+import { DataTable } from '@/ui/DataTable'
+import { NameLink } from '@/ui/NameLink'
+import { Findings } from '@/ui/Notice'
+import { Section } from '@/ui/Page'
+import { Status } from '@/ui/Status'
+import { Time } from '@/ui/Time'
+import { type Step, Steps } from './Steps'
+
+type Migration = Schemas['Migration']
+
+const verbs = [
+  {
+    verb: 'pause',
+    label: 'Pause',
+    operation: api.pauseMigration,
+    offered: ({ state }: Migration) => state === 'running',
+    effect: 'No further node restarts. A restart that has begun finishes.',
+  },
+  {
+    verb: 'resume',
+    label: 'Resume',
+    operation: api.resumeMigration,
+    offered: ({ state }: Migration) => state !== 'running',
+    effect: 'The migration continues with the next node.',
+  },
+  {
+    verb: 'back',
+    label: 'Go back',
+    operation: api.backMigration,
+    offered: ({ back, goal }: Migration) => !back && goal !== 'restart',
+    effect: 'The passes are undone in reverse order.',
+  },
+] as const
+
+/** A migration that is under way: its passes, each node's links, and the clients that still use plaintext. */
+export function MigrationProgress({ migration }: { migration: Migration }) {
+  const clients = migration.plaintextClients ?? []
+  return (
+    <Section
+      title={migration.goal === 'restart' ? 'Rolling restart' : migration.back ? 'Migration, going back' : 'Migration'}
+      description={
+        <>
+          {migration.reason} · started by {actorName(migration.creator)} <Time value={migration.createTime} />
+        </>
+      }
+      actions={
+        <>
+          <Status state={migration.state} />
+          {verbs.map(({ verb, label, operation, offered, effect }) => (
+            <Action<`${typeof verb}Migration`>
+              key={verb}
+              operation={operation}
+              name={migration.name}
+              label={label}
+              small
+              hidden={!offered(migration)}
+              danger={verb === 'back'}
+              title={`${label}: migration`}
+              description={effect}
+              fields={[reasonField]}
+              body={({ reason = '' }) => ({ reason })}
+              command={({ reason }) => ['migration', verb, ['-c', lastId(migration.cluster)], ['--reason', reason]]}
+            />
+          ))}
+        </>
+      }
+    >
+      <Stack>
+        <Steps label="Passes" steps={(migration.passes ?? []).map((pass) => stepOf(pass, migration))} />
+        <Findings findings={migration.awaits} tone={migration.state === 'running' ? 'busy' : 'warn'} />
+        <DataTable
+          label="Nodes and their links"
+          rows={migration.nodes ?? []}
+          rowKey={({ node }) => node}
+          columns={{
+            Node: ({ node }) => <NameLink name={node} />,
+            'In this pass': ({ phase }) => <Status state={phase} />,
+            'Links to it': ({ links }) => <Links links={links} />,
+            'Plaintext from': ({ links }) => links?.plaintextFrom?.join(', '),
+          }}
+        />
+        {clients.length > 0 && (
+          <DataTable
+            label="Plaintext clients"
+            rows={clients}
+            rowKey={(c) => [c.address, c.user, c.driver, c.driverVersion, c.protocol].join(' ')}
+            columns={{
+              'Plaintext client': ({ address }) => address,
+              User: ({ user }) => user,
+              Driver: ({ driver = '', driverVersion = '' }) => `${driver} ${driverVersion}`,
+              'Last seen': ({ lastSeenTime }) => <Time value={lastSeenTime} />,
+            }}
+          />
+        )}
+      </Stack>
+    </Section>
+  )
+}
+
+function Links({ links }: { links?: Schemas['MigrationLinks'] }) {
+  if (!links) return <Status tone="idle">Not checked</Status>
+  const { encrypted, plaintext, unknown } = links
+  const all = encrypted + plaintext + unknown
+  return (
+    <Status tone={encrypted === all ? 'ok' : 'warn'}>
+      {encrypted} of {all} encrypted
+    </Status>
+  )
+}
+
+function stepOf({ number, title, state }: Schemas['MigrationPass'], migration: Migration): Step {
+  const nodes = migration.nodes ?? []
+  const done = nodes.filter(({ phase }) => phase === 'done').length
+  const look: Record<typeof state, Omit<Step, 'title'>> = {
+    pending: { detail: 'Later', tone: 'idle', progress: 0 },
+    gated: { detail: 'Waits for its gate', tone: 'warn', progress: 0 },
+    running: {
+      detail: `${done} of ${nodes.length} nodes`,
+      tone: migration.state === 'halted' ? 'bad' : 'busy',
+      progress: done / Math.max(nodes.length, 1),
+    },
+    done: { detail: 'Done', tone: 'ok', progress: 1 },
+  }
+  return { title: `${migration.back ? 'Undo ' : ''}${number}: ${title}`, ...look[state] }
+}

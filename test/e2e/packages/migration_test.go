@@ -1,0 +1,51 @@
+//go:build linux
+
+package packages_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+// TestAMigrationUnderSystemd lets the unprivileged agent edit root's cassandra.yaml and restart Cassandra, through the
+// shipped socket.
+func TestAMigrationUnderSystemd(t *testing.T) {
+	if os.Getenv("CSM_TEST_PACKAGES") == "" {
+		t.Skip("boots a machine of its own as root; runs with make test-packages")
+	}
+	s := newSite(t)
+	s.withCassandra()
+	plaintext, _, _ := strings.Cut(cassandraYAML, "server_encryption_options")
+	s.write("/etc/cassandra/cassandra.yaml", plaintext, 0o644)
+	s.do("dpkg -i /packages/*.deb && install -d -m 0755 /etc/csm/hooks && systemctl start cassandra")
+	s.write("/etc/csm/hooks/restart-cassandra", "#!/bin/sh\nnodetool drain || true\nsystemctl restart cassandra\n", 0o755)
+	s.until("journalctl -u cassandra -o cat", has("Starting listening for CQL clients"))
+	s.system()
+	s.configure("")
+	// This Cassandra logs to the journal, and a ring of one has no links to look up.
+	s.do(`touch /var/lib/cassandra/system.log && sed -i '/^cassandra:/d' /etc/csm/agent.yaml && cat >>/etc/csm/agent.yaml <<EOF
+cassandra:
+  - {config: /etc/cassandra/cassandra.yaml, manage_yaml: true, hooks: {restart: restart-cassandra}}
+EOF`)
+	s.do("runuser -u cassandra -- csm-agent join && systemctl start csm-agent")
+	if state, _ := s.try("systemctl is-enabled csm-agent-restart.socket"); strings.TrimSpace(state) != "disabled" {
+		t.Errorf("the socket of the root helper is %s after the installation", state)
+	}
+
+	s.until("csm migration plan --quiet-period 0s", has("to do it"))
+	s.do(`csm migration start --quiet-period 0s --reason test --plan $(csm migration plan --quiet-period 0s | sed -n 's/.*--plan //p')`)
+	s.until("csm migration status", has("enable --now csm-agent-restart.socket"))
+	s.do("systemctl enable --now csm-agent-restart.socket && csm migration resume --reason test --yes")
+	s.patient(10*time.Minute, "csm migration status -o json", has(`"endTime"`))
+
+	if got := s.do("stat -c '%U:%G %a' /etc/cassandra/cassandra.yaml"); got != "root:root 644" {
+		t.Errorf("cassandra.yaml is %s", got)
+	}
+	s.do("grep -q 'internode_encryption: all' /etc/cassandra/cassandra.yaml")
+	s.settle()
+	if _, err := s.try("runuser -u nobody -- " + dial + "restart.sock"); err == nil {
+		t.Error("any user may use restart.sock")
+	}
+}
