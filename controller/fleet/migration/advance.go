@@ -157,14 +157,18 @@ func (r *run) looked(f facts) bool {
 	return r.Look != 0 && f.now.Sub(time.UnixMilli(r.Asked)) < lookValid
 }
 
-// wait asks for a new health check when the last one is answered or overdue, and returns the reasons.
+// endWithoutLook are the reasons that end without a new health check. Asking for one would only delay the next restart.
+var endWithoutLook = []string{"preparing", "edit-by-hand", "restart-by-hand", "other-moves", "other-unproved", "window", "frozen"}
+
+// wait asks for a new health check if the last one is old, or is answered and held the run. It returns the reasons.
 func (r *run) wait(f facts, reasons []Reason) []Reason {
 	if slices.ContainsFunc(r.members, func(m *member) bool { return m.Until != 0 }) {
 		return reasons
 	}
 	age := f.now.Sub(time.UnixMilli(r.Asked))
 	pause := max(f.now.Sub(time.UnixMilli(r.Progress))/8, minLookPause)
-	if age >= ring.LookAgain || age >= pause && f.answered(r.Look) {
+	helps := slices.ContainsFunc(reasons, func(x Reason) bool { return !slices.Contains(endWithoutLook, x.Code) })
+	if age >= ring.LookAgain || helps && age >= pause && f.answered(r.Look) {
 		r.ask(f)
 	}
 	return reasons

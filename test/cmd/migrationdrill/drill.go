@@ -130,7 +130,7 @@ func (d *drill) clearGate(ctx context.Context) error {
 	d.check(len(d.Ring.Nodes[0].Lines(0, "falling back to NO_SSL")) > 0, "Cassandra on n1 fell back to plaintext")
 	link, client := m.Waiting("plaintext-link"), m.Waiting("plaintext-client")
 	d.check(strings.Contains(link, "from n1") && strings.Contains(link, "to n3"), "pass 3 is blocked: %s", link)
-	d.check(strings.Contains(client, "127.0.0.1") && strings.Contains(client, "Go"), "pass 3 is blocked: %s", client)
+	d.check(strings.Contains(client, "127.0.0.1") && strings.Contains(client, "gocql"), "pass 3 is blocked: %s", client)
 
 	d.forgotten.Close()
 	d.Relay.CutTLS.Store(false)
