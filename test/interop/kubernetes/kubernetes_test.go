@@ -68,7 +68,7 @@ func (s *scenario) runController(t *testing.T, i int, bootstrap *process.Process
 
 func (s *scenario) awaitThreeVoters(t *testing.T) {
 	s.await(t, `csm system controllers -o json | jq -c '[.items[].state] | sort'`, `["leader","voter","voter"]`)
-	s.await(t, "csm check quorum controllers", "OK")
+	s.await(t, "csm check quorum || true", "voters=3;") // it warns that there is no backup
 }
 
 func (s *scenario) installControllers(t *testing.T) {
