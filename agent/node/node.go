@@ -196,7 +196,7 @@ func Open(o Options) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := bindPod(f, o.Config.JoinFor(o.Instance)); err != nil {
+	if err := preparePod(f, o.Config, o.Instance); err != nil {
 		f.Close()
 		return nil, err
 	}

@@ -1,15 +1,29 @@
 package node
 
 import (
+	"os"
+
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/join"
 	"github.com/cassandra-security-manager/csm/agent/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// bindPod makes a new Kubernetes pod join again, if the agent joins by a service account token.
-func bindPod(f *state.Folder, j config.Join) error {
+// preparePod does nothing unless the agent joins by a service account token. It makes a new pod join again. In mode
+// manage it also creates the store folders, because a pod's volume starts empty.
+func preparePod(f *state.Folder, c config.Config, in config.Instance) error {
+	j := c.JoinFor(in)
 	if j.Method != join.Kubernetes {
 		return nil
+	}
+	if c.AgentMode() == agentv1.Mode_MODE_MANAGE {
+		for _, dir := range in.StoreRoots {
+			if err := os.MkdirAll(dir, 0o750); err != nil {
+				return fault.Wrap(err, fault.Invalid, "store-folder-missing", "the store folder %s cannot be created", dir).
+					Do("put store_roots on a volume that the agent can write")
+			}
+		}
 	}
 	uid, err := join.PodUID(j.File)
 	if err != nil {
