@@ -99,7 +99,11 @@ slowest: ## the ten packages that took longest in the last make test and make te
 test-packages: setup ## install, upgrade, downgrade, remove and purge under a real systemd (root, systemd-nspawn, debootstrap), with a real Cassandra
 	CSM_TEST_PACKAGES=1 $(TEST) -timeout 45m -count=1 -run UnderSystemd ./test/e2e/packages
 
-.PHONY: test-kubernetes
+.PHONY: operator-image test-kubernetes
+operator-image: ## the container image of the Kubernetes operator (PACKAGE_ARCH=amd64|arm64); needs docker or podman
+	cd deploy/operator && GOOS=linux GOARCH=$(PACKAGE_ARCH) $(GO) build -ldflags "-s -w" -o ../../build/operator/csm-operator .
+	$(ENGINE) build --file deploy/operator/Containerfile --platform linux/$(PACKAGE_ARCH) --tag $(IMAGE_PREFIX)csm-operator:$(VERSION) build/operator
+
 test-kubernetes: ## the Helm charts, the agent's pod and the operator against a real kube-apiserver (root, micromamba)
 	@test/setup.sh e2e
 	cd deploy/operator && $(GO) build -o /dev/null . && $(TEST) ./...

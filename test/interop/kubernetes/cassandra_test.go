@@ -59,7 +59,7 @@ func readPatches(t *testing.T) (spec, options object) {
 	return spec, options
 }
 
-// createCassandraPod does cass-operator's work: it completes the patch to a Pod, and writes cassandra.yaml.
+// createCassandraPod does cass-operator's work: it completes the patch to a Pod, and writes the configuration.
 func (s *scenario) createCassandraPod(t *testing.T) *cassandraPod {
 	spec, options := readPatches(t)
 	spec["securityContext"] = object{"runAsUser": 999, "runAsGroup": 999, "fsGroup": 999}
@@ -86,6 +86,7 @@ func (s *scenario) createCassandraPod(t *testing.T) *cassandraPod {
 	must(t, err)
 	must(t, os.WriteFile(n.Config, text, 0o644))
 	must(t, os.WriteFile(filepath.Join(p.volume("server-config"), "cassandra.yaml"), text, 0o644))
+	must(t, os.WriteFile(filepath.Join(p.volume("server-config"), "cassandra-rackdc.properties"), []byte("dc=dc1\nrack=r1\n"), 0o644))
 	n.JMX, n.Keystore, n.Truststore = 7199, data+"/csm/tls/keystore.p12", data+"/csm/tls/truststore.p12"
 	n.Enter = append(p.host.Enter(), "unshare", "--mount", "sh", "-ec",
 		`mount -t tmpfs lib /var/lib; mkdir /var/lib/cassandra; mount --bind "$0" /var/lib/cassandra; exec "$@"`, data)

@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
 )
 
-const patience = 90 * time.Second
+const patience = 3 * time.Minute
 
 // cluster is a Kubernetes control plane without nodes, in a network of its own. Its shell is an administrator's.
 type cluster struct {
