@@ -253,7 +253,7 @@ type Gate struct{}
 // they cannot be proved one after the other, because each proof needs a restart.
 func (Gate) MayMove(a *state.Apply, m move.Moving) (owned bool, err error) {
 	runs, err := readRuns(a.Context(), a.Querier(), `cluster = ? AND end_ms = 0`, m.Cluster)
-	if err != nil || len(runs) == 0 || runs[0].Spec.Goal == Restart || runs[0].Level > tlschange.Accept {
+	if err != nil || len(runs) == 0 || runs[0].Level > tlschange.Accept {
 		return false, err
 	}
 	nodes, err := move.Standings(a.Context(), a.Querier(), m.Cluster, a.Now)

@@ -64,7 +64,7 @@ type MigrationLinks struct {
 
 // Get returns one migration.
 func (m Migrations) Get(ctx context.Context, name string) (Migration, error) {
-	all, err := m.read(ctx, `name = ?`, name)
+	all, err := m.read(ctx, nil, `name = ?`, name)
 	if err != nil {
 		return Migration{}, err
 	}
@@ -76,17 +76,22 @@ func (m Migrations) Get(ctx context.Context, name string) (Migration, error) {
 
 // List returns the migrations of the clusters that selected accepts, newest first.
 func (m Migrations) List(ctx context.Context, selected func(cluster string) bool) ([]Migration, error) {
-	all, err := m.read(ctx, `true`)
-	return slices.DeleteFunc(all, func(x Migration) bool { return !selected(x.Cluster) }), err
+	return m.read(ctx, selected, `true`)
 }
 
 // Live returns the migrations that have not ended.
-func (m Migrations) Live(ctx context.Context) ([]Migration, error) { return m.read(ctx, `end_ms = 0`) }
+func (m Migrations) Live(ctx context.Context) ([]Migration, error) {
+	return m.read(ctx, nil, `end_ms = 0`)
+}
 
-func (m Migrations) read(ctx context.Context, where string, args ...any) ([]Migration, error) {
+// read describes the migrations that match a condition. selected may be nil.
+func (m Migrations) read(ctx context.Context, selected func(string) bool, where string, args ...any) ([]Migration, error) {
 	return state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (out []Migration, err error) {
 		runs, err := readRuns(ctx, q, where, args...)
 		for _, r := range runs {
+			if selected != nil && !selected(r.Spec.Cluster) {
+				continue
+			}
 			v := r.view()
 			if r.Ended == 0 {
 				f, err := readFacts(ctx, q, r.Spec, m.Clock.Now())

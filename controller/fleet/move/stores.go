@@ -82,7 +82,10 @@ func writeFacts(a *state.Apply, n record.Node, s *agentv1.StoreFacts, facts []by
 // ForgetStores deletes the stores of a node whose cassandra.yaml names none. A report without stores does not do that,
 // because an agent that cannot read the file sends one too.
 func ForgetStores(a *state.Apply, node string) error {
-	_, err := forgetStores(a, record.Node{Name: node}, nil)
+	gone, err := forgetStores(a, record.Node{Name: node}, nil)
+	if gone { // the generation of the node's target must not fall
+		_, err = a.Exec(`UPDATE nodes SET changed = ? WHERE name = ?`, a.Index, node)
+	}
 	return err
 }
 

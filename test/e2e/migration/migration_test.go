@@ -155,6 +155,9 @@ func TestANodeThatDoesNotComeBackGetsItsOldFile(t *testing.T) {
 func TestAnOperatorEditsAndRestartsByHandFromTLSWithoutClientCertificates(t *testing.T) {
 	s := start(t, plainring.Options{Nodes: 1, Local: "manage_yaml: false"})
 	n := s.Ring.Nodes[0]
+	if out, _ := s.CSM(s.ctx, "cluster", "adopt", "shop", "--dry-run"); !strings.Contains(out, "csm migration plan -c shop") {
+		t.Errorf("adopt does not offer a migration:\n%s", out)
+	}
 	rest, _, _ := strings.Cut(s.yaml(), "server_encryption_options")
 	write := func(node, client string) {
 		keystore := fmt.Sprintf("keystore: %s/own.p12, keystore_password: secret1, store_type: PKCS12", n.Stores)

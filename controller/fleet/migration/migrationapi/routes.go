@@ -34,7 +34,7 @@ func withETag(m migration.Migration) Migration { return Migration{m, rest.Etag(m
 // MigrationPath is the path of a migration.
 type MigrationPath struct {
 	rest.ClusterPath
-	Migration string `path:"migration" maxLength:"63"`
+	Migration string `path:"migration" maxLength:"63" example:"mutual-tls-1841"`
 }
 
 func (p MigrationPath) name() string { return p.ClusterPath.Name() + "/migrations/" + p.Migration }
