@@ -91,12 +91,14 @@ export async function populate(text) {
   await admin(`${tenant}/acmeDirectories/web/acmeKeys`, { application: 'billing' })
   const rule = { issuer: 'https://ci.invalid', audience: 'csm', claims: { sub: [text] } }
   await admin(`${tenant}/trustRules`, { id: 'deploy', role: 'viewer', ...rule })
+  await admin(`${tenant}/clusters/prod/gateways`, { id: 'main', host: 'cql.example.com' })
   await admin('system/backups', {})
   const inTenant = [
     'clusters',
     'clusters/prod',
     'clusters/prod/nodes',
     'clusters/prod/pushTargets',
+    'clusters/prod/gateways/main',
     'applications',
     'applications/billing',
     'certificates',

@@ -10,6 +10,7 @@ import { compliance } from './compliance'
 import { database } from './database'
 import { discovery } from './discovery'
 import { forecasts } from './forecasts'
+import { gateways } from './gateways'
 import { jobs } from './jobs'
 import { manual } from './manual'
 import { notifications } from './notifications'
@@ -27,6 +28,7 @@ import { trustRules } from './trustrules'
 export const features: Feature[] = [
   overview,
   rings,
+  gateways,
   serviceLevels,
   forecasts,
   applications,

@@ -7,6 +7,7 @@ import { Loaded } from '@/ui/Loaded'
 import { NameLink } from '@/ui/NameLink'
 import { Findings } from '@/ui/Notice'
 import { Page } from '@/ui/Page'
+import { Gateways } from '../gateways/Gateways'
 import { FreezeAction, FreezeNotice } from './Freeze'
 import { History } from './History'
 import { MigrationProgress } from './MigrationProgress'
@@ -75,6 +76,7 @@ export default function RingScreen() {
       {rotation && <RotationProgress rotation={rotation} />}
       {rollout && <RolloutProgress rollout={rollout} controls={!rotation} />}
       {(cluster || !ring.error) && <Nodes cluster={name} />}
+      {cluster && <Gateways cluster={name} />}
       <History changes={[...rollouts, ...rotations].filter(({ state }) => ended.includes(state))} />
     </Page>
   )
