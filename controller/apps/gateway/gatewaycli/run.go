@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"net/http"
 	"strconv"
@@ -50,11 +49,11 @@ func run(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		ctx, source := s.Cmd.Context(), restSource{s, name}
-		table, err := source.awaitRoutes(ctx, log)
+		ctx := s.Cmd.Context()
+		table, err := awaitRoutes(ctx, s, name, log)
 		if err == nil && !s.DryRun {
-			err = o.serve(ctx, table, proxy.New(proxy.Options{Name: name, Source: source, MaxConnections: int(o.maxConnections),
-				Clock: clockwork.NewRealClock(), Logger: log}))
+			err = o.serve(ctx, table, proxy.New(proxy.Options{Name: name, Source: &restSource{session: s, name: name},
+				MaxConnections: int(o.maxConnections), Clock: clockwork.NewRealClock(), Logger: log}))
 		}
 		if ctx.Err() != nil {
 			return nil
@@ -123,44 +122,4 @@ func monitorServer(p *proxy.Proxy) *http.Server {
 		fmt.Fprintln(w, "ready")
 	})
 	return &http.Server{Handler: mux, ReadTimeout: 10 * time.Second, WriteTimeout: 10 * time.Second}
-}
-
-// restSource reads one gateway from the controllers' REST API.
-type restSource struct {
-	session *cli.Session
-	name    string
-}
-
-func (r restSource) Routes(ctx context.Context) (t proxy.RoutingTable, err error) {
-	err = r.call(ctx, cli.Call{Method: http.MethodGet, Path: "/v1/" + r.name + "/routes"}, &t)
-	return t, err
-}
-
-func (r restSource) Certify(ctx context.Context, csr []byte) (c proxy.MetadataCertificate, err error) {
-	err = r.call(ctx, cli.Call{Method: http.MethodPost, Path: "/v1/" + r.name + ":certify", Body: map[string]any{"csr": csr}}, &c)
-	return c, err
-}
-
-func (r restSource) call(ctx context.Context, q cli.Call, into any) error {
-	answer, err := r.session.Client.Do(ctx, q)
-	if err != nil {
-		return err
-	}
-	return cli.Decode(answer.Body, into)
-}
-
-// awaitRoutes waits until a controller answers. Any other failure, such as a wrong name or key, ends the command.
-func (r restSource) awaitRoutes(ctx context.Context, log *slog.Logger) (proxy.RoutingTable, error) {
-	for {
-		attempt, cancel := r.session.Global.Context(ctx)
-		t, err := r.Routes(attempt)
-		cancel()
-		if !fault.Is(err, fault.Unavailable) {
-			return t, err
-		}
-		log.Warn("waiting for a controller", "error", err)
-		if err := cli.Pause(ctx, 2*time.Second); err != nil {
-			return t, err
-		}
-	}
 }
