@@ -50,7 +50,8 @@ func (csmProvider) Configure(ctx context.Context, req provider.ConfigureRequest,
 
 func (csmProvider) Resources(context.Context) []func() resource.Resource {
 	return []func() resource.Resource{tenantKind.resource, authorityKind.resource, templateKind.resource, policyKind.resource,
-		clusterKind.resource, joinTokenKind.resource, roleBindingKind.resource, applicationKind.resource, certificateKind.resource}
+		clusterKind.resource, joinTokenKind.resource, roleBindingKind.resource, applicationKind.resource, certificateKind.resource,
+		databaseRoleKind.resource}
 }
 
 func (csmProvider) EphemeralResources(context.Context) []func() ephemeral.EphemeralResource {

@@ -26,6 +26,7 @@ func TestLifeCycle(t *testing.T) {
 			w.imports()
 			w.keepsEphemeralSecretsOutOfTheState()
 			w.destroys()
+			w.waitsForAnApproval()
 		})
 	}
 }
@@ -163,4 +164,13 @@ func (w *workspace) destroys() {
 	w.expect("tenants/acme/policies/names", "corporate-names")
 	w.run(0, "destroy -auto-approve", "9 destroyed")
 	w.expect("tenants/acme", "404")
+}
+
+func (w *workspace) waitsForAnApproval() {
+	w.post("tenants/default/approvalRules:set", object{"actions": []string{"change-policy"}})
+	w.write("main.tf", "resource \"csm_policy\" \"open\" {\nname = \"open\"\ntext = \"rules: []\"\n}\n")
+	out := w.run(1, "apply -auto-approve", "approval-required", "csm approval approve")
+	id := regexp.MustCompile(`approval\s+approve\s+(\w+)`).FindStringSubmatch(out)[1]
+	w.post("tenants/default/approvals/"+id+":approve", object{})
+	w.apply(map[string]string{"csm_policy.open": "create"})
 }

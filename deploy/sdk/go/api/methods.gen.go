@@ -94,6 +94,11 @@ func (m Methods) BeginWebauthnLogin(ctx context.Context, body BeginWebauthnLogin
 	return callJSON[WebAuthnOptions](ctx, m, "POST", "/v1/auth:beginWebauthn", body, opts)
 }
 
+// ExchangeIDToken: Log in with the ID token of a pipeline or pod.
+func (m Methods) ExchangeIDToken(ctx context.Context, body TokenExchange, opts ...option.Option) (*ExchangedToken, error) {
+	return callJSON[ExchangedToken](ctx, m, "POST", "/v1/auth:exchange", body, opts)
+}
+
 // Login: Log in with a password.
 func (m Methods) Login(ctx context.Context, body LoginRequest, opts ...option.Option) (*LoginResult, error) {
 	return callJSON[LoginResult](ctx, m, "POST", "/v1/auth:login", body, opts)
@@ -754,6 +759,56 @@ func (m Methods) GetTenant(ctx context.Context, tenant string, opts ...option.Op
 	return callJSON[Tenant](ctx, m, "GET", fillPath("/v1/tenants/%s", tenant), nil, opts)
 }
 
+// ListACMEDirectories: List ACME directories.
+func (m Methods) ListACMEDirectories(ctx context.Context, tenant string, opts ...option.Option) iter.Seq2[ACMEDirectory, error] {
+	return callPages[ACMEDirectory](ctx, m, "GET", fillPath("/v1/tenants/%s/acmeDirectories", tenant), nil, opts)
+}
+
+// CreateACMEDirectory: Create an ACME directory.
+func (m Methods) CreateACMEDirectory(ctx context.Context, tenant string, body NewACMEDirectory, opts ...option.Option) (*ACMEDirectory, error) {
+	return callJSON[ACMEDirectory](ctx, m, "POST", fillPath("/v1/tenants/%s/acmeDirectories", tenant), body, opts)
+}
+
+// DeleteACMEDirectory: Delete an ACME directory.
+func (m Methods) DeleteACMEDirectory(ctx context.Context, tenant, acmeDirectory string, opts ...option.Option) error {
+	return callEmpty(ctx, m, "DELETE", fillPath("/v1/tenants/%s/acmeDirectories/%s", tenant, acmeDirectory), nil, opts)
+}
+
+// GetACMEDirectory: Get an ACME directory.
+func (m Methods) GetACMEDirectory(ctx context.Context, tenant, acmeDirectory string, opts ...option.Option) (*ACMEDirectory, error) {
+	return callJSON[ACMEDirectory](ctx, m, "GET", fillPath("/v1/tenants/%s/acmeDirectories/%s", tenant, acmeDirectory), nil, opts)
+}
+
+// ListACMEAccounts: List the accounts of an ACME directory.
+func (m Methods) ListACMEAccounts(ctx context.Context, tenant, acmeDirectory string, opts ...option.Option) iter.Seq2[ACMEAccount, error] {
+	return callPages[ACMEAccount](ctx, m, "GET", fillPath("/v1/tenants/%s/acmeDirectories/%s/acmeAccounts", tenant, acmeDirectory), nil, opts)
+}
+
+// DeleteACMEAccount: Delete an ACME account.
+func (m Methods) DeleteACMEAccount(ctx context.Context, tenant, acmeDirectory, acmeAccount string, opts ...option.Option) error {
+	return callEmpty(ctx, m, "DELETE", fillPath("/v1/tenants/%s/acmeDirectories/%s/acmeAccounts/%s", tenant, acmeDirectory, acmeAccount), nil, opts)
+}
+
+// ListACMEKeys: List the binding keys that are not used up.
+func (m Methods) ListACMEKeys(ctx context.Context, tenant, acmeDirectory string, opts ...option.Option) iter.Seq2[ACMEKey, error] {
+	return callPages[ACMEKey](ctx, m, "GET", fillPath("/v1/tenants/%s/acmeDirectories/%s/acmeKeys", tenant, acmeDirectory), nil, opts)
+}
+
+// CreateACMEKey: Create a key for external account binding.
+func (m Methods) CreateACMEKey(ctx context.Context, tenant, acmeDirectory string, body NewACMEKey, opts ...option.Option) (*ACMEKey, error) {
+	return callJSON[ACMEKey](ctx, m, "POST", fillPath("/v1/tenants/%s/acmeDirectories/%s/acmeKeys", tenant, acmeDirectory), body, opts)
+}
+
+// DeleteACMEKey: Delete a binding key; its accounts stay.
+func (m Methods) DeleteACMEKey(ctx context.Context, tenant, acmeDirectory, acmeKey string, opts ...option.Option) error {
+	return callEmpty(ctx, m, "DELETE", fillPath("/v1/tenants/%s/acmeDirectories/%s/acmeKeys/%s", tenant, acmeDirectory, acmeKey), nil, opts)
+}
+
+// UpdateACMEDirectory: Replace the settings of an ACME directory.
+func (m Methods) UpdateACMEDirectory(ctx context.Context, tenant, acmeDirectory string, body ACMEDirectoryBody, opts ...option.Option) (*ACMEDirectory, error) {
+	return callJSON[ACMEDirectory](ctx, m, "POST", fillPath("/v1/tenants/%s/acmeDirectories/%s:update", tenant, acmeDirectory), body, opts)
+}
+
 // ListTenantAlerts: List the open alerts of the tenant.
 func (m Methods) ListTenantAlerts(ctx context.Context, tenant string, opts ...option.Option) iter.Seq2[Alert, error] {
 	return callPages[Alert](ctx, m, "GET", fillPath("/v1/tenants/%s/alerts", tenant), nil, opts)
@@ -944,6 +999,41 @@ func (m Methods) SignCA(ctx context.Context, tenant, authority string, body Sign
 	return callJSON[CertifiedCA](ctx, m, "POST", fillPath("/v1/tenants/%s/authorities/%s:sign", tenant, authority), body, opts)
 }
 
+// ListBundles: List bundles. For option.Query: application, cluster.
+func (m Methods) ListBundles(ctx context.Context, tenant string, opts ...option.Option) iter.Seq2[Bundle, error] {
+	return callPages[Bundle](ctx, m, "GET", fillPath("/v1/tenants/%s/bundles", tenant), nil, opts)
+}
+
+// CreateBundle: Create a Secure Connect Bundle for an application.
+func (m Methods) CreateBundle(ctx context.Context, tenant string, body NewBundleBody, opts ...option.Option) (*Bundle, error) {
+	return callJSON[Bundle](ctx, m, "POST", fillPath("/v1/tenants/%s/bundles", tenant), body, opts)
+}
+
+// GetBundle: Get a bundle with its versions.
+func (m Methods) GetBundle(ctx context.Context, tenant, bundle string, opts ...option.Option) (*Bundle, error) {
+	return callJSON[Bundle](ctx, m, "GET", fillPath("/v1/tenants/%s/bundles/%s", tenant, bundle), nil, opts)
+}
+
+// DownloadBundle: Download the file of a bundle, once.
+func (m Methods) DownloadBundle(ctx context.Context, tenant, bundle string, body DownloadBundleBody, opts ...option.Option) (*BundleFile, error) {
+	return callJSON[BundleFile](ctx, m, "POST", fillPath("/v1/tenants/%s/bundles/%s:download", tenant, bundle), body, opts)
+}
+
+// LinkBundle: Make a link that downloads a bundle once, without a login.
+func (m Methods) LinkBundle(ctx context.Context, tenant, bundle string, body LinkBundleBody, opts ...option.Option) (*BundleLink, error) {
+	return callJSON[BundleLink](ctx, m, "POST", fillPath("/v1/tenants/%s/bundles/%s:link", tenant, bundle), body, opts)
+}
+
+// RenewBundle: Make a new version of a bundle.
+func (m Methods) RenewBundle(ctx context.Context, tenant, bundle string, body RenewBundleBody, opts ...option.Option) (*Bundle, error) {
+	return callJSON[Bundle](ctx, m, "POST", fillPath("/v1/tenants/%s/bundles/%s:renew", tenant, bundle), body, opts)
+}
+
+// RevokeBundle: Revoke a bundle or one of its versions.
+func (m Methods) RevokeBundle(ctx context.Context, tenant, bundle string, body RevokeBundleBody, opts ...option.Option) (*Bundle, error) {
+	return callJSON[Bundle](ctx, m, "POST", fillPath("/v1/tenants/%s/bundles/%s:revoke", tenant, bundle), body, opts)
+}
+
 // GetCapacityForecast: Get renewal peaks, and when limits are reached.
 func (m Methods) GetCapacityForecast(ctx context.Context, tenant string, opts ...option.Option) (*CapacityForecast, error) {
 	return callJSON[CapacityForecast](ctx, m, "GET", fillPath("/v1/tenants/%s/capacityForecast", tenant), nil, opts)
@@ -1064,9 +1154,144 @@ func (m Methods) GetCluster(ctx context.Context, tenant, cluster string, opts ..
 	return callJSON[Cluster](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s", tenant, cluster), nil, opts)
 }
 
+// ListAccessRequests: List temporary access to a ring.
+func (m Methods) ListAccessRequests(ctx context.Context, tenant, cluster string, opts ...option.Option) iter.Seq2[AccessRequest, error] {
+	return callPages[AccessRequest](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/accessRequests", tenant, cluster), nil, opts)
+}
+
+// CreateAccessRequest: Request temporary access; send it again once it is approved.
+func (m Methods) CreateAccessRequest(ctx context.Context, tenant, cluster string, body NewAccessRequest, opts ...option.Option) (*AccessRequest, error) {
+	return callJSON[AccessRequest](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/accessRequests", tenant, cluster), body, opts)
+}
+
+// GetAccessRequest: Get temporary access with the proofs of its end.
+func (m Methods) GetAccessRequest(ctx context.Context, tenant, cluster, accessRequest string, opts ...option.Option) (*AccessRequest, error) {
+	return callJSON[AccessRequest](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/accessRequests/%s", tenant, cluster, accessRequest), nil, opts)
+}
+
+// RevokeAccessRequest: End temporary access early.
+func (m Methods) RevokeAccessRequest(ctx context.Context, tenant, cluster, accessRequest string, opts ...option.Option) (*AccessRequest, error) {
+	return callJSON[AccessRequest](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/accessRequests/%s:revoke", tenant, cluster, accessRequest), nil, opts)
+}
+
+// ListAccessReviews: List the access reviews of a ring.
+func (m Methods) ListAccessReviews(ctx context.Context, tenant, cluster string, opts ...option.Option) iter.Seq2[AccessReview, error] {
+	return callPages[AccessReview](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/accessReviews", tenant, cluster), nil, opts)
+}
+
+// CreateAccessReview: Start a review of all logins of a ring.
+func (m Methods) CreateAccessReview(ctx context.Context, tenant, cluster string, body NewAccessReview, opts ...option.Option) (*AccessReview, error) {
+	return callJSON[AccessReview](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/accessReviews", tenant, cluster), body, opts)
+}
+
+// GetAccessReview: Get the progress of an access review.
+func (m Methods) GetAccessReview(ctx context.Context, tenant, cluster, accessReview string, opts ...option.Option) (*AccessReview, error) {
+	return callJSON[AccessReview](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/accessReviews/%s", tenant, cluster, accessReview), nil, opts)
+}
+
+// ListAccessReviewItems: List the logins of a review that you may see.
+func (m Methods) ListAccessReviewItems(ctx context.Context, tenant, cluster, accessReview string, opts ...option.Option) iter.Seq2[AccessReviewItem, error] {
+	return callPages[AccessReviewItem](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/accessReviews/%s/items", tenant, cluster, accessReview), nil, opts)
+}
+
+// CloseAccessReview: Close an access review.
+func (m Methods) CloseAccessReview(ctx context.Context, tenant, cluster, accessReview string, opts ...option.Option) (*AccessReview, error) {
+	return callJSON[AccessReview](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/accessReviews/%s:close", tenant, cluster, accessReview), nil, opts)
+}
+
+// DecideAccessReview: Keep or revoke one login.
+func (m Methods) DecideAccessReview(ctx context.Context, tenant, cluster, accessReview string, body AccessDecision, opts ...option.Option) (*AccessReviewItem, error) {
+	return callJSON[AccessReviewItem](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/accessReviews/%s:decide", tenant, cluster, accessReview), body, opts)
+}
+
+// ExportAccessReview: Export a review with all its decisions. For option.Query: format.
+func (m Methods) ExportAccessReview(ctx context.Context, tenant, cluster, accessReview string, opts ...option.Option) ([]byte, error) {
+	return callFile(ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/accessReviews/%s:export", tenant, cluster, accessReview), nil, opts)
+}
+
 // ListClusterClients: List the CQL clients of the cluster in the last 30 days.
 func (m Methods) ListClusterClients(ctx context.Context, tenant, cluster string, opts ...option.Option) (*Clients, error) {
 	return callJSON[Clients](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/clients", tenant, cluster), nil, opts)
+}
+
+// GetDatabase: Get CSM's login to a ring and the status of its roles.
+func (m Methods) GetDatabase(ctx context.Context, tenant, cluster string, opts ...option.Option) (*Database, error) {
+	return callJSON[Database](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/database", tenant, cluster), nil, opts)
+}
+
+// ApplyDatabase: Declare the roles of a ring; the leader then changes it.
+func (m Methods) ApplyDatabase(ctx context.Context, tenant, cluster string, body RolesFile, opts ...option.Option) (*DatabasePlan, error) {
+	return callJSON[DatabasePlan](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/database:apply", tenant, cluster), body, opts)
+}
+
+// CheckDatabase: Survey a ring and read its directory groups now.
+func (m Methods) CheckDatabase(ctx context.Context, tenant, cluster string, opts ...option.Option) (*Database, error) {
+	return callJSON[Database](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/database:check", tenant, cluster), nil, opts)
+}
+
+// ConnectDatabase: Create CSM's login to a ring.
+func (m Methods) ConnectDatabase(ctx context.Context, tenant, cluster string, body DatabaseLogin, opts ...option.Option) (*Database, error) {
+	return callJSON[Database](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/database:connect", tenant, cluster), body, opts)
+}
+
+// DisconnectDatabase: Stop managing the roles of a ring.
+func (m Methods) DisconnectDatabase(ctx context.Context, tenant, cluster string, opts ...option.Option) error {
+	return callEmpty(ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/database:disconnect", tenant, cluster), nil, opts)
+}
+
+// PlanDatabase: Compare a roles file with a ring.
+func (m Methods) PlanDatabase(ctx context.Context, tenant, cluster string, body RolesFile, opts ...option.Option) (*DatabasePlan, error) {
+	return callJSON[DatabasePlan](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/database:plan", tenant, cluster), body, opts)
+}
+
+// ListDatabaseRoles: List the Cassandra roles that CSM owns. For option.Query: state.
+func (m Methods) ListDatabaseRoles(ctx context.Context, tenant, cluster string, opts ...option.Option) iter.Seq2[DatabaseRole, error] {
+	return callPages[DatabaseRole](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/databaseRoles", tenant, cluster), nil, opts)
+}
+
+// CreateDatabaseRole: Create a Cassandra role, and wait up to 20 s for the ring.
+func (m Methods) CreateDatabaseRole(ctx context.Context, tenant, cluster string, body NewDatabaseRole, opts ...option.Option) (*DatabaseRole, error) {
+	return callJSON[DatabaseRole](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/databaseRoles", tenant, cluster), body, opts)
+}
+
+// DeleteDatabaseRole: End a Cassandra role, and wait up to 20 s for the proof.
+func (m Methods) DeleteDatabaseRole(ctx context.Context, tenant, cluster, databaseRole string, opts ...option.Option) (*DatabaseRole, error) {
+	return callJSON[DatabaseRole](ctx, m, "DELETE", fillPath("/v1/tenants/%s/clusters/%s/databaseRoles/%s", tenant, cluster, databaseRole), nil, opts)
+}
+
+// GetDatabaseRole: Get a Cassandra role with its drift and proofs.
+func (m Methods) GetDatabaseRole(ctx context.Context, tenant, cluster, databaseRole string, opts ...option.Option) (*DatabaseRole, error) {
+	return callJSON[DatabaseRole](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/databaseRoles/%s", tenant, cluster, databaseRole), nil, opts)
+}
+
+// ListGateways: List gateways.
+func (m Methods) ListGateways(ctx context.Context, tenant, cluster string, opts ...option.Option) iter.Seq2[Gateway, error] {
+	return callPages[Gateway](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/gateways", tenant, cluster), nil, opts)
+}
+
+// CreateGateway: Create a gateway.
+func (m Methods) CreateGateway(ctx context.Context, tenant, cluster string, body NewGateway, opts ...option.Option) (*Gateway, error) {
+	return callJSON[Gateway](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/gateways", tenant, cluster), body, opts)
+}
+
+// DeleteGateway: Delete a gateway.
+func (m Methods) DeleteGateway(ctx context.Context, tenant, cluster, gateway string, opts ...option.Option) error {
+	return callEmpty(ctx, m, "DELETE", fillPath("/v1/tenants/%s/clusters/%s/gateways/%s", tenant, cluster, gateway), nil, opts)
+}
+
+// GetGateway: Get a gateway with the route to each node.
+func (m Methods) GetGateway(ctx context.Context, tenant, cluster, gateway string, opts ...option.Option) (*Gateway, error) {
+	return callJSON[Gateway](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/gateways/%s", tenant, cluster, gateway), nil, opts)
+}
+
+// GetGatewayRoutes: Get the routing table of a gateway process.
+func (m Methods) GetGatewayRoutes(ctx context.Context, tenant, cluster, gateway string, opts ...option.Option) (*RoutingTable, error) {
+	return callJSON[RoutingTable](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/gateways/%s/routes", tenant, cluster, gateway), nil, opts)
+}
+
+// CertifyGateway: Issue the certificate of a gateway process.
+func (m Methods) CertifyGateway(ctx context.Context, tenant, cluster, gateway string, body GatewayKey, opts ...option.Option) (*MetadataCertificate, error) {
+	return callJSON[MetadataCertificate](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/gateways/%s:certify", tenant, cluster, gateway), body, opts)
 }
 
 // ListJoinTokens: List the join tokens of a cluster, without their secrets.
@@ -1162,6 +1387,71 @@ func (m Methods) SuspendNode(ctx context.Context, tenant, cluster, node string, 
 // UnfreezeNode: Lift the freeze of a node; freezes above it stay.
 func (m Methods) UnfreezeNode(ctx context.Context, tenant, cluster, node string, body Why, opts ...option.Option) (*Node, error) {
 	return callJSON[Node](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/nodes/%s:unfreeze", tenant, cluster, node), body, opts)
+}
+
+// ListPodRules: List the rules by which Kubernetes pods join a cluster.
+func (m Methods) ListPodRules(ctx context.Context, tenant, cluster string, opts ...option.Option) iter.Seq2[PodRule, error] {
+	return callPages[PodRule](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/podRules", tenant, cluster), nil, opts)
+}
+
+// SetPodRule: Create or replace a pod rule.
+func (m Methods) SetPodRule(ctx context.Context, tenant, cluster string, body PodRuleBody, opts ...option.Option) (*PodRule, error) {
+	return callJSON[PodRule](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/podRules", tenant, cluster), body, opts)
+}
+
+// DeletePodRule: Delete a pod rule.
+func (m Methods) DeletePodRule(ctx context.Context, tenant, cluster, rule string, opts ...option.Option) error {
+	return callEmpty(ctx, m, "DELETE", fillPath("/v1/tenants/%s/clusters/%s/podRules/%s", tenant, cluster, rule), nil, opts)
+}
+
+// GetPodRule: Get a pod rule.
+func (m Methods) GetPodRule(ctx context.Context, tenant, cluster, rule string, opts ...option.Option) (*PodRule, error) {
+	return callJSON[PodRule](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/podRules/%s", tenant, cluster, rule), nil, opts)
+}
+
+// DeletePushSettings: Delete the push settings with their SSH key.
+func (m Methods) DeletePushSettings(ctx context.Context, tenant, cluster string, opts ...option.Option) error {
+	return callEmpty(ctx, m, "DELETE", fillPath("/v1/tenants/%s/clusters/%s/pushSettings", tenant, cluster), nil, opts)
+}
+
+// GetPushSettings: Get how the controllers log in over SSH.
+func (m Methods) GetPushSettings(ctx context.Context, tenant, cluster string, opts ...option.Option) (*PushSettings, error) {
+	return callJSON[PushSettings](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/pushSettings", tenant, cluster), nil, opts)
+}
+
+// UpdatePushSettings: Set how the controllers log in over SSH.
+func (m Methods) UpdatePushSettings(ctx context.Context, tenant, cluster string, body PushSettingsChange, opts ...option.Option) (*PushSettings, error) {
+	return callJSON[PushSettings](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/pushSettings:update", tenant, cluster), body, opts)
+}
+
+// ListPushTargets: List the nodes that are reached over SSH.
+func (m Methods) ListPushTargets(ctx context.Context, tenant, cluster string, opts ...option.Option) iter.Seq2[PushTarget, error] {
+	return callPages[PushTarget](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/pushTargets", tenant, cluster), nil, opts)
+}
+
+// SetPushTarget: Create or replace a push target.
+func (m Methods) SetPushTarget(ctx context.Context, tenant, cluster string, body NewPushTarget, opts ...option.Option) (*PushTarget, error) {
+	return callJSON[PushTarget](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/pushTargets", tenant, cluster), body, opts)
+}
+
+// DeletePushTarget: Stop pushing to a node.
+func (m Methods) DeletePushTarget(ctx context.Context, tenant, cluster, target string, opts ...option.Option) error {
+	return callEmpty(ctx, m, "DELETE", fillPath("/v1/tenants/%s/clusters/%s/pushTargets/%s", tenant, cluster, target), nil, opts)
+}
+
+// GetPushTarget: Get a push target with its last result.
+func (m Methods) GetPushTarget(ctx context.Context, tenant, cluster, target string, opts ...option.Option) (*PushTarget, error) {
+	return callJSON[PushTarget](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/pushTargets/%s", tenant, cluster, target), nil, opts)
+}
+
+// InstallPushedAgents: Request the installation of the packaged agent.
+func (m Methods) InstallPushedAgents(ctx context.Context, tenant, cluster string, body PushSelection, opts ...option.Option) error {
+	return callEmpty(ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/pushTargets:installAgent", tenant, cluster), body, opts)
+}
+
+// RunPush: Request a push; the targets show its result.
+func (m Methods) RunPush(ctx context.Context, tenant, cluster string, body PushRequest, opts ...option.Option) error {
+	return callEmpty(ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/pushTargets:run", tenant, cluster), body, opts)
 }
 
 // ListClusterRoleBindings: List the role bindings in a cluster scope.
@@ -1757,6 +2047,31 @@ func (m Methods) SetAsideRotation(ctx context.Context, tenant, trustDomain, rota
 // PlanRotation: Show what a rotation would do, and which clients would lose access; nothing is changed or stored.
 func (m Methods) PlanRotation(ctx context.Context, tenant, trustDomain string, body RotationBody, opts ...option.Option) (*RotationPlan, error) {
 	return callJSON[RotationPlan](ctx, m, "POST", fillPath("/v1/tenants/%s/trustDomains/%s/rotations:plan", tenant, trustDomain), body, opts)
+}
+
+// ListTrustRules: List trust rules.
+func (m Methods) ListTrustRules(ctx context.Context, tenant string, opts ...option.Option) iter.Seq2[TrustRule, error] {
+	return callPages[TrustRule](ctx, m, "GET", fillPath("/v1/tenants/%s/trustRules", tenant), nil, opts)
+}
+
+// CreateTrustRule: Create a trust rule.
+func (m Methods) CreateTrustRule(ctx context.Context, tenant string, body NewTrustRule, opts ...option.Option) (*TrustRule, error) {
+	return callJSON[TrustRule](ctx, m, "POST", fillPath("/v1/tenants/%s/trustRules", tenant), body, opts)
+}
+
+// DeleteTrustRule: Delete a trust rule.
+func (m Methods) DeleteTrustRule(ctx context.Context, tenant, trustRule string, opts ...option.Option) error {
+	return callEmpty(ctx, m, "DELETE", fillPath("/v1/tenants/%s/trustRules/%s", tenant, trustRule), nil, opts)
+}
+
+// GetTrustRule: Get a trust rule.
+func (m Methods) GetTrustRule(ctx context.Context, tenant, trustRule string, opts ...option.Option) (*TrustRule, error) {
+	return callJSON[TrustRule](ctx, m, "GET", fillPath("/v1/tenants/%s/trustRules/%s", tenant, trustRule), nil, opts)
+}
+
+// UpdateTrustRule: Replace what a trust rule accepts, and end its access tokens.
+func (m Methods) UpdateTrustRule(ctx context.Context, tenant, trustRule string, body TrustRuleBody, opts ...option.Option) (*TrustRule, error) {
+	return callJSON[TrustRule](ctx, m, "POST", fillPath("/v1/tenants/%s/trustRules/%s:update", tenant, trustRule), body, opts)
 }
 
 // DeleteTenant: Delete a suspended tenant without clusters, and destroy its keys; this cannot be undone.

@@ -35,12 +35,37 @@ type AccessChecks struct {
 	Checks []AccessCheck `json:"checks"`
 }
 
+type AccessDecision struct {
+	Comment  *string `json:"comment,omitzero"`
+	Decision string  `json:"decision"` // (known values: keep, revoke)
+	Role     string  `json:"role"`
+}
+
 type AccessExplanation struct {
 	Allowed  bool             `json:"allowed"`
 	Bindings []BindingVerdict `json:"bindings"` // what each binding of the subject and its groups contributes
 	Roles    []string         `json:"roles"`    // the built-in roles that have the permission
 	Subject  string           `json:"subject"`
 	Within   []string         `json:"within,omitzero"` // if not allowed: the scopes of the same tenant or cluster in which the permission holds
+}
+
+type AccessRequest struct {
+	Approval    string     `json:"approval"`
+	Bundle      string     `json:"bundle"` // the requester downloads it
+	CreateTime  time.Time  `json:"createTime"`
+	Drift       []string   `json:"drift,omitzero"` // what was changed outside CSM, mostly as the statements that would restore it
+	EndReason   string     `json:"endReason,omitzero"`
+	EndTime     time.Time  `json:"endTime,omitzero"` // when the end was proved on the last node
+	ExpireTime  time.Time  `json:"expireTime,omitzero"`
+	LastUseTime time.Time  `json:"lastUseTime,omitzero"`
+	LoginRole   string     `json:"loginRole"` // the name under which Cassandra logs the sessions
+	Name        string     `json:"name"`
+	Problem     string     `json:"problem,omitzero"` // why the role is still pending or ending
+	Proofs      []EndProof `json:"proofs,omitzero"`
+	Reason      string     `json:"reason"`
+	Requester   string     `json:"requester"`
+	Role        string     `json:"role"`
+	State       string     `json:"state"` // unknown: CSM no longer has a record of the login role (known values: pending, active, ending, ended, unknown)
 }
 
 type AccessResult struct {
@@ -50,6 +75,94 @@ type AccessResult struct {
 
 type AccessResults struct {
 	Results []AccessResult `json:"results"`
+}
+
+type AccessReview struct {
+	CloseTime  time.Time `json:"closeTime,omitzero"`
+	CreateTime time.Time `json:"createTime"`
+	Creator    string    `json:"creator"`
+	DueTime    time.Time `json:"dueTime"`
+	Kept       int64     `json:"kept"`
+	Logins     int64     `json:"logins"` // roles that could log in when the review began
+	Name       string    `json:"name"`
+	Revoked    int64     `json:"revoked"`
+	State      string    `json:"state"` // (known values: preparing, open, closed)
+	Title      string    `json:"title"`
+	Undecided  int64     `json:"undecided"`
+}
+
+type AccessReviewItem struct {
+	Access      []string  `json:"access,omitzero"` // its own and its inherited permissions
+	Comment     string    `json:"comment,omitzero"`
+	DecideTime  time.Time `json:"decideTime,omitzero"`
+	Decider     string    `json:"decider,omitzero"`
+	Decision    string    `json:"decision,omitzero"` // (known values: keep, revoke)
+	Holder      string    `json:"holder,omitzero"`   // the bundle or the directory user
+	Identities  []string  `json:"identities,omitzero"`
+	LastUseTime time.Time `json:"lastUseTime,omitzero"` // when a survey last saw an open session
+	MemberOf    []string  `json:"memberOf,omitzero"`
+	Outcome     string    `json:"outcome,omitzero"` // of a revocation; manual: an administrator must drop the role (known values: ending, ended, manual)
+	Owner       string    `json:"owner,omitzero"`   // subject that decides
+	Role        string    `json:"role"`
+	SinceTime   time.Time `json:"sinceTime,omitzero"` // when CSM created or took over the role; Cassandra records no such time
+	Source      string    `json:"source"`             // foreign: CSM does not own the role (known values: file, group, api, bundle, foreign)
+}
+
+type ACMEAccount struct {
+	Actor         string    `json:"actor"` // its name in audit events, policies and certificates
+	Application   string    `json:"application,omitzero"`
+	BindingKey    string    `json:"bindingKey,omitzero"` // ID of the key that registered it
+	Client        string    `json:"client"`              // the User-Agent of its registration
+	Contact       []string  `json:"contact,omitzero"`
+	CreateTime    time.Time `json:"createTime"`
+	LastOrderTime time.Time `json:"lastOrderTime,omitzero"` // accurate to an hour
+	Name          string    `json:"name"`
+	State         string    `json:"state"`      // (known values: active, deactivated)
+	Thumbprint    string    `json:"thumbprint"` // of its key (RFC 7638)
+}
+
+type ACMEDirectory struct {
+	Authority   string    `json:"authority,omitzero"`  // the CA that signs, by ID or full name
+	Challenges  []string  `json:"challenges,omitzero"` // default: dns-01, and http-01 if there are networks
+	Cluster     string    `json:"cluster,omitzero"`    // instead of authority: use this cluster's CA, and follow its rotations
+	CreateTime  time.Time `json:"createTime"`
+	Domains     []string  `json:"domains,omitzero"` // host names, and *.DOMAIN for every name below DOMAIN
+	ETag        string    `json:"etag"`
+	HTTPPort    int64     `json:"httpPort,omitzero"`    // port of http-01; default 80
+	IPAddresses bool      `json:"ipAddresses,omitzero"` // issue certificates for addresses in the networks, after http-01
+	Name        string    `json:"name"`
+	Networks    []string  `json:"networks,omitzero"` // the only addresses that http-01 connects to
+	Open        bool      `json:"open,omitzero"`     // let clients register without a binding key
+	Path        string    `json:"path"`              // what clients need, after the address of any controller's API
+	Resolver    string    `json:"resolver,omitzero"` // address of the DNS server for challenges; default: that of the controller's machine
+	Template    string    `json:"template,omitzero"` // default server
+	UpdateTime  time.Time `json:"updateTime"`
+	Wildcards   bool      `json:"wildcards,omitzero"` // issue wildcard certificates within the domains, after dns-01
+}
+
+type ACMEDirectoryBody struct {
+	Authority   *string  `json:"authority,omitzero"`   // the CA that signs, by ID or full name
+	Challenges  []string `json:"challenges,omitzero"`  // default: dns-01, and http-01 if there are networks
+	Cluster     *string  `json:"cluster,omitzero"`     // instead of authority: use this cluster's CA, and follow its rotations
+	Domains     []string `json:"domains,omitzero"`     // host names, and *.DOMAIN for every name below DOMAIN
+	HTTPPort    *int64   `json:"httpPort,omitzero"`    // port of http-01; default 80
+	IPAddresses *bool    `json:"ipAddresses,omitzero"` // issue certificates for addresses in the networks, after http-01
+	Networks    []string `json:"networks,omitzero"`    // the only addresses that http-01 connects to
+	Open        *bool    `json:"open,omitzero"`        // let clients register without a binding key
+	Resolver    *string  `json:"resolver,omitzero"`    // address of the DNS server for challenges; default: that of the controller's machine
+	Template    *string  `json:"template,omitzero"`    // default server
+	Wildcards   *bool    `json:"wildcards,omitzero"`   // issue wildcard certificates within the domains, after dns-01
+}
+
+type ACMEKey struct {
+	Application string    `json:"application,omitzero"`
+	CreateTime  time.Time `json:"createTime"`
+	CreatedBy   string    `json:"createdBy"`
+	ExpireTime  time.Time `json:"expireTime"`
+	HmacKey     string    `json:"hmacKey,omitzero"` // the secret in base64url; only in the response that creates it
+	KeyID       string    `json:"keyId"`
+	Name        string    `json:"name"`
+	UsesLeft    int64     `json:"usesLeft"`
 }
 
 type ActivateTokenRequest struct {
@@ -74,6 +187,7 @@ type AgentView struct {
 	Mode           string    `json:"mode,omitzero"` // (known values: observe, stage, manage)
 	Os             string    `json:"os,omitzero"`
 	Protocol       int64     `json:"protocol,omitzero"`
+	Pushed         bool      `json:"pushed,omitzero"`         // the controllers start it over SSH, and only while there is work
 	Region         string    `json:"region,omitzero"`         // region whose controllers it prefers
 	RegionSource   string    `json:"regionSource,omitzero"`   // how it knows its region: config (agent.yaml), datacenter, nearest
 	TransitionTime time.Time `json:"transitionTime,omitzero"` // when it last connected or disconnected
@@ -365,6 +479,55 @@ type Blocker struct {
 	Remedy  string `json:"remedy"`
 }
 
+type Bundle struct {
+	Application string          `json:"application,omitzero"` // absent for a person's temporary bundle
+	Cluster     string          `json:"cluster"`
+	CreateTime  time.Time       `json:"createTime,omitzero"`
+	Datacenter  string          `json:"datacenter,omitzero"`
+	ETag        string          `json:"etag"`
+	ExpireTime  time.Time       `json:"expireTime,omitzero"`
+	Gateway     string          `json:"gateway,omitzero"`
+	Keyspace    string          `json:"keyspace,omitzero"`
+	LastUseTime time.Time       `json:"lastUseTime,omitzero"` // when a session of any version was last seen; short sessions can be missed
+	Login       string          `json:"login"`                // (known values: certificate, password, none)
+	Name        string          `json:"name"`
+	Owner       string          `json:"owner"`
+	RenewTime   time.Time       `json:"renewTime,omitzero"`
+	RenewalDue  bool            `json:"renewalDue"` // renewTime has passed, or the cluster has a new CA
+	Revision    int64           `json:"revision"`
+	Roles       []string        `json:"roles"`    // database roles that the login role of each version is granted
+	State       string          `json:"state"`    // ending lasts until the nodes are proved to refuse it (known values: active, ending, revoked, expired, failed)
+	Version     int64           `json:"version"`  // the newest version that works; the times below are its own
+	Versions    []BundleVersion `json:"versions"` // oldest first
+	Warnings    []string        `json:"warnings,omitzero"`
+}
+
+type BundleFile struct {
+	Archive  []byte `json:"archive,omitzero"` // the zip file; absent in a dry run
+	Bundle   string `json:"bundle"`
+	FileName string `json:"fileName"`
+	Version  int64  `json:"version"`
+}
+
+type BundleLink struct {
+	ExpireTime time.Time `json:"expireTime,omitzero"`
+	Path       string    `json:"path,omitzero"` // GET it from any controller, without a login; it is a secret
+}
+
+type BundleVersion struct {
+	Certificate  string    `json:"certificate,omitzero"`
+	ClientKey    bool      `json:"clientKey,omitzero"` // the requester made the private key, and the file does not hold it
+	CreateTime   time.Time `json:"createTime"`
+	Detail       string    `json:"detail,omitzero"` // why it failed, what its end waits for, or how its end was proved
+	DownloadTime time.Time `json:"downloadTime,omitzero"`
+	ExpireTime   time.Time `json:"expireTime"` // when it ends or ended; while it is waiting, the deadline of its download
+	Identity     string    `json:"identity"`   // the SPIFFE ID in its certificate
+	LastUseTime  time.Time `json:"lastUseTime,omitzero"`
+	Number       int64     `json:"number"`
+	Role         string    `json:"role,omitzero"` // its own login role
+	State        string    `json:"state"`         // waiting: not downloaded yet (known values: creating, waiting, active, ending, revoked, expired, failed)
+}
+
 type CRL struct {
 	BaseNumber string    `json:"baseNumber,omitzero"` // of a delta list: it completes every complete list with this number or a higher one
 	Entries    int64     `json:"entries"`             // revoked certificates
@@ -580,6 +743,7 @@ type Cluster struct {
 	Name          string            `json:"name"`
 	Nodes         int64             `json:"nodes"`                // number of nodes
 	OnboardTime   time.Time         `json:"onboardTime,omitzero"` // since when stores of another CA may take our anchors
+	Pushed        int64             `json:"pushed,omitzero"`      // nodes that are reached over SSH and whose agent does not run now
 	Region        string            `json:"region,omitzero"`      // issuers of this region are preferred
 	Released      *Release          `json:"released,omitzero"`
 	Revision      int64             `json:"revision"`
@@ -797,6 +961,12 @@ type DailyFiguresList struct {
 	Days []DailyFigures `json:"days"` // oldest first; a day on which no controller led is missing
 }
 
+type DataGrant struct {
+	Keyspace    string   `json:"keyspace"` // * for all keyspaces
+	Permissions []string `json:"permissions"`
+	Table       *string  `json:"table,omitzero"`
+}
+
 type DataKey struct {
 	CreateTime time.Time `json:"createTime"`
 	Keys       int64     `json:"keys"` // signing keys that it encrypts
@@ -805,6 +975,58 @@ type DataKey struct {
 	Scope      string    `json:"scope"`      // what it encrypts: a tenant, or system
 	State      string    `json:"state"`      // retired: it still opens older content (known values: active, retired, shredded)
 	UID        string    `json:"uid"`
+}
+
+type Database struct {
+	Authority         string      `json:"authority,omitzero"` // signs their client certificate; default: the cluster's
+	Conditions        []Condition `json:"conditions,omitzero"`
+	EndsWithinSeconds float64     `json:"endsWithinSeconds"` // how long the nodes' caches may delay the end of access
+	Login             string      `json:"login,omitzero"`    // how clients log in (known values: certificate, password, none)
+	Name              string      `json:"name"`
+	Role              string      `json:"role"` // Cassandra role of the controllers
+	Roles             RoleCounts  `json:"roles"`
+	Setup             []string    `json:"setup"` // CQL that a superuser runs once
+	State             string      `json:"state"` // (known values: unchecked, ready, unreachable)
+}
+
+type DatabaseLogin struct {
+	Authority   *string `json:"authority,omitzero"`   // ID of the tenant's authority that signs the client certificate
+	NewPassword *bool   `json:"newPassword,omitzero"` // replace the password; CSM cannot log in until the new setup has run
+	Role        *string `json:"role,omitzero"`        // default: the present one, or csm
+}
+
+type DatabasePlan struct {
+	Drifted      []string        `json:"drifted,omitzero"`      // roles that were changed outside CSM
+	MassRemovals []string        `json:"massRemovals,omitzero"` // removals that need a second person's approval
+	Needs        []string        `json:"needs,omitzero"`        // grants that CSM lacks, as statements for a superuser
+	Problems     []RoleProblem   `json:"problems,omitzero"`     // apply refuses a plan that has any
+	Records      []string        `json:"records,omitzero"`      // changes in CSM that need no statement
+	Statements   []RoleStatement `json:"statements"`            // what the leader sends, in this order
+	Warnings     []string        `json:"warnings,omitzero"`
+}
+
+type DatabaseRole struct {
+	ActiveTime  time.Time   `json:"activeTime,omitzero"` // when the ring first had the role
+	CreateTime  time.Time   `json:"createTime"`
+	Drift       []string    `json:"drift,omitzero"` // what was changed outside CSM, mostly as the statements that would restore it
+	EndReason   string      `json:"endReason,omitzero"`
+	EndTime     time.Time   `json:"endTime,omitzero"` // when the end was proved on the last node
+	ExpireTime  time.Time   `json:"expireTime,omitzero"`
+	Grants      []DataGrant `json:"grants,omitzero"`
+	Holder      string      `json:"holder,omitzero"`      // the bundle or the directory user that the role is for
+	Identities  []string    `json:"identities,omitzero"`  // SPIFFE IDs that log in as the role
+	LastUseTime time.Time   `json:"lastUseTime,omitzero"` // when a survey last saw an open session, to within five minutes
+	Login       bool        `json:"login,omitzero"`
+	MemberOf    []string    `json:"memberOf,omitzero"` // roles whose permissions it inherits
+	Name        string      `json:"name"`
+	Owner       string      `json:"owner,omitzero"`   // subject that decides in access reviews
+	Problem     string      `json:"problem,omitzero"` // why the role is still pending or ending
+	Proofs      []EndProof  `json:"proofs,omitzero"`
+	Revision    int64       `json:"revision"`
+	RevokedBy   string      `json:"revokedBy,omitzero"` // the access review that keeps the role from being created again
+	Role        string      `json:"role"`               // name in Cassandra; capitals count
+	Source      string      `json:"source"`             // (known values: file, group, api, bundle)
+	State       string      `json:"state"`              // (known values: pending, active, ending, ended)
 }
 
 type DayEstimate struct {
@@ -876,6 +1098,10 @@ type DoctorFinding struct {
 	Subject  string `json:"subject,omitzero"` // the resource as csm shows it
 }
 
+type DownloadBundleBody struct {
+	Version *int64 `json:"version,omitzero"` // default: the newest version that works
+}
+
 type Drill struct {
 	LastRun  *DrillRun `json:"lastRun,omitzero"`
 	Name     string    `json:"name"`
@@ -940,10 +1166,23 @@ type Duty struct {
 	Writes     bool     `json:"writes,omitzero"` // measures by small writes whether its region can write
 }
 
+type EndProof struct {
+	Datacenter string    `json:"datacenter"`
+	EndTime    time.Time `json:"endTime,omitzero"` // when the node's caches have forgotten the role at the latest; absent while unproved
+	Node       string    `json:"node"`
+}
+
 type ErrorDetail struct {
 	Location string          `json:"location,omitzero"` // Where the error occurred, e.g. 'body.items[3].tags' or 'path.thing-id'
 	Message  string          `json:"message,omitzero"`  // Error message text
 	Value    json.RawMessage `json:"value,omitzero"`    // The value at the given location
+}
+
+type ExchangedToken struct {
+	AccessToken string    `json:"accessToken"` // send it as a bearer token; it cannot be refreshed
+	ExpireTime  time.Time `json:"expireTime"`
+	ExpiresIn   int64     `json:"expiresIn"` // seconds
+	Subject     string    `json:"subject"`
 }
 
 type Expiries struct {
@@ -1090,6 +1329,33 @@ type Freeze struct {
 	Scope           string    `json:"scope"` // system, or the name of a tenant, cluster or node
 	Since           time.Time `json:"since"`
 	Until           time.Time `json:"until,omitzero"` // zero: until it is lifted
+}
+
+type Gateway struct {
+	CQLPort      int64         `json:"cqlPort"`
+	CreateTime   time.Time     `json:"createTime"`
+	Datacenter   string        `json:"datacenter"` // the data centre that drivers treat as local
+	Host         string        `json:"host"`
+	MetadataPort int64         `json:"metadataPort"`
+	Name         string        `json:"name"`
+	Nodes        []GatewayNode `json:"nodes"`
+	Problem      string        `json:"problem,omitzero"` // why the state is not ready
+	Remedy       string        `json:"remedy,omitzero"`
+	State        string        `json:"state"` // of the ring; it does not say whether a process runs (known values: ready, needsRollout, noNodes)
+}
+
+type GatewayKey struct {
+	CSR []byte `json:"csr"` // PKCS#10 in DER, without names
+}
+
+type GatewayNode struct {
+	Address    string `json:"address,omitzero"`
+	Datacenter string `json:"datacenter,omitzero"`
+	Excluded   string `json:"excluded,omitzero"` // why the gateway does not route to it
+	HasName    bool   `json:"hasName"`           // its certificate comes from CSM and carries the gateway's host
+	HostID     string `json:"hostId,omitzero"`
+	Node       string `json:"node"`
+	Running    bool   `json:"running"`
 }
 
 type Given struct {
@@ -1516,6 +1782,10 @@ type LimitForecast struct {
 	Value        float64       `json:"value"`
 }
 
+type LinkBundleBody struct {
+	Lifetime *string `json:"lifetime,omitzero"` // default: 1h. It ends with the deadline of the download at the latest
+}
+
 type LinkRequest struct {
 	Actor      string    `json:"actor"`
 	Generation int64     `json:"generation"`
@@ -1605,6 +1875,12 @@ type MemberState struct {
 	Up          bool         `json:"up"`
 }
 
+type MetadataCertificate struct {
+	Authority string    `json:"authority"`
+	Chain     [][]byte  `json:"chain"` // DER, leaf first
+	RenewTime time.Time `json:"renewTime"`
+}
+
 type Moment struct {
 	Time time.Time `json:"time"`
 	What string    `json:"what"`
@@ -1651,6 +1927,39 @@ type NewAPIKey struct {
 	TTL         *string  `json:"ttl,omitzero"`         // lifetime; 90d by default
 }
 
+type NewAccessRequest struct {
+	Duration string `json:"duration"` // 5s to 24h, from the moment of the grant
+	Reason   string `json:"reason"`   // shown to the approver
+	Role     string `json:"role"`
+}
+
+type NewAccessReview struct {
+	DueIn *string `json:"dueIn,omitzero"` // default: 14d
+	ID    string  `json:"id"`
+	Title *string `json:"title,omitzero"` // default: the ID
+}
+
+type NewACMEDirectory struct {
+	Authority   *string  `json:"authority,omitzero"`  // the CA that signs, by ID or full name
+	Challenges  []string `json:"challenges,omitzero"` // default: dns-01, and http-01 if there are networks
+	Cluster     *string  `json:"cluster,omitzero"`    // instead of authority: use this cluster's CA, and follow its rotations
+	Domains     []string `json:"domains,omitzero"`    // host names, and *.DOMAIN for every name below DOMAIN
+	HTTPPort    *int64   `json:"httpPort,omitzero"`   // port of http-01; default 80
+	ID          string   `json:"id"`
+	IPAddresses *bool    `json:"ipAddresses,omitzero"` // issue certificates for addresses in the networks, after http-01
+	Networks    []string `json:"networks,omitzero"`    // the only addresses that http-01 connects to
+	Open        *bool    `json:"open,omitzero"`        // let clients register without a binding key
+	Resolver    *string  `json:"resolver,omitzero"`    // address of the DNS server for challenges; default: that of the controller's machine
+	Template    *string  `json:"template,omitzero"`    // default server
+	Wildcards   *bool    `json:"wildcards,omitzero"`   // issue wildcard certificates within the domains, after dns-01
+}
+
+type NewACMEKey struct {
+	Application *string `json:"application,omitzero"` // limit its accounts to this application's names, and add the application's URIs to their certificates
+	TTL         *string `json:"ttl,omitzero"`         // how long it can register accounts, which outlive it; default 7d
+	Uses        *int64  `json:"uses,omitzero"`        // how many accounts it can register; default 1
+}
+
 type NewApplicationBody struct {
 	Authority   *string  `json:"authority,omitzero"` // the only authority that the owners may use; any of the tenant if empty
 	Description *string  `json:"description,omitzero"`
@@ -1660,6 +1969,20 @@ type NewApplicationBody struct {
 	Owners      []string `json:"owners,omitzero"`    // subjects; each also needs the role developer
 	Templates   []string `json:"templates,omitzero"` // the only templates that the owners may use; any if empty
 	URIs        []string `json:"uris,omitzero"`      // a new application without any gets its SPIFFE ID
+}
+
+type NewBundleBody struct {
+	AllowUnrevocable *bool    `json:"allowUnrevocable,omitzero"` // accept a ring whose settings keep CSM from ending open sessions
+	Application      string   `json:"application"`
+	Cluster          string   `json:"cluster"`
+	CSR              *string  `json:"csr,omitzero"`        // a certificate request without names, in PEM; the file then holds no key
+	Datacenter       *string  `json:"datacenter,omitzero"` // the application's local data centre; default: the gateway's
+	Gateway          *string  `json:"gateway,omitzero"`    // ID of a gateway of the cluster; default: the first that fits
+	ID               *string  `json:"id,omitzero"`         // last segment of its name; default: APPLICATION-CLUSTER
+	Keyspace         *string  `json:"keyspace,omitzero"`   // the default keyspace of cqlsh and of direct connections
+	Owner            *string  `json:"owner,omitzero"`      // the subject that answers for it in access reviews; default: the caller
+	Roles            []string `json:"roles,omitzero"`      // database roles; default: the one named after the application. Others need bundle:grant
+	Validity         *string  `json:"validity,omitzero"`   // lifetime of each version; default: the template's
 }
 
 type NewChannel struct {
@@ -1676,9 +1999,36 @@ type NewChannel struct {
 	Username          *string       `json:"username,omitzero"` // email: SMTP login
 }
 
+type NewDatabaseRole struct {
+	Grants     []DataGrant `json:"grants,omitzero"`
+	Identities []string    `json:"identities,omitzero"` // SPIFFE IDs that log in as the role
+	Login      *bool       `json:"login,omitzero"`
+	MemberOf   []string    `json:"memberOf,omitzero"` // roles whose permissions it inherits
+	Owner      *string     `json:"owner,omitzero"`    // subject that decides in access reviews
+	Role       string      `json:"role"`              // name in Cassandra; capitals count
+}
+
+type NewGateway struct {
+	CQLPort      *int64  `json:"cqlPort,omitzero"`
+	Datacenter   *string `json:"datacenter,omitzero"` // local for drivers; required if the ring has several
+	Host         string  `json:"host"`                // the DNS name that clients connect to
+	ID           string  `json:"id"`
+	MetadataPort *int64  `json:"metadataPort,omitzero"`
+}
+
 type NewLegalHold struct {
 	ID     string `json:"id"`
 	Reason string `json:"reason"`
+}
+
+type NewPushTarget struct {
+	AgentYaml     *string  `json:"agentYaml,omitzero"`     // default: ~/.local/state/csm/agent.yaml of runAs
+	CassandraYaml *string  `json:"cassandraYaml,omitzero"` // default: found on the host
+	DNS           []string `json:"dns,omitzero"`           // names for a new node's certificates
+	Host          SSHHost  `json:"host"`
+	IPs           []string `json:"ips,omitzero"` // addresses for them; without either list, that of the host
+	Node          string   `json:"node"`
+	Rejoin        *bool    `json:"rejoin,omitzero"` // the next push replaces the identity that the node has now
 }
 
 type NewRoleBody struct {
@@ -1709,6 +2059,18 @@ type NewTenant struct {
 	DisplayName *string `json:"displayName,omitzero"`
 	ID          string  `json:"id"` // last segment of the tenant's name
 	Quota       *Quota  `json:"quota,omitzero"`
+}
+
+type NewTrustRule struct {
+	Audience string              `json:"audience"`         // a value of the claim aud
+	CA       *string             `json:"ca,omitzero"`      // roots of the issuer's HTTPS certificate in PEM; default: those of the controller's machine
+	Claims   map[string][]string `json:"claims"`           // every claim must have one of its values; * matches any text, and / in a name steps into an object
+	Cluster  *string             `json:"cluster,omitzero"` // grant the role on this cluster, not on the tenant
+	ID       string              `json:"id"`
+	Issuer   string              `json:"issuer"`        // the claim iss
+	JWKS     *string             `json:"jwks,omitzero"` // the issuer's keys as JSON; without it, controllers fetch them by discovery
+	Role     *string             `json:"role,omitzero"` // a role to grant to the rule; role bindings can add more
+	TTL      *string             `json:"ttl,omitzero"`  // lifetime of an access token; default 15m, at most 12h
 }
 
 type Node struct {
@@ -1763,6 +2125,13 @@ type NodeReport struct {
 	Ready        bool       `json:"ready"` // no blocker
 	Unseen       []Unseen   `json:"unseen,omitzero"`
 	Version      string     `json:"version,omitzero"` // of Cassandra
+}
+
+type NodeRoute struct {
+	Address string `json:"address"`
+	HostID  string `json:"hostId"`
+	Local   bool   `json:"local"` // the node is in the gateway's data centre
+	Running bool   `json:"running"`
 }
 
 type NodeView struct {
@@ -1856,6 +2225,28 @@ type PlanMember struct {
 	Up          bool     `json:"up"`
 }
 
+type PodRule struct {
+	Domain         string    `json:"domain,omitzero"` // each pod gets the DNS name POD.DOMAIN
+	Issuer         string    `json:"issuer"`          // the iss claim of the tokens
+	Keys           string    `json:"keys"`            // the JSON Web Key Set that the API server serves at /openid/v1/jwks
+	Name           string    `json:"name"`
+	Namespace      string    `json:"namespace"`
+	Networks       []string  `json:"networks"` // networks that hold the pods' addresses, like 10.244.0.0/16
+	Revision       int64     `json:"revision"`
+	ServiceAccount string    `json:"serviceAccount"`
+	UpdateTime     time.Time `json:"updateTime"`
+}
+
+type PodRuleBody struct {
+	Domain         *string  `json:"domain,omitzero"` // each pod gets the DNS name POD.DOMAIN
+	ID             string   `json:"id"`              // last segment of its name
+	Issuer         string   `json:"issuer"`          // the iss claim of the tokens
+	Keys           string   `json:"keys"`            // the JSON Web Key Set that the API server serves at /openid/v1/jwks
+	Namespace      string   `json:"namespace"`
+	Networks       []string `json:"networks"` // networks that hold the pods' addresses, like 10.244.0.0/16
+	ServiceAccount string   `json:"serviceAccount"`
+}
+
 type Port struct {
 	Address string `json:"address"`
 	Kind    string `json:"kind"` // (known values: internode, cql)
@@ -1921,6 +2312,61 @@ type ProviderCheck struct {
 	State   string    `json:"state"`         // (known values: passed, warning, failed, unknown)
 	Subject string    `json:"subject"`       // a server, or what else was checked
 	Time    time.Time `json:"time,omitzero"` // when the check ended
+}
+
+type PushError struct {
+	Message string `json:"message"`
+	Reason  string `json:"reason"`
+	Remedy  string `json:"remedy,omitzero"`
+}
+
+type PushRequest struct {
+	Nodes []string `json:"nodes,omitzero"` // short names; default: all targets of the cluster
+	Stay  *string  `json:"stay,omitzero"`  // how long the agents keep running without work, at most 7d
+}
+
+type PushSelection struct {
+	Nodes []string `json:"nodes,omitzero"` // short names; default: all targets of the cluster
+}
+
+type PushSettings struct {
+	Certificate     string    `json:"certificate,omitzero"`
+	InstallSudoRule string    `json:"installSudoRule,omitzero"` // the line of sudoers that :installAgent needs
+	JumpHosts       []SSHHost `json:"jumpHosts,omitzero"`
+	Mode            string    `json:"mode"` // (known values: observe, stage, manage)
+	Name            string    `json:"name"`
+	PublicKey       string    `json:"publicKey,omitzero"` // for authorized_keys; empty if the key is in Vault
+	RunAs           string    `json:"runAs"`
+	SudoRule        string    `json:"sudoRule,omitzero"` // the line of sudoers that a push needs
+	UploadDir       string    `json:"uploadDir"`
+	User            string    `json:"user"`
+	VaultKey        string    `json:"vaultKey,omitzero"`
+}
+
+type PushSettingsChange struct {
+	Certificate *string   `json:"certificate,omitzero"` // SSH user certificate for the key; empty removes it
+	JumpHosts   []SSHHost `json:"jumpHosts,omitzero"`
+	Mode        *string   `json:"mode,omitzero"`       // default manage (known values: observe, stage, manage)
+	NewKey      *bool     `json:"newKey,omitzero"`     // generate a key; the default for new settings
+	PrivateKey  *string   `json:"privateKey,omitzero"` // a key without a passphrase, at most 16 KiB
+	RunAs       *string   `json:"runAs,omitzero"`      // the user of Cassandra; default cassandra
+	UploadDir   *string   `json:"uploadDir,omitzero"`  // holds the agent while it runs; default /tmp
+	User        *string   `json:"user,omitzero"`       // logs in over SSH; required at first
+	VaultKey    *string   `json:"vaultKey,omitzero"`   // name of a secret in the tenant's folder below push.vault
+}
+
+type PushTarget struct {
+	AgentYaml       string     `json:"agentYaml,omitzero"`
+	CassandraYaml   string     `json:"cassandraYaml,omitzero"`
+	Error           *PushError `json:"error,omitzero"` // why the last push failed
+	Host            SSHHost    `json:"host"`
+	LastAttemptTime time.Time  `json:"lastAttemptTime,omitzero"` // when the last push ended
+	LastSuccessTime time.Time  `json:"lastSuccessTime,omitzero"`
+	Name            string     `json:"name"`
+	Node            string     `json:"node"`
+	Pending         bool       `json:"pending"`                // the push for the newest request has not ended
+	State           string     `json:"state"`                  // (known values: new, requested, installing, connected, idle, failed)
+	StayUntilTime   time.Time  `json:"stayUntilTime,omitzero"` // the agent keeps running until then, also without work
 }
 
 type Quota struct {
@@ -2063,6 +2509,12 @@ type RemoveControllerRequest struct {
 type RenewBody struct {
 	Reason *string `json:"reason,omitzero"`
 	Store  *string `json:"store,omitzero"` // all stores of the node when empty
+}
+
+type RenewBundleBody struct {
+	AllowUnrevocable *bool   `json:"allowUnrevocable,omitzero"` // accept a ring whose settings keep CSM from ending open sessions
+	CSR              *string `json:"csr,omitzero"`              // a certificate request without names, in PEM; the file then holds no key
+	Overlap          *string `json:"overlap,omitzero"`          // how long older versions work after this one is downloaded; default: 7d
 }
 
 type RenewIdentityRequest struct {
@@ -2296,6 +2748,10 @@ type RevokeBody struct {
 	Reason *string `json:"reason,omitzero"` // a reason of RFC 5280, 5.3.1: unspecified, keyCompromise, affiliationChanged, superseded, cessationOfOperation, privilegeWithdrawn
 }
 
+type RevokeBundleBody struct {
+	Version *int64 `json:"version,omitzero"` // default: all versions
+}
+
 type RevokeManyBody struct {
 	Issuer    *string `json:"issuer,omitzero"`    // every certificate that this issuer signed and that has not expired, but those of CAs: full name
 	KeySHA256 *string `json:"keySha256,omitzero"` // every certificate of this public key: the SHA-256 of its SubjectPublicKeyInfo in hex
@@ -2392,13 +2848,35 @@ type RoleBinding struct {
 
 type RoleBindingBody struct {
 	Role    string `json:"role"`    // ID or full name of a role
-	Subject string `json:"subject"` // user:NAME, group:NAME, user:SOURCE/NAME, group:SOURCE/NAME, apikey:ID or certificate:NAME
+	Subject string `json:"subject"` // user:NAME, group:NAME, user:SOURCE/NAME, group:SOURCE/NAME, apikey:ID, certificate:NAME or trustrule:TENANT/NAME
 }
 
 type RoleBody struct {
 	Description      *string  `json:"description,omitzero"`
 	OwnerPermissions []string `json:"ownerPermissions,omitzero"` // hold only on applications that the subject owns
 	Permissions      []string `json:"permissions,omitzero"`      // a * is replaced by the permissions that it matches now
+}
+
+type RoleCounts struct {
+	Active  int64 `json:"active"`
+	Drifted int64 `json:"drifted"` // active roles that were changed outside CSM
+	Ending  int64 `json:"ending"`
+	Pending int64 `json:"pending"`
+}
+
+type RoleProblem struct {
+	Message string `json:"message"`
+	Role    string `json:"role"`
+}
+
+type RoleStatement struct {
+	Role      string `json:"role"`
+	Statement string `json:"statement"`
+}
+
+type RolesFile struct {
+	File     *string `json:"file,omitzero"`     // YAML; default: the file that was last applied
+	FileName *string `json:"fileName,omitzero"` // for error messages
 }
 
 type RollbackRolloutRequest struct {
@@ -2562,6 +3040,16 @@ type RotationStart struct {
 	Reason    string   `json:"reason"`
 }
 
+type RoutingTable struct {
+	Anchors      [][]byte    `json:"anchors"`   // DER; the metadata service answers clients with a certificate under one of these
+	Authority    string      `json:"authority"` // signs the metadata service's certificate
+	CQLPort      int64       `json:"cqlPort"`
+	Datacenter   string      `json:"datacenter"` // the data centre that drivers treat as local
+	Host         string      `json:"host"`
+	MetadataPort int64       `json:"metadataPort"`
+	Routes       []NodeRoute `json:"routes"`
+}
+
 type Rule struct {
 	AnySource  *bool    `json:"anySource,omitzero"`  // the join may come from an address that is not one of the node's
 	DNS        []string `json:"dns,omitzero"`        // patterns of DNS names, label by label; * stands for any part of one label
@@ -2603,6 +3091,12 @@ type RuleVersion struct {
 
 type RunRequestBody struct {
 	OlderThan *string `json:"olderThan,omitzero"` // default: the system's archiveAfter
+}
+
+type SSHHost struct {
+	Address string   `json:"address"`
+	Keys    []string `json:"keys"`          // lines of known_hosts without the host names; @cert-authority and @revoked work
+	User    *string  `json:"user,omitzero"` // default: the user of the push settings
 }
 
 type Scan struct {
@@ -3063,6 +3557,11 @@ type Token struct {
 	StateTime    time.Time `json:"stateTime,omitzero"` // since when
 }
 
+type TokenExchange struct {
+	IDToken string `json:"idToken"` // the JWT that the pipeline or pod got from its issuer; at most 16 KiB
+	Rule    string `json:"rule"`    // full name of the trust rule
+}
+
 type TokenKey struct {
 	Algorithm   string `json:"algorithm,omitzero"` // AES-256: CSM encrypts with it what the token does not hold itself
 	Extractable bool   `json:"extractable"`        // true: it can leave the token; CSM makes no such key
@@ -3109,6 +3608,35 @@ type TrustDomain struct {
 	ETag          string   `json:"etag"`
 	Name          string   `json:"name"`
 	Revision      int64    `json:"revision"`
+}
+
+type TrustRule struct {
+	Audience   string              `json:"audience"`    // a value of the claim aud
+	CA         string              `json:"ca,omitzero"` // roots of the issuer's HTTPS certificate in PEM; default: those of the controller's machine
+	Claims     map[string][]string `json:"claims"`      // every claim must have one of its values; * matches any text, and / in a name steps into an object
+	CreateTime time.Time           `json:"createTime"`
+	ETag       string              `json:"etag"`
+	Issuer     string              `json:"issuer"`        // the claim iss
+	JWKS       string              `json:"jwks,omitzero"` // the issuer's keys as JSON; without it, controllers fetch them by discovery
+	Name       string              `json:"name"`
+	Roles      []TrustRuleRole     `json:"roles"`        // its roles in its own tenant and on the system
+	Subject    string              `json:"subject"`      // names the rule in role bindings, groups and applications
+	TTL        string              `json:"ttl,omitzero"` // lifetime of an access token; default 15m, at most 12h
+	UpdateTime time.Time           `json:"updateTime"`
+}
+
+type TrustRuleBody struct {
+	Audience string              `json:"audience"`      // a value of the claim aud
+	CA       *string             `json:"ca,omitzero"`   // roots of the issuer's HTTPS certificate in PEM; default: those of the controller's machine
+	Claims   map[string][]string `json:"claims"`        // every claim must have one of its values; * matches any text, and / in a name steps into an object
+	Issuer   string              `json:"issuer"`        // the claim iss
+	JWKS     *string             `json:"jwks,omitzero"` // the issuer's keys as JSON; without it, controllers fetch them by discovery
+	TTL      *string             `json:"ttl,omitzero"`  // lifetime of an access token; default 15m, at most 12h
+}
+
+type TrustRuleRole struct {
+	Role  string `json:"role"`
+	Scope string `json:"scope"`
 }
 
 type UnsealControllerRequest struct {
