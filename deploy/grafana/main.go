@@ -48,6 +48,7 @@ func main() {
 }
 
 func (b board) write() error {
+	//lint:ignore SA1019 older Grafana releases read only this schema
 	d := dashboard.NewDashboardBuilder("CSM / "+b.title).Uid("csm-"+b.name).Tags([]string{"csm"}).
 		Refresh("30s").Time("now-6h", "now").Tooltip(dashboard.DashboardCursorSyncCrosshair).
 		Link(dashboard.NewDashboardLinkBuilder("CSM").Type(dashboard.DashboardLinkTypeDashboards).Tags([]string{"csm"})).
