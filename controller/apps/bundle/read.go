@@ -37,6 +37,11 @@ func OfCluster(ctx context.Context, q state.Querier, cluster string) ([]Bundle, 
 	return selectBundles(ctx, q, `b.cluster = ?`, cluster)
 }
 
+// Open returns bundles with only those versions that have not ended.
+func Open(ctx context.Context, q state.Querier) ([]Bundle, error) {
+	return selectBundles(ctx, q, `v.state IN ('creating', 'waiting', 'active', 'ending')`)
+}
+
 // BeingEnded returns bundles with only those versions that are ending.
 func BeingEnded(ctx context.Context, q state.Querier) ([]Bundle, error) {
 	return selectBundles(ctx, q, `v.state = 'ending'`)

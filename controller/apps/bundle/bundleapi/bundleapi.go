@@ -36,7 +36,7 @@ func Feature(s *lifecycle.Service) feature.Feature {
 		Permissions: permissions,
 		Events:      bundle.Events,
 		Routes:      func(a *rest.API) { (&api{a, s}).routes() },
-		Public:      map[string]http.Handler{"GET " + linkPath + "{token}": linkHandler(s)},
+		Public:      map[string]http.Handler{"GET " + linkPath: linkHandler(s)},
 		Loops: []feature.Loop{{Name: "end bundles", Leader: true, Every: time.Second, Rest: 100 * time.Millisecond,
 			Wake: []string{bundle.EndingSignal}, Run: s.Sweep}},
 		Conditions: conditions(s),
@@ -136,7 +136,7 @@ func (s *api) list(ctx context.Context, in *struct {
 	if err := rest.PlainList(in.List, "bundles"); err != nil {
 		return nil, err
 	}
-	all, err := readAll(ctx, s.bundles, in.Tenant)
+	all, err := readTenant(ctx, s.bundles, in.Tenant)
 	all = slices.DeleteFunc(all, func(b Bundle) bool {
 		return in.Application != "" && resource.Last(b.Application) != in.Application || in.Cluster != "" && resource.Last(b.Cluster) != in.Cluster
 	})

@@ -127,6 +127,17 @@ func TestAKeyOfTheClientIsAddedByTheClient(t *testing.T) {
 	f.must(err)
 }
 
+func TestATenantsApprovalRulesCoverBundles(t *testing.T) {
+	f := newFixture(t)
+	f.create(f.alice, nil, 201)
+	f.post(f.world.Ada, tenant+"/approvalRules:set", fields{"templates": []string{"application"}, "actions": []string{"export-key"}}, 200)
+	f.create(f.alice, fields{"id": "second"}, 403, "approval-required")
+	for _, verb := range []string{":renew", ":download", ":link"} {
+		f.post(f.alice, orders+verb, fields{}, 403, "approval-required")
+	}
+	f.after(0, orders, "active: waiting")
+}
+
 func TestVersionsOverlapFromTheDownloadAndThenExpire(t *testing.T) {
 	f := newFixture(t)
 	f.create(f.alice, fields{"validity": "10d"}, 201)

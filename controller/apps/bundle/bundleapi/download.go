@@ -17,7 +17,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-const linkPath = "/downloads/bundles/"
+// linkPath takes its token in the query, because the request log holds paths.
+const linkPath = "/downloads/bundle"
 
 // BundleFile is the file of one version of a bundle.
 type BundleFile struct {
@@ -39,7 +40,7 @@ type LinkBundleBody struct {
 
 // BundleLink downloads a bundle once.
 type BundleLink struct {
-	Path       string    `json:"path,omitempty" example:"/downloads/bundles/TOKEN" doc:"GET it from any controller, without a login; it is a secret"`
+	Path       string    `json:"path,omitempty" example:"/downloads/bundle?token=TOKEN" doc:"GET it from any controller, without a login; it is a secret"`
 	ExpireTime time.Time `json:"expireTime,omitzero"`
 }
 
@@ -84,7 +85,7 @@ func (s *api) link(ctx context.Context, in *struct {
 	if err != nil {
 		return &rest.Body[BundleLink]{}, rest.Effect(err)
 	}
-	return &rest.Body[BundleLink]{Body: BundleLink{Path: linkPath + token, ExpireTime: end}}, nil
+	return &rest.Body[BundleLink]{Body: BundleLink{Path: linkPath + "?token=" + token, ExpireTime: end}}, nil
 }
 
 func (s *api) describeDownload(ctx context.Context, c *rest.Call, p *plan.Plan) error {
@@ -109,16 +110,13 @@ func (s *api) describeDownload(ctx context.Context, c *rest.Call, p *plan.Plan) 
 // linkHandler serves the links that linkBundle makes.
 func linkHandler(s *lifecycle.Service) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Cache-Control", "no-store")
 		if r.Method != http.MethodGet { // the pattern also matches HEAD, which must not use the link up
 			w.Header().Set("Allow", http.MethodGet)
 			w.WriteHeader(http.StatusMethodNotAllowed)
 			return
 		}
-		ctx, cancel := context.WithTimeout(r.Context(), 30*time.Second)
-		defer cancel()
 		source, _, _ := net.SplitHostPort(r.RemoteAddr)
-		name, archive, err := s.DownloadByLink(ctx, r.PathValue("token"), source)
+		name, archive, err := s.DownloadByLink(r.Context(), r.URL.Query().Get("token"), source)
 		if f := fault.From(err); f != nil && f.Code == fault.Internal {
 			s.Logger.Error("failed to serve a bundle's link", "bundle", name, "error", err)
 			http.Error(w, "internal controller error", f.Code.HTTPStatus())

@@ -20,7 +20,7 @@ const endPatience = time.Minute
 
 func conditions(s *lifecycle.Service) health.Source {
 	return func(ctx context.Context) (out []health.Condition, err error) {
-		all, err := readAll(ctx, s, "-")
+		all, err := readOpen(ctx, s)
 		if err != nil {
 			return nil, err
 		}
@@ -73,7 +73,7 @@ var bundleCount = feature.Desc("csm_bundles",
 
 func metrics(s *lifecycle.Service) feature.Metrics {
 	collect := func(ctx context.Context, to chan<- prometheus.Metric) error {
-		all, err := readAll(ctx, s, "-")
+		all, err := readOpen(ctx, s)
 		if err != nil {
 			return err
 		}

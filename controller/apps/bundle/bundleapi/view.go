@@ -65,6 +65,8 @@ type viewer struct {
 	q       state.Querier
 	now     time.Time
 	signers map[string]signer
+	// brief skips the roles of live versions.
+	brief bool
 }
 
 // signer is the authority of a cluster, and the SHA-256 of its roots. It is zero if the cluster no longer exists.
@@ -73,17 +75,39 @@ type signer struct {
 	roots     []string
 }
 
-func newViewer(q state.Querier, now time.Time) *viewer { return &viewer{q, now, map[string]signer{}} }
+func newViewer(q state.Querier, now time.Time) *viewer {
+	return &viewer{q: q, now: now, signers: map[string]signer{}}
+}
 
-func readAll(ctx context.Context, s *lifecycle.Service, tenant string) ([]Bundle, error) {
+func readTenant(ctx context.Context, s *lifecycle.Service, tenant string) ([]Bundle, error) {
 	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]Bundle, error) {
 		all, err := bundle.OfTenant(ctx, q, tenant)
-		out, w := make([]Bundle, len(all)), newViewer(q, s.Clock.Now())
-		for i := 0; i < len(all) && err == nil; i++ {
-			out[i], err = w.view(ctx, all[i])
+		if err != nil {
+			return nil, err
 		}
-		return out, err
+		return newViewer(q, s.Clock.Now()).viewAll(ctx, all)
 	})
+}
+
+// readOpen returns what conditions and metrics need: the versions that have not ended, without their last use.
+func readOpen(ctx context.Context, s *lifecycle.Service) ([]Bundle, error) {
+	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]Bundle, error) {
+		all, err := bundle.Open(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		w := newViewer(q, s.Clock.Now())
+		w.brief = true
+		return w.viewAll(ctx, all)
+	})
+}
+
+func (w *viewer) viewAll(ctx context.Context, all []bundle.Bundle) (out []Bundle, err error) {
+	out = make([]Bundle, len(all))
+	for i := 0; i < len(all) && err == nil; i++ {
+		out[i], err = w.view(ctx, all[i])
+	}
+	return out, err
 }
 
 func viewOfSpec(name string, s bundle.Spec) Bundle {
@@ -110,14 +134,26 @@ func (w *viewer) view(ctx context.Context, b bundle.Bundle) (Bundle, error) {
 		out.RenewTime, out.RenewalDue = current.RenewTime, out.newCA || !w.now.Before(current.RenewTime)
 	}
 	for _, v := range b.Versions {
-		role, err := database.ReadRole(ctx, w.q, b.Cluster, v.Role)
-		if err != nil && !fault.Is(err, fault.NotFound) {
+		role, err := w.roleOf(ctx, b, v)
+		if err != nil {
 			return out, err
 		}
 		out.Versions = append(out.Versions, viewOfVersion(v, role))
 	}
 	out.LastUseTime = slices.MaxFunc(out.Versions, func(a, b BundleVersion) int { return a.LastUseTime.Compare(b.LastUseTime) }).LastUseTime
 	return out, nil
+}
+
+// roleOf returns the zero Role if CSM has no record of it.
+func (w *viewer) roleOf(ctx context.Context, b bundle.Bundle, v bundle.Version) (database.Role, error) {
+	if w.brief && v.State.Live() {
+		return database.Role{}, nil
+	}
+	role, err := database.ReadRole(ctx, w.q, b.Cluster, v.Role)
+	if fault.Is(err, fault.NotFound) {
+		return database.Role{}, nil
+	}
+	return role, err
 }
 
 func viewOfVersion(v bundle.Version, role database.Role) BundleVersion {

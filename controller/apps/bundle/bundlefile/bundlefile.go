@@ -76,6 +76,7 @@ func Encode(c Contents) ([]byte, error) {
 		"cert":             certificate.EncodePEM(c.Chain...),
 		"trustStore.jks":   truststore,
 		"cqlshrc":          c.cqlshrc(),
+		"credentials":      c.credentials(),
 		"application.conf": c.javaConfig(storePassword),
 		"README.txt":       c.readme(),
 	})

@@ -21,14 +21,17 @@ userkey = key
 validate = true
 
 [authentication]
+credentials = credentials
 `, c.Nodes[0].Host, c.Nodes[0].Port)
-	if c.Username != "" {
-		out = fmt.Appendf(out, "username = %s\npassword = %s\n", c.Username, c.Password)
-	}
 	if c.Keyspace != "" {
 		out = fmt.Appendf(out, "keyspace = \"%s\"\n", c.Keyspace)
 	}
 	return out
+}
+
+// credentials returns the login of cqlsh, which no longer wants it in cqlshrc.
+func (c Contents) credentials() []byte {
+	return fmt.Appendf(nil, "[PlainTextAuthProvider]\nusername = %s\npassword = %s\n", c.Username, c.Password)
 }
 
 // javaConfig returns the configuration of the Java driver 4, in HOCON.

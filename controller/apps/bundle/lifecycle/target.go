@@ -128,11 +128,16 @@ func warningsOf(g gateway.Gateway, nodes []fleet.NodeFacts) (warnings []string) 
 	}) {
 		warnings = append(warnings, "some nodes still serve a certificate of another CA, which this file does not trust; take the ring over first")
 	}
-	if slices.ContainsFunc(nodes, func(n fleet.NodeFacts) bool {
-		return slices.ContainsFunc(n.Instance.Findings, func(f *agentv1.Finding) bool { return f.Code == "internode-accepts-applications" })
-	}) {
+	if slices.ContainsFunc(nodes, internodeAcceptsBundles) {
 		warnings = append(warnings, "the nodes report internode-accepts-applications: keep this bundle's holder away from the internode port, "+
 			"which asks for no login and checks no revocation")
 	}
 	return warnings
+}
+
+// internodeAcceptsBundles reports whether a bundle's certificate opens a node's internode port. That certificate names
+// no address, so endpoint verification refuses it.
+func internodeAcceptsBundles(n fleet.NodeFacts) bool {
+	return !n.Instance.GetInternode().GetEndpointVerification() &&
+		slices.ContainsFunc(n.Instance.Findings, func(f *agentv1.Finding) bool { return f.Code == "internode-accepts-applications" })
 }
