@@ -36,6 +36,9 @@ type link struct {
 	*ringdb.Pool
 	revision uint64
 	lastUse  time.Time
+	// clusterAuthority is the cluster's CA when the link was made. A rotation waits until the controllers have a
+	// certificate of the new one, and only a new handshake asks for that.
+	clusterAuthority string
 
 	mu          sync.Mutex
 	certificate *tls.Certificate
@@ -64,14 +67,20 @@ func (s *Service) open(ctx context.Context, cluster string) (*ring, error) {
 		return nil, err
 	}
 	defer password.Zero()
+	t, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (trust.Trust, error) {
+		return trust.TrustOf(ctx, q, cluster)
+	})
+	if err != nil {
+		return nil, err
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	l := s.links[cluster]
-	if l == nil || l.revision != c.loginRevision {
+	if l == nil || l.revision != c.loginRevision || l.clusterAuthority != t.Authority {
 		if l != nil {
 			l.Close()
 		}
-		l = &link{revision: c.loginRevision}
+		l = &link{revision: c.loginRevision, clusterAuthority: t.Authority}
 		l.Pool = ringdb.NewPool(ringdb.Login{Role: c.Role, Password: string(password.Reveal()),
 			TLS: func(host string) *tls.Config { return s.tlsConfig(l, c, host) }})
 		s.links[cluster] = l
