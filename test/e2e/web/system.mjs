@@ -101,6 +101,7 @@ export async function populate(text) {
     'clusters/prod/gateways/main',
     'applications',
     'applications/billing',
+    'bundles',
     'certificates',
     'authorities',
     'authorities/root',

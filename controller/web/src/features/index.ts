@@ -5,6 +5,7 @@ import { applications } from './applications'
 import { approvals } from './approvals'
 import { audit } from './audit'
 import { authorities } from './authorities'
+import { bundles } from './bundles'
 import { certificates } from './certificates'
 import { compliance } from './compliance'
 import { database } from './database'
@@ -32,6 +33,7 @@ export const features: Feature[] = [
   serviceLevels,
   forecasts,
   applications,
+  bundles,
   certificates,
   acme,
   discovery,

@@ -3,6 +3,8 @@ import { useNavigate } from '@tanstack/react-router'
 import { FileBadge } from 'lucide-react'
 import { api, type Schemas, useList, useRead } from '@/api'
 import { useScreenName, useTenant } from '@/app/location'
+import { BundleTable } from '@/features/bundles/BundleTable'
+import { CreateBundle } from '@/features/bundles/CreateBundle'
 import { belongsTo, namesOf } from '@/features/certificates/describe'
 import { Revoke } from '@/features/certificates/Revoke'
 import { filterValue } from '@/text/format'
@@ -46,6 +48,7 @@ export default function ApplicationScreen() {
             />
             <EditApplication application={application} />
             <RequestCertificate application={application} />
+            <CreateBundle application={application.name} />
           </>
         )
       }
@@ -53,6 +56,9 @@ export default function ApplicationScreen() {
       <Loaded query={query}>
         {(application) => (
           <>
+            <Section title="Bundles" description="One file holds all that your driver needs to reach a cluster.">
+              <BundleTable application={lastId(name)} />
+            </Section>
             <Certificates application={application} />
             <Section title="Registration" description="The owners can get certificates for these names only.">
               <Facts

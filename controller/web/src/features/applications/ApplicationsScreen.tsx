@@ -14,12 +14,12 @@ export default function ApplicationsScreen() {
   const enabled = useHolds(tenant)(api.listApplications)
   const applications = useList(api.listApplications, tenant, { enabled })
   const hint = useCan(api.createApplication, tenant)
-    ? 'Register one with its names and owners. The owners then get its certificates themselves.'
+    ? 'Register one with its names and owners. The owners then get its bundles and certificates themselves.'
     : 'Ask an operator to register your application with you as its owner.'
   return (
     <Page
       title="Applications"
-      description="Get certificates for the programs that connect to Cassandra."
+      description="Get bundles and certificates for the programs that connect to Cassandra."
       actions={<RegisterApplication tenant={tenant} />}
     >
       <Section>

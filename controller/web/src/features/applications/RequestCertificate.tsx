@@ -47,7 +47,6 @@ export function RequestCertificate({ application, renews }: Props) {
       label={renews ? 'Renew' : 'Request a certificate'}
       confirmLabel="Request"
       icon={renews ? RefreshCw : FileBadge}
-      primary={!renews}
       small={!!renews}
       title={`Request a certificate for ${id}`}
       description={renews && 'The current certificate stays valid until it expires or you revoke it.'}

@@ -1,0 +1,118 @@
+import { Tabs } from '@mantine/core'
+import { api, useRead } from '@/api'
+import { useScreenName, useTenant } from '@/app/location'
+import { lastId } from '@/text/names'
+import { CodeBlock } from '@/ui/CodeBlock'
+import { DataTable } from '@/ui/DataTable'
+import { Facts } from '@/ui/Facts'
+import { Loaded } from '@/ui/Loaded'
+import { NameLink } from '@/ui/NameLink'
+import { Findings } from '@/ui/Notice'
+import { Note, Page, Section } from '@/ui/Page'
+import { Time } from '@/ui/Time'
+import { DownloadBundle, RenewBundle, RevokeBundle } from './BundleActions'
+import { type Bundle, BundleStatus, LastUse } from './BundleTable'
+import { snippetsOf } from './snippets'
+
+const logins = { certificate: 'With its certificate', password: 'With a generated password', none: 'None' }
+
+export default function BundleScreen() {
+  const name = useScreenName()
+  const tenant = useTenant()
+  // The proofs and the last use belong to the cluster's database roles.
+  const query = useRead(api.getBundle, name, { follows: [`${tenant}/clusters`] })
+  const bundle = query.data
+  return (
+    <Page
+      title={lastId(name)}
+      parent={{ label: 'Bundles', name: `${tenant}/bundles` }}
+      status={bundle && <BundleStatus state={bundle.state} renewalDue={bundle.renewalDue} />}
+      actions={
+        bundle && (
+          <>
+            <RevokeBundle bundle={bundle} />
+            <RenewBundle bundle={bundle} />
+            <DownloadBundle bundle={bundle} />
+          </>
+        )
+      }
+    >
+      <Loaded query={query}>
+        {(bundle) => (
+          <>
+            <Findings findings={bundle.warnings?.map((message) => ({ message }))} />
+            <Versions bundle={bundle} />
+            {bundle.state === 'active' && <Connect file={`secure-connect-${lastId(name)}.zip`} />}
+            <Section title="Access">
+              <Facts
+                facts={{
+                  Application: bundle.application ? <NameLink name={bundle.application} /> : 'None: temporary access',
+                  Cluster: lastId(bundle.cluster),
+                  Owner: bundle.owner,
+                  'Database roles': bundle.roles?.join(', '),
+                  Login: logins[bundle.login],
+                  'Renew from': bundle.renewTime && <Time value={bundle.renewTime} exact />,
+                }}
+              />
+            </Section>
+          </>
+        )}
+      </Loaded>
+    </Page>
+  )
+}
+
+function Versions({ bundle }: { bundle: Bundle }) {
+  return (
+    <Section
+      title="Versions"
+      description="Each version can be downloaded once. One that waits a day for that ends unused."
+    >
+      <DataTable
+        label="Versions"
+        rows={[...(bundle.versions ?? [])].reverse()}
+        rowKey={({ number }) => number}
+        columns={{
+          Version: ({ number, role }) => (
+            <>
+              {number}
+              <Note>{role}</Note>
+            </>
+          ),
+          State: ({ state, detail }) => (
+            <>
+              <BundleStatus state={state} />
+              <Note>{detail}</Note>
+            </>
+          ),
+          Downloaded: ({ downloadTime }) => (downloadTime ? <Time value={downloadTime} /> : 'No'),
+          Ends: ({ expireTime }) => <Time value={expireTime} />,
+          'Last use': ({ lastUseTime }) => <LastUse time={lastUseTime} />,
+          '': ({ number }) => <RevokeBundle bundle={bundle} version={number} />,
+        }}
+      />
+    </Section>
+  )
+}
+
+function Connect({ file }: { file: string }) {
+  const snippets = Object.entries(snippetsOf(file))
+  return (
+    <Section title="Connect">
+      <Tabs defaultValue="Python">
+        <Tabs.List mb="sm" aria-label="Driver">
+          {snippets.map(([driver]) => (
+            <Tabs.Tab key={driver} value={driver}>
+              {driver}
+            </Tabs.Tab>
+          ))}
+        </Tabs.List>
+        {snippets.map(([driver, code]) => (
+          <Tabs.Panel key={driver} value={driver}>
+            <CodeBlock label="code" code={code} />
+          </Tabs.Panel>
+        ))}
+      </Tabs>
+    </Section>
+  )
+}

@@ -1,0 +1,51 @@
+import { Package } from 'lucide-react'
+import { api, type Schemas, useList } from '@/api'
+import { useTenant } from '@/app/location'
+import { useHolds } from '@/session/permissions'
+import { lastId } from '@/text/names'
+import { ListTable } from '@/ui/DataTable'
+import { Empty } from '@/ui/Empty'
+import { NameLink } from '@/ui/NameLink'
+import { Note } from '@/ui/Page'
+import { Status } from '@/ui/Status'
+import { Time } from '@/ui/Time'
+
+export type Bundle = Schemas['Bundle']
+
+/** The state of a bundle, or of one of its versions. */
+export function BundleStatus({ state, renewalDue }: { state: string; renewalDue?: boolean }) {
+  if (renewalDue) return <Status tone="warn">Renewal due</Status>
+  return <Status state={state} tone={state === 'ending' || state === 'creating' ? 'busy' : undefined} />
+}
+
+export function LastUse({ time }: { time: string | undefined }) {
+  return time ? <Time value={time} /> : 'Not seen'
+}
+
+/** The bundles of the tenant, or of the application with this ID. */
+export function BundleTable({ application }: { application?: string }) {
+  const tenant = useTenant()
+  const enabled = useHolds(tenant)(api.listBundles)
+  const list = useList(api.listBundles, tenant, { query: { application }, enabled })
+  const hint = application ? 'Create one, then give the file to your driver.' : "Create one on an application's page."
+  return (
+    <ListTable
+      label="Bundles"
+      list={enabled ? list : { ...list, data: [] }}
+      empty={<Empty icon={Package} title="No bundle yet" hint={hint} />}
+      columns={{
+        Bundle: (bundle) => (
+          <>
+            <NameLink name={bundle.name} />
+            {!application && <Note>{bundle.application ? lastId(bundle.application) : 'Temporary access'}</Note>}
+          </>
+        ),
+        Cluster: ({ cluster }) => lastId(cluster),
+        State: ({ state, renewalDue }) => <BundleStatus state={state} renewalDue={renewalDue} />,
+        Owner: ({ owner }) => owner,
+        Expires: ({ expireTime }) => <Time value={expireTime} />,
+        'Last use': ({ lastUseTime }) => <LastUse time={lastUseTime} />,
+      }}
+    />
+  )
+}
