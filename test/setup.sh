@@ -36,6 +36,7 @@ case "${1:-full}" in
 full)
   need spin spin
   need rpm rpm
+  need unzip unzip
   need haproxy haproxy
   need samba-tool "samba samba-ad-provision samba-dsdb-modules samba-vfs-modules"
   [ -x /usr/sbin/mkfs.ext4 ] || need mkfs.ext4 e2fsprogs

@@ -114,6 +114,7 @@ func (b *bench) run(ctx context.Context, only, out string) (err error) {
 		{"tracing", b.tracing},
 		{"scan", b.scan},
 		{"push", b.push},
+		{"bundles", b.bundles},
 		{"certificates", b.certificates},
 		{"login-flood", b.loginFlood},
 		{"growth", b.growth},

@@ -45,6 +45,7 @@ type demo struct {
 	nodes    *process.Range
 	plane    *controllers.Plane
 	agents   []*controllers.Agent
+	gateway  *process.Process
 	roots    []string // files of the roots that were made
 	client   *client
 	ring     *ring.Ring
@@ -221,6 +222,9 @@ func (d *demo) close() {
 		if a.Process != nil {
 			_ = a.Process.Stop(ctx)
 		}
+	}
+	if d.gateway != nil {
+		d.gateway.Kill()
 	}
 	if d.ring != nil {
 		d.ring.Kill()

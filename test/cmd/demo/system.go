@@ -136,6 +136,9 @@ func makeCluster(ctx context.Context, d *demo) (string, error) {
 		d.ring.Cluster, "--region", regions[0]); err != nil {
 		return "", err
 	}
+	if err := d.createGateway(ctx); err != nil {
+		return "", err
+	}
 	for _, a := range d.agents {
 		if err := d.giveToken(ctx, a); err != nil {
 			return "", err
