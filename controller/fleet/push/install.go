@@ -13,7 +13,9 @@ import (
 
 const (
 	packagedProgram = "/usr/bin/csm-agent"
-	installTimeout  = 5 * time.Minute
+	// packagedUser runs the service. For any other user, `join --start` would stay in the foreground.
+	packagedUser   = "cassandra"
+	installTimeout = 5 * time.Minute
 	// findFormat prints the host's package format. A host can have both tools, so the owner of /bin/sh decides.
 	findFormat = `echo; if [ -d /run/systemd/system ]; then if rpm -qf /bin/sh >/dev/null 2>&1; then echo rpm; ` +
 		`elif [ -x /usr/bin/dpkg ]; then echo deb; fi; fi`
@@ -27,6 +29,10 @@ var installers = map[string][]string{
 
 // installAgent installs the package, joins, starts the service, and waits for its stream. Each step can be repeated.
 func (v *visit) installAgent(ctx context.Context) error {
+	if user := v.settings.RunAs; user != packagedUser && user != "root" {
+		return fault.New(fault.Refused, "unexpected-user", "the packaged agent runs as %s, but Cassandra runs as %s", packagedUser, user).
+			Do("install the agent by hand; docs/start/packages.md shows how to change its user")
+	}
 	format, err := v.host.Run(installTimeout, "", sshhost.Script(findFormat)...)
 	if err != nil {
 		return err
@@ -59,10 +65,8 @@ func (v *visit) installAgent(ctx context.Context) error {
 // joinCommand reads the token from standard input, because sudo logs arguments.
 func (v *visit) joinCommand(ctx context.Context) []string {
 	words := []string{packagedProgram, "join", "--controllers", strings.Join(v.Controllers(), ","), "--pin", v.Pin(ctx),
-		"--cluster", v.target.Cluster, "--node", resource.Last(v.target.Node), "--mode", v.settings.Mode, "--token", "-", "--start"}
-	if v.settings.RunAs != "root" {
-		words = append(words, "--user", v.settings.RunAs)
-	}
+		"--cluster", v.target.Cluster, "--node", resource.Last(v.target.Node), "--mode", v.settings.Mode,
+		"--user", packagedUser, "--token", "-", "--start"}
 	if v.spec.CassandraYAML != "" {
 		words = append(words, "--cassandra", v.spec.CassandraYAML)
 	}

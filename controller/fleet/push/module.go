@@ -111,7 +111,7 @@ func setSettings(a *state.Apply, c *clusterv1.SetPushSettings) (*clusterv1.Empty
 		return nil, fault.New(fault.Stale, "push-settings-changed", "the push settings changed meanwhile").Do("try again")
 	}
 	a.Touch(state.Updated, SettingsName(c.Cluster))
-	a.Record(settingsSet.On(SettingsName(c.Cluster)))
+	a.Record(settingsSet.On(SettingsName(c.Cluster)).With("settings", string(c.Settings)))
 	_, err = a.Exec(`INSERT OR REPLACE INTO push_settings VALUES (?,?,?,?)`, c.Cluster, c.Settings, c.SealedKey, int64(a.Index))
 	return &clusterv1.Empty{}, err
 }
@@ -166,7 +166,7 @@ func setTarget(a *state.Apply, c *clusterv1.SetPushTarget) (*clusterv1.Empty, er
 		incarnation = 0
 	}
 	a.Touch(state.Updated, c.Name)
-	a.Record(targetSet.On(c.Name).With("rejoin", strconv.FormatBool(c.Rejoin)))
+	a.Record(targetSet.On(c.Name).With("target", string(c.Spec)).With("rejoin", strconv.FormatBool(c.Rejoin)))
 	_, err = a.Exec(`INSERT INTO push_targets (name, cluster, node, join_incarnation, spec) VALUES (?,?,?,?,?)
 		ON CONFLICT (name) DO UPDATE SET spec = excluded.spec, join_incarnation = excluded.join_incarnation, failures = min(failures, 1)`,
 		c.Name, cluster, node, incarnation, c.Spec)
