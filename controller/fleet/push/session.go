@@ -199,13 +199,11 @@ func (v *visit) login(ctx context.Context) (err error) {
 // createToken returns a join token for the node, and creates the node if it is new.
 func (v *visit) createToken(ctx context.Context) (string, error) {
 	spec := joining.TokenSpec{Node: resource.Last(v.target.Node), TTL: tokenTTL, Rejoin: v.target.Incarnation > 0}
-	if !spec.Rejoin {
-		spec.Names = v.spec.Names
+	if !v.target.nodeExists {
+		spec.Names = v.spec.namesOfNewNode()
+	} else if !spec.Rejoin {
+		spec.Names = v.spec.Names // the token is refused if they differ from the node's
 	}
 	secret, _, err := v.Joining.CreateToken(ctx, v.target.Cluster, spec, systemActor)
-	if fault.HasReason(err, "no-names") {
-		spec.Names = v.spec.namesOfNewNode()
-		secret, _, err = v.Joining.CreateToken(ctx, v.target.Cluster, spec, systemActor)
-	}
 	return secret, err
 }

@@ -47,8 +47,9 @@ type Target struct {
 	Reason, Message, Remedy string
 
 	// dormant is set if the tenant is suspended or the cluster was released.
-	dormant bool
-	spec    []byte
+	dormant    bool
+	nodeExists bool
+	spec       []byte
 }
 
 // TargetName returns the resource name of a node's target.
@@ -116,7 +117,8 @@ func selectTargets(ctx context.Context, store state.Viewer, where string, args .
 			coalesce(n.incarnation, 0) = t.join_incarnation, coalesce(g.state, 'pending'), iif(g.connected, g.transition_ms, 0),
 			t.requested, t.served, t.install_agent, t.stay_until_ms, t.attempt_ms, t.success_ms, t.failures, t.reason, t.message, t.remedy,
 			EXISTS (SELECT 1 FROM tenants WHERE state <> 'active' AND instr(t.cluster, 'tenants/' || id || '/') = 1)
-				OR EXISTS (SELECT 1 FROM cluster_lives l WHERE l.cluster = t.cluster AND l.released_ms > 0), t.spec
+				OR EXISTS (SELECT 1 FROM cluster_lives l WHERE l.cluster = t.cluster AND l.released_ms > 0),
+			n.name IS NOT NULL, t.spec
 			FROM push_targets t LEFT JOIN nodes n ON n.name = t.node LEFT JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
 			WHERE `+where+` ORDER BY t.name`, args...)
 	})
@@ -125,7 +127,7 @@ func selectTargets(ctx context.Context, store state.Viewer, where string, args .
 func scanTarget(r state.Scanner) (t Target, err error) {
 	var connected, stay, attempt, success int64
 	err = r.Scan(&t.Name, &t.Cluster, &t.Node, &t.Incarnation, &t.MayJoin, &t.AgentState, &connected, &t.Requested, &t.Served,
-		&t.InstallAgent, &stay, &attempt, &success, &t.Failures, &t.Reason, &t.Message, &t.Remedy, &t.dormant, &t.spec)
+		&t.InstallAgent, &stay, &attempt, &success, &t.Failures, &t.Reason, &t.Message, &t.Remedy, &t.dormant, &t.nodeExists, &t.spec)
 	t.ConnectedSince, t.StayUntil, t.LastAttempt, t.LastSuccess = state.Time(connected), state.Time(stay), state.Time(attempt), state.Time(success)
 	t.InstallAgent = t.InstallAgent && t.Pending()
 	return t, err

@@ -115,7 +115,7 @@ func (s *site) must(err error) {
 			process.Tail(filepath.Join(server.Home(), oddName, "agent.state/cassandra/push.log"), 25))
 	}
 	if s.plane != nil {
-		s.Log(s.plane.Tails(15))
+		s.Log(s.plane.Tails(6))
 	}
 	s.Fatal(err)
 }

@@ -66,7 +66,7 @@ func TestPushAddTakesOnlyTheKeysOfItsHost(t *testing.T) {
 	}
 	u.prints(0, "push add n2 db2.ca.example.net -c prod -o json"+file, "@cert-authority "+ca)
 	u.prints(2, "push add n3 db3.example.net -c prod"+file, "has no key for db3.example.net:22")
-	u.prints(2, "push add n3 db3.example.net -c prod --known-hosts "+u.save("broken", "\ndb3.example.net ssh-ed25519 AAAA\n"), "broken:2")
+	u.prints(2, "push add n3 db3.example.net -c prod --known-hosts "+u.save("broken", "\ndb3.example.net ssh-ed25519 AAAA\n"), "line 2")
 
 	u.prints(4, "push run n1 n9 -c prod", "n9")
 	u.prints(2, "push run -c prod --stay 8d", "7d")

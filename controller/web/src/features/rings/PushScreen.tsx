@@ -104,7 +104,8 @@ export default function PushScreen() {
           list={targets}
           empty={<Empty icon={SquareTerminal} title="No push targets" hint={hint} />}
           columns={{
-            Node: ({ node, state }) => (state === 'new' ? lastId(node) : <NameLink name={node}>{lastId(node)}</NameLink>),
+            Node: ({ node, state }) =>
+              state === 'new' ? lastId(node) : <NameLink name={node}>{lastId(node)}</NameLink>,
             Host: ({ host }) => hostText(host),
             State: (target) => <State target={target} />,
             'Last success': ({ lastSuccessTime }) => (lastSuccessTime ? <Time value={lastSuccessTime} /> : 'Never'),
