@@ -16,10 +16,11 @@ import (
 const renewalLead = 2 * time.Minute
 
 // hasWork reports whether a cluster needs its pushed agents: to change a store, to prove a neighbour, or to answer the
-// gates of a rollout or rotation. Work that cannot proceed does not count, because it would keep them running for ever.
+// gates of a rollout, rotation or migration. Work that cannot proceed does not count, because it would keep them running.
 func hasWork(ctx context.Context, q state.Querier, cluster string, targets []Target, now time.Time) (busy bool, err error) {
 	err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM rollouts WHERE cluster = ?1 AND end_ms = 0)
 		OR EXISTS (SELECT 1 FROM rotations WHERE cluster = ?1 AND ended_ms = 0)
+		OR EXISTS (SELECT 1 FROM ring_migrations WHERE cluster = ?1 AND end_ms = 0)
 		OR EXISTS (SELECT 1 FROM system_rotations WHERE ended_ms = 0)
 		OR EXISTS (SELECT 1 FROM moves m JOIN nodes n ON n.name = m.node JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
 			WHERE m.cluster = ?1 AND m.state = 'open' AND m.expires_ms > ?2 AND g.connected = 1)`, cluster, now.UnixMilli()).Scan(&busy)

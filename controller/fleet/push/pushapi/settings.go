@@ -18,7 +18,7 @@ import (
 type SSHHost struct {
 	Address string   `json:"address" maxLength:"270" example:"db1.example.net:22"`
 	User    string   `json:"user,omitempty" maxLength:"64" example:"deploy" doc:"default: the user of the push settings"`
-	Keys    []string `json:"keys" maxItems:"32" doc:"lines of known_hosts without the host names; @cert-authority and @revoked work"`
+	Keys    []string `json:"keys" maxItems:"32" example:"[\"ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIMPD4Xc+mM1KWew3Pd766VtUN2qkJtrc0kuxQWc8bTjj\"]" doc:"lines of known_hosts without the host names; @cert-authority and @revoked work"`
 }
 
 // PushSettings say how the controllers log in to a cluster's push targets. They never show the private key.
