@@ -97,7 +97,9 @@ func timePush(ctx context.Context, api *controllers.API, hosts int) (time.Durati
 		return 0, err
 	}
 	err := controllers.Eventually(ctx, 10*time.Minute, func() error {
-		var targets struct{ Items []struct{ Name, State string } }
+		var targets struct {
+			Items []struct{ Name, State string }
+		}
 		err := api.Do(ctx, http.MethodGet, pushCluster+"/pushTargets", nil, &targets)
 		for _, t := range targets.Items {
 			if t.State == "requested" || t.State == "connected" {

@@ -3,7 +3,9 @@
 package push_test
 
 import (
+	"fmt"
 	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
@@ -11,21 +13,36 @@ import (
 )
 
 func TestPushedNodesTakePartInRolloutsAndRotationsAndSurviveCuts(t *testing.T) {
+	s := pushedSite(t, "eu-west")
+	s.startRing()
+	s.hookReload()
+	s.step("the connection is cut in an install", cutInInstall)
+	s.step("a rollout", rollout)
+	s.step("a rotation", rotation)
+}
+
+// This test starts no Cassandra.
+func TestPushesRecoverFromLostConnectionsLeadersAndState(t *testing.T) {
+	s := pushedSite(t, "eu-west", "us-east", "ap-south")
+	s.csm("push", "run", "--stay", "1h", "--wait")
+	s.step("sshd is killed", func(s *site) { s.reconnects(s.servers[0].Cut) })
+	s.step("the network goes silent", silentNetwork)
+	s.step("the leader is killed", killedLeader)
+	s.csm("push", "run", "--wait")
+	s.untilGone()
+	s.step("a host that lost its state joins again", lostState)
+}
+
+// pushedSite returns a site whose nodes have their first stores.
+func pushedSite(t *testing.T, regions ...string) *site {
 	if os.Getenv("CSM_TEST_FULL") == "" {
 		t.Skip("takes some minutes; runs with make test-full")
 	}
-	s := newSite(t, "eu-west", "us-east", "ap-south")
+	s := newSite(t, regions...)
 	s.grant(s.setup("--user", sshd.User, "--upload-dir", s.uploads))
 	s.addWithKeys()
 	s.csm("push", "run", "--wait")
-	s.startRing()
-	s.step("a rollout", rollout)
-	s.step("a rotation", rotation)
-	s.hookReload()
-	s.step("sshd is killed in an install", func(s *site) { s.survives(s.servers[0].Cut) })
-	s.step("the network goes silent in an install", silentNetwork)
-	s.step("the leader is killed in an install", killedLeader)
-	s.step("a host that lost its state joins again", lostState)
+	return s
 }
 
 func rollout(s *site) {
@@ -51,38 +68,48 @@ func rotation(s *site) {
 	s.untilGone()
 }
 
-// survives checks that n1 gets its new certificate without an operator, although its install is interrupted.
-func (s *site) survives(interrupt func()) {
+func cutInInstall(s *site) {
 	before := s.provenLeaf("n1")
-	s.renewAndInterrupt(interrupt)
+	s.renewAndInterrupt(s.servers[0].Cut)
 	if s.provenLeaf("n1") == before {
 		s.Error("n1 still has its previous certificate")
 	}
 	s.untilGone()
 }
 
-func silentNetwork(s *site) {
-	s.survives(func() {
-		s.lab.Part(s.lab.Hosts("eu-west", "us-east", "ap-south"), s.lab.Hosts("hosts")[1:2])
-		s.untilNode("n1", "disconnected", func(n fleet.Node) bool { return !n.Agent.Connected })
-		s.lab.Heal()
+// reconnects checks that n1 gets a new agent without an operator.
+func (s *site) reconnects(interrupt func()) {
+	before := s.untilNode("n1", "connected", func(n fleet.Node) bool { return n.Agent.Connected })
+	interrupt()
+	s.untilNode("n1", "connected again", func(n fleet.Node) bool {
+		return n.Agent.Connected && n.Agent.Transition.After(before.Agent.Transition)
 	})
+}
+
+func silentNetwork(s *site) {
+	s.reconnects(func() {
+		s.lab.Part(s.lab.Hosts("eu-west", "us-east", "ap-south"), s.lab.Hosts("hosts"))
+		defer s.lab.Heal()
+		s.until(func() error {
+			if left, err := os.ReadDir(s.uploads); err != nil || len(left) > 0 {
+				return fmt.Errorf("agents without a controller have not removed themselves: %v (%v)", left, err)
+			}
+			return nil
+		})
+	})
+	s.untilNode("n2", "connected", func(n fleet.Node) bool { return n.Agent.Connected })
 }
 
 func killedLeader(s *site) {
 	leader, err := s.plane.Leader(s.Context())
 	s.must(err)
-	s.survives(leader.Kill)
+	s.reconnects(leader.Kill)
 }
 
 func lostState(s *site) {
-	leaf := s.provenLeaf("n2")
-	s.must(os.RemoveAll(s.servers[1].Home() + "/" + oddName))
+	s.must(os.RemoveAll(filepath.Dir(s.agentYAML(1))))
 	s.wantText(s.exits(8, "push", "run", "n2", "--wait"), "identity-lost", "--rejoin")
 	s.add(1, "--rejoin")
 	s.csm("push", "run", "--wait")
-	s.csm("node", "renew", "n2", "--wait")
-	if s.provenLeaf("n2") == leaf {
-		s.Error("n2 was not renewed after it joined again")
-	}
+	s.untilNode("n2", "in its second incarnation", func(n fleet.Node) bool { return n.Incarnation == 2 })
 }

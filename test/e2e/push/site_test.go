@@ -196,7 +196,9 @@ func (s *site) knownHosts(lines ...string) {
 	s.run("ssh-keygen", "-H", "-f", path)
 }
 
-func (s *site) agentYAML(i int) string { return filepath.Join(s.servers[i].Home(), oddName, "agent.yaml") }
+func (s *site) agentYAML(i int) string {
+	return filepath.Join(s.servers[i].Home(), oddName, "agent.yaml")
+}
 
 func (s *site) add(i int, flags ...string) {
 	s.Helper()

@@ -93,7 +93,9 @@ Subsystem sftp internal-sftp
 }
 
 // write keeps the file's inode, so that a bind mount shows the change.
-func (s *Server) write(name, text string) error { return os.WriteFile(s.path(name), []byte(text), 0o644) }
+func (s *Server) write(name, text string) error {
+	return os.WriteFile(s.path(name), []byte(text), 0o644)
+}
 
 // Authorize replaces the authorized_keys of all users.
 func (s *Server) Authorize(publicKey string) error { return s.write("authorized_keys", publicKey+"\n") }
