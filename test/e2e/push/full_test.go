@@ -58,8 +58,11 @@ func rollout(s *site) {
 func rotation(s *site) {
 	before := []string{s.provenLeaf("n1"), s.provenLeaf("n2")}
 	s.csm("ca", "create", "next", "--region", "eu-west")
+	s.csm("push", "run", "--stay", "1h", "--wait")
 	hash := s.planned("rotation", "plan", "--to", "next")
-	s.csm("rotation", "start", "--to", "next", "--plan", hash, "--bake", "0s", "--reason", "test", "--wait")
+	s.csm("rotation", "start", "--to", "next", "--plan", hash, "--bake", "0s", "--reason", "test")
+	s.csm("push", "run") // from here on, only the rotation keeps the agents running
+	s.csm("rotation", "status", "--wait")
 	hash = s.planned("rotation", "retire", "--except", "links", "--dry-run")
 	s.csm("rotation", "retire", "--except", "links", "--plan", hash, "--reason", "test", "--wait")
 	if s.provenLeaf("n1") == before[0] || s.provenLeaf("n2") == before[1] {
