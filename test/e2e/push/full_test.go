@@ -30,6 +30,7 @@ func TestPushesRecoverFromLostConnectionsLeadersAndState(t *testing.T) {
 	s.step("the leader is killed", killedLeader)
 	s.csm("push", "run", "--wait")
 	s.untilGone()
+	s.step("a rollout starts the agents, and its end stops them", waitingRollout)
 	s.step("a host that lost its state joins again", lostState)
 }
 
@@ -107,6 +108,16 @@ func killedLeader(s *site) {
 	leader, err := s.plane.Leader(s.Context())
 	s.must(err)
 	s.reconnects(leader.Kill)
+}
+
+// waitingRollout never moves a node, because no ring runs.
+func waitingRollout(s *site) {
+	s.csm("rollout", "start", "--plan", s.planned("rollout", "plan"), "--reason", "test")
+	for _, node := range []string{"n1", "n2"} {
+		s.untilNode(node, "connected", func(n fleet.Node) bool { return n.Agent.Connected })
+	}
+	s.csm("rollout", "abort", "--plan", s.planned("rollout", "abort", "--reason", "test", "--dry-run"), "--reason", "test")
+	s.untilGone()
 }
 
 func lostState(s *site) {

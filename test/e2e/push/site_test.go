@@ -158,14 +158,17 @@ func (s *site) csm(args ...string) string {
 	return s.exits(0, args...)
 }
 
-var planHash = regexp.MustCompile(`--plan ([0-9a-f]+)`)
+var planHash = regexp.MustCompile(`plan ([0-9a-f]{16})`)
 
 // planned returns the hash of the plan that a command prints.
 func (s *site) planned(args ...string) string {
 	s.Helper()
 	out := s.csm(args...)
-	s.wantText(out, "--plan ")
-	return planHash.FindStringSubmatch(out)[1]
+	found := planHash.FindStringSubmatch(out)
+	if found == nil {
+		s.must(fmt.Errorf("no plan in:\n%s", out))
+	}
+	return found[1]
 }
 
 func (s *site) wantText(text string, parts ...string) {
