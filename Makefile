@@ -64,6 +64,31 @@ packages: packages-pkcs11 ## deb and rpm of the programs into build/packages (PA
 	GOOS=linux GOARCH=$(PACKAGE_ARCH) $(BUILD) -o $(BIN)/$(PACKAGE_ARCH)/ $(PROGRAMS)
 	BINARIES=$(BIN)/$(PACKAGE_ARCH) HOST_BINARIES=$(BIN)/$(HOST_ARCH) PACKAGE_ARCH=$(PACKAGE_ARCH) PACKAGE_VERSION=$(PACKAGE_VERSION) NFPM=$(NFPM) packaging/build.sh
 
+# Container images: docs/guides/containers.md. BASE_IMAGE and CASSANDRA_IMAGE replace their bases.
+.PHONY: images test-images
+IMAGES       ?= csm csm-agent csm-controller csm-controller-pkcs11 csm-cassandra
+IMAGE_ARCHS  ?= amd64 arm64
+IMAGE_PREFIX ?= localhost/csm/
+ENGINE       ?= $(shell command -v docker >/dev/null && echo docker || echo podman)
+IMAGE_ENV     = ENGINE=$(ENGINE) IMAGE_PREFIX=$(IMAGE_PREFIX) VERSION=$(VERSION)
+IMAGE_PROGRAMS = $(if $(filter csm-controller%,$(IMAGES)),./controller/cmd/csm-controller) \
+	$(if $(filter csm csm-cassandra,$(IMAGES)),./controller/cmd/csm) $(if $(filter csm-agent csm-cassandra,$(IMAGES)),./agent/cmd/csm-agent)
+
+images: ## container images, with SBOMs and a vulnerability report in build/images (IMAGES, IMAGE_ARCHS); needs docker or podman, and syft
+	@for tool in $(ENGINE) syft; do command -v $$tool >/dev/null || { echo "$$tool is missing: see docs/guides/containers.md"; exit 1; }; done
+	@mkdir -p build/images
+	@$(MAKE) vuln | tee build/images/vulnerabilities.txt
+	for arch in $(IMAGE_ARCHS); do \
+		mkdir -p $(BIN)/$$arch; \
+		GOOS=linux GOARCH=$$arch $(BUILD) -o $(BIN)/$$arch/ $(IMAGE_PROGRAMS); \
+		$(if $(filter %-pkcs11,$(IMAGES)),$(MAKE) packages-pkcs11 PACKAGE_ARCH=$$arch;) \
+		$(IMAGE_ENV) deploy/images/build.sh $$arch $(BIN)/$$arch $(IMAGES); \
+		$(IMAGE_ENV) deploy/images/sbom.sh $$arch build/images $(IMAGES); \
+	done
+
+test-images: setup ## build the images on local bases, and run them and deploy/compose under podman (root)
+	CSM_TEST_FULL=1 $(TEST) -timeout 60m -count=1 ./test/interop/images
+
 run: ## three regions and a real Cassandra ring: issue, install, hot-reload, prove, rotate, break
 	@test/setup.sh run
 	@mkdir -p $(BIN)

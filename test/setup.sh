@@ -38,6 +38,10 @@ full)
   need rpm rpm
   need unzip unzip
   need haproxy haproxy
+  need podman podman
+  need runc runc
+  need debootstrap debootstrap
+  [ -x /usr/lib/podman/aardvark-dns ] || missing+=(netavark aardvark-dns iptables)
   need samba-tool "samba samba-ad-provision samba-dsdb-modules samba-vfs-modules"
   [ -x /usr/sbin/mkfs.ext4 ] || need mkfs.ext4 e2fsprogs
   ;&

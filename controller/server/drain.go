@@ -40,6 +40,10 @@ const (
 	probersKept = 64
 )
 
+// HealthCheckAgent is the User-Agent of a container's health check. It is no balancer, and a drain for it would outlast
+// the ten seconds that container engines wait before they kill.
+const HealthCheckAgent = "csm-health-check"
+
 func newDrain(clock clockwork.Clock) *drain {
 	return &drain{clock: clock, probes: map[string]probes{}}
 }
@@ -51,7 +55,7 @@ func (d *drain) stopping() bool { return d.begun.Load() }
 // to another controller.
 func (d *drain) serve(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/readyz" {
+		if r.URL.Path == "/readyz" && r.UserAgent() != HealthCheckAgent {
 			host, _, _ := net.SplitHostPort(r.RemoteAddr)
 			d.probed(host)
 		}

@@ -49,3 +49,17 @@ func TestClientsMoveOnWhileAControllerStops(t *testing.T) {
 		d.begun.Store(true)
 	}
 }
+
+func TestAContainersHealthCheckCausesNoDrain(t *testing.T) {
+	clock := clockwork.NewFakeClock()
+	d := newDrain(clock)
+	check := httptest.NewRequest(http.MethodGet, "/readyz", nil)
+	check.Header.Set("User-Agent", HealthCheckAgent)
+	for range 3 {
+		d.serve(http.NotFoundHandler()).ServeHTTP(httptest.NewRecorder(), check)
+		clock.Advance(10 * time.Second)
+	}
+	if got := d.length(); got != 0 {
+		t.Errorf("the drain lasts %s", got)
+	}
+}

@@ -61,6 +61,12 @@ type InitResult struct {
 // genesis is the actor of the commands that make a system.
 const genesis = "genesis"
 
+// Installed reports whether the data folder holds a controller. A folder that cannot be read counts as one.
+func Installed(cfg Config) bool {
+	_, err := dataDir(cfg.DataDir).installation()
+	return !fault.HasReason(err, "not-initialised")
+}
+
 // Init creates a new system with this controller as its only member. It leaves a complete installation or none.
 func Init(ctx context.Context, cfg Config, opt InitOptions, log *slog.Logger) (InitResult, error) {
 	var res InitResult

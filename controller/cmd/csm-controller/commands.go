@@ -14,6 +14,7 @@ import (
 
 func initCommand() *cobra.Command {
 	var opt server.InitOptions
+	var start bool
 	c := &cobra.Command{
 		Use: "init", Short: "Create a new system with this controller as its first member", Args: cobra.NoArgs,
 		Long: "init creates the system CA, the data key, a recovery share and the first administrator. Unless --root is none, it also creates a root CA and an issuing CA\n" +
@@ -24,6 +25,9 @@ func initCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if start && server.Installed(cfg) {
+				return serve(cmd, cfg)
+			}
 			g := cli.Of(cmd)
 			log, err := quiet(cfg.Log).Logger(g.Err)
 			if err != nil {
@@ -31,25 +35,22 @@ func initCommand() *cobra.Command {
 			}
 			ctx, cancel := g.Context(cmd.Context())
 			defer cancel()
+			if start {
+				if err := refuseSecondSystem(cfg, opt); err != nil {
+					return err
+				}
+			}
 			res, err := server.Init(ctx, cfg, opt, log)
 			if err != nil {
 				return err
 			}
-			var p cli.Pairs
-			p.Add("system", "%s", res.SystemID)
-			p.Add("pin of the system CA", "%s", res.Pin)
-			p.Add("controller", "%s, key %s", res.Controller, res.Fingerprint)
-			p.Add("administrator", "%s, key and certificate in %s", res.Admin, res.AdminFile)
-			p.Add("recovery share", "%s: carry it away from this machine now", res.Recovery)
-			if res.Request != "" {
-				p.Add("request", "%s: have it signed as a CA, then csm ca install root --chain FILE", res.Request)
+			if !start {
+				g.Say("next: csm-controller run, then csm context set … --server https://%s", res.APIAddress)
 			}
-			if res.Root != "" {
-				p.Add("root", "%s", res.Root)
-				p.Add("issuer", "%s", res.Issuer)
+			if err := g.Print(cli.View{Object: res, Pairs: initPairs(res)}); err != nil || !start {
+				return err
 			}
-			g.Say("next: csm-controller run, then csm context set … --server https://%s", res.APIAddress)
-			return g.Print(cli.View{Object: res, Pairs: p})
+			return serve(cmd, cfg)
 		},
 	}
 	f := c.Flags()
@@ -62,7 +63,34 @@ func initCommand() *cobra.Command {
 	f.StringVar(&opt.PKIURL, "pki-url", "",
 		"URL of revocation lists and CA certificates in certificates of the first issuer (default pki_url)")
 	f.StringVar(&opt.CSROut, "csr-out", "csm-issuer.csr", "file for the CSR of --root subordinate")
+	f.BoolVar(&start, "start", false, "run the controller afterwards; if data_dir holds one already, only run it")
 	return c
+}
+
+func initPairs(res server.InitResult) cli.Pairs {
+	var p cli.Pairs
+	p.Add("system", "%s", res.SystemID)
+	p.Add("pin of the system CA", "%s", res.Pin)
+	p.Add("controller", "%s, key %s", res.Controller, res.Fingerprint)
+	p.Add("administrator", "%s, key and certificate in %s", res.Admin, res.AdminFile)
+	p.Add("recovery share", "%s: carry it away from this machine now", res.Recovery)
+	if res.Request != "" {
+		p.Add("request", "%s: have it signed as a CA, then csm ca install root --chain FILE", res.Request)
+	}
+	if res.Root != "" {
+		p.Add("root", "%s", res.Root)
+		p.Add("issuer", "%s", res.Issuer)
+	}
+	return p
+}
+
+// refuseSecondSystem stops a container that has lost its data volume from starting over with new CAs.
+func refuseSecondSystem(cfg server.Config, opt server.InitOptions) error {
+	if _, err := os.Stat(opt.AdminOut); err != nil {
+		return nil
+	}
+	return fault.New(fault.Conflict, "data-missing", "%s holds no controller, but %s is left from an earlier init", cfg.DataDir, opt.AdminOut).
+		Do("mount the controller's volume there, or restore a backup; for a new system, remove %s and %s", opt.AdminOut, opt.RecoveryOut)
 }
 
 // quiet raises the default log level to error, for short-lived commands.
@@ -135,18 +163,22 @@ func runCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			log, err := cfg.Log.Logger(cli.Of(cmd).Err)
-			if err != nil {
-				return err
-			}
-			context.AfterFunc(cmd.Context(), func() { cli.Stopping(log) })
-			if err := server.Run(cmd.Context(), cfg, log, func() { cli.Ready(log) }); err != nil && cmd.Context().Err() == nil {
-				return err
-			}
-			log.Info("stopped")
-			return nil
+			return serve(cmd, cfg)
 		},
 	}
+}
+
+func serve(cmd *cobra.Command, cfg server.Config) error {
+	log, err := cfg.Log.Logger(cli.Of(cmd).Err)
+	if err != nil {
+		return err
+	}
+	context.AfterFunc(cmd.Context(), func() { cli.Stopping(log) })
+	if err := server.Run(cmd.Context(), cfg, log, func() { cli.Ready(log) }); err != nil && cmd.Context().Err() == nil {
+		return err
+	}
+	log.Info("stopped")
+	return nil
 }
 
 func adminCommand() *cobra.Command {

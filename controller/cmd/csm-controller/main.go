@@ -28,7 +28,7 @@ func root() *cobra.Command {
 			"  csm-controller join --token-file token --pin sha256:…     # every further one\n"+
 			"  csm-controller run                                        # serve until stopped")
 	r.PersistentFlags().String("config", defaultConfig, "configuration file")
-	r.AddCommand(dev.Command(), initCommand(), joinCommand(), runCommand(), adminCommand(), unsealCommand(),
+	r.AddCommand(dev.Command(), initCommand(), joinCommand(), runCommand(), readyCommand(), adminCommand(), unsealCommand(),
 		snapshotCommand(), recoverCommand(), resetCommand(), offlineCommand(),
 		bootstrap.Command(load),
 		cli.ConfigCommand(server.DefaultConfig, options))

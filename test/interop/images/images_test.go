@@ -1,0 +1,164 @@
+//go:build linux
+
+// Package images_test builds the container images with `make images`, and follows docs/guides/containers.md under podman.
+package images_test
+
+import (
+	"cmp"
+	"debug/elf"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/containers"
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
+)
+
+const (
+	root          = "../../.."
+	prefix        = "localhost/csm/"
+	cassandraBase = "localhost/test/cassandra:5.0"
+	patience      = 5 * time.Minute
+)
+
+// engine fails its test when a command fails.
+type engine struct {
+	*containers.Engine
+	t *testing.T
+}
+
+func TestImages(t *testing.T) {
+	if os.Getenv("CSM_TEST_FULL") == "" {
+		t.Skip("builds and runs containers; runs with make test-images")
+	}
+	shared, err := containers.New(t.Context(), root+"/build/containers")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := shared.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	engine{shared, t}.build()
+	for _, part := range []struct {
+		name string
+		run  func(engine)
+	}{
+		{"each image is unprivileged and has an SBOM", engine.inspectImages},
+		{"a controller survives SIGTERM during writes and a new address", engine.controllerFaults},
+		{"an agent installs a certificate", engine.agentInstalls},
+		{"the PKCS11 variant keeps a CA in an HSM", engine.hsm},
+		{"compose", engine.compose},
+		{"another architecture", engine.crossBuild},
+	} {
+		t.Run(part.name, func(t *testing.T) { part.run(engine{shared, t}) })
+	}
+}
+
+func (e engine) must(out string, err error) string {
+	e.t.Helper()
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	return out
+}
+
+func (e engine) podman(args ...string) string {
+	e.t.Helper()
+	return e.must(e.Podman(e.t.Context(), args...))
+}
+
+func (e engine) want(out string, parts ...string) {
+	e.t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(out, part) {
+			e.t.Errorf("%q is missing from: %.2000s", part, out)
+		}
+	}
+}
+
+// eventually repeats a command of podman until it succeeds and prints want. A failure shows the container's log.
+func (e engine) eventually(container, want string, args ...string) {
+	e.t.Helper()
+	err := controllers.Eventually(e.t.Context(), patience, func() error {
+		out, err := e.Podman(e.t.Context(), args...)
+		if err == nil && !strings.Contains(out, want) {
+			err = fmt.Errorf("%q is missing from: %s", want, out)
+		}
+		return err
+	})
+	if err != nil {
+		e.t.Fatalf("%v\n%s", err, e.podman("logs", "--tail", "40", container))
+	}
+}
+
+func (e engine) awaitHealthy(container string) {
+	e.t.Helper()
+	e.eventually(container, "", "healthcheck", "run", container)
+}
+
+func (e engine) make(args ...string) {
+	e.t.Helper()
+	path := filepath.Join(thirdparty.Conda(e.t, "syft=1.44.0"), "bin")
+	e.must(e.Run(e.t.Context(), root, "sh", append([]string{"-c", `PATH=$PATH:$0 exec make images VERSION=test "$@"`, path}, args...)...))
+}
+
+func (e engine) build() {
+	dist, err := ring.Prepare(e.t.Context(), root+"/build/cassandra/"+ring.Version, false, func(s string) { e.t.Log(s) })
+	e.must("", err)
+	java, err := filepath.EvalSymlinks(dist.Java)
+	e.must("", err)
+	// -L resolves Debian's links into /etc. Some of them lead nowhere, so cp's exit code says nothing.
+	const assemble = `cp testdata/* "$1" && mkdir "$1/java" "$1/distribution" && cp -r "$3"/lib "$3"/*.args "$3"/*.xml "$1/distribution" &&
+		{ cp -rL "$2/bin" "$2/conf" "$2/lib" "$1/java"; chmod -R a+rX "$1"; }`
+	context := e.t.TempDir()
+	e.must(e.Run(e.t.Context(), "", "sh", "-c", assemble, "sh", context, filepath.Dir(filepath.Dir(java)), dist.Dir))
+	e.podman("build", "--build-arg", "BASE_IMAGE="+containers.Base, "--tag", cassandraBase, context)
+	e.make("IMAGE_ARCHS="+runtime.GOARCH, "CASSANDRA_IMAGE="+cassandraBase)
+}
+
+func (e engine) inspectImages() {
+	for image, user := range map[string]string{"csm": "65532:65532", "csm-agent": "999:999", "csm-controller": "65532:65532",
+		"csm-controller-pkcs11": "65532:65532", "csm-cassandra": "999:999"} {
+		e.want(e.podman("image", "inspect", "--format", "{{.Config.User}}", prefix+image+":test"), user)
+		sbom, err := os.ReadFile(fmt.Sprintf("%s/build/images/%s-%s.cdx.json", root, image, runtime.GOARCH))
+		e.want(e.must(string(sbom), err), "CycloneDX", "pkg:golang/github.com/spf13/cobra@", "pkg:golang/stdlib@")
+	}
+	e.want(e.podman(confined("--rm", prefix+"csm", "version")...), "test")
+	report, err := os.ReadFile(root + "/build/images/vulnerabilities.txt")
+	e.want(e.must(string(report), err), "no vulnerable package")
+}
+
+// crossBuild covers the images without a base, because the local bases exist only for this machine.
+func (e engine) crossBuild() {
+	arch, machine := "arm64", elf.EM_AARCH64
+	if runtime.GOARCH == arch {
+		arch, machine = "amd64", elf.EM_X86_64
+	}
+	images := cmp.Or(os.Getenv("CSM_TEST_CROSS_IMAGES"), "csm csm-agent csm-controller")
+	e.make("IMAGE_ARCHS="+arch, "IMAGES="+images)
+	for _, name := range strings.Fields(images) {
+		image, program := prefix+name+":test-"+arch, filepath.Join(e.t.TempDir(), name)
+		e.want(e.podman("image", "inspect", "--format", "{{.Architecture}}", image), arch)
+		e.podman("create", "--name", "cross-"+name, "--arch", arch, "--pull", "never", image)
+		e.podman("cp", "cross-"+name+":/usr/bin/"+name, program)
+		f, err := elf.Open(program)
+		e.must("", err)
+		if f.Close(); f.Machine != machine {
+			e.t.Errorf("%s holds a program for %s", image, f.Machine)
+		}
+	}
+}
+
+// confined returns a `podman run` with the restrictions of the guide, and without the writable folders that podman would add.
+func confined(args ...string) []string {
+	return append([]string{"run", "--pull", "never", "--read-only", "--read-only-tmpfs=false", "--cap-drop", "all",
+		"--security-opt", "no-new-privileges"}, args...)
+}
