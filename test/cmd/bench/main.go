@@ -62,7 +62,7 @@ func main() {
 	flag.StringVar(&b.bin, "bin", "build/bin", "folder of the programs")
 	flag.BoolVar(&b.short, "short", false, "a tenth of the time: to see that it works, not to quote")
 	only := flag.String("only", "",
-		"issue, tokens, failover, regions, agent, backup (or start: its first figures), report, observe, rotation, root, migration, handshake, gateway, images, fleet, storm, upgrade, hsm, directory, tracing, certificates, login-flood, database-plan, growth, forecast, anomalies, audit or faults, several with commas; all but start, root, storm and upgrade when empty")
+		"issue, acme, tokens, failover, regions, agent, backup (or start: its first figures), report, observe, rotation, root, migration, handshake, gateway, images, fleet, storm, upgrade, hsm, directory, tracing, certificates, login-flood, database-plan, growth, forecast, anomalies, audit or faults, several with commas; all but start, root, storm and upgrade when empty")
 	flag.IntVar(&b.agents, "agents", 0,
 		fmt.Sprintf("agents of the simulated fleet, in rings of %d (default %d), or of the ring whose root is replaced (%d)",
 			ringNodes, fleetAgents, rootNodes))
