@@ -87,7 +87,7 @@ func (s *System) Close() {
 }
 
 func (s *System) startRing(ctx context.Context, hosts *process.Range) error {
-	dist, err := cmp.Or(s.Release, ring.Release{Version: ring.Version}).Prepare(ctx, s.Cache, true, s.Say)
+	dist, err := cmp.Or(s.Release, ring.Release{Version: ring.Version}).Prepare(ctx, s.Cache, false, s.Say)
 	if err != nil {
 		return err
 	}
