@@ -9,7 +9,7 @@ metadata:
   name: {{ .Release.Name }}
 rules:
   - apiGroups: [cassandra-security-manager.github.io]
-    resources: [csmclusters, csmapplications, csmbundles, csmissuers]
+    resources: [csmclusters, csmapplications, csmissuers]
     verbs: [get, list, watch, update]
   - apiGroups: [cassandra-security-manager.github.io]
     resources: ["*/status", "*/finalizers"]
