@@ -1309,6 +1309,46 @@ func (m Methods) RevokeJoinToken(ctx context.Context, tenant, cluster, token str
 	return callJSON[JoinToken](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/joinTokens/%s:revoke", tenant, cluster, token), nil, opts)
 }
 
+// ListMigrations: List the migrations of a cluster; use - as the cluster for all clusters.
+func (m Methods) ListMigrations(ctx context.Context, tenant, cluster string, opts ...option.Option) iter.Seq2[Migration, error] {
+	return callPages[Migration](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/migrations", tenant, cluster), nil, opts)
+}
+
+// GetMigration: Get a migration: its passes, nodes, links and plaintext clients, and what it waits for.
+func (m Methods) GetMigration(ctx context.Context, tenant, cluster, migration string, opts ...option.Option) (*Migration, error) {
+	return callJSON[Migration](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/migrations/%s", tenant, cluster, migration), nil, opts)
+}
+
+// AbortMigration: End a migration and leave each node as it is.
+func (m Methods) AbortMigration(ctx context.Context, tenant, cluster, migration string, body MigrationControl, opts ...option.Option) (*Migration, error) {
+	return callJSON[Migration](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/migrations/%s:abort", tenant, cluster, migration), body, opts)
+}
+
+// BackMigration: Undo the passes in reverse order.
+func (m Methods) BackMigration(ctx context.Context, tenant, cluster, migration string, body MigrationControl, opts ...option.Option) (*Migration, error) {
+	return callJSON[Migration](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/migrations/%s:back", tenant, cluster, migration), body, opts)
+}
+
+// PauseMigration: Let no further node restart.
+func (m Methods) PauseMigration(ctx context.Context, tenant, cluster, migration string, body MigrationControl, opts ...option.Option) (*Migration, error) {
+	return callJSON[Migration](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/migrations/%s:pause", tenant, cluster, migration), body, opts)
+}
+
+// ResumeMigration: Let a migration go on, allow clients, or restart a node once more.
+func (m Methods) ResumeMigration(ctx context.Context, tenant, cluster, migration string, body MigrationResume, opts ...option.Option) (*Migration, error) {
+	return callJSON[Migration](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/migrations/%s:resume", tenant, cluster, migration), body, opts)
+}
+
+// PlanMigration: Show what each pass changes in each cassandra.yaml; nothing is changed or stored.
+func (m Methods) PlanMigration(ctx context.Context, tenant, cluster string, body MigrationBody, opts ...option.Option) (*MigrationPlan, error) {
+	return callJSON[MigrationPlan](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/migrations:plan", tenant, cluster), body, opts)
+}
+
+// StartMigration: Start a planned migration; refused as stale when the plan is outdated.
+func (m Methods) StartMigration(ctx context.Context, tenant, cluster string, body MigrationStart, opts ...option.Option) (*Migration, error) {
+	return callJSON[Migration](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/migrations:start", tenant, cluster), body, opts)
+}
+
 // ListNodes: List nodes; use - as the cluster for all clusters.
 func (m Methods) ListNodes(ctx context.Context, tenant, cluster string, opts ...option.Option) iter.Seq2[Node, error] {
 	return callPages[Node](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/nodes", tenant, cluster), nil, opts)

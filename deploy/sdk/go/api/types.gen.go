@@ -1749,6 +1749,14 @@ type KeyChallenge struct {
 	ExpireTime time.Time `json:"expireTime"`
 }
 
+type KeyChange struct {
+	From     string `json:"from,omitzero"` // the value in force; absent if the key is not set or not in use
+	Key      string `json:"key"`
+	Password bool   `json:"password,omitzero"` // the value is a store password, which stays on the node
+	Section  string `json:"section,omitzero"`  // absent for a key at the top level
+	To       string `json:"to,omitzero"`       // the new value as YAML; absent if the key is removed or is a password
+}
+
 type KeyListBody struct {
 	Items []TokenKey `json:"items"`
 	More  bool       `json:"more"` // the token holds more keys than are listed
@@ -1879,6 +1887,87 @@ type MetadataCertificate struct {
 	Authority string    `json:"authority"`
 	Chain     [][]byte  `json:"chain"` // DER, leaf first
 	RenewTime time.Time `json:"renewTime"`
+}
+
+type Migration struct {
+	AllowedClients   []string        `json:"allowedClients,omitzero"` // networks that do not block the next pass
+	Awaits           []Reason        `json:"awaits"`
+	Back             bool            `json:"back"` // it undoes its passes
+	Cluster          string          `json:"cluster"`
+	CreateTime       time.Time       `json:"createTime"`
+	Creator          string          `json:"creator"`
+	EndTime          time.Time       `json:"endTime,omitzero"`
+	ETag             string          `json:"etag"`
+	Goal             string          `json:"goal"` // (known values: mutual-tls, logins, restart)
+	Name             string          `json:"name"`
+	Nodes            []MigrationNode `json:"nodes"`
+	Note             string          `json:"note,omitzero"`    // why it is paused, halted or aborted
+	Passes           []MigrationPass `json:"passes"`           // in the order in which they run
+	PlaintextClients []Client        `json:"plaintextClients"` // seen during the quiet period
+	QuietSeconds     float64         `json:"quietSeconds"`
+	Reason           string          `json:"reason"`
+	Revision         int64           `json:"revision"`
+	State            string          `json:"state"` // (known values: running, paused, halted, done, rolled-back, aborted)
+	StateTime        time.Time       `json:"stateTime"`
+}
+
+type MigrationBody struct {
+	ByRack          *bool    `json:"byRack,omitzero"`          // restart up to 16 nodes of a rack at once
+	Goal            *string  `json:"goal,omitzero"`            // default mutual-tls (known values: mutual-tls, logins, restart)
+	Quiet           *string  `json:"quiet,omitzero"`           // how long no client may have been seen that a pass would cut off; default 24h
+	VerifyEndpoints *bool    `json:"verifyEndpoints,omitzero"` // turn on require_endpoint_verification between nodes
+	Windows         []string `json:"windows,omitzero"`         // nodes restart only then, UTC
+}
+
+type MigrationControl struct {
+	Reason string `json:"reason"`
+}
+
+type MigrationLinks struct {
+	Encrypted     int64    `json:"encrypted"`
+	Plaintext     int64    `json:"plaintext"`
+	PlaintextFrom []string `json:"plaintextFrom,omitzero"`
+	Unknown       int64    `json:"unknown"`
+}
+
+type MigrationNode struct {
+	Changes    []KeyChange     `json:"changes,omitzero"` // what its cassandra.yaml still lacks
+	Datacenter string          `json:"datacenter,omitzero"`
+	Detail     string          `json:"detail,omitzero"`
+	Links      *MigrationLinks `json:"links,omitzero"` // absent if they are not known
+	Node       string          `json:"node"`
+	Phase      string          `json:"phase"` // (known values: pending, preparing, ready, restarting, done, failed)
+	Rack       string          `json:"rack,omitzero"`
+}
+
+type MigrationPass struct {
+	Number int64  `json:"number"`
+	State  string `json:"state"` // gated: it is next, and waits for its gate (known values: pending, gated, running, done)
+	Title  string `json:"title"`
+}
+
+type MigrationPlan struct {
+	Blockers []Reason      `json:"blockers,omitzero"` // the migration cannot start until these are corrected
+	Cluster  string        `json:"cluster"`
+	Goal     string        `json:"goal"`
+	Passes   []PlannedPass `json:"passes"` // empty if the ring has reached the goal
+	PlanHash string        `json:"planHash"`
+}
+
+type MigrationResume struct {
+	AllowClients []string `json:"allowClients,omitzero"` // addresses or networks that do not block the next pass, or all
+	Reason       string   `json:"reason"`
+	Restart      []string `json:"restart,omitzero"` // short names of nodes to restart once more
+}
+
+type MigrationStart struct {
+	ByRack          *bool    `json:"byRack,omitzero"` // restart up to 16 nodes of a rack at once
+	Goal            *string  `json:"goal,omitzero"`   // default mutual-tls (known values: mutual-tls, logins, restart)
+	PlanHash        string   `json:"planHash"`        // of migrations:plan for the same body
+	Quiet           *string  `json:"quiet,omitzero"`  // how long no client may have been seen that a pass would cut off; default 24h
+	Reason          string   `json:"reason"`
+	VerifyEndpoints *bool    `json:"verifyEndpoints,omitzero"` // turn on require_endpoint_verification between nodes
+	Windows         []string `json:"windows,omitzero"`         // nodes restart only then, UTC
 }
 
 type Moment struct {
@@ -2223,6 +2312,20 @@ type PlanMember struct {
 	State       string   `json:"state"`
 	Unprovable  []string `json:"unprovable,omitzero"`
 	Up          bool     `json:"up"`
+}
+
+type PlannedNode struct {
+	Changes    []KeyChange `json:"changes,omitzero"`
+	Hook       bool        `json:"hook"`       // a hook restarts the node; otherwise the operator does
+	ManageYaml bool        `json:"manageYaml"` // the agent edits cassandra.yaml; otherwise the operator does
+	Node       string      `json:"node"`
+}
+
+type PlannedPass struct {
+	Gates  []string      `json:"gates,omitzero"` // what must be proved before it begins
+	Nodes  []PlannedNode `json:"nodes"`          // in the order of their restarts
+	Number int64         `json:"number"`
+	Title  string        `json:"title"`
 }
 
 type PodRule struct {
