@@ -116,7 +116,11 @@ func (e *Engine) Podman(ctx context.Context, args ...string) (string, error) {
 // Close removes the engine's containers and all its files.
 func (e *Engine) Close() error {
 	defer e.lab.Close()
-	_, err := e.Podman(context.Background(), "rm", "--all", "--force", "--depend", "--time", "0")
+	// A container that survives keeps the machine's one aardvark-dns in this namespace, and the next engine resolves no name.
+	// `rm --all` alone fails on the dependencies that Compose sets within its pod.
+	_, stopErr := e.Podman(context.Background(), "stop", "--all", "--time", "0")
+	_, podErr := e.Podman(context.Background(), "pod", "rm", "--all", "--force")
+	_, err := e.Podman(context.Background(), "rm", "--all", "--force")
 	_ = exec.Command("umount", e.dir+"/store/overlay").Run() // podman may leave its own bind mount behind
-	return errors.Join(err, os.RemoveAll(e.dir))
+	return errors.Join(stopErr, podErr, err, os.RemoveAll(e.dir))
 }

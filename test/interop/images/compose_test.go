@@ -50,7 +50,7 @@ func (e engine) compose() {
 	previous := e.address(controllerName) + " " + e.address(cassandraName)
 	e.podman("stop", "--time", "120", cassandraName)
 	e.want(e.podman("inspect", "--format", "exit {{.State.ExitCode}}", cassandraName), "exit 0")
-	e.podman("rm", "--force", "--depend", controllerName) // `down` would also remove the network, and its record of used addresses
+	e.podman("pod", "rm", "--all", "--force") // `down` would also remove the network, and its record of used addresses
 	up()
 	for _, container := range []string{controllerName, cassandraName} {
 		if address := e.address(container); strings.Contains(previous, address) {
