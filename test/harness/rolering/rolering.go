@@ -156,6 +156,8 @@ func Client(n *ring.Node) *gocql.ClusterConfig {
 	c := gocql.NewCluster(n.Address.String())
 	c.ProtoVersion, c.Timeout, c.ConnectTimeout, c.NumConns, c.Consistency = 4, time.Minute, time.Minute, 1, gocql.One
 	c.DisableInitialHostLookup, c.Metadata.CacheMode, c.Logger = true, gocql.Disabled, gocql.NewLogger(gocql.LogLevelNone)
+	// The driver would rebuild its pool when another node goes down, and tests need the same session to stay open.
+	c.Events.DisableNodeStatusEvents, c.Events.DisableTopologyEvents = true, true
 	c.HostFilter = gocql.WhiteListHostFilter(n.Address.String())
 	c.Authenticator = gocql.PasswordAuthenticator{Username: "cassandra", Password: "cassandra"}
 	return c
