@@ -6,8 +6,10 @@ import (
 	"archive/zip"
 	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"io/fs"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
@@ -103,5 +105,10 @@ func revokesAccess(h harness) {
 	h.csm("db", "review", "revoke", "bundles", reviewed.LoginRole, "--yes")
 	h.await(reviewed.LoginRole, is("ended"))
 	h.isRefused(other)
-	h.contains(h.csm("bundle", "get", reviewed.Bundle), "revoked")
+	h.eventually(func() error { // the bundle learns of the proof a moment later
+		if out := h.csm("bundle", "get", reviewed.Bundle); !strings.Contains(out, "revoked") {
+			return errors.New(out)
+		}
+		return nil
+	})
 }
