@@ -33,7 +33,7 @@ func run(s settings) error {
 		Cache:                  cache.Options{DefaultNamespaces: map[string]cache.Config{s.namespace: {}}},
 		Metrics:                metrics.Options{BindAddress: s.metrics},
 		HealthProbeBindAddress: s.probes,
-		// Two operators would each request a certificate for the same Secret.
+		// Two operators would each download a version of the same bundle.
 		LeaderElection: true, LeaderElectionID: "csm-operator", LeaderElectionNamespace: s.namespace, LeaderElectionReleaseOnCancel: true,
 		LeaseDuration: new(time.Minute), RenewDeadline: new(40 * time.Second),
 	})

@@ -41,6 +41,16 @@ type ApplicationSpec struct {
 	SecretName string   `json:"secretName,omitempty"`
 }
 
+// BundleSpec describes a Secure Connect Bundle, which the Secret gets.
+type BundleSpec struct {
+	Application string `json:"application"`
+	Cluster     string `json:"cluster"`
+	Keyspace    string `json:"keyspace,omitempty"`
+	Datacenter  string `json:"datacenter,omitempty"`
+	Validity    string `json:"validity,omitempty"`
+	SecretName  string `json:"secretName"`
+}
+
 // IssuerSpec says how cert-manager's requests are signed.
 type IssuerSpec struct {
 	Authority string `json:"authority"`
@@ -80,6 +90,7 @@ type List[S any] struct {
 type (
 	Cluster     = Object[ClusterSpec]
 	Application = Object[ApplicationSpec]
+	Bundle      = Object[BundleSpec]
 	Issuer      = Object[IssuerSpec]
 )
 
@@ -106,6 +117,7 @@ func clone[T any](original *T) *T {
 func AddToScheme(s *runtime.Scheme) {
 	register[ClusterSpec](s, "CSMCluster")
 	register[ApplicationSpec](s, "CSMApplication")
+	register[BundleSpec](s, "CSMBundle")
 	register[IssuerSpec](s, IssuerKind)
 	metav1.AddToGroupVersion(s, version)
 }

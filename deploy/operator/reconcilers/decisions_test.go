@@ -15,6 +15,9 @@ var (
 )
 
 func TestACredentialIsRenewedWhenDueButNotInALoop(t *testing.T) {
+	versions := func(state string, created time.Time) []bundleVersion {
+		return []bundleVersion{{1, "active", yesterday}, {2, state, created}, {3, "failed", now}}
+	}
 	for name, c := range map[string]struct {
 		credential interface{ due(time.Time) bool }
 		want       bool
@@ -23,6 +26,10 @@ func TestACredentialIsRenewedWhenDueButNotInALoop(t *testing.T) {
 		"due certificate":         {certificate{State: "active", CreateTime: yesterday, RenewTime: now}, true},
 		"certificate due at once": {certificate{State: "active", CreateTime: now, RenewTime: yesterday}, false},
 		"revoked certificate":     {certificate{State: "revoked", CreateTime: now, RenewTime: now.Add(time.Hour)}, true},
+		"fresh bundle":            {bundle{Version: 2, Versions: versions("active", yesterday)}, false},
+		"due bundle":              {bundle{Version: 2, RenewalDue: true, Versions: versions("active", yesterday)}, true},
+		"bundle due at once":      {bundle{Version: 2, RenewalDue: true, Versions: versions("active", now)}, false},
+		"bundle not downloaded":   {bundle{Version: 2, Versions: versions("waiting", now)}, true},
 	} {
 		if got := c.credential.due(now); got != c.want {
 			t.Errorf("%s: due is %t", name, got)

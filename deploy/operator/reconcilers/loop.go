@@ -60,6 +60,7 @@ func Register(m manager.Manager, api *API, resync time.Duration, certManager boo
 	return errors.Join(err,
 		loop[objects.ClusterSpec]{o, o.syncCluster, o.deletePodRule}.register(m, "cluster"),
 		loop[objects.ApplicationSpec]{o, o.syncApplication, o.deleteApplication}.register(m, "application"),
+		loop[objects.BundleSpec]{o, o.syncBundle, o.revokeBundle}.register(m, "bundle"),
 		loop[objects.IssuerSpec]{o, o.syncIssuer, nil}.register(m, "issuer"))
 }
 

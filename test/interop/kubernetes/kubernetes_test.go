@@ -30,6 +30,7 @@ func TestTheGuideWorksOnARealAPIServer(t *testing.T) {
 		{"the operator keeps an application's Secret", s.keepApplication},
 		{"the operator keeps a cluster and its pod rule", s.keepCluster},
 		{"the operator signs only approved requests", s.signRequests},
+		{"the operator keeps a bundle", s.keepBundle},
 		{"a new Cassandra pod gets a certificate for its address", s.moveCassandra},
 	} {
 		if !t.Run(step.name, step.run) && s.cassandra == nil { // the later steps hardly depend on each other

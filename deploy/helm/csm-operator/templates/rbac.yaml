@@ -9,7 +9,7 @@ metadata:
   name: {{ .Release.Name }}
 rules:
   - apiGroups: [cassandra-security-manager.github.io]
-    resources: [csmclusters, csmapplications, csmissuers]
+    resources: [csmclusters, csmapplications, csmbundles, csmissuers]
     verbs: [get, list, watch, update]
   - apiGroups: [cassandra-security-manager.github.io]
     resources: ["*/status", "*/finalizers"]

@@ -1,0 +1,91 @@
+//go:build linux
+
+package kubernetes_test
+
+import (
+	"archive/zip"
+	"bytes"
+	"crypto/tls"
+	"errors"
+	"io/fs"
+	"strings"
+	"testing"
+	"time"
+
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
+)
+
+// cql logs in to the Cassandra pod and runs statements.
+func (s *scenario) cql(t *testing.T, user, password string, statements ...string) error {
+	c := gocql.NewCluster(s.cassandra.host.Address.String())
+	c.Dialer, c.Authenticator = s.master, gocql.PasswordAuthenticator{Username: user, Password: password}
+	c.SslOpts = &gocql.SslOptions{Config: &tls.Config{RootCAs: s.roots(t)}, EnableHostVerification: true}
+	c.Timeout, c.ConnectTimeout, c.NumConns = time.Minute, time.Minute, 1
+	session, err := c.CreateSession()
+	if err != nil {
+		return err
+	}
+	defer session.Close()
+	for _, statement := range statements {
+		if err := session.Query(statement).Exec(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// prepareForBundles does what docs/guides/applications.md asks for.
+func (s *scenario) prepareForBundles(t *testing.T) {
+	s.Run(t, `csm gateway create main -c prod --host cql.example; csm node renew prod/`+cassandraName+` --wait --timeout 5m
+		csm db connect -c prod > setup.cql`)
+	eventually(t, func() error { return s.cql(t, "cassandra", "cassandra") })
+	must(t, s.cql(t, "cassandra", "cassandra", append(strings.Split(strings.TrimSpace(s.Run(t, "cat setup.cql")), "\n"),
+		"CREATE KEYSPACE shop WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}",
+		"CREATE TABLE shop.orders (id int PRIMARY KEY)", "GRANT AUTHORIZE ON KEYSPACE shop TO csm", "GRANT SELECT ON KEYSPACE shop TO csm")...))
+	s.await(t, `echo 'roles: [{name: orders, grants: [{keyspace: shop, permissions: [SELECT]}]}]' > roles.yaml
+		csm db apply -c prod -f roles.yaml --yes`, "")
+}
+
+func (s *scenario) keepBundle(t *testing.T) {
+	const archive = "secure-connect.zip"
+	s.prepareForBundles(t)
+	s.apply(t, s.block(t, "Bundles", "yaml", 0))
+	s.awaitReady(t, "csmbundle/orders", "Synced")
+	current := s.awaitChange(t, "orders-bundle", archive)
+	read := func() error {
+		return s.cql(t, string(current.Data["username"]), string(current.Data["password"]), "SELECT * FROM shop.orders")
+	}
+	awaitEnd := func() {
+		eventually(t, func() error {
+			if err := read(); err == nil || !strings.Contains(err.Error(), "password are incorrect") {
+				return errors.Join(errors.New("the login is not refused"), err)
+			}
+			return nil
+		})
+	}
+	for _, change := range []string{"delete secret orders-bundle", `patch secret orders-bundle -p '{"stringData":{"` + archive + `":"edited"}}'`} {
+		s.Run(t, "kubectl -n shop "+change)
+		current = s.awaitChange(t, "orders-bundle", archive, current.Data[archive], []byte("edited"))
+	}
+	files, err := zip.NewReader(bytes.NewReader(current.Data[archive]), int64(len(current.Data[archive])))
+	must(t, err)
+	_, err = fs.Stat(files, "identity.jks")
+	must(t, err)
+	must(t, read())
+	const name = `"$(kubectl -n shop get csmbundle orders -o jsonpath='{.status.resource}')"`
+	if versions := s.Run(t, "csm bundle get "+name+" -o json | jq '.versions | length'"); versions != "3\n" {
+		t.Errorf("two changes cost %s versions", versions)
+	}
+
+	s.Run(t, "csm bundle revoke "+name+" --reason test --yes")
+	s.awaitReady(t, "csmbundle/orders", "Revoked")
+	awaitEnd()
+
+	// No garbage collector runs here.
+	s.Run(t, "kubectl -n shop delete csmbundle/orders secret/orders-bundle")
+	s.apply(t, s.block(t, "Bundles", "yaml", 0))
+	current = s.awaitChange(t, "orders-bundle", archive)
+	must(t, read())
+	s.Run(t, "kubectl -n shop delete csmbundle orders")
+	awaitEnd()
+}
