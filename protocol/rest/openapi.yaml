@@ -25,6 +25,36 @@ components:
       name: If-Match
       schema:
         type: string
+    accessRequest:
+      example: k3m7q2xw4d
+      in: path
+      name: accessRequest
+      required: true
+      schema:
+        examples:
+          - k3m7q2xw4d
+        maxLength: 63
+        type: string
+    accessReview:
+      example: 2026-q4
+      in: path
+      name: accessReview
+      required: true
+      schema:
+        examples:
+          - 2026-q4
+        maxLength: 63
+        type: string
+    acmeDirectory:
+      example: server
+      in: path
+      name: acmeDirectory
+      required: true
+      schema:
+        examples:
+          - server
+        maxLength: 63
+        type: string
     anchor:
       example: old-ca
       in: path
@@ -79,6 +109,16 @@ components:
       schema:
         maxLength: 63
         type: string
+    bundle:
+      example: orders-prod-eu
+      in: path
+      name: bundle
+      required: true
+      schema:
+        examples:
+          - orders-prod-eu
+        maxLength: 63
+        type: string
     certificate:
       description: SHA-256 of the DER in hex
       example: 0194b2f3a6c17e5d9b3c4a8f60d2e1c7
@@ -125,6 +165,16 @@ components:
       schema:
         maxLength: 63
         type: string
+    databaseRole:
+      example: shop_reader
+      in: path
+      name: databaseRole
+      required: true
+      schema:
+        examples:
+          - shop_reader
+        maxLength: 63
+        type: string
     drill:
       example: leader-lost
       in: path
@@ -161,6 +211,16 @@ components:
           - 5f0c9a7e41d2b386
         maxLength: 63
         type: string
+    gateway:
+      example: main
+      in: path
+      name: gateway
+      required: true
+      schema:
+        examples:
+          - main
+        maxLength: 63
+        type: string
     hold:
       example: case-2027-14
       in: path
@@ -187,6 +247,16 @@ components:
       schema:
         examples:
           - backup-1842
+        maxLength: 63
+        type: string
+    migration:
+      example: mutual-tls-1841
+      in: path
+      name: migration
+      required: true
+      schema:
+        examples:
+          - mutual-tls-1841
         maxLength: 63
         type: string
     node:
@@ -348,6 +418,16 @@ components:
         format: int64
         minimum: 0
         type: integer
+    target:
+      example: n1
+      in: path
+      name: target
+      required: true
+      schema:
+        examples:
+          - n1
+        maxLength: 63
+        type: string
     tenant:
       description: a tenant; - reads across all
       example: default
@@ -372,6 +452,16 @@ components:
       name: trustDomain
       required: true
       schema:
+        maxLength: 63
+        type: string
+    trustRule:
+      example: deploy
+      in: path
+      name: trustRule
+      required: true
+      schema:
+        examples:
+          - deploy
         maxLength: 63
         type: string
     user:
@@ -698,6 +788,29 @@ components:
       required:
         - checks
       type: object
+    AccessDecision:
+      additionalProperties: false
+      properties:
+        comment:
+          maxLength: 250
+          type: string
+        decision:
+          enum:
+            - keep
+            - revoke
+          examples:
+            - keep
+          type: string
+        role:
+          examples:
+            - alice@corp
+          maxLength: 256
+          minLength: 1
+          type: string
+      required:
+        - role
+        - decision
+      type: object
     AccessExplanation:
       additionalProperties: false
       properties:
@@ -732,6 +845,82 @@ components:
         - roles
         - allowed
       type: object
+    AccessRequest:
+      additionalProperties: false
+      properties:
+        approval:
+          type: string
+        bundle:
+          description: the requester downloads it
+          type: string
+        createTime:
+          format: date-time
+          type: string
+        drift:
+          description: what was changed outside CSM, mostly as the statements that would restore it
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        endReason:
+          type: string
+        endTime:
+          description: when the end was proved on the last node
+          format: date-time
+          type: string
+        expireTime:
+          format: date-time
+          type: string
+        lastUseTime:
+          format: date-time
+          type: string
+        loginRole:
+          description: the name under which Cassandra logs the sessions
+          type: string
+        name:
+          examples:
+            - tenants/default/clusters/prod-eu/accessRequests/k3m7q2xw4d
+          type: string
+        problem:
+          description: why the role is still pending or ending
+          type: string
+        proofs:
+          items:
+            $ref: '#/components/schemas/EndProof'
+          type:
+            - array
+            - "null"
+        reason:
+          type: string
+        requester:
+          examples:
+            - user:alice
+          type: string
+        role:
+          examples:
+            - shop_reader
+          type: string
+        state:
+          description: 'unknown: CSM no longer has a record of the login role'
+          enum:
+            - pending
+            - active
+            - ending
+            - ended
+            - unknown
+          type: string
+      required:
+        - name
+        - requester
+        - role
+        - reason
+        - approval
+        - bundle
+        - loginRole
+        - state
+        - createTime
+      type: object
     AccessResult:
       additionalProperties: false
       properties:
@@ -758,6 +947,386 @@ components:
             - "null"
       required:
         - results
+      type: object
+    AccessReview:
+      additionalProperties: false
+      properties:
+        closeTime:
+          format: date-time
+          type: string
+        createTime:
+          format: date-time
+          type: string
+        creator:
+          type: string
+        dueTime:
+          format: date-time
+          type: string
+        kept:
+          format: int64
+          type: integer
+        logins:
+          description: roles that could log in when the review began
+          format: int64
+          type: integer
+        name:
+          examples:
+            - tenants/default/clusters/prod-eu/accessReviews/2026-q4
+          type: string
+        revoked:
+          format: int64
+          type: integer
+        state:
+          enum:
+            - preparing
+            - open
+            - closed
+          type: string
+        title:
+          type: string
+        undecided:
+          format: int64
+          type: integer
+      required:
+        - name
+        - title
+        - state
+        - creator
+        - logins
+        - kept
+        - revoked
+        - undecided
+        - createTime
+        - dueTime
+      type: object
+    AccessReviewItem:
+      additionalProperties: false
+      properties:
+        access:
+          description: its own and its inherited permissions
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        comment:
+          type: string
+        decideTime:
+          format: date-time
+          type: string
+        decider:
+          type: string
+        decision:
+          enum:
+            - keep
+            - revoke
+          type: string
+        holder:
+          description: the bundle or the directory user
+          type: string
+        identities:
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        lastUseTime:
+          description: when a survey last saw an open session
+          format: date-time
+          type: string
+        memberOf:
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        outcome:
+          description: 'of a revocation; manual: an administrator must drop the role'
+          enum:
+            - ending
+            - ended
+            - manual
+          type: string
+        owner:
+          description: subject that decides
+          type: string
+        role:
+          examples:
+            - alice@corp
+          type: string
+        sinceTime:
+          description: when CSM created or took over the role; Cassandra records no such time
+          format: date-time
+          type: string
+        source:
+          description: 'foreign: CSM does not own the role'
+          enum:
+            - file
+            - group
+            - api
+            - bundle
+            - foreign
+          type: string
+      required:
+        - role
+        - source
+      type: object
+    AcmeAccount:
+      additionalProperties: false
+      properties:
+        actor:
+          description: its name in audit events, policies and certificates
+          examples:
+            - acme:k5tdw3yz6rbn2fj4ae7hq2mc4x
+          type: string
+        application:
+          type: string
+        bindingKey:
+          description: ID of the key that registered it
+          type: string
+        client:
+          description: the User-Agent of its registration
+          examples:
+            - lego-cli/4.9.1
+          type: string
+        contact:
+          examples:
+            - - mailto:ops@example.com
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        createTime:
+          format: date-time
+          type: string
+        lastOrderTime:
+          description: accurate to an hour
+          format: date-time
+          type: string
+        name:
+          examples:
+            - tenants/default/acmeDirectories/server/acmeAccounts/k5tdw3yz6rbn2fj4ae7hq2mc4x
+          type: string
+        state:
+          enum:
+            - active
+            - deactivated
+          type: string
+        thumbprint:
+          description: of its key (RFC 7638)
+          type: string
+      required:
+        - name
+        - actor
+        - state
+        - client
+        - thumbprint
+        - createTime
+      type: object
+    AcmeDirectory:
+      additionalProperties: false
+      properties:
+        authority:
+          description: the CA that signs, by ID or full name
+          examples:
+            - root
+          maxLength: 256
+          type: string
+        challenges:
+          description: 'default: dns-01, and http-01 if there are networks'
+          items:
+            enum:
+              - http-01
+              - dns-01
+            type: string
+          maxItems: 2
+          type:
+            - array
+            - "null"
+        cluster:
+          description: 'instead of authority: use this cluster''s CA, and follow its rotations'
+          maxLength: 256
+          type: string
+        createTime:
+          format: date-time
+          type: string
+        domains:
+          description: host names, and *.DOMAIN for every name below DOMAIN
+          examples:
+            - - '*.apps.example.com'
+          items:
+            type: string
+          maxItems: 64
+          type:
+            - array
+            - "null"
+        etag:
+          type: string
+        httpPort:
+          description: port of http-01; default 80
+          examples:
+            - 80
+          format: int32
+          maximum: 65535
+          minimum: 0
+          type: integer
+        ipAddresses:
+          description: issue certificates for addresses in the networks, after http-01
+          type: boolean
+        name:
+          examples:
+            - tenants/default/acmeDirectories/server
+          type: string
+        networks:
+          description: the only addresses that http-01 connects to
+          examples:
+            - - 10.2.0.0/16
+          items:
+            type: string
+          maxItems: 256
+          type:
+            - array
+            - "null"
+        open:
+          description: let clients register without a binding key
+          type: boolean
+        path:
+          description: what clients need, after the address of any controller's API
+          examples:
+            - /acme/default/server/directory
+          type: string
+        resolver:
+          description: 'address of the DNS server for challenges; default: that of the controller''s machine'
+          maxLength: 64
+          type: string
+        template:
+          description: default server
+          examples:
+            - server
+          maxLength: 63
+          type: string
+        updateTime:
+          format: date-time
+          type: string
+        wildcards:
+          description: issue wildcard certificates within the domains, after dns-01
+          type: boolean
+      required:
+        - name
+        - path
+        - etag
+        - createTime
+        - updateTime
+      type: object
+    AcmeDirectoryBody:
+      additionalProperties: false
+      properties:
+        authority:
+          description: the CA that signs, by ID or full name
+          examples:
+            - root
+          maxLength: 256
+          type: string
+        challenges:
+          description: 'default: dns-01, and http-01 if there are networks'
+          items:
+            enum:
+              - http-01
+              - dns-01
+            type: string
+          maxItems: 2
+          type:
+            - array
+            - "null"
+        cluster:
+          description: 'instead of authority: use this cluster''s CA, and follow its rotations'
+          maxLength: 256
+          type: string
+        domains:
+          description: host names, and *.DOMAIN for every name below DOMAIN
+          examples:
+            - - '*.apps.example.com'
+          items:
+            type: string
+          maxItems: 64
+          type:
+            - array
+            - "null"
+        httpPort:
+          description: port of http-01; default 80
+          examples:
+            - 80
+          format: int32
+          maximum: 65535
+          minimum: 0
+          type: integer
+        ipAddresses:
+          description: issue certificates for addresses in the networks, after http-01
+          type: boolean
+        networks:
+          description: the only addresses that http-01 connects to
+          examples:
+            - - 10.2.0.0/16
+          items:
+            type: string
+          maxItems: 256
+          type:
+            - array
+            - "null"
+        open:
+          description: let clients register without a binding key
+          type: boolean
+        resolver:
+          description: 'address of the DNS server for challenges; default: that of the controller''s machine'
+          maxLength: 64
+          type: string
+        template:
+          description: default server
+          examples:
+            - server
+          maxLength: 63
+          type: string
+        wildcards:
+          description: issue wildcard certificates within the domains, after dns-01
+          type: boolean
+      type: object
+    AcmeKey:
+      additionalProperties: false
+      properties:
+        application:
+          type: string
+        createTime:
+          format: date-time
+          type: string
+        createdBy:
+          type: string
+        expireTime:
+          format: date-time
+          type: string
+        hmacKey:
+          description: the secret in base64url; only in the response that creates it
+          type: string
+        keyId:
+          examples:
+            - 7hq2mc4xk5tdw3yz6rbn2fj4ae
+          type: string
+        name:
+          examples:
+            - tenants/default/acmeDirectories/server/acmeKeys/7hq2mc4xk5tdw3yz6rbn2fj4ae
+          type: string
+        usesLeft:
+          examples:
+            - 1
+          format: int64
+          type: integer
+      required:
+        - name
+        - keyId
+        - usesLeft
+        - createdBy
+        - createTime
+        - expireTime
       type: object
     ActivateTokenRequest:
       additionalProperties: false
@@ -818,6 +1387,9 @@ components:
           format: int32
           minimum: 0
           type: integer
+        pushed:
+          description: the controllers start it over SSH, and only while there is work
+          type: boolean
         region:
           description: region whose controllers it prefers
           type: string
@@ -1934,6 +2506,191 @@ components:
         - message
         - remedy
       type: object
+    Bundle:
+      additionalProperties: false
+      properties:
+        application:
+          description: absent for a person's temporary bundle
+          type: string
+        cluster:
+          type: string
+        createTime:
+          format: date-time
+          type: string
+        datacenter:
+          type: string
+        etag:
+          type: string
+        expireTime:
+          format: date-time
+          type: string
+        gateway:
+          type: string
+        keyspace:
+          type: string
+        lastUseTime:
+          description: when a session of any version was last seen; short sessions can be missed
+          format: date-time
+          type: string
+        login:
+          enum:
+            - certificate
+            - password
+            - none
+          type: string
+        name:
+          examples:
+            - tenants/default/bundles/orders-prod-eu
+          type: string
+        owner:
+          examples:
+            - user:alice
+          type: string
+        renewTime:
+          format: date-time
+          type: string
+        renewalDue:
+          description: renewTime has passed, or the cluster has a new CA
+          type: boolean
+        revision:
+          format: int64
+          minimum: 0
+          type: integer
+        roles:
+          description: database roles that the login role of each version is granted
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        state:
+          description: ending lasts until the nodes are proved to refuse it
+          enum:
+            - active
+            - ending
+            - revoked
+            - expired
+            - failed
+          type: string
+        version:
+          description: the newest version that works; the times below are its own
+          format: int32
+          minimum: 0
+          type: integer
+        versions:
+          description: oldest first
+          items:
+            $ref: '#/components/schemas/BundleVersion'
+          type:
+            - array
+            - "null"
+        warnings:
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - name
+        - etag
+        - revision
+        - cluster
+        - owner
+        - roles
+        - login
+        - state
+        - version
+        - renewalDue
+        - versions
+      type: object
+    BundleFile:
+      additionalProperties: false
+      properties:
+        archive:
+          contentEncoding: base64
+          description: the zip file; absent in a dry run
+          type: string
+        bundle:
+          examples:
+            - tenants/default/bundles/orders-prod-eu
+          type: string
+        fileName:
+          examples:
+            - secure-connect-orders-prod-eu.zip
+          type: string
+        version:
+          format: int32
+          minimum: 0
+          type: integer
+      required:
+        - bundle
+        - version
+        - fileName
+      type: object
+    BundleLink:
+      additionalProperties: false
+      properties:
+        expireTime:
+          format: date-time
+          type: string
+        path:
+          description: GET it from any controller, without a login; it is a secret
+          examples:
+            - /downloads/bundle?token=TOKEN
+          type: string
+      type: object
+    BundleVersion:
+      additionalProperties: false
+      properties:
+        certificate:
+          type: string
+        clientKey:
+          description: the requester made the private key, and the file does not hold it
+          type: boolean
+        createTime:
+          format: date-time
+          type: string
+        detail:
+          description: why it failed, what its end waits for, or how its end was proved
+          type: string
+        downloadTime:
+          format: date-time
+          type: string
+        expireTime:
+          description: when it ends or ended; while it is waiting, the deadline of its download
+          format: date-time
+          type: string
+        identity:
+          description: the SPIFFE ID in its certificate
+          type: string
+        lastUseTime:
+          format: date-time
+          type: string
+        number:
+          format: int32
+          minimum: 0
+          type: integer
+        role:
+          description: its own login role
+          type: string
+        state:
+          description: 'waiting: not downloaded yet'
+          enum:
+            - creating
+            - waiting
+            - active
+            - ending
+            - revoked
+            - expired
+            - failed
+          type: string
+      required:
+        - number
+        - state
+        - identity
+        - createTime
+        - expireTime
+      type: object
     CRL:
       additionalProperties: false
       properties:
@@ -2734,6 +3491,10 @@ components:
           description: since when stores of another CA may take our anchors
           format: date-time
           type: string
+        pushed:
+          description: nodes that are reached over SSH and whose agent does not run now
+          format: int64
+          type: integer
         region:
           description: issuers of this region are preferred
           type: string
@@ -3523,6 +4284,30 @@ components:
       required:
         - days
       type: object
+    DataGrant:
+      additionalProperties: false
+      properties:
+        keyspace:
+          description: '* for all keyspaces'
+          examples:
+            - shop
+          type: string
+        permissions:
+          examples:
+            - - SELECT
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        table:
+          examples:
+            - orders
+          type: string
+      required:
+        - keyspace
+        - permissions
+      type: object
     DataKey:
       additionalProperties: false
       properties:
@@ -3559,6 +4344,239 @@ components:
         - scope
         - recipients
         - keys
+      type: object
+    Database:
+      additionalProperties: false
+      properties:
+        authority:
+          description: 'signs their client certificate; default: the cluster''s'
+          type: string
+        conditions:
+          items:
+            $ref: '#/components/schemas/Condition'
+          type:
+            - array
+            - "null"
+        endsWithinSeconds:
+          description: how long the nodes' caches may delay the end of access
+          format: double
+          type: number
+        login:
+          description: how clients log in
+          enum:
+            - certificate
+            - password
+            - none
+          type: string
+        name:
+          examples:
+            - tenants/default/clusters/prod-eu/database
+          type: string
+        role:
+          description: Cassandra role of the controllers
+          examples:
+            - csm
+          type: string
+        roles:
+          $ref: '#/components/schemas/RoleCounts'
+        setup:
+          description: CQL that a superuser runs once
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        state:
+          enum:
+            - unchecked
+            - ready
+            - unreachable
+          type: string
+      required:
+        - name
+        - role
+        - setup
+        - state
+        - endsWithinSeconds
+        - roles
+      type: object
+    DatabaseLogin:
+      additionalProperties: false
+      properties:
+        authority:
+          description: ID of the tenant's authority that signs the client certificate
+          maxLength: 63
+          type: string
+        newPassword:
+          description: replace the password; CSM cannot log in until the new setup has run
+          type: boolean
+        role:
+          description: 'default: the present one, or csm'
+          examples:
+            - csm
+          maxLength: 128
+          type: string
+      type: object
+    DatabasePlan:
+      additionalProperties: false
+      properties:
+        drifted:
+          description: roles that were changed outside CSM
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        massRemovals:
+          description: removals that need a second person's approval
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        needs:
+          description: grants that CSM lacks, as statements for a superuser
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        problems:
+          description: apply refuses a plan that has any
+          items:
+            $ref: '#/components/schemas/RoleProblem'
+          type:
+            - array
+            - "null"
+        records:
+          description: changes in CSM that need no statement
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        statements:
+          description: what the leader sends, in this order
+          items:
+            $ref: '#/components/schemas/RoleStatement'
+          type:
+            - array
+            - "null"
+        warnings:
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - statements
+      type: object
+    DatabaseRole:
+      additionalProperties: false
+      properties:
+        activeTime:
+          description: when the ring first had the role
+          format: date-time
+          type: string
+        createTime:
+          format: date-time
+          type: string
+        drift:
+          description: what was changed outside CSM, mostly as the statements that would restore it
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        endReason:
+          type: string
+        endTime:
+          description: when the end was proved on the last node
+          format: date-time
+          type: string
+        expireTime:
+          format: date-time
+          type: string
+        grants:
+          items:
+            $ref: '#/components/schemas/DataGrant'
+          type:
+            - array
+            - "null"
+        holder:
+          description: the bundle or the directory user that the role is for
+          type: string
+        identities:
+          description: SPIFFE IDs that log in as the role
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        lastUseTime:
+          description: when a survey last saw an open session, to within five minutes
+          format: date-time
+          type: string
+        login:
+          type: boolean
+        memberOf:
+          description: roles whose permissions it inherits
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        name:
+          examples:
+            - tenants/default/clusters/prod-eu/databaseRoles/shop_reader
+          type: string
+        owner:
+          description: subject that decides in access reviews
+          examples:
+            - user:alice
+          type: string
+        problem:
+          description: why the role is still pending or ending
+          type: string
+        proofs:
+          items:
+            $ref: '#/components/schemas/EndProof'
+          type:
+            - array
+            - "null"
+        revision:
+          format: int64
+          minimum: 0
+          type: integer
+        revokedBy:
+          description: the access review that keeps the role from being created again
+          type: string
+        role:
+          description: name in Cassandra; capitals count
+          examples:
+            - shop_reader
+          type: string
+        source:
+          enum:
+            - file
+            - group
+            - api
+            - bundle
+          type: string
+        state:
+          enum:
+            - pending
+            - active
+            - ending
+            - ended
+          type: string
+      required:
+        - name
+        - source
+        - state
+        - createTime
+        - revision
+        - role
       type: object
     DayEstimate:
       additionalProperties: false
@@ -3818,6 +4836,15 @@ components:
         - check
         - message
       type: object
+    DownloadBundleBody:
+      additionalProperties: false
+      properties:
+        version:
+          description: 'default: the newest version that works'
+          format: int32
+          minimum: 0
+          type: integer
+      type: object
     Drill:
       additionalProperties: false
       properties:
@@ -4040,6 +5067,23 @@ components:
         - controller
         - region
       type: object
+    EndProof:
+      additionalProperties: false
+      properties:
+        datacenter:
+          type: string
+        endTime:
+          description: when the node's caches have forgotten the role at the latest; absent while unproved
+          format: date-time
+          type: string
+        node:
+          examples:
+            - 10.0.0.7:9042
+          type: string
+      required:
+        - node
+        - datacenter
+      type: object
     ErrorDetail:
       additionalProperties: false
       properties:
@@ -4051,6 +5095,31 @@ components:
           type: string
         value:
           description: The value at the given location
+      type: object
+    ExchangedToken:
+      additionalProperties: false
+      properties:
+        accessToken:
+          description: send it as a bearer token; it cannot be refreshed
+          type: string
+        expireTime:
+          format: date-time
+          type: string
+        expiresIn:
+          description: seconds
+          examples:
+            - 900
+          format: int64
+          type: integer
+        subject:
+          examples:
+            - trustrule:default/deploy
+          type: string
+      required:
+        - accessToken
+        - expiresIn
+        - expireTime
+        - subject
       type: object
     Expiries:
       additionalProperties: false
@@ -4509,6 +5578,106 @@ components:
         - actor
         - reason
         - since
+      type: object
+    Gateway:
+      additionalProperties: false
+      properties:
+        cqlPort:
+          examples:
+            - 29042
+          format: int64
+          type: integer
+        createTime:
+          format: date-time
+          type: string
+        datacenter:
+          description: the data centre that drivers treat as local
+          examples:
+            - dc1
+          type: string
+        host:
+          examples:
+            - cql.example.com
+          type: string
+        metadataPort:
+          examples:
+            - 29080
+          format: int64
+          type: integer
+        name:
+          examples:
+            - tenants/default/clusters/prod-eu/gateways/main
+          type: string
+        nodes:
+          items:
+            $ref: '#/components/schemas/GatewayNode'
+          type:
+            - array
+            - "null"
+        problem:
+          description: why the state is not ready
+          type: string
+        remedy:
+          type: string
+        state:
+          description: of the ring; it does not say whether a process runs
+          enum:
+            - ready
+            - needsRollout
+            - noNodes
+          type: string
+      required:
+        - name
+        - host
+        - metadataPort
+        - cqlPort
+        - datacenter
+        - state
+        - nodes
+        - createTime
+      type: object
+    GatewayKey:
+      additionalProperties: false
+      properties:
+        csr:
+          contentEncoding: base64
+          description: PKCS#10 in DER, without names
+          maxLength: 22000
+          type: string
+      required:
+        - csr
+      type: object
+    GatewayNode:
+      additionalProperties: false
+      properties:
+        address:
+          examples:
+            - 10.0.0.1:9042
+          type: string
+        datacenter:
+          examples:
+            - dc1
+          type: string
+        excluded:
+          description: why the gateway does not route to it
+          type: string
+        hasName:
+          description: its certificate comes from CSM and carries the gateway's host
+          type: boolean
+        hostId:
+          examples:
+            - 0b9a1c1e-5d0c-4f0e-9a55-3c1f2f6f7a10
+          type: string
+        node:
+          examples:
+            - tenants/default/clusters/prod-eu/nodes/n1
+          type: string
+        running:
+          type: boolean
+      required:
+        - node
+        - running
+        - hasName
       type: object
     Given:
       additionalProperties: false
@@ -5966,6 +7135,26 @@ components:
         - challenge
         - expireTime
       type: object
+    KeyChange:
+      additionalProperties: false
+      properties:
+        from:
+          description: the value in force; absent if the key is not set or not in use
+          type: string
+        key:
+          type: string
+        password:
+          description: the value is a store password, which stays on the node
+          type: boolean
+        section:
+          description: absent for a key at the top level
+          type: string
+        to:
+          description: the new value as YAML; absent if the key is removed or is a password
+          type: string
+      required:
+        - key
+      type: object
     KeyListBody:
       additionalProperties: false
       properties:
@@ -6086,6 +7275,16 @@ components:
         - unit
         - value
         - days
+      type: object
+    LinkBundleBody:
+      additionalProperties: false
+      properties:
+        lifetime:
+          description: 'default: 1h. It ends with the deadline of the download at the latest'
+          examples:
+            - 1h
+          maxLength: 32
+          type: string
       type: object
     LinkRequest:
       additionalProperties: false
@@ -6366,6 +7565,358 @@ components:
         - state
         - oldLinks
       type: object
+    MetadataCertificate:
+      additionalProperties: false
+      properties:
+        authority:
+          examples:
+            - tenants/default/authorities/root
+          type: string
+        chain:
+          description: DER, leaf first
+          items:
+            contentEncoding: base64
+            type: string
+          type:
+            - array
+            - "null"
+        renewTime:
+          format: date-time
+          type: string
+      required:
+        - chain
+        - authority
+        - renewTime
+      type: object
+    Migration:
+      additionalProperties: false
+      properties:
+        allowedClients:
+          description: networks that do not block the next pass
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        awaits:
+          items:
+            $ref: '#/components/schemas/Reason'
+          type:
+            - array
+            - "null"
+        back:
+          description: it undoes its passes
+          type: boolean
+        cluster:
+          type: string
+        createTime:
+          format: date-time
+          type: string
+        creator:
+          type: string
+        endTime:
+          format: date-time
+          type: string
+        etag:
+          type: string
+        goal:
+          enum:
+            - mutual-tls
+            - logins
+            - restart
+          type: string
+        name:
+          type: string
+        nodes:
+          items:
+            $ref: '#/components/schemas/MigrationNode'
+          type:
+            - array
+            - "null"
+        note:
+          description: why it is paused, halted or aborted
+          type: string
+        passes:
+          description: in the order in which they run
+          items:
+            $ref: '#/components/schemas/MigrationPass'
+          type:
+            - array
+            - "null"
+        plaintextClients:
+          description: seen during the quiet period
+          items:
+            $ref: '#/components/schemas/Client'
+          type:
+            - array
+            - "null"
+        quietSeconds:
+          format: double
+          type: number
+        reason:
+          type: string
+        revision:
+          format: int64
+          minimum: 0
+          type: integer
+        state:
+          enum:
+            - running
+            - paused
+            - halted
+            - done
+            - rolled-back
+            - aborted
+          type: string
+        stateTime:
+          format: date-time
+          type: string
+      required:
+        - etag
+        - name
+        - cluster
+        - goal
+        - state
+        - back
+        - passes
+        - nodes
+        - awaits
+        - plaintextClients
+        - quietSeconds
+        - creator
+        - reason
+        - createTime
+        - stateTime
+        - revision
+      type: object
+    MigrationBody:
+      additionalProperties: false
+      properties:
+        byRack:
+          description: restart up to 16 nodes of a rack at once
+          type: boolean
+        goal:
+          description: default mutual-tls
+          enum:
+            - mutual-tls
+            - logins
+            - restart
+          type: string
+        quiet:
+          description: how long no client may have been seen that a pass would cut off; default 24h
+          examples:
+            - 168h
+          maxLength: 32
+          type: string
+        verifyEndpoints:
+          description: turn on require_endpoint_verification between nodes
+          type: boolean
+        windows:
+          description: nodes restart only then, UTC
+          examples:
+            - - Mon-Fri 01:00-05:00
+          items:
+            type: string
+          maxItems: 32
+          type:
+            - array
+            - "null"
+      type: object
+    MigrationControl:
+      additionalProperties: false
+      properties:
+        reason:
+          maxLength: 1024
+          minLength: 1
+          type: string
+      required:
+        - reason
+      type: object
+    MigrationLinks:
+      additionalProperties: false
+      properties:
+        encrypted:
+          format: int32
+          minimum: 0
+          type: integer
+        plaintext:
+          format: int32
+          minimum: 0
+          type: integer
+        plaintextFrom:
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        unknown:
+          format: int32
+          minimum: 0
+          type: integer
+      required:
+        - encrypted
+        - plaintext
+        - unknown
+      type: object
+    MigrationNode:
+      additionalProperties: false
+      properties:
+        changes:
+          description: what its cassandra.yaml still lacks
+          items:
+            $ref: '#/components/schemas/KeyChange'
+          type:
+            - array
+            - "null"
+        datacenter:
+          type: string
+        detail:
+          type: string
+        links:
+          $ref: '#/components/schemas/MigrationLinks'
+          description: absent if they are not known
+        node:
+          type: string
+        phase:
+          enum:
+            - pending
+            - preparing
+            - ready
+            - restarting
+            - done
+            - failed
+          type: string
+        rack:
+          type: string
+      required:
+        - node
+        - phase
+      type: object
+    MigrationPass:
+      additionalProperties: false
+      properties:
+        number:
+          format: int64
+          type: integer
+        state:
+          description: 'gated: it is next, and waits for its gate'
+          enum:
+            - pending
+            - gated
+            - running
+            - done
+          type: string
+        title:
+          type: string
+      required:
+        - number
+        - title
+        - state
+      type: object
+    MigrationPlan:
+      additionalProperties: false
+      properties:
+        blockers:
+          description: the migration cannot start until these are corrected
+          items:
+            $ref: '#/components/schemas/Reason'
+          type:
+            - array
+            - "null"
+        cluster:
+          type: string
+        goal:
+          type: string
+        passes:
+          description: empty if the ring has reached the goal
+          items:
+            $ref: '#/components/schemas/PlannedPass'
+          type:
+            - array
+            - "null"
+        planHash:
+          type: string
+      required:
+        - cluster
+        - goal
+        - passes
+        - planHash
+      type: object
+    MigrationResume:
+      additionalProperties: false
+      properties:
+        allowClients:
+          description: addresses or networks that do not block the next pass, or all
+          examples:
+            - - 10.1.0.0/16
+          items:
+            type: string
+          maxItems: 256
+          type:
+            - array
+            - "null"
+        reason:
+          maxLength: 1024
+          minLength: 1
+          type: string
+        restart:
+          description: short names of nodes to restart once more
+          examples:
+            - - n3
+          items:
+            type: string
+          maxItems: 1000
+          type:
+            - array
+            - "null"
+      required:
+        - reason
+      type: object
+    MigrationStart:
+      additionalProperties: false
+      properties:
+        byRack:
+          description: restart up to 16 nodes of a rack at once
+          type: boolean
+        goal:
+          description: default mutual-tls
+          enum:
+            - mutual-tls
+            - logins
+            - restart
+          type: string
+        planHash:
+          description: of migrations:plan for the same body
+          maxLength: 64
+          minLength: 64
+          type: string
+        quiet:
+          description: how long no client may have been seen that a pass would cut off; default 24h
+          examples:
+            - 168h
+          maxLength: 32
+          type: string
+        reason:
+          maxLength: 1024
+          minLength: 1
+          type: string
+        verifyEndpoints:
+          description: turn on require_endpoint_verification between nodes
+          type: boolean
+        windows:
+          description: nodes restart only then, UTC
+          examples:
+            - - Mon-Fri 01:00-05:00
+          items:
+            type: string
+          maxItems: 32
+          type:
+            - array
+            - "null"
+      required:
+        - planHash
+        - reason
+      type: object
     Moment:
       additionalProperties: false
       properties:
@@ -6526,6 +8077,160 @@ components:
       required:
         - label
       type: object
+    NewAccessRequest:
+      additionalProperties: false
+      properties:
+        duration:
+          description: 5s to 24h, from the moment of the grant
+          examples:
+            - 2h
+          maxLength: 32
+          minLength: 1
+          type: string
+        reason:
+          description: shown to the approver
+          examples:
+            - incident 4711
+          maxLength: 250
+          minLength: 1
+          type: string
+        role:
+          examples:
+            - shop_reader
+          maxLength: 128
+          minLength: 1
+          type: string
+      required:
+        - role
+        - duration
+        - reason
+      type: object
+    NewAccessReview:
+      additionalProperties: false
+      properties:
+        dueIn:
+          description: 'default: 14d'
+          examples:
+            - 14d
+          maxLength: 32
+          type: string
+        id:
+          examples:
+            - 2026-q4
+          maxLength: 63
+          type: string
+        title:
+          description: 'default: the ID'
+          examples:
+            - Quarterly review
+          maxLength: 200
+          type: string
+      required:
+        - id
+      type: object
+    NewAcmeDirectory:
+      additionalProperties: false
+      properties:
+        authority:
+          description: the CA that signs, by ID or full name
+          examples:
+            - root
+          maxLength: 256
+          type: string
+        challenges:
+          description: 'default: dns-01, and http-01 if there are networks'
+          items:
+            enum:
+              - http-01
+              - dns-01
+            type: string
+          maxItems: 2
+          type:
+            - array
+            - "null"
+        cluster:
+          description: 'instead of authority: use this cluster''s CA, and follow its rotations'
+          maxLength: 256
+          type: string
+        domains:
+          description: host names, and *.DOMAIN for every name below DOMAIN
+          examples:
+            - - '*.apps.example.com'
+          items:
+            type: string
+          maxItems: 64
+          type:
+            - array
+            - "null"
+        httpPort:
+          description: port of http-01; default 80
+          examples:
+            - 80
+          format: int32
+          maximum: 65535
+          minimum: 0
+          type: integer
+        id:
+          examples:
+            - server
+          maxLength: 63
+          type: string
+        ipAddresses:
+          description: issue certificates for addresses in the networks, after http-01
+          type: boolean
+        networks:
+          description: the only addresses that http-01 connects to
+          examples:
+            - - 10.2.0.0/16
+          items:
+            type: string
+          maxItems: 256
+          type:
+            - array
+            - "null"
+        open:
+          description: let clients register without a binding key
+          type: boolean
+        resolver:
+          description: 'address of the DNS server for challenges; default: that of the controller''s machine'
+          maxLength: 64
+          type: string
+        template:
+          description: default server
+          examples:
+            - server
+          maxLength: 63
+          type: string
+        wildcards:
+          description: issue wildcard certificates within the domains, after dns-01
+          type: boolean
+      required:
+        - id
+      type: object
+    NewAcmeKey:
+      additionalProperties: false
+      properties:
+        application:
+          description: limit its accounts to this application's names, and add the application's URIs to their certificates
+          examples:
+            - orders
+          maxLength: 256
+          type: string
+        ttl:
+          description: how long it can register accounts, which outlive it; default 7d
+          examples:
+            - 7d
+          maxLength: 20
+          type: string
+        uses:
+          description: how many accounts it can register; default 1
+          examples:
+            - 1
+          format: int32
+          maximum: 50000
+          minimum: 0
+          type: integer
+      type: object
     NewApplicationBody:
       additionalProperties: false
       properties:
@@ -6592,6 +8297,66 @@ components:
       required:
         - id
       type: object
+    NewBundleBody:
+      additionalProperties: false
+      properties:
+        allowUnrevocable:
+          description: accept a ring whose settings keep CSM from ending open sessions
+          type: boolean
+        application:
+          examples:
+            - orders
+          maxLength: 256
+          minLength: 1
+          type: string
+        cluster:
+          examples:
+            - prod-eu
+          maxLength: 256
+          minLength: 1
+          type: string
+        csr:
+          description: a certificate request without names, in PEM; the file then holds no key
+          maxLength: 32768
+          type: string
+        datacenter:
+          description: 'the application''s local data centre; default: the gateway''s'
+          maxLength: 128
+          type: string
+        gateway:
+          description: 'ID of a gateway of the cluster; default: the first that fits'
+          maxLength: 63
+          type: string
+        id:
+          description: 'last segment of its name; default: APPLICATION-CLUSTER'
+          maxLength: 63
+          type: string
+        keyspace:
+          description: the default keyspace of cqlsh and of direct connections
+          maxLength: 48
+          type: string
+        owner:
+          description: 'the subject that answers for it in access reviews; default: the caller'
+          maxLength: 256
+          type: string
+        roles:
+          description: 'database roles; default: the one named after the application. Others need bundle:grant'
+          items:
+            type: string
+          maxItems: 16
+          type:
+            - array
+            - "null"
+        validity:
+          description: 'lifetime of each version; default: the template''s'
+          examples:
+            - 30d
+          maxLength: 32
+          type: string
+      required:
+        - application
+        - cluster
+      type: object
     NewChannel:
       additionalProperties: false
       properties:
@@ -6652,6 +8417,78 @@ components:
         - id
         - type
       type: object
+    NewDatabaseRole:
+      additionalProperties: false
+      properties:
+        grants:
+          items:
+            $ref: '#/components/schemas/DataGrant'
+          type:
+            - array
+            - "null"
+        identities:
+          description: SPIFFE IDs that log in as the role
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        login:
+          type: boolean
+        memberOf:
+          description: roles whose permissions it inherits
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        owner:
+          description: subject that decides in access reviews
+          examples:
+            - user:alice
+          type: string
+        role:
+          description: name in Cassandra; capitals count
+          examples:
+            - shop_reader
+          type: string
+      required:
+        - role
+      type: object
+    NewGateway:
+      additionalProperties: false
+      properties:
+        cqlPort:
+          default: 29042
+          format: int64
+          maximum: 65535
+          minimum: 1
+          type: integer
+        datacenter:
+          description: local for drivers; required if the ring has several
+          maxLength: 256
+          type: string
+        host:
+          description: the DNS name that clients connect to
+          examples:
+            - cql.example.com
+          maxLength: 254
+          type: string
+        id:
+          examples:
+            - main
+          maxLength: 63
+          type: string
+        metadataPort:
+          default: 29080
+          format: int64
+          maximum: 65535
+          minimum: 1
+          type: integer
+      required:
+        - id
+        - host
+      type: object
     NewLegalHold:
       additionalProperties: false
       properties:
@@ -6668,6 +8505,47 @@ components:
       required:
         - id
         - reason
+      type: object
+    NewPushTarget:
+      additionalProperties: false
+      properties:
+        agentYaml:
+          description: 'default: ~/.local/state/csm/agent.yaml of runAs'
+          maxLength: 1024
+          type: string
+        cassandraYaml:
+          description: 'default: found on the host'
+          maxLength: 1024
+          type: string
+        dns:
+          description: names for a new node's certificates
+          items:
+            type: string
+          maxItems: 100
+          type:
+            - array
+            - "null"
+        host:
+          $ref: '#/components/schemas/SSHHost'
+        ips:
+          description: addresses for them; without either list, that of the host
+          items:
+            type: string
+          maxItems: 100
+          type:
+            - array
+            - "null"
+        node:
+          examples:
+            - n1
+          maxLength: 63
+          type: string
+        rejoin:
+          description: the next push replaces the identity that the node has now
+          type: boolean
+      required:
+        - node
+        - host
       type: object
     NewRoleBody:
       additionalProperties: false
@@ -6806,6 +8684,72 @@ components:
           $ref: '#/components/schemas/Quota'
       required:
         - id
+      type: object
+    NewTrustRule:
+      additionalProperties: false
+      properties:
+        audience:
+          description: a value of the claim aud
+          examples:
+            - csm
+          maxLength: 256
+          minLength: 1
+          type: string
+        ca:
+          description: 'roots of the issuer''s HTTPS certificate in PEM; default: those of the controller''s machine'
+          maxLength: 16384
+          type: string
+        claims:
+          additionalProperties:
+            items:
+              type: string
+            type:
+              - array
+              - "null"
+          description: every claim must have one of its values; * matches any text, and / in a name steps into an object
+          examples:
+            - repository:
+                - acme/orders
+          type: object
+        cluster:
+          description: grant the role on this cluster, not on the tenant
+          examples:
+            - prod-eu
+          maxLength: 63
+          type: string
+        id:
+          examples:
+            - deploy
+          maxLength: 63
+          type: string
+        issuer:
+          description: the claim iss
+          examples:
+            - https://token.actions.githubusercontent.com
+          maxLength: 512
+          minLength: 1
+          type: string
+        jwks:
+          description: the issuer's keys as JSON; without it, controllers fetch them by discovery
+          maxLength: 32768
+          type: string
+        role:
+          description: a role to grant to the rule; role bindings can add more
+          examples:
+            - developer
+          maxLength: 256
+          type: string
+        ttl:
+          description: lifetime of an access token; default 15m, at most 12h
+          examples:
+            - 15m
+          maxLength: 20
+          type: string
+      required:
+        - id
+        - issuer
+        - audience
+        - claims
       type: object
     Node:
       additionalProperties: false
@@ -7001,6 +8945,28 @@ components:
         - hotReload
         - findings
       type: object
+    NodeRoute:
+      additionalProperties: false
+      properties:
+        address:
+          examples:
+            - 10.0.0.1:9042
+          type: string
+        hostId:
+          examples:
+            - 0b9a1c1e-5d0c-4f0e-9a55-3c1f2f6f7a10
+          type: string
+        local:
+          description: the node is in the gateway's data centre
+          type: boolean
+        running:
+          type: boolean
+      required:
+        - hostId
+        - address
+        - local
+        - running
+      type: object
     NodeView:
       additionalProperties: false
       properties:
@@ -7130,6 +9096,132 @@ components:
         items:
           items:
             $ref: '#/components/schemas/APIKey'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+      required:
+        - items
+        - revision
+      type: object
+    PageAccessRequest:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/AccessRequest'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+      required:
+        - items
+        - revision
+      type: object
+    PageAccessReview:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/AccessReview'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+      required:
+        - items
+        - revision
+      type: object
+    PageAccessReviewItem:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/AccessReviewItem'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+      required:
+        - items
+        - revision
+      type: object
+    PageAcmeAccount:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/AcmeAccount'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+      required:
+        - items
+        - revision
+      type: object
+    PageAcmeDirectory:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/AcmeDirectory'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+      required:
+        - items
+        - revision
+      type: object
+    PageAcmeKey:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/AcmeKey'
           type:
             - array
             - "null"
@@ -7334,6 +9426,27 @@ components:
         - items
         - revision
       type: object
+    PageBundle:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/Bundle'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+      required:
+        - items
+        - revision
+      type: object
     PageCertificate:
       additionalProperties: false
       properties:
@@ -7523,6 +9636,27 @@ components:
         - items
         - revision
       type: object
+    PageDatabaseRole:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/DatabaseRole'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+      required:
+        - items
+        - revision
+      type: object
     PageDrill:
       additionalProperties: false
       properties:
@@ -7571,6 +9705,27 @@ components:
         items:
           items:
             $ref: '#/components/schemas/FoundCertificate'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+      required:
+        - items
+        - revision
+      type: object
+    PageGateway:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/Gateway'
           type:
             - array
             - "null"
@@ -7775,6 +9930,27 @@ components:
         - items
         - revision
       type: object
+    PageMigration:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/Migration'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+      required:
+        - items
+        - revision
+      type: object
     PageMove:
       additionalProperties: false
       properties:
@@ -7838,12 +10014,54 @@ components:
         - items
         - revision
       type: object
+    PagePodRule:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/PodRule'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+      required:
+        - items
+        - revision
+      type: object
     PageProof:
       additionalProperties: false
       properties:
         items:
           items:
             $ref: '#/components/schemas/Proof'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+      required:
+        - items
+        - revision
+      type: object
+    PagePushTarget:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/PushTarget'
           type:
             - array
             - "null"
@@ -8279,6 +10497,27 @@ components:
         - items
         - revision
       type: object
+    PageTrustRule:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/TrustRule'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+      required:
+        - items
+        - revision
+      type: object
     PageUser:
       additionalProperties: false
       properties:
@@ -8510,6 +10749,174 @@ components:
         - up
         - state
       type: object
+    PlannedNode:
+      additionalProperties: false
+      properties:
+        changes:
+          items:
+            $ref: '#/components/schemas/KeyChange'
+          type:
+            - array
+            - "null"
+        hook:
+          description: a hook restarts the node; otherwise the operator does
+          type: boolean
+        manageYaml:
+          description: the agent edits cassandra.yaml; otherwise the operator does
+          type: boolean
+        node:
+          type: string
+      required:
+        - node
+        - manageYaml
+        - hook
+      type: object
+    PlannedPass:
+      additionalProperties: false
+      properties:
+        gates:
+          description: what must be proved before it begins
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        nodes:
+          description: in the order of their restarts
+          items:
+            $ref: '#/components/schemas/PlannedNode'
+          type:
+            - array
+            - "null"
+        number:
+          format: int64
+          type: integer
+        title:
+          type: string
+      required:
+        - number
+        - title
+        - nodes
+      type: object
+    PodRule:
+      additionalProperties: false
+      properties:
+        domain:
+          description: each pod gets the DNS name POD.DOMAIN
+          examples:
+            - prod-dc1-all-pods-service.cassandra.svc.cluster.local
+          maxLength: 189
+          type: string
+        issuer:
+          description: the iss claim of the tokens
+          examples:
+            - https://kubernetes.default.svc.cluster.local
+          maxLength: 512
+          minLength: 1
+          type: string
+        keys:
+          description: the JSON Web Key Set that the API server serves at /openid/v1/jwks
+          maxLength: 65536
+          minLength: 1
+          type: string
+        name:
+          examples:
+            - tenants/default/clusters/prod-eu/podRules/dc1
+          type: string
+        namespace:
+          examples:
+            - cassandra
+          maxLength: 63
+          minLength: 1
+          type: string
+        networks:
+          description: networks that hold the pods' addresses, like 10.244.0.0/16
+          items:
+            type: string
+          maxItems: 64
+          minItems: 1
+          type:
+            - array
+            - "null"
+        revision:
+          format: int64
+          minimum: 0
+          type: integer
+        serviceAccount:
+          examples:
+            - cassandra
+          maxLength: 253
+          minLength: 1
+          type: string
+        updateTime:
+          format: date-time
+          type: string
+      required:
+        - name
+        - updateTime
+        - revision
+        - issuer
+        - keys
+        - namespace
+        - serviceAccount
+        - networks
+      type: object
+    PodRuleBody:
+      additionalProperties: false
+      properties:
+        domain:
+          description: each pod gets the DNS name POD.DOMAIN
+          examples:
+            - prod-dc1-all-pods-service.cassandra.svc.cluster.local
+          maxLength: 189
+          type: string
+        id:
+          description: last segment of its name
+          examples:
+            - dc1
+          maxLength: 63
+          type: string
+        issuer:
+          description: the iss claim of the tokens
+          examples:
+            - https://kubernetes.default.svc.cluster.local
+          maxLength: 512
+          minLength: 1
+          type: string
+        keys:
+          description: the JSON Web Key Set that the API server serves at /openid/v1/jwks
+          maxLength: 65536
+          minLength: 1
+          type: string
+        namespace:
+          examples:
+            - cassandra
+          maxLength: 63
+          minLength: 1
+          type: string
+        networks:
+          description: networks that hold the pods' addresses, like 10.244.0.0/16
+          items:
+            type: string
+          maxItems: 64
+          minItems: 1
+          type:
+            - array
+            - "null"
+        serviceAccount:
+          examples:
+            - cassandra
+          maxLength: 253
+          minLength: 1
+          type: string
+      required:
+        - id
+        - issuer
+        - keys
+        - namespace
+        - serviceAccount
+        - networks
+      type: object
     Port:
       additionalProperties: false
       properties:
@@ -8723,6 +11130,202 @@ components:
       required:
         - subject
         - state
+      type: object
+    PushError:
+      additionalProperties: false
+      properties:
+        message:
+          type: string
+        reason:
+          examples:
+            - host-key-changed
+          type: string
+        remedy:
+          type: string
+      required:
+        - reason
+        - message
+      type: object
+    PushRequest:
+      additionalProperties: false
+      properties:
+        nodes:
+          description: 'short names; default: all targets of the cluster'
+          items:
+            type: string
+          maxItems: 1000
+          type:
+            - array
+            - "null"
+        stay:
+          description: how long the agents keep running without work, at most 7d
+          examples:
+            - 1h
+          type: string
+      type: object
+    PushSelection:
+      additionalProperties: false
+      properties:
+        nodes:
+          description: 'short names; default: all targets of the cluster'
+          items:
+            type: string
+          maxItems: 1000
+          type:
+            - array
+            - "null"
+      type: object
+    PushSettings:
+      additionalProperties: false
+      properties:
+        certificate:
+          type: string
+        installSudoRule:
+          description: the line of sudoers that :installAgent needs
+          type: string
+        jumpHosts:
+          items:
+            $ref: '#/components/schemas/SSHHost'
+          type:
+            - array
+            - "null"
+        mode:
+          enum:
+            - observe
+            - stage
+            - manage
+          type: string
+        name:
+          examples:
+            - tenants/default/clusters/prod/pushSettings
+          type: string
+        publicKey:
+          description: for authorized_keys; empty if the key is in Vault
+          type: string
+        runAs:
+          examples:
+            - cassandra
+          type: string
+        sudoRule:
+          description: the line of sudoers that a push needs
+          type: string
+        uploadDir:
+          examples:
+            - /tmp
+          type: string
+        user:
+          examples:
+            - deploy
+          type: string
+        vaultKey:
+          examples:
+            - prod
+          type: string
+      required:
+        - name
+        - user
+        - runAs
+        - uploadDir
+        - mode
+      type: object
+    PushSettingsChange:
+      additionalProperties: false
+      properties:
+        certificate:
+          description: SSH user certificate for the key; empty removes it
+          maxLength: 16384
+          type: string
+        jumpHosts:
+          items:
+            $ref: '#/components/schemas/SSHHost'
+          maxItems: 3
+          type: array
+        mode:
+          description: default manage
+          enum:
+            - observe
+            - stage
+            - manage
+          type: string
+        newKey:
+          description: generate a key; the default for new settings
+          type: boolean
+        privateKey:
+          description: a key without a passphrase, at most 16 KiB
+          type: string
+          writeOnly: true
+        runAs:
+          description: the user of Cassandra; default cassandra
+          examples:
+            - cassandra
+          maxLength: 64
+          type: string
+        uploadDir:
+          description: holds the agent while it runs; default /tmp
+          examples:
+            - /tmp
+          maxLength: 1024
+          type: string
+        user:
+          description: logs in over SSH; required at first
+          examples:
+            - deploy
+          maxLength: 64
+          type: string
+        vaultKey:
+          description: name of a secret in the tenant's folder below push.vault
+          maxLength: 63
+          type: string
+      type: object
+    PushTarget:
+      additionalProperties: false
+      properties:
+        agentYaml:
+          type: string
+        cassandraYaml:
+          type: string
+        error:
+          $ref: '#/components/schemas/PushError'
+          description: why the last push failed
+        host:
+          $ref: '#/components/schemas/SSHHost'
+        lastAttemptTime:
+          description: when the last push ended
+          format: date-time
+          type: string
+        lastSuccessTime:
+          format: date-time
+          type: string
+        name:
+          examples:
+            - tenants/default/clusters/prod/pushTargets/n1
+          type: string
+        node:
+          examples:
+            - tenants/default/clusters/prod/nodes/n1
+          type: string
+        pending:
+          description: the push for the newest request has not ended
+          type: boolean
+        state:
+          enum:
+            - new
+            - requested
+            - installing
+            - connected
+            - idle
+            - failed
+          type: string
+        stayUntilTime:
+          description: the agent keeps running until then, also without work
+          format: date-time
+          type: string
+      required:
+        - name
+        - node
+        - host
+        - state
+        - pending
       type: object
     Quota:
       additionalProperties: false
@@ -9189,6 +11792,23 @@ components:
         store:
           description: all stores of the node when empty
           maxLength: 63
+          type: string
+      type: object
+    RenewBundleBody:
+      additionalProperties: false
+      properties:
+        allowUnrevocable:
+          description: accept a ring whose settings keep CSM from ending open sessions
+          type: boolean
+        csr:
+          description: a certificate request without names, in PEM; the file then holds no key
+          maxLength: 32768
+          type: string
+        overlap:
+          description: 'how long older versions work after this one is downloaded; default: 7d'
+          examples:
+            - 7d
+          maxLength: 32
           type: string
       type: object
     RenewIdentityRequest:
@@ -10078,6 +12698,15 @@ components:
           description: 'a reason of RFC 5280, 5.3.1: unspecified, keyCompromise, affiliationChanged, superseded, cessationOfOperation, privilegeWithdrawn'
           type: string
       type: object
+    RevokeBundleBody:
+      additionalProperties: false
+      properties:
+        version:
+          description: 'default: all versions'
+          format: int32
+          minimum: 0
+          type: integer
+      type: object
     RevokeManyBody:
       additionalProperties: false
       properties:
@@ -10419,7 +13048,7 @@ components:
           maxLength: 256
           type: string
         subject:
-          description: user:NAME, group:NAME, user:SOURCE/NAME, group:SOURCE/NAME, apikey:ID or certificate:NAME
+          description: user:NAME, group:NAME, user:SOURCE/NAME, group:SOURCE/NAME, apikey:ID, certificate:NAME or trustrule:TENANT/NAME
           examples:
             - user:alice
           maxLength: 512
@@ -10455,6 +13084,65 @@ components:
           type:
             - array
             - "null"
+      type: object
+    RoleCounts:
+      additionalProperties: false
+      properties:
+        active:
+          format: int64
+          type: integer
+        drifted:
+          description: active roles that were changed outside CSM
+          format: int64
+          type: integer
+        ending:
+          format: int64
+          type: integer
+        pending:
+          format: int64
+          type: integer
+      required:
+        - pending
+        - active
+        - ending
+        - drifted
+      type: object
+    RoleProblem:
+      additionalProperties: false
+      properties:
+        message:
+          type: string
+        role:
+          type: string
+      required:
+        - role
+        - message
+      type: object
+    RoleStatement:
+      additionalProperties: false
+      properties:
+        role:
+          type: string
+        statement:
+          type: string
+      required:
+        - role
+        - statement
+      type: object
+    RolesFile:
+      additionalProperties: false
+      properties:
+        file:
+          description: 'YAML; default: the file that was last applied'
+          examples:
+            - 'roles: [{name: reader}]'
+          type: string
+        fileName:
+          description: for error messages
+          examples:
+            - roles.yaml
+          maxLength: 256
+          type: string
       type: object
     RollbackRolloutRequest:
       additionalProperties: false
@@ -11141,6 +13829,56 @@ components:
         - reason
         - authority
       type: object
+    RoutingTable:
+      additionalProperties: false
+      properties:
+        anchors:
+          description: DER; the metadata service answers clients with a certificate under one of these
+          items:
+            contentEncoding: base64
+            type: string
+          type:
+            - array
+            - "null"
+        authority:
+          description: signs the metadata service's certificate
+          examples:
+            - tenants/default/authorities/root
+          type: string
+        cqlPort:
+          examples:
+            - 29042
+          format: int64
+          type: integer
+        datacenter:
+          description: the data centre that drivers treat as local
+          examples:
+            - dc1
+          type: string
+        host:
+          examples:
+            - cql.example.com
+          type: string
+        metadataPort:
+          examples:
+            - 29080
+          format: int64
+          type: integer
+        routes:
+          items:
+            $ref: '#/components/schemas/NodeRoute'
+          type:
+            - array
+            - "null"
+      required:
+        - host
+        - metadataPort
+        - cqlPort
+        - datacenter
+        - authority
+        - anchors
+        - routes
+      type: object
     Rule:
       additionalProperties: false
       properties:
@@ -11304,6 +14042,34 @@ components:
             - 7d
           maxLength: 16
           type: string
+      type: object
+    SSHHost:
+      additionalProperties: false
+      properties:
+        address:
+          examples:
+            - db1.example.net:22
+          maxLength: 270
+          type: string
+        keys:
+          description: lines of known_hosts without the host names; @cert-authority and @revoked work
+          examples:
+            - - ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIMPD4Xc+mM1KWew3Pd766VtUN2qkJtrc0kuxQWc8bTjj
+          items:
+            type: string
+          maxItems: 32
+          type:
+            - array
+            - "null"
+        user:
+          description: 'default: the user of the push settings'
+          examples:
+            - deploy
+          maxLength: 64
+          type: string
+      required:
+        - address
+        - keys
       type: object
     Scan:
       additionalProperties: false
@@ -13025,6 +15791,22 @@ components:
         - failed
         - opened
       type: object
+    TokenExchange:
+      additionalProperties: false
+      properties:
+        idToken:
+          description: the JWT that the pipeline or pod got from its issuer; at most 16 KiB
+          type: string
+        rule:
+          description: full name of the trust rule
+          examples:
+            - tenants/default/trustRules/deploy
+          maxLength: 256
+          type: string
+      required:
+        - rule
+        - idToken
+      type: object
     TokenKey:
       additionalProperties: false
       properties:
@@ -13177,6 +15959,147 @@ components:
         - bundleVersion
         - anchors
         - revision
+      type: object
+    TrustRule:
+      additionalProperties: false
+      properties:
+        audience:
+          description: a value of the claim aud
+          examples:
+            - csm
+          maxLength: 256
+          minLength: 1
+          type: string
+        ca:
+          description: 'roots of the issuer''s HTTPS certificate in PEM; default: those of the controller''s machine'
+          maxLength: 16384
+          type: string
+        claims:
+          additionalProperties:
+            items:
+              type: string
+            type:
+              - array
+              - "null"
+          description: every claim must have one of its values; * matches any text, and / in a name steps into an object
+          examples:
+            - repository:
+                - acme/orders
+          type: object
+        createTime:
+          format: date-time
+          type: string
+        etag:
+          type: string
+        issuer:
+          description: the claim iss
+          examples:
+            - https://token.actions.githubusercontent.com
+          maxLength: 512
+          minLength: 1
+          type: string
+        jwks:
+          description: the issuer's keys as JSON; without it, controllers fetch them by discovery
+          maxLength: 32768
+          type: string
+        name:
+          examples:
+            - tenants/default/trustRules/deploy
+          type: string
+        roles:
+          description: its roles in its own tenant and on the system
+          items:
+            $ref: '#/components/schemas/TrustRuleRole'
+          type:
+            - array
+            - "null"
+        subject:
+          description: names the rule in role bindings, groups and applications
+          examples:
+            - trustrule:default/deploy
+          type: string
+        ttl:
+          description: lifetime of an access token; default 15m, at most 12h
+          examples:
+            - 15m
+          maxLength: 20
+          type: string
+        updateTime:
+          format: date-time
+          type: string
+      required:
+        - name
+        - subject
+        - roles
+        - etag
+        - createTime
+        - updateTime
+        - issuer
+        - audience
+        - claims
+      type: object
+    TrustRuleBody:
+      additionalProperties: false
+      properties:
+        audience:
+          description: a value of the claim aud
+          examples:
+            - csm
+          maxLength: 256
+          minLength: 1
+          type: string
+        ca:
+          description: 'roots of the issuer''s HTTPS certificate in PEM; default: those of the controller''s machine'
+          maxLength: 16384
+          type: string
+        claims:
+          additionalProperties:
+            items:
+              type: string
+            type:
+              - array
+              - "null"
+          description: every claim must have one of its values; * matches any text, and / in a name steps into an object
+          examples:
+            - repository:
+                - acme/orders
+          type: object
+        issuer:
+          description: the claim iss
+          examples:
+            - https://token.actions.githubusercontent.com
+          maxLength: 512
+          minLength: 1
+          type: string
+        jwks:
+          description: the issuer's keys as JSON; without it, controllers fetch them by discovery
+          maxLength: 32768
+          type: string
+        ttl:
+          description: lifetime of an access token; default 15m, at most 12h
+          examples:
+            - 15m
+          maxLength: 20
+          type: string
+      required:
+        - issuer
+        - audience
+        - claims
+      type: object
+    TrustRuleRole:
+      additionalProperties: false
+      properties:
+        role:
+          examples:
+            - developer
+          type: string
+        scope:
+          examples:
+            - tenants/default
+          type: string
+      required:
+        - role
+        - scope
       type: object
     UnsealControllerRequest:
       additionalProperties: false
@@ -13856,8 +16779,12 @@ components:
     administrator:
       description: client certificate made by `csm-controller admin add NAME`
       type: mutualTLS
+    bearer:
+      description: an API key, or the access token of a session
+      scheme: bearer
+      type: http
 info:
-  description: 'Resources are named after Google''s AIP-122: the name of a resource is its path under /v1/. Errors are problem documents (RFC 9457) with a stable reason and a remedy. Reads answer from the controller asked (header CSM-Age says how old that is) or, with consistency=linearizable, as of now. A client certificate is needed but where it says otherwise; x-csm-permission is what its holder''s role must allow.'
+  description: 'Resources are named after Google''s AIP-122: the name of a resource is its path under /v1/. Errors are problem documents (RFC 9457) with a stable reason and a remedy. Reads answer from the controller asked (header CSM-Age says how old that is) or, with consistency=linearizable, as of now. Send an API key, an access token or a client certificate; x-csm-permission is what the caller''s role must allow. Later releases add fields and enum values to responses, so a client must accept unknown ones.'
   title: Cassandra Security Manager
   version: v1
 openapi: 3.1.0
@@ -13934,6 +16861,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get your own user
       tags:
@@ -13970,6 +16898,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List your API keys
       tags:
@@ -14018,6 +16947,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create an API key that acts for you
       tags:
@@ -14056,6 +16986,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Delete one of your API keys
       tags:
@@ -14102,6 +17033,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Remove one of your second factors
       tags:
@@ -14138,6 +17070,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List your open sessions
       tags:
@@ -14176,6 +17109,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: End one of your sessions
       tags:
@@ -14214,6 +17148,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a key for an authenticator app
       tags:
@@ -14252,6 +17187,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the options for enrolling a security key
       tags:
@@ -14294,6 +17230,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Change your password, and end your other sessions
       tags:
@@ -14341,6 +17278,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Enrol an authenticator app by its first code
       tags:
@@ -14389,6 +17327,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Enrol a security key
       tags:
@@ -14427,6 +17366,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Replace your recovery codes
       tags:
@@ -14600,6 +17540,41 @@ paths:
       summary: Get a challenge for a security key
       tags:
         - logins
+  /v1/auth:exchange:
+    post:
+      operationId: exchangeIDToken
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/TokenExchange'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ExchangedToken'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      summary: Log in with the ID token of a pipeline or pod
+      tags:
+        - trustRules
   /v1/auth:login:
     post:
       operationId: login
@@ -14864,6 +17839,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Watch all changes (watch=true); without watch: get the current revision'
       tags:
@@ -14889,6 +17865,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Watch several collections over one WebSocket
       tags:
@@ -14919,6 +17896,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the state of the system
       tags:
@@ -14961,6 +17939,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the open alerts of the system
       tags:
@@ -15003,6 +17982,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the API keys of all users
       tags:
@@ -15041,6 +18021,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Delete an API key
       tags:
@@ -15083,6 +18064,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the archive's segments; filter by kind or tenant
       tags:
@@ -15137,6 +18119,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Give up a segment of which no copy is left
       tags:
@@ -15173,6 +18156,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the types of audit events
       tags:
@@ -15203,6 +18187,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the newest signed checkpoint and the keys of the controllers
       tags:
@@ -15257,6 +18242,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Prove that a checkpoint extends an earlier one
       tags:
@@ -15311,6 +18297,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Prove that a checkpoint covers an event
       tags:
@@ -15348,6 +18335,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the audit entries that you may see, newest first
       tags:
@@ -15387,6 +18375,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the chain of custody of a key or certificate
       tags:
@@ -15430,6 +18419,7 @@ paths:
           content:
             application/x-ndjson:
               schema:
+                format: binary
                 type: string
           description: lines of an export
           headers:
@@ -15449,6 +18439,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get audit events as the tree hashes them, oldest first
       tags:
@@ -15485,6 +18476,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the CA for identities of controllers, agents and administrators
       tags:
@@ -15522,6 +18514,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the system authority
       tags:
@@ -15564,6 +18557,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the rotations of the system CA, without identities and timelines
       tags:
@@ -15617,6 +18611,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Start a planned rotation of the system CA; refused as stale when the plan is outdated
       tags:
@@ -15654,6 +18649,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Get a rotation of the system CA: phase, open checks, controllers, number of agents, and timeline'
       tags:
@@ -15708,6 +18704,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Pause a rotation: no further identity is replaced'
       tags:
@@ -15748,6 +18745,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Show what withdrawing the old root would do, and what blocks it; nothing is changed or stored
       tags:
@@ -15807,6 +18805,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Resume a paused rotation
       tags:
@@ -15862,6 +18861,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Withdraw the old root; this cannot be undone
       tags:
@@ -15921,6 +18921,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Roll a rotation back to the old root; possible until the retire
       tags:
@@ -15959,6 +18960,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Show what a rotation of the system CA would do; nothing is changed or stored
       tags:
@@ -16001,6 +19003,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List recorded backups, and other backups in the folder of the controller that answers
       tags:
@@ -16052,6 +19055,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create a backup on the controller that answers, and verify it
       tags:
@@ -16089,6 +19093,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a backup
       tags:
@@ -16135,6 +19140,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Verify a backup on the controller that answers; verifyTime is set when it has finished
       tags:
@@ -16171,6 +19177,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List certificates of controllers, agents and administrators
       tags:
@@ -16214,6 +19221,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a certificate of a controller, agent or administrator
       tags:
@@ -16256,6 +19264,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the notification channels of the system
       tags:
@@ -16309,6 +19318,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create a notification channel of the system
       tags:
@@ -16346,6 +19356,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a notification channel of the system
       tags:
@@ -16392,6 +19403,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Delete a notification channel of the system
       tags:
@@ -16443,6 +19455,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Give up the events that a system channel has not delivered
       tags:
@@ -16485,6 +19498,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Send a test message through a system channel
       tags:
@@ -16543,6 +19557,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Change a notification channel of the system
       tags:
@@ -16579,6 +19594,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List join tokens of controllers
       tags:
@@ -16626,6 +19642,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create a join token for a controller, which an administrator must then approve
       tags:
@@ -16668,6 +19685,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Revoke a controller's join token
       tags:
@@ -16710,6 +19728,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List controllers
       tags:
@@ -16747,6 +19766,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a controller
       tags:
@@ -16801,6 +19821,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Approve a controller that asks to join, with the fingerprint from its console
       tags:
@@ -16855,6 +19876,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Remove a controller permanently; it can only join again with a new ID
       tags:
@@ -16910,6 +19932,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Give the share of a custodian to a sealed controller. With the last one that it needs, it opens
       tags:
@@ -16944,6 +19967,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the custodians who together open controllers
       tags:
@@ -17000,6 +20024,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Name the custodians who together open controllers. Only the public half of their key is sent, never a share
       tags:
@@ -17036,6 +20061,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the data encryption keys
       tags:
@@ -17088,6 +20114,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Replace the data encryption keys of the system and of all tenants, or of one tenant, and re-encrypt every signing key
       tags:
@@ -17124,6 +20151,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the drills, each with its last run
       tags:
@@ -17169,6 +20197,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the runs of a drill, or with - of all drills
       tags:
@@ -17223,6 +20252,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Run a planned drill, whose fault the controllers simulate; refused as stale when the plan is outdated
       tags:
@@ -17261,6 +20291,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a run of a drill with its report
       tags:
@@ -17314,6 +20345,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Abort a drill: what fails is put back at once'
       tags:
@@ -17361,6 +20393,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Show what a drill would do, and what blocks it; nothing is changed or stored
       tags:
@@ -17407,6 +20440,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Run a harmless drill again and again, or never again
       tags:
@@ -17449,6 +20483,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List local groups
       tags:
@@ -17507,6 +20542,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Add or remove members of a local group
       tags:
@@ -17543,6 +20579,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the directories and identity providers of the controller that answers
       tags:
@@ -17593,6 +20630,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Test the settings of a directory or identity provider
       tags:
@@ -17635,6 +20673,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the jobs of the system; filter by kind or state
       tags:
@@ -17672,6 +20711,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a job of the system
       tags:
@@ -17718,6 +20758,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Ask a job to stop; what it has done stays
       tags:
@@ -17764,6 +20805,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Continue a failed or cancelled job from its checkpoint, with your rights
       tags:
@@ -17800,6 +20842,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the key encryption keys of the controllers and of the recovery share, what opens them, and which are sealed
       tags:
@@ -17853,6 +20896,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Replace the recovery share. Only the public half of the new one is sent
       tags:
@@ -17897,6 +20941,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Have controllers replace their key encryption keys. Each does it by itself, as soon as it is open
       tags:
@@ -17939,6 +20984,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the legal holds of the system
       tags:
@@ -17992,6 +21038,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Place a legal hold on the system and all tenants
       tags:
@@ -18046,6 +21093,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Release a legal hold of the system
       tags:
@@ -18080,6 +21128,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the settings of notifications
       tags:
@@ -18137,6 +21186,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Change the settings of notifications
       tags:
@@ -18173,6 +21223,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: 'List regions of controllers: what each can do now, and since when'
       tags:
@@ -18216,6 +21267,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a region of controllers
       tags:
@@ -18250,6 +21302,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the retention periods of the system's own records
       tags:
@@ -18302,6 +21355,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Start a job that archives old records and deletes expired ones
       tags:
@@ -18359,6 +21413,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Change the retention periods of the system
       tags:
@@ -18396,6 +21451,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the role bindings in a system scope
       tags:
@@ -18446,6 +21502,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Grant a role in a system scope
       tags:
@@ -18493,6 +21550,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Revoke a role in a system scope
       tags:
@@ -18529,6 +21587,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the roles that can be granted in a system scope
       tags:
@@ -18582,6 +21641,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create a custom system role
       tags:
@@ -18619,6 +21679,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a role that can be granted in a system scope
       tags:
@@ -18657,6 +21718,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Delete an unused custom system role
       tags:
@@ -18716,6 +21778,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Replace a custom system role
       tags:
@@ -18762,6 +21825,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Allow a tenant to scan a range
       tags:
@@ -18808,6 +21872,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Remove an allowed range
       tags:
@@ -18850,6 +21915,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the open sessions of all users
       tags:
@@ -18888,6 +21954,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: End a session
       tags:
@@ -18924,6 +21991,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the keys that sign access tokens
       tags:
@@ -18969,6 +22037,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Replace the key that signs access tokens, and end all sessions
       tags:
@@ -19006,6 +22075,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Replace the key that signs access tokens; sessions continue
       tags:
@@ -19042,6 +22112,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the HSM tokens of all controllers, as they are now
       tags:
@@ -19079,6 +22150,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get an HSM token
       tags:
@@ -19111,6 +22183,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the private keys of a token, those of other programs too, and the AES keys of CSM
       tags:
@@ -19153,6 +22226,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: 'List the operations of the last 90 days, the newest first: of a token, or of Vault under the name vault'
       tags:
@@ -19206,6 +22280,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Open a locked token: by the share of a custodian, or by its PIN as it is configured now'
       tags:
@@ -19257,6 +22332,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Have a token sign a test text with a key of CSM, once or for some time, and verify it
       tags:
@@ -19294,6 +22370,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the plan and the progress of an upgrade
       tags:
@@ -19336,6 +22413,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List users
       tags:
@@ -19388,6 +22466,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create a local user
       tags:
@@ -19434,6 +22513,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Delete a user
       tags:
@@ -19470,6 +22550,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a user
       tags:
@@ -19509,6 +22590,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the API keys of a user
       tags:
@@ -19558,6 +22640,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create an API key for a user
       tags:
@@ -19597,6 +22680,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the open sessions of a user
       tags:
@@ -19646,6 +22730,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create a link that logs a user in once
       tags:
@@ -19692,6 +22777,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Disable a user: sessions end, and API keys stop working'
       tags:
@@ -19738,6 +22824,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Enable a disabled user
       tags:
@@ -19784,6 +22871,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: End all sessions of a user
       tags:
@@ -19835,6 +22923,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Remove all second factors of a user
       tags:
@@ -19889,6 +22978,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Set a user's password, and end the user's sessions
       tags:
@@ -19935,6 +23025,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Unlock a user after failed logins
       tags:
@@ -19971,6 +23062,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the state of Vault as each controller sees it
       tags:
@@ -20008,6 +23100,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the state of Vault as one controller sees it
       tags:
@@ -20061,6 +23154,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Have a controller try its login, its seal and the keys of the active issuers
       tags:
@@ -20113,6 +23207,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Re-encrypt all that Vault encrypts with the newest versions of its transit keys
       tags:
@@ -20162,6 +23257,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: End a grace period now
       tags:
@@ -20217,6 +23313,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Enable the new release's features; the old release cannot be installed afterwards
       tags:
@@ -20271,6 +23368,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Stop all changes on all nodes
       tags:
@@ -20325,6 +23423,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Let agents renew identities that expired too long ago, until a time; revoked identities stay revoked
       tags:
@@ -20379,6 +23478,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Lift the freeze of the system; freezes below it stay
       tags:
@@ -20417,6 +23517,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Compare the states of all controllers
       tags:
@@ -20459,6 +23560,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the tenants in which the caller has a role
       tags:
@@ -20511,6 +23613,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create a tenant
       tags:
@@ -20548,11 +23651,510 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a tenant with its quota and usage
       tags:
         - tenants
       x-csm-permission: tenant:get
+  /v1/tenants/{tenant}/acmeDirectories:
+    get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
+      operationId: listAcmeDirectories
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageAcmeDirectory'
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List ACME directories
+      tags:
+        - acme
+      x-csm-permission: acmeDirectory:list
+    post:
+      description: To add a network, or to change httpPort or resolver, the caller also needs acmeNetwork:allow on the system.
+      operationId: createAcmeDirectory
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example:
+              id: server
+            schema:
+              $ref: '#/components/schemas/NewAcmeDirectory'
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/AcmeDirectory'
+          description: Created
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Create an ACME directory
+      tags:
+        - acme
+      x-csm-permission: acmeDirectory:create
+  /v1/tenants/{tenant}/acmeDirectories/{acmeDirectory}:
+    delete:
+      operationId: deleteAcmeDirectory
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/acmeDirectory'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      responses:
+        "200":
+          content:
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: the plan, with planOnly=true
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Delete an ACME directory
+      tags:
+        - acme
+      x-csm-permission: acmeDirectory:delete
+    get:
+      operationId: getAcmeDirectory
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/acmeDirectory'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/AcmeDirectory'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get an ACME directory
+      tags:
+        - acme
+      x-csm-permission: acmeDirectory:get
+  /v1/tenants/{tenant}/acmeDirectories/{acmeDirectory}/acmeAccounts:
+    get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
+      operationId: listAcmeAccounts
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/acmeDirectory'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageAcmeAccount'
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List the accounts of an ACME directory
+      tags:
+        - acme
+      x-csm-permission: acmeAccount:list
+  /v1/tenants/{tenant}/acmeDirectories/{acmeDirectory}/acmeAccounts/{acmeAccount}:
+    delete:
+      operationId: deleteAcmeAccount
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/acmeDirectory'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - example: k5tdw3yz6rbn2fj4ae7hq2mc4x
+          in: path
+          name: acmeAccount
+          required: true
+          schema:
+            examples:
+              - k5tdw3yz6rbn2fj4ae7hq2mc4x
+            maxLength: 63
+            type: string
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      responses:
+        "200":
+          content:
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: the plan, with planOnly=true
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Delete an ACME account
+      tags:
+        - acme
+      x-csm-permission: acmeAccount:delete
+  /v1/tenants/{tenant}/acmeDirectories/{acmeDirectory}/acmeKeys:
+    get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
+      operationId: listAcmeKeys
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/acmeDirectory'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageAcmeKey'
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List the binding keys that are not used up
+      tags:
+        - acme
+      x-csm-permission: acmeKey:list
+    post:
+      operationId: createAcmeKey
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/acmeDirectory'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/NewAcmeKey'
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/AcmeKey'
+          description: Created
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Create a key for external account binding
+      tags:
+        - acme
+      x-csm-permission: acmeKey:create
+  /v1/tenants/{tenant}/acmeDirectories/{acmeDirectory}/acmeKeys/{acmeKey}:
+    delete:
+      operationId: deleteAcmeKey
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/acmeDirectory'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - example: 7hq2mc4xk5tdw3yz6rbn2fj4ae
+          in: path
+          name: acmeKey
+          required: true
+          schema:
+            examples:
+              - 7hq2mc4xk5tdw3yz6rbn2fj4ae
+            maxLength: 63
+            type: string
+      responses:
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Delete a binding key; its accounts stay
+      tags:
+        - acme
+      x-csm-permission: acmeKey:delete
+  /v1/tenants/{tenant}/acmeDirectories/{acmeDirectory}:update:
+    post:
+      description: To add a network, or to change httpPort or resolver, the caller also needs acmeNetwork:allow on the system.
+      operationId: updateAcmeDirectory
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/acmeDirectory'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - description: the directory's etag, to refuse if it has changed
+          in: header
+          name: If-Match
+          schema:
+            type: string
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/AcmeDirectoryBody'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/AcmeDirectory'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Replace the settings of an ACME directory
+      tags:
+        - acme
+      x-csm-permission: acmeDirectory:update
   /v1/tenants/{tenant}/alerts:
     get:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
@@ -20599,6 +24201,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the open alerts of the tenant
       tags:
@@ -20644,6 +24247,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List applications
       tags:
@@ -20697,6 +24301,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Register an application
       tags:
@@ -20735,6 +24340,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get an application
       tags:
@@ -20782,6 +24388,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Delete an application; its certificates stay valid
       tags:
@@ -20841,6 +24448,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Replace the names and owners of an application
       tags:
@@ -20878,6 +24486,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the rules that say which requests of a tenant need a second person
       tags:
@@ -20937,6 +24546,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Replace the approval rules of a tenant; rules that require less need approval themselves
       tags:
@@ -20985,6 +24595,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List approvals, newest first
       tags:
@@ -21023,6 +24634,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get an approval with its request and plan
       tags:
@@ -21082,6 +24694,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Approve the request of another person; the requester then sends it again
       tags:
@@ -21136,6 +24749,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Cancel your own request
       tags:
@@ -21190,6 +24804,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Deny the request of another person, or withdraw an approval that is not used yet
       tags:
@@ -21223,6 +24838,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the latest results of all compliance profiles, with evidence
       tags:
@@ -21269,6 +24885,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Assess the tenant now, as a job
       tags:
@@ -21309,6 +24926,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List a tenant's audit entries, newest first
       tags:
@@ -21354,6 +24972,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List a tenant's authorities
       tags:
@@ -21407,6 +25026,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Create an authority: its root, and an issuing CA for each region'
       tags:
@@ -21445,6 +25065,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get an authority with its issuers
       tags:
@@ -21485,6 +25106,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the cross-certificates that external CAs signed for an authority
       tags:
@@ -21542,6 +25164,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Keep a cross-certificate that an external CA signed for a CA of the authority
       tags:
@@ -21596,6 +25219,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Remove a cross-certificate that an external CA signed
       tags:
@@ -21636,6 +25260,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the issuers of an authority, the root first
       tags:
@@ -21690,6 +25315,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create an issuing CA for a region
       tags:
@@ -21732,6 +25358,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the revocation lists of an issuer
       tags:
@@ -21781,6 +25408,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Download a revocation list as DER
       tags:
@@ -21826,6 +25454,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Rebuild the revocation lists of an issuer
       tags:
@@ -21886,6 +25515,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Replace an issuing CA by one with a new key; the issuer before is retired
       tags:
@@ -21946,6 +25576,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Renew the certificate of an issuing CA for the same key; the issuer before is retired
       tags:
@@ -22007,6 +25638,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Retire an issuer: it signs revocation lists only'
       tags:
@@ -22024,6 +25656,7 @@ paths:
           content:
             application/x-pem-file:
               schema:
+                format: binary
                 type: string
           description: PEM
           headers:
@@ -22045,6 +25678,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the trust anchors of an authority as PEM
       tags:
@@ -22069,6 +25703,7 @@ paths:
           content:
             application/x-pem-file:
               schema:
+                format: binary
                 type: string
           description: PEM
           headers:
@@ -22090,6 +25725,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the issuing CAs and the root of an authority as PEM
       tags:
@@ -22154,6 +25790,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Sign a cross-certificate: name, key and key id of an existing CA certificate'
       tags:
@@ -22180,6 +25817,7 @@ paths:
           content:
             application/x-pem-file:
               schema:
+                format: binary
                 type: string
           description: PEM
           headers:
@@ -22209,6 +25847,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create a key for an issuing CA, and a CSR for an external CA to sign; the authority need not exist yet
       tags:
@@ -22286,6 +25925,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the trust anchors of an authority as a file
       tags:
@@ -22344,6 +25984,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Import a CA with its private key, and sign with it from now on
       tags:
@@ -22402,6 +26043,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Install the certificate that an external CA signed, with its chain; creates the authority if necessary
       tags:
@@ -22466,11 +26108,416 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Sign the certificate of another CA for its request (CSR)
       tags:
         - authorities
       x-csm-permission: issuer:sign
+  /v1/tenants/{tenant}/bundles:
+    get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
+      operationId: listBundles
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+        - description: only the bundles of the application with this ID
+          example: orders
+          explode: false
+          in: query
+          name: application
+          schema:
+            examples:
+              - orders
+            maxLength: 63
+            type: string
+        - description: only the bundles of the cluster with this ID
+          example: prod-eu
+          explode: false
+          in: query
+          name: cluster
+          schema:
+            examples:
+              - prod-eu
+            maxLength: 63
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageBundle'
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List bundles
+      tags:
+        - bundles
+      x-csm-permission: bundle:list
+    post:
+      operationId: createBundle
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
+      requestBody:
+        content:
+          application/json:
+            example:
+              application: orders
+              cluster: prod-eu
+            schema:
+              $ref: '#/components/schemas/NewBundleBody'
+        required: true
+      responses:
+        "200":
+          content:
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: the plan, with planOnly=true
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Bundle'
+          description: Created
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Create a Secure Connect Bundle for an application
+      tags:
+        - bundles
+      x-csm-permission: bundle:create
+  /v1/tenants/{tenant}/bundles/{bundle}:
+    get:
+      operationId: getBundle
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/bundle'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Bundle'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get a bundle with its versions
+      tags:
+        - bundles
+      x-csm-permission: authenticated
+  /v1/tenants/{tenant}/bundles/{bundle}:download:
+    post:
+      operationId: downloadBundle
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/bundle'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/DownloadBundleBody'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/BundleFile'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Download the file of a bundle, once
+      tags:
+        - bundles
+      x-csm-permission: authenticated
+  /v1/tenants/{tenant}/bundles/{bundle}:link:
+    post:
+      operationId: linkBundle
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/bundle'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/LinkBundleBody'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/BundleLink'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Make a link that downloads a bundle once, without a login
+      tags:
+        - bundles
+      x-csm-permission: authenticated
+  /v1/tenants/{tenant}/bundles/{bundle}:renew:
+    post:
+      operationId: renewBundle
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/bundle'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/RenewBundleBody'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Bundle'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Make a new version of a bundle
+      tags:
+        - bundles
+      x-csm-permission: bundle:renew
+  /v1/tenants/{tenant}/bundles/{bundle}:revoke:
+    post:
+      operationId: revokeBundle
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/bundle'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/RevokeBundleBody'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Bundle'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Revoke a bundle or one of its versions
+      tags:
+        - bundles
+      x-csm-permission: authenticated
   /v1/tenants/{tenant}/capacityForecast:
     get:
       operationId: getCapacityForecast
@@ -22499,6 +26546,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get renewal peaks, and when limits are reached
       tags:
@@ -22538,6 +26586,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the private keys that controllers made and still have
       tags:
@@ -22579,6 +26628,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Tell what became of a private key that a controller made
       tags:
@@ -22627,6 +26677,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List issued certificates
       tags:
@@ -22665,6 +26716,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a certificate
       tags:
@@ -22714,6 +26766,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Delete the private key that a controller made for a certificate
       tags:
@@ -22792,6 +26845,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a certificate with its chain, or a truststore with its anchors, as a file
       tags:
@@ -22848,6 +26902,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Revoke a certificate
       tags:
@@ -22905,6 +26960,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Take the private key that a controller made for a certificate, once
       tags:
@@ -22957,6 +27013,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Ask for a proof that you have a private key of ML-KEM, which cannot sign a CSR
       tags:
@@ -23005,6 +27062,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Record a certificate that was signed offline with the recovery share
       tags:
@@ -23069,6 +27127,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Issue a certificate for an application from a CSR
       tags:
@@ -23124,6 +27183,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Revoke all certificates of a key or an issuer, one batch per request
       tags:
@@ -23172,6 +27232,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Search certificates by name, serial number or fingerprint
       tags:
@@ -23223,6 +27284,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the notification channels of the tenant
       tags:
@@ -23283,6 +27345,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create a notification channel of the tenant
       tags:
@@ -23327,6 +27390,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a notification channel of the tenant
       tags:
@@ -23380,6 +27444,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Delete a notification channel of the tenant
       tags:
@@ -23438,6 +27503,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Give up the events that a tenant channel has not delivered
       tags:
@@ -23487,6 +27553,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Send a test message through a tenant channel
       tags:
@@ -23552,6 +27619,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Change a notification channel of the tenant
       tags:
@@ -23597,6 +27665,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List clusters
       tags:
@@ -23651,6 +27720,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create a cluster
       tags:
@@ -23689,11 +27759,540 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a cluster
       tags:
         - clusters
       x-csm-permission: cluster:get
+  /v1/tenants/{tenant}/clusters/{cluster}/accessRequests:
+    get:
+      operationId: listAccessRequests
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageAccessRequest'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List temporary access to a ring
+      tags:
+        - temporary access
+      x-csm-permission: accessRequest:list
+    post:
+      operationId: createAccessRequest
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
+      requestBody:
+        content:
+          application/json:
+            example:
+              duration: 2h
+              reason: incident 4711
+              role: shop_reader
+            schema:
+              $ref: '#/components/schemas/NewAccessRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: the plan, with planOnly=true
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/AccessRequest'
+          description: Created
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Request temporary access; send it again once it is approved
+      tags:
+        - temporary access
+      x-csm-permission: accessRequest:create
+  /v1/tenants/{tenant}/clusters/{cluster}/accessRequests/{accessRequest}:
+    get:
+      operationId: getAccessRequest
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/accessRequest'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/AccessRequest'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get temporary access with the proofs of its end
+      tags:
+        - temporary access
+      x-csm-permission: accessRequest:get
+  /v1/tenants/{tenant}/clusters/{cluster}/accessRequests/{accessRequest}:revoke:
+    post:
+      operationId: revokeAccessRequest
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/accessRequest'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/AccessRequest'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: End temporary access early
+      tags:
+        - temporary access
+      x-csm-permission: accessRequest:revoke
+  /v1/tenants/{tenant}/clusters/{cluster}/accessReviews:
+    get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
+      operationId: listAccessReviews
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageAccessReview'
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List the access reviews of a ring
+      tags:
+        - access reviews
+      x-csm-permission: accessReview:list
+    post:
+      operationId: createAccessReview
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example:
+              id: 2026-q4
+            schema:
+              $ref: '#/components/schemas/NewAccessReview'
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/AccessReview'
+          description: Created
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Start a review of all logins of a ring
+      tags:
+        - access reviews
+      x-csm-permission: accessReview:create
+  /v1/tenants/{tenant}/clusters/{cluster}/accessReviews/{accessReview}:
+    get:
+      operationId: getAccessReview
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/accessReview'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/AccessReview'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get the progress of an access review
+      tags:
+        - access reviews
+      x-csm-permission: accessReview:get
+  /v1/tenants/{tenant}/clusters/{cluster}/accessReviews/{accessReview}/items:
+    get:
+      operationId: listAccessReviewItems
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/accessReview'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageAccessReviewItem'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List the logins of a review that you may see
+      tags:
+        - access reviews
+      x-csm-permission: accessReview:get
+  /v1/tenants/{tenant}/clusters/{cluster}/accessReviews/{accessReview}:close:
+    post:
+      operationId: closeAccessReview
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/accessReview'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/AccessReview'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Close an access review
+      tags:
+        - access reviews
+      x-csm-permission: accessReview:close
+  /v1/tenants/{tenant}/clusters/{cluster}/accessReviews/{accessReview}:decide:
+    post:
+      operationId: decideAccessReview
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/accessReview'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      requestBody:
+        content:
+          application/json:
+            example:
+              decision: keep
+              role: alice@corp
+            schema:
+              $ref: '#/components/schemas/AccessDecision'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/AccessReviewItem'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Keep or revoke one login
+      tags:
+        - access reviews
+      x-csm-permission: accessReview:decide
+  /v1/tenants/{tenant}/clusters/{cluster}/accessReviews/{accessReview}:export:
+    get:
+      operationId: exportAccessReview
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/accessReview'
+        - $ref: '#/components/parameters/consistency'
+        - explode: false
+          in: query
+          name: format
+          schema:
+            default: csv
+            enum:
+              - csv
+              - json
+            type: string
+      responses:
+        "200":
+          content:
+            '*/*':
+              schema:
+                contentMediaType: application/octet-stream
+                format: binary
+                type: string
+          description: the file, with the media type of its format
+          headers:
+            Content-Disposition:
+              schema:
+                type: string
+            Content-Type:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Export a review with all its decisions
+      tags:
+        - access reviews
+      x-csm-permission: accessReview:export
   /v1/tenants/{tenant}/clusters/{cluster}/clients:
     get:
       description: The agents read system_views.clients; `looks` shows for each node when it did so last, or why it failed.
@@ -23724,11 +28323,773 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the CQL clients of the cluster in the last 30 days
       tags:
         - clusters
       x-csm-permission: cluster:listClients
+  /v1/tenants/{tenant}/clusters/{cluster}/database:
+    get:
+      operationId: getDatabase
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Database'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get CSM's login to a ring and the status of its roles
+      tags:
+        - database roles
+      x-csm-permission: database:get
+  /v1/tenants/{tenant}/clusters/{cluster}/database:apply:
+    post:
+      operationId: applyDatabase
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/RolesFile'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/DatabasePlan'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Declare the roles of a ring; the leader then changes it
+      tags:
+        - database roles
+      x-csm-permission: database:apply
+  /v1/tenants/{tenant}/clusters/{cluster}/database:check:
+    post:
+      operationId: checkDatabase
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Database'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Survey a ring and read its directory groups now
+      tags:
+        - database roles
+      x-csm-permission: database:check
+  /v1/tenants/{tenant}/clusters/{cluster}/database:connect:
+    post:
+      operationId: connectDatabase
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/DatabaseLogin'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Database'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Create CSM's login to a ring
+      tags:
+        - database roles
+      x-csm-permission: database:connect
+  /v1/tenants/{tenant}/clusters/{cluster}/database:disconnect:
+    post:
+      operationId: disconnectDatabase
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      responses:
+        "200":
+          content:
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: the plan, with planOnly=true
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Stop managing the roles of a ring
+      tags:
+        - database roles
+      x-csm-permission: database:disconnect
+  /v1/tenants/{tenant}/clusters/{cluster}/database:plan:
+    post:
+      operationId: planDatabase
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/RolesFile'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/DatabasePlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Compare a roles file with a ring
+      tags:
+        - database roles
+      x-csm-permission: database:plan
+  /v1/tenants/{tenant}/clusters/{cluster}/databaseRoles:
+    get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
+      operationId: listDatabaseRoles
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+        - description: only roles in this state
+          explode: false
+          in: query
+          name: state
+          schema:
+            enum:
+              - pending
+              - active
+              - ending
+              - ended
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageDatabaseRole'
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List the Cassandra roles that CSM owns
+      tags:
+        - database roles
+      x-csm-permission: databaseRole:list
+    post:
+      operationId: createDatabaseRole
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example:
+              role: shop_reader
+            schema:
+              $ref: '#/components/schemas/NewDatabaseRole'
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/DatabaseRole'
+          description: Created
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Create a Cassandra role, and wait up to 20 s for the ring
+      tags:
+        - database roles
+      x-csm-permission: databaseRole:create
+  /v1/tenants/{tenant}/clusters/{cluster}/databaseRoles/{databaseRole}:
+    delete:
+      operationId: deleteDatabaseRole
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/databaseRole'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/DatabaseRole'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: End a Cassandra role, and wait up to 20 s for the proof
+      tags:
+        - database roles
+      x-csm-permission: databaseRole:delete
+    get:
+      operationId: getDatabaseRole
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/databaseRole'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/DatabaseRole'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get a Cassandra role with its drift and proofs
+      tags:
+        - database roles
+      x-csm-permission: databaseRole:get
+  /v1/tenants/{tenant}/clusters/{cluster}/gateways:
+    get:
+      operationId: listGateways
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageGateway'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List gateways
+      tags:
+        - gateways
+      x-csm-permission: gateway:list
+    post:
+      operationId: createGateway
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example:
+              host: cql.example.com
+              id: main
+            schema:
+              $ref: '#/components/schemas/NewGateway'
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Gateway'
+          description: Created
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Create a gateway
+      tags:
+        - gateways
+      x-csm-permission: gateway:create
+  /v1/tenants/{tenant}/clusters/{cluster}/gateways/{gateway}:
+    delete:
+      operationId: deleteGateway
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/gateway'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      responses:
+        "200":
+          content:
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: the plan, with planOnly=true
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Delete a gateway
+      tags:
+        - gateways
+      x-csm-permission: gateway:delete
+    get:
+      operationId: getGateway
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/gateway'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Gateway'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get a gateway with the route to each node
+      tags:
+        - gateways
+      x-csm-permission: gateway:get
+  /v1/tenants/{tenant}/clusters/{cluster}/gateways/{gateway}/routes:
+    get:
+      operationId: getGatewayRoutes
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/gateway'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RoutingTable'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get the routing table of a gateway process
+      tags:
+        - gateways
+      x-csm-permission: gateway:serve
+  /v1/tenants/{tenant}/clusters/{cluster}/gateways/{gateway}:certify:
+    post:
+      operationId: certifyGateway
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/gateway'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example:
+              csr: |
+                -----BEGIN CERTIFICATE REQUEST-----
+                MIIB…
+                -----END CERTIFICATE REQUEST-----
+            schema:
+              $ref: '#/components/schemas/GatewayKey'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/MetadataCertificate'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Issue the certificate of a gateway process
+      tags:
+        - gateways
+      x-csm-permission: gateway:serve
   /v1/tenants/{tenant}/clusters/{cluster}/joinTokens:
     get:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
@@ -23770,6 +29131,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the join tokens of a cluster, without their secrets
       tags:
@@ -23820,6 +29182,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create a one-time token for the agent of one node
       tags:
@@ -23868,11 +29231,448 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Revoke a join token; nodes that joined with it stay
       tags:
         - clusters
       x-csm-permission: joinToken:revoke
+  /v1/tenants/{tenant}/clusters/{cluster}/migrations:
+    get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
+      operationId: listMigrations
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageMigration'
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List the migrations of a cluster; use - as the cluster for all clusters
+      tags:
+        - migrations
+      x-csm-permission: migration:list
+  /v1/tenants/{tenant}/clusters/{cluster}/migrations/{migration}:
+    get:
+      operationId: getMigration
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/migration'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Migration'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: 'Get a migration: its passes, nodes, links and plaintext clients, and what it waits for'
+      tags:
+        - migrations
+      x-csm-permission: migration:get
+  /v1/tenants/{tenant}/clusters/{cluster}/migrations/{migration}:abort:
+    post:
+      operationId: abortMigration
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/migration'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      requestBody:
+        content:
+          application/json:
+            example:
+              reason: CHG-1042
+            schema:
+              $ref: '#/components/schemas/MigrationControl'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Migration'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: End a migration and leave each node as it is
+      tags:
+        - migrations
+      x-csm-permission: migration:abort
+  /v1/tenants/{tenant}/clusters/{cluster}/migrations/{migration}:back:
+    post:
+      operationId: backMigration
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/migration'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      requestBody:
+        content:
+          application/json:
+            example:
+              reason: CHG-1042
+            schema:
+              $ref: '#/components/schemas/MigrationControl'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Migration'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Undo the passes in reverse order
+      tags:
+        - migrations
+      x-csm-permission: migration:back
+  /v1/tenants/{tenant}/clusters/{cluster}/migrations/{migration}:pause:
+    post:
+      operationId: pauseMigration
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/migration'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example:
+              reason: CHG-1042
+            schema:
+              $ref: '#/components/schemas/MigrationControl'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Migration'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Let no further node restart
+      tags:
+        - migrations
+      x-csm-permission: migration:pause
+  /v1/tenants/{tenant}/clusters/{cluster}/migrations/{migration}:resume:
+    post:
+      operationId: resumeMigration
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/migration'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      requestBody:
+        content:
+          application/json:
+            example:
+              reason: CHG-1042
+            schema:
+              $ref: '#/components/schemas/MigrationResume'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Migration'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Let a migration go on, allow clients, or restart a node once more
+      tags:
+        - migrations
+      x-csm-permission: migration:resume
+  /v1/tenants/{tenant}/clusters/{cluster}/migrations:plan:
+    post:
+      operationId: planMigration
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/MigrationBody'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/MigrationPlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Show what each pass changes in each cassandra.yaml; nothing is changed or stored
+      tags:
+        - migrations
+      x-csm-permission: migration:plan
+  /v1/tenants/{tenant}/clusters/{cluster}/migrations:start:
+    post:
+      operationId: startMigration
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example:
+              planHash: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08
+              reason: CHG-1042
+            schema:
+              $ref: '#/components/schemas/MigrationStart'
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Migration'
+          description: Created
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Start a planned migration; refused as stale when the plan is outdated
+      tags:
+        - migrations
+      x-csm-permission: migration:start
   /v1/tenants/{tenant}/clusters/{cluster}/nodes:
     get:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
@@ -23914,6 +29714,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List nodes; use - as the cluster for all clusters
       tags:
@@ -23953,6 +29754,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Get a node: its agent, Cassandra, keystores, current change, and what it waits for'
       tags:
@@ -23994,6 +29796,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the certificate changes of a node, newest first, with their verifications
       tags:
@@ -24035,6 +29838,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List how neighbours verified the node's ports, newest change first; pageSize counts changes
       tags:
@@ -24095,6 +29899,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Approve the pending request to join as this node
       tags:
@@ -24147,6 +29952,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Close internode connections of a node that still use pre-reload certificates
       tags:
@@ -24202,6 +30008,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Remove a node from all lists after it was removed from the cluster
       tags:
@@ -24263,6 +30070,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Stop all changes on a node
       tags:
@@ -24314,6 +30122,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create a token with which the same host joins again; its old identity ends when it has joined
       tags:
@@ -24374,6 +30183,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Remove a node: revoke its agent''s identity; files on the node stay, and it can only join again with a rejoin token'
       tags:
@@ -24425,6 +30235,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Request new certificates for a node; it renews them when its turn comes
       tags:
@@ -24488,6 +30299,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Replace a lost host: revoke its identity now, and create a join token for the new host'
       tags:
@@ -24548,6 +30360,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Resume a suspended agent
       tags:
@@ -24614,6 +30427,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Set the names in a node's certificates
       tags:
@@ -24674,6 +30488,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Suspend a node's agent until it is resumed; files on the node stay
       tags:
@@ -24735,11 +30550,621 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Lift the freeze of a node; freezes above it stay
       tags:
         - nodes
       x-csm-permission: node:unfreeze
+  /v1/tenants/{tenant}/clusters/{cluster}/podRules:
+    get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
+      operationId: listPodRules
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PagePodRule'
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List the rules by which Kubernetes pods join a cluster
+      tags:
+        - clusters
+      x-csm-permission: podRule:list
+    post:
+      operationId: setPodRule
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/PodRuleBody'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PodRule'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Create or replace a pod rule
+      tags:
+        - clusters
+      x-csm-permission: podRule:set
+  /v1/tenants/{tenant}/clusters/{cluster}/podRules/{rule}:
+    delete:
+      operationId: deletePodRule
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/rule'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      responses:
+        "200":
+          content:
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: the plan, with planOnly=true
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Delete a pod rule
+      tags:
+        - clusters
+      x-csm-permission: podRule:delete
+    get:
+      operationId: getPodRule
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/rule'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PodRule'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get a pod rule
+      tags:
+        - clusters
+      x-csm-permission: podRule:get
+  /v1/tenants/{tenant}/clusters/{cluster}/pushSettings:
+    delete:
+      operationId: deletePushSettings
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      responses:
+        "200":
+          content:
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: the plan, with planOnly=true
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Delete the push settings with their SSH key
+      tags:
+        - push
+      x-csm-permission: pushSettings:delete
+    get:
+      operationId: getPushSettings
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PushSettings'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get how the controllers log in over SSH
+      tags:
+        - push
+      x-csm-permission: pushSettings:get
+  /v1/tenants/{tenant}/clusters/{cluster}/pushSettings:update:
+    post:
+      operationId: updatePushSettings
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/PushSettingsChange'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PushSettings'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Set how the controllers log in over SSH
+      tags:
+        - push
+      x-csm-permission: pushSettings:update
+  /v1/tenants/{tenant}/clusters/{cluster}/pushTargets:
+    get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
+      operationId: listPushTargets
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PagePushTarget'
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List the nodes that are reached over SSH
+      tags:
+        - push
+      x-csm-permission: pushTarget:list
+    post:
+      operationId: setPushTarget
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example:
+              host:
+                address: db1.example.net:22
+                keys:
+                  - ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIMPD4Xc+mM1KWew3Pd766VtUN2qkJtrc0kuxQWc8bTjj
+              node: n1
+            schema:
+              $ref: '#/components/schemas/NewPushTarget'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PushTarget'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Create or replace a push target
+      tags:
+        - push
+      x-csm-permission: pushTarget:set
+  /v1/tenants/{tenant}/clusters/{cluster}/pushTargets/{target}:
+    delete:
+      operationId: deletePushTarget
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/target'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      responses:
+        "200":
+          content:
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: the plan, with planOnly=true
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Stop pushing to a node
+      tags:
+        - push
+      x-csm-permission: pushTarget:delete
+    get:
+      operationId: getPushTarget
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/target'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PushTarget'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get a push target with its last result
+      tags:
+        - push
+      x-csm-permission: pushTarget:get
+  /v1/tenants/{tenant}/clusters/{cluster}/pushTargets:installAgent:
+    post:
+      operationId: installPushedAgents
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/PushSelection'
+        required: true
+      responses:
+        "200":
+          content:
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: the plan, with planOnly=true
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Request the installation of the packaged agent
+      tags:
+        - push
+      x-csm-permission: pushTarget:installAgent
+  /v1/tenants/{tenant}/clusters/{cluster}/pushTargets:run:
+    post:
+      operationId: runPush
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/PushRequest'
+        required: true
+      responses:
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Request a push; the targets show its result
+      tags:
+        - push
+      x-csm-permission: pushTarget:run
   /v1/tenants/{tenant}/clusters/{cluster}/roleBindings:
     get:
       description: 'Includes the bindings of the tenants and clusters in the scope. Filter fields: subject, role.'
@@ -24788,6 +31213,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the role bindings in a cluster scope
       tags:
@@ -24852,6 +31278,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Grant a role in a cluster scope
       tags:
@@ -24913,6 +31340,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Revoke a role in a cluster scope
       tags:
@@ -24959,6 +31387,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the newest 1000 rollouts of a cluster; use - as the cluster for all clusters
       tags:
@@ -24998,6 +31427,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Get a rollout: its waves, each node''s phase, what it waits for and what comes next'
       tags:
@@ -25060,6 +31490,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: 'End a rollout: what has not begun is taken back, what moved stays'
       tags:
@@ -25095,6 +31526,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Explain what a rollout waits for, since when, and what to do
       tags:
@@ -25152,6 +31584,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Let no further node begin; what is on the move ends
       tags:
@@ -25214,6 +31647,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Let a paused or halted rollout go on; what failed is tried again
       tags:
@@ -25276,6 +31710,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Take a rollout back: the nodes that moved move again, in reverse order, to a leaf of the authority that signed for them before'
       tags:
@@ -25324,6 +31759,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Show the waves of a rollout, and how long it takes; nothing is changed or stored
       tags:
@@ -25380,6 +31816,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Start a planned rollout; refused as stale when the plan is outdated
       tags:
@@ -25423,6 +31860,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Let every agent of the cluster check its ring and clients now
       tags:
@@ -25458,6 +31896,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Show ring health as its members report it
       tags:
@@ -25493,6 +31932,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Report what prevents CSM from managing each node, and existing problems
       tags:
@@ -25547,6 +31987,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Remove a cluster without nodes from all lists
       tags:
@@ -25607,6 +32048,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Stop all changes on the nodes of a cluster
       tags:
@@ -25662,6 +32104,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Add new trust anchors of the cluster's CA to its truststores, one node at a time
       tags:
@@ -25722,6 +32165,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Add the cluster's CA to truststores that use another CA, one node at a time; certificates stay
       tags:
@@ -25782,6 +32226,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Release a cluster for good; files on its nodes stay
       tags:
@@ -25842,6 +32287,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Lift the freeze of a cluster; other freezes above and below it stay
       tags:
@@ -25881,6 +32327,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the built-in profiles and the tenant's own
       tags:
@@ -25929,6 +32376,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Delete a profile of the tenant
       tags:
@@ -25962,6 +32410,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a compliance profile as YAML
       tags:
@@ -26019,6 +32468,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create or replace a profile of the tenant
       tags:
@@ -26052,6 +32502,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the enforced profiles and automatic remedies
       tags:
@@ -26094,6 +32545,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Resume automatic remediation after a failure
       tags:
@@ -26153,6 +32605,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Set the enforced profiles and automatic remedies
       tags:
@@ -26204,6 +32657,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the figures of each day, for trends
       tags:
@@ -26274,6 +32728,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List problems, most serious first, each with the next command
       tags:
@@ -26308,6 +32763,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Count the certificates that expire in each of the next 13 weeks
       tags:
@@ -26351,6 +32807,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Count a month's expiries by day
       tags:
@@ -26396,6 +32853,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List findings, the highest risk first; filter by state=, level=, rule=, owner=
       tags:
@@ -26434,6 +32892,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a finding with the reasons for its risk
       tags:
@@ -26490,6 +32949,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Grant an exception that expires; the rule remains not met
       tags:
@@ -26545,6 +33005,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Set the owner of a finding
       tags:
@@ -26597,6 +33058,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Start the remedy that a finding proposes
       tags:
@@ -26644,6 +33106,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Withdraw the exception of a finding
       tags:
@@ -26677,6 +33140,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Compare past forecasts with what happened
       tags:
@@ -26717,6 +33181,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List certificates that agents found on their nodes or users imported, from any CA
       tags:
@@ -26767,6 +33232,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Add certificates of other CAs to the inventory
       tags:
@@ -26807,6 +33273,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the certificates that were issued, found in files or seen on the network
       tags:
@@ -26849,6 +33316,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a certificate with all its uses
       tags:
@@ -26894,6 +33362,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the jobs of a tenant; filter by kind or state
       tags:
@@ -26932,6 +33401,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a job of a tenant
       tags:
@@ -26979,6 +33449,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Ask a job to stop; what it has done stays
       tags:
@@ -27026,6 +33497,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Continue a failed or cancelled job from its checkpoint, with your rights
       tags:
@@ -27071,6 +33543,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the legal holds of a tenant
       tags:
@@ -27125,6 +33598,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Place a legal hold on a tenant
       tags:
@@ -27181,6 +33655,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Release a legal hold of a tenant
       tags:
@@ -27226,6 +33701,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the newest version of each policy
       tags:
@@ -27264,6 +33740,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the newest version of a policy
       tags:
@@ -27298,6 +33775,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the versions of a policy, the newest first
       tags:
@@ -27362,6 +33840,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Set the next version of a policy, which applies from then on
       tags:
@@ -27401,6 +33880,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get one version of a policy
       tags:
@@ -27451,6 +33931,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Test one version of a policy on recorded certificates
       tags:
@@ -27502,6 +33983,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Test the text of a policy on recorded certificates, without setting it
       tags:
@@ -27535,6 +34017,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the watched event rates and their anomalies
       tags:
@@ -27580,6 +34063,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the running and the latest remediations
       tags:
@@ -27622,6 +34106,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a remediation
       tags:
@@ -27671,6 +34156,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Rehearse the coming renewals, and list those expected to fail
       tags:
@@ -27724,6 +34210,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the files of reports, newest first
       tags:
@@ -27766,6 +34253,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Describe the file of a report
       tags:
@@ -27817,6 +34305,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Download the file of a report
       tags:
@@ -27870,6 +34359,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the schedules of reports
       tags:
@@ -27925,6 +34415,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Delete a schedule
       tags:
@@ -27985,6 +34476,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create or replace a schedule that runs with your rights
       tags:
@@ -28038,6 +34530,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the built-in and the saved reports
       tags:
@@ -28080,6 +34573,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a report's definition
       tags:
@@ -28135,6 +34629,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Delete a saved report
       tags:
@@ -28197,6 +34692,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Start a job that writes a report and sends it
       tags:
@@ -28256,6 +34752,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create or replace a saved report
       tags:
@@ -28342,6 +34839,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Show the first rows of a report without saving it
       tags:
@@ -28383,6 +34881,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the sources of the report builder
       tags:
@@ -28428,6 +34927,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List requests to join that needed approval
       tags:
@@ -28466,6 +34966,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a request to join, and why it needs approval
       tags:
@@ -28525,6 +35026,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Approve a join; the agent gets its identity when it asks again
       tags:
@@ -28584,6 +35086,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Deny a join; the agent is told why
       tags:
@@ -28621,6 +35124,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the retention periods of a tenant
       tags:
@@ -28680,6 +35184,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Change the retention periods of a tenant
       tags:
@@ -28726,6 +35231,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the role bindings in a tenant scope
       tags:
@@ -28783,6 +35289,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Grant a role in a tenant scope
       tags:
@@ -28837,6 +35344,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Revoke a role in a tenant scope
       tags:
@@ -28882,6 +35390,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the roles that can be granted in a tenant scope
       tags:
@@ -28942,6 +35451,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create a custom tenant role
       tags:
@@ -28986,6 +35496,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a role that can be granted in a tenant scope
       tags:
@@ -29031,6 +35542,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Delete an unused custom tenant role
       tags:
@@ -29097,6 +35609,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Replace a custom tenant role
       tags:
@@ -29136,6 +35649,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the ranges that a tenant may scan
       tags:
@@ -29181,6 +35695,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List network scans
       tags:
@@ -29232,6 +35747,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Create a network scan
       tags:
@@ -29279,6 +35795,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Delete a scan with its results
       tags:
@@ -29312,6 +35829,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a scan with its last runs
       tags:
@@ -29352,6 +35870,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the open ports that a scan found
       tags:
@@ -29399,6 +35918,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Run a scan as a job
       tags:
@@ -29452,6 +35972,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a month's availability, error budget and time to renew
       tags:
@@ -29497,6 +36018,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the newest version of each certificate template
       tags:
@@ -29535,6 +36057,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the newest version of a certificate template
       tags:
@@ -29569,6 +36092,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the versions of a certificate template, the newest first
       tags:
@@ -29633,6 +36157,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Set the next version of a certificate template, which applies from then on
       tags:
@@ -29672,6 +36197,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get one version of a certificate template
       tags:
@@ -29722,6 +36248,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Test one version of a certificate template on recorded certificates
       tags:
@@ -29773,6 +36300,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Test the text of a certificate template on recorded certificates, without setting it
       tags:
@@ -29818,6 +36346,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List trust domains with their anchors
       tags:
@@ -29856,6 +36385,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get a trust domain with its anchors
       tags:
@@ -29902,6 +36432,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the anchors of a trust domain
       tags:
@@ -29963,6 +36494,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Register an external CA
       tags:
@@ -30002,6 +36534,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get an anchor
       tags:
@@ -30063,6 +36596,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Remove the registration of an external CA; nodes that joined with it stay, and no truststore changes
       tags:
@@ -30109,6 +36643,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: List the rotations of a trust domain, without members and timelines
       tags:
@@ -30174,6 +36709,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Start a planned rotation; refused as stale when the plan is outdated
       tags:
@@ -30213,6 +36749,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Get a rotation: phase, open checks, nodes and timeline'
       tags:
@@ -30269,6 +36806,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Let no further node begin; what is on the move ends
       tags:
@@ -30311,6 +36849,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Show what withdrawing the old CA would do, which clients would lose access, and what blocks it; nothing is changed or stored
       tags:
@@ -30372,6 +36911,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Let a paused or halted rotation go on
       tags:
@@ -30435,6 +36975,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Withdraw the old CA; this cannot be undone
       tags:
@@ -30496,6 +37037,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Turn round: leaves of the CA before again, then the new anchors go. Until the retire begins'
       tags:
@@ -30558,6 +37100,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Skip a node that is down, until it is up again
       tags:
@@ -30607,11 +37150,269 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Show what a rotation would do, and which clients would lose access; nothing is changed or stored
       tags:
         - rotations
       x-csm-permission: rotation:plan
+  /v1/tenants/{tenant}/trustRules:
+    get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
+      operationId: listTrustRules
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageTrustRule'
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List trust rules
+      tags:
+        - trustRules
+      x-csm-permission: trustRule:list
+    post:
+      operationId: createTrustRule
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example:
+              audience: csm
+              claims:
+                repository:
+                  - acme/orders
+              id: deploy
+              issuer: https://token.actions.githubusercontent.com
+            schema:
+              $ref: '#/components/schemas/NewTrustRule'
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/TrustRule'
+          description: Created
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Create a trust rule
+      tags:
+        - trustRules
+      x-csm-permission: trustRule:create
+  /v1/tenants/{tenant}/trustRules/{trustRule}:
+    delete:
+      operationId: deleteTrustRule
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/trustRule'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      responses:
+        "200":
+          content:
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: the plan, with planOnly=true
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Delete a trust rule
+      tags:
+        - trustRules
+      x-csm-permission: trustRule:delete
+    get:
+      operationId: getTrustRule
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/trustRule'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/TrustRule'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get a trust rule
+      tags:
+        - trustRules
+      x-csm-permission: trustRule:get
+  /v1/tenants/{tenant}/trustRules/{trustRule}:update:
+    post:
+      description: The caller must hold every permission of the rule.
+      operationId: updateTrustRule
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/trustRule'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - description: the rule's etag, to refuse if it has changed
+          in: header
+          name: If-Match
+          schema:
+            type: string
+      requestBody:
+        content:
+          application/json:
+            example:
+              audience: csm
+              claims:
+                repository:
+                  - acme/orders
+              issuer: https://token.actions.githubusercontent.com
+            schema:
+              $ref: '#/components/schemas/TrustRuleBody'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/TrustRule'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Replace what a trust rule accepts, and end its access tokens
+      tags:
+        - trustRules
+      x-csm-permission: trustRule:update
   /v1/tenants/{tenant}:delete:
     post:
       operationId: deleteTenant
@@ -30662,6 +37463,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Delete a suspended tenant without clusters, and destroy its keys; this cannot be undone
       tags:
@@ -30704,6 +37506,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Begin an export: list what to read for a copy of a tenant, without private keys'
       tags:
@@ -30763,6 +37566,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Stop all changes on the nodes of a tenant
       tags:
@@ -30817,6 +37621,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: End the suspension of a tenant
       tags:
@@ -30875,6 +37680,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Replace the quota and rate limit of a tenant
       tags:
@@ -30930,6 +37736,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Destroy the data encryption keys of a tenant: its keys in the state cannot be used any more. Keys in an HSM or in Vault stay. This cannot be undone'
       tags:
@@ -30989,6 +37796,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: 'Suspend a tenant: refuse its changes and application certificates; its nodes still renew'
       tags:
@@ -31048,6 +37856,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Lift the freeze of a tenant; other freezes above and below it stay
       tags:
@@ -31097,6 +37906,7 @@ paths:
         "503":
           $ref: '#/components/responses/Unavailable'
       security:
+        - bearer: []
         - administrator: []
       summary: Get the caller's identity, roles and permissions
       tags:
@@ -31146,6 +37956,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Check permissions of the caller
       tags:
@@ -31193,6 +38004,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Explain why a permission holds or not
       tags:
@@ -31243,6 +38055,7 @@ paths:
         "504":
           $ref: '#/components/responses/UnknownOutcome'
       security:
+        - bearer: []
         - administrator: []
       summary: Renew the caller's client certificate for the same key
       tags:

@@ -1,1 +1,0 @@
-import{B as e,Ua as t,Xa as n,ga as r}from"./index-C7On-xmF.js";var i=n(t(),1),a=r();function o({facts:t}){return a.jsx(`dl`,{className:e.facts,children:Object.entries(t).filter(([,e])=>e||e===0).map(([e,t])=>a.jsxs(i.Fragment,{children:[a.jsx(`dt`,{children:e}),a.jsx(`dd`,{children:t})]},e))})}export{o as t};

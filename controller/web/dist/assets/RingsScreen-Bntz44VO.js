@@ -1,1 +1,0 @@
-import{L as e,R as t,an as o,ga as r,i,oi as a}from"./index-C7On-xmF.js";import{n}from"./RingTable-yjsAUbTu.js";var s=r();function c(){let r=a(o,i());return s.jsx(e,{title:`Rings`,description:`The Cassandra clusters whose certificates CSM manages.`,children:s.jsx(t,{children:s.jsx(n,{clusters:r})})})}export{c as default};

@@ -1,1 +1,0 @@
-import{Vi as e,ga as t,ma as n,sa as r}from"./index-C7On-xmF.js";var i=t(),a=r(t=>{let r=n([`Input`,`InputWrapper`,`TextInput`],null,t);return i.jsx(e,{component:`input`,...r,__staticSelector:`TextInput`})});a.classes=e.classes,a.displayName=`@mantine/core/TextInput`;export{a as t};
