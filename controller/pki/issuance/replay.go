@@ -46,7 +46,7 @@ func (s *Issuance) Replay(ctx context.Context, b *rules.Book, c *ledger.Certific
 		return out, err
 	}
 	base, names := c.Template, c.Names
-	names.Wildcards = true // the certificate may come from ACME
+	names.Wildcards = true                           // the certificate may come from ACME
 	if made := b.Template(c.Template); made != nil { // names from the template were not requested
 		names = made.Asked(names, template.VariablesOf(c.Tenant, c.Issuer, c.Node))
 		if made.On.Node { // agents name no template, so the node's cluster decides

@@ -23,9 +23,11 @@ import (
 // alone is a quorum of one that leads.
 type alone struct{ *statetest.Log }
 
-func (alone) Status(context.Context) (consensus.Status, error)     { return consensus.Status{}, nil }
-func (alone) IsLeader() bool                                       { return true }
-func (alone) TransferLeadership(_ context.Context, n string) error { return errors.New("no other voter") }
+func (alone) Status(context.Context) (consensus.Status, error) { return consensus.Status{}, nil }
+func (alone) IsLeader() bool                                   { return true }
+func (alone) TransferLeadership(_ context.Context, n string) error {
+	return errors.New("no other voter")
+}
 
 type world struct {
 	*testing.T
