@@ -18,8 +18,8 @@ func TestOneFileGivesAccessAndItsEndStopsOpenSessions(t *testing.T) {
 	r.prints(r.admin, "csm bundle create orders -c prod --role cassandra", 3, "superuser")
 	r.follow(r.alice, "Create a bundle", "wrote orders.zip", "certificate")
 	r.prints(r.alice, "csm bundle download orders-prod", 3, "keeps no copy")
-	r.writeWithPython()
 	first := r.connect("orders.zip")
+	r.writeWithPython()
 
 	r.prints(r.alice, "cp orders.zip first.zip", 0)
 	r.follow(r.alice, "Renew it", "version 1", "version 2")

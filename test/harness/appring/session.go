@@ -12,6 +12,7 @@ import (
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/cassandra-security-manager/csm/test/harness/bundledial"
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
 // Session is an application's open session.
@@ -19,7 +20,12 @@ type Session struct{ *gocql.Session }
 
 // Connect opens a session through the gateway, with a bundle in Dir. Stop closes it.
 func (s *System) Connect(ctx context.Context, file string) (Session, error) {
-	c, err := bundledial.NewCluster(ctx, filepath.Join(s.Dir, file))
+	// The gateway learns of a node a moment after the controller does.
+	var c *gocql.ClusterConfig
+	err := controllers.Eventually(ctx, 30*time.Second, func() (err error) {
+		c, err = bundledial.NewCluster(ctx, filepath.Join(s.Dir, file))
+		return err
+	})
 	if err != nil {
 		return Session{}, err
 	}
