@@ -101,7 +101,8 @@ const javaOptions = "JAVA_TOOL_OPTIONS="
 // atHome makes the command's JVMs keep their files in home and write no performance data to /tmp. Options already in
 // env come last, so they win.
 func atHome(env []string, home string) []string {
-	options := javaOptions + "-Duser.home='" + home + "' -XX:-UsePerfData"
+	// A JVM joins quoted pieces as a shell does, but it knows no backslash.
+	options := javaOptions + "-Duser.home='" + strings.ReplaceAll(home, "'", `'"'"'`) + "' -XX:-UsePerfData"
 	out := []string{}
 	for _, e := range env {
 		if given, ok := strings.CutPrefix(e, javaOptions); ok {

@@ -100,7 +100,7 @@ func (s *site) writeRing() {
 	uid := fmt.Sprint(sshd.CassandraUID)
 	s.run("chown", "-R", uid+":"+uid, s.ring.Dir)
 	for i, n := range s.ring.Nodes {
-		n.Enter = append(s.servers[i].Host.Enter(), "setpriv", "--reuid", uid, "--regid", uid, "--clear-groups")
+		n.Enter = append(s.servers[i].Host.Enter(), "setpriv", "--reuid", uid, "--regid", uid, "--clear-groups", "--pdeathsig", "keep")
 		n.JVM = append(n.JVM, "-Dcassandra.ring_delay_ms=5000")
 	}
 }
