@@ -204,7 +204,7 @@ lint: ## gofmt, vet, staticcheck, buf lint, freshness of generated code
 analyse:
 	go vet ./...
 	CGO_ENABLED=1 go vet ./controller/keys/hsm/... ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
-	$(TOOL) staticcheck $(PACKAGES)
+	@$(TOOL) staticcheck $(PACKAGES)
 	CGO_ENABLED=1 $(TOOL) staticcheck ./controller/keys/hsm/module ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
 
 # The slow part of cross, lint, race and fuzz. It changes no source file, so CI runs it beside the tests.

@@ -22,11 +22,11 @@ const maxRules = 32
 // RuleSpec says which pods may join, and which names they get.
 type RuleSpec struct {
 	Issuer         string   `json:"issuer" minLength:"1" maxLength:"512" example:"https://kubernetes.default.svc.cluster.local" doc:"the iss claim of the tokens"`
-	Keys           string   `json:"keys" minLength:"1" maxLength:"65536" doc:"the JSON Web Key Set that the API server serves at /openid/v1/jwks"`
+	Keys           string   `json:"keys" minLength:"1" maxLength:"65536" example:"{\"keys\":[]}" doc:"the JSON Web Key Set that the API server serves at /openid/v1/jwks"`
 	Namespace      string   `json:"namespace" minLength:"1" maxLength:"63" example:"cassandra"`
 	ServiceAccount string   `json:"serviceAccount" minLength:"1" maxLength:"253" example:"cassandra"`
 	Domain         string   `json:"domain,omitempty" maxLength:"189" example:"prod-dc1-all-pods-service.cassandra.svc.cluster.local" doc:"each pod gets the DNS name POD.DOMAIN"`
-	Networks       []string `json:"networks" minItems:"1" maxItems:"64" doc:"networks that hold the pods' addresses, like 10.244.0.0/16"`
+	Networks       []string `json:"networks" minItems:"1" maxItems:"64" example:"[\"10.244.0.0/16\"]" doc:"networks that hold the pods' addresses"`
 }
 
 // PodRule lets the pods of one service account join a cluster.

@@ -1,9 +1,9 @@
-// The screens of database access. test/e2e/database runs this against a real ring, on which CSM may grant SELECT on shop.
+// The screens of bundles and database access. test/e2e/database runs this against a real ring, on which CSM may grant SELECT on shop.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { after } from 'node:test'
 import { act, browser, button, checkAccessible, phone, scenario, see, visit } from './browser.mjs'
-import { createUser, logIn, tenant } from './system.mjs'
+import { admin, createUser, logIn, tenant } from './system.mjs'
 
 after(() => browser.close())
 
@@ -16,6 +16,7 @@ scenario('an administrator sees the statements before applying a file', async ()
   await visit(page, `${cluster}/database`)
   const file = `roles:
   - {name: shop_reader, grants: [{keyspace: shop, permissions: [SELECT]}]}
+  - {name: billing, member_of: [shop_reader]}
   - {name: "${markup}", login: true, member_of: [shop_reader], owner: "user:dev"}`
   const dialog = await act(page, 'Apply roles', { 'Roles file': file }, 'Show the plan')
   await see(dialog, `CREATE ROLE '${markup}'`)
@@ -61,4 +62,22 @@ scenario('an owner revokes a role in a review, and the result is exported', asyn
   const saved = page.waitForEvent('download')
   await act(page, 'Export', {}, 'Export')
   assert.match(readFileSync(await (await saved).path(), 'utf8'), /revoke,user:dev,unused/)
+})
+
+scenario('a developer creates, downloads, renews and revokes a bundle', async () => {
+  await admin(`${tenant}/applications`, { id: 'billing', owners: ['user:dev'] })
+  await visit(developer, `/${tenant}/applications/billing`)
+  await act(developer, 'Create a bundle', { Cluster: 'prod' }, 'Show the plan', 'Create')
+  await see(developer, 'Waiting')
+  await checkAccessible(developer)
+  const download = developer.waitForEvent('download')
+  await act(developer, 'Download', {}, 'Download')
+  assert.match(readFileSync(await (await download).path(), 'latin1'), /identity\.jks/)
+  await act(developer, 'Renew', {}, 'Show the plan', 'Renew')
+  const dialog = await act(developer, 'Make a link', {}, 'Show the plan', 'Make a link')
+  await see(dialog, '/downloads/bundle?token=')
+  await developer.keyboard.press('Escape')
+  await act(developer, 'Revoke', {}, 'Show the plan', 'Revoke')
+  await see(developer, 'Revoked')
+  await checkAccessible(developer)
 })

@@ -39,26 +39,6 @@ scenario('a rollout is planned, started, paused and resumed', async () => {
   await see(page.getByRole('table', { name: 'Recent changes' }), 'Done')
 })
 
-scenario('a developer creates, downloads, renews and revokes a bundle', async () => {
-  const developer = await logIn(await admin('system/users/erin'))
-  await visit(developer, `/${tenant}/applications/billing`)
-  const fields = { Cluster: 'staging', 'If the ring cannot': 'accept' }
-  await act(developer, 'Create a bundle', fields, 'Show the plan', 'Create')
-  await see(developer, 'Waiting')
-  await checkAccessible(developer)
-  const download = developer.waitForEvent('download')
-  await act(developer, 'Download', {}, 'Download')
-  assert.match(execFileSync('unzip', ['-l', await (await download).path()]).toString(), /identity\.jks/)
-  await act(developer, 'Renew', {}, 'Show the plan', 'Renew')
-  const dialog = await act(developer, 'Make a link', {}, 'Show the plan', 'Make a link')
-  await see(dialog, '/downloads/bundle?token=')
-  await developer.keyboard.press('Escape')
-  await act(developer, 'Revoke', {}, 'Show the plan', 'Revoke')
-  await see(developer, 'Revoked')
-  await checkAccessible(developer)
-  await developer.context().close()
-})
-
 scenario('a freeze needs the name typed, and a frozen ring says so', async () => {
   await visit(page, `/${tenant}/clusters/prod`)
   const dialog = await act(page, 'Freeze', { Reason: 'incident 7' }, 'Show the plan')

@@ -26,7 +26,7 @@ var auditedClaims = map[string]string{"jti": "tokenId", "run_id": "run", "job_id
 // TokenExchange is a request to log in with an ID token.
 type TokenExchange struct {
 	Rule    string `json:"rule" maxLength:"256" example:"tenants/default/trustRules/deploy" doc:"full name of the trust rule"`
-	IDToken string `json:"idToken" doc:"the JWT that the pipeline or pod got from its issuer; at most 16 KiB"`
+	IDToken string `json:"idToken" example:"eyJhbGciOi…" doc:"the JWT that the pipeline or pod got from its issuer; at most 16 KiB"`
 }
 
 // ExchangedToken is the result of a login with an ID token.
