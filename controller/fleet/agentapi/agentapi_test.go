@@ -161,7 +161,7 @@ func TestEachBadJoinIsRefusedByItsName(t *testing.T) {
 		reason string
 		change func(*agentv1.JoinRequest)
 	}{
-		"method":   {"join-method", func(r *agentv1.JoinRequest) { r.Method = "kubernetes" }},
+		"method":   {"join-method", func(r *agentv1.JoinRequest) { r.Method = "tpm" }},
 		"no clock": {"no-clock", func(r *agentv1.JoinRequest) { r.Agent = nil }},
 		"clock": {"clock-skew", func(r *agentv1.JoinRequest) {
 			r.Agent.Clock = timestamppb.New(w.log.Clock.Now().Add(11 * time.Minute))

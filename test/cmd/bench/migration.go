@@ -21,10 +21,10 @@ func (b *bench) migration(ctx context.Context) error {
 	}
 	s, err := plainring.Start(ctx, plainring.Options{Dir: b.work, Bin: b.bin, Cache: "build/cassandra", Nodes: nodes, Controllers: 1,
 		Say: func(text string) { fmt.Fprintln(os.Stderr, " ", text) }})
-	defer s.Close()
 	if err != nil {
 		return err
 	}
+	defer s.Close()
 	began := time.Now()
 	if err := s.Begin(ctx, "--quiet-period", "0s"); err != nil {
 		return err

@@ -51,9 +51,9 @@ func (d *drill) start(bin, cache string) error {
 	}
 	d.say("starting three plaintext nodes, their agents and three controllers; logs stay in " + dir + " if a check fails")
 	d.System, err = plainring.Start(ctx, plainring.Options{Dir: dir, Bin: bin, Cache: cache, Nodes: 3, Controllers: 3, Relayed: true, Say: d.say})
-	defer d.Close()
 	if err != nil {
 		return err
 	}
+	defer d.Close()
 	return d.run(ctx)
 }

@@ -38,6 +38,9 @@ func start(t *testing.T, o plainring.Options) system {
 	ctx, cancel := context.WithTimeout(t.Context(), 25*time.Minute)
 	t.Cleanup(cancel)
 	started, err := plainring.Start(ctx, o)
+	if err != nil {
+		t.Fatal(err)
+	}
 	t.Cleanup(func() {
 		started.Close()
 		for _, a := range started.Agents {
@@ -46,9 +49,7 @@ func start(t *testing.T, o plainring.Options) system {
 			}
 		}
 	})
-	s := system{started, t, ctx}
-	s.must(err)
-	return s
+	return system{started, t, ctx}
 }
 
 func (s system) must(err error) {

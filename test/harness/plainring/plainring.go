@@ -59,21 +59,29 @@ type System struct {
 	failing  string
 }
 
-// Start starts everything, and waits until a migration could begin. Call Close even after an error.
+// Start starts everything, and waits until a migration could begin.
 func Start(ctx context.Context, o Options) (*System, error) {
 	s := &System{Options: o}
+	if err := s.start(ctx); err != nil {
+		s.Close()
+		return nil, err
+	}
+	return s, nil
+}
+
+func (s *System) start(ctx context.Context) error {
 	// The ring's hosts come first, then the relay's, then the controllers'.
-	hosts, err := process.Claim(170, o.Nodes+1+o.Controllers, ring.StoragePort, ring.NativePort, 9640, 9641, 9642, 9643, 9644)
+	hosts, err := process.Claim(170, s.Nodes+1+s.Controllers, ring.StoragePort, ring.NativePort, 9640, 9641, 9642, 9643, 9644)
 	if err != nil {
-		return s, err
+		return err
 	}
 	s.stop = append(s.stop, hosts.Release)
 	for _, step := range []func(context.Context, *process.Range) error{s.startRing, s.startControllers, s.startAgents} {
 		if err := step(ctx, hosts); err != nil {
-			return s, err
+			return err
 		}
 	}
-	return s, controllers.Eventually(ctx, 2*time.Minute, func() error {
+	return controllers.Eventually(ctx, 2*time.Minute, func() error {
 		_, err := s.CSM(ctx, "migration", "plan")
 		return err
 	})

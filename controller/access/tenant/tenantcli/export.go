@@ -102,7 +102,11 @@ func (e *exporter) writeParts(manifest []byte) error {
 			}
 		}
 		for _, path := range paths {
-			if err := e.skipUnreadable(path, e.writePart(path, p.Paged)); err != nil {
+			err := e.writePart(path, p.Paged)
+			if fault.Is(err, fault.NotFound) { // a part that was never set up, such as a cluster's push settings
+				continue
+			}
+			if err := e.skipUnreadable(path, err); err != nil {
 				return err
 			}
 		}
