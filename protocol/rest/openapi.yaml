@@ -10816,6 +10816,8 @@ components:
           type: string
         keys:
           description: the JSON Web Key Set that the API server serves at /openid/v1/jwks
+          examples:
+            - '{"keys":[]}'
           maxLength: 65536
           minLength: 1
           type: string
@@ -10830,7 +10832,9 @@ components:
           minLength: 1
           type: string
         networks:
-          description: networks that hold the pods' addresses, like 10.244.0.0/16
+          description: networks that hold the pods' addresses
+          examples:
+            - - 10.244.0.0/16
           items:
             type: string
           maxItems: 64
@@ -10885,6 +10889,8 @@ components:
           type: string
         keys:
           description: the JSON Web Key Set that the API server serves at /openid/v1/jwks
+          examples:
+            - '{"keys":[]}'
           maxLength: 65536
           minLength: 1
           type: string
@@ -10895,7 +10901,9 @@ components:
           minLength: 1
           type: string
         networks:
-          description: networks that hold the pods' addresses, like 10.244.0.0/16
+          description: networks that hold the pods' addresses
+          examples:
+            - - 10.244.0.0/16
           items:
             type: string
           maxItems: 64
@@ -15796,6 +15804,8 @@ components:
       properties:
         idToken:
           description: the JWT that the pipeline or pod got from its issuer; at most 16 KiB
+          examples:
+            - eyJhbGciOi…
           type: string
         rule:
           description: full name of the trust rule
@@ -17546,6 +17556,9 @@ paths:
       requestBody:
         content:
           application/json:
+            example:
+              idToken: eyJhbGciOi…
+              rule: tenants/default/trustRules/deploy
             schema:
               $ref: '#/components/schemas/TokenExchange'
         required: true
@@ -30613,6 +30626,14 @@ paths:
       requestBody:
         content:
           application/json:
+            example:
+              id: dc1
+              issuer: https://kubernetes.default.svc.cluster.local
+              keys: '{"keys":[]}'
+              namespace: cassandra
+              networks:
+                - 10.244.0.0/16
+              serviceAccount: cassandra
             schema:
               $ref: '#/components/schemas/PodRuleBody'
         required: true

@@ -2334,7 +2334,7 @@ type PodRule struct {
 	Keys           string    `json:"keys"`            // the JSON Web Key Set that the API server serves at /openid/v1/jwks
 	Name           string    `json:"name"`
 	Namespace      string    `json:"namespace"`
-	Networks       []string  `json:"networks"` // networks that hold the pods' addresses, like 10.244.0.0/16
+	Networks       []string  `json:"networks"` // networks that hold the pods' addresses
 	Revision       int64     `json:"revision"`
 	ServiceAccount string    `json:"serviceAccount"`
 	UpdateTime     time.Time `json:"updateTime"`
@@ -2346,7 +2346,7 @@ type PodRuleBody struct {
 	Issuer         string   `json:"issuer"`          // the iss claim of the tokens
 	Keys           string   `json:"keys"`            // the JSON Web Key Set that the API server serves at /openid/v1/jwks
 	Namespace      string   `json:"namespace"`
-	Networks       []string `json:"networks"` // networks that hold the pods' addresses, like 10.244.0.0/16
+	Networks       []string `json:"networks"` // networks that hold the pods' addresses
 	ServiceAccount string   `json:"serviceAccount"`
 }
 
