@@ -10,7 +10,9 @@ after(() => browser.close())
 const cluster = `/${tenant}/clusters/prod`
 const markup = '<b>Zoë</b>'
 const page = await logIn(await createUser('ada', 'administrator', 'system'))
-const developer = await logIn(await createUser('dev', 'developer', tenant), { ...phone, colorScheme: 'dark' })
+const dev = await createUser('dev', 'developer', tenant)
+await admin(`${tenant}/applications`, { id: 'billing', owners: ['user:dev'] })
+const developer = await logIn(dev, { ...phone, colorScheme: 'dark' })
 
 scenario('an administrator sees the statements before applying a file', async () => {
   await visit(page, `${cluster}/database`)
@@ -65,7 +67,6 @@ scenario('an owner revokes a role in a review, and the result is exported', asyn
 })
 
 scenario('a developer creates, downloads, renews and revokes a bundle', async () => {
-  await admin(`${tenant}/applications`, { id: 'billing', owners: ['user:dev'] })
   await visit(developer, `/${tenant}/applications/billing`)
   await act(developer, 'Create a bundle', { Cluster: 'prod' }, 'Show the plan', 'Create')
   await see(developer, 'Waiting')
