@@ -145,7 +145,7 @@ func checkIdentity(p *config.Problems, key, id string) {
 	}
 }
 
-var subject = regexp.MustCompile(`^(user|group|certificate|apikey):\PC{1,250}$`)
+var subject = regexp.MustCompile(`^(user|group|certificate|apikey|trustrule):\PC{1,250}$`)
 
 func checkOwner(p *config.Problems, key, owner string) {
 	if owner != "" && !subject.MatchString(owner) {
