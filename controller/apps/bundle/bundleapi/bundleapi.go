@@ -56,7 +56,7 @@ func (s *api) routes() {
 	s.Kind("bundles", func(ctx context.Context, name string) (any, error) { return s.read(ctx, name) })
 	s.KindInReach("bundles", func(ctx context.Context, reach rest.Reach, name string) bool {
 		b, err := s.bundles.Get(ctx, name)
-		return err == nil && covers(reach, b.Spec)
+		return err == nil && (covers(reach, b.Spec) || holds(ctx, b))
 	})
 	op := func(id, method, path, summary string) huma.Operation {
 		return huma.Operation{OperationID: id, Method: method, Path: "/v1/tenants/{tenant}/bundles" + path, Summary: summary,

@@ -1,6 +1,6 @@
 import { api, useRead } from '@/api'
 import { useScreenName } from '@/app/location'
-import { actorName, lastId } from '@/text/names'
+import { actorName, ancestor, lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
 import { Facts } from '@/ui/Facts'
 import { Loaded } from '@/ui/Loaded'
@@ -14,7 +14,9 @@ import { Proofs, RoleStatus } from './Progress'
 export default function RequestScreen() {
   const name = useScreenName()
   const cluster = useCluster()
-  const query = useRead(api.getAccessRequest, name, { follows: [`${cluster.name}/databaseRoles`] })
+  const query = useRead(api.getAccessRequest, name, {
+    follows: [`${cluster.name}/databaseRoles`, `${ancestor(cluster.name, 'tenants')}/bundles`],
+  })
   return (
     <Page
       title={`Temporary access ${lastId(name)}`}

@@ -1,6 +1,6 @@
 import { Timer } from 'lucide-react'
 import { api, type Schemas, useList } from '@/api'
-import { actorName } from '@/text/names'
+import { actorName, ancestor } from '@/text/names'
 import { Action, reasonField } from '@/ui/Action'
 import { type Columns, ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
@@ -22,7 +22,7 @@ export default function RequestsScreen() {
   const cluster = useCluster()
   const requests = useList(api.listAccessRequests, cluster.name, {
     query: { pageSize: 1000 },
-    follows: [`${cluster.name}/databaseRoles`],
+    follows: [`${cluster.name}/databaseRoles`, `${ancestor(cluster.name, 'tenants')}/bundles`],
   })
   const newestFirst = requests.data?.toSorted((a, b) => b.createTime.localeCompare(a.createTime))
   return (
