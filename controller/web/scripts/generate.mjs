@@ -13,11 +13,13 @@ for (const [path, item] of Object.entries(document.paths)) {
   for (const [method, operation] of Object.entries(item)) {
     if (!operation.operationId || !path.startsWith('/v1/')) continue
     const id = operation.operationId
+    const permission = operation['x-csm-permission']
     const value = {
       method: method.toUpperCase(),
       // A resource's name is its path, so only the part after the last parameter is needed.
       suffix: path.includes('}') ? path.slice(path.lastIndexOf('}') + 1) : path.slice('/v1/'.length),
-      permission: operation['x-csm-permission'],
+      // Every user of the interface is authenticated, and no role lists that word.
+      permission: permission === 'authenticated' ? undefined : permission,
       planned: operation.parameters?.some((p) => /planOnly$/.test(p.name ?? p.$ref)) || undefined,
     }
     lines.push(`/** ${operation.summary} */`, `export const ${id}: Operation<'${id}'> = ${JSON.stringify(value)}`)

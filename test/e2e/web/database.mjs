@@ -71,9 +71,11 @@ scenario('a developer creates, downloads, renews and revokes a bundle', async ()
   await act(developer, 'Create a bundle', { Cluster: 'prod' }, 'Show the plan', 'Create')
   await see(developer, 'Waiting')
   await checkAccessible(developer)
-  const download = developer.waitForEvent('download')
-  await act(developer, 'Download', {}, 'Show the plan', 'Download')
-  assert.match(readFileSync(await (await download).path(), 'latin1'), /identity\.jks/)
+  const [download] = await Promise.all([
+    developer.waitForEvent('download'),
+    act(developer, 'Download', {}, 'Download'),
+  ])
+  assert.match(readFileSync(await download.path(), 'latin1'), /identity\.jks/)
   await act(developer, 'Renew', {}, 'Show the plan', 'Renew')
   const dialog = await act(developer, 'Make a link', {}, 'Show the plan', 'Make a link')
   await see(dialog, '/downloads/bundle?token=')
