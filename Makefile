@@ -102,8 +102,9 @@ FIXED = RAPID_SEED=$${RAPID_SEED:-1}
 TIMES = build/test-times.log
 QUICK = ./agent/... ./controller/... ./shared/... ./protocol/... ./test/harness/... ./test/cmd/... ./test/faults \
 	./test/model/placement ./test/interop/conformance $$($(GO) list ./test/checks/... | grep -v /alerts)
-# Left to test-full: fleet and install repeat what the demonstration proves, and packages first builds a C toolchain.
-E2E   = ./test/checks/alerts $$($(GO) list ./test/e2e/... | grep -v -e /e2e/firstday -e /e2e/fleet -e /e2e/install -e /e2e/packages)
+# Left to test-full: fleet and install repeat what the demonstration proves, drills waits for minutes, and fips, packages
+# and tracing first build large programs of their own.
+E2E   = ./test/checks/alerts $$($(GO) list ./test/e2e/... | grep -v -E '/e2e/(firstday|fleet|install|drills|fips|packages|tracing)$$')
 
 test: ## tests in process, the checks of contract, layout and docs, and the README's trial on a real Cassandra
 	@test/setup.sh test
