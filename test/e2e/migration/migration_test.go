@@ -153,7 +153,7 @@ func TestANodeThatDoesNotComeBackGetsItsOldFile(t *testing.T) {
 	s.must(err)
 }
 
-func TestAnOperatorEditsAndRestartsByHandFromTLSWithoutClientCertificates(t *testing.T) {
+func TestOneWayTLSIsMigratedByHand(t *testing.T) {
 	s := start(t, plainring.Options{Nodes: 1, Local: "manage_yaml: false"})
 	n := s.Ring.Nodes[0]
 	if out, _ := s.CSM(s.ctx, "cluster", "adopt", "shop", "--dry-run"); !strings.Contains(out, "csm migration plan -c shop") {
@@ -174,14 +174,14 @@ func TestAnOperatorEditsAndRestartsByHandFromTLSWithoutClientCertificates(t *tes
 	restart()
 	s.until(plainring.State("done"))
 
-	s.must(s.Begin(s.ctx, "--quiet-period", "0s"))
+	s.must(s.Begin(s.ctx, "--quiet-period", "20s"))
 	if needs := s.waitsFor("edit-by-hand"); !strings.HasSuffix(needs, "needs server_encryption_options.require_client_auth: false -> true") {
 		t.Errorf("pass 1: %s", needs)
 	}
-	app, err := s.Driver(&tls.Config{RootCAs: s.clientTLS().RootCAs}).CreateSession()
-	s.must(err)
 	write("internode_encryption: all, require_client_auth: true", "enabled: true, optional: true")
 	restart()
+	app, err := s.Driver(&tls.Config{RootCAs: s.clientTLS().RootCAs}).CreateSession()
+	s.must(err)
 	t.Log(s.waitsFor("tls-client"))
 	app.Close()
 	if needs := s.waitsFor("edit-by-hand"); !strings.Contains(needs, "client_encryption_options.truststore: ") {
