@@ -2924,6 +2924,8 @@ type Hello struct {
 	Stores   []*StoreFacts          `protobuf:"bytes,3,rep,name=stores,proto3" json:"stores,omitempty"`
 	// Highest target generation ever taken: a lagging controller cannot turn the node back.
 	HighestGeneration uint64 `protobuf:"varint,4,opt,name=highest_generation,json=highestGeneration,proto3" json:"highest_generation,omitempty"`
+	// SHA-256 of the deterministic encoding of the last Target that this process received; empty if there was none.
+	TargetSha256 []byte `protobuf:"bytes,5,opt,name=target_sha256,json=targetSha256,proto3" json:"target_sha256,omitempty"`
 	// SHA-256 of the roots of the system CA that the agent's verifier uses now.
 	Trusts        [][]byte `protobuf:"bytes,140,rep,name=trusts,proto3" json:"trusts,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2988,6 +2990,13 @@ func (x *Hello) GetHighestGeneration() uint64 {
 	return 0
 }
 
+func (x *Hello) GetTargetSha256() []byte {
+	if x != nil {
+		return x.TargetSha256
+	}
+	return nil
+}
+
 func (x *Hello) GetTrusts() [][]byte {
 	if x != nil {
 		return x.Trusts
@@ -3001,6 +3010,8 @@ type Report struct {
 	Agent    *AgentFacts            `protobuf:"bytes,1,opt,name=agent,proto3" json:"agent,omitempty"`
 	Instance *InstanceFacts         `protobuf:"bytes,2,opt,name=instance,proto3" json:"instance,omitempty"`
 	Stores   []*StoreFacts          `protobuf:"bytes,3,rep,name=stores,proto3" json:"stores,omitempty"`
+	// instance.ring is left out, because it equals the last one on this stream. Allowed only after Control.keeps_ring.
+	RingUnchanged bool `protobuf:"varint,4,opt,name=ring_unchanged,json=ringUnchanged,proto3" json:"ring_unchanged,omitempty"`
 	// SHA-256 of the roots of the system CA that the agent's verifier uses now.
 	Trusts        [][]byte `protobuf:"bytes,140,rep,name=trusts,proto3" json:"trusts,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3056,6 +3067,13 @@ func (x *Report) GetStores() []*StoreFacts {
 		return x.Stores
 	}
 	return nil
+}
+
+func (x *Report) GetRingUnchanged() bool {
+	if x != nil {
+		return x.RingUnchanged
+	}
+	return false
 }
 
 func (x *Report) GetTrusts() [][]byte {
@@ -3197,7 +3215,7 @@ func (*SyncResponse_Control) isSyncResponse_Message() {}
 
 func (*SyncResponse_Controllers) isSyncResponse_Message() {}
 
-// Target is what the node should have. It is sent at open and at each change.
+// Target is what the node should have. It is sent at each change, and at open unless the agent already has it.
 type Target struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Node        string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
@@ -3674,6 +3692,10 @@ type Control struct {
 	// A refused claim may be asked again now.
 	ClaimsOpen bool                   `protobuf:"varint,4,opt,name=claims_open,json=claimsOpen,proto3" json:"claims_open,omitempty"`
 	ServerTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=server_time,json=serverTime,proto3" json:"server_time,omitempty"`
+	// The target is the one that Hello.target_sha256 names, so it is not sent again.
+	TargetUnchanged bool `protobuf:"varint,6,opt,name=target_unchanged,json=targetUnchanged,proto3" json:"target_unchanged,omitempty"`
+	// Set in the first message of a stream: this controller understands Report.ring_unchanged.
+	KeepsRing bool `protobuf:"varint,7,opt,name=keeps_ring,json=keepsRing,proto3" json:"keeps_ring,omitempty"`
 	// The roots of the system CA (DER) that the agent trusts from now on, all of them; empty: as before.
 	Bundle [][]byte `protobuf:"bytes,140,rep,name=bundle,proto3" json:"bundle,omitempty"`
 	// Renew the identity once, at a random moment within this time: another root signs. 0: only when it is due.
@@ -3745,6 +3767,20 @@ func (x *Control) GetServerTime() *timestamppb.Timestamp {
 		return x.ServerTime
 	}
 	return nil
+}
+
+func (x *Control) GetTargetUnchanged() bool {
+	if x != nil {
+		return x.TargetUnchanged
+	}
+	return false
+}
+
+func (x *Control) GetKeepsRing() bool {
+	if x != nil {
+		return x.KeepsRing
+	}
+	return false
 }
 
 func (x *Control) GetBundle() [][]byte {
@@ -5278,17 +5314,19 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\vSyncRequest\x12+\n" +
 	"\x05hello\x18\x01 \x01(\v2\x13.csm.agent.v1.HelloH\x00R\x05hello\x12.\n" +
 	"\x06report\x18\x02 \x01(\v2\x14.csm.agent.v1.ReportH\x00R\x06reportB\t\n" +
-	"\amessage\"\xfc\x01\n" +
+	"\amessage\"\xa9\x02\n" +
 	"\x05Hello\x12.\n" +
 	"\x05agent\x18\x01 \x01(\v2\x18.csm.agent.v1.AgentFactsR\x05agent\x127\n" +
 	"\binstance\x18\x02 \x01(\v2\x1b.csm.agent.v1.InstanceFactsR\binstance\x128\n" +
 	"\x06stores\x18\x03 \x03(\v2\x18.csm.agent.v1.StoreFactsB\x06\xea\xe0\x18\x02\x10\x10R\x06stores\x12-\n" +
-	"\x12highest_generation\x18\x04 \x01(\x04R\x11highestGeneration\x12!\n" +
-	"\x06trusts\x18\x8c\x01 \x03(\fB\b\xea\xe0\x18\x04\b \x10\x10R\x06trusts\"\xce\x01\n" +
+	"\x12highest_generation\x18\x04 \x01(\x04R\x11highestGeneration\x12+\n" +
+	"\rtarget_sha256\x18\x05 \x01(\fB\x06\xea\xe0\x18\x02\b R\ftargetSha256\x12!\n" +
+	"\x06trusts\x18\x8c\x01 \x03(\fB\b\xea\xe0\x18\x04\b \x10\x10R\x06trusts\"\xf5\x01\n" +
 	"\x06Report\x12.\n" +
 	"\x05agent\x18\x01 \x01(\v2\x18.csm.agent.v1.AgentFactsR\x05agent\x127\n" +
 	"\binstance\x18\x02 \x01(\v2\x1b.csm.agent.v1.InstanceFactsR\binstance\x128\n" +
-	"\x06stores\x18\x03 \x03(\v2\x18.csm.agent.v1.StoreFactsB\x06\xea\xe0\x18\x02\x10\x10R\x06stores\x12!\n" +
+	"\x06stores\x18\x03 \x03(\v2\x18.csm.agent.v1.StoreFactsB\x06\xea\xe0\x18\x02\x10\x10R\x06stores\x12%\n" +
+	"\x0ering_unchanged\x18\x04 \x01(\bR\rringUnchanged\x12!\n" +
 	"\x06trusts\x18\x8c\x01 \x03(\fB\b\xea\xe0\x18\x04\b \x10\x10R\x06trusts\"\xb6\x02\n" +
 	"\fSyncResponse\x12.\n" +
 	"\x06target\x18\x01 \x01(\v2\x14.csm.agent.v1.TargetH\x00R\x06target\x128\n" +
@@ -5347,7 +5385,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x05Names\x12\x1b\n" +
 	"\x03dns\x18\x01 \x03(\tB\t\xea\xe0\x18\x05\b\xfd\x01\x10@R\x03dns\x12\x1a\n" +
 	"\x03ips\x18\x02 \x03(\tB\b\xea\xe0\x18\x04\b@\x10@R\x03ips\x12\x1d\n" +
-	"\x04uris\x18\x03 \x03(\tB\t\xea\xe0\x18\x05\b\x80\x10\x10\bR\x04uris\"\x9b\x02\n" +
+	"\x04uris\x18\x03 \x03(\tB\t\xea\xe0\x18\x05\b\x80\x10\x10\bR\x04uris\"\xe5\x02\n" +
 	"\aControl\x12\x1c\n" +
 	"\tsuspended\x18\x01 \x01(\bR\tsuspended\x12\x1f\n" +
 	"\x06reason\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06reason\x12%\n" +
@@ -5355,7 +5393,10 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\vclaims_open\x18\x04 \x01(\bR\n" +
 	"claimsOpen\x12;\n" +
 	"\vserver_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"serverTime\x12#\n" +
+	"serverTime\x12)\n" +
+	"\x10target_unchanged\x18\x06 \x01(\bR\x0ftargetUnchanged\x12\x1d\n" +
+	"\n" +
+	"keeps_ring\x18\a \x01(\bR\tkeepsRing\x12#\n" +
 	"\x06bundle\x18\x8c\x01 \x03(\fB\n" +
 	"\xea\xe0\x18\x06\b\x80\x80\x04\x10\x10R\x06bundle\x12'\n" +
 	"\x0frenew_within_ms\x18\x8d\x01 \x01(\x03R\rrenewWithinMs\"\xed\x02\n" +
