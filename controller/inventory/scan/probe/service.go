@@ -8,8 +8,9 @@ import (
 )
 
 var (
-	// cqlOptions is an OPTIONS request of native protocol version 4. It needs no login.
-	cqlOptions = []byte{4, 0, 0, 0, cqlOpOptions, 0, 0, 0, 0}
+	// cqlOptions is an OPTIONS request of native protocol version 4. It needs no login. Its stream ID is a line ending,
+	// so a server that reads lines, such as a web server, refuses it at once instead of waiting for more.
+	cqlOptions = []byte{4, 0, '\r', '\n', cqlOpOptions, 0, 0, 0, 0}
 	// rmiHeader opens an RMI stream. The server acknowledges it before any call.
 	rmiHeader = []byte("JRMI\x00\x02\x4b")
 	// internodeStart is enough for Cassandra to choose between TLS and plaintext, and too short for it to be a greeting,
