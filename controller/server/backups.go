@@ -20,7 +20,7 @@ func (s *Server) backups(kek *keyring.KEK) (*backup.Backups, error) {
 		return nil, err
 	}
 	o.Scratch, o.Controller, o.SystemID, o.Version = s.cfg.DataDir, s.in.Name, s.in.SystemID, cli.Version
-	o.Jobs, o.Archive = s.jobs, s.dom.archive
-	return backup.New(s.dom.store, rest.Log(s.dom.node), kek, s.dom.keyring.Recipients, s.dom.node.IsLeader,
+	o.Jobs, o.Archive = s.jobs, s.dom.Archive
+	return backup.New(s.dom.Store, rest.Log(s.dom.Node), kek, s.dom.Keyring.Recipients, s.dom.Node.IsLeader,
 		clockwork.NewRealClock(), s.log, o), nil
 }

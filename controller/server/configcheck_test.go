@@ -7,13 +7,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/ops/recovery"
+	"github.com/cassandra-security-manager/csm/controller/ops/setup"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // checked returns the keys that `config check` reports as problems and as warnings.
-func checked(cfg server.Config) (problems, warnings []string) {
+func checked(cfg settings.Config) (problems, warnings []string) {
 	var p, w config.Problems
 	if cfg.Check(&p); p.Err() == nil {
 		cfg.CheckStart(&p, &w)
@@ -30,22 +32,22 @@ func checked(cfg server.Config) (problems, warnings []string) {
 func TestConfigCheckRefusesWhatCannotStartOnAnyHost(t *testing.T) {
 	for _, c := range []struct {
 		key    string
-		change func(*server.Config)
+		change func(*settings.Config)
 	}{
-		{"", func(c *server.Config) { c.Listen.API, c.Listen.PKI = "127.0.0.1:80", "127.0.0.2:80" }},
-		{"", func(c *server.Config) { c.Listen.API, c.Listen.PKI, c.Advertise = ":0", ":0", "2001:db8::1" }},
-		{"listen.api", func(c *server.Config) { c.Listen.API = ":96400" }},
-		{"listen.pki", func(c *server.Config) { c.Listen.PKI = ":9640" }},
-		{"metrics", func(c *server.Config) { c.Metrics = "9644" }},
-		{"metrics", func(c *server.Config) { c.Metrics = "127.0.0.1:9643" }},
-		{"log.level", func(c *server.Config) { c.Log.Level = "verbose" }},
-		{"log.format", func(c *server.Config) { c.Log.Format = "logfmt" }},
-		{"advertise", func(c *server.Config) { c.Advertise = "[2001:db8::1]" }},
-		{"advertise", func(c *server.Config) { c.Advertise = "csm1.example:9642" }},
-		{"data_dir", func(c *server.Config) { c.DataDir = "/" + strings.Repeat("d", 100) }},
-		{"seal.type", func(c *server.Config) { c.Seal = server.SealConfig{Type: "systemd-credential", Name: "/etc/kek"} }},
+		{"", func(c *settings.Config) { c.Listen.API, c.Listen.PKI = "127.0.0.1:80", "127.0.0.2:80" }},
+		{"", func(c *settings.Config) { c.Listen.API, c.Listen.PKI, c.Advertise = ":0", ":0", "2001:db8::1" }},
+		{"listen.api", func(c *settings.Config) { c.Listen.API = ":96400" }},
+		{"listen.pki", func(c *settings.Config) { c.Listen.PKI = ":9640" }},
+		{"metrics", func(c *settings.Config) { c.Metrics = "9644" }},
+		{"metrics", func(c *settings.Config) { c.Metrics = "127.0.0.1:9643" }},
+		{"log.level", func(c *settings.Config) { c.Log.Level = "verbose" }},
+		{"log.format", func(c *settings.Config) { c.Log.Format = "logfmt" }},
+		{"advertise", func(c *settings.Config) { c.Advertise = "[2001:db8::1]" }},
+		{"advertise", func(c *settings.Config) { c.Advertise = "csm1.example:9642" }},
+		{"data_dir", func(c *settings.Config) { c.DataDir = "/" + strings.Repeat("d", 100) }},
+		{"seal.type", func(c *settings.Config) { c.Seal = settings.SealConfig{Type: "systemd-credential", Name: "/etc/kek"} }},
 	} {
-		cfg := server.DefaultConfig()
+		cfg := settings.DefaultConfig()
 		cfg.Name, cfg.Region, cfg.Advertise, cfg.DataDir = "csm1", "eu", "csm1.example", "/nonexistent/csm"
 		c.change(&cfg)
 		if problems, _ := checked(cfg); strings.Join(problems, ",") != c.key {
@@ -58,21 +60,21 @@ func TestConfigCheckLooksAtTheHostOfAnInstalledController(t *testing.T) {
 	cfg := configure(t)
 	absent := filepath.Join(t.TempDir(), "absent")
 	elsewhere := cfg
-	elsewhere.Seal = server.SealConfig{Type: "passphrase", Path: absent}
+	elsewhere.Seal = settings.SealConfig{Type: "passphrase", Path: absent}
 	if problems, warnings := checked(elsewhere); len(problems) > 0 || !slices.Equal(warnings, []string{"seal"}) {
 		t.Errorf("before init: problems %v, warnings %v", problems, warnings)
 	}
-	if _, err := server.Init(t.Context(), cfg, options(cfg), silent()); err != nil {
+	if _, err := setup.Init(t.Context(), cfg, options(cfg), silent()); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
 		key    string
-		change func(*server.Config)
+		change func(*settings.Config)
 	}{
-		{"", func(*server.Config) {}},
-		{"data_dir", func(c *server.Config) { c.Name = "csm2" }},
-		{"seal", func(c *server.Config) { c.Seal.Path = absent }},
-		{"seal", func(c *server.Config) { c.Seal = server.SealConfig{Type: "systemd-credential", Name: "csm-kek"} }},
+		{"", func(*settings.Config) {}},
+		{"data_dir", func(c *settings.Config) { c.Name = "csm2" }},
+		{"seal", func(c *settings.Config) { c.Seal.Path = absent }},
+		{"seal", func(c *settings.Config) { c.Seal = settings.SealConfig{Type: "systemd-credential", Name: "csm-kek"} }},
 	} {
 		changed := cfg
 		c.change(&changed)
@@ -87,22 +89,22 @@ func TestConfigCheckLooksAtTheHostOfAnInstalledController(t *testing.T) {
 
 func TestTheOnlyControllerRecoversOnlyFromARollback(t *testing.T) {
 	ctx, cfg := t.Context(), configure(t)
-	if _, err := server.Init(ctx, cfg, options(cfg), silent()); err != nil {
+	if _, err := setup.Init(ctx, cfg, options(cfg), silent()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := server.PlanRecover(ctx, cfg, server.RecoverOptions{}, silent()); !fault.HasReason(err, "nothing-to-recover") {
+	if _, err := recovery.PlanRecover(ctx, cfg, recovery.RecoverOptions{}, silent()); !fault.HasReason(err, "nothing-to-recover") {
 		t.Errorf("without a rollback: %v", err)
 	}
-	o := server.RecoverOptions{RolledBack: true}
-	before, err := server.PlanRecover(ctx, cfg, o, silent())
+	o := recovery.RecoverOptions{RolledBack: true}
+	before, err := recovery.PlanRecover(ctx, cfg, o, silent())
 	if err != nil {
 		t.Fatal(err)
 	}
 	o.Plan = before.Hash
-	if _, err := server.Recover(ctx, cfg, o, silent()); err != nil {
+	if _, err := recovery.Recover(ctx, cfg, o, silent()); err != nil {
 		t.Fatal(err)
 	}
-	if after, err := server.PlanRecover(ctx, cfg, o, silent()); err != nil || after.Applied < before.Applied+1<<30 {
+	if after, err := recovery.PlanRecover(ctx, cfg, o, silent()); err != nil || after.Applied < before.Applied+1<<30 {
 		t.Errorf("the state went from index %d to %d: %v", before.Applied, after.Applied, err)
 	}
 }

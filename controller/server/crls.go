@@ -1,19 +1,15 @@
 package server
 
 import (
-	"context"
 	"net"
 	"time"
 
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/server/datadir"
+	"github.com/cassandra-security-manager/csm/controller/server/ports"
 )
-
-// crlDir is the folder of the saved revocation lists, in data_dir.
-const crlDir = "crls"
 
 // sealGrace is how long startup waits for the seal before it serves the saved lists. A normal start is faster, and
 // opens its ports only when it can answer every request.
@@ -22,7 +18,7 @@ const sealGrace = time.Second
 // serveSavedLists publishes the saved revocation lists while the controller waits for the HSM or Vault of its seal.
 // The port is free again when stop returns.
 func (s *Server) serveSavedLists() (stop func()) {
-	server := s.httpServer(authority.SavedListsHandler(dataDir(s.cfg.DataDir).path(crlDir), clockwork.NewRealClock(), s.log))
+	server := ports.HTTPServer(authority.SavedListsHandler(datadir.Dir(s.cfg.DataDir).Path(datadir.CRLs), clockwork.NewRealClock(), s.log), s.log)
 	done := make(chan struct{})
 	timer := time.AfterFunc(sealGrace, func() {
 		defer close(done)
@@ -39,10 +35,4 @@ func (s *Server) serveSavedLists() (stop func()) {
 			<-done
 		}
 	}
-}
-
-// restoredAt implements authority.Options.RestoredAt.
-func restoredAt(ctx context.Context, q state.Querier) (uint64, error) {
-	era, err := members.LastEra(ctx, q)
-	return era.Index, err
 }

@@ -98,6 +98,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing/otlp"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/controller/web"
 )
 
@@ -105,7 +106,7 @@ import (
 type Services struct {
 	// Env is all that most features need. Its Store is nil when only the routes are read.
 	Env         feature.Env
-	Config      Config
+	Config      settings.Config
 	Region      string
 	Store       *state.Store
 	Members     systemapi.Members

@@ -11,10 +11,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/ops/setup"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 )
 
-func scrape(t *testing.T, cfg server.Config, path string) (int, string) {
+func scrape(t *testing.T, cfg settings.Config, path string) (int, string) {
 	t.Helper()
 	client := &http.Client{Timeout: 10 * time.Second}
 	defer client.CloseIdleConnections()
@@ -29,7 +30,7 @@ func scrape(t *testing.T, cfg server.Config, path string) (int, string) {
 
 func TestTheMetricsPortTellsHealthWithoutALogin(t *testing.T) {
 	cfg := configure(t)
-	if _, err := server.Init(context.Background(), cfg, options(cfg), silent()); err != nil {
+	if _, err := setup.Init(context.Background(), cfg, options(cfg), silent()); err != nil {
 		t.Fatal(err)
 	}
 	defer start(t, cfg)()

@@ -18,8 +18,10 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/ops/recovery"
+	"github.com/cassandra-security-manager/csm/controller/ops/setup"
 	"github.com/cassandra-security-manager/csm/controller/pki/offline"
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -36,7 +38,7 @@ func csrOf(t *testing.T, name string) []byte {
 	return der
 }
 
-func post(t *testing.T, cfg server.Config, admin, path string, in any) (int, string) {
+func post(t *testing.T, cfg settings.Config, admin, path string, in any) (int, string) {
 	t.Helper()
 	cert, err := tls.LoadX509KeyPair(admin, admin)
 	if err != nil {
@@ -61,35 +63,35 @@ func post(t *testing.T, cfg server.Config, admin, path string, in any) (int, str
 func TestACertificateIsSignedWithEveryControllerDeadAndRecordedLater(t *testing.T) {
 	ctx, cfg := context.Background(), configure(t)
 	opt := options(cfg)
-	if _, err := server.Init(ctx, cfg, opt, silent()); err != nil {
+	if _, err := setup.Init(ctx, cfg, opt, silent()); err != nil {
 		t.Fatal(err)
 	}
 	share, err := os.ReadFile(opt.RecoveryOut)
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := server.OfflineOptions{DataDir: cfg.DataDir, Share: keyring.NewSecret(bytes.Clone(share)),
+	o := recovery.OfflineOptions{DataDir: cfg.DataDir, Share: keyring.NewSecret(bytes.Clone(share)),
 		Node: "tenants/default/clusters/prod/nodes/n7", Authority: "tenants/default/authorities/root",
 		CSR: csrOf(t, "n7.example"), Validity: 7 * 24 * time.Hour, Reason: "INC-4711"}
 	before := files(t, cfg.DataDir)
 	for name, c := range map[string]struct {
-		change func(*server.OfflineOptions)
+		change func(*recovery.OfflineOptions)
 		reason string
 	}{
-		"too long":    {func(o *server.OfflineOptions) { o.Validity = 31 * 24 * time.Hour }, "bad-validity"},
-		"no share":    {func(o *server.OfflineOptions) { o.Share = keyring.NewSecret([]byte("x")) }, "bad-recovery-share"},
-		"no folder":   {func(o *server.OfflineOptions) { o.DataDir = t.TempDir() }, "not-initialised"},
-		"no CA":       {func(o *server.OfflineOptions) { o.Authority = "tenants/default/authorities/none" }, "no-authority"},
-		"wrong share": {func(o *server.OfflineOptions) { _, s, _ := keyring.NewRecovery(); o.Share = s }, "wrong-kek"},
+		"too long":    {func(o *recovery.OfflineOptions) { o.Validity = 31 * 24 * time.Hour }, "bad-validity"},
+		"no share":    {func(o *recovery.OfflineOptions) { o.Share = keyring.NewSecret([]byte("x")) }, "bad-recovery-share"},
+		"no folder":   {func(o *recovery.OfflineOptions) { o.DataDir = t.TempDir() }, "not-initialised"},
+		"no CA":       {func(o *recovery.OfflineOptions) { o.Authority = "tenants/default/authorities/none" }, "no-authority"},
+		"wrong share": {func(o *recovery.OfflineOptions) { _, s, _ := keyring.NewRecovery(); o.Share = s }, "wrong-kek"},
 	} {
 		bad := o
 		c.change(&bad)
-		if _, err := server.OfflineIssue(ctx, bad); !fault.HasReason(err, c.reason) {
+		if _, err := recovery.OfflineIssue(ctx, bad); !fault.HasReason(err, c.reason) {
 			t.Errorf("%s: %v", name, err)
 		}
 		o.Share = keyring.NewSecret(bytes.Clone(share))
 	}
-	res, err := server.OfflineIssue(ctx, o)
+	res, err := recovery.OfflineIssue(ctx, o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +122,7 @@ func TestACertificateIsSignedWithEveryControllerDeadAndRecordedLater(t *testing.
 
 	defer start(t, cfg)()
 	o.Share = keyring.NewSecret(bytes.Clone(share))
-	if _, err := server.OfflineIssue(ctx, o); !fault.HasReason(err, "controller-runs") {
+	if _, err := recovery.OfflineIssue(ctx, o); !fault.HasReason(err, "controller-runs") {
 		t.Errorf("beside a running controller: %v", err)
 	}
 	const path = "/v1/tenants/default/certificates:import"

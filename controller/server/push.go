@@ -19,8 +19,8 @@ func (s Services) push() feature.Feature {
 
 // agentAddresses returns the agent ports of all controllers, sorted.
 func (s *Server) agentAddresses() []string {
-	all := []string{s.cfg.agentsAddress()}
-	for _, d := range s.dom.node.Doors() {
+	all := []string{s.cfg.AgentsAddress()}
+	for _, d := range s.dom.Node.Doors() {
 		all = append(all, d.Address)
 	}
 	slices.Sort(all)

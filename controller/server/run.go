@@ -1,24 +1,19 @@
-// Package server puts a controller together: it is the only package that knows all others. It owns the data folder and the
-// life of the process: what is opened in which order, what runs beside it, and how it stops.
+// Package server wires a controller: it lists the features, and opens, runs and stops them in order. It is the only
+// package that knows all others.
 //
-// It refuses to start on a folder that is not complete or belongs to another controller. It keeps this invariant: nothing is
-// served before the quorum's start-up rules have passed the log and the state, and whatever is fatal to a promise of
-// the state ends the process.
+// Nothing is served before the log and the state have passed the quorum's startup checks. A fault that puts the state in
+// doubt ends the process.
 package server
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"net"
-	"net/http"
 	"os"
-	"sync/atomic"
 	"time"
 
 	"github.com/jonboulle/clockwork"
 	"golang.org/x/sync/errgroup"
-	"google.golang.org/grpc"
 
 	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
@@ -30,6 +25,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/localkek"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaultapi"
+	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaultkeys"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/ops/drill"
 	"github.com/cassandra-security-manager/csm/controller/ops/drill/simulate"
@@ -41,15 +37,22 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing/otlp"
+	"github.com/cassandra-security-manager/csm/controller/server/datadir"
+	"github.com/cassandra-security-manager/csm/controller/server/domain"
+	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
+	"github.com/cassandra-security-manager/csm/controller/server/metrics"
+	"github.com/cassandra-security-manager/csm/controller/server/ports"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
+	"github.com/cassandra-security-manager/csm/controller/server/upkeep"
 	"github.com/cassandra-security-manager/csm/shared/owner"
 )
 
 // Server is a running controller.
 type Server struct {
-	cfg Config
-	in  installation
-	id  *identityHolder
-	dom *domain
+	cfg settings.Config
+	in  datadir.Installation
+	id  *datadir.Identity
+	dom *domain.Domain
 	// jobs runs long work.
 	jobs *jobs.Jobs
 	// copies makes and verifies backups.
@@ -64,40 +67,37 @@ type Server struct {
 	// vault is nil without one.
 	vault    *vault.Client
 	vaultUse *vaultapi.Local
-	// ring is the keyring once there is one. Consensus asks about it earlier.
-	ring atomic.Pointer[keyring.Keyring]
 	// keeper maintains the key that opens the keyring.
 	keeper *localkek.Keeper
-	drain  *drain
+	drain  *ports.Drain
 	// traces is nil if tracing is off.
 	traces *otlp.Exporter
 	// drill is the part of this controller in drills: all that may fail here on purpose asks its simulator.
-	drill *drill.Member
-	// takesAgents and issues are what this controller can do for its region.
-	takesAgents, issues atomic.Bool
-	log                 *slog.Logger
+	drill  *drill.Member
+	upkeep *upkeep.Upkeep
+	log    *slog.Logger
 }
 
 // Run runs a controller until the context ends. ready is called once, when every port is open.
-func Run(ctx context.Context, cfg Config, log *slog.Logger, ready func()) error {
-	d := dataDir(cfg.DataDir)
+func Run(ctx context.Context, cfg settings.Config, log *slog.Logger, ready func()) error {
+	d := datadir.Dir(cfg.DataDir)
 	if err := owner.Check(cfg.DataDir); err != nil {
 		return err
 	}
-	in, err := d.installationOf(cfg.Name)
+	in, err := d.InstallationOf(cfg.Name)
 	if err != nil {
 		return err
 	}
-	if err := d.tidy(); err != nil {
+	if err := d.Tidy(); err != nil {
 		return err
 	}
-	releaseReserve(cfg.DataDir, log)
-	id, err := openIdentity(d)
+	upkeep.ReleaseReserve(cfg.DataDir, log)
+	id, err := datadir.OpenIdentity(d)
 	if err != nil {
 		return err
 	}
-	s := &Server{cfg: cfg, in: in, id: id, drain: newDrain(clockwork.NewRealClock()), log: log.With("controller", in.Name)}
-	if s.vault, err = useVault(cfg, s.log); err != nil {
+	s := &Server{cfg: cfg, in: in, id: id, drain: ports.NewDrain(clockwork.NewRealClock()), log: log.With("controller", in.Name)}
+	if s.vault, err = settings.UseVault(cfg, s.log); err != nil {
 		return err
 	}
 	if s.traces, err = otlp.Open(ctx, cfg.Tracing, in.Name, cfg.Region, s.log); err != nil {
@@ -108,7 +108,7 @@ func Run(ctx context.Context, cfg Config, log *slog.Logger, ready func()) error 
 		s.log = tracing.Logger(s.log)
 	}
 	stopLists := s.serveSavedLists()
-	kek, err := awaitKEK(ctx, d, cfg, s.vault, s.log)
+	kek, err := settings.AwaitKEK(ctx, d, cfg, s.vault, s.log)
 	stopLists()
 	if err != nil {
 		return err
@@ -124,19 +124,19 @@ func (s *Server) fatal(err error) {
 }
 
 func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error {
-	ccfg, err := consensusConfig(s.cfg, s.in, s.id, kek, s.fatal, s.log)
+	ccfg, err := domain.ConsensusConfig(s.cfg, s.in, s.id, kek, s.fatal, s.log)
 	if err != nil {
 		return err
 	}
 	if _, err := consensus.Prepare(ctx, ccfg); err != nil {
 		return err
 	}
-	store, err := openStore(ctx, s.cfg, s.in, s.fatal, s.log)
+	store, err := domain.OpenStore(ctx, s.cfg, s.in, Modules(), s.fatal, s.log)
 	if err != nil {
 		return err
 	}
 	defer store.Close()
-	if ccfg.Listener, err = listen("listen.cluster", s.cfg.Listen.Cluster); err != nil {
+	if ccfg.Listener, err = ports.Listen("listen.cluster", s.cfg.Listen.Cluster); err != nil {
 		return err
 	}
 	if s.tokens, err = hsm.New(s.cfg.HSM, s.log); err != nil {
@@ -147,37 +147,35 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 	s.drill = &drill.Member{Name: s.in.Name, Store: store, Simulator: &simulate.Simulator{}}
 	s.tokens.Drill(s.drill.Simulator.TokenLost)
 	ccfg.Drill, ccfg.Clock = s.drill.Simulator, s.drill.Simulator.Clock()
-	ccfg.Able, ccfg.Tracer = s.able, s.traces.Tracer()
-	ccfg.SignMember = func(ctx context.Context, name string, csr []byte) (chain, bundle [][]byte, err error) {
-		return s.signController(ctx, name, csr)
-	}
+	s.upkeep = &upkeep.Upkeep{Config: s.cfg, Installation: s.in, Identity: s.id, Logger: s.log}
+	ccfg.Able, ccfg.SignMember, ccfg.Tracer = s.upkeep.Able, s.upkeep.SignController, s.traces.Tracer()
 	node, err := consensus.Open(ctx, ccfg, store)
 	if err != nil {
 		return err
 	}
 	defer node.Close()
-	s.dom = assemble(s.cfg, s.in, kek, store, node)
-	s.dom.authorities.SaveLists(dataDir(s.cfg.DataDir).path(crlDir), s.log)
-	s.dom.issuance.Report(s.log)
+	s.dom = domain.Assemble(s.cfg, s.in, kek, store, node)
+	s.upkeep.Domain = s.dom
+	s.dom.Authorities.SaveLists(datadir.Dir(s.cfg.DataDir).Path(datadir.CRLs), s.log)
+	s.dom.Issuance.Report(s.log)
 	s.events = events.NewRecorder(state.AppendEvents(store, node), clockwork.NewRealClock(), s.log)
 	s.uses = hsmlog.NewRecorder(s.in.Name, node, clockwork.NewRealClock())
 	s.tokens.Observe(s.uses.Note)
-	s.dom.keyring.LogUses(s.uses)
-	s.dom.keyring.Use(keyring.HSM, s.tokens)
+	s.dom.Keyring.LogUses(s.uses)
+	s.dom.Keyring.Use(keyring.HSM, s.tokens)
 	if s.vault != nil {
-		s.dom.keyring.Use(keyring.Vault, s.uses.VaultKeys(newVaultKeys(s.vault, s.dom.keyring)))
+		s.dom.Keyring.Use(keyring.Vault, s.uses.VaultKeys(vaultkeys.New(s.vault, s.dom.Keyring)))
 	}
 	s.vaultUse = s.localVault(kek)
 	s.peers = hsmapi.NewPeers(s.in.Name, s.cfg.Region, node)
 	s.tokens.Reach(s.peers)
 	// With open keys from the first request on; unsealLoop tells what is wrong, and tries again.
-	if err := s.dom.keyring.Unseal(ctx); err != nil {
+	if err := s.dom.Keyring.Unseal(ctx); err != nil {
 		s.log.Debug("the keyring is not open yet", "error", err)
 	}
-	s.ring.Store(s.dom.keyring)
-	s.keeper = &localkek.Keeper{Controller: s.in.Name, KEK: kek, Ring: s.dom.keyring, Quorum: node, Store: store,
-		Clock: clockwork.NewRealClock(), Logger: s.log, Outside: s.cfg.Seal.outside()}
-	s.jobs = jobs.New(jobs.Options{Controller: s.in.Name, Store: store, Log: s.dom.log, Clock: clockwork.NewRealClock(), Logger: s.log})
+	s.keeper = &localkek.Keeper{Controller: s.in.Name, KEK: kek, Ring: s.dom.Keyring, Quorum: node, Store: store,
+		Clock: clockwork.NewRealClock(), Logger: s.log, Outside: s.cfg.Seal.Outside()}
+	s.jobs = jobs.New(jobs.Options{Controller: s.in.Name, Store: store, Log: s.dom.Log, Clock: clockwork.NewRealClock(), Logger: s.log})
 	if s.copies, err = s.backups(kek); err != nil {
 		return err
 	}
@@ -202,17 +200,17 @@ func (s *Server) serve(stop context.Context, ready func()) error {
 	services.PushPort, services.AgentAddresses = push.NewPort(), s.agentAddresses
 	services.APIPort.Refresh(ctx)
 	routes, served := API(s.restDeps(), services)
-	s.dom.node.ServePeers(peerServices(served)...)
-	api := s.httpServer(s.drain.serve(endingWatches(watches, routes)))
-	api.TLSConfig = services.APIPort.TLSConfig(rest.TLSConfig(s.id.certificate))
-	pki := s.httpServer(s.dom.authorities.PKIHandler())
+	s.dom.Node.ServePeers(peerServices(served)...)
+	api := ports.HTTPServer(s.drain.Serve(ports.EndingWatches(watches, routes)), s.log)
+	api.TLSConfig = services.APIPort.TLSConfig(rest.TLSConfig(s.id.Certificate))
+	pki := ports.HTTPServer(s.dom.Authorities.PKIHandler(), s.log)
 	agents := s.agentAPI()
-	agentServer := agents.GRPCServer(agents.TLSConfig(s.id.certificate, s.id.roots))
+	agentServer := agents.GRPCServer(agents.TLSConfig(s.id.Certificate, s.id.Roots))
 	lost := s.drill.Simulator.Door // in a drill that loses this controller, its clients lose it too
-	doors := []listener{
+	open := []listener{
 		{"listen.api", s.cfg.Listen.API, func(l net.Listener) error { return api.ServeTLS(lost(l), "", "") },
-			func(ctx context.Context) { endWatches(); stopHTTP(api)(ctx) }},
-		{"listen.pki", s.cfg.Listen.PKI, func(l net.Listener) error { return pki.Serve(lost(l)) }, stopHTTP(pki)},
+			func(ctx context.Context) { endWatches(); ports.StopHTTP(api)(ctx) }},
+		{"listen.pki", s.cfg.Listen.PKI, func(l net.Listener) error { return pki.Serve(lost(l)) }, ports.StopHTTP(pki)},
 		{"listen.agents", s.cfg.Listen.Agents, func(l net.Listener) error { return agentServer.Serve(lost(l)) }, func(ctx context.Context) {
 			agents.Close()
 			defer context.AfterFunc(ctx, agentServer.Stop)()
@@ -220,27 +218,28 @@ func (s *Server) serve(stop context.Context, ready func()) error {
 		}},
 	}
 	if s.cfg.Metrics != "" {
-		metrics := s.httpServer(s.drain.serve(s.metricsHandler(routes, served)))
-		doors = append(doors, listener{"metrics", s.cfg.Metrics, metrics.Serve, stopHTTP(metrics)})
+		scraped := ports.HTTPServer(s.drain.Serve(s.dom.Metrics.Handler(routes, metrics.Sources{Node: s.dom.Node, Turns: s.dom.Turns,
+			Keyring: s.dom.Keyring, Identity: s.id, Features: served, Logger: s.log})), s.log)
+		open = append(open, listener{"metrics", s.cfg.Metrics, scraped.Serve, ports.StopHTTP(scraped)})
 	}
 	for _, f := range served {
 		for _, l := range f.Listeners {
-			doors = append(doors, listener{l.Key, l.Address, func(port net.Listener) error { return l.Serve(lost(port)) }, l.Stop})
+			open = append(open, listener{l.Key, l.Address, func(port net.Listener) error { return l.Serve(lost(port)) }, l.Stop})
 		}
 	}
-	admin, err := s.adminSocket()
+	admin, err := localadmin.Open(s.id.Dir, s.in.TrustDomain(), s.dom, s.keeper, s.log)
 	if err != nil {
 		return err
 	}
-	listeners := make([]net.Listener, len(doors))
-	for i, d := range doors {
-		if listeners[i], err = listen(d.key, d.addr); err != nil {
+	listeners := make([]net.Listener, len(open))
+	for i, d := range open {
+		if listeners[i], err = ports.Listen(d.key, d.addr); err != nil {
 			return err
 		}
 		defer listeners[i].Close()
 	}
-	for i, d := range doors {
-		group.Go(func() error { return ended(d.serve(listeners[i])) })
+	for i, d := range open {
+		group.Go(func() error { return ports.Ended(d.serve(listeners[i])) })
 		group.Go(func() error {
 			<-ctx.Done()
 			grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastAnswers)
@@ -249,20 +248,12 @@ func (s *Server) serve(stop context.Context, ready func()) error {
 			return nil
 		})
 	}
-	group.Go(func() error { return ended(agentServer.Serve(lost(services.PushPort))) })
-	group.Go(func() error { return admin.run(ctx) })
-	group.Go(func() error { return s.unsealLoop(ctx) })
+	group.Go(func() error { return ports.Ended(agentServer.Serve(lost(services.PushPort))) })
+	group.Go(func() error { return admin.Run(ctx) })
+	group.Go(func() error { return s.upkeep.Run(ctx, agents) })
 	if s.vault != nil {
 		group.Go(func() error { s.vault.Run(ctx); return nil })
 	}
-	group.Go(func() error { return s.identityLoop(ctx) })
-	group.Go(func() error { return s.verifyLoop(ctx) })
-	group.Go(func() error { return s.agentsLoop(ctx, agents) })
-	group.Go(func() error { return s.regionsLoop(ctx, agents) })
-	group.Go(func() error { return s.memoryLoop(ctx) })
-	group.Go(func() error { return s.reserveLoop(ctx) })
-	group.Go(func() error { return s.ticketLoop(ctx) })
-	group.Go(func() error { return s.systemCALoop(ctx, agents) })
 	for _, f := range served {
 		for _, l := range f.Loops {
 			group.Go(func() error { return l.Repeat(ctx, services.Env) })
@@ -280,89 +271,59 @@ func (s *Server) serve(stop context.Context, ready func()) error {
 // lastAnswers is how long requests may take that are under way when the ports close.
 const lastAnswers = 8 * time.Second
 
-// ended turns the ends that a stop causes into success.
-func ended(err error) error {
-	if errors.Is(err, http.ErrServerClosed) || errors.Is(err, grpc.ErrServerStopped) || errors.Is(err, net.ErrClosed) {
-		return nil
-	}
-	return err
-}
-
-func stopHTTP(h *http.Server) func(context.Context) {
-	return func(ctx context.Context) {
-		if h.Shutdown(ctx) != nil {
-			_ = h.Close()
-		}
-	}
-}
-
-// endingWatches ends watches with a context. Every other request ends by itself.
-func endingWatches(end context.Context, next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if rest.IsWatch(r) {
-			ctx, cancel := context.WithCancel(r.Context())
-			defer cancel()
-			defer context.AfterFunc(end, cancel)()
-			r = r.WithContext(ctx)
-		}
-		next.ServeHTTP(w, r)
-	})
-}
-
-// httpServer has every time limit that Go leaves open. Watches stream for longer than any write limit: the handler bounds
-// the other requests.
-func (s *Server) httpServer(h http.Handler) *http.Server {
-	return &http.Server{Handler: h, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 30 * time.Second, IdleTimeout: 2 * time.Minute,
-		MaxHeaderBytes: 32 << 10, ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug)}
-}
-
-// unsealed reports whether this controller may use keys.
-func (s *Server) unsealed() bool {
-	ring := s.ring.Load()
-	return ring != nil && ring.Unsealed()
-}
-
 func (s *Server) restDeps() rest.Deps {
 	return rest.Deps{
 		Tracer: s.traces.Tracer(),
-		Name:   s.in.Name, TrustDomain: s.in.trustDomain(), Roots: s.id.roots,
-		Guard:  accessapi.Guard{People: s.dom.people, SystemCA: s.dom.systemCA, Clock: clockwork.NewRealClock()},
-		Quorum: s.dom.node, State: s.dom.store, Limits: apiLimits, Clock: clockwork.NewRealClock(),
-		JudgeClock: s.dom.judgeClock, Logger: s.log,
+		Name:   s.in.Name, TrustDomain: s.in.TrustDomain(), Roots: s.id.Roots,
+		Guard:  accessapi.Guard{People: s.dom.People, SystemCA: s.dom.SystemCA, Clock: clockwork.NewRealClock()},
+		Quorum: s.dom.Node, State: s.dom.Store, Limits: domain.APILimits, Clock: clockwork.NewRealClock(),
+		JudgeClock: s.dom.JudgeClock, Logger: s.log,
 	}
 }
 
 func (s *Server) env() feature.Env {
 	return feature.Env{Controller: s.in.Name, Region: s.cfg.Region, SystemID: s.in.SystemID, DataDir: s.cfg.DataDir,
-		Store: s.dom.store, Log: s.dom.log, Quorum: s.dom.node, Jobs: s.jobs, Events: s.events,
+		Store: s.dom.Store, Log: s.dom.Log, Quorum: s.dom.Node, Jobs: s.jobs, Events: s.events,
 		Clock: clockwork.NewRealClock(), Logger: s.log}
 }
 
 func (s *Server) services() Services {
+	members := domain.Quorum{Node: s.dom.Node, Controller: s.in.Name, Keyring: s.dom.Keyring, Logger: s.log}
 	return Services{Env: s.env(), Config: s.cfg, Drill: s.drill, Drills: s.drills(), Vault: s.vault, Region: s.cfg.Region,
-		Store: s.dom.store, Members: quorum{s.dom.node, s}, Authorities: s.dom.authorities, Ledger: s.dom.ledger,
-		Issuance: s.dom.issuance, Rules: s.dom.rules, Handout: s.dom.handout,
-		Fleet: s.dom.fleet, Joining: s.dom.joining, Rollouts: s.dom.rollouts, Rotations: s.dom.rotations,
-		SystemCA: s.dom.systemCA, People: s.dom.people, Grace: s.dom.grace, Backups: s.copies,
-		Archive: s.dom.archive,
-		Keyring: s.dom.keyring, Keeper: s.keeper, Dialer: s.dom.node, Tokens: s.tokens, Peers: s.peers, Uses: s.uses, VaultUse: s.vaultUse,
-		Unsealed: s.dom.keyring.Unsealed, Stopping: s.drain.stopping, AfterApprove: s.approved, Logger: s.log}
+		Store: s.dom.Store, Members: members, Authorities: s.dom.Authorities, Ledger: s.dom.Ledger,
+		Issuance: s.dom.Issuance, Rules: s.dom.Rules, Handout: s.dom.Handout,
+		Fleet: s.dom.Fleet, Joining: s.dom.Joining, Rollouts: s.dom.Rollouts, Rotations: s.dom.Rotations,
+		SystemCA: s.dom.SystemCA, People: s.dom.People, Grace: s.dom.Grace, Backups: s.copies,
+		Archive: s.dom.Archive,
+		Keyring: s.dom.Keyring, Keeper: s.keeper, Dialer: s.dom.Node, Tokens: s.tokens, Peers: s.peers, Uses: s.uses, VaultUse: s.vaultUse,
+		Unsealed: s.dom.Keyring.Unsealed, Stopping: s.drain.Stopping, AfterApprove: members.Approved, Logger: s.log}
 }
 
 func (s *Server) agentAPI() *agentapi.Server {
 	d := agentapi.Deps{
 		Tracer: s.traces.Tracer(), Events: s.events,
-		Fleet: s.dom.fleet, Joining: s.dom.joining, Store: s.dom.store, Log: s.dom.node, Issuer: s.dom.issuance,
-		Linearize: s.dom.node.Linearize, Grace: s.dom.grace.Open,
-		SystemCA: s.dom.systemCA, RetiredRoots: s.retiredRoots,
-		Emergency:  s.dom.rotations.Emergency,
-		Tickets:    s.dom.tickets.Config,
-		Met:        func(result string) { s.dom.metrics.handshakes.WithLabelValues(result).Inc() },
-		Ready:      func() bool { return s.ready() && s.dom.tickets.Asked() },
-		Controller: s.in.Name, TrustDomain: s.in.trustDomain(), Clock: clockwork.NewRealClock(), Logger: s.log,
+		Fleet: s.dom.Fleet, Joining: s.dom.Joining, Store: s.dom.Store, Log: s.dom.Node, Issuer: s.dom.Issuance,
+		Linearize: s.dom.Node.Linearize, Grace: s.dom.Grace.Open,
+		SystemCA: s.dom.SystemCA, RetiredRoots: s.upkeep.RetiredRoots,
+		Emergency:  s.dom.Rotations.Emergency,
+		Tickets:    s.dom.Tickets.Config,
+		Met:        func(result string) { s.dom.Metrics.Handshakes.WithLabelValues(result).Inc() },
+		Ready:      func() bool { return s.upkeep.Ready() && s.dom.Tickets.Asked() },
+		Controller: s.in.Name, TrustDomain: s.in.TrustDomain(), Clock: clockwork.NewRealClock(), Logger: s.log,
 	}
 	if s.vault != nil { // a nil client in the interface would not be nil
 		d.Logins = s.vault
 	}
 	return agentapi.New(d)
+}
+
+// drained starts the drain, hands over leadership, and waits until balancers should have stopped sending requests.
+func (s *Server) drained() {
+	over := s.drain.Begin()
+	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
+	defer cancel()
+	if err := s.dom.Node.HandOver(ctx); err != nil {
+		s.log.Warn("failed to hand over leadership before the stop", "error", err)
+	}
+	<-over
 }

@@ -13,7 +13,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/ops/setup"
 	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/test/harness/port"
@@ -30,7 +33,7 @@ func address(t *testing.T) string {
 	return l.Addr().String()
 }
 
-func configure(t *testing.T) server.Config {
+func configure(t *testing.T) settings.Config {
 	t.Helper()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "controller.yaml")
@@ -39,23 +42,23 @@ func configure(t *testing.T) server.Config {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cfg, err := config.Load(server.DefaultConfig(), config.Options{Path: file, Environ: []string{}})
+	cfg, err := config.Load(settings.DefaultConfig(), config.Options{Path: file, Environ: []string{}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return cfg
 }
 
-func options(cfg server.Config) server.InitOptions {
+func options(cfg settings.Config) setup.InitOptions {
 	dir := filepath.Dir(cfg.DataDir)
-	return server.InitOptions{Admin: "alice", AdminOut: filepath.Join(dir, "alice.pem"),
+	return setup.InitOptions{Admin: "alice", AdminOut: filepath.Join(dir, "alice.pem"),
 		RecoveryOut: filepath.Join(dir, "recovery.key"), Root: "lab"}
 }
 
 func silent() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
 // start runs a controller until the test ends. stop stops it earlier and returns its error.
-func start(t *testing.T, cfg server.Config) (stop func() error) {
+func start(t *testing.T, cfg settings.Config) (stop func() error) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	ready, ended := make(chan struct{}), make(chan error, 1)
@@ -72,7 +75,7 @@ func start(t *testing.T, cfg server.Config) (stop func() error) {
 	}
 }
 
-func ask(t *testing.T, cfg server.Config, admin, path string) (int, string) {
+func ask(t *testing.T, cfg settings.Config, admin, path string) (int, string) {
 	t.Helper()
 	cert, err := tls.LoadX509KeyPair(admin, admin)
 	if err != nil {
@@ -93,7 +96,7 @@ func ask(t *testing.T, cfg server.Config, admin, path string) (int, string) {
 func TestAControllerIsMadeRunsAndComesBack(t *testing.T) {
 	ctx, cfg := context.Background(), configure(t)
 	opt := options(cfg)
-	made, err := server.Init(ctx, cfg, opt, silent())
+	made, err := setup.Init(ctx, cfg, opt, silent())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,16 +113,16 @@ func TestAControllerIsMadeRunsAndComesBack(t *testing.T) {
 		t.Fatalf("the first administrator: %d %s", code, body)
 	}
 	bob := filepath.Join(filepath.Dir(cfg.DataDir), "bob.pem")
-	if _, err := server.AddAdmin(ctx, cfg, "bob", "", bob); err != nil {
+	if _, err := localadmin.Add(ctx, cfg, "bob", "", bob); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := server.AddAdmin(ctx, cfg, "bob", "", bob); !fault.HasReason(err, "file-exists") {
+	if _, err := localadmin.Add(ctx, cfg, "bob", "", bob); !fault.HasReason(err, "file-exists") {
 		t.Errorf("a file with a key was overwritten: %v", err)
 	}
 	if code, body := ask(t, cfg, bob, "/v1/tenants/default/authorities"); code != http.StatusOK {
 		t.Fatalf("the second administrator: %d %s", code, body)
 	}
-	if err := server.RevokeAdmin(ctx, cfg, "bob", "test"); err != nil {
+	if err := localadmin.Revoke(ctx, cfg, "bob", "test"); err != nil {
 		t.Fatal(err)
 	}
 	if code, _ := ask(t, cfg, bob, "/v1/whoami"); code != http.StatusForbidden && code != http.StatusUnauthorized {
@@ -128,7 +131,7 @@ func TestAControllerIsMadeRunsAndComesBack(t *testing.T) {
 	if err := stop(); err != nil {
 		t.Fatalf("stop: %v", err)
 	}
-	if _, err := server.AddAdmin(ctx, cfg, "carol", "", bob+"2"); !fault.HasReason(err, "not-running") {
+	if _, err := localadmin.Add(ctx, cfg, "carol", "", bob+"2"); !fault.HasReason(err, "not-running") {
 		t.Errorf("without a controller: %v", err)
 	}
 	defer start(t, cfg)()
@@ -139,17 +142,17 @@ func TestAControllerIsMadeRunsAndComesBack(t *testing.T) {
 
 func TestAViewerIsMadeBesideTheAdministrators(t *testing.T) {
 	ctx, cfg := context.Background(), configure(t)
-	if _, err := server.Init(ctx, cfg, options(cfg), silent()); err != nil {
+	if _, err := setup.Init(ctx, cfg, options(cfg), silent()); err != nil {
 		t.Fatal(err)
 	}
 	defer start(t, cfg)()
 	dir := filepath.Dir(cfg.DataDir)
-	if _, err := server.AddAdmin(ctx, cfg, "nagios", "owner", filepath.Join(dir, "none.pem")); !fault.HasReason(err, "bad-role") {
+	if _, err := localadmin.Add(ctx, cfg, "nagios", "owner", filepath.Join(dir, "none.pem")); !fault.HasReason(err, "bad-role") {
 		t.Errorf("an unknown role: %v", err)
 	}
 	for _, role := range []string{"viewer", ""} { // an empty role keeps the current one
 		file := filepath.Join(dir, "nagios"+role+".pem")
-		made, err := server.AddAdmin(ctx, cfg, "nagios", role, file)
+		made, err := localadmin.Add(ctx, cfg, "nagios", role, file)
 		if err != nil || made.Role != "viewer" {
 			t.Fatal(made, err)
 		}
@@ -163,7 +166,7 @@ func TestAViewerIsMadeBesideTheAdministrators(t *testing.T) {
 	if code, _ := ask(t, cfg, filepath.Join(dir, "nagiosviewer.pem"), "/v1/system"); code != http.StatusUnauthorized {
 		t.Errorf("the replaced key: %d", code)
 	}
-	if err := server.RevokeAdmin(ctx, cfg, "nagios", "test"); err != nil {
+	if err := localadmin.Revoke(ctx, cfg, "nagios", "test"); err != nil {
 		t.Fatal(err)
 	}
 	if code, _ := ask(t, cfg, filepath.Join(dir, "nagios.pem"), "/v1/system"); code != http.StatusForbidden {
@@ -174,7 +177,7 @@ func TestAViewerIsMadeBesideTheAdministrators(t *testing.T) {
 func TestAWatchDoesNotHoldUpAStop(t *testing.T) {
 	ctx, cfg := context.Background(), configure(t)
 	opt := options(cfg)
-	if _, err := server.Init(ctx, cfg, opt, silent()); err != nil {
+	if _, err := setup.Init(ctx, cfg, opt, silent()); err != nil {
 		t.Fatal(err)
 	}
 	stop := start(t, cfg)
@@ -200,19 +203,19 @@ func TestAWatchDoesNotHoldUpAStop(t *testing.T) {
 
 func TestAFolderIsNeverTakenTwice(t *testing.T) {
 	ctx, cfg := context.Background(), configure(t)
-	if _, err := server.Init(ctx, cfg, options(cfg), silent()); err != nil {
+	if _, err := setup.Init(ctx, cfg, options(cfg), silent()); err != nil {
 		t.Fatal(err)
 	}
 	again := options(cfg)
 	again.AdminOut += "2"
 	again.RecoveryOut += "2"
-	if _, err := server.Init(ctx, cfg, again, silent()); !fault.HasReason(err, "already-initialised") {
+	if _, err := setup.Init(ctx, cfg, again, silent()); !fault.HasReason(err, "already-initialised") {
 		t.Errorf("init over a system: %v", err)
 	}
 	if err := os.Remove(filepath.Join(cfg.DataDir, "node.json")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := server.Init(ctx, cfg, again, silent()); !fault.HasReason(err, "half-initialised") {
+	if _, err := setup.Init(ctx, cfg, again, silent()); !fault.HasReason(err, "half-initialised") {
 		t.Errorf("init over what was not finished: %v", err)
 	}
 	if err := server.Run(ctx, cfg, silent(), nil); !fault.HasReason(err, "not-initialised") {
@@ -222,7 +225,7 @@ func TestAFolderIsNeverTakenTwice(t *testing.T) {
 
 func TestAControllerStartsOnlyOnItsOwnFolder(t *testing.T) {
 	ctx, cfg := context.Background(), configure(t)
-	if _, err := server.Init(ctx, cfg, options(cfg), silent()); err != nil {
+	if _, err := setup.Init(ctx, cfg, options(cfg), silent()); err != nil {
 		t.Fatal(err)
 	}
 	other := cfg
@@ -245,7 +248,7 @@ func TestWhatIsWrongWithAConfigurationIsToldWithItsLine(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, err := config.Load(server.DefaultConfig(), config.Options{Path: file, Environ: []string{}})
+	_, err := config.Load(settings.DefaultConfig(), config.Options{Path: file, Environ: []string{}})
 	lines := map[string]int{}
 	for _, p := range config.Of(err) {
 		lines[p.Key] = p.Line

@@ -5,12 +5,16 @@ import (
 	"log/slog"
 	"slices"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/server/datadir"
+	"github.com/cassandra-security-manager/csm/controller/server/domain"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 )
 
 // Every schema change that an administrator finalizes needs a description.
 func TestEveryChangeOfTheSchemaSaysWhatItOpens(t *testing.T) {
-	store, err := openStore(context.Background(), Config{DataDir: t.TempDir()}, installation{SystemID: "s", NodeID: "n"},
-		nil, slog.New(slog.DiscardHandler))
+	store, err := domain.OpenStore(context.Background(), settings.Config{DataDir: t.TempDir()}, datadir.Installation{SystemID: "s", NodeID: "n"},
+		Modules(), nil, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaultapi"
+	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaultkeys"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaulttest"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/server"
@@ -55,7 +56,7 @@ func startWithVault(t *testing.T) *withVault {
 	w.must(err)
 	w.World = resttest.New(t, func(_ *rest.Deps, s *server.Services) {
 		s.Keyring.LogUses(s.Uses)
-		s.Keyring.Use(keyring.Vault, s.Uses.VaultKeys(server.NewVaultKeys(client, s.Keyring)))
+		s.Keyring.Use(keyring.Vault, s.Uses.VaultKeys(vaultkeys.New(client, s.Keyring)))
 		s.Vault = client
 		s.VaultUse = &vaultapi.Local{Controller: "csm1", Client: client, SealKey: "csm-seal", KEK: kek, Keyring: s.Keyring,
 			Authorities: s.Authorities, Uses: s.Uses, Logger: log}

@@ -7,13 +7,16 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/ops/setup"
 	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 func initCommand() *cobra.Command {
-	var opt server.InitOptions
+	var opt setup.InitOptions
 	var start bool
 	c := &cobra.Command{
 		Use: "init", Short: "Create a new system with this controller as its first member", Args: cobra.NoArgs,
@@ -25,7 +28,7 @@ func initCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if start && server.Installed(cfg) {
+			if start && setup.Installed(cfg) {
 				return serve(cmd, cfg)
 			}
 			g := cli.Of(cmd)
@@ -40,7 +43,7 @@ func initCommand() *cobra.Command {
 					return err
 				}
 			}
-			res, err := server.Init(ctx, cfg, opt, log)
+			res, err := setup.Init(ctx, cfg, opt, log)
 			if err != nil {
 				return err
 			}
@@ -67,7 +70,7 @@ func initCommand() *cobra.Command {
 	return c
 }
 
-func initPairs(res server.InitResult) cli.Pairs {
+func initPairs(res setup.InitResult) cli.Pairs {
 	var p cli.Pairs
 	p.Add("system", "%s", res.SystemID)
 	p.Add("pin of the system CA", "%s", res.Pin)
@@ -85,7 +88,7 @@ func initPairs(res server.InitResult) cli.Pairs {
 }
 
 // refuseSecondSystem stops a container that has lost its data volume from starting over with new CAs.
-func refuseSecondSystem(cfg server.Config, opt server.InitOptions) error {
+func refuseSecondSystem(cfg settings.Config, opt setup.InitOptions) error {
 	if _, err := os.Stat(opt.AdminOut); err != nil {
 		return nil
 	}
@@ -102,7 +105,7 @@ func quiet(l cli.Log) cli.Log {
 }
 
 func joinCommand() *cobra.Command {
-	var opt server.JoinOptions
+	var opt setup.JoinOptions
 	var tokenFile string
 	c := &cobra.Command{
 		Use: "join", Short: "Join an existing system", Args: cobra.NoArgs,
@@ -136,7 +139,7 @@ func joinCommand() *cobra.Command {
 				ctx, cancel = g.Context(ctx)
 				defer cancel()
 			}
-			res, err := server.Join(ctx, cfg, opt)
+			res, err := setup.Join(ctx, cfg, opt)
 			if err != nil {
 				return err
 			}
@@ -168,7 +171,7 @@ func runCommand() *cobra.Command {
 	}
 }
 
-func serve(cmd *cobra.Command, cfg server.Config) error {
+func serve(cmd *cobra.Command, cfg settings.Config) error {
 	log, err := cfg.Log.Logger(cli.Of(cmd).Err)
 	if err != nil {
 		return err
@@ -192,11 +195,11 @@ func adminCommand() *cobra.Command {
 			"roles, unless --role admin or --role viewer replaces them.",
 		Example: "  csm-controller admin add alice --out alice.pem\n  csm-controller admin add nagios --role viewer --out nagios.pem",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return withConfig(cmd, func(ctx context.Context, g *cli.Global, cfg server.Config) error {
+			return withConfig(cmd, func(ctx context.Context, g *cli.Global, cfg settings.Config) error {
 				if out == "" {
 					out = args[0] + ".pem"
 				}
-				res, err := server.AddAdmin(ctx, cfg, args[0], role, out)
+				res, err := localadmin.Add(ctx, cfg, args[0], role, out)
 				if err != nil {
 					return err
 				}
@@ -216,8 +219,8 @@ func adminCommand() *cobra.Command {
 		Use: "revoke NAME", Short: "Revoke the access of a person on every controller", Args: cobra.ExactArgs(1),
 		Example: "  csm-controller admin revoke alice --reason 'left the team'",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return withConfig(cmd, func(ctx context.Context, g *cli.Global, cfg server.Config) error {
-				if err := server.RevokeAdmin(ctx, cfg, args[0], reason); err != nil {
+			return withConfig(cmd, func(ctx context.Context, g *cli.Global, cfg settings.Config) error {
+				if err := localadmin.Revoke(ctx, cfg, args[0], reason); err != nil {
 					return err
 				}
 				g.Say("%s is revoked", args[0])
@@ -230,7 +233,7 @@ func adminCommand() *cobra.Command {
 	return group
 }
 
-func withConfig(cmd *cobra.Command, do func(context.Context, *cli.Global, server.Config) error) error {
+func withConfig(cmd *cobra.Command, do func(context.Context, *cli.Global, settings.Config) error) error {
 	cfg, err := load(cmd)
 	if err != nil {
 		return err

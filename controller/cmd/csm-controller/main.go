@@ -8,7 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ops/bootstrap"
 	"github.com/cassandra-security-manager/csm/controller/ops/dev"
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
@@ -31,7 +31,7 @@ func root() *cobra.Command {
 	r.AddCommand(dev.Command(), initCommand(), joinCommand(), runCommand(), readyCommand(), adminCommand(), unsealCommand(),
 		snapshotCommand(), recoverCommand(), resetCommand(), offlineCommand(),
 		bootstrap.Command(load),
-		cli.ConfigCommand(server.DefaultConfig, options))
+		cli.ConfigCommand(settings.DefaultConfig, options))
 	return r
 }
 
@@ -40,6 +40,6 @@ func options(cmd *cobra.Command) config.Options {
 	return config.Options{Path: path, Flags: cmd.Flags()}
 }
 
-func load(cmd *cobra.Command) (server.Config, error) {
-	return config.Load(server.DefaultConfig(), options(cmd))
+func load(cmd *cobra.Command) (settings.Config, error) {
+	return config.Load(settings.DefaultConfig(), options(cmd))
 }

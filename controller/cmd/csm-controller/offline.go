@@ -9,10 +9,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/ops/recovery"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuancecli"
 	"github.com/cassandra-security-manager/csm/controller/pki/offline/offlinecli"
 	admin "github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -52,7 +53,7 @@ func offlineCommand() *cobra.Command {
 		}
 		ctx, cancel := g.Context(cmd.Context())
 		defer cancel()
-		var cfg server.Config
+		var cfg settings.Config
 		if cmd.Flags().Changed("config") {
 			var err error
 			if cfg, err = load(cmd); err != nil {
@@ -66,8 +67,8 @@ func offlineCommand() *cobra.Command {
 	return group
 }
 
-func signOffline(ctx context.Context, g *cli.Global, order offlinecli.Order, cfg server.Config, reason string) error {
-	o := server.OfflineOptions{DataDir: order.DataDir, Backup: order.Backup, Authority: order.Authority,
+func signOffline(ctx context.Context, g *cli.Global, order offlinecli.Order, cfg settings.Config, reason string) error {
+	o := recovery.OfflineOptions{DataDir: order.DataDir, Backup: order.Backup, Authority: order.Authority,
 		Region: order.Region, Node: order.Node,
 		Validity: time.Duration(order.Validity), Reason: reason, Config: cfg}
 	request, err := admin.ReadInput(g.In, order.CSR)
@@ -88,7 +89,7 @@ func signOffline(ctx context.Context, g *cli.Global, order offlinecli.Order, cfg
 			return fault.New(fault.Conflict, "file-exists", "%s is there already", path).Do("name another file")
 		}
 	}
-	res, err := server.OfflineIssue(ctx, o)
+	res, err := recovery.OfflineIssue(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -96,7 +97,7 @@ func signOffline(ctx context.Context, g *cli.Global, order offlinecli.Order, cfg
 }
 
 // writeOffline writes the entry before the certificate, so that no certificate exists without its entry.
-func writeOffline(g *cli.Global, res server.OfflineResult, out, entry string) error {
+func writeOffline(g *cli.Global, res recovery.OfflineResult, out, entry string) error {
 	chain := append(certificate.EncodeDER(res.Chain...), certificate.EncodePEM(res.Roots...)...)
 	for _, f := range []struct {
 		path string

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/ports"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -47,7 +47,7 @@ func askReady(address string) string {
 	if err != nil {
 		return err.Error()
 	}
-	request.Header.Set("User-Agent", server.HealthCheckAgent)
+	request.Header.Set("User-Agent", ports.HealthCheckAgent)
 	client := http.Client{Transport: &http.Transport{}, Timeout: 10 * time.Second} // this transport ignores HTTP_PROXY
 	answer, err := client.Do(request)
 	if err != nil {

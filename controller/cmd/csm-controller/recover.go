@@ -10,14 +10,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/ops/recovery"
+	"github.com/cassandra-security-manager/csm/controller/ops/setup"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 func recoverCommand() *cobra.Command {
 	var dryRun bool
-	var o server.RecoverOptions
+	var o recovery.RecoverOptions
 	var files []string
 	c := &cobra.Command{
 		Use: "recover", Short: "Recover with this controller alone after the majority was lost, or after a disk rollback",
@@ -39,7 +40,7 @@ func recoverCommand() *cobra.Command {
 				return err
 			}
 			if o.Plan == "" || dryRun {
-				p, err := server.PlanRecover(cmd.Context(), cfg, o, log)
+				p, err := recovery.PlanRecover(cmd.Context(), cfg, o, log)
 				if err != nil {
 					return err
 				}
@@ -54,7 +55,7 @@ func recoverCommand() *cobra.Command {
 			if o.Shares, err = readShares(g, files); err != nil {
 				return err
 			}
-			res, err := server.Recover(cmd.Context(), cfg, o, log)
+			res, err := recovery.Recover(cmd.Context(), cfg, o, log)
 			if err != nil {
 				return err
 			}
@@ -75,7 +76,7 @@ func recoverCommand() *cobra.Command {
 	return c
 }
 
-func recoverPairs(p server.RecoverPlan, now time.Time) cli.Pairs {
+func recoverPairs(p recovery.RecoverPlan, now time.Time) cli.Pairs {
 	var out cli.Pairs
 	out.Add("system", "%s", p.SystemID)
 	out.Add("goes on alone", "%s, with all entries up to %d", p.Controller, p.Last)
@@ -124,7 +125,7 @@ func resetCommand() *cobra.Command {
 			}
 			g := cli.Of(cmd)
 			now := time.Now()
-			p, err := server.Reset(cfg, now, true)
+			p, err := setup.Reset(cfg, now, true)
 			if err != nil {
 				return err
 			}
@@ -134,7 +135,7 @@ func resetCommand() *cobra.Command {
 				}
 			}
 			if !dryRun {
-				if p, err = server.Reset(cfg, now, false); err != nil {
+				if p, err = setup.Reset(cfg, now, false); err != nil {
 					return err
 				}
 			}

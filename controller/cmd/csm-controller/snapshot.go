@@ -11,7 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/ops/recovery"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -88,7 +88,7 @@ func snapshotInspect() *cobra.Command {
 				}
 				keys = append(keys, backup.Key(kek))
 			}
-			res, err := server.InspectBackup(cmd.Context(), args[0], keys...)
+			res, err := recovery.InspectBackup(cmd.Context(), args[0], keys...)
 			if err != nil {
 				return err
 			}
@@ -129,14 +129,14 @@ func snapshotRestore() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			opt := server.RestoreOptions{File: args[0], Step: func(what string) { g.Detail("%s", what) }}
+			opt := recovery.RestoreOptions{File: args[0], Step: func(what string) { g.Detail("%s", what) }}
 			if opt.Share, err = o.secret(); err != nil {
 				return err
 			}
 			if opt.Identities, err = o.identities(); err != nil {
 				return err
 			}
-			res, err := server.Restore(cmd.Context(), cfg, opt, log)
+			res, err := recovery.Restore(cmd.Context(), cfg, opt, log)
 			if err != nil {
 				return err
 			}

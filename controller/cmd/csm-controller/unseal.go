@@ -7,7 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	admin "github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )
 
@@ -19,12 +20,12 @@ func unsealCommand() *cobra.Command {
 			"running. The files are read and not changed.",
 		Example: "  csm-controller unseal share-1.txt share-4.txt share-5.txt",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return withConfig(cmd, func(ctx context.Context, g *cli.Global, cfg server.Config) error {
+			return withConfig(cmd, func(ctx context.Context, g *cli.Global, cfg settings.Config) error {
 				shares, err := readShares(g, args)
 				if err != nil {
 					return err
 				}
-				if err := server.Unseal(ctx, cfg, shares); err != nil {
+				if err := localadmin.Unseal(ctx, cfg, shares); err != nil {
 					return err
 				}
 				g.Say("%s is open", cfg.Name)

@@ -17,7 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -35,13 +35,13 @@ const retryEvery = 2 * time.Second
 type bootstrap struct {
 	first, configMap, secret, api, root, accountDir string
 
-	cfg  server.Config
+	cfg  settings.Config
 	kube *kubernetes
 	log  *slog.Logger
 }
 
 // Command returns `csm-controller bootstrap`. load reads controller.yaml.
-func Command(load func(*cobra.Command) (server.Config, error)) *cobra.Command {
+func Command(load func(*cobra.Command) (settings.Config, error)) *cobra.Command {
 	var b bootstrap
 	c := &cobra.Command{Use: "bootstrap", Short: "Create or join a system from a Kubernetes pod", Args: cobra.NoArgs,
 		Long: "The Helm chart runs bootstrap before each start. The controller that --first names creates the system, and stores the first\n" +

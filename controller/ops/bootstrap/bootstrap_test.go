@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -38,7 +38,7 @@ func (s apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func newFirst(t *testing.T, objects apiServer) *bootstrap {
 	kube := httptest.NewServer(objects)
 	t.Cleanup(kube.Close)
-	cfg, err := config.Load(server.DefaultConfig(), config.Options{
+	cfg, err := config.Load(settings.DefaultConfig(), config.Options{
 		Environ: []string{"CSM_NAME=csm-0", "CSM_REGION=eu", "CSM_ADVERTISE=localhost", "CSM_DATA_DIR=" + t.TempDir()}})
 	if err != nil {
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/ops/setup"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
@@ -35,7 +35,7 @@ func (b *bootstrap) create(ctx context.Context) error {
 	if err := os.MkdirAll(b.path(unpublishedDir), 0o700); err != nil {
 		return err
 	}
-	created, err := server.Init(ctx, b.cfg, server.InitOptions{Admin: "admin", Root: b.root, AdminOut: b.path(unpublishedDir, adminKey),
+	created, err := setup.Init(ctx, b.cfg, setup.InitOptions{Admin: "admin", Root: b.root, AdminOut: b.path(unpublishedDir, adminKey),
 		RecoveryOut: b.path(unpublishedDir, recoveryKey), CSROut: b.path(unpublishedDir, requestKey)}, b.log)
 	if err == nil {
 		b.log.Info("created a system", "system", created.SystemID, "pin", created.Pin)

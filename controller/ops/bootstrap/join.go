@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/ops/setup"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
@@ -44,7 +44,7 @@ func (b *bootstrap) join(ctx context.Context, pin string) error {
 	if err != nil {
 		return err
 	}
-	_, err = server.Join(ctx, b.cfg, server.JoinOptions{Pin: pin, Token: token,
+	_, err = setup.Join(ctx, b.cfg, setup.JoinOptions{Pin: pin, Token: token,
 		Key:     func(fingerprint string) { b.log.Info("joining", "fingerprint", fingerprint) },
 		Trouble: func(address string, err error) { b.log.Debug("failed to join", "peer", address, "error", err) },
 		Waiting: func(fingerprint string) {

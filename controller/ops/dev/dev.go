@@ -18,6 +18,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -109,14 +111,14 @@ type trial struct {
 }
 
 // announce prepares the cluster and the context, and prints the next commands.
-func announce(cmd *cobra.Command, f folder, cfg server.Config) error {
+func announce(cmd *cobra.Command, f folder, cfg settings.Config) error {
 	ctx, cancel := context.WithTimeout(cmd.Context(), electionWait)
 	defer cancel()
 	s, err := login(cmd, f, cfg)
 	for renewed := false; err != nil; s, err = login(cmd, f, cfg) {
 		if fault.Is(err, fault.Unauthenticated) && !renewed { // the certificate expired while the trial rested
 			_ = os.Remove(f.adminFile()) // AddAdmin refuses the file if it is still there
-			_, err = server.AddAdmin(ctx, cfg, adminName, "", f.adminFile())
+			_, err = localadmin.Add(ctx, cfg, adminName, "", f.adminFile())
 			renewed = err == nil
 		}
 		if err != nil && (!fault.Is(err, fault.Unavailable) || cli.Pause(ctx, 100*time.Millisecond) != nil) {
@@ -147,7 +149,7 @@ func announce(cmd *cobra.Command, f folder, cfg server.Config) error {
 }
 
 // login returns a session once the controller serves consistent reads.
-func login(cmd *cobra.Command, f folder, cfg server.Config) (*cli.Session, error) {
+func login(cmd *cobra.Command, f folder, cfg settings.Config) (*cli.Session, error) {
 	pin, err := f.pin()
 	if err != nil {
 		return nil, err

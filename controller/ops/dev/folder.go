@@ -12,7 +12,8 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/ops/setup"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/config"
@@ -62,12 +63,12 @@ func chooseFolder(named string, env func(string) string) (folder, error) {
 }
 
 // open returns the configuration of the controller in the folder, and creates the controller if there is none.
-func (f folder) open(ctx context.Context, port int, log *slog.Logger) (cfg server.Config, err error) {
+func (f folder) open(ctx context.Context, port int, log *slog.Logger) (cfg settings.Config, err error) {
 	if err := f.claim(port); err != nil {
 		return cfg, err
 	}
 	// The environment is left out: its CSM_* variables may belong to a real controller on this host.
-	if cfg, err = config.Load(server.DefaultConfig(), config.Options{Path: f.configFile(), Environ: []string{}}); err != nil {
+	if cfg, err = config.Load(settings.DefaultConfig(), config.Options{Path: f.configFile(), Environ: []string{}}); err != nil {
 		return cfg, err
 	}
 	if port != 0 && cfg.Listen.API != address(port) {
@@ -81,7 +82,7 @@ func (f folder) open(ctx context.Context, port int, log *slog.Logger) (cfg serve
 	if err := errors.Join(os.RemoveAll(f.file("data")), os.RemoveAll(f.adminFile()), os.RemoveAll(f.recoveryFile())); err != nil {
 		return cfg, f.unwritable(err)
 	}
-	_, err = server.Init(ctx, cfg, server.InitOptions{Admin: adminName, AdminOut: f.adminFile(), RecoveryOut: f.recoveryFile(),
+	_, err = setup.Init(ctx, cfg, setup.InitOptions{Admin: adminName, AdminOut: f.adminFile(), RecoveryOut: f.recoveryFile(),
 		Root: "lab"}, log)
 	return cfg, err
 }

@@ -3,7 +3,7 @@
 // A feature is one folder and one line in controller/server/features.go. The folder holds the tables and commands
 // (state.Module), the rules and their tests. Its subfolder NAMEapi holds the constructor, which takes an Env and returns
 // a Feature. NAMEcli holds the csm commands. The feature's keys in controller.yaml are a struct in its folder and one
-// field of server.Config. docs/internals/add-a-feature.md walks through an example.
+// field of settings.Config. docs/internals/add-a-feature.md walks through an example.
 package feature
 
 import (

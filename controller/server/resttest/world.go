@@ -46,6 +46,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/domain"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -112,7 +114,7 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	certificates := ledger.NewReplicated(w.Log.Store, w.Log.Clock).WithArchive(segments)
 	rules := rules.New(w.Log.Store, log, w.Log.Clock, issuance.Bases)
 	w.Issue = issuance.New(authorities, log, w.Log.Clock, rand.Reader, issuance.Options{Rules: rules,
-		Facts: server.RuleFacts(certificates, func() *fleet.Fleet { return w.Fleet })})
+		Facts: domain.RuleFacts(certificates, func() *fleet.Fleet { return w.Fleet })})
 	w.People = access.New(w.Log.Store, log)
 	w.Grace = grace.New(w.Log.Store, log, w.Log.Clock)
 	w.Joining = joining.New(w.Log.Store, log, w.Log.Clock)
@@ -135,7 +137,7 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 		Archive: segments, Issuance: w.Issue, Rules: rules, Handout: serverkeys.New(w.Log.Store, log, ring, w.Log.Clock),
 		Fleet: w.Fleet, Joining: w.Joining, Rollouts: w.Rollouts, Rotations: w.Rotations, SystemCA: w.SystemCA,
 		People: w.People, Grace: w.Grace, Unsealed: ring.Unsealed}
-	services.Dialer, services.Config = w.Quorum, server.DefaultConfig()
+	services.Dialer, services.Config = w.Quorum, settings.DefaultConfig()
 	services.Env = feature.Env{Controller: "csm1", Region: "eu", SystemID: "0123456789abcdef", DataDir: dataDir,
 		Store: w.Log.Store, Log: log, Quorum: w.Quorum, Clock: w.Log.Clock, Logger: slog.New(slog.DiscardHandler)}
 	services.Env.Events = w.Log.Recorder()

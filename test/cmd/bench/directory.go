@@ -13,7 +13,7 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/access/ldap"
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/directory"
@@ -35,7 +35,7 @@ func (b *bench) directory(ctx context.Context) error {
 		return err
 	}
 	defer release()
-	c, err := config.Load(server.DefaultConfig(), config.Options{Path: p.Controllers[0].Config})
+	c, err := config.Load(settings.DefaultConfig(), config.Options{Path: p.Controllers[0].Config})
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 
 	agent "github.com/cassandra-security-manager/csm/agent/config"
 	csm "github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/test/checks/contract"
 )
@@ -22,7 +22,7 @@ func configuration(examples string) ([]contract.Block, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, err := configFile("controller.yaml", filepath.Join(examples, "controller"), server.DefaultConfig())
+	c, err := configFile("controller.yaml", filepath.Join(examples, "controller"), settings.DefaultConfig())
 	if err != nil {
 		return nil, err
 	}

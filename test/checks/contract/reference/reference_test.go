@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	agent "github.com/cassandra-security-manager/csm/agent/config"
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/test/checks/contract/reference"
 )
@@ -31,7 +31,7 @@ func required(check func(*config.Problems)) (out []string) {
 }
 
 func TestTheReferenceOfTheConfigurationIsThatOfTheCode(t *testing.T) {
-	a, c := agent.Defaults(), server.DefaultConfig()
+	a, c := agent.Defaults(), settings.DefaultConfig()
 	checked := c // Check fills in what follows from other keys
 	text := read(t)
 	for _, x := range []struct {

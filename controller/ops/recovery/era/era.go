@@ -1,0 +1,174 @@
+// Package era hands a state over to new controllers.
+package era
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/server/datadir"
+	"github.com/cassandra-security-manager/csm/controller/server/domain"
+	"github.com/cassandra-security-manager/csm/controller/server/metrics"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+)
+
+// Era gives a state a new set of controllers, after a restore or the loss of the majority. It applies ordinary
+// commands to a private copy of the state. The copy takes effect only when it is installed as a Raft snapshot, which is
+// one rename.
+type Era struct {
+	cfg    settings.Config
+	in     datadir.Installation
+	Store  *state.Store
+	log    *privateLog
+	Domain *domain.Domain
+}
+
+// privateLog applies commands to a state that only this process has. The first command skips members.EraLeap indexes.
+type privateLog struct {
+	store *state.Store
+	term  uint64
+
+	mu    sync.Mutex
+	index uint64
+}
+
+// Propose implements state.Log.
+func (l *privateLog) Propose(ctx context.Context, p state.Proposal) (state.Result, error) {
+	if err := ctx.Err(); err != nil {
+		return state.Result{}, err
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := time.Now()
+	if last := l.store.Now(); last.After(now) {
+		now = last
+	}
+	if state.OnlyTries(ctx) {
+		return state.Result{}, l.store.Try(p, now)
+	}
+	e, err := state.NewEnvelope(p, now)
+	if err != nil {
+		return state.Result{}, err
+	}
+	if err := l.store.Check(e); err != nil {
+		return state.Result{}, err
+	}
+	e.Stamp = timestamppb.New(now)
+	data, err := proto.Marshal(e)
+	if err != nil {
+		return state.Result{}, err
+	}
+	if l.index == 0 {
+		l.index = l.store.Applied() + members.EraLeap
+	} else {
+		l.index++
+	}
+	out, ok := l.store.Apply(&raft.Log{Index: l.index, Term: l.term, Type: raft.LogCommand, Data: data}).(*clusterv1.Outcome)
+	if !ok {
+		return state.Result{}, fmt.Errorf("entry %d was answered with no outcome", l.index)
+	}
+	return state.DecodeOutcome(out, e.Kind)
+}
+
+// Open opens the copy of the state in dir. kek opens the data keys that are wrapped for recipient. New entries get a
+// term above both term and the state's own.
+func Open(ctx context.Context, cfg settings.Config, in datadir.Installation, modules []state.Module, dir string, kek *keyring.KEK,
+	recipient string, term uint64, log *slog.Logger) (*Era, error) {
+	store, err := state.Open(ctx,
+		state.Options{Dir: dir, ClusterID: in.SystemID, NodeID: in.NodeID, Modules: modules, Logger: log, Checked: true})
+	if err != nil {
+		return nil, err
+	}
+	r := &Era{cfg: cfg, in: in, Store: store, log: &privateLog{store: store, term: max(term, store.AppliedTerm()) + 1}}
+	r.Domain = domain.AssembleOn(cfg, keyring.New(store, r.log, kek, recipient), store, r.log, metrics.New())
+	return r, nil
+}
+
+// Begin makes next the only controllers, and leaves only them and the recovery share with the data keys. It also raises
+// the agents' targets above any that they have received. from is the backup that the state came from, or nil.
+func (r *Era) Begin(ctx context.Context, next []*clusterv1.Member, cause string, from *backup.File,
+	actor string) (*clusterv1.EraReply, error) {
+	source := "the state of " + r.in.Name
+	if from != nil {
+		source = "backup " + from.Header.ID
+	}
+	if err := r.Domain.Keyring.Unseal(ctx); err != nil {
+		return nil, err
+	}
+	era, err := state.Reply[*clusterv1.EraReply](ctx, r.log, state.Proposal{Actor: actor, Reason: cause,
+		Command: &clusterv1.BeginEra{Members: next, Cause: cause, Source: source}})
+	if err != nil {
+		return nil, err
+	}
+	if err := move.RaiseTargets(ctx, r.log, actor, cause); err != nil {
+		return nil, err
+	}
+	if err := backup.Settle(ctx, r.Store, r.log, from, actor); err != nil {
+		return nil, err
+	}
+	if err := jobs.FailUnfinished(ctx, r.Store, r.log, actor); err != nil {
+		return nil, err
+	}
+	return era, r.rekey(ctx, next, cause, actor)
+}
+
+func (r *Era) rekey(ctx context.Context, next []*clusterv1.Member, cause, actor string) error {
+	kek := map[string]string{keyring.RecoveryRecipient: ""}
+	for _, m := range next {
+		kek[m.Name] = keyring.Fingerprint(m.KekPublic)
+	}
+	holders, err := r.Domain.Keyring.Recipients(ctx)
+	if err != nil {
+		return err
+	}
+	for _, h := range holders {
+		if f, stays := kek[h.Name]; stays && (f == "" || f == keyring.Fingerprint(h.Public)) {
+			continue
+		}
+		if _, err := r.Domain.Keyring.Rotate(ctx, h.Name, actor, cause); err != nil {
+			return err
+		}
+	}
+	for _, m := range next {
+		if err := r.Domain.Keyring.WrapFor(ctx, m.Name, m.KekPublic, actor); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Install makes the copy the state of this controller.
+func (r *Era) Install(ctx context.Context, d datadir.Dir, ccfg consensus.Config) error {
+	pinned, err := r.Store.Pin()
+	if err != nil {
+		return err
+	}
+	defer pinned.Release()
+	info := pinned.Info()
+	err = consensus.Plant(consensus.Seed{DataDir: string(d), NodeID: r.in.NodeID, Advertise: r.cfg.ClusterAddress(),
+		Index: info.Applied, Term: info.AppliedTerm,
+		Write: func(w io.Writer) error {
+			_, err := pinned.Write(w)
+			return err
+		}})
+	if err != nil {
+		return err
+	}
+	_, err = consensus.Prepare(ctx, ccfg)
+	return err
+}

@@ -1,0 +1,166 @@
+// Package domain puts the services that features share on top of a state. A running controller, init, a restore and a
+// drill all use the same assembly.
+package domain
+
+import (
+	"context"
+	"crypto/rand"
+	"log/slog"
+
+	"github.com/jonboulle/clockwork"
+
+	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/grace"
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/keys/tlstickets"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance/signqueue"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
+	"github.com/cassandra-security-manager/csm/controller/pki/systemca"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/server/datadir"
+	"github.com/cassandra-security-manager/csm/controller/server/metrics"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
+	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Domain holds the services that one controller runs on top of its state.
+type Domain struct {
+	Store       *state.Store
+	Log         state.Log
+	Node        *consensus.Node
+	Keyring     *keyring.Keyring
+	Authorities *authority.Authorities
+	Ledger      ledger.Ledger
+	Archive     *archive.Archive
+	Issuance    *issuance.Issuance
+	Handout     *serverkeys.Handout
+	Rules       *rules.Rulebooks
+	Turns       *signqueue.Queue
+	Fleet       *fleet.Fleet
+	Joining     *joining.Joining
+	Rollouts    *rollout.Rollouts
+	Rotations   *rotation.Rotations
+	SystemCA    *systemca.Rotations
+	People      *access.People
+	Grace       *grace.Grace
+	Tickets     *tlstickets.Tickets
+	Metrics     *metrics.Metrics
+}
+
+// OpenStore opens the replicated state, which must be new or have passed consensus.Prepare. Prepare reads the whole
+// state after an unclean stop, so openStore skips that check.
+func OpenStore(ctx context.Context, cfg settings.Config, in datadir.Installation, modules []state.Module, fatal func(error),
+	log *slog.Logger) (*state.Store, error) {
+	return state.Open(ctx, state.Options{
+		Dir: datadir.Dir(cfg.DataDir).Path("state"), ClusterID: in.SystemID, NodeID: in.NodeID,
+		Modules: modules, Logger: log, Fatal: fatal, Checked: true,
+	})
+}
+
+// ConsensusConfig returns this controller's consensus configuration, without a listener. Prepare does not need one.
+func ConsensusConfig(cfg settings.Config, in datadir.Installation, id *datadir.Identity, kek *keyring.KEK, fatal func(error),
+	log *slog.Logger) (consensus.Config, error) {
+	key, err := datadir.KeyHash(id.Key.Public())
+	if err != nil {
+		return consensus.Config{}, err
+	}
+	return consensus.Config{
+		DataDir: cfg.DataDir, ClusterID: in.SystemID, NodeID: in.NodeID, Name: in.Name,
+		Region: cfg.Region, Zone: cfg.Zone, Advertise: cfg.ClusterAddress(), Peers: cfg.JoinPeers,
+		Agents: cfg.AgentsAddress(), Reader: !cfg.Votes,
+		Identity:  consensus.Identity{Certificate: id.Certificate, Roots: id.Roots, TrustDomain: in.TrustDomain(), Key: key},
+		KEKPublic: kek.Public(), Version: cli.Version, Profile: consensus.Profile(cfg.Timers),
+		Fatal: fatal, Logger: log,
+	}, nil
+}
+
+// Assemble puts the domain packages on top of a store and a quorum.
+func Assemble(cfg settings.Config, in datadir.Installation, kek *keyring.KEK, store *state.Store, node *consensus.Node) *Domain {
+	m := metrics.New()
+	// Requests over REST carry their correlation, reason and idempotency into the log; other proposals pass unchanged.
+	log := rest.Log(m.Timed(node))
+	d := AssembleOn(cfg, keyring.New(store, log, kek, in.Name), store, log, m)
+	d.Node = node
+	d.Archive.Store = archive.Mirror{Folder: archive.FolderIn(cfg.DataDir), Peers: node}
+	d.Fleet.Holders(node.Answers)
+	d.Fleet.Regions(node.RegionOf)
+	d.Authorities.JudgeClock(d.JudgeClock)
+	d.Authorities.JudgeState(node)
+	return d
+}
+
+// JudgeClock returns an error if this controller's clock is known to be wrong.
+func (d *Domain) JudgeClock() error {
+	if f := d.Node.Health().ClockWrong; f != nil {
+		return f
+	}
+	return nil
+}
+
+// AssembleOn is like assemble but takes any log: a quorum's, or one that writes to a private copy of the state.
+func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, log state.Log, m *metrics.Metrics) *Domain {
+	clock := clockwork.NewRealClock()
+	d := &Domain{Store: store, Log: log, Keyring: ring, Metrics: m}
+	d.Authorities = authority.New(store, log, d.Keyring, clock, rand.Reader,
+		authority.Options{Addresses: cfg.AddressesIn(store), NameResponder: cfg.PKIOCSP, KeepIssuers: !cfg.CARenewal,
+			AllowBenchmark: benchmark,
+			MaxStateAge:    cfg.PKIMaxStateAge, RestoredAt: restoredAt})
+	d.Archive = archive.New(archive.Options{State: store, Log: log, Store: archive.FolderIn(cfg.DataDir), Keys: ring, Clock: clock})
+	certificates := ledger.NewReplicated(store, clock).WithArchive(d.Archive)
+	d.Ledger = certificates
+	d.Turns = signqueue.New(signqueue.Options{Rate: cfg.Signer.RateLimit, Clock: clock, Observe: d.Metrics.ObserveTurn})
+	d.Rules = rules.New(store, log, clock, issuance.Bases)
+	d.Issuance = issuance.New(d.Authorities, log, clock, rand.Reader,
+		issuance.Options{AllowBenchmark: benchmark, HourlyCap: hourlyCap, Observe: d.Metrics.ObserveIssue, Turns: d.Turns,
+			Rules: d.Rules, Facts: RuleFacts(certificates, func() *fleet.Fleet { return d.Fleet })})
+	d.Handout = serverkeys.New(store, log, d.Keyring, clock)
+	d.Fleet = fleet.New(store, log, clock, d.anchors)
+	d.Fleet.Revocations(ledger.IsRevoked)
+	d.Joining = joining.New(store, log, clock)
+	d.Rollouts = rollout.New(store, log, clock)
+	d.Rotations = rotation.New(store, log, clock, rotation.Rollouts{})
+	d.SystemCA = systemca.New(store, log, clock, d.Authorities)
+	d.People = access.New(store, log)
+	d.Grace = grace.New(store, log, clock)
+	d.Tickets = tlstickets.New(store, log, d.Keyring, clock)
+	return d
+}
+
+// anchors are the DER roots of an authority, as fleet puts them into a cluster's trust bundle.
+func (d *Domain) anchors(ctx context.Context, authority string) ([][]byte, error) {
+	certs, err := d.Authorities.Anchors(ctx, authority)
+	return datadir.RawCertificates(certs), err
+}
+
+// RuleFacts gives templates and policies access to earlier certificates, nodes and clusters.
+func RuleFacts(l *ledger.Replicated, f func() *fleet.Fleet) issuance.Facts {
+	return issuance.Facts{
+		Ledger: l,
+		Node: func(ctx context.Context, name string) (policy.Node, error) {
+			n, err := f().GetNode(ctx, name)
+			i := n.Instance
+			return policy.Node{Name: resource.Last(name), Datacenter: i.Datacenter, Rack: i.Rack, Cassandra: i.Version}, err
+		},
+		HasCluster: func(ctx context.Context, name string) (bool, error) { return f().HasCluster(ctx, name) },
+	}
+}
+
+// restoredAt implements authority.Options.RestoredAt.
+func restoredAt(ctx context.Context, q state.Querier) (uint64, error) {
+	era, err := members.LastEra(ctx, q)
+	return era.Index, err
+}
