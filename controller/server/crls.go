@@ -6,7 +6,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
-	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/controller/server/ports"
 )
@@ -18,7 +18,7 @@ const sealGrace = time.Second
 // serveSavedLists publishes the saved revocation lists while the controller waits for the HSM or Vault of its seal.
 // The port is free again when stop returns.
 func (s *Server) serveSavedLists() (stop func()) {
-	server := ports.HTTPServer(authority.SavedListsHandler(datadir.Dir(s.cfg.DataDir).Path(datadir.CRLs), clockwork.NewRealClock(), s.log), s.log)
+	server := ports.HTTPServer(revocation.SavedListsHandler(datadir.Dir(s.cfg.DataDir).Path(datadir.CRLs), clockwork.NewRealClock(), s.log), s.log)
 	done := make(chan struct{})
 	timer := time.AfterFunc(sealGrace, func() {
 		defer close(done)

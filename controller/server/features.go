@@ -86,6 +86,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuanceapi"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/rulesapi"
 	"github.com/cassandra-security-manager/csm/controller/pki/systemca"
@@ -111,6 +112,7 @@ type Services struct {
 	Store       *state.Store
 	Members     systemapi.Members
 	Authorities *authority.Authorities
+	Publisher   *revocation.Publisher
 	Ledger      ledger.Ledger
 	Archive     *archive.Archive
 	Issuance    *issuance.Issuance
@@ -259,7 +261,7 @@ func (s Services) hsm() feature.Feature {
 }
 
 func (s Services) authority() feature.Feature {
-	d := authorityapi.Deps{Env: s.Env, Members: s.Dialer, Authorities: s.Authorities, Uses: s.Uses}
+	d := authorityapi.Deps{Env: s.Env, Members: s.Dialer, Authorities: s.Authorities, Publisher: s.Publisher, Uses: s.Uses}
 	if s.Vault != nil { // a nil client in the interface would not be nil
 		d.Parent = s.Vault
 	}

@@ -156,7 +156,7 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 	defer node.Close()
 	s.dom = domain.Assemble(s.cfg, s.in, kek, store, node)
 	s.upkeep.Domain = s.dom
-	s.dom.Authorities.SaveLists(datadir.Dir(s.cfg.DataDir).Path(datadir.CRLs), s.log)
+	s.dom.Publisher.SaveLists(datadir.Dir(s.cfg.DataDir).Path(datadir.CRLs), s.log)
 	s.dom.Issuance.Report(s.log)
 	s.events = events.NewRecorder(state.AppendEvents(store, node), clockwork.NewRealClock(), s.log)
 	s.uses = hsmlog.NewRecorder(s.in.Name, node, clockwork.NewRealClock())
@@ -203,7 +203,7 @@ func (s *Server) serve(stop context.Context, ready func()) error {
 	s.dom.Node.ServePeers(peerServices(served)...)
 	api := ports.HTTPServer(s.drain.Serve(ports.EndingWatches(watches, routes)), s.log)
 	api.TLSConfig = services.APIPort.TLSConfig(rest.TLSConfig(s.id.Certificate))
-	pki := ports.HTTPServer(s.dom.Authorities.PKIHandler(), s.log)
+	pki := ports.HTTPServer(s.dom.Publisher.PKIHandler(), s.log)
 	agents := s.agentAPI()
 	agentServer := agents.GRPCServer(agents.TLSConfig(s.id.Certificate, s.id.Roots))
 	lost := s.drill.Simulator.Door // in a drill that loses this controller, its clients lose it too
@@ -290,7 +290,7 @@ func (s *Server) env() feature.Env {
 func (s *Server) services() Services {
 	members := domain.Quorum{Node: s.dom.Node, Controller: s.in.Name, Keyring: s.dom.Keyring, Logger: s.log}
 	return Services{Env: s.env(), Config: s.cfg, Drill: s.drill, Drills: s.drills(), Vault: s.vault, Region: s.cfg.Region,
-		Store: s.dom.Store, Members: members, Authorities: s.dom.Authorities, Ledger: s.dom.Ledger,
+		Store: s.dom.Store, Members: members, Authorities: s.dom.Authorities, Publisher: s.dom.Publisher, Ledger: s.dom.Ledger,
 		Issuance: s.dom.Issuance, Rules: s.dom.Rules, Handout: s.dom.Handout,
 		Fleet: s.dom.Fleet, Joining: s.dom.Joining, Rollouts: s.dom.Rollouts, Rotations: s.dom.Rotations,
 		SystemCA: s.dom.SystemCA, People: s.dom.People, Grace: s.dom.Grace, Backups: s.copies,

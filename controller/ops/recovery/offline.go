@@ -253,7 +253,7 @@ func revocation(der []byte) ([]string, error) {
 	return append(out,
 		"it names revocation lists that no controller serves now: "+strings.Join(leaf.CRLDistributionPoints, " "),
 		"a client that requires them (openssl verify -crl_check, or hard-fail revocation) refuses it once its copy of the list has expired, "+
-			strconv.Itoa(int(authority.DefaultCRLValidity.Hours()/24))+
+			strconv.Itoa(int(revocation.CRLValidity.Hours()/24))+
 			" days after it was made at the latest; Cassandra, left at Java's default, asks for none"), nil
 }
 

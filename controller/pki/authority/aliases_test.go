@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -46,7 +47,7 @@ func (c corporate) renewIntermediate(more ...string) authority.Import {
 	return c.intermediate()
 }
 
-func (w *world) list(t testing.TB, i *authority.Issuer) authority.List {
+func (w *world) list(t testing.TB, i *authority.Issuer) revocation.List {
 	t.Helper()
 	l, err := w.CRL(ctx, i.PublicID, 0)
 	must(t, err)

@@ -19,7 +19,6 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority/ocsp"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -118,9 +117,6 @@ type Store interface {
 	Watch(names ...string) *state.Watch
 }
 
-// DefaultCRLValidity is how long a revocation list is valid if nothing else is said.
-const DefaultCRLValidity = 7 * 24 * time.Hour
-
 // Options of one controller.
 type Options struct {
 	// BaseURLs of the public listeners ("http://csm1.example:9643"), written into every certificate of issuers made from now
@@ -130,12 +126,6 @@ type Options struct {
 	Addresses func(context.Context) []string
 	// CRLShards for issuers made from now on: a power of two, 8 when zero.
 	CRLShards int
-	// CRLValidity is nextUpdate minus thisUpdate, DefaultCRLValidity when zero. A list is built again after half of it.
-	CRLValidity time.Duration
-	// MaxStateAge is how old the state may be when a list or an OCSP response is signed; DefaultMaxStateAge when zero.
-	MaxStateAge time.Duration
-	// RestoredAt, if set, reads the revision at which the state was last restored or recovered; 0 if it never was.
-	RestoredAt func(context.Context, state.Querier) (uint64, error)
 	// NameResponder has certificates of issuers made from now on name the OCSP responder at BaseURLs.
 	NameResponder bool
 	// KeepIssuers has Upkeep leave issuing CAs as they are.
@@ -153,17 +143,8 @@ type Authorities struct {
 	rand    io.Reader
 	options Options
 
-	// clockDoubt returns an error if the clock is too wrong to date a list.
-	clockDoubt func() error
-	replica    Replica
-	aliases    aliasIndex
-	folder     *listFolder
-
 	mu     sync.RWMutex
 	cached map[string]cachedAuthority
-	crls   *crlCache
-
-	responder *ocsp.Responder
 }
 
 // cachedAuthority is a cached authority with the version of the watch at which it was read.
@@ -173,26 +154,15 @@ type cachedAuthority struct {
 	version   uint64 // of the watch when authority was read
 }
 
-// JudgeClock sets the check that runs before a revocation list is dated. With a wrong clock, the list would omit
-// certificates that only seem expired, and clients would reject it. Call it before the first request.
-func (s *Authorities) JudgeClock(doubt func() error) { s.clockDoubt = doubt }
-
 // New returns Authorities. rand provides serial numbers.
 func New(store Store, log state.Log, keys Keys, clock clockwork.Clock, rand io.Reader, o Options) *Authorities {
 	if o.CRLShards == 0 {
 		o.CRLShards = 8
 	}
-	if o.CRLValidity == 0 {
-		o.CRLValidity = DefaultCRLValidity
-	}
-	o.MaxStateAge = cmp.Or(o.MaxStateAge, DefaultMaxStateAge)
 	if o.AllowBenchmark {
 		algorithm.AllowBenchmark()
 	}
-	s := &Authorities{clockDoubt: func() error { return nil }, store: store, log: log, keys: keys, clock: clock, rand: rand, options: o,
-		cached: map[string]cachedAuthority{}, crls: newCRLCache(), replica: onlyReplica{}}
-	s.responder = ocsp.New(s.answerable, s.maySignStatus, clock, rand)
-	return s
+	return &Authorities{store: store, log: log, keys: keys, clock: clock, rand: rand, options: o, cached: map[string]cachedAuthority{}}
 }
 
 // Get reads one authority with its issuers.
@@ -426,7 +396,7 @@ func (s *Authorities) TrustDomain(ctx context.Context) (string, error) {
 func (s *Authorities) ByPublicID(ctx context.Context, id string) (*Issuer, error) {
 	var out []Issuer
 	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		out, err = readIssuers(ctx, q, `public_id = ?`, id)
+		out, err = ReadIssuers(ctx, q, `public_id = ?`, id)
 		return err
 	})
 	if err != nil {

@@ -15,9 +15,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jonboulle/clockwork"
+
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -44,8 +47,19 @@ func wantReason(t testing.TB, err error, reason string) {
 
 const base = "http://csm1.example:9643"
 
-type world struct {
+// controller is what one controller runs of CAs. The tests of package revocation are here too, because they need all of it.
+type controller struct {
 	*authority.Authorities
+	*revocation.Publisher
+}
+
+func newController(l *statetest.Log, ring *keyring.Keyring, clock clockwork.Clock, o authority.Options) *controller {
+	cas := authority.New(l.Store, l, ring, clock, rand.Reader, o)
+	return &controller{cas, revocation.New(cas, l.Store, ring, clock, rand.Reader, revocation.Options{})}
+}
+
+type world struct {
+	*controller
 	log *statetest.Log
 	kek *keyring.KEK
 }
@@ -73,17 +87,17 @@ func newWorldOn(t testing.TB, l *statetest.Log, o authority.Options) *world {
 	public, _, err := keyring.NewRecovery()
 	must(t, err)
 	must(t, ring.Initialise(ctx, "test", public))
-	return &world{authority.New(l.Store, l, ring, l.Clock, rand.Reader, o), l, kek}
+	return &world{newController(l, ring, l.Clock, o), l, kek}
 }
 
 // other is the same system on another controller, unsealed or not.
-func (w *world) other(t testing.TB, unsealed bool) *authority.Authorities {
+func (w *world) other(t testing.TB, unsealed bool) *controller {
 	t.Helper()
 	ring := keyring.New(w.log.Store, w.log, w.kek, "c1")
 	if unsealed {
 		must(t, ring.Unseal(ctx))
 	}
-	return authority.New(w.log.Store, w.log, ring, w.log.Clock, rand.Reader, authority.Options{})
+	return newController(w.log, ring, w.log.Clock, authority.Options{})
 }
 
 func (w *world) root(t testing.TB) *authority.Authority {
@@ -125,7 +139,7 @@ func (w *world) record(t testing.TB, i *authority.Issuer, serial int64) (name st
 	return r.Name
 }
 
-func serials(t testing.TB, l authority.List) []int64 {
+func serials(t testing.TB, l revocation.List) []int64 {
 	t.Helper()
 	list, err := x509.ParseRevocationList(l.DER)
 	must(t, err)
@@ -289,7 +303,7 @@ func TestARevocationIsInItsShardAtOnceAndNowhereElse(t *testing.T) {
 func TestAListIsKeptUntilHalfOfItsLife(t *testing.T) {
 	w := newWorld(t)
 	i := w.issuer(t, w.root(t), "eu")
-	get := func() authority.List {
+	get := func() revocation.List {
 		l, err := w.CRL(ctx, i.PublicID, 1)
 		must(t, err)
 		return l

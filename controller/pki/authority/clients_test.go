@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 )
 
 // What follows asks the responder and the lists with programs that others wrote.
@@ -81,8 +81,8 @@ func TestJavaChecksByOCSPAndByLists(t *testing.T) {
 	must(t, err)
 	p.revokeCertificate(t, name)
 	var lists []byte
-	for _, get := range []func() (authority.List, error){func() (authority.List, error) { return p.CRL(ctx, p.root.PublicID, 0) },
-		func() (authority.List, error) { return before, nil }, func() (authority.List, error) {
+	for _, get := range []func() (revocation.List, error){func() (revocation.List, error) { return p.CRL(ctx, p.root.PublicID, 0) },
+		func() (revocation.List, error) { return before, nil }, func() (revocation.List, error) {
 			return p.DeltaCRL(ctx, p.issuer.PublicID, 0)
 		}} {
 		l, err := get()

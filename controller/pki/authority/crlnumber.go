@@ -26,7 +26,7 @@ var (
 	// lowestOwnNumber is below every number that CSM gives a list, because each contains a Unix time after 2004.
 	lowestOwnNumber = big.NewInt(1 << 30)
 	// highestFloor leaves room for a revision and a time in the 20 bytes of a positive CRL number (RFC 5280, 5.2.3).
-	highestFloor = new(big.Int).Sub(new(big.Int).Lsh(big.NewInt(1), 159), new(big.Int).Lsh(big.NewInt(1), 64+timeBits))
+	highestFloor = new(big.Int).Sub(new(big.Int).Lsh(big.NewInt(1), 159), new(big.Int).Lsh(big.NewInt(1), 64+CRLTimeBits))
 )
 
 // needsFloor reports whether the number of an imported list could be above that of CSM's next one.
@@ -51,7 +51,7 @@ func (s *Authorities) checkListNumber(ctx context.Context, list *x509.Revocation
 
 // raiseCRLNumber handles RaiseCRLNumber.
 func raiseCRLNumber(a *state.Apply, c *clusterv1.RaiseCRLNumber) (*clusterv1.Empty, error) {
-	old, err := floorOf(a.Context(), a.Querier(), c.Issuer)
+	old, err := CRLFloor(a.Context(), a.Querier(), c.Issuer)
 	if err != nil || new(big.Int).SetBytes(c.Number).Cmp(old) <= 0 {
 		return &clusterv1.Empty{}, err
 	}
@@ -60,8 +60,8 @@ func raiseCRLNumber(a *state.Apply, c *clusterv1.RaiseCRLNumber) (*clusterv1.Emp
 	return &clusterv1.Empty{}, err
 }
 
-// floorOf returns the highest list number that was imported for one of the issuers, or 0.
-func floorOf(ctx context.Context, q state.Querier, issuers ...string) (*big.Int, error) {
+// CRLFloor returns the highest list number that was imported for one of the issuers, or 0.
+func CRLFloor(ctx context.Context, q state.Querier, issuers ...string) (*big.Int, error) {
 	floor := new(big.Int)
 	for _, issuer := range issuers {
 		var stored []byte
@@ -75,3 +75,6 @@ func floorOf(ctx context.Context, q state.Querier, issuers ...string) (*big.Int,
 	}
 	return floor, nil
 }
+
+// CRLTimeBits is the part of a list's number that holds its date.
+const CRLTimeBits = 40

@@ -71,7 +71,7 @@ func (a *Authority) checkCross(chain []*x509.Certificate, now time.Time) error {
 	c := chain[0]
 	var ours *x509.Certificate
 	for _, i := range a.Issuers {
-		if !i.external() && bytes.Equal(i.Certificate.RawSubject, c.RawSubject) &&
+		if !i.External() && bytes.Equal(i.Certificate.RawSubject, c.RawSubject) &&
 			certificate.SameKey(i.Certificate.PublicKey, c.PublicKey) {
 			ours = i.Certificate
 		}

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
@@ -70,7 +71,7 @@ func TestOpenSSLSeesARevocationInTheDeltaListOfAnotherController(t *testing.T) {
 	w.log.Clock.Advance(10 * 24 * time.Hour)
 	leaf, _ := w.leaf(t, i, 1002)
 	there := w.other(t, true)
-	list := func(l authority.List, err error) []byte {
+	list := func(l revocation.List, err error) []byte {
 		t.Helper()
 		must(t, err)
 		return l.DER
@@ -118,11 +119,11 @@ func TestADeltaListContinuesEveryCompleteListThatIsStillValid(t *testing.T) {
 	i := w.issuer(t, w.root(t), "eu")
 	there := w.other(t, true)
 	const day = 24 * time.Hour
-	var complete []authority.List
+	var complete []revocation.List
 	for n := range int64(40) { // a revocation on some days, and both controllers are asked in turn
-		from, delta := w.Authorities, there
+		from, delta := w.controller, there
 		if n%2 == 0 {
-			from, delta = there, w.Authorities
+			from, delta = there, w.controller
 		}
 		if n%5 == 3 {
 			w.revoke(t, i, 2*n)

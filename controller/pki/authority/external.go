@@ -23,8 +23,8 @@ const Intermediate Kind = "intermediate"
 // externalKey begins the name of a key that is not in the keyring.
 const externalKey = "external/"
 
-// external says that the key of an issuer is not here.
-func (i *Issuer) external() bool { return strings.HasPrefix(i.Key, externalKey) }
+// External reports whether the issuer's key is not in this system.
+func (i *Issuer) External() bool { return strings.HasPrefix(i.Key, externalKey) }
 
 // subject of an issuing CA: the request asks for it, and the certificate must carry its common name.
 func subject(authority, tenant, region string, n int) pkix.Name {

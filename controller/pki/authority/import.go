@@ -22,8 +22,8 @@ import (
 // importedKey begins the last part of the name of a key that came with its CA.
 const importedKey = "imported-"
 
-// imported says that an issuer signed elsewhere before.
-func (i *Issuer) imported() bool { return strings.HasPrefix(resource.Last(i.Key), importedKey) }
+// Imported reports whether the issuer signed elsewhere before.
+func (i *Issuer) Imported() bool { return strings.HasPrefix(resource.Last(i.Key), importedKey) }
 
 // Import is a CA that signed elsewhere until now.
 type Import struct {
@@ -179,7 +179,7 @@ func (s *Authorities) checkNewKey(ctx context.Context, p *installation) error {
 // takes checks that an authority, new or existing, can hold an imported CA. For an existing one it completes the plan.
 func (a *Authority) takes(p *installation) error {
 	switch known := a.withCertificate(p.chain[0]); {
-	case known != nil && known.external():
+	case known != nil && known.External():
 		return fault.New(fault.Conflict, "issuer-exists", "%s has this CA already, without its key", a.Name).
 			Do("import it as an authority of its own")
 	case known != nil:
@@ -207,7 +207,7 @@ func (s *Authorities) checkRevoked(ctx context.Context, ca *x509.Certificate, li
 			Do("give the newest list of this very CA")
 	}
 	for _, e := range list.Extensions {
-		if e.Id.Equal(oidDeltaIndicator) {
+		if e.Id.Equal(OIDDeltaIndicator) {
 			return fault.New(fault.Invalid, "bad-crl", "this is a delta revocation list, which lacks older revocations").
 				Do("give the complete list")
 		}

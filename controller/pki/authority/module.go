@@ -254,7 +254,8 @@ func bytesOf(b []byte) []byte {
 const issuerColumns = `name, authority, public_id, kind, region, zone, key, parent, state, crl_shards, base_urls, create_time, revision, certificate,
 	EXISTS (SELECT 1 FROM named_responders r WHERE r.public_id = issuers.public_id)`
 
-func readIssuers(ctx context.Context, q state.Querier, where string, args ...any) ([]Issuer, error) {
+// ReadIssuers returns the issuers that an SQL condition selects.
+func ReadIssuers(ctx context.Context, q state.Querier, where string, args ...any) ([]Issuer, error) {
 	rows, err := q.QueryContext(ctx, `SELECT `+issuerColumns+` FROM issuers WHERE `+where+` ORDER BY kind DESC, name`, args...)
 	if err != nil {
 		return nil, err
@@ -337,7 +338,7 @@ func read(ctx context.Context, q state.Querier, where string, args ...any) ([]Au
 		if out[k].KeyProtection, err = keyring.ProtectionOf(ctx, q, out[k].Name); err != nil {
 			return nil, err
 		}
-		if out[k].Issuers, err = readIssuers(ctx, q, `authority = ?`, out[k].Name); err != nil {
+		if out[k].Issuers, err = ReadIssuers(ctx, q, `authority = ?`, out[k].Name); err != nil {
 			return nil, err
 		}
 	}

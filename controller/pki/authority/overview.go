@@ -4,11 +4,13 @@ import (
 	"context"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-func (s *Authorities) all(ctx context.Context) ([]Authority, error) {
+// All returns every authority, the system's too.
+func (s *Authorities) All(ctx context.Context) ([]Authority, error) {
 	return state.Read(ctx, s.store, func(ctx context.Context, q state.Querier) ([]Authority, error) {
 		return read(ctx, q, `1 = 1`)
 	})
@@ -16,10 +18,10 @@ func (s *Authorities) all(ctx context.Context) ([]Authority, error) {
 
 // SigningIssuers returns the issuers of all authorities that sign new certificates: the newest active one of each region.
 func (s *Authorities) SigningIssuers(ctx context.Context) (out []Issuer, err error) {
-	all, err := s.all(ctx)
+	all, err := s.All(ctx)
 	for _, a := range all {
 		for k := range a.Issuers {
-			if i := &a.Issuers[k]; i.Kind == Issuing && i.State == Active && !i.Shredded() && a.signs(i) {
+			if i := &a.Issuers[k]; i.Kind == Issuing && i.State == Active && !i.Shredded() && a.Signs(i) {
 				out = append(out, *i)
 			}
 		}
@@ -29,11 +31,36 @@ func (s *Authorities) SigningIssuers(ctx context.Context) (out []Issuer, err err
 
 // Requiring returns the names of the authorities whose keys must have this protection, unless they are shredded.
 func (s *Authorities) Requiring(ctx context.Context, p keyring.Protection) (names []string, err error) {
-	all, err := s.all(ctx)
+	all, err := s.All(ctx)
 	for _, a := range all {
 		if a.KeyProtection == p && !slices.ContainsFunc(a.Issuers, func(i Issuer) bool { return i.Shredded() }) {
 			names = append(names, a.Name)
 		}
 	}
 	return names, err
+}
+
+// Active are the active issuers of every authority, the system's too, whose keys the system holds.
+func (s *Authorities) Active(ctx context.Context) (out []Issuer, err error) {
+	err = s.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		all, err := read(ctx, q, `1 = 1`)
+		for _, a := range all {
+			for _, i := range a.Issuers {
+				if i.State == Active && !i.External() && !i.Shredded() {
+					out = append(out, i)
+				}
+			}
+		}
+		return err
+	})
+	return out, err
+}
+
+// UnblockedKeys counts the keys that were revoked as compromised and still get certificates, because the upgrade is not finalized.
+func (s *Authorities) UnblockedKeys(ctx context.Context) (n int, err error) {
+	err = s.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		n, err = ledger.UnblockedKeys(ctx, q)
+		return err
+	})
+	return n, err
 }

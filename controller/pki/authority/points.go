@@ -21,7 +21,7 @@ func (i *Issuer) CertificateURLs() []string {
 func (i *Issuer) CRLURLs(shard int) []string {
 	var out []string
 	for _, u := range i.BaseURLs {
-		out = append(out, u+"/crl/"+i.PublicID+"/"+strconv.Itoa(shard)+listSuffix)
+		out = append(out, u+"/crl/"+i.PublicID+"/"+strconv.Itoa(shard)+CRLSuffix)
 	}
 	return out
 }
@@ -30,7 +30,7 @@ func (i *Issuer) CRLURLs(shard int) []string {
 func (i *Issuer) DeltaURLs(shard int) []string {
 	var out []string
 	for _, u := range i.BaseURLs {
-		out = append(out, u+"/crl/"+i.PublicID+"/"+strconv.Itoa(shard)+deltaSuffix)
+		out = append(out, u+"/crl/"+i.PublicID+"/"+strconv.Itoa(shard)+DeltaCRLSuffix)
 	}
 	return out
 }
@@ -48,12 +48,12 @@ func (i *Issuer) ResponderURLs() []string {
 // cases. OpenSSL's -crl_check_all (nginx, HAProxy) looks for a root in the root's own list, and rejects a sharded one
 // as "of a different scope". An imported CA's earlier certificates name another list, or none. And without URLs, a list
 // cannot name its shard.
-func (i *Issuer) unsharded() bool { return i.Kind == Root || i.imported() || len(i.BaseURLs) == 0 }
+func (i *Issuer) unsharded() bool { return i.Kind == Root || i.Imported() || len(i.BaseURLs) == 0 }
 
 // Lists is how many different lists an issuer has; none for the CA of another company.
 func (i *Issuer) Lists() int {
 	switch {
-	case i.external():
+	case i.External():
 		return 0
 	case i.unsharded():
 		return 1
@@ -104,3 +104,71 @@ func onePoint(id asn1.ObjectIdentifier, urls []string) pkix.Extension {
 	}
 	return pkix.Extension{Id: id, Value: names}
 }
+
+// OIDDeltaIndicator marks a delta list (RFC 5280, 5.2.4).
+var OIDDeltaIndicator = asn1.ObjectIdentifier{2, 5, 29, 27}
+
+// ListExtensions say what a list is for, and how it goes together with others: a complete list names its delta list
+// (RFC 5280, 5.2.6), and a delta list the complete one that it continues (5.2.4).
+func (i *Issuer) ListExtensions(shard int, base *big.Int) (out []pkix.Extension, err error) {
+	if base != nil {
+		number, err := asn1.Marshal(base)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, pkix.Extension{Id: OIDDeltaIndicator, Critical: true, Value: number})
+	}
+	if len(i.BaseURLs) == 0 {
+		return out, nil
+	}
+	if !i.unsharded() {
+		point, err := distributionPoint(i.CRLURLs(shard))
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, point)
+	}
+	if base == nil {
+		out = append(out, onePoint(oidFreshestCRL, i.DeltaURLs(shard)))
+	}
+	return out, nil
+}
+
+// distributionPoint is the critical issuing distribution point (RFC 5280, 5.2.5) with the URLs of this shard: it says that
+// the list holds only the certificates that point at it.
+func distributionPoint(urls []string) (pkix.Extension, error) {
+	names := make([]asn1.RawValue, 0, len(urls))
+	for _, u := range urls {
+		names = append(names, asn1.RawValue{Class: asn1.ClassContextSpecific, Tag: 6, Bytes: []byte(u)})
+	}
+	var full []byte
+	for _, n := range names {
+		b, err := asn1.Marshal(n)
+		if err != nil {
+			return pkix.Extension{}, err
+		}
+		full = append(full, b...)
+	}
+	value, err := asn1.Marshal(struct {
+		Point asn1.RawValue
+	}{asn1.RawValue{Class: asn1.ClassContextSpecific, Tag: 0, IsCompound: true,
+		Bytes: mustMarshal(asn1.RawValue{Class: asn1.ClassContextSpecific, Tag: 0, IsCompound: true, Bytes: full})}})
+	if err != nil {
+		return pkix.Extension{}, err
+	}
+	return pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 28}, Critical: true, Value: value}, nil
+}
+
+func mustMarshal(v asn1.RawValue) []byte {
+	b, err := asn1.Marshal(v)
+	if err != nil {
+		panic(err) // a raw value always encodes
+	}
+	return b
+}
+
+// The endings of the paths of complete lists and delta lists.
+const (
+	CRLSuffix      = ".crl"
+	DeltaCRLSuffix = "-delta.crl"
+)

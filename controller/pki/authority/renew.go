@@ -34,7 +34,7 @@ func (s *Authorities) renewable(ctx context.Context, name string) (*Authority, *
 	case i.Kind == Root:
 		return nil, nil, nil, fault.New(fault.Refused, "root-renewal", "%s is a root: nodes trust that very certificate", name).
 			Do("create another authority with `csm ca create`, and move each cluster to it: `csm rotation plan --to NEW`")
-	case !a.underOwnRoot(i):
+	case !a.UnderOwnRoot(i):
 		return nil, nil, nil, fault.New(fault.Refused, "external-root", "the CA that signed %s is not here", name).
 			Do("make a request with `csm ca csr %s --region %s`, have it signed, and install the chain; if Vault signs it, add --parent vault:MOUNT",
 				ca, i.Region)

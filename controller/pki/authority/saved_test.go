@@ -3,6 +3,7 @@ package authority_test
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"crypto/x509"
 	"log/slog"
 	"net/http"
@@ -13,18 +14,19 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+
 	"golang.org/x/crypto/ocsp"
 
-	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 var discard = slog.New(slog.DiscardHandler)
 
 // restarted is a controller with an empty memory and the lists of a folder.
-func (w *world) restarted(t *testing.T, dir string, canSign bool) *authority.Authorities {
+func (w *world) restarted(t *testing.T, dir string, canSign bool) *controller {
 	s := w.other(t, canSign)
 	s.SaveLists(dir, discard)
 	return s
@@ -57,7 +59,7 @@ func TestASavedListIsServedWithoutTheKeyUntilItExpiresOrLacksARevocation(t *test
 	_, err = w.restarted(t, dir, false).CRL(ctx, i.PublicID, 1) // only RefreshLists asked for it
 	must(t, err)
 	path := "/crl/" + i.PublicID + "/"
-	beforeSeal := authority.SavedListsHandler(dir, w.log.Clock, discard)
+	beforeSeal := revocation.SavedListsHandler(dir, w.log.Clock, discard)
 	if r := fetch(beforeSeal, path+"0.crl"); !bytes.Equal(r.Body.Bytes(), saved.DER) {
 		t.Errorf("while waiting for the seal: %d", r.Code)
 	}
@@ -114,9 +116,11 @@ func TestAListThatCannotBeSavedIsServedAndSavedLater(t *testing.T) {
 
 func TestListNumbersDoNotGoBackAfterARestartOrARestore(t *testing.T) {
 	var restored uint64
-	o := options()
-	o.RestoredAt = func(context.Context, state.Querier) (uint64, error) { return restored, nil }
-	w, dir := newWorldAt(t, statetest.Start, o), t.TempDir()
+	w, dir := newWorld(t), t.TempDir()
+	ring := keyring.New(w.log.Store, w.log, w.kek, "c1")
+	must(t, ring.Unseal(ctx))
+	w.Publisher = revocation.New(w.Authorities, w.log.Store, ring, w.log.Clock, rand.Reader,
+		revocation.Options{RestoredAt: func(context.Context, state.Querier) (uint64, error) { return restored, nil }})
 	w.SaveLists(dir, discard)
 	a := w.root(t)
 	i := w.issuer(t, a, "eu")
@@ -142,7 +146,7 @@ func (r *replica) Removed() error          { return r.removed }
 func (r *replica) StateAge() time.Duration { return r.age }
 
 func TestAControllerWithAnOldStateSignsNothingAndARemovedOneServesNothing(t *testing.T) {
-	p, own, dir := publish(t), &replica{age: authority.DefaultMaxStateAge}, t.TempDir()
+	p, own, dir := publish(t), &replica{age: revocation.DefaultMaxStateAge}, t.TempDir()
 	p.JudgeState(own)
 	p.SaveLists(dir, discard)
 	answers := func(c *x509.Certificate) bool {

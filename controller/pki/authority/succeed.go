@@ -31,8 +31,8 @@ func renewalDue(notBefore, notAfter, until, now time.Time) bool {
 	return left < min(notAfter.Sub(notBefore)/2, longestLeaf+renewalMargin) && until.Sub(notAfter) >= renewalMargin
 }
 
-// signs says that an issuing CA is the one that signs for its region: the newest active one.
-func (a *Authority) signs(i *Issuer) bool {
+// Signs reports whether an issuing CA is the one that signs for its region: the newest active one.
+func (a *Authority) Signs(i *Issuer) bool {
 	for k := range a.Issuers {
 		o := &a.Issuers[k]
 		if o.Kind == Issuing && o.State == Active && o.Region == i.Region && o.Name != i.Name &&
@@ -43,10 +43,10 @@ func (a *Authority) signs(i *Issuer) bool {
 	return i.State == Active
 }
 
-// underOwnRoot says that the root that signed an issuing CA is in the keyring.
-func (a *Authority) underOwnRoot(i *Issuer) bool {
+// UnderOwnRoot reports whether the root that signed an issuing CA is in the keyring.
+func (a *Authority) UnderOwnRoot(i *Issuer) bool {
 	parent := a.issuer(i.Parent)
-	return i.Kind == Issuing && !i.external() && parent != nil && parent.Kind == Root && !parent.external()
+	return i.Kind == Issuing && !i.External() && parent != nil && parent.Kind == Root && !parent.External()
 }
 
 // upkeep lists the work that is due for an authority's issuing CAs.
@@ -58,7 +58,7 @@ type upkeep struct {
 // upkeep decides by the state alone: pure.
 func (a *Authority) upkeep(now time.Time) (u upkeep) {
 	root := newestRoot(a)
-	if root == nil || root.external() || root.Shredded() || a.State != Active || a.Name == SystemName {
+	if root == nil || root.External() || root.Shredded() || a.State != Active || a.Name == SystemName {
 		return u
 	}
 	until := now.Add(IssuerValidity)
@@ -67,11 +67,11 @@ func (a *Authority) upkeep(now time.Time) (u upkeep) {
 	}
 	for k := range a.Issuers {
 		i := &a.Issuers[k]
-		if i.State != Active || !a.underOwnRoot(i) {
+		if i.State != Active || !a.UnderOwnRoot(i) {
 			continue
 		}
 		c := i.Certificate
-		switch signs := a.signs(i); {
+		switch signs := a.Signs(i); {
 		case signs && renewalDue(c.NotBefore, c.NotAfter, until, now):
 			u.replace = append(u.replace, i)
 		case !signs && renewalDue(c.NotBefore, c.NotAfter, c.NotAfter.Add(renewalMargin), now):

@@ -29,11 +29,11 @@ func (w *world) classical(t *testing.T, validity time.Duration) (*authority.Auth
 }
 
 // later is the same system on a controller whose clock is ahead: to advance the clock of the state by years takes a minute.
-func (w *world) later(t *testing.T, d time.Duration, o authority.Options) *authority.Authorities {
+func (w *world) later(t *testing.T, d time.Duration, o authority.Options) *controller {
 	t.Helper()
 	ring := keyring.New(w.log.Store, w.log, w.kek, "c1")
 	must(t, ring.Unseal(ctx))
-	return authority.New(w.log.Store, w.log, ring, clockwork.NewFakeClockAt(w.log.Clock.Now().Add(d)), rand.Reader, o)
+	return newController(w.log, ring, clockwork.NewFakeClockAt(w.log.Clock.Now().Add(d)), o)
 }
 
 // states of the issuing CAs of the authority "internal".

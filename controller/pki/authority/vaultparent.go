@@ -87,7 +87,7 @@ func (a *Authority) VaultParent() (parent string) {
 // CheckRenewByParent says why a CA elsewhere cannot renew or replace an issuer.
 func (s *Authorities) CheckRenewByParent(ctx context.Context, i *Issuer) error {
 	switch {
-	case i.Kind != Issuing || i.external():
+	case i.Kind != Issuing || i.External():
 		return fault.New(fault.Refused, "not-issuing", "%s is not an issuing CA whose key is here", i.Name).
 			Do("`csm ca get %s` lists the issuing CAs", resource.Last(i.Authority))
 	case i.State != Active:
@@ -132,7 +132,7 @@ func (a *Authority) dueInVault(now time.Time) (due []*Issuer) {
 	until := now.Add(min(IssuerValidity, root.NotAfter.Sub(now)))
 	for k := range a.Issuers {
 		i := &a.Issuers[k]
-		if i.VaultParent != "" && a.signs(i) && renewalDue(i.Certificate.NotBefore, i.Certificate.NotAfter, until, now) {
+		if i.VaultParent != "" && a.Signs(i) && renewalDue(i.Certificate.NotBefore, i.Certificate.NotAfter, until, now) {
 			due = append(due, i)
 		}
 	}

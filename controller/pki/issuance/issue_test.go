@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/signqueue"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -226,7 +227,8 @@ func TestOpenSSLVerifiesTheChainAndSeesTheRevocation(t *testing.T) {
 			signer *authority.Issuer
 			serial *big.Int
 		}{{i, chain[0].SerialNumber}, {root, chain[1].SerialNumber}} {
-			l, err := w.authorities.CRL(ctx, x.signer.PublicID, x.signer.Shard(x.serial))
+			lists := revocation.New(w.authorities, w.log.Store, w.keyring, w.log.Clock, rand.Reader, revocation.Options{})
+			l, err := lists.CRL(ctx, x.signer.PublicID, x.signer.Shard(x.serial))
 			must(t, err)
 			b, err := exec.Command(bin, "crl", "-inform", "DER", "-in", write("crl.der", l.DER)).Output()
 			must(t, err)

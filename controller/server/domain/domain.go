@@ -23,6 +23,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/signqueue"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
 	"github.com/cassandra-security-manager/csm/controller/pki/systemca"
@@ -44,6 +45,7 @@ type Domain struct {
 	Node        *consensus.Node
 	Keyring     *keyring.Keyring
 	Authorities *authority.Authorities
+	Publisher   *revocation.Publisher
 	Ledger      ledger.Ledger
 	Archive     *archive.Archive
 	Issuance    *issuance.Issuance
@@ -98,8 +100,8 @@ func Assemble(cfg settings.Config, in datadir.Installation, kek *keyring.KEK, st
 	d.Archive.Store = archive.Mirror{Folder: archive.FolderIn(cfg.DataDir), Peers: node}
 	d.Fleet.Holders(node.Answers)
 	d.Fleet.Regions(node.RegionOf)
-	d.Authorities.JudgeClock(d.JudgeClock)
-	d.Authorities.JudgeState(node)
+	d.Publisher.JudgeClock(d.JudgeClock)
+	d.Publisher.JudgeState(node)
 	return d
 }
 
@@ -117,8 +119,9 @@ func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, 
 	d := &Domain{Store: store, Log: log, Keyring: ring, Metrics: m}
 	d.Authorities = authority.New(store, log, d.Keyring, clock, rand.Reader,
 		authority.Options{Addresses: cfg.AddressesIn(store), NameResponder: cfg.PKIOCSP, KeepIssuers: !cfg.CARenewal,
-			AllowBenchmark: benchmark,
-			MaxStateAge:    cfg.PKIMaxStateAge, RestoredAt: restoredAt})
+			AllowBenchmark: benchmark})
+	d.Publisher = revocation.New(d.Authorities, store, ring, clock, rand.Reader,
+		revocation.Options{MaxStateAge: cfg.PKIMaxStateAge, RestoredAt: restoredAt})
 	d.Archive = archive.New(archive.Options{State: store, Log: log, Store: archive.FolderIn(cfg.DataDir), Keys: ring, Clock: clock})
 	certificates := ledger.NewReplicated(store, clock).WithArchive(d.Archive)
 	d.Ledger = certificates
@@ -159,7 +162,7 @@ func RuleFacts(l *ledger.Replicated, f func() *fleet.Fleet) issuance.Facts {
 	}
 }
 
-// restoredAt implements authority.Options.RestoredAt.
+// restoredAt implements revocation.Options.RestoredAt.
 func restoredAt(ctx context.Context, q state.Querier) (uint64, error) {
 	era, err := members.LastEra(ctx, q)
 	return era.Index, err

@@ -38,6 +38,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
 	"github.com/cassandra-security-manager/csm/controller/pki/systemca"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
@@ -134,7 +135,8 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	services := server.Services{Keyring: ring, Tokens: tokens, Peers: hsmapi.NewPeers("csm1", "eu", w.Quorum),
 		Uses:   hsmlog.NewRecorder("csm1", log, w.Log.Clock),
 		Region: "eu", Store: w.Log.Store, Members: w.Quorum, Authorities: authorities, Ledger: certificates,
-		Archive: segments, Issuance: w.Issue, Rules: rules, Handout: serverkeys.New(w.Log.Store, log, ring, w.Log.Clock),
+		Publisher: revocation.New(authorities, w.Log.Store, ring, w.Log.Clock, rand.Reader, revocation.Options{}),
+		Archive:   segments, Issuance: w.Issue, Rules: rules, Handout: serverkeys.New(w.Log.Store, log, ring, w.Log.Clock),
 		Fleet: w.Fleet, Joining: w.Joining, Rollouts: w.Rollouts, Rotations: w.Rotations, SystemCA: w.SystemCA,
 		People: w.People, Grace: w.Grace, Unsealed: ring.Unsealed}
 	services.Dialer, services.Config = w.Quorum, settings.DefaultConfig()

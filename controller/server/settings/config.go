@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing/otlp"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
@@ -139,7 +139,7 @@ func DefaultConfig() Config {
 		Tracing:   otlp.DefaultConfig(),
 		Log:       cli.Log{Level: "info", Format: "json"},
 
-		PKIMaxStateAge: authority.DefaultMaxStateAge,
+		PKIMaxStateAge: revocation.DefaultMaxStateAge,
 	}
 }
 

@@ -129,7 +129,7 @@ func (b *bench) revocations(ctx context.Context) error {
 		for range 9 {
 			w.Log.Clock.Advance(4 * 24 * time.Hour) // each list serves for half a week
 			before := processor()
-			l, err := s.Authorities.CRL(ctx, root.PublicID, 0)
+			l, err := s.Publisher.CRL(ctx, root.PublicID, 0)
 			if err != nil {
 				return err
 			}

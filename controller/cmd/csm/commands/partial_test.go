@@ -15,6 +15,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server"
@@ -115,13 +116,13 @@ func TestBulkRevocationIsRefusedUntilTheUpgradeIsFinalized(t *testing.T) {
 type cutOff struct{}
 
 func (cutOff) Removed() error          { return nil }
-func (cutOff) StateAge() time.Duration { return 2 * authority.DefaultMaxStateAge }
+func (cutOff) StateAge() time.Duration { return 2 * revocation.DefaultMaxStateAge }
 
 func TestCompleteListsArePrintedAfterTheDeltaListsExpired(t *testing.T) {
-	var authorities *authority.Authorities
-	u := newUserWith(t, func(_ *rest.Deps, s *server.Services) { authorities = s.Authorities })
+	var publisher *revocation.Publisher
+	u := newUserWith(t, func(_ *rest.Deps, s *server.Services) { publisher = s.Publisher })
 	before := u.ok(u.run("ca", "crl", "internal", "--pem")).out
-	authorities.JudgeState(cutOff{})
+	publisher.JudgeState(cutOff{})
 	u.w.Pass(2 * 24 * time.Hour)
 	u.exits(5, u.run("ca", "crl", "internal", "--delta"))
 	if after := u.ok(u.run("ca", "crl", "internal", "--pem")).out; after != before || !strings.Contains(after, "X509 CRL") {

@@ -67,7 +67,7 @@ func (w *Work) NewestBackup(ctx context.Context) (newest backup.Backup, err erro
 func (w *Work) Sign(ctx context.Context, d drill.Duty, tell func(string)) error {
 	signed, first := 0, time.Now()
 	for ctx.Err() == nil {
-		n, err := signLists(ctx, w.Domain.Authorities, inHSM)
+		n, err := signLists(ctx, w.Domain, inHSM)
 		if ctx.Err() != nil {
 			break
 		}
@@ -103,8 +103,8 @@ func inAnyPlace(authority.Issuer) bool { return true }
 
 // signLists has each active issuer that which selects sign its first revocation list again, and verifies the
 // signatures.
-func signLists(ctx context.Context, a *authority.Authorities, which func(authority.Issuer) bool) (signed int, err error) {
-	all, err := a.Active(ctx)
+func signLists(ctx context.Context, dom *domain.Domain, which func(authority.Issuer) bool) (signed int, err error) {
+	all, err := dom.Authorities.Active(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -112,7 +112,7 @@ func signLists(ctx context.Context, a *authority.Authorities, which func(authori
 		if !which(i) {
 			continue
 		}
-		l, err := a.BuildCRL(ctx, i.PublicID, 0, false)
+		l, err := dom.Publisher.BuildCRL(ctx, i.PublicID, 0, false)
 		if err != nil {
 			return signed, fault.Wrap(err, fault.Unavailable, "not-signed", "%s does not sign", i.Name).Do("%s", fault.From(err).Remedy)
 		}
@@ -272,7 +272,7 @@ func (t *twin) sign(ctx context.Context) (signed int, err error) {
 	if _, _, err := node.CreateJoinToken(ctx, consensus.TokenSpec{}, "drill"); err != nil {
 		return 0, err
 	}
-	signed, err = signLists(ctx, dom.Authorities, inAnyPlace)
+	signed, err = signLists(ctx, dom, inAnyPlace)
 	select {
 	case err = <-broken:
 	default:

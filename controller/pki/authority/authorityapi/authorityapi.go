@@ -7,6 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -20,6 +21,7 @@ type Deps struct {
 		Members(ctx context.Context) ([]consensus.Member, error)
 	}
 	Authorities *authority.Authorities
+	Publisher   *revocation.Publisher
 	// Parent is Vault; nil without one.
 	Parent Parent
 	// Uses records what Parent signs.
@@ -37,7 +39,7 @@ func Feature(d Deps) feature.Feature {
 		Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
 		Loops: []feature.Loop{
 			{Name: "replace issuing CAs in time", Leader: true, Every: 10 * time.Minute, Run: d.Authorities.Upkeep},
-			{Name: "refresh revocation lists", Every: 5 * time.Minute, Run: d.Authorities.RefreshLists},
+			{Name: "refresh revocation lists", Every: 5 * time.Minute, Run: d.Publisher.RefreshLists},
 			{Name: "renew issuing CAs under Vault in time", Leader: true, Every: time.Hour, Run: d.renewDueInVault},
 		}}
 }

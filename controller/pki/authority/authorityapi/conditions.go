@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -24,7 +25,7 @@ const (
 )
 
 func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
-	ends, err := d.Authorities.Ends(ctx)
+	ends, err := d.Publisher.Ends(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +35,7 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 }
 
 // expiryConditions report the CAs that expire soon, except issuing CAs that have a successor.
-func expiryConditions(ends []authority.End, now time.Time) (out []health.Condition) {
+func expiryConditions(ends []revocation.End, now time.Time) (out []health.Condition) {
 	for _, e := range ends {
 		c := health.Condition{Type: "authority-expires", Resource: e.Issuer, Remedy: expiryRemedy(e)}
 		switch left := e.NotAfter.Sub(now); {
@@ -56,7 +57,7 @@ func expiryConditions(ends []authority.End, now time.Time) (out []health.Conditi
 	return out
 }
 
-func expiryRemedy(e authority.End) string {
+func expiryRemedy(e revocation.End) string {
 	ca, issuer := resource.Last(e.Authority), resource.Last(e.Issuer)
 	switch {
 	case e.Authority == authority.SystemName:

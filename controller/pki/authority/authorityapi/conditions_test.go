@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 )
 
 func TestACAThatNearsItsEndIsNamedWithTheWayOut(t *testing.T) {
@@ -32,14 +33,14 @@ func TestACAThatNearsItsEndIsNamedWithTheWayOut(t *testing.T) {
 		"the root of the system's own CA": {left: 179 * day, kind: authority.Root, authority: authority.SystemName,
 			wantSeverity: "warning", wantToContain: "--system"},
 	} {
-		e := authority.End{Authority: "tenants/default/authorities/main", Kind: c.kind, Region: "eu",
+		e := revocation.End{Authority: "tenants/default/authorities/main", Kind: c.kind, Region: "eu",
 			NotAfter: now.Add(c.left), Foreign: c.foreign, Succeeded: c.succeeded}
 		if c.authority != "" {
 			e.Authority = c.authority
 		}
 		e.Issuer = e.Authority + "/issuers/eu-1"
 		severity, remedy := "", ""
-		for _, x := range expiryConditions([]authority.End{e}, now) {
+		for _, x := range expiryConditions([]revocation.End{e}, now) {
 			severity, remedy = severity+x.Severity, x.Remedy
 		}
 		if severity != c.wantSeverity || !strings.Contains(remedy, c.wantToContain) {

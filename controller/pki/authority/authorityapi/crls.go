@@ -13,6 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -40,7 +41,7 @@ type CRLs struct {
 // deltaID ends the id of a delta list, as it ends its URL.
 const deltaID = "-delta"
 
-func crlOf(i *authority.Issuer, shard int, delta bool, l authority.List) CRL {
+func crlOf(i *authority.Issuer, shard int, delta bool, l revocation.List) CRL {
 	out := CRL{Name: i.Name + "/crls/" + strconv.Itoa(shard), Kind: "complete", Shard: shard, Number: hexadecimal(l.Number),
 		Entries: l.Entries, Size: len(l.DER),
 		ThisUpdate: l.ThisUpdate, NextUpdate: l.NextUpdate, URLs: i.CRLURLs(shard)}
@@ -62,7 +63,7 @@ func (p IssuerPath) name() string { return resource.Issuer(p.AuthorityPath.name(
 
 // lists returns every list of an issuer, each delta list behind the complete one.
 func (s *api) lists(ctx context.Context, name string, deltas bool,
-	get func(i *authority.Issuer, shard int, delta bool) (authority.List, error)) (*rest.Body[CRLs], error) {
+	get func(i *authority.Issuer, shard int, delta bool) (revocation.List, error)) (*rest.Body[CRLs], error) {
 	i, err := s.Authorities.Issuer(ctx, name)
 	if err != nil {
 		return nil, err
@@ -83,12 +84,12 @@ func (s *api) lists(ctx context.Context, name string, deltas bool,
 	return &rest.Body[CRLs]{Body: out}, nil
 }
 
-func (s *api) published(ctx context.Context) func(i *authority.Issuer, shard int, delta bool) (authority.List, error) {
-	return func(i *authority.Issuer, shard int, delta bool) (authority.List, error) {
+func (s *api) published(ctx context.Context) func(i *authority.Issuer, shard int, delta bool) (revocation.List, error) {
+	return func(i *authority.Issuer, shard int, delta bool) (revocation.List, error) {
 		if delta {
-			return s.Authorities.DeltaCRL(ctx, i.PublicID, shard)
+			return s.Publisher.DeltaCRL(ctx, i.PublicID, shard)
 		}
-		return s.Authorities.CRL(ctx, i.PublicID, shard)
+		return s.Publisher.CRL(ctx, i.PublicID, shard)
 	}
 }
 
@@ -122,8 +123,8 @@ func (s *api) crls(base string, tags []string) {
 				return s.lists(ctx, in.name(), true, s.published(ctx))
 			}
 			ctx = keyring.WithPurpose(ctx, keyring.Purpose{Actor: rest.Actor(ctx)})
-			return s.lists(ctx, in.name(), true, func(i *authority.Issuer, shard int, delta bool) (authority.List, error) {
-				return s.Authorities.BuildCRL(ctx, i.PublicID, shard, delta)
+			return s.lists(ctx, in.name(), true, func(i *authority.Issuer, shard int, delta bool) (revocation.List, error) {
+				return s.Publisher.BuildCRL(ctx, i.PublicID, shard, delta)
 			})
 		})
 	der := map[string]*huma.Response{"200": {Description: "DER",

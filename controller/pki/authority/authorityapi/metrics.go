@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -26,12 +26,12 @@ var (
 func (d Deps) metrics() feature.Metrics {
 	return feature.Metrics{Descs: []*prometheus.Desc{authorityEnd, crlDue, deltaDue, signerEnd},
 		Collect: func(ctx context.Context, to chan<- prometheus.Metric) error {
-			ends, err := d.Authorities.Ends(ctx)
+			ends, err := d.Publisher.Ends(ctx)
 			for _, e := range ends {
 				if !e.Succeeded {
 					feature.Gauge(to, authorityEnd, float64(e.NotAfter.Unix()), e.Authority, resource.Last(e.Issuer))
 				}
-				for desc, due := range map[*prometheus.Desc]authority.Due{crlDue: e.Lists, deltaDue: e.Deltas, signerEnd: e.Signer} {
+				for desc, due := range map[*prometheus.Desc]revocation.Due{crlDue: e.Lists, deltaDue: e.Deltas, signerEnd: e.Signer} {
 					switch {
 					case due.Unsigned:
 						feature.Gauge(to, desc, 0, e.Authority, resource.Last(e.Issuer))

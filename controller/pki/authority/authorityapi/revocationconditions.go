@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/cli"
@@ -21,9 +21,9 @@ const (
 )
 
 // revocationConditions report, at most once for each issuer, that this controller cannot publish revocations.
-func revocationConditions(ends []authority.End, now time.Time) (out []health.Condition) {
+func revocationConditions(ends []revocation.End, now time.Time) (out []health.Condition) {
 	for _, e := range ends {
-		late := func(d authority.Due, limit time.Duration) bool {
+		late := func(d revocation.Due, limit time.Duration) bool {
 			return d.Unsigned || !d.At.IsZero() && d.At.Sub(now) < limit
 		}
 		c := health.Condition{Type: "crl-late", Severity: health.Warning, Resource: e.Issuer}

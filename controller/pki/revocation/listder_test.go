@@ -1,14 +1,16 @@
-package authority
+package revocation
 
 import (
 	"bytes"
 	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
+	"encoding/asn1"
 	"math/big"
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
@@ -40,8 +42,8 @@ func TestAListIsEncodedAsTheStandardLibraryDoes(t *testing.T) {
 		"empty": {Number: big.NewInt(0), ThisUpdate: day, NextUpdate: day.AddDate(0, 0, 7)},
 		"full": {Number: mark{new(big.Int), 1 << 40, day}.number(), ThisUpdate: day, NextUpdate: day.AddDate(30, 0, 0),
 			RevokedCertificateEntries: entries,
-			ExtraExtensions: []pkix.Extension{onePoint(oidFreshestCRL, []string{"http://a", "http://b"}),
-				{Id: oidDeltaIndicator, Critical: true, Value: []byte{2, 1, 5}}}},
+			ExtraExtensions: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 46}, Value: []byte{0x30, 0}},
+				{Id: authority.OIDDeltaIndicator, Critical: true, Value: []byte{2, 1, 5}}}},
 	} {
 		l.SignatureAlgorithm = x509.ECDSAWithSHA384
 		want, err := x509.CreateRevocationList(rand.Reader, l, issuer, key)

@@ -1,4 +1,4 @@
-package authority
+package revocation
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -28,10 +29,10 @@ func identityOf(c *x509.Certificate) caIdentity {
 type aliasIndex struct {
 	mu     sync.Mutex
 	count  int
-	groups map[caIdentity][]Issuer
+	groups map[caIdentity][]authority.Issuer
 }
 
-func (x *aliasIndex) group(ctx context.Context, q state.Querier, id caIdentity) ([]Issuer, error) {
+func (x *aliasIndex) group(ctx context.Context, q state.Querier, id caIdentity) ([]authority.Issuer, error) {
 	var count int
 	if err := q.QueryRowContext(ctx, `SELECT count(*) FROM issuers`).Scan(&count); err != nil {
 		return nil, err
@@ -39,11 +40,11 @@ func (x *aliasIndex) group(ctx context.Context, q state.Querier, id caIdentity) 
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if count != x.count {
-		issuers, err := readIssuers(ctx, q, `1 = 1`)
+		issuers, err := authority.ReadIssuers(ctx, q, `1 = 1`)
 		if err != nil {
 			return nil, err
 		}
-		x.count, x.groups = count, map[caIdentity][]Issuer{}
+		x.count, x.groups = count, map[caIdentity][]authority.Issuer{}
 		for _, i := range issuers {
 			id := identityOf(i.Certificate)
 			x.groups[id] = append(x.groups[id], i)
@@ -54,7 +55,7 @@ func (x *aliasIndex) group(ctx context.Context, q state.Querier, id caIdentity) 
 
 // sharedEntries selects the revocations of an issuer and of its aliases. Another tenant's alias counts only if it has the
 // private key: a CA's certificate is public, so holding it must not be enough to write into that CA's lists.
-func (s *Authorities) sharedEntries(ctx context.Context, q state.Querier, i *Issuer) (ledger.Entries, error) {
+func (s *Publisher) sharedEntries(ctx context.Context, q state.Querier, i *authority.Issuer) (ledger.Entries, error) {
 	group, err := s.aliases.group(ctx, q, identityOf(i.Certificate))
 	if err != nil {
 		return ledger.Entries{}, err
@@ -63,12 +64,12 @@ func (s *Authorities) sharedEntries(ctx context.Context, q state.Querier, i *Iss
 	var ends []time.Time
 	imported := false
 	for _, alias := range group {
-		if alias.external() && resource.Segment(alias.Name, "tenants") != resource.Segment(i.Name, "tenants") {
+		if alias.External() && resource.Segment(alias.Name, "tenants") != resource.Segment(i.Name, "tenants") {
 			continue
 		}
 		out.Issuers = append(out.Issuers, alias.Name)
 		ends = append(ends, alias.Certificate.NotAfter)
-		imported = imported || alias.imported()
+		imported = imported || alias.Imported()
 	}
 	if imported {
 		// An inherited revocation is stored with the expiry of the CA, because that of its certificate is not known.

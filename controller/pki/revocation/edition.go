@@ -1,4 +1,4 @@
-package authority
+package revocation
 
 import (
 	"context"
@@ -7,14 +7,12 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // deltaLives is how many successive delta lists fit into the validity of a complete list.
 const deltaLives = 7
-
-// timeBits is the part of a list's number that holds its date.
-const timeBits = 40
 
 // mark is a place in the sequence of an issuer's lists: the newest revocation that a list holds, and the date of the list.
 type mark struct {
@@ -28,7 +26,7 @@ type mark struct {
 // revocations has the higher number, whatever their clocks say (RFC 5280, 5.2.3).
 func (m mark) number() *big.Int {
 	n := new(big.Int).SetUint64(m.revision)
-	return n.Lsh(n, timeBits).Add(n, big.NewInt(m.time.Unix())).Add(n, m.floor)
+	return n.Lsh(n, authority.CRLTimeBits).Add(n, big.NewInt(m.time.Unix())).Add(n, m.floor)
 }
 
 // edition is a list before it is signed.
@@ -60,13 +58,13 @@ type listScope struct {
 	newest   mark
 }
 
-func (s *Authorities) readScope(ctx context.Context, q state.Querier, i *Issuer, shard int) (scope listScope, err error) {
+func (s *Publisher) readScope(ctx context.Context, q state.Querier, i *authority.Issuer, shard int) (scope listScope, err error) {
 	if scope.entries, err = s.sharedEntries(ctx, q, i); err != nil {
 		return scope, err
 	}
 	scope.entries.Shard, scope.entries.Shards = shard, i.Lists()
 	scope.start.time = i.CreateTime
-	if scope.start.floor, err = floorOf(ctx, q, scope.entries.Issuers...); err != nil {
+	if scope.start.floor, err = authority.CRLFloor(ctx, q, scope.entries.Issuers...); err != nil {
 		return scope, err
 	}
 	if s.options.RestoredAt != nil {

@@ -1,4 +1,4 @@
-package authority
+package revocation
 
 import (
 	"time"
@@ -25,11 +25,11 @@ func (onlyReplica) Removed() error          { return nil }
 func (onlyReplica) StateAge() time.Duration { return 0 }
 
 // JudgeState makes lists and OCSP responses depend on the replica being current. Call it before the first request.
-func (s *Authorities) JudgeState(r Replica) { s.replica = r }
+func (s *Publisher) JudgeState(r Replica) { s.replica = r }
 
 // maySignStatus returns why this controller must not sign a list or an OCSP response now. A fresh signature tells clients
 // that every other certificate is good as of this moment.
-func (s *Authorities) maySignStatus() error {
+func (s *Publisher) maySignStatus() error {
 	if err := s.replica.Removed(); err != nil {
 		return err
 	}

@@ -1,11 +1,9 @@
-package authority
+package revocation
 
 import (
 	"context"
 	"crypto/sha256"
 	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/asn1"
 	"encoding/hex"
 	"math/big"
 	"slices"
@@ -14,6 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -96,31 +95,31 @@ func listETag(der []byte) string {
 
 // CRL returns the complete list of an issuer (its public id) and shard. It signs a new one after a revocation and after half
 // of the validity. If it cannot, it returns the previous list while that is valid and lacks no known revocation.
-func (s *Authorities) CRL(ctx context.Context, issuerID string, shard int) (List, error) {
+func (s *Publisher) CRL(ctx context.Context, issuerID string, shard int) (List, error) {
 	return s.listOf(ctx, crlKey{issuerID, shard, false}, false)
 }
 
 // DeltaCRL returns the delta list (RFC 5280, 5.2.4) in the same way. It holds what changed since the oldest complete list
 // that is still valid.
-func (s *Authorities) DeltaCRL(ctx context.Context, issuerID string, shard int) (List, error) {
+func (s *Publisher) DeltaCRL(ctx context.Context, issuerID string, shard int) (List, error) {
 	return s.listOf(ctx, crlKey{issuerID, shard, true}, false)
 }
 
 // BuildCRL signs a complete or delta list that is dated now, even if none is due.
-func (s *Authorities) BuildCRL(ctx context.Context, issuerID string, shard int, delta bool) (List, error) {
+func (s *Publisher) BuildCRL(ctx context.Context, issuerID string, shard int, delta bool) (List, error) {
 	return s.listOf(ctx, crlKey{issuerID, shard, delta}, true)
 }
 
-func (s *Authorities) listOf(ctx context.Context, k crlKey, force bool) (List, error) {
-	i, err := s.ByPublicID(ctx, k.issuerID)
+func (s *Publisher) listOf(ctx context.Context, k crlKey, force bool) (List, error) {
+	i, err := s.authorities.ByPublicID(ctx, k.issuerID)
 	if err != nil {
 		return List{}, err
 	}
 	return s.list(ctx, i, k.shard, k.delta, force)
 }
 
-func (s *Authorities) list(ctx context.Context, i *Issuer, shard int, delta, force bool) (List, error) {
-	if shard < 0 || shard >= i.Shards || i.external() {
+func (s *Publisher) list(ctx context.Context, i *authority.Issuer, shard int, delta, force bool) (List, error) {
+	if shard < 0 || shard >= i.Shards || i.External() {
 		return List{}, fault.New(fault.NotFound, "no-crl", "issuer %s has no list %d", i.PublicID, shard)
 	}
 	if err := s.replica.Removed(); err != nil { // not even an old list: the client must move on to the next address
@@ -142,7 +141,7 @@ func (s *Authorities) list(ctx context.Context, i *Issuer, shard int, delta, for
 		}
 		e.issuers = len(scope.entries.Issuers)
 		if force || e.list.due(now) {
-			next, err = scope.readEdition(ctx, q, now, s.options.CRLValidity, delta, force)
+			next, err = scope.readEdition(ctx, q, now, CRLValidity, delta, force)
 		}
 		return err
 	})
@@ -164,7 +163,7 @@ func (s *Authorities) list(ctx context.Context, i *Issuer, shard int, delta, for
 }
 
 // replaceList puts the next edition into an entry: the saved list after a restart, or else a newly signed one.
-func (s *Authorities) replaceList(ctx context.Context, i *Issuer, k crlKey, e *crlEntry, next *edition, force bool) error {
+func (s *Publisher) replaceList(ctx context.Context, i *authority.Issuer, k crlKey, e *crlEntry, next *edition, force bool) error {
 	if !e.loaded {
 		e.loaded, e.list = true, s.savedList(i, k, next)
 		if !force && !e.list.due(s.clock.Now()) {
@@ -186,7 +185,7 @@ func (s *Authorities) replaceList(ctx context.Context, i *Issuer, k crlKey, e *c
 }
 
 // savedList returns the list in the folder if the issuer signed it and it has all revocations of an edition.
-func (s *Authorities) savedList(i *Issuer, k crlKey, next *edition) List {
+func (s *Publisher) savedList(i *authority.Issuer, k crlKey, next *edition) List {
 	saved := s.folder.load(k)
 	if saved == nil || certificate.CheckSignature(saved.Raw, saved.SignatureAlgorithm, certificate.KeyOf(i.Certificate)) != nil {
 		return List{}
@@ -205,19 +204,23 @@ func (s *Authorities) savedList(i *Issuer, k crlKey, next *edition) List {
 	return l
 }
 
-func (s *Authorities) signEdition(ctx context.Context, i *Issuer, shard int, next *edition) (List, error) {
+func (s *Publisher) signEdition(ctx context.Context, i *authority.Issuer, shard int, next *edition) (List, error) {
 	signer, err := s.keys.Signer(ctx, i.Key)
 	if err != nil {
 		return List{}, err
 	}
-	other, err := s.Second(ctx, i)
+	other, err := s.authorities.Second(ctx, i)
 	if err != nil {
 		return List{}, err
 	}
 	tmpl := &x509.RevocationList{Number: next.number(), ThisUpdate: next.time, NextUpdate: next.nextUpdate}
 	purpose := keyring.Purpose{Actor: keyring.PurposeOf(ctx).Actor, Object: keyring.CRL}
 	signer, other = keyring.For(signer, purpose), keyring.For(other, purpose)
-	if tmpl.ExtraExtensions, err = i.listExtensions(shard, next.base); err != nil {
+	var base *big.Int
+	if next.base != nil {
+		base = next.base.number()
+	}
+	if tmpl.ExtraExtensions, err = i.ListExtensions(shard, base); err != nil {
 		return List{}, err
 	}
 	tmpl.RevokedCertificateEntries = make([]x509.RevocationListEntry, len(next.revoked))
@@ -230,71 +233,6 @@ func (s *Authorities) signEdition(ctx context.Context, i *Issuer, shard int, nex
 	if err != nil {
 		return List{}, fault.Wrap(err, fault.From(err).Code, "crl", "the revocation list of %s could not be signed", i.Name)
 	}
-	l := List{DER: der, ETag: listETag(der), ThisUpdate: next.time, NextUpdate: next.nextUpdate, Number: tmpl.Number,
-		Entries: len(next.revoked)}
-	if next.base != nil {
-		l.Base = next.base.number()
-	}
-	return l, nil
-}
-
-var oidDeltaIndicator = asn1.ObjectIdentifier{2, 5, 29, 27}
-
-// listExtensions say what a list is for, and how it goes together with others: a complete list names its delta list
-// (RFC 5280, 5.2.6), and a delta list the complete one that it continues (5.2.4).
-func (i *Issuer) listExtensions(shard int, base *mark) (out []pkix.Extension, err error) {
-	if base != nil {
-		number, err := asn1.Marshal(base.number())
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, pkix.Extension{Id: oidDeltaIndicator, Critical: true, Value: number})
-	}
-	if len(i.BaseURLs) == 0 {
-		return out, nil
-	}
-	if !i.unsharded() {
-		point, err := distributionPoint(i.CRLURLs(shard))
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, point)
-	}
-	if base == nil {
-		out = append(out, onePoint(oidFreshestCRL, i.DeltaURLs(shard)))
-	}
-	return out, nil
-}
-
-// distributionPoint is the critical issuing distribution point (RFC 5280, 5.2.5) with the URLs of this shard: it says that
-// the list holds only the certificates that point at it.
-func distributionPoint(urls []string) (pkix.Extension, error) {
-	names := make([]asn1.RawValue, 0, len(urls))
-	for _, u := range urls {
-		names = append(names, asn1.RawValue{Class: asn1.ClassContextSpecific, Tag: 6, Bytes: []byte(u)})
-	}
-	var full []byte
-	for _, n := range names {
-		b, err := asn1.Marshal(n)
-		if err != nil {
-			return pkix.Extension{}, err
-		}
-		full = append(full, b...)
-	}
-	value, err := asn1.Marshal(struct {
-		Point asn1.RawValue
-	}{asn1.RawValue{Class: asn1.ClassContextSpecific, Tag: 0, IsCompound: true,
-		Bytes: mustMarshal(asn1.RawValue{Class: asn1.ClassContextSpecific, Tag: 0, IsCompound: true, Bytes: full})}})
-	if err != nil {
-		return pkix.Extension{}, err
-	}
-	return pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 28}, Critical: true, Value: value}, nil
-}
-
-func mustMarshal(v asn1.RawValue) []byte {
-	b, err := asn1.Marshal(v)
-	if err != nil {
-		panic(err) // a raw value always encodes
-	}
-	return b
+	return List{DER: der, ETag: listETag(der), ThisUpdate: next.time, NextUpdate: next.nextUpdate, Number: tmpl.Number, Base: base,
+		Entries: len(next.revoked)}, nil
 }

@@ -1,4 +1,4 @@
-package authority
+package revocation
 
 import (
 	"crypto/x509"

@@ -1,4 +1,4 @@
-package authority
+package revocation
 
 import (
 	"context"
@@ -18,6 +18,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -34,15 +35,15 @@ type listFolder struct {
 
 // SaveLists keeps each signed list in dir, so that a restarted controller has it while the issuer's key is unreachable.
 // Call it before the first request.
-func (s *Authorities) SaveLists(dir string, log *slog.Logger) {
+func (s *Publisher) SaveLists(dir string, log *slog.Logger) {
 	s.folder = &listFolder{dir: dir, log: log}
 }
 
 func (k crlKey) fileName() string {
 	if k.delta {
-		return k.issuerID + "-" + strconv.Itoa(k.shard) + deltaSuffix
+		return k.issuerID + "-" + strconv.Itoa(k.shard) + authority.DeltaCRLSuffix
 	}
-	return k.issuerID + "-" + strconv.Itoa(k.shard) + listSuffix
+	return k.issuerID + "-" + strconv.Itoa(k.shard) + authority.CRLSuffix
 }
 
 // save reports whether the list needs no further attempt.
@@ -104,7 +105,7 @@ func describeList(l *x509.RevocationList) List {
 	out := List{DER: l.Raw, ETag: listETag(l.Raw), ThisUpdate: l.ThisUpdate, NextUpdate: l.NextUpdate, Number: l.Number,
 		Entries: len(l.RevokedCertificateEntries)}
 	for _, e := range l.Extensions {
-		if e.Id.Equal(oidDeltaIndicator) {
+		if e.Id.Equal(authority.OIDDeltaIndicator) {
 			_, _ = asn1.Unmarshal(e.Value, &out.Base) // listExtensions wrote it
 		}
 	}
@@ -113,18 +114,18 @@ func describeList(l *x509.RevocationList) List {
 
 // RefreshLists signs and saves the complete lists that are due, so that they exist before a client asks and before a key
 // becomes unreachable. A list that cannot be signed is no error here: Ends reports it.
-func (s *Authorities) RefreshLists(ctx context.Context) error {
+func (s *Publisher) RefreshLists(ctx context.Context) error {
 	now := s.clock.Now()
 	if s.replica.Removed() != nil {
 		s.folder.prune(now.Add(time.Hour))
 		return nil
 	}
 	if s.clockDoubt() == nil {
-		s.folder.prune(now.Add(-2 * s.options.CRLValidity))
+		s.folder.prune(now.Add(-2 * CRLValidity))
 	}
-	var issuers []Issuer
+	var issuers []authority.Issuer
 	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		issuers, err = readIssuers(ctx, q, `authority <> ? AND not_after > ?`, SystemName, now.UnixMilli())
+		issuers, err = authority.ReadIssuers(ctx, q, `authority <> ? AND not_after > ?`, authority.SystemName, now.UnixMilli())
 		return err
 	})
 	for k := range issuers {

@@ -1,4 +1,4 @@
-package authority
+package revocation
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -17,7 +18,7 @@ import (
 // PKIHandler serves issuer certificates, revocation lists and OCSP without a login, over plain HTTP. All are signed,
 // and RFC 5280, 8 warns against TLS here. The paths are /ca/{issuer}.crt, /crl/{issuer}/{shard}.crl,
 // /crl/{issuer}/{shard}-delta.crl and /ocsp/{issuer}, all in DER.
-func (s *Authorities) PKIHandler() http.Handler {
+func (s *Publisher) PKIHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /ca/{file}", s.serveCertificate)
 	mux.Handle(crlRoute, listHandler(func(ctx context.Context, k crlKey) (List, error) { return s.listOf(ctx, k, false) }, s.clock))
@@ -30,13 +31,13 @@ func (s *Authorities) PKIHandler() http.Handler {
 	})
 }
 
-func (s *Authorities) serveCertificate(w http.ResponseWriter, r *http.Request) {
+func (s *Publisher) serveCertificate(w http.ResponseWriter, r *http.Request) {
 	id, ok := strings.CutSuffix(r.PathValue("file"), ".crt")
 	if !ok {
 		http.NotFound(w, r)
 		return
 	}
-	i, err := s.ByPublicID(r.Context(), id)
+	i, err := s.authorities.ByPublicID(r.Context(), id)
 	if err != nil {
 		refuse(w, r, err)
 		return
@@ -51,22 +52,17 @@ const (
 	maxDeltaAge = 10 * time.Minute
 )
 
-const (
-	listSuffix  = ".crl"
-	deltaSuffix = "-delta.crl"
-)
-
 const crlRoute = "GET /crl/{issuer}/{file}"
 
 // listHandler serves crlRoute.
 func listHandler(list func(context.Context, crlKey) (List, error), clock clockwork.Clock) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		longest := maxDeltaAge
-		num, delta := strings.CutSuffix(r.PathValue("file"), deltaSuffix)
+		num, delta := strings.CutSuffix(r.PathValue("file"), authority.DeltaCRLSuffix)
 		ok := delta
 		if !delta {
 			longest = maxCRLAge
-			num, ok = strings.CutSuffix(num, listSuffix)
+			num, ok = strings.CutSuffix(num, authority.CRLSuffix)
 		}
 		shard, err := strconv.Atoi(num)
 		if !ok || err != nil || strconv.Itoa(shard) != num {

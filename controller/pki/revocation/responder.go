@@ -1,4 +1,4 @@
-package authority
+package revocation
 
 import (
 	"context"
@@ -12,18 +12,19 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority/ocsp"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/revocation/ocsp"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // answerable is an issuer as the responder sees it. CAs of another company are not asked for here.
-func (s *Authorities) answerable(ctx context.Context, id string) (*ocsp.CA, error) {
-	i, err := s.ByPublicID(ctx, id)
+func (s *Publisher) answerable(ctx context.Context, id string) (*ocsp.CA, error) {
+	i, err := s.authorities.ByPublicID(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	if i.external() {
+	if i.External() {
 		return nil, fault.New(fault.NotFound, "no-responder", "the key of %s is not here", i.Name)
 	}
 	return &ocsp.CA{
@@ -41,7 +42,7 @@ func (s *Authorities) answerable(ctx context.Context, id string) (*ocsp.CA, erro
 
 // status looks at all aliases of the issuer: a request names a CA by name and key alone. A removed controller gives no status,
 // not even one that it signed before.
-func (s *Authorities) status(ctx context.Context, i *Issuer, serial *big.Int) (out ocsp.Status, err error) {
+func (s *Publisher) status(ctx context.Context, i *authority.Issuer, serial *big.Int) (out ocsp.Status, err error) {
 	if err := s.replica.Removed(); err != nil {
 		return out, err
 	}
@@ -61,14 +62,14 @@ func (s *Authorities) status(ctx context.Context, i *Issuer, serial *big.Int) (o
 }
 
 // SignerEnd is when the certificate of an issuer's OCSP signer ends. It renews the certificate if that is due.
-func (s *Authorities) SignerEnd(ctx context.Context, issuerID string) (time.Time, error) {
+func (s *Publisher) SignerEnd(ctx context.Context, issuerID string) (time.Time, error) {
 	return s.responder.SignerEnd(ctx, issuerID)
 }
 
 const responderPath = "/ocsp/"
 
 // serveResponder answers GET /ocsp/{issuer}/{request in base64} and POST /ocsp/{issuer} (RFC 6960, A.1).
-func (s *Authorities) serveResponder(w http.ResponseWriter, r *http.Request) {
+func (s *Publisher) serveResponder(w http.ResponseWriter, r *http.Request) {
 	issuer, encoded, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, responderPath), "/")
 	var request []byte
 	var err error
