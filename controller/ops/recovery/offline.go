@@ -207,7 +207,7 @@ func (o OfflineOptions) sign(ctx context.Context, dir string, in datadir.Install
 	}
 	host, _ := os.Hostname()
 	res.Chain, res.Issuer, res.NotAfter, res.Changes = issued.Chain, issued.Issuer, issued.NotAfter, issued.Changes
-	if res.Revocation, err = revocation(issued.Chain[0]); err != nil {
+	if res.Revocation, err = revocationLimits(issued.Chain[0]); err != nil {
 		return err
 	}
 	res.Entry, err = json.MarshalIndent(offline.Entry{Kind: offline.Kind, SystemID: in.SystemID, Tenant: tenant,
@@ -239,8 +239,8 @@ func holders(ctx context.Context, cfg settings.Config, ring *keyring.Keyring) (s
 	return func() { cancel(); <-done }, nil
 }
 
-// revocation returns warnings about revoking a certificate that no controller has recorded.
-func revocation(der []byte) ([]string, error) {
+// revocationLimits returns warnings about revoking a certificate that no controller has recorded.
+func revocationLimits(der []byte) ([]string, error) {
 	leaf, err := x509.ParseCertificate(der)
 	if err != nil {
 		return nil, err

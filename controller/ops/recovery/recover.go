@@ -59,8 +59,8 @@ func (p RecoverPlan) hash() string {
 
 const recoverer = "recover"
 
-// stopped is a stopped controller, opened for a recovery.
-type stopped struct {
+// survivor is a stopped controller, opened for a recovery.
+type survivor struct {
 	cfg  settings.Config
 	dir  datadir.Dir
 	in   datadir.Installation
@@ -69,11 +69,11 @@ type stopped struct {
 	log  *slog.Logger
 }
 
-func openStopped(ctx context.Context, cfg settings.Config, log *slog.Logger) (*stopped, error) {
+func openSurvivor(ctx context.Context, cfg settings.Config, log *slog.Logger) (*survivor, error) {
 	if err := owner.Check(cfg.DataDir); err != nil {
 		return nil, err
 	}
-	s := &stopped{cfg: cfg, dir: datadir.Dir(cfg.DataDir), log: log}
+	s := &survivor{cfg: cfg, dir: datadir.Dir(cfg.DataDir), log: log}
 	var err error
 	if s.in, err = s.dir.Installation(); err != nil {
 		return nil, err
@@ -110,7 +110,7 @@ type RecoverOptions struct {
 
 // PlanRecover says what Recover would do. It changes nothing that a start would not change.
 func PlanRecover(ctx context.Context, cfg settings.Config, o RecoverOptions, log *slog.Logger) (RecoverPlan, error) {
-	s, err := openStopped(ctx, cfg, log)
+	s, err := openSurvivor(ctx, cfg, log)
 	if err != nil {
 		return RecoverPlan{}, err
 	}
@@ -118,7 +118,7 @@ func PlanRecover(ctx context.Context, cfg settings.Config, o RecoverOptions, log
 	return plan, err
 }
 
-func (s *stopped) plan(ctx context.Context, rolledBack bool) (self *members.Member, p RecoverPlan, err error) {
+func (s *survivor) plan(ctx context.Context, rolledBack bool) (self *members.Member, p RecoverPlan, err error) {
 	p = RecoverPlan{SystemID: s.in.SystemID, Controller: s.in.Name, Excluded: []string{}, Answering: []string{}, RolledBack: rolledBack}
 	store, err := domain.OpenStore(ctx, s.cfg, s.in, server.Modules(), nil, s.log)
 	if err != nil {
@@ -126,7 +126,7 @@ func (s *stopped) plan(ctx context.Context, rolledBack bool) (self *members.Memb
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
 	p.Applied, p.Newest = store.Applied(), store.Now()
-	if p.Last, err = consensus.Tail(string(s.dir), p.Applied, func(*raft.Log) error { return nil }); err != nil {
+	if p.Last, err = stopped.Tail(string(s.dir), p.Applied, func(*raft.Log) error { return nil }); err != nil {
 		return nil, p, err
 	}
 	p.Last = max(p.Last, p.Applied)
@@ -208,7 +208,7 @@ type RecoverResult struct {
 // lost or the state was rolled back. Nothing changes before the last step, a single rename, so an interrupted recovery
 // can be run again.
 func Recover(ctx context.Context, cfg settings.Config, o RecoverOptions, log *slog.Logger) (res RecoverResult, err error) {
-	s, err := openStopped(ctx, cfg, log)
+	s, err := openSurvivor(ctx, cfg, log)
 	if err != nil {
 		return res, err
 	}
@@ -231,7 +231,7 @@ func Recover(ctx context.Context, cfg settings.Config, o RecoverOptions, log *sl
 	if err != nil {
 		return res, err
 	}
-	term, err := consensus.Term(string(s.dir))
+	term, err := stopped.Term(string(s.dir))
 	if err != nil {
 		return res, err
 	}
@@ -257,7 +257,7 @@ func Recover(ctx context.Context, cfg settings.Config, o RecoverOptions, log *sl
 }
 
 // copyState copies the state of this controller into an empty folder.
-func (s *stopped) copyState(ctx context.Context) (scratch string, err error) {
+func (s *survivor) copyState(ctx context.Context) (scratch string, err error) {
 	if scratch, err = s.dir.Scratch(); err != nil {
 		return "", err
 	}
@@ -282,7 +282,7 @@ func (s *stopped) copyState(ctx context.Context) (scratch string, err error) {
 }
 
 // replay applies the log entries that are not yet in the state, because a majority may have acknowledged some of them.
-func (s *stopped) replay(store *state.Store) error {
+func (s *survivor) replay(store *state.Store) error {
 	var batch []*raft.Log
 	flush := func() {
 		if len(batch) > 0 {
@@ -290,7 +290,7 @@ func (s *stopped) replay(store *state.Store) error {
 			batch = nil
 		}
 	}
-	_, err := consensus.Tail(string(s.dir), store.Applied(), func(l *raft.Log) error {
+	_, err := stopped.Tail(string(s.dir), store.Applied(), func(l *raft.Log) error {
 		e := *l
 		if batch = append(batch, &e); len(batch) == 512 {
 			flush()

@@ -8,7 +8,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
-	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/join"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
@@ -62,7 +62,7 @@ func Join(ctx context.Context, cfg settings.Config, opt JoinOptions) (JoinResult
 	}
 	res.Controller, res.Fingerprint = cfg.Name, hex.EncodeToString(key[:])
 	opt.Key(res.Fingerprint)
-	admission, err := consensus.Join(ctx, consensus.JoinOptions{
+	admission, err := join.Request(ctx, join.Options{
 		Addresses: cfg.JoinPeers, Pin: opt.Pin, Token: opt.Token, Name: cfg.Name, NodeID: nodeID,
 		Region: cfg.Region, Zone: cfg.Zone, Advertise: cfg.ClusterAddress(), CSR: csr, KEKPublic: kek.Public(), Version: cli.Version,
 		Waiting: opt.Waiting, Trouble: opt.Trouble,

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/join"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/transport"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -62,13 +63,13 @@ func (g door) token(t *testing.T, spec TokenSpec) string {
 }
 
 // ask sends one request and does not wait for approval.
-func (g door) ask(t *testing.T, o JoinOptions) (*clusterv1.JoinResponse, error) {
+func (g door) ask(t *testing.T, o join.Options) (*clusterv1.JoinResponse, error) {
 	t.Helper()
 	pin, err := identity.ParsePin(o.Pin)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return o.ask(g.ctx, g.a.addr, pin)
+	return o.Ask(g.ctx, g.a.addr, pin)
 }
 
 func (g door) aWrongToken(t *testing.T) {
@@ -138,7 +139,7 @@ func (g door) aNameThatLives(t *testing.T) {
 	}
 	o := b.joinOptions(s, g.a)
 	o.Name = g.a.name
-	_, err = Join(g.ctx, o)
+	_, err = join.Request(g.ctx, o)
 	wantReason(t, err, fault.Conflict, "name-in-use")
 	if after, err := g.a.node.Members(g.ctx); err != nil || !reflect.DeepEqual(before, after) {
 		t.Errorf("the members were %+v and are %+v: %v", before, after, err)
@@ -155,7 +156,7 @@ func (g door) aNameThatLives(t *testing.T) {
 
 func (g door) oneNameForTwo(t *testing.T) {
 	boxes := []*box{g.box("h"), g.box("i")}
-	var options []JoinOptions
+	var options []join.Options
 	for _, b := range boxes {
 		o := b.joinOptions(g.token(t, TokenSpec{}), g.a)
 		o.Name = "twice"
@@ -222,7 +223,7 @@ func (g door) aWrongPin(t *testing.T) {
 	o.Pin = identity.Pin(identitytest.New(t, time.Now()).Root)
 	short, cancel := context.WithTimeout(g.ctx, 500*time.Millisecond)
 	defer cancel()
-	_, err := Join(short, o)
+	_, err := join.Request(short, o)
 	wantReason(t, err, fault.Unauthenticated, "pin-mismatch")
 	if strings.Contains(err.Error(), "desc =") {
 		t.Errorf("gRPC's words: %v", err)
@@ -235,11 +236,11 @@ func (g door) whoWaits(t *testing.T) {
 	o.Waiting = func(string) { told <- struct{}{} }
 	short, cancel := context.WithTimeout(g.ctx, 500*time.Millisecond)
 	defer cancel()
-	_, err := Join(short, o)
+	_, err := join.Request(short, o)
 	wantReason(t, err, fault.Running, "not-approved")
 	short, cancel = context.WithTimeout(g.ctx, 500*time.Millisecond)
 	defer cancel()
-	_, err = Join(short, o) // a repeated Join resumes
+	_, err = join.Request(short, o) // a repeated Join resumes
 	wantReason(t, err, fault.Running, "not-approved")
 	if len(told) == 0 {
 		t.Error("no message said that it waits")
@@ -253,7 +254,9 @@ func (g door) onlyJoinIsOpen(t *testing.T) {
 	o := g.box("b").joinOptions("", g.a)
 	pin, _ := identity.ParsePin(o.Pin)
 	cc, err := grpc.NewClient("passthrough:///"+g.a.addr, grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) { return dialPinned(ctx, addr, pin, time.Now) }))
+		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
+			return join.DialPinned(ctx, addr, pin, time.Now)
+		}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,12 +14,13 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/placement"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/raftlog"
 )
 
 // newAutopilot creates the autopilot, which promotes and demotes voters and runs only on the leader. It never removes a
 // controller, however long that is unreachable.
 func (n *Node) newAutopilot() *autopilot.Autopilot {
-	return autopilot.New(n.raft, pilot{n}, autopilot.WithPromoter(promoter{n}), autopilot.WithLogger(hclogger(n.cfg.Logger, "raft")),
+	return autopilot.New(n.raft, pilot{n}, autopilot.WithPromoter(promoter{n}), autopilot.WithLogger(raftlog.New(n.cfg.Logger, "raft")),
 		autopilot.WithUpdateInterval(time.Second), autopilot.WithReconcileInterval(time.Second))
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/join"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -299,7 +300,7 @@ func TestARemovedControllerIsCutOffAndCannotComeBack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = Join(context.Background(), l.joinOptions(token, other))
+	_, err = join.Request(context.Background(), l.joinOptions(token, other))
 	if !fault.Is(err, fault.Refused) {
 		t.Fatalf("its old key was let in: %v", err)
 	}

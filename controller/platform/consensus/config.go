@@ -11,6 +11,8 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/diskspace"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/raftlog"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -179,10 +181,10 @@ func (t *tuning) fill() {
 		t.stall = 3 * time.Second
 	}
 	if t.diskFree == nil {
-		t.diskFree = diskFree
+		t.diskFree = diskspace.FreeShare
 	}
 	if t.freeBytes == nil {
-		t.freeBytes = FreeBytes
+		t.freeBytes = diskspace.FreeBytes
 	}
 	if t.lostAfter == 0 {
 		t.lostAfter = 5 * time.Minute
@@ -209,6 +211,6 @@ func (c *Config) raftConfig(notify chan<- bool) *raft.Config {
 	}
 	r.NotifyCh = notify
 	r.NoLegacyTelemetry = true
-	r.Logger = hclogger(c.Logger, "raft")
+	r.Logger = raftlog.New(c.Logger, "raft")
 	return r
 }

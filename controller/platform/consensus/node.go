@@ -3,6 +3,7 @@ package consensus
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,7 +14,9 @@ import (
 	"golang.org/x/time/rate"
 	"google.golang.org/grpc"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/gather"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/gossip"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/raftlog"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/startup"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/transport"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/wal"
@@ -47,7 +50,7 @@ type Node struct {
 	// proposing limits the bytes of proposals pending here. appending limits those being appended here as leader.
 	proposing, appending *semaphore.Weighted
 	// gather batches the entries that this controller appends as leader.
-	gather gather
+	gather gather.Batcher
 	// owed is the highest index acknowledged through this controller, which may not be applied here yet.
 	owed atomic.Uint64
 	// vain is the value of owed for which a reader last timed out.
@@ -118,10 +121,10 @@ func open(ctx context.Context, cfg Config, store *state.Store, bootstrap bool) (
 			n.Close()
 		}
 	}()
-	if n.log, err = wal.Open(startup.LogDir(cfg.DataDir), hclogger(cfg.Logger, "wal")); err != nil {
+	if n.log, err = wal.Open(startup.LogDir(cfg.DataDir), raftlog.New(cfg.Logger, "wal")); err != nil {
 		return nil, err
 	}
-	snaps, err := startup.Snapshots(cfg.DataDir, hclogger(cfg.Logger, "snapshots"))
+	snaps, err := startup.Snapshots(cfg.DataDir, raftlog.New(cfg.Logger, "snapshots"))
 	if err != nil {
 		return nil, err
 	}
@@ -195,7 +198,7 @@ func (n *Node) startRaft(snaps raft.SnapshotStore, bootstrap bool) error {
 	}
 	n.net = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{Stream: n.trans.StreamLayer(), MaxPool: 3,
 		MaxRPCsInFlight: batchesInFlight, Timeout: timeout,
-		Logger: hclogger(n.cfg.Logger, "raft-net"), ServerAddressProvider: n, MsgpackUseNewTimeFormat: true})
+		Logger: raftlog.New(n.cfg.Logger, "raft-net"), ServerAddressProvider: n, MsgpackUseNewTimeFormat: true})
 	conf := n.cfg.raftConfig(n.leaders.notify)
 	stable := watchdog.Stable{StableStore: n.log, Dog: dog}
 	if bootstrap {
@@ -213,7 +216,7 @@ func (n *Node) startRaft(snaps raft.SnapshotStore, bootstrap bool) error {
 		stable, snaps, replication); err != nil {
 		return fault.Wrap(err, fault.Internal, "raft", "raft cannot start")
 	}
-	n.gather.apply = n.raft.Apply
+	n.gather.Apply = n.raft.Apply
 	n.leaders.observe(n.ctx, n.raft)
 	n.pilot = n.newAutopilot()
 	return nil
@@ -324,4 +327,14 @@ func (n *Node) stop() error {
 		errs = append(errs, n.log.Close())
 	}
 	return errors.Join(errs...)
+}
+
+// Prepare runs the checks of package startup on a data folder. Call it before state.Open, and stop if it fails. It uses
+// only DataDir, ClusterID, NodeID and Logger from cfg. It also verifies the state file, so the caller may set
+// state.Options.Checked.
+func Prepare(ctx context.Context, cfg Config) (startup.Report, error) {
+	if cfg.Logger == nil {
+		cfg.Logger = slog.New(slog.DiscardHandler)
+	}
+	return startup.Prepare(ctx, cfg.DataDir, cfg.ClusterID, cfg.NodeID, cfg.Logger)
 }

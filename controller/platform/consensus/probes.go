@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/diskspace"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -204,7 +205,7 @@ func (n *Node) lookAtDisk() {
 		free = 0
 	}
 	n.free.Store(uint64(free * 1e6))
-	left, _ := FreeBytes(n.cfg.DataDir) // 0 when it is not known
+	left, _ := diskspace.FreeBytes(n.cfg.DataDir) // 0 when it is not known
 	n.freeBytes.Store(left)
 	var f *fault.Error
 	if free < n.cfg.MinDiskFree {

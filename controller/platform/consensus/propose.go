@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/gather"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -192,7 +193,7 @@ func (n *Node) append(ctx context.Context, e *clusterv1.Envelope) attempt {
 		return attempt{class: refused, why: fault.Wrap(err, fault.Invalid, "bad-envelope", "the command cannot be encoded")}
 	}
 	done := make(chan attempt, 1)
-	n.gather.add(write{data, deadline, func(response any, err error) {
+	n.gather.Add(gather.Write{Data: data, Deadline: deadline, Done: func(response any, err error) {
 		n.appending.Release(size)
 		done <- attemptOf(response, err)
 	}})

@@ -22,6 +22,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/join"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/startup"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -203,8 +204,8 @@ func (b *box) csr() []byte {
 	return der
 }
 
-func (b *box) joinOptions(token string, via ...*box) JoinOptions {
-	o := JoinOptions{Pin: identity.Pin(b.w.ca.Root), Token: token, Name: b.name, NodeID: b.nodeID, Region: "region-" + b.name,
+func (b *box) joinOptions(token string, via ...*box) join.Options {
+	o := join.Options{Pin: identity.Pin(b.w.ca.Root), Token: token, Name: b.name, NodeID: b.nodeID, Region: "region-" + b.name,
 		Advertise: b.addr,
 		CSR:       b.csr(), KEKPublic: []byte("kek of " + b.name), Version: "test", Clock: b.clock}
 	for _, v := range via {
@@ -261,7 +262,7 @@ func (b *box) join(first *box) {
 			approved = true
 		}
 	}
-	a, err := Join(ctx, o)
+	a, err := join.Request(ctx, o)
 	if err != nil {
 		t.Fatalf("%s joins: %v", b.name, err)
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/recovery/era"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/diskspace"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/controller/server/domain"
@@ -186,7 +187,7 @@ func (w *Work) checkRoom() error {
 	if err != nil {
 		return err
 	}
-	free, err := consensus.FreeBytes(w.Config.DataDir)
+	free, err := diskspace.FreeBytes(w.Config.DataDir)
 	if err == nil && copies*size > free/2 {
 		err = fault.New(fault.Refused, "no-room", "a restore needs %d MiB in %s, and %d MiB are free", copies*size>>20,
 			w.Config.DataDir, free>>20).Do("free or add space, so that at least twice as much is free")

@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/stopped"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
@@ -160,7 +161,7 @@ func (r *Era) Install(ctx context.Context, d datadir.Dir, ccfg consensus.Config)
 	}
 	defer pinned.Release()
 	info := pinned.Info()
-	err = consensus.Plant(consensus.Seed{DataDir: string(d), NodeID: r.in.NodeID, Advertise: r.cfg.ClusterAddress(),
+	err = stopped.Plant(stopped.Seed{DataDir: string(d), NodeID: r.in.NodeID, Advertise: r.cfg.ClusterAddress(),
 		Index: info.Applied, Term: info.AppliedTerm,
 		Write: func(w io.Writer) error {
 			_, err := pinned.Write(w)

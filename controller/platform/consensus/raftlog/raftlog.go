@@ -1,4 +1,5 @@
-package consensus
+// Package raftlog forwards the logs of raft and its related libraries to slog.
+package raftlog
 
 import (
 	"bytes"
@@ -8,8 +9,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// hclogger forwards the logs of raft and its related libraries to slog, keeping their levels.
-func hclogger(l *slog.Logger, name string) hclog.Logger {
+// New returns a logger that writes to l and keeps the levels.
+func New(l *slog.Logger, name string) hclog.Logger {
 	level := hclog.Info
 	if l.Enabled(context.Background(), slog.LevelDebug) {
 		level = hclog.Debug

@@ -1,4 +1,5 @@
-package consensus
+// Package gather passes concurrent writes to raft in batches.
+package gather
 
 import (
 	"sync"
@@ -14,21 +15,22 @@ const (
 	crowdFor = 100 * time.Millisecond
 )
 
-// write is an entry on its way into the log. done is called once, with its outcome.
-type write struct {
-	data     []byte
-	deadline time.Time
-	done     func(response any, err error)
+// Write is an entry on its way into the log. Done is called once, with its outcome.
+type Write struct {
+	Data     []byte
+	Deadline time.Time
+	Done     func(response any, err error)
 }
 
-// gather passes writes to raft in batches. Syncing, sending and committing a batch costs about as much as two
+// Batcher passes writes to raft in batches. Syncing, sending and committing a batch costs about as much as two
 // certificates, regardless of its size. A batch is full at half of the recent peak of concurrent writers, so the other
 // half can prepare the next batch meanwhile. A single writer never waits.
-type gather struct {
-	apply func(data []byte, timeout time.Duration) raft.ApplyFuture
+type Batcher struct {
+	// Apply is the method of raft.Raft.
+	Apply func(data []byte, timeout time.Duration) raft.ApplyFuture
 
 	mu    sync.Mutex
-	batch []write
+	batch []Write
 	late  *time.Timer
 	// open counts writes without an outcome. crowd is its peak in the window that began at since, and before is its
 	// peak in the previous window.
@@ -36,8 +38,8 @@ type gather struct {
 	since               time.Time
 }
 
-// add does not block.
-func (g *gather) add(w write) {
+// Add queues a write. It does not block.
+func (g *Batcher) Add(w Write) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.open++
@@ -60,7 +62,7 @@ func (g *gather) add(w write) {
 }
 
 // release sends the current batch. The caller must hold g.mu.
-func (g *gather) release() {
+func (g *Batcher) release() {
 	if g.late != nil {
 		g.late.Stop()
 	}
@@ -68,10 +70,10 @@ func (g *gather) release() {
 	g.batch, g.late = nil, nil
 }
 
-func (g *gather) send(batch []write) {
+func (g *Batcher) send(batch []Write) {
 	futures := make([]raft.ApplyFuture, len(batch))
 	for i, w := range batch {
-		futures[i] = g.apply(w.data, max(time.Until(w.deadline), time.Millisecond))
+		futures[i] = g.Apply(w.Data, max(time.Until(w.Deadline), time.Millisecond))
 	}
 	for i, f := range futures {
 		var response any
@@ -82,6 +84,6 @@ func (g *gather) send(batch []write) {
 		g.mu.Lock()
 		g.open--
 		g.mu.Unlock()
-		batch[i].done(response, err)
+		batch[i].Done(response, err)
 	}
 }

@@ -1,4 +1,5 @@
-package consensus
+// Package stopped reads the raft log of a stopped controller, and installs a state in its folder.
+package stopped
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package consensus
+package gather
 
 import (
 	"errors"
@@ -31,7 +31,7 @@ func (e echo) Error() error {
 
 func TestWritesGatherOnlyBehindOthersAndNeverLong(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := gather{apply: func(data []byte, _ time.Duration) raft.ApplyFuture {
+		g := Batcher{Apply: func(data []byte, _ time.Duration) raft.ApplyFuture {
 			return echo{data: data, at: time.Now().Add(commitTakes)}
 		}}
 		waited := func(writers byte) time.Duration {
@@ -40,7 +40,7 @@ func TestWritesGatherOnlyBehindOthersAndNeverLong(t *testing.T) {
 			for n := range writers {
 				all.Add(1)
 				data := []byte{n}[:min(n, 1)]
-				g.add(write{data: data, done: func(response any, err error) {
+				g.Add(Write{Data: data, Done: func(response any, err error) {
 					defer all.Done()
 					if n == 0 && !errors.Is(err, raft.ErrNotLeader) || n > 0 && response != n {
 						t.Errorf("write %d is answered with %v, %v", n, response, err)

@@ -1,4 +1,5 @@
-package consensus
+// Package join asks a running system to admit this controller.
+package join
 
 import (
 	"context"
@@ -22,8 +23,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// JoinOptions describes a new controller and how it joins.
-type JoinOptions struct {
+// Options describes a new controller and how it joins.
+type Options struct {
 	// Addresses of controllers (host:9642), tried in turn.
 	Addresses []string
 	// Pin is the "sha256:..." of the system CA, given by hand.
@@ -49,12 +50,12 @@ type Admission struct {
 	ClusterID, TrustDomain string
 	// Chain is its certificate, leaf first; Bundle the system CA's roots.
 	Chain, Bundle []*x509.Certificate
-	Members       []Member
+	Members       []members.Member
 }
 
-// Join requests admission and waits until an administrator approves it or ctx ends. A refusal is final. After a crash,
+// Request requests admission and waits until an administrator approves it or ctx ends. A refusal is final. After a crash,
 // calling Join with the same options gives the same result.
-func Join(ctx context.Context, o JoinOptions) (*Admission, error) {
+func Request(ctx context.Context, o Options) (*Admission, error) {
 	pin, err := identity.ParsePin(o.Pin)
 	if err != nil {
 		return nil, err
@@ -70,7 +71,7 @@ func Join(ctx context.Context, o JoinOptions) (*Admission, error) {
 	pending := false
 	for i := 0; ; i++ {
 		addr := o.Addresses[i%len(o.Addresses)]
-		r, err := o.ask(ctx, addr, pin)
+		r, err := o.Ask(ctx, addr, pin)
 		if err == nil && r.GetState() == clusterv1.MemberState_MEMBER_STATE_PENDING {
 			if o.Waiting != nil {
 				o.Waiting(hex.EncodeToString(r.GetKey()))
@@ -110,16 +111,16 @@ func Join(ctx context.Context, o JoinOptions) (*Admission, error) {
 	}
 }
 
-func (o JoinOptions) notApproved() error {
+func (o Options) notApproved() error {
 	return fault.New(fault.Running, "not-approved", "the controller %q is not approved yet", o.Name).
 		Do("approve it (`csm system approve %s --fingerprint …`), then give the same join command again: it goes on with the same key and token", o.Name)
 }
 
-func (o JoinOptions) ask(ctx context.Context, addr string, pin []byte) (*clusterv1.JoinResponse, error) {
+func (o Options) Ask(ctx context.Context, addr string, pin []byte) (*clusterv1.JoinResponse, error) {
 	var refused atomic.Pointer[fault.Error]                                                                     // our TLS verification error, which gRPC would reword
 	cc, err := grpc.NewClient("passthrough:///"+addr, grpc.WithTransportCredentials(insecure.NewCredentials()), // the dialer below does TLS
 		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
-			c, err := dialPinned(ctx, addr, pin, o.Clock.Now)
+			c, err := DialPinned(ctx, addr, pin, o.Clock.Now)
 			if f := (*fault.Error)(nil); errors.As(err, &f) {
 				refused.Store(f)
 			}
@@ -142,8 +143,8 @@ func (o JoinOptions) ask(ctx context.Context, addr string, pin []byte) (*cluster
 	return r, fault.FromGRPC(err)
 }
 
-// dialPinned connects to a controller and requires its chain to end at the pinned system CA.
-func dialPinned(ctx context.Context, addr string, pin []byte, now func() time.Time) (net.Conn, error) {
+// DialPinned connects to a controller and requires its chain to end at the pinned system CA.
+func DialPinned(ctx context.Context, addr string, pin []byte, now func() time.Time) (net.Conn, error) {
 	var d net.Dialer
 	raw, err := d.DialContext(ctx, "tcp", addr)
 	if err != nil {

@@ -1,11 +1,14 @@
 //go:build unix
 
-package consensus
+// Package diskspace measures the free space of a file system.
+package diskspace
 
-import "golang.org/x/sys/unix"
+import (
+	"golang.org/x/sys/unix"
+)
 
-// diskFree returns the fraction of dir's file system that this process may still fill.
-func diskFree(dir string) (float64, error) {
+// FreeShare returns the fraction of dir's file system that this process may still fill.
+func FreeShare(dir string) (float64, error) {
 	var s unix.Statfs_t
 	if err := unix.Statfs(dir, &s); err != nil {
 		return 0, err
