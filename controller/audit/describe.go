@@ -133,7 +133,7 @@ func describeIssue(c *v1.RecordCertificate, e events.Event) []events.Event {
 		"identity": c.Identity, "claim": c.Claim,
 	}
 	maps.DeleteFunc(e.Details, func(_, value string) bool { return value == "" })
-	return one(e)
+	return one(e.WithSealed(c.Sealed.GetAudit()))
 }
 
 // aboutLeaves relates the event of a move or a proof to the certificates that it concerns.

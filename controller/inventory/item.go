@@ -52,6 +52,8 @@ type Item struct {
 	Issuer, Cluster, Node, Template string
 	IssueTime                       time.Time
 	Revoked                         bool
+	// Sealed is ledger.Certificate.Sealed: the subject and the names must not go into a command.
+	Sealed bool
 
 	// Application is the full name of the application that has the certificate's names, if any. Owners are its owners,
 	// or else those of the scans that saw the certificate.

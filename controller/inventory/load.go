@@ -5,10 +5,12 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan/probe"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -31,7 +33,7 @@ type loader struct {
 	args    []any
 }
 
-// load returns the entries of those keys that exist, in the same order.
+// load returns the entries of those keys that exist, in the same order. They still need complete.
 func load(ctx context.Context, tx state.Querier, keys []key) (out []*entry, err error) {
 	if len(keys) == 0 {
 		return nil, nil
@@ -49,16 +51,40 @@ func load(ctx context.Context, tx state.Querier, keys []key) (out []*entry, err 
 	}
 	out = slices.DeleteFunc(out, func(e *entry) bool { return e.Status == Unmanaged && len(e.Uses) == 0 })
 	for _, e := range out {
-		if e.der == nil {
+		if len(e.der) == 0 && len(e.Uses) > 0 {
 			if e.der, err = state.Bytes(tx.QueryRowContext(ctx, selectBody, e.key.SHA256)); err != nil {
 				return nil, err
+			}
+		}
+	}
+	return out, nil
+}
+
+// complete adds the certificates and their applications. It drops the entries whose bodies the ledger withholds.
+func complete(ctx context.Context, store state.Viewer, bodies ledger.BodySource, entries []*entry) (out []*entry, err error) {
+	missing := map[*entry]*ledger.Certificate{}
+	for _, e := range entries {
+		if len(e.der) == 0 {
+			missing[e] = ledger.Unfilled(e.Tenant, e.key.SHA256)
+		}
+	}
+	if len(missing) > 0 && bodies != nil {
+		if err := bodies.Fill(ctx, slices.Collect(maps.Values(missing))); err != nil {
+			return nil, err
+		}
+	}
+	for _, e := range entries {
+		if c := missing[e]; c != nil {
+			if e.der, e.Sealed = c.DER, c.Sealed; c.Withheld {
+				continue
 			}
 		}
 		if e.Certificate, err = probe.ParseCertificate(e.der); err != nil {
 			return nil, fmt.Errorf("parse the stored certificate %s: %w", e.SHA256, err)
 		}
+		out = append(out, e)
 	}
-	return out, addApplications(ctx, tx, out)
+	return out, store.View(ctx, func(ctx context.Context, tx state.Querier) error { return addApplications(ctx, tx, out) })
 }
 
 const selectBody = `SELECT coalesce((SELECT der FROM served_bodies WHERE sha256 = ?1),

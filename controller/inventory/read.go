@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -18,6 +19,8 @@ import (
 type Query struct {
 	// Tenant is an ID. If it is empty, one pass reads all tenants, which is faster than one pass for each.
 	Tenant string
+	// Bodies is the ledger, which supplies the certificates that are not in their rows.
+	Bodies ledger.BodySource
 	// Now decides what has expired.
 	Now time.Time
 	// From and Before bound the time of expiry, unless they are zero.
@@ -93,10 +96,13 @@ func Page(ctx context.Context, store state.Viewer, q Query, size int, token stri
 }
 
 // Get returns the item with a full SHA-256, even if it has expired and is unused.
-func Get(ctx context.Context, store state.Viewer, tenant string, sha256 []byte) (Item, error) {
+func Get(ctx context.Context, store state.Viewer, bodies ledger.BodySource, tenant string, sha256 []byte) (Item, error) {
 	entries, err := state.Read(ctx, store, func(ctx context.Context, q state.Querier) ([]*entry, error) {
 		return load(ctx, q, []key{{SHA256: sha256, Tenant: tenant}})
 	})
+	if err == nil {
+		entries, err = complete(ctx, store, bodies, entries)
+	}
 	if err != nil {
 		return Item{}, err
 	}
@@ -133,10 +139,14 @@ func (q Query) readChunk(ctx context.Context, store state.Viewer, after key) (c 
 		}
 		return err
 	})
+	if err != nil {
+		return c, err
+	}
 	c.entries = slices.DeleteFunc(c.entries, func(e *entry) bool {
-		retired := e.Revoked || e.Certificate.NotAfter.Before(q.Now)
-		return retired && len(e.Uses) == 0 || q.Keep != nil && !q.Keep(&e.Item)
+		return len(e.Uses) == 0 && (e.Revoked || state.Time(e.key.NotAfter).Before(q.Now))
 	})
+	c.entries, err = complete(ctx, store, q.Bodies, c.entries)
+	c.entries = slices.DeleteFunc(c.entries, func(e *entry) bool { return q.Keep != nil && !q.Keep(&e.Item) })
 	return c, err
 }
 

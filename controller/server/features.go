@@ -219,7 +219,7 @@ var features = []struct {
 		servicelevel.DeleteTenant, compliance.DeleteTenant, scan.DeleteTenant),
 		Services.tenants},
 	{scan.Module(), func(s Services) feature.Feature { return scanapi.Feature(s.Env) }},
-	{state.Module{Name: "inventory"}, func(s Services) feature.Feature { return inventoryapi.Feature(s.Env) }},
+	{state.Module{Name: "inventory"}, func(s Services) feature.Feature { return inventoryapi.Feature(s.Env, s.Ledger) }},
 	{approval.Module(), Services.approvals},
 	{database.Module(), func(s Services) feature.Feature { return databaseapi.Feature(s.Database) }},
 	{bundle.Module(database.End), func(s Services) feature.Feature { return bundleapi.Feature(s.bundles()) }},
@@ -329,7 +329,7 @@ func (s Services) notify() feature.Feature {
 }
 
 func (s Services) reports() feature.Feature {
-	return reportapi.Feature(s.Env, reportapi.Deps{Keyring: s.Keyring,
+	return reportapi.Feature(s.Env, reportapi.Deps{Keyring: s.Keyring, Ledger: s.Ledger,
 		Audit: audit.Log{Store: s.Env.Store, Archive: auditarchive.Reader{Archive: s.Archive}}})
 }
 

@@ -57,6 +57,11 @@ type Options struct {
 	Store Store
 	Keys  Keys
 	Clock clockwork.Clock
+	// Complete may be nil.
+	Complete Completer
+	// Holders returns the controllers that open a bound tenant's key, and Peers reaches them. Both are nil without a quorum.
+	Holders func(ctx context.Context, tenant string) ([]string, error)
+	Peers   Peers
 }
 
 // Archive reads and writes segments.

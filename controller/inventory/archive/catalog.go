@@ -42,6 +42,11 @@ func (s Segment) proto() *clusterv1.ArchiveSegment {
 		OldestMs: s.Oldest.UnixMilli(), NewestMs: s.Newest.UnixMilli(), Records: uint32(s.Records), Size: s.Size, Dek: s.dek}
 }
 
+func segmentOf(s *clusterv1.ArchiveSegment) Segment {
+	return Segment{ID: s.Id, Kind: Kind(s.Kind), Tenant: s.Tenant, FirstKey: s.FirstKey, LastKey: s.LastKey,
+		Oldest: state.Time(s.OldestMs), Newest: state.Time(s.NewestMs), Records: int(s.Records), Size: s.Size, dek: s.Dek}
+}
+
 // Query selects the segments that may hold matching records. Zero fields select all.
 type Query struct {
 	ID   string

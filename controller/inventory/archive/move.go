@@ -177,7 +177,7 @@ func (a *Archive) write(ctx context.Context, records []Record) (written []*clust
 		if n < 0 {
 			n = len(records)
 		}
-		s, file, err := encodeSegment(ctx, a.Keys, records[:n])
+		s, file, err := a.encode(ctx, records[:n])
 		if err != nil {
 			return nil, err
 		}

@@ -11,7 +11,9 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -26,14 +28,15 @@ const (
 
 type api struct {
 	*rest.API
-	store state.Viewer
+	store  state.Viewer
+	bodies ledger.BodySource
 }
 
 // Feature returns the routes of the inventory.
-func Feature(env feature.Env) feature.Feature {
+func Feature(env feature.Env, bodies ledger.BodySource) feature.Feature {
 	return feature.Feature{
 		Permissions: rest.Permissions{listPermission: rest.Readers, getPermission: rest.Readers},
-		Routes:      func(a *rest.API) { api{a, env.Store}.routes() },
+		Routes:      func(a *rest.API) { api{a, env.Store, bodies}.routes() },
 	}
 }
 
@@ -72,7 +75,8 @@ func (s api) query(ctx context.Context, tenant string) (inventory.Query, error) 
 	if tenant == "-" {
 		tenant = ""
 	}
-	return inventory.Query{Tenant: tenant, Now: s.Clock.Now(), Keep: func(i *inventory.Item) bool { return narrow(reach, i) }}, err
+	return inventory.Query{Tenant: tenant, Bodies: s.bodies, Now: s.Clock.Now(),
+		Keep: func(i *inventory.Item) bool { return narrow(reach, i) }}, err
 }
 
 func (s api) list(ctx context.Context, in *listRequest) (*rest.PageOutput[InventoryItem], error) {
@@ -83,6 +87,7 @@ func (s api) list(ctx context.Context, in *listRequest) (*rest.PageOutput[Invent
 	if in.OrderBy != "" && in.OrderBy != "notAfter" {
 		return nil, fault.New(fault.Invalid, "bad-order", "the inventory is ordered by notAfter").Do("leave orderBy out")
 	}
+	ctx = partial.AllowAcross(ctx, in.Tenant)
 	each := func(i inventory.Item) InventoryItem { return itemOf(i, usesInList) }
 	return rest.Paged(ctx, s.API, in.List, each, func(token string) ([]inventory.Item, string, error) {
 		return inventory.Page(ctx, s.store, q, in.Size(), token)
@@ -98,7 +103,7 @@ func (s api) get(ctx context.Context, in *getRequest) (*rest.Body[InventoryItem]
 	if err != nil || len(sum) != 32 {
 		return nil, fault.New(fault.Invalid, "bad-fingerprint", "%q is not a SHA-256 fingerprint", in.SHA256).Do("give 64 hex digits")
 	}
-	item, err := inventory.Get(ctx, s.store, in.Tenant, sum)
+	item, err := inventory.Get(ctx, s.store, s.bodies, in.Tenant, sum)
 	// A caller with a narrow role gets the same answer whether the certificate exists or not.
 	if name := rest.Target(ctx); !reach.Covers(name) && (fault.Is(err, fault.NotFound) || err == nil && !narrow(reach, &item)) {
 		err = rest.Refusal(ctx, getPermission, name)
@@ -121,12 +126,14 @@ func (s api) calendar(ctx context.Context, in *calendarRequest) (*rest.Body[Expi
 		return nil, fault.New(fault.Invalid, "bad-month", "%q is not a month", out.Month).Do("write it like 2027-01")
 	}
 	q.Before = q.From.AddDate(0, 1, 0)
+	ctx = partial.AllowAcross(ctx, in.Tenant)
 	err = inventory.Each(ctx, s.store, q, func(i inventory.Item) error {
 		if !i.Idle() {
 			out.count(i)
 		}
 		return nil
 	})
+	out.Unreachable = partial.Omitted(ctx)
 	return &rest.Body[ExpiryCalendar]{Body: out}, err
 }
 

@@ -67,6 +67,8 @@ func itemOf(i inventory.Item, maxUses int) InventoryItem {
 type ExpiryCalendar struct {
 	Month string      `json:"month" example:"2027-01"`
 	Days  []ExpiryDay `json:"days" doc:"only days on which a certificate expires"`
+
+	Unreachable []string `json:"unreachable,omitempty" doc:"tenants whose application certificates are not counted, because they are readable only in their regions"`
 }
 
 // ExpiryDay counts the certificates that expire on one day, in UTC, by status.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
+	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -81,9 +82,12 @@ func (s *archiveSearch) selectSegments(ctx context.Context, q state.Querier, inS
 
 // matches returns the certificates of a segment that the search selects.
 func (s *archiveSearch) matches(ctx context.Context, m *matcher, segment archive.Segment) (found []*archived, err error) {
+	if !m.Scopes.touch(segment.Tenant) {
+		return nil, nil
+	}
 	terms, err := s.ledger.archive.Terms(ctx, segment)
 	if err != nil || !m.mayMatch(terms) {
-		return nil, cmp.Or(err, ctx.Err())
+		return nil, cmp.Or(partial.Omit(ctx, segment.Tenant, err), ctx.Err())
 	}
 	records, err := s.ledger.archive.Records(ctx, segment)
 	if err != nil {
@@ -151,6 +155,7 @@ func (s *archiveSearch) addBodies(ctx context.Context, page []*Certificate, segm
 				s.ledger.complete(c)
 			}
 		}
+		next.Withheld = next.DER == nil // it was archived after its tenant's key was shredded
 	}
 	return nil
 }

@@ -194,7 +194,7 @@ func upsertFound(a *state.Apply, c *clusterv1.UpsertFound) (*clusterv1.Empty, er
 	for _, f := range c.Found {
 		sum := sha256.Sum256(f.Der)
 		if _, err := a.Exec(`INSERT INTO found_bodies (sha256, der) SELECT ?1, ?2
-			WHERE NOT (?3 AND EXISTS (SELECT 1 FROM certificates WHERE sha256 = ?1)) ON CONFLICT DO NOTHING`,
+			WHERE NOT (?3 AND EXISTS (SELECT 1 FROM certificates WHERE sha256 = ?1 AND length(der) > 0)) ON CONFLICT DO NOTHING`,
 			sum[:], f.Der, a.InForce(sharedBodies)); err != nil {
 			return nil, err
 		}

@@ -65,6 +65,9 @@ func (l *Replicated) Found(ctx context.Context, f FoundFilter, p Page) ([]Found,
 		}
 		return rows.Err()
 	})
+	if err == nil {
+		err = l.fillFound(ctx, out)
+	}
 	return out, next, err
 }
 

@@ -28,6 +28,8 @@ type Ledger interface {
 	Count(ctx context.Context, f Filter) (int64, error)
 	// Found lists what agents saw on their nodes.
 	Found(ctx context.Context, f FoundFilter, p Page) ([]Found, string, error)
+	// BodySource completes certificates for callers that read the table themselves; see Replicated.Fill.
+	BodySource
 }
 
 // Guard checks a certificate inside Apply, before it is recorded. If it returns a fault, the certificate is never
@@ -90,6 +92,9 @@ type Certificate struct {
 	DER                []byte
 	// Archived means that the certificate has left the state. It can no longer be revoked.
 	Archived bool
+	// Sealed means that the state holds the DER, Subject and Names only under the tenant's key. Never copy them into a
+	// command. Withheld means that they are empty, because that key is shredded or in another region.
+	Sealed, Withheld bool
 }
 
 // Parsed parses the certificate's DER.

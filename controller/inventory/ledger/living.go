@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -120,7 +121,7 @@ func LivingOf(ctx context.Context, q state.Querier, issuer, cluster string, now 
 		if err := rows.Scan(&l.SHA256, &l.Subject, &l.Cluster, &end); err != nil {
 			return nil, err
 		}
-		l.NotAfter = state.Time(end)
+		l.NotAfter, l.Subject = state.Time(end), cmp.Or(l.Subject, LabelOf(l.SHA256))
 		out = append(out, l)
 	}
 	return out, rows.Err()

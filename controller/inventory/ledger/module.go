@@ -11,7 +11,8 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 	return state.Module{
 		Name: "ledger",
 		Migrations: []state.Migration{{Number: 400, SQL: schema}, {Number: 410, SQL: compromisedSchema},
-			{Number: foundSince, SQL: foundSinceSchema, Opens: "the inventory shows since when a certificate is in a file"}},
+			{Number: foundSince, SQL: foundSinceSchema, Opens: "the inventory shows since when a certificate is in a file"},
+			{Number: SealedBodies, SQL: sealedSchema, Opens: "certificates that are readable only in their tenant's regions"}},
 		Alterations: []state.Alteration{
 			{Number: SerialsPerIssuer, Rebuild: "certificates", SQL: serialsPerIssuer,
 				Opens: "certificates of other CAs whose serial numbers another issuer uses too"},

@@ -60,7 +60,7 @@ func (l *Replicated) KeyUses(ctx context.Context, e Earlier) (n int64, err error
 }
 
 // Newest returns the latest certificate for the same node and store, or with the same common name. It returns nil if
-// there is none.
+// there is none. The result may lack its body, which no policy needs.
 func (l *Replicated) Newest(ctx context.Context, e Earlier) (*Certificate, error) {
 	query, args := `SELECT `+columns+` FROM certificates c WHERE c.node = ? AND c.node <> '' AND c.store = ? AND `+earlier+
 		` ORDER BY c.seq DESC LIMIT 1`, []any{e.Node, e.Store}
@@ -80,6 +80,9 @@ func (l *Replicated) Newest(ctx context.Context, e Earlier) (*Certificate, error
 	var found []*Certificate
 	err := l.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		if found, err = state.Collect(ctx, q, l.scan, query, append(args, e.bounds()...)...); err != nil {
+			return err
+		}
+		if found, err = l.addNewestSealed(ctx, q, e, found); err != nil {
 			return err
 		}
 		return search.selectSegments(ctx, q, found)

@@ -43,6 +43,9 @@ func (l *Replicated) searchRecent(ctx context.Context, q state.Querier, f Filter
 		if err != nil {
 			return nil, err
 		}
+		if len(c.DER) == 0 { // its names are elsewhere
+			return nil, nil
+		}
 		if hasNamePart(c, parts[0]) && hasNamePart(c, parts[1]) {
 			if found = append(found, c); len(found) == limit {
 				return found, nil

@@ -156,15 +156,15 @@ func Insert(a *state.Apply, c *clusterv1.RecordCertificate) (string, error) {
 }
 
 func insert(a *state.Apply, c *clusterv1.RecordCertificate) (string, error) {
-	sum := sha256.Sum256(c.Der)
+	sum := Fingerprint(c)
 	now := a.Now.UnixMilli()
 	res, err := a.Exec(`INSERT INTO certificates (seq, sha256, serial, request, tenant, zone, issuer, cluster, node, store, incarnation,
 		identity, template, template_version, algorithm, key_sha256, subject, actor, not_before, not_after, renew_at, create_time,
 		state, revoke_time, reason, revision, request_id, der)
 		VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,'active',0,0,?,?,?) ON CONFLICT DO NOTHING`,
-		int64(a.Index), sum[:], c.Serial, requestKey(c.Scope, c.RequestId), c.Tenant, c.Zone, c.Issuer, clusterOf(c.Node), c.Node, c.Store,
+		int64(a.Index), sum, c.Serial, requestKey(c.Scope, c.RequestId), c.Tenant, c.Zone, c.Issuer, clusterOf(c.Node), c.Node, c.Store,
 		int64(c.Incarnation), c.Identity, c.Template, c.TemplateVersion, c.Algorithm, bytesOf(c.KeySha256), c.Subject,
-		a.Envelope.GetActor(), c.NotBeforeMs, c.NotAfterMs, c.RenewAtMs, now, int64(a.Index), c.RequestId, c.Der)
+		a.Envelope.GetActor(), c.NotBeforeMs, c.NotAfterMs, c.RenewAtMs, now, int64(a.Index), c.RequestId, bytesOf(c.Der))
 	if err != nil {
 		return "", err
 	}
@@ -174,10 +174,13 @@ func insert(a *state.Apply, c *clusterv1.RecordCertificate) (string, error) {
 		return "", fault.New(fault.Conflict, "serial-used", "a certificate with this serial number is recorded already").
 			Do("ask again: a new serial is drawn")
 	}
+	if err := insertSealed(a, c.Sealed); err != nil {
+		return "", err
+	}
 	if err := insertNames(a, c.Names); err != nil {
 		return "", err
 	}
-	name := Name(c.Tenant, sum[:])
+	name := Name(c.Tenant, sum)
 	a.Touch(state.Created, name)
 	return name, nil
 }

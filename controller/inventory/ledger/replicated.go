@@ -28,6 +28,9 @@ type Replicated struct {
 	clock clockwork.Clock
 	// archive is nil if only the state is read.
 	archive *archive.Archive
+	// sources hold the bodies that are not in their rows. unsealer is nil if sealed certificates are not read.
+	sources  []BodySource
+	unsealer Unsealer
 }
 
 var _ Ledger = (*Replicated)(nil)
@@ -39,7 +42,9 @@ func NewReplicated(store Reader, clock clockwork.Clock) *Replicated {
 
 // WithArchive returns a ledger that also reads archived certificates.
 func (l *Replicated) WithArchive(a *archive.Archive) *Replicated {
-	return &Replicated{store: l.store, clock: l.clock, archive: a}
+	with := *l
+	with.archive = a
+	return &with
 }
 
 func notFound(name string) error {
@@ -75,7 +80,13 @@ func (l *Replicated) Get(ctx context.Context, name string) (*Certificate, error)
 	if err == nil && (c == nil || c.Name != name) {
 		return nil, notFound(name)
 	}
-	return c, err
+	if err == nil {
+		err = l.Fill(ctx, []*Certificate{c})
+	}
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
 }
 
 func (l *Replicated) scan(row state.Scanner) (*Certificate, error) {
@@ -90,6 +101,9 @@ func (l *Replicated) scan(row state.Scanner) (*Certificate, error) {
 func (l *Replicated) complete(c *Certificate) {
 	if c.State == Active && l.clock.Now().After(c.NotAfter) {
 		c.State = Expired
+	}
+	if len(c.DER) == 0 {
+		return
 	}
 	if p, err := c.Parsed(); err == nil {
 		c.Names = certificate.OfCertificate(p)
@@ -157,6 +171,9 @@ func (l *Replicated) List(ctx context.Context, f Filter, p Page) ([]Certificate,
 		if found, err = state.Collect(ctx, q, l.scan, query, w.args...); err != nil {
 			return err
 		}
+		if found, err = l.addSealed(ctx, q, &search, found); err != nil {
+			return err
+		}
 		return search.selectSegments(ctx, q, found)
 	})
 	if err != nil {
@@ -169,6 +186,9 @@ func (l *Replicated) List(ctx context.Context, f Filter, p Page) ([]Certificate,
 	if len(found) > size {
 		found = found[:size]
 		next = makeToken(found[size-1].NotAfter.UnixMilli(), int64(found[size-1].Recorded), id)
+	}
+	if err := l.Fill(ctx, found); err != nil {
+		return nil, "", err
 	}
 	var out []Certificate
 	for _, c := range found {
@@ -211,7 +231,9 @@ func (l *Replicated) Count(ctx context.Context, f Filter) (int64, error) {
 		if err := q.QueryRowContext(ctx, `SELECT count(*) FROM certificates c`+w.String(), w.args...).Scan(&n); err != nil {
 			return err
 		}
-		return search.selectSegments(ctx, q, nil)
+		sealed, err := l.searchSealed(ctx, q, f, nil, 0)
+		n += int64(len(sealed))
+		return cmp.Or(err, search.selectSegments(ctx, q, nil))
 	})
 	if err != nil {
 		return 0, err

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Scopes narrows a list to what a caller with a limited role may see. A certificate matches if any field selects it.
@@ -48,6 +50,12 @@ func (w *where) scopes(table string, s *Scopes) {
 		either.add("FALSE")
 	}
 	w.add("("+strings.Join(either.parts, " OR ")+")", either.args...)
+}
+
+// touch reports whether s may select any certificate of a tenant.
+func (s *Scopes) touch(tenant string) bool {
+	return s == nil || slices.Contains(s.Tenants, tenant) || len(s.Names[tenant]) > 0 ||
+		slices.ContainsFunc(s.Clusters, func(cluster string) bool { return resource.Segment(cluster, "tenants") == tenant })
 }
 
 func jsonList(list []string) string {

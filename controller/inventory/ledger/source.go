@@ -138,6 +138,9 @@ func removeArchived(a *state.Apply, seq, revision int64, names []int64) error {
 	if !found {
 		return fault.New(fault.Stale, "certificate-changed", "a certificate changed while it was archived").Do("try again")
 	}
+	if err := deleteSealed(a, seq); err != nil {
+		return err
+	}
 	if stored == Revoked {
 		_, err := a.Exec(`UPDATE revocations SET not_after = ? WHERE issuer = ? AND serial = ?`, archivedExpiry, issuer, serial)
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/audit"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/inventory/report/content"
 	"github.com/cassandra-security-manager/csm/controller/inventory/report/document"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify"
@@ -29,6 +30,7 @@ import (
 type Reports struct {
 	feature.Env
 	Audit    audit.Log
+	Bodies   ledger.BodySource
 	Notifier *notify.Notifier
 	// API gives a schedule the rights of its user.
 	API jobs.API
@@ -167,7 +169,7 @@ func (s *Reports) Preview(ctx context.Context, tenant string, d content.ReportDe
 }
 
 func (s *Reports) reader(tenant string) content.Reader {
-	return content.Reader{Store: s.Store, Tenant: tenant, Now: s.Clock.Now().UTC()}
+	return content.Reader{Store: s.Store, Bodies: s.Bodies, Tenant: tenant, Now: s.Clock.Now().UTC()}
 }
 
 func authorizeAll(ctx context.Context, tenant string, permissions ...string) error {

@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -48,7 +49,7 @@ func (l StoredLog) archived(ctx context.Context, from uint64, limit int) (out []
 	for _, r := range records {
 		e := events.Event{Seq: r.Seq, Time: l.Store.Now(), ID: r.Hash.String(), Type: "audit.missing",
 			Severity: events.Medium,
-			Actor:    "system", Result: events.OK, Message: "this event was deleted from the archive before it was delivered"}
+			Actor:    "system", Result: events.OK, Message: "this event was archived before it was delivered, and is deleted or readable only in its tenant's regions"}
 		if len(r.Body) > 0 {
 			if e, err = r.Event(); err != nil {
 				return nil, err
@@ -105,8 +106,8 @@ func (o Ownership) Owners(ctx context.Context, name string) (owners []string, er
 }
 
 func (o Ownership) applicationOf(ctx context.Context, name string) (string, error) {
-	c, err := o.Ledger.Get(ctx, name)
-	if err != nil || c.Node != "" {
+	c, err := o.Ledger.Get(partial.Allow(ctx), name)
+	if err != nil || c.Node != "" || c.Withheld {
 		return "", err
 	}
 	leaf, err := x509.ParseCertificate(c.DER)

@@ -207,12 +207,11 @@ func Guard(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	if !ours || !a.InForce(Schema) {
 		return nil
 	}
-	sum := sha256.Sum256(c.Der)
 	n, err := state.Affected(a.Exec(`UPDATE acme_orders SET certificate = ?1, delete_ms = ?2
 		WHERE id = ?3 AND account = ?4 AND certificate = '' AND create_ms > ?5
 		AND size = (SELECT count(*) FROM acme_authorizations WHERE order_id = ?3 AND status = 'valid')
 		AND EXISTS (SELECT 1 FROM acme_accounts WHERE id = ?4 AND NOT deactivated)`,
-		ledger.Name(c.Tenant, sum[:]), c.NotAfterMs, c.RequestId, account, a.Now.Add(-OrderLifetime).UnixMilli()))
+		ledger.Name(c.Tenant, ledger.Fingerprint(c)), c.NotAfterMs, c.RequestId, account, a.Now.Add(-OrderLifetime).UnixMilli()))
 	if err == nil && n == 0 {
 		return fault.New(fault.Refused, "order-not-ready", "the order is not ready, or its account is no longer valid").Do("place a new order")
 	}

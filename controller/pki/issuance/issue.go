@@ -420,6 +420,11 @@ func (s *Issuance) repeated(ctx context.Context, rec *clusterv1.RecordedCertific
 	if err != nil {
 		return nil, err
 	}
+	if len(rec.Der) == 0 {
+		if rec.Der, err = s.recordedBody(ctx, rec.Name); err != nil {
+			return nil, err
+		}
+	}
 	leaf, err := certificate.Parse(rec.Der)
 	if err != nil {
 		return nil, err
@@ -429,4 +434,17 @@ func (s *Issuance) repeated(ctx context.Context, rec *clusterv1.RecordedCertific
 		NotAfter: leaf.NotAfter.UTC(), RenewAt: time.UnixMilli(rec.RenewAtMs).UTC(), Repeated: true,
 		Classical: i.Signatures() == authority.HybridSignatures && !certificate.Hybrid(leaf.Extensions),
 		life:      leaf.NotAfter.Sub(leaf.NotBefore) - authority.Backdate}, nil
+}
+
+// recordedBody returns the DER of a certificate whose row has none.
+func (s *Issuance) recordedBody(ctx context.Context, name string) ([]byte, error) {
+	c, err := s.options.Facts.Ledger.Get(ctx, name)
+	if fault.Is(err, fault.NotFound) {
+		return nil, fault.New(fault.Unavailable, "body-missing", "this controller has not yet applied %s", name).
+			Do("ask again with the same request id")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return c.DER, nil
 }

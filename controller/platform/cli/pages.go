@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"slices"
 
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // page is one page of a list as REST gives it.
@@ -14,6 +16,7 @@ type page struct {
 	Items         []json.RawMessage `json:"items"`
 	NextPageToken string            `json:"nextPageToken,omitempty"`
 	Revision      uint64            `json:"revision"`
+	Unreachable   []string          `json:"unreachable,omitempty"`
 }
 
 // pages calls take for each page of a list, up to limit items (all if 0). An explicit --timeout covers the whole list.
@@ -28,6 +31,7 @@ func (s *Session) pages(path string, query url.Values, limit int, take func(page
 	if query == nil {
 		query = url.Values{}
 	}
+	var unreachable []string
 	for got := 0; ; {
 		query.Set("pageSize", "1000")
 		if limit > 0 {
@@ -41,6 +45,13 @@ func (s *Session) pages(path string, query url.Values, limit int, take func(page
 		if err := Decode(a.Body, &p); err != nil {
 			return err
 		}
+		for _, tenant := range p.Unreachable {
+			if !slices.Contains(unreachable, tenant) {
+				unreachable = append(unreachable, tenant)
+				s.WarnUnreachable(tenant)
+			}
+		}
+		p.Unreachable = unreachable
 		if err := take(p); err != nil {
 			return err
 		}
@@ -51,12 +62,18 @@ func (s *Session) pages(path string, query url.Values, limit int, take func(page
 	}
 }
 
+// WarnUnreachable says that an answer lacks data of a tenant, given by its full name.
+func (s *Session) WarnUnreachable(tenant string) {
+	s.Global.Say("warning: this result is incomplete: some data of tenant %[1]s is readable only in its regions; ask again with --tenant %[1]s",
+		ui.OneLine(resource.Last(tenant)))
+}
+
 // List reads a list into memory. raws holds the items for jsonl output, and doc the whole list as one REST document.
 func List[T any](s *Session, path string, query url.Values, limit int) (items []T, raws []any, doc json.RawMessage, err error) {
 	all := page{Items: []json.RawMessage{}}
 	raws = []any{}
 	err = s.pages(path, query, limit, func(p page) error {
-		all.NextPageToken, all.Revision = p.NextPageToken, p.Revision
+		all.NextPageToken, all.Revision, all.Unreachable = p.NextPageToken, p.Revision, p.Unreachable
 		for _, raw := range p.Items {
 			var v T
 			if err := Decode(raw, &v); err != nil {

@@ -128,6 +128,7 @@ func (e Event) Encode() []byte {
 	b.values("details", e.Details)
 	b.values("before", e.Before)
 	b.values("after", e.After)
+	b.list("sealed", e.Sealed)
 	return append(b, '}')
 }
 

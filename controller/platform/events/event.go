@@ -92,6 +92,9 @@ type Event struct {
 	Details Values `json:"details"`
 	Before  Values `json:"before"`
 	After   Values `json:"after"`
+
+	// Sealed holds payloads under the key of a tenant that is bound to regions, in base64. See WithPayload.
+	Sealed []string `json:"sealed"`
 }
 
 // With returns the event with one more detail. An empty value is left out.

@@ -42,8 +42,8 @@ type Append func(ctx context.Context, id string, batch []Event) error
 const (
 	// maxQueue is how many events wait while the log cannot be written.
 	maxQueue = 10_000
-	// A batch stays below the size limit of a command.
-	maxBatch, maxBatchBytes = 200, 96 << 10
+	// A batch stays below the size limit of a command, even after sealing has made it a third larger.
+	maxBatch, maxBatchBytes = 200, 64 << 10
 	// lateAfter is the wait after which an event gets the detail "occurred".
 	lateAfter = 2 * time.Second
 )

@@ -13,6 +13,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -92,6 +93,8 @@ type Page[T any] struct {
 	Items         []T    `json:"items"`
 	NextPageToken string `json:"nextPageToken,omitempty" doc:"empty on the last page"`
 	Revision      uint64 `json:"revision" doc:"begin a watch after it to miss nothing"`
+	// Unreachable follows google.aip.dev/217.
+	Unreachable []string `json:"unreachable,omitempty" doc:"tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself"`
 }
 
 // PageOutput is the response to a list request.
@@ -114,7 +117,7 @@ func Paged[S, T any](ctx context.Context, s *API, l List, each func(S) T,
 	for _, it := range items {
 		out.Body.Items = append(out.Body.Items, each(it))
 	}
-	out.Body.NextPageToken = sealToken(q, next)
+	out.Body.NextPageToken, out.Body.Unreachable = sealToken(q, next), partial.Omitted(ctx)
 	return out, nil
 }
 

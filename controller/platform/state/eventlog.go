@@ -70,7 +70,7 @@ func (b *batch) writeEvents(a *Apply, refusal *fault.Error) error {
 		if envelope.Kind != recordKind {
 			e.Command = envelope.Kind
 			e = e.From(events.Origin{Actor: envelope.Actor, Source: envelope.Source, Reason: envelope.Reason,
-				Correlation: envelope.CorrelationId})
+				Correlation: envelope.CorrelationId}).WithSealed(envelope.Sealed)
 		}
 		e.Seq, e.Revision, e.Time, e.Part, e.ID = b.head.nextEvent, a.Index, a.Now, part, eventID(envelope.Id, a.Index, part)
 		e = e.Bounded()

@@ -180,6 +180,8 @@ type Proposal struct {
 	Request []byte
 	// Tenant, Zone, CorrelationID and Reason go into the envelope as they are.
 	Tenant, Zone, CorrelationID, Reason string
+	// Sealed is an encrypted payload for the command's audit events; see events.Event.Sealed.
+	Sealed []byte
 	// Source is the caller's IP address, and Resource is what its request named. rest.Log sets both for the audit event.
 	Source, Resource string
 	// Timeout sets the deadline. The default is 5 s and the maximum is 10 min.

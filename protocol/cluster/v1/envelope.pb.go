@@ -48,7 +48,7 @@ type Envelope struct {
 	Traceparent string `protobuf:"bytes,115,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
 	// Set by the leader.
 	Stamp *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=stamp,proto3" json:"stamp,omitempty"`
-	// A tenant's content, sealed under its zone's key; plain fields stay in command.
+	// Payload for the command's audit events, sealed under the key of a tenant that is bound to regions.
 	Sealed []byte `protobuf:"bytes,13,opt,name=sealed,proto3" json:"sealed,omitempty"`
 	// SHA-256 of the request behind an idempotency key. With it the outcome of what was done is kept for 24 hours, and the same id
 	// with another request is refused.

@@ -117,7 +117,9 @@ type RecordCertificate struct {
 	// Task that a prober's certificate is for; it belongs to no claim.
 	Task string `protobuf:"bytes,90,opt,name=task,proto3" json:"task,omitempty"`
 	// Revision of the tenant's templates and policies that the signer decided by; 0: the tenant has none. Apply refuses when it is not the newest.
-	Rules         uint64 `protobuf:"varint,91,opt,name=rules,proto3" json:"rules,omitempty"`
+	Rules uint64 `protobuf:"varint,91,opt,name=rules,proto3" json:"rules,omitempty"`
+	// Set for an application's certificate of a tenant that is bound to regions. der, subject and names are then empty.
+	Sealed        *SealedCertificate `protobuf:"bytes,134,opt,name=sealed,proto3" json:"sealed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -332,6 +334,13 @@ func (x *RecordCertificate) GetRules() uint64 {
 		return x.Rules
 	}
 	return 0
+}
+
+func (x *RecordCertificate) GetSealed() *SealedCertificate {
+	if x != nil {
+		return x.Sealed
+	}
+	return nil
 }
 
 // RecordedCertificate is what counts: on a repeat it is the certificate recorded first.
@@ -878,10 +887,10 @@ var File_cluster_v1_ledger_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_ledger_proto_rawDesc = "" +
 	"\n" +
-	"\x17cluster/v1/ledger.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"L\n" +
+	"\x17cluster/v1/ledger.proto\x12\x0ecsm.cluster.v1\x1a\x17cluster/v1/sealed.proto\x1a\x18options/v1/options.proto\"L\n" +
 	"\x0fCertificateName\x12\x1a\n" +
 	"\x04kind\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\bR\x04kind\x12\x1d\n" +
-	"\x05value\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x10R\x05value\"\x98\a\n" +
+	"\x05value\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x10R\x05value\"\xd4\a\n" +
 	"\x11RecordCertificate\x12%\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\trequestId\x12\x1d\n" +
@@ -914,7 +923,8 @@ const file_cluster_v1_ledger_proto_rawDesc = "" +
 	"\fsigned_at_ms\x18\x18 \x01(\x03R\n" +
 	"signedAtMs\x12\x1a\n" +
 	"\x04task\x18Z \x01(\tB\x06\xea\xe0\x18\x02\b@R\x04task\x12\x14\n" +
-	"\x05rules\x18[ \x01(\x04R\x05rules\"\xab\x01\n" +
+	"\x05rules\x18[ \x01(\x04R\x05rules\x12:\n" +
+	"\x06sealed\x18\x86\x01 \x01(\v2!.csm.cluster.v1.SealedCertificateR\x06sealed\"\xab\x01\n" +
 	"\x13RecordedCertificate\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04name\x12\x1a\n" +
 	"\x03der\x18\x02 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x01R\x03der\x12\x1f\n" +
@@ -983,15 +993,17 @@ var file_cluster_v1_ledger_proto_goTypes = []any{
 	(*RevokedCertificates)(nil), // 6: csm.cluster.v1.RevokedCertificates
 	(*FoundRecord)(nil),         // 7: csm.cluster.v1.FoundRecord
 	(*UpsertFound)(nil),         // 8: csm.cluster.v1.UpsertFound
+	(*SealedCertificate)(nil),   // 9: csm.cluster.v1.SealedCertificate
 }
 var file_cluster_v1_ledger_proto_depIdxs = []int32{
 	0, // 0: csm.cluster.v1.RecordCertificate.names:type_name -> csm.cluster.v1.CertificateName
-	7, // 1: csm.cluster.v1.UpsertFound.found:type_name -> csm.cluster.v1.FoundRecord
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	9, // 1: csm.cluster.v1.RecordCertificate.sealed:type_name -> csm.cluster.v1.SealedCertificate
+	7, // 2: csm.cluster.v1.UpsertFound.found:type_name -> csm.cluster.v1.FoundRecord
+	3, // [3:3] is the sub-list for method output_type
+	3, // [3:3] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_ledger_proto_init() }
@@ -999,6 +1011,7 @@ func file_cluster_v1_ledger_proto_init() {
 	if File_cluster_v1_ledger_proto != nil {
 		return
 	}
+	file_cluster_v1_sealed_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -111,7 +111,7 @@ func (m *machine) addCertificates(ctx context.Context, from, to int) error {
 func (m *machine) assess(ctx context.Context, certificates int) (took time.Duration, heap float64, err error) {
 	seen := 0
 	counted := func(ctx context.Context, tenant string, now time.Time, take func(*assess.Subject)) error {
-		return assess.Certificates(m.Store)(ctx, tenant, now, func(s *assess.Subject) {
+		return assess.Certificates(m.Store, nil)(ctx, tenant, now, func(s *assess.Subject) {
 			take(s)
 			if seen++; seen == certificates {
 				var stats runtime.MemStats

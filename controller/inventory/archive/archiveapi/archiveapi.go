@@ -58,8 +58,11 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 			routes.holdRoutes()
 			routes.segmentRoutes()
 		},
-		Peers: func(r grpc.ServiceRegistrar) { archive.FolderIn(env.DataDir).Serve(r) },
-		Jobs:  []jobs.Kind{s.mover.JobKind()},
+		Peers: func(r grpc.ServiceRegistrar) {
+			archive.FolderIn(env.DataDir).Serve(r)
+			d.Archive.ServeEncoder(r)
+		},
+		Jobs: []jobs.Kind{s.mover.JobKind()},
 		Loops: []feature.Loop{
 			{Name: "archive old records", Leader: true, Every: 30 * time.Minute, Run: s.maintain},
 			{Name: "check the archive", Every: 10 * time.Second, Sparing: true, Run: checker.Check},

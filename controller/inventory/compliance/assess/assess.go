@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -17,8 +18,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Subject is one thing to assess.
@@ -28,10 +31,24 @@ type Subject struct {
 	// Label is its name for people, and Owner the default owner of its findings.
 	Label, Owner string
 	Facts        catalog.Facts
+	// Hidden names the facts that rules may test but evidence must not show, because evidence replicates everywhere.
+	Hidden []string
 	// Exposure adds to the risk of its findings.
 	Exposure []compliance.RiskReason
 	// Targets holds the target of each action that is possible for the subject.
 	Targets map[string]string
+}
+
+// shownFacts returns the facts for evidence.
+func (s *Subject) shownFacts() catalog.Facts {
+	if len(s.Hidden) == 0 {
+		return s.Facts
+	}
+	shown := maps.Clone(s.Facts)
+	for _, name := range s.Hidden {
+		shown[name] = events.SealedText
+	}
+	return shown
 }
 
 // Source passes each of a tenant's subjects once to take, which does not keep it.
@@ -85,6 +102,7 @@ func (a *Assessor) Assess(ctx context.Context, tenants ...string) (failures erro
 	if len(tenants) == 1 {
 		only = tenants[0]
 	}
+	ctx = partial.AllowAcross(ctx, only)
 	err := a.Certificates(ctx, only, now, func(s *Subject) {
 		if r := runs[events.TenantOf(s.Resource)]; r != nil {
 			r.take(ctx, s)
@@ -94,6 +112,10 @@ func (a *Assessor) Assess(ctx context.Context, tenants ...string) (failures erro
 		return errors.Join(failures, err)
 	}
 	for tenant, r := range runs {
+		if slices.Contains(partial.Omitted(ctx), resource.Tenant(tenant)) {
+			failures = errors.Join(failures, fmt.Errorf("assess tenant %s: its certificates are readable only in its regions", tenant))
+			continue
+		}
 		err := compliance.Record(ctx, a.Log, tenant, r.before.assessment, r.assessment(now), findingChanges(r.trackers, r.before.findings))
 		if err != nil && !fault.HasReason(err, "assessment-overtaken") {
 			failures = errors.Join(failures, fmt.Errorf("record the assessment of tenant %s: %w", tenant, err))

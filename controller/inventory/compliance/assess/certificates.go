@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan/probe"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
@@ -30,12 +31,15 @@ var (
 	notManaged = compliance.RiskReason{Points: 5, Reason: "CSM cannot renew or revoke it"}
 )
 
+// nameFacts are the facts that hold a certificate's names.
+var nameFacts = []string{"subject", "dns", "ips", "uris"}
+
 // Certificates is the source of the inventory's certificates. It leaves out a node's replaced certificates, and CAs that
 // were only found in a truststore or a chain: a JVM's truststore alone holds over a hundred.
-func Certificates(store state.Viewer) Source {
+func Certificates(store state.Viewer, bodies ledger.BodySource) Source {
 	return func(ctx context.Context, tenant string, now time.Time, take func(*Subject)) error {
 		s := &Subject{Kind: catalog.Certificate, Facts: catalog.Facts{}, Targets: map[string]string{}}
-		return inventory.Each(ctx, store, inventory.Query{Tenant: tenant, Now: now}, func(i inventory.Item) error {
+		return inventory.Each(ctx, store, inventory.Query{Tenant: tenant, Bodies: bodies, Now: now}, func(i inventory.Item) error {
 			hasKey := slices.ContainsFunc(i.Uses, func(u inventory.Use) bool { return u.HasKey })
 			if !i.Idle() && (hasKey || i.Status != inventory.Unmanaged || !i.Certificate.IsCA) {
 				describeItem(s, i, now)
@@ -59,7 +63,10 @@ func describeItem(s *Subject, i inventory.Item, now time.Time) {
 	f["age"], f["lifetime"], f["remaining"] = now.Sub(c.NotBefore), c.NotAfter.Sub(c.NotBefore), c.NotAfter.Sub(now)
 	f["managed"], f["revoked"] = managed, i.Revoked
 	addKeyFacts(f, c)
-	if s.Label == "" {
+	if s.Hidden = nil; i.Sealed {
+		s.Hidden = nameFacts
+	}
+	if s.Label == "" || i.Sealed {
 		s.Label = "certificate " + i.SHA256[:16]
 	}
 

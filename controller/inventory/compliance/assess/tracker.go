@@ -80,7 +80,10 @@ func (t *tracker) keepEvidence(s *Subject, result compliance.Result, cause error
 		at--
 	}
 	if at < maxEvidence {
-		e := compliance.RuleEvidence{Resource: s.Resource, Label: clip(s.Label), Result: result, Detail: t.rule.Evidence(s.Facts, cause)}
+		if cause != nil && cause != errTooExpensive && len(s.Hidden) > 0 {
+			cause = errors.New("the error may quote sealed names")
+		}
+		e := compliance.RuleEvidence{Resource: s.Resource, Label: clip(s.Label), Result: result, Detail: t.rule.Evidence(s.shownFacts(), cause)}
 		t.evidence = slices.Insert(t.evidence[:min(len(t.evidence), maxEvidence-1)], at, e)
 	}
 }
@@ -126,7 +129,7 @@ func (t *tracker) risk(s *Subject) int {
 func (t *tracker) violation(s *Subject) compliance.Violation {
 	r := t.rule
 	v := compliance.Violation{Rule: r.ID, Title: r.Title, Resource: s.Resource, Label: clip(s.Label), Owner: clip(s.Owner),
-		Evidence: r.Evidence(s.Facts, nil), Advice: r.Advice, Risk: t.risk(s), Level: compliance.LevelOf(t.risk(s))}
+		Evidence: r.Evidence(s.shownFacts(), nil), Advice: r.Advice, Risk: t.risk(s), Level: compliance.LevelOf(t.risk(s))}
 	v.Reasons = append([]compliance.RiskReason{{Points: severityPoints[r.Severity], Reason: "the rule's severity is " + r.Severity}},
 		s.Exposure...)
 	if i := slices.IndexFunc(r.Actions, func(action string) bool { return s.Targets[action] != "" }); i >= 0 {

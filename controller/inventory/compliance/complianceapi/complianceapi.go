@@ -72,7 +72,7 @@ type service struct {
 func Feature(env feature.Env, d Deps) feature.Feature {
 	approvals := approval.New(env.Store, env.Log, env.Clock)
 	s := &service{env: env, tenants: tenant.New(env.Store, env.Log, env.Clock),
-		assessor: &assess.Assessor{Store: env.Store, Log: env.Log, Clock: env.Clock, Certificates: assess.Certificates(env.Store),
+		assessor: &assess.Assessor{Store: env.Store, Log: env.Log, Clock: env.Clock, Certificates: assess.Certificates(env.Store, d.Ledger),
 			Sources: []assess.Source{assess.Settings(env.Store, d.Login, approvals), assess.Authorities(d.Authorities),
 				assess.DataKeys(d.Keyring), assess.Rings(d.Fleet, d.Readiness), assess.Endpoints(env.Store)}},
 		remedies: &remedy.Remedies{Env: env, Fleet: d.Fleet, Rollouts: d.Rollouts, Issuance: d.Issuance, Ledger: d.Ledger,

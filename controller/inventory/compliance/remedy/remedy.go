@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -61,7 +62,7 @@ func (r *Remedies) command(ctx context.Context, f compliance.RiskFinding) (*clus
 	case compliance.Renew:
 		c.Scope = resource.Parent(c.Target)
 	case compliance.Revoke:
-		cert, err := r.Ledger.Get(ctx, c.Target)
+		cert, err := r.Ledger.Get(partial.Allow(ctx), c.Target)
 		if err != nil {
 			return nil, err
 		}

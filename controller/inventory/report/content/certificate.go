@@ -122,7 +122,7 @@ func (r Reader) EachCertificate(ctx context.Context, filter string, visit func(C
 	if err != nil {
 		return err
 	}
-	return inventory.Each(ctx, r.Store, inventory.Query{Tenant: r.Tenant, Now: r.Now}, func(item inventory.Item) error {
+	return inventory.Each(ctx, r.Store, inventory.Query{Tenant: r.Tenant, Bodies: r.Bodies, Now: r.Now}, func(item inventory.Item) error {
 		if item.Idle() {
 			return nil
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/inventory/report/document"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -32,6 +33,7 @@ const maxRows = 200_000
 // Reader reads one tenant, given by its ID, as of Now.
 type Reader struct {
 	Store  *state.Store
+	Bodies ledger.BodySource
 	Tenant string
 	Now    time.Time
 	// Audit is nil if the user may not read the tenant's audit events.

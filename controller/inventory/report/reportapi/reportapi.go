@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/audit"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/inventory/report"
 	"github.com/cassandra-security-manager/csm/controller/inventory/report/content"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify"
@@ -20,6 +21,7 @@ import (
 
 // Deps are the packages behind the feature.
 type Deps struct {
+	Ledger  ledger.Ledger
 	Audit   audit.Log
 	Keyring notify.Sealer
 }
@@ -40,7 +42,7 @@ type api struct {
 
 // Feature returns the routes, the job, the loops and the metrics of reports.
 func Feature(env feature.Env, d Deps) feature.Feature {
-	r := &report.Reports{Env: env, Audit: d.Audit, Notifier: &notify.Notifier{Env: env, Keyring: d.Keyring}}
+	r := &report.Reports{Env: env, Audit: d.Audit, Bodies: d.Ledger, Notifier: &notify.Notifier{Env: env, Keyring: d.Keyring}}
 	return feature.Feature{
 		Permissions: permissions, Events: report.EventTypes, Jobs: []jobs.Kind{r.JobKind()}, Peers: r.Serve, Diagnose: r.Conditions,
 		Metrics: []feature.Metrics{metrics(r)},

@@ -1,9 +1,7 @@
 package alert
 
 import (
-	"cmp"
 	"context"
-	"crypto/sha256"
 	"crypto/x509"
 	"fmt"
 	"slices"
@@ -11,8 +9,8 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -21,6 +19,8 @@ type ExpiryTracker struct {
 	Store state.Viewer
 	Log   state.Log
 	Clock clockwork.Clock
+	// Bodies is the ledger, which supplies the certificates that are not in their rows.
+	Bodies ledger.BodySource
 	// Application returns the full name of the application that owns a certificate, or "".
 	Application func(ctx context.Context, tenant string, c *x509.Certificate) (string, error)
 
@@ -93,12 +93,12 @@ func (t *ExpiryTracker) onNodes(ctx context.Context, w window) ([]Certificate, e
 func (t *ExpiryTracker) found(ctx context.Context, w window) ([]Certificate, error) {
 	return query(ctx, t.Store, func(row state.Scanner) (Certificate, error) {
 		var node, path, subject string
-		var der []byte
+		var sum, der []byte
 		var notAfter, copies int64
-		if err := row.Scan(&node, &path, &subject, &notAfter, &copies, &der); err != nil {
+		if err := row.Scan(&node, &path, &subject, &notAfter, &copies, &sum, &der); err != nil {
 			return Certificate{}, err
 		}
-		c := Certificate{Type: FoundExpiry, Group: resource.Parent(node), SHA256: sha256.Sum256(der),
+		c := Certificate{Type: FoundExpiry, Group: resource.Parent(node), SHA256: [32]byte(sum),
 			NotAfter: state.Time(notAfter),
 			Label:    fmt.Sprintf("%s in %s on %s", fit(subject, 120), path, resource.Short(node))}
 		if source := resource.Segment(node, "imports"); source != "" {
@@ -111,96 +111,10 @@ func (t *ExpiryTracker) found(ctx context.Context, w window) ([]Certificate, err
 			c.NotBefore = parsed.NotBefore
 		}
 		return c, nil
-	}, `SELECT min(x.node), x.path, x.subject, x.not_after, count(*),
+	}, `SELECT min(x.node), x.path, x.subject, x.not_after, count(*), x.sha256,
 		coalesce((SELECT der FROM found_bodies WHERE sha256 = x.sha256), (SELECT der FROM certificates WHERE sha256 = x.sha256))
 		FROM found_certificates x NOT INDEXED WHERE x.not_after BETWEEN ? AND ?
 		AND (x.node LIKE x.cluster || '/imports/%' OR `+managedNode+`)
 		AND NOT EXISTS (SELECT 1 FROM certificates c WHERE c.sha256 = x.sha256 AND c.node <> '')
 		GROUP BY x.cluster, x.sha256`, w.from.UnixMilli(), w.to.UnixMilli())
-}
-
-// issuedRow is a certificate of an application in the ledger.
-type issuedRow struct {
-	seq, notBefore, notAfter int64
-	tenant                   string
-	// eligible is false for revoked certificates and for those of nodes, agents, controllers and administrators.
-	eligible bool
-}
-
-// issued returns the certificates of applications that have no successor: no later one with the same names. A revoked
-// certificate needs no renewal, and is no successor.
-func (t *ExpiryTracker) issued(ctx context.Context, w window) (out []Certificate, err error) {
-	latest, err := t.latestOfEachLineage(ctx, w)
-	if err != nil {
-		return nil, err
-	}
-	for _, r := range latest {
-		c := Certificate{Type: IssuedExpiry, NotBefore: state.Time(r.notBefore), NotAfter: state.Time(r.notAfter)}
-		if c.NotAfter.After(w.to) || !lastQuarter(c.NotBefore, c.NotAfter, w.now) {
-			continue
-		}
-		leaf, err := t.leaf(ctx, r.seq)
-		if err != nil {
-			return nil, err
-		}
-		application, err := t.Application(ctx, r.tenant, leaf)
-		if err != nil {
-			return nil, err
-		}
-		c.Group, c.SHA256 = cmp.Or(application, resource.Tenant(r.tenant)), sha256.Sum256(leaf.Raw)
-		c.Label = leaf.Subject.String() + " " + certificate.OfCertificate(leaf).String()
-		out = append(out, c)
-	}
-	return out, nil
-}
-
-func (t *ExpiryTracker) latestOfEachLineage(ctx context.Context, w window) (map[lineage]issuedRow, error) {
-	latest, lineages := map[lineage]issuedRow{}, map[int64]lineage{}
-	for after := (issuedRow{notAfter: w.from.UnixMilli()}); ; {
-		rows, err := query(ctx, t.Store, func(row state.Scanner) (r issuedRow, err error) {
-			return r, row.Scan(&r.seq, &r.notBefore, &r.notAfter, &r.tenant, &r.eligible)
-		}, `SELECT seq, not_before, not_after, tenant, state = 'active' AND node = '' AND identity = '' AND tenant <> ''
-			FROM certificates WHERE (not_after, seq) > (?, ?) ORDER BY not_after, seq LIMIT ?`,
-			after.notAfter, after.seq, scanPage)
-		if err != nil {
-			return nil, err
-		}
-		for _, r := range rows {
-			if after = r; !r.eligible {
-				continue
-			}
-			if lineages[r.seq], err = t.lineageOf(ctx, r); err != nil {
-				return nil, err
-			}
-			latest[lineages[r.seq]] = r // the rows come in order of expiry
-		}
-		if len(rows) < scanPage {
-			t.lineages = lineages
-			return latest, nil
-		}
-	}
-}
-
-func (t *ExpiryTracker) lineageOf(ctx context.Context, r issuedRow) (lineage, error) {
-	if l, known := t.lineages[r.seq]; known {
-		return l, nil
-	}
-	leaf, err := t.leaf(ctx, r.seq)
-	if err != nil {
-		return lineage{}, err
-	}
-	names := certificate.OfCertificate(leaf)
-	all := slices.Sorted(slices.Values(slices.Concat(names.DNS, names.IPStrings(), names.URIs)))
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", r.tenant, leaf.Subject.CommonName, all))
-	return lineage(sum[:16]), nil
-}
-
-func (t *ExpiryTracker) leaf(ctx context.Context, seq int64) (*x509.Certificate, error) {
-	der, err := state.Read(ctx, t.Store, func(ctx context.Context, q state.Querier) ([]byte, error) {
-		return state.Bytes(q.QueryRowContext(ctx, `SELECT der FROM certificates WHERE seq = ?`, seq))
-	})
-	if err != nil {
-		return nil, fmt.Errorf("read certificate %d of the ledger: %w", seq, err)
-	}
-	return x509.ParseCertificate(der)
 }

@@ -49,7 +49,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 	ownership := notify.Ownership{Store: env.Store, Applications: access.NewApplications(env.Store), Ledger: d.Ledger}
 	n := &notify.Notifier{Env: env, Keyring: d.Keyring, Audit: notify.StoredLog{Log: d.Audit}, Owners: ownership.Owners}
 	conditions := &alert.ConditionTracker{Store: env.Store, Log: env.Log, Clock: env.Clock, Observe: d.Conditions}
-	expiry := &alert.ExpiryTracker{Store: env.Store, Log: env.Log, Clock: env.Clock, Application: ownership.Application}
+	expiry := &alert.ExpiryTracker{Store: env.Store, Log: env.Log, Clock: env.Clock, Bodies: d.Ledger, Application: ownership.Application}
 	return feature.Feature{
 		Permissions: permissions, Events: notify.EventTypes, Conditions: n.Conditions,
 		Metrics: []feature.Metrics{metrics(n)},

@@ -11,6 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -50,6 +51,7 @@ type Certificate struct {
 	RevokeTime      time.Time         `json:"revokeTime,omitzero"`
 	RevokeReason    string            `json:"revokeReason,omitempty"`
 	Archived        bool              `json:"archived,omitempty" doc:"it has moved to the archive, and can no longer be revoked"`
+	Withheld        bool              `json:"withheld,omitempty" doc:"its subject and names are left out, because its tenant's key is in other regions or shredded"`
 	PEM             string            `json:"pem,omitempty" doc:"the certificate; in the answer to one, not in lists"`
 	Chain           string            `json:"chain,omitempty" doc:"PEM, leaf first, without the root; in the answer to :issue"`
 }
@@ -61,7 +63,7 @@ func (s *api) certificateOf(c ledger.Certificate) Certificate {
 		URIs: c.Names.URIs, Issuer: c.Issuer, Cluster: c.Cluster, Node: c.Node, Store: c.Store, Incarnation: c.Incarnation,
 		Identity: c.Identity, Template: c.Template, TemplateVersion: c.TemplateVersion, Algorithm: c.Algorithm,
 		KeySHA256: c.KeySHA256, Actor: c.Actor,
-		NotBefore: c.NotBefore, NotAfter: c.NotAfter, RenewTime: c.RenewAt, Archived: c.Archived}
+		NotBefore: c.NotBefore, NotAfter: c.NotAfter, RenewTime: c.RenewAt, Archived: c.Archived, Withheld: c.Withheld}
 	if c.State == ledger.Revoked {
 		out.RevokeTime, out.RevokeReason, out.UpdateTime = c.RevokeTime, c.Reason.String(), c.RevokeTime
 	}
@@ -73,7 +75,9 @@ func (s *api) certificateOf(c ledger.Certificate) Certificate {
 
 func (s *api) wholeCertificate(c *ledger.Certificate) Certificate {
 	out := s.certificateOf(*c)
-	out.PEM = string(certificate.EncodeDER(c.DER))
+	if !c.Withheld {
+		out.PEM = string(certificate.EncodeDER(c.DER))
+	}
 	return out
 }
 
@@ -89,7 +93,7 @@ func (p CertificatePath) name() string {
 
 func (s *api) certificates() {
 	s.Kind("certificates", func(ctx context.Context, name string) (any, error) {
-		c, err := s.Ledger.Get(ctx, name)
+		c, err := s.Ledger.Get(partial.Allow(ctx), name)
 		if err != nil {
 			return nil, err
 		}
@@ -102,6 +106,7 @@ func (s *api) certificates() {
 		if err := certificateOrder(&f, l.OrderBy); err != nil {
 			return nil, err
 		}
+		ctx = partial.AllowAcross(ctx, f.Tenant)
 		return rest.Paged(ctx, s.API, l, s.certificateOf, func(token string) ([]ledger.Certificate, string, error) {
 			return s.listVisible(ctx, f, ledger.Page{Size: l.Size(), Token: token})
 		})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
+	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -75,7 +76,7 @@ func (s *api) revoking() {
 						r.Time.Format(time.RFC3339), r.Reason) + out.Notice
 				}
 			}
-			c, err := s.oneCertificate(ctx, in.name())
+			c, err := s.oneCertificate(partial.Allow(ctx), in.name()) // revoking works while the tenant's regions are down
 			if err != nil {
 				return nil, err
 			}

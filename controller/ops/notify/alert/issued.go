@@ -1,0 +1,133 @@
+package alert
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// issuedRow is a certificate of an application in the ledger.
+type issuedRow struct {
+	seq, notBefore, notAfter int64
+	tenant                   string
+	sha256                   []byte
+	// eligible is false for revoked certificates and for those of nodes, agents, controllers and administrators.
+	eligible bool
+}
+
+// issued returns the certificates of applications that have no successor: no later one with the same names. A revoked
+// certificate needs no renewal, and is no successor.
+func (t *ExpiryTracker) issued(ctx context.Context, w window) (out []Certificate, err error) {
+	latest, err := t.latestOfEachLineage(ctx, w)
+	if err != nil {
+		return nil, err
+	}
+	var due []issuedRow
+	for _, r := range latest {
+		if end := state.Time(r.notAfter); !end.After(w.to) && lastQuarter(state.Time(r.notBefore), end, w.now) {
+			due = append(due, r)
+		}
+	}
+	err = t.eachBody(ctx, due, func(r issuedRow, body *ledger.Certificate) error {
+		leaf, err := body.Parsed()
+		if err != nil {
+			return err
+		}
+		application, err := t.Application(ctx, r.tenant, leaf)
+		c := Certificate{Type: IssuedExpiry, Group: cmp.Or(application, resource.Tenant(r.tenant)), SHA256: [32]byte(r.sha256),
+			NotBefore: state.Time(r.notBefore), NotAfter: state.Time(r.notAfter), Label: ledger.LabelOf(r.sha256)}
+		if !body.Sealed { // an alert replicates everywhere
+			c.Label = leaf.Subject.String() + " " + certificate.OfCertificate(leaf).String()
+		}
+		out = append(out, c)
+		return err
+	})
+	return out, err
+}
+
+func (t *ExpiryTracker) latestOfEachLineage(ctx context.Context, w window) (map[lineage]issuedRow, error) {
+	latest, lineages := map[lineage]issuedRow{}, map[int64]lineage{}
+	for after := (issuedRow{notAfter: w.from.UnixMilli()}); ; {
+		rows, err := query(ctx, t.Store, func(row state.Scanner) (r issuedRow, err error) {
+			return r, row.Scan(&r.seq, &r.notBefore, &r.notAfter, &r.tenant, &r.sha256, &r.eligible)
+		}, `SELECT seq, not_before, not_after, tenant, sha256, state = 'active' AND node = '' AND identity = '' AND tenant <> ''
+			FROM certificates WHERE (not_after, seq) > (?, ?) ORDER BY not_after, seq LIMIT ?`,
+			after.notAfter, after.seq, scanPage)
+		if err != nil {
+			return nil, err
+		}
+		last := len(rows) < scanPage
+		if !last {
+			after = rows[scanPage-1]
+		}
+		rows = slices.DeleteFunc(rows, func(r issuedRow) bool { return !r.eligible })
+		if err := t.addLineages(ctx, rows, lineages); err != nil {
+			return nil, err
+		}
+		for _, r := range rows {
+			if l, known := lineages[r.seq]; known {
+				latest[l] = r // the rows come in order of expiry
+			}
+		}
+		if last {
+			t.lineages = lineages
+			return latest, nil
+		}
+	}
+}
+
+// addLineages takes the lineages of rows from the previous run, or else from their bodies.
+func (t *ExpiryTracker) addLineages(ctx context.Context, rows []issuedRow, to map[int64]lineage) error {
+	var unknown []issuedRow
+	for _, r := range rows {
+		if l, known := t.lineages[r.seq]; known {
+			to[r.seq] = l
+		} else {
+			unknown = append(unknown, r)
+		}
+	}
+	return t.eachBody(ctx, unknown, func(r issuedRow, body *ledger.Certificate) error {
+		leaf, err := body.Parsed()
+		if err != nil {
+			return err
+		}
+		names := certificate.OfCertificate(leaf)
+		all := slices.Sorted(slices.Values(slices.Concat(names.DNS, names.IPStrings(), names.URIs)))
+		sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", r.tenant, leaf.Subject.CommonName, all))
+		to[r.seq] = lineage(sum[:16])
+		return nil
+	})
+}
+
+// eachBody visits the rows with their bodies. It skips those of a tenant whose key was shredded.
+func (t *ExpiryTracker) eachBody(ctx context.Context, rows []issuedRow, visit func(issuedRow, *ledger.Certificate) error) error {
+	for some := range slices.Chunk(rows, scanPage) {
+		bodies := make([]*ledger.Certificate, len(some))
+		err := t.Store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
+			for i := 0; i < len(some) && err == nil; i++ {
+				bodies[i] = ledger.Unfilled(some[i].tenant, some[i].sha256)
+				bodies[i].DER, err = state.Bytes(q.QueryRowContext(ctx, `SELECT der FROM certificates WHERE seq = ?`, some[i].seq))
+			}
+			return err
+		})
+		if err == nil && t.Bodies != nil {
+			err = t.Bodies.Fill(ctx, bodies)
+		}
+		for i := 0; i < len(some) && err == nil; i++ {
+			if !bodies[i].Withheld {
+				err = visit(some[i], bodies[i])
+			}
+		}
+		if err != nil {
+			return fmt.Errorf("read the certificates of applications: %w", err)
+		}
+	}
+	return nil
+}
