@@ -19,7 +19,7 @@ var Exported = events.Type{Name: "audit.export", Severity: events.Low, Security:
 // q is the read transaction in which the caller saw those bounds.
 type Archive interface {
 	// Records returns the positions from <= Seq < to in order and without gaps. They lie within one block. A record whose
-	// event was deleted or shredded has only its Seq and Hash.
+	// event was deleted, is shredded or is readable only in other regions has only its Seq and Hash.
 	Records(ctx context.Context, q state.Querier, from, to uint64) ([]auditfile.Record, error)
 	// Search returns up to limit events that f selects before position before, newest first. It has then examined all
 	// positions from next on; next is 0 at the end. It may stop early to bound its work, but next must be less than before.
@@ -32,6 +32,8 @@ type Log struct {
 	Store *state.Store
 	// Archive may be nil if events never leave the state.
 	Archive Archive
+	// Open puts back the payloads of an event of a tenant that is bound to regions. If it is nil, they stay sealed.
+	Open func(context.Context, events.Event) (events.Event, error)
 }
 
 func errMissing(seq uint64) error {

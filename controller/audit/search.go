@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -76,7 +78,22 @@ func (l Log) Search(ctx context.Context, query Query) (found []events.Event, tok
 		}
 		found = append(found, more...)
 	}
-	return found, c.token(), nil
+	return found, c.token(), l.openAll(ctx, found)
+}
+
+// openAll leaves a payload sealed if its key is shredded, or if the key is elsewhere and ctx allows partial results.
+func (l Log) openAll(ctx context.Context, all []events.Event) (err error) {
+	for i, e := range all {
+		if len(e.Sealed) == 0 || l.Open == nil {
+			continue
+		}
+		if all[i], err = l.Open(ctx, e); err != nil && !fault.HasReason(err, "shredded") {
+			if err := partial.Omit(ctx, cmp.Or(e.Tenant, events.TenantOf(e.Resource)), err); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // searchStep searches the one place that holds the events just before c: the state, the archive or the old rows.

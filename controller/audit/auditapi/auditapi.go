@@ -35,6 +35,8 @@ type Deps struct {
 	Ledger ledger.Ledger
 	// Archive may be nil.
 	Archive audit.Archive
+	// Open is audit.Log.Open.
+	Open func(context.Context, events.Event) (events.Event, error)
 }
 
 type api struct {
@@ -46,7 +48,7 @@ type api struct {
 
 // Feature returns the routes, loops and metrics of the audit log.
 func Feature(env feature.Env, d Deps) feature.Feature {
-	log := audit.Log{Store: env.Store, Archive: d.Archive}
+	log := audit.Log{Store: env.Store, Archive: d.Archive, Open: d.Open}
 	sealer := audit.Sealer{Store: env.Store, Log: env.Log, Clock: env.Clock, Origin: audit.Origin(env.SystemID)}
 	witness := audit.Witness{Audit: log, Log: env.Log, Events: env.Events, Controller: env.Controller,
 		Dir: filepath.Join(env.DataDir, "audit")}

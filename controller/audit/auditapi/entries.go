@@ -12,7 +12,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -44,6 +46,7 @@ type AuditEntry struct {
 	Details  map[string]string `json:"details,omitempty"`
 	Before   map[string]string `json:"before,omitempty" doc:"changed values as they were"`
 	After    map[string]string `json:"after,omitempty" doc:"changed values as they became"`
+	Sealed   bool              `json:"sealed,omitempty" doc:"its reason, message or values are left out, because its tenant's key is in other regions or shredded"`
 
 	Refused       string `json:"refused,omitempty" doc:"why the result is not ok; empty when it is"`
 	RefusedReason string `json:"refusedReason,omitempty" example:"not-allowed" doc:"the same as a stable word"`
@@ -60,7 +63,7 @@ func entryOf(e events.Event) AuditEntry {
 		Action: e.Type, Severity: e.Severity.String(), Security: e.Security, Result: string(e.Result), Message: e.Message, Count: e.Count,
 		Actor: e.Actor, Source: e.Source, Reason: e.Reason, CorrelationID: e.Correlation, Command: e.Command,
 		Tenant: e.Tenant, Resource: e.Resource, Related: e.Related, Touched: []AuditChange{},
-		Details: e.Details, Before: e.Before, After: e.After}
+		Details: e.Details, Before: e.Before, After: e.After, Sealed: len(e.Sealed) > 0}
 	if e.Part > 0 {
 		out.Name += fmt.Sprintf("-%d", e.Part)
 	}
@@ -125,6 +128,19 @@ func (s *api) entryRoutes() {
 	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "getCustody", Method: http.MethodGet,
 		Path: "/v1/system/auditEntries:custody",
 		Tags: tags, Summary: "Get the chain of custody of a key or certificate"}), "auditEntry:list", s.custody)
+	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "getTenantCustody", Method: http.MethodGet,
+		Path: "/v1/tenants/{tenant}/auditEntries:custody", Tags: tags, Summary: "Get the chain of custody of a tenant's key or certificate",
+		Description: "For a tenant that is bound to regions, a controller there answers."}), "auditEntry:list",
+		func(ctx context.Context, in *struct {
+			rest.TenantPath
+			CustodyQuery
+		}) (*rest.Body[AuditCustody], error) {
+			if events.TenantOf(in.Name) != in.Tenant {
+				return nil, fault.New(fault.Invalid, "wrong-tenant", "%.200q is not in tenant %s", in.Name, in.Tenant).
+					Do("use the path of its tenant")
+			}
+			return s.custody(ctx, &in.CustodyQuery)
+		})
 	rest.Handle(s.API, huma.Operation{OperationID: "listAuditActions", Method: http.MethodGet, Path: "/v1/system/auditActions",
 		Tags: tags, Summary: "List the types of audit events"}, rest.Authenticated,
 		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[AuditAction], error) {
@@ -161,6 +177,7 @@ func (s *api) list(ctx context.Context, l rest.List, tenant string) (*rest.PageO
 		f.Tenant = events.TenantOf(reach[0]) // lets the index skip the events of other tenants
 	}
 	visible := visibleIn(reach)
+	ctx = partial.AllowAcross(ctx, tenant)
 	return rest.Paged(ctx, s.API, l, entryOf, func(token string) ([]events.Event, string, error) {
 		return s.log.Search(ctx, audit.Query{Filter: f, Limit: l.Size(), Token: token, Visible: func(e events.Event) bool {
 			return visible(e) && (tenant == "" || e.Tenant != "")
@@ -168,10 +185,13 @@ func (s *api) list(ctx context.Context, l rest.List, tenant string) (*rest.PageO
 	})
 }
 
-func (s *api) custody(ctx context.Context, in *struct {
+// CustodyQuery names what a chain of custody is about.
+type CustodyQuery struct {
 	rest.Read
 	Name string `query:"name" required:"true" minLength:"1" maxLength:"512" doc:"full name of a certificate, a key or an issuer"`
-}) (*rest.Body[AuditCustody], error) {
+}
+
+func (s *api) custody(ctx context.Context, in *CustodyQuery) (*rest.Body[AuditCustody], error) {
 	if err := rest.Authorize(ctx, "auditEntry:list", in.Name); err != nil {
 		return nil, err
 	}

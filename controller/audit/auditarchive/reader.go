@@ -11,8 +11,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditfile"
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // searchEffort bounds one call of Search, in records read, so that it ends within a read transaction. Asking a
@@ -53,6 +56,9 @@ func (r Reader) read(ctx context.Context, q state.Querier, kind archive.Kind, fr
 	}
 	for _, s := range segments {
 		all, err := r.Archive.Records(ctx, s)
+		if fault.HasReason(err, keyring.ReasonElsewhere) { // the events are withheld; their hashes belong to the system
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -90,10 +96,10 @@ func (r Reader) Search(ctx context.Context, q state.Querier, f events.Filter, be
 			return slices.DeleteFunc(found, func(e events.Event) bool { return e.Seq <= s.LastKey }), s.LastKey + 1, nil
 		}
 		filter, err := r.Archive.Terms(ctx, s)
-		if err != nil {
+		if err := partial.Omit(ctx, s.Tenant, err); err != nil {
 			return nil, 0, err
 		}
-		if effort += termsEffort; !filter.MayHave(terms...) {
+		if effort += termsEffort; err != nil || !filter.MayHave(terms...) {
 			continue
 		}
 		effort += s.Records

@@ -3,12 +3,27 @@ package auditcli
 
 import (
 	"github.com/spf13/cobra"
+	"net/url"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 const entriesPath = "system/auditEntries"
+
+// entriesOf returns the collection that has a tenant's entries. If the tenant is bound to regions, only its own
+// collection is served there. The system's still answers if those regions are down, or the tenant was deleted.
+func entriesOf(s *cli.Session, tenant string) string {
+	if tenant == "" || tenant == "-" {
+		return entriesPath
+	}
+	own := resource.Tenant(url.PathEscape(tenant)) + "/auditEntries"
+	if _, err := s.Get(own, url.Values{"pageSize": {"1"}}); err != nil {
+		return entriesPath
+	}
+	return own
+}
 
 // Command returns csm audit.
 func Command(a *cli.App) *cobra.Command {
@@ -30,7 +45,7 @@ func Events(a *cli.App) *cobra.Command {
 		if follow {
 			return s.Follow("events", s.PrintEvent)
 		}
-		return printEntries(s, nil, limit)
+		return printEntries(s, entriesPath, nil, limit)
 	})
 }
 

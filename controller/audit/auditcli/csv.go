@@ -20,7 +20,7 @@ var csvHeader = []string{"seq", "time", "actor", "source", "action", "tenant", "
 func printCSV(s *cli.Session, query url.Values, limit int) error {
 	w := csv.NewWriter(s.Out)
 	header := [][]string{csvHeader}
-	return cli.EachPage(s, entriesPath, query, limit, func(entries []entry) error {
+	return cli.EachPage(s, entriesOf(s, namedTenant(s)), query, limit, func(entries []entry) error {
 		rows := header
 		for _, e := range entries {
 			rows = append(rows, csvRow(e))

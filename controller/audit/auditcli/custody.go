@@ -11,6 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuancecli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 type custody struct {
@@ -38,6 +40,10 @@ func custodyCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		v, raw, err := cli.Read[custody](s, entriesPath+":custody", url.Values{"name": {name}})
+		if fault.HasReason(err, "resident-elsewhere") {
+			own := resource.Tenant(resource.Segment(name, "tenants")) + "/auditEntries:custody"
+			v, raw, err = cli.Read[custody](s, own, url.Values{"name": {name}})
+		}
 		if err != nil {
 			return err
 		}

@@ -108,7 +108,7 @@ func proveInclusion(s *cli.Session, seq uint64, now auditfile.Checkpoint) (strin
 	}
 	if len(r.Body) == 0 {
 		return "", fault.New(fault.Refused, "audit-withheld",
-			"event %d is withheld: you may not see it, or the archive has deleted it", seq).
+			"event %d is withheld: you may not see it, or it is archived and deleted or in other regions", seq).
 			Do("take the number from the column SEQ of `csm audit search`")
 	}
 	e, err := r.Event()

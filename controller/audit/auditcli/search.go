@@ -117,7 +117,7 @@ func searchCommand(a *cli.App) *cobra.Command {
 		case x.csv:
 			return printCSV(s, query, x.limit)
 		}
-		return printEntries(s, query, x.limit)
+		return printEntries(s, entriesOf(s, namedTenant(s)), query, x.limit)
 	})
 }
 
@@ -196,11 +196,11 @@ func checkAction(s *cli.Session, name string) error {
 	return err
 }
 
-func printEntries(s *cli.Session, query url.Values, limit int) error {
+func printEntries(s *cli.Session, path string, query url.Values, limit int) error {
 	if s.Streams() {
-		return s.Stream(entriesPath, query, limit)
+		return s.Stream(path, query, limit)
 	}
-	items, raws, doc, err := cli.List[entry](s, entriesPath, query, limit)
+	items, raws, doc, err := cli.List[entry](s, path, query, limit)
 	if err != nil {
 		return err
 	}

@@ -66,7 +66,7 @@ func readText(path string) (string, error) {
 var remedies = map[string]string{
 	"audit-damaged":   "export again; if the new file fails too, the log was changed on the controllers",
 	"audit-signature": "if a controller has joined or was restored since you saved the keys, confirm its key and add it",
-	"audit-withheld":  "for the export of a tenant, or after the archive has deleted events, add --allow-withheld",
+	"audit-withheld":  "for the export of a tenant, or if archived events are deleted or in other regions, add --allow-withheld",
 	"audit-fork":      "look for a restore with `csm audit search --action state.restore`; without one, the log was rewritten",
 }
 

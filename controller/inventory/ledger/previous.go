@@ -44,6 +44,9 @@ func (e Earlier) inArchive(l *Replicated, f Filter, also func(*archived) bool) a
 
 // KeyUses counts the certificates that were issued for the key.
 func (l *Replicated) KeyUses(ctx context.Context, e Earlier) (n int64, err error) {
+	if e, err = l.asRecorded(ctx, e); err != nil {
+		return 0, err
+	}
 	search := e.inArchive(l, Filter{Key: hex.EncodeToString(e.Key)}, nil)
 	err = l.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		query := `SELECT count(*) FROM certificates c WHERE c.key_sha256 = ? AND ` + earlier
@@ -62,6 +65,10 @@ func (l *Replicated) KeyUses(ctx context.Context, e Earlier) (n int64, err error
 // Newest returns the latest certificate for the same node and store, or with the same common name. It returns nil if
 // there is none. The result may lack its body, which no policy needs.
 func (l *Replicated) Newest(ctx context.Context, e Earlier) (*Certificate, error) {
+	e, err := l.asRecorded(ctx, e)
+	if err != nil {
+		return nil, err
+	}
 	query, args := `SELECT `+columns+` FROM certificates c WHERE c.node = ? AND c.node <> '' AND c.store = ? AND `+earlier+
 		` ORDER BY c.seq DESC LIMIT 1`, []any{e.Node, e.Store}
 	search := e.inArchive(l, Filter{Node: e.Node, Store: e.Store}, nil)
@@ -78,7 +85,7 @@ func (l *Replicated) Newest(ctx context.Context, e Earlier) (*Certificate, error
 		})
 	}
 	var found []*Certificate
-	err := l.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
+	err = l.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		if found, err = state.Collect(ctx, q, l.scan, query, append(args, e.bounds()...)...); err != nil {
 			return err
 		}

@@ -31,6 +31,8 @@ type Unsealer interface {
 	SealedTenants(ctx context.Context, q state.Querier) ([]string, error)
 	// BlindCommonName returns the keyed hash of a common name. It fails if the tenant's key is shredded or elsewhere.
 	BlindCommonName(ctx context.Context, tenant, commonName string) ([]byte, error)
+	// RecordedScope returns the scope that an application's certificate is recorded under. A bound tenant's is blinded.
+	RecordedScope(ctx context.Context, tenant, scope string) (string, error)
 	// OpenCertificate returns the Der, Subject and Names in the body of the certificate with this SHA-256.
 	OpenCertificate(ctx context.Context, sha256, body []byte) (*clusterv1.RecordCertificate, error)
 }
@@ -224,6 +226,14 @@ func (l *Replicated) addSealed(ctx context.Context, q state.Querier, s *archiveS
 	}
 	slices.SortFunc(page, func(a, b *Certificate) int { return s.filter.Order.compare(positionOf(a), positionOf(b)) })
 	return page[:min(len(page), s.limit)], nil
+}
+
+// asRecorded returns e with the scope under which Apply has seen its request.
+func (l *Replicated) asRecorded(ctx context.Context, e Earlier) (_ Earlier, err error) {
+	if l.unsealer != nil && e.Tenant != "" && e.Node == "" && e.RequestID != "" {
+		e.Scope, err = l.unsealer.RecordedScope(ctx, e.Tenant, e.Scope)
+	}
+	return e, err
 }
 
 // addNewestSealed replaces the newest readable certificate with a common name by a newer sealed one, if there is one.

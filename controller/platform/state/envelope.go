@@ -18,6 +18,8 @@ import (
 const (
 	// MaxCommand is the largest command in bytes.
 	MaxCommand = 128 << 10
+	// MaxReason is the longest reason in bytes.
+	MaxReason = 1024
 	// MaxDeadline is the longest time from stamp to deadline. Later deadlines are capped to it.
 	MaxDeadline = 10 * time.Minute
 	// DefaultTimeout applies to a Proposal without a Timeout.
@@ -74,7 +76,7 @@ func checkBounds(e *clusterv1.Envelope) error {
 	}{
 		{"id", len(e.Id), 1, 64}, {"actor", len(e.Actor), 1, 2048}, {"kind", len(e.Kind), 1, 128},
 		{"tenant", len(e.Tenant), 0, 63}, {"zone", len(e.Zone), 0, 63},
-		{"correlation id", len(e.CorrelationId), 0, 128}, {"reason", len(e.Reason), 0, 1024},
+		{"correlation id", len(e.CorrelationId), 0, 128}, {"reason", len(e.Reason), 0, MaxReason},
 		{"command", len(e.Command), 0, MaxCommand}, {"sealed part", len(e.Sealed), 0, MaxCommand},
 		{"request's hash", len(e.RequestSha256), 0, 32},
 	} {
