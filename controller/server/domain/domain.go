@@ -124,7 +124,7 @@ func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, 
 		revocation.Options{MaxStateAge: cfg.PKIMaxStateAge, RestoredAt: restoredAt})
 	d.Archive = archive.New(archive.Options{State: store, Log: log, Store: archive.FolderIn(cfg.DataDir), Keys: ring, Clock: clock})
 	certificates := ledger.NewReplicated(store, clock).WithArchive(d.Archive)
-	d.Ledger = certificates
+	d.Ledger, d.Archive.Complete = certificates, certificates.CompleteArchived
 	d.Turns = signqueue.New(signqueue.Options{Rate: cfg.Signer.RateLimit, Clock: clock, Observe: d.Metrics.ObserveTurn})
 	d.Rules = rules.New(store, log, clock, issuance.Bases)
 	d.Issuance = issuance.New(d.Authorities, log, clock, rand.Reader,
