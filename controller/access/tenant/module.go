@@ -2,7 +2,9 @@ package tenant
 
 import (
 	"context"
+	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -143,7 +145,14 @@ func applyCreate(a *state.Apply, c *clusterv1.CreateTenant) (*clusterv1.Empty, e
 	case t.ID != "":
 		return nil, fault.New(fault.Conflict, "tenant-exists", "tenant %s already exists", t.ID).Do("see `csm tenant get %s`", t.ID)
 	}
-	a.Record(eventCreate.On(resource.Tenant(c.Tenant)).With("displayName", c.DisplayName).Changed(nil, quotaOf(c.Quota).values()))
+	event := eventCreate.On(resource.Tenant(c.Tenant)).With("displayName", c.DisplayName)
+	if len(c.Regions) > 0 {
+		if err := keyring.BindNewTenant(a, c.Tenant, c.Regions); err != nil {
+			return nil, err
+		}
+		event = event.With("regions", strings.Join(c.Regions, ","))
+	}
+	a.Record(event.Changed(nil, quotaOf(c.Quota).values()))
 	return &clusterv1.Empty{}, insert(a, c.Tenant, c.DisplayName, quotaOf(c.Quota))
 }
 

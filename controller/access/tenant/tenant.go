@@ -12,6 +12,7 @@ import (
 	"github.com/jonboulle/clockwork"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -68,9 +69,13 @@ func New(store *state.Store, log state.Log, clock clockwork.Clock) *Tenants {
 	return &Tenants{store: store, log: log, clock: clock}
 }
 
-// Create creates a tenant.
-func (s *Tenants) Create(ctx context.Context, id, displayName string, q Quota, actor string) error {
-	return s.propose(ctx, id, actor, "", &clusterv1.CreateTenant{Tenant: id, DisplayName: displayName, Quota: q.message()})
+// Create creates a tenant, bound to regions if there are any.
+func (s *Tenants) Create(ctx context.Context, id, displayName string, q Quota, actor string, regions ...string) error {
+	if len(regions) > 0 && !s.store.InForce(keyring.Residency) { // an earlier release would ignore them
+		return fault.New(fault.Refused, "upgrade-not-finalized", "tenants can be bound to regions once the upgrade is finalized").
+			Do("upgrade all controllers, then run `csm system finalize-upgrade`")
+	}
+	return s.propose(ctx, id, actor, "", &clusterv1.CreateTenant{Tenant: id, DisplayName: displayName, Quota: q.message(), Regions: regions})
 }
 
 // SetQuota replaces a tenant's quota. Resources above the new quota stay.

@@ -14,6 +14,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"sync"
 
 	"github.com/tink-crypto/tink-go/v2/tink"
@@ -56,6 +57,8 @@ type Keyring struct {
 	log       state.Log
 	kek       *KEK
 	recipient string
+	// region is where this keyring runs, if it is known. only, if set, is the one scope that it opens.
+	region, only string
 	// holders of keys that are not in the state, by kind.
 	holders map[string]Holder
 	// uses is nil where nothing can be recorded: offline, and in a trial restore.
@@ -137,13 +140,17 @@ func (k *Keyring) Unseal(ctx context.Context) error {
 	k.unsealing.Lock()
 	defer k.unsealing.Unlock()
 	type row struct {
-		id              string
+		id, scope       string
 		wrapped, canary []byte
 	}
 	var rows []row
-	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+	var foreign map[string]bool
+	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
+		if foreign, err = k.foreignScopes(ctx, q); err != nil {
+			return err
+		}
 		rs, err := q.QueryContext(ctx,
-			`SELECT d.id, w.wrapped, d.canary FROM dek_wraps w JOIN deks d ON d.id = w.dek WHERE w.recipient = ? ORDER BY d.id`,
+			`SELECT d.id, d.zone, w.wrapped, d.canary FROM dek_wraps w JOIN deks d ON d.id = w.dek WHERE w.recipient = ? ORDER BY d.id`,
 			k.recipient)
 		if err != nil {
 			return err
@@ -151,7 +158,7 @@ func (k *Keyring) Unseal(ctx context.Context) error {
 		defer rs.Close()
 		for rs.Next() {
 			var r row
-			if err := rs.Scan(&r.id, &r.wrapped, &r.canary); err != nil {
+			if err := rs.Scan(&r.id, &r.scope, &r.wrapped, &r.canary); err != nil {
 				return err
 			}
 			rows = append(rows, r)
@@ -167,6 +174,9 @@ func (k *Keyring) Unseal(ctx context.Context) error {
 	}
 	opened := map[string]dek{}
 	for _, r := range rows {
+		if foreign[r.scope] || k.only != "" && r.scope != k.only {
+			continue
+		}
 		raw, err := k.kek.unwrap(r.id, k.recipient, r.wrapped)
 		if err != nil {
 			return err
@@ -180,11 +190,12 @@ func (k *Keyring) Unseal(ctx context.Context) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for id := range k.deks {
-		if _, stays := opened[id]; !stays { // shredded, so drop everything that it decrypted
+		if _, stays := opened[id]; !stays { // shredded or bound elsewhere, so drop everything that it decrypted
 			clear(k.signers)
 			k.deks[id].raw.Zero()
 		}
 	}
+	maps.DeleteFunc(k.signers, func(name string, _ Signer) bool { return foreign[scopeOf(name)] })
 	k.deks = opened
 	return nil
 }
@@ -254,7 +265,7 @@ func (k *Keyring) dek(ctx context.Context, id string) (dek, error) {
 	if ok {
 		return d, nil
 	}
-	if err := k.checkShredded(ctx, id); err != nil {
+	if err := k.checkAvailable(ctx, id); err != nil {
 		return dek{}, err
 	}
 	if err := k.Unseal(ctx); err != nil {
@@ -372,6 +383,9 @@ func (k *Keyring) Signer(ctx context.Context, name string) (Signer, error) {
 	}
 	if !k.Unsealed() {
 		return nil, sealed()
+	}
+	if err := k.CheckResident(ctx, resource.Segment(name, "tenants")); err != nil {
+		return nil, err
 	}
 	var (
 		kind         string

@@ -3,7 +3,8 @@ package keyring
 import (
 	"context"
 	"fmt"
-	"sort"
+	"maps"
+	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -35,27 +36,33 @@ func (k *Keyring) wrapAll(ctx context.Context, controllerName string, kekPublic 
 	if err := k.Unseal(ctx); err != nil { // DEKs that others made since
 		return err
 	}
-	k.mu.RLock()
-	cmd := &clusterv1.WrapDeks{}
-	ids := make([]string, 0, len(k.deks))
-	for id := range k.deks {
-		ids = append(ids, id)
-	}
-	sort.Strings(ids)
-	var err error
-	for _, id := range ids {
-		var w *clusterv1.DekWrap
-		if w, err = wrap(id, k.deks[id].raw, controllerName, kekPublic); err != nil {
-			break
+	var ids []string
+	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		for _, id := range k.opened() {
+			if allowed, err := mayReceive(ctx, q, id, controllerName); err != nil {
+				return err
+			} else if allowed {
+				ids = append(ids, id)
+			}
 		}
-		cmd.Wraps = append(cmd.Wraps, w)
-	}
-	k.mu.RUnlock()
+		return nil
+	})
 	if err != nil {
+		return err
+	}
+	cmd := &clusterv1.WrapDeks{}
+	if cmd.Wraps, err = k.wrapSome(ids, controllerName, kekPublic); err != nil {
 		return err
 	}
 	return k.propose(ctx, state.Proposal{Command: cmd, Actor: actor,
 		Reason: fmt.Sprintf("key encryption key of %s, sha256 %s", controllerName, Fingerprint(kekPublic))})
+}
+
+// opened returns the IDs of the data encryption keys in memory, sorted.
+func (k *Keyring) opened() []string {
+	k.mu.RLock()
+	defer k.mu.RUnlock()
+	return slices.Sorted(maps.Keys(k.deks))
 }
 
 // Rotation says what Rotate did.
@@ -71,7 +78,7 @@ type Rotation struct {
 
 // Rotate replaces the active DEKs of the system and of each tenant, and re-encrypts every signing key. The recipient
 // removed, if not empty, gets no new DEK and loses its old ones. The others keep the old DEKs for older blobs. It is
-// safe to call again after a failure.
+// safe to call again after a failure. The holders of a bound tenant do its part, if this controller is not one of them.
 func (k *Keyring) Rotate(ctx context.Context, removed, actor, reason string) (Rotation, error) {
 	if removed == k.recipient || removed == RecoveryRecipient {
 		return Rotation{}, fault.New(fault.Invalid, "bad-recipient", "%q cannot be removed from here", removed).Do("ask another controller")
@@ -84,28 +91,62 @@ func (k *Keyring) Rotate(ctx context.Context, removed, actor, reason string) (Ro
 		return Rotation{}, err
 	}
 	var out Rotation
+	if out.Exposed, err = k.openedBy(ctx, removed); err != nil {
+		return out, err
+	}
 	for _, d := range all {
 		if err = again(func() error { out.DEK, err = k.rotateOne(ctx, d, removed, actor, reason); return err }); err != nil {
 			return out, err
 		}
 	}
-	return k.reseal(ctx, out, removed, actor, reason)
+	return k.reseal(ctx, out, actor, reason)
+}
+
+// openedBy returns the software keys that a controller can open: all but those of bound tenants whose keys it lacks.
+func (k *Keyring) openedBy(ctx context.Context, controller string) (names []string, err error) {
+	if controller == "" {
+		return nil, nil
+	}
+	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		names, err = state.Collect(ctx, q, state.Text, `SELECT name FROM keys WHERE kind = ?1
+			AND dek NOT IN (SELECT id FROM deks WHERE state = 'shredded')
+			AND (tenant NOT IN (SELECT tenant FROM tenant_bindings) OR dek IN (SELECT dek FROM dek_wraps WHERE recipient = ?2))
+			ORDER BY name`, kindSoftware, controller)
+		return err
+	})
+	return names, err
 }
 
 // RotateTenant is Rotate for the data encryption key of one tenant.
 func (k *Keyring) RotateTenant(ctx context.Context, tenant, actor, reason string) (out Rotation, err error) {
 	scope := resource.Tenant(tenant)
 	id, _, err := k.activeFor(ctx, scope)
-	if err != nil {
+	elsewhere := fault.HasReason(err, ReasonElsewhere)
+	if err != nil && !elsewhere {
 		return out, err
 	}
 	if out.DEK, err = k.rotateOne(ctx, DataKey{ID: id, Scope: scope}, "", actor, reason); err != nil {
 		return out, err
 	}
-	return k.reseal(ctx, out, "", actor, reason)
+	if !elsewhere {
+		return k.reseal(ctx, out, actor, reason)
+	}
+	if _, err := k.AwaitSettled(ctx, tenant); err != nil {
+		return out, err
+	}
+	out.Resealed, err = k.KeysOf(ctx, tenant)
+	return out, err
 }
 
 func (k *Keyring) rotateOne(ctx context.Context, old DataKey, removed, actor, reason string) (string, error) {
+	switch b, err := k.bindingOf(ctx, resource.Segment(old.Scope, "tenants")); {
+	case err != nil:
+		return "", err
+	case b != nil && removed != "": // the rotation of the system's key retires it, if the removed controller had it
+		return "", nil
+	case b != nil:
+		return k.rotateBound(ctx, *b, actor, reason)
+	}
 	recipients, err := k.recipients(ctx, old.ID)
 	if err != nil {
 		return "", err
@@ -181,8 +222,19 @@ func (k *Keyring) Recipients(ctx context.Context) ([]Recipient, error) {
 	return out, err
 }
 
-// reseal puts every software key under the active DEK of its scope, a hundred to a command.
-func (k *Keyring) reseal(ctx context.Context, out Rotation, removed, actor, reason string) (Rotation, error) {
+// reseal puts every software key that this controller can open under the active DEK of its scope.
+func (k *Keyring) reseal(ctx context.Context, out Rotation, actor, reason string) (Rotation, error) {
+	bindings, err := k.bindings(ctx)
+	if err != nil {
+		return out, err
+	}
+	return k.resealScopes(ctx, out, func(scope string) bool {
+		return !slices.ContainsFunc(bindings, func(b Binding) bool { return b.scope() == scope && !k.holds(b) })
+	}, actor, reason)
+}
+
+// resealScopes is reseal for some scopes. It sends a hundred keys in a command.
+func (k *Keyring) resealScopes(ctx context.Context, out Rotation, wanted func(scope string) bool, actor, reason string) (Rotation, error) {
 	var old []*clusterv1.SealedKey
 	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		rows, err := q.QueryContext(ctx,
@@ -197,7 +249,9 @@ func (k *Keyring) reseal(ctx context.Context, out Rotation, removed, actor, reas
 			if err := rows.Scan(&s.Name, &s.Dek, &s.Sealed); err != nil {
 				return err
 			}
-			old = append(old, s)
+			if wanted(scopeOf(s.Name)) {
+				old = append(old, s)
+			}
 		}
 		return rows.Err()
 	})
@@ -206,9 +260,6 @@ func (k *Keyring) reseal(ctx context.Context, out Rotation, removed, actor, reas
 	}
 	cmd := &clusterv1.ResealKeys{}
 	for i, s := range old {
-		if removed != "" {
-			out.Exposed = append(out.Exposed, s.Name)
-		}
 		id, d, err := k.activeFor(ctx, scopeOf(s.Name))
 		if err != nil {
 			return out, err

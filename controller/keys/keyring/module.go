@@ -20,6 +20,7 @@ func Module(guards ...ShredGuard) state.Module {
 			{Number: 200, SQL: schema},
 			{Number: schemaProtections, SQL: protectionSchema, Opens: "CA keys in HSMs and in Vault"},
 			{Number: Renewals, SQL: renewalSchema, Opens: "custodians, and replacement of key encryption keys and of the recovery share"},
+			{Number: Residency, SQL: residencySchema, Opens: "binding tenants to regions"},
 		},
 		Alterations: []state.Alteration{{Number: Rewraps, Opens: "`csm vault rewrap` for post-quantum keys"}},
 		Commands: func(r *state.Registry) {
@@ -38,6 +39,10 @@ func Module(guards ...ShredGuard) state.Module {
 			state.HandleSince(r, Renewals, replaceRecovery)
 			state.HandleSince(r, Renewals, rewrapDeks)
 			state.HandleSince(r, Rewraps, rewrapHeldKey)
+			state.HandleSince(r, Residency, bindTenant)
+			state.HandleSince(r, Residency, shareDEKs)
+			state.HandleSince(r, Residency, retireDEK)
+			r.Audit(&clusterv1.BindTenant{}, EventBind)
 		},
 	}
 }
@@ -96,7 +101,7 @@ func insertDEK(a *state.Apply, id, zone string, canary []byte, wraps []*clusterv
 		if w.Dek != id {
 			return fault.New(fault.Invalid, "bad-dek", "a wrap names another data encryption key")
 		}
-		if err := insertWrap(a, w); err != nil {
+		if err := insertAllowedWrap(a, w); err != nil {
 			return err
 		}
 	}
@@ -141,7 +146,7 @@ func wrapDeks(a *state.Apply, c *clusterv1.WrapDeks) (*clusterv1.Empty, error) {
 			return nil, fault.New(fault.Refused, "kek-changed", "%s had another key encryption key before", w.Recipient).
 				Do("remove that controller first: it may be an impostor under its name")
 		}
-		if err := insertWrap(a, w); err != nil {
+		if err := insertAllowedWrap(a, w); err != nil {
 			return nil, err
 		}
 		a.Touch(state.Signalled, resource.Controller(w.Recipient))
@@ -164,9 +169,11 @@ func knownPublic(a *state.Apply, recipient string) (public []byte, err error) {
 	return public, err
 }
 
-// checkAllKeysWrapped refuses wraps that omit an active key, which was created after the proposer's read.
+// checkAllKeysWrapped refuses wraps that omit an active key, which was created after the proposer's read. The
+// holders of a bound tenant add its wraps later.
 func checkAllKeysWrapped(a *state.Apply, wraps []*clusterv1.DekWrap) error {
-	active, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT id FROM deks WHERE state = 'active' ORDER BY id`)
+	active, err := state.Collect(a.Context(), a.Querier(), state.Text,
+		`SELECT id FROM deks WHERE state = 'active' AND zone NOT IN (SELECT 'tenants/' || tenant FROM tenant_bindings) ORDER BY id`)
 	if err != nil {
 		return err
 	}
@@ -189,6 +196,11 @@ func rotate(a *state.Apply, c *clusterv1.RotateDek) (*clusterv1.Empty, error) {
 	for _, w := range c.Wraps {
 		if w.Recipient == c.RemoveRecipient {
 			return nil, fault.New(fault.Invalid, "bad-recipient", "%s is removed and cannot get the new key", w.Recipient)
+		}
+	}
+	if c.RemoveRecipient != "" && c.Zone == "" {
+		if err := takeBoundKeys(a, c.RemoveRecipient); err != nil {
+			return nil, err
 		}
 	}
 	if c.RemoveRecipient != "" {
@@ -259,9 +271,18 @@ func resealKeys(a *state.Apply, c *clusterv1.ResealKeys) (*clusterv1.Empty, erro
 	return &clusterv1.Empty{}, nil
 }
 
-// sealsFor reports whether a key is sealed under a key that is active for it: that of its tenant, or of the system.
+// sealsFor reports whether a key is sealed under a key that is active for it: that of its tenant, or of the system
+// unless the tenant is bound.
 func sealsFor(a *state.Apply, k *clusterv1.SealedKey) (bool, error) {
-	for _, scope := range []string{scopeOf(k.Name), ""} {
+	regions, err := RegionsOf(a.Context(), a.Querier(), resource.Segment(k.Name, "tenants"))
+	if err != nil {
+		return false, err
+	}
+	scopes := []string{scopeOf(k.Name)}
+	if len(regions) == 0 {
+		scopes = append(scopes, "")
+	}
+	for _, scope := range scopes {
 		id, err := activeDEK(a, scope)
 		if err != nil || id != "" && id == k.Dek {
 			return err == nil, err

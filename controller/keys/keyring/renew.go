@@ -5,6 +5,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/pair"
@@ -50,7 +51,10 @@ func (k *Keyring) ReplaceRecovery(ctx context.Context, public []byte, actor, rea
 		state.Proposal{Command: &clusterv1.ReplaceRecoveryKey{Public: public}, Actor: actor, Reason: reason}); err != nil {
 		return err
 	}
-	return k.FinishRecovery(ctx, time.Time{})
+	if err := k.FinishRecovery(ctx, time.Time{}); err != nil {
+		return err
+	}
+	return k.awaitRecovery(ctx)
 }
 
 // kekRotation describes a requested change of a recipient's key.
@@ -141,9 +145,12 @@ func (k *Keyring) rewrap(ctx context.Context, recipient string, previous, next [
 			// The system's goes first: it says which key the recipient has.
 			ids, err = state.Collect(ctx, q, state.Text,
 				`SELECT w.dek FROM dek_wraps w JOIN deks d ON d.id = w.dek WHERE w.recipient = ? AND w.recipient_public <> ?
-				ORDER BY d.zone = '' AND d.state = 'active' DESC, w.dek LIMIT ?`, recipient, next, rewrapAtOnce)
+				ORDER BY d.zone = '' AND d.state = 'active' DESC, w.dek`, recipient, next)
 			return err
 		})
+		opened := k.opened() // the holders of a bound tenant wrap its keys
+		ids = slices.DeleteFunc(ids, func(id string) bool { _, found := slices.BinarySearch(opened, id); return !found })
+		ids = ids[:min(len(ids), rewrapAtOnce)]
 		if err != nil || len(ids) == 0 {
 			return err
 		}

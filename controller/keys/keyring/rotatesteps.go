@@ -25,6 +25,6 @@ func (k *Keyring) RotateDataKey(ctx context.Context, old DataKey, actor, reason 
 
 // Reseal encrypts every signing key with the active data encryption key of its scope. It returns how many it changed.
 func (k *Keyring) Reseal(ctx context.Context, actor, reason string) (int, error) {
-	r, err := k.reseal(ctx, Rotation{}, "", actor, reason)
+	r, err := k.reseal(ctx, Rotation{}, actor, reason)
 	return r.Resealed, err
 }

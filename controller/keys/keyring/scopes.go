@@ -29,15 +29,21 @@ func wasShredded(scope string) error {
 	return fault.New(fault.Refused, "shredded", "the data encryption key of %s was shredded", scope).Do("use another tenant")
 }
 
-// checkShredded tells a data encryption key that was destroyed on purpose from one that is damaged.
-func (k *Keyring) checkShredded(ctx context.Context, id string) error {
-	return k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		scopes, err := state.Collect(ctx, q, state.Text, `SELECT zone FROM deks WHERE id = ? AND state = 'shredded'`, id)
-		if err != nil || len(scopes) == 0 {
-			return err
-		}
-		return wasShredded(scopes[0])
+// checkAvailable tells a data encryption key that was destroyed on purpose, or is bound to other regions, from one that
+// is damaged.
+func (k *Keyring) checkAvailable(ctx context.Context, id string) error {
+	var scope, status string
+	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		_, err := state.Found(q.QueryRowContext(ctx, `SELECT zone, state FROM deks WHERE id = ?`, id).Scan(&scope, &status))
+		return err
 	})
+	switch {
+	case err != nil:
+		return err
+	case status == shredded:
+		return wasShredded(scope)
+	}
+	return k.CheckResident(ctx, resource.Segment(scope, "tenants"))
 }
 
 // DataKey is one data encryption key.
@@ -123,6 +129,9 @@ func (k *Keyring) SealFor(ctx context.Context, name, aad string, plaintext Secre
 }
 
 func (k *Keyring) addScope(ctx context.Context, scope string) error {
+	if err := k.CheckResident(ctx, resource.Segment(scope, "tenants")); err != nil {
+		return err
+	}
 	system, _, err := k.active(ctx, "")
 	if err != nil {
 		return err
@@ -141,6 +150,11 @@ func (k *Keyring) addScope(ctx context.Context, scope string) error {
 		return err
 	}
 	for _, r := range recipients {
+		if allowed, err := k.mayHold(ctx, scope, r.Recipient); err != nil {
+			return err
+		} else if !allowed {
+			continue
+		}
 		w, err := wrap(id, raw, r.Recipient, r.RecipientPublic)
 		if err != nil {
 			return err
@@ -148,7 +162,7 @@ func (k *Keyring) addScope(ctx context.Context, scope string) error {
 		cmd.Wraps = append(cmd.Wraps, w)
 	}
 	err = k.propose(ctx, state.Proposal{Command: cmd, Actor: "system", Tenant: resource.Segment(scope, "tenants"),
-		Reason: "first key of this tenant"})
+		Reason: "this tenant has no active key"})
 	if err != nil && !fault.HasReason(err, "dek-exists") { // another controller was faster
 		return err
 	}
@@ -158,11 +172,11 @@ func (k *Keyring) addScope(ctx context.Context, scope string) error {
 // Shred destroys a tenant's data encryption keys for every controller and for the recovery share. It cannot be undone.
 // Earlier copies of the state, such as backups, still hold the keys.
 func (k *Keyring) Shred(ctx context.Context, tenant, actor, reason string) error {
-	if _, _, err := k.activeFor(ctx, resource.Tenant(tenant)); err != nil {
+	if _, _, err := k.activeFor(ctx, resource.Tenant(tenant)); err != nil && !fault.HasReason(err, ReasonElsewhere) {
 		return err
 	}
 	// Keys that are older than the tenant's own data encryption key are under the system's.
-	if _, err := k.reseal(ctx, Rotation{}, "", actor, reason); err != nil {
+	if _, err := k.reseal(ctx, Rotation{}, actor, reason); err != nil {
 		return err
 	}
 	if err := k.propose(ctx,
@@ -176,6 +190,11 @@ func (k *Keyring) Shred(ctx context.Context, tenant, actor, reason string) error
 func addDEK(a *state.Apply, c *clusterv1.AddDek) (*clusterv1.Empty, error) {
 	if c.Scope == "" || scopeOf(c.Scope) != c.Scope {
 		return nil, fault.New(fault.Invalid, "bad-dek", "%.80q is not a tenant", c.Scope)
+	}
+	if b, err := BindingOf(a.Context(), a.Querier(), resource.Segment(c.Scope, "tenants")); err != nil {
+		return nil, err
+	} else if b != nil {
+		return &clusterv1.Empty{}, addBoundDEK(a, *b, c)
 	}
 	var n int
 	if err := a.QueryRow(`SELECT count(*) FROM deks WHERE zone = ?`, c.Scope).Scan(&n); err != nil {

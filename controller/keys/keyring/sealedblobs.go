@@ -28,8 +28,8 @@ func (k *Keyring) Shreddable(ctx context.Context, tenant string) (bool, error) {
 	if n, err := k.KeysOf(ctx, tenant); err != nil || n > 0 {
 		return n > 0, err
 	}
-	active, err := k.ActiveDataKeys(ctx)
-	return slices.ContainsFunc(active, func(d DataKey) bool { return d.Scope == resource.Tenant(tenant) }), err
+	all, err := k.DataKeys(ctx)
+	return slices.ContainsFunc(all, func(d DataKey) bool { return d.Scope == resource.Tenant(tenant) && d.State != shredded }), err
 }
 
 // DataKeyOf returns the ID of the data encryption key that sealed a blob.

@@ -11,6 +11,9 @@ type Loop struct {
 	Name string
 	// Leader restricts a loop with Every or Rest to the leader. A run is cancelled when leadership is lost.
 	Leader bool
+	// ByTenant is for a leader's loop that needs the keys of tenants. The part of a tenant that is bound to regions then
+	// runs on a controller there. Run must skip what duty.Covers denies.
+	ByTenant bool
 	// Every is the longest pause between two runs, Rest the shortest. A loop with neither runs once, until its context
 	// ends, and its error stops the controller.
 	Every, Rest time.Duration
@@ -47,8 +50,12 @@ func (l Loop) Repeat(ctx context.Context, env Env) error {
 
 func (l Loop) runOnce(ctx context.Context, env Env) {
 	if l.Leader {
+		while := env.Quorum.WhileLeader
+		if l.ByTenant && env.WhileOnDuty != nil {
+			while = env.WhileOnDuty
+		}
 		var cancel context.CancelFunc
-		ctx, cancel = env.Quorum.WhileLeader(ctx)
+		ctx, cancel = while(ctx)
 		defer cancel()
 	}
 	if ctx.Err() != nil {

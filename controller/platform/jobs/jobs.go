@@ -65,6 +65,8 @@ type Options struct {
 	Log        state.Log
 	Clock      clockwork.Clock
 	Logger     *slog.Logger
+	// Serves reports whether this controller may claim the jobs of a tenant. If nil, it may claim all.
+	Serves func(tenant string) bool
 }
 
 // Jobs starts and reads jobs, and runs those that this controller holds.

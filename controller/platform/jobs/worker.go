@@ -79,7 +79,7 @@ func (j *Jobs) canRun(job Job) bool {
 	free := len(j.active) < maxActive && !j.active[job.Name]
 	j.mu.Unlock()
 	kind, known := j.kinds[job.Kind]
-	return free && known && (kind.CanRun == nil || kind.CanRun(job))
+	return free && known && (j.Serves == nil || j.Serves(job.Tenant)) && (kind.CanRun == nil || kind.CanRun(job))
 }
 
 // launch runs a job whose lease this controller holds. It returns false if the job is active here already, or if the

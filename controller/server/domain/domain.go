@@ -116,6 +116,7 @@ func (d *Domain) JudgeClock() error {
 // AssembleOn is like assemble but takes any log: a quorum's, or one that writes to a private copy of the state.
 func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, log state.Log, m *metrics.Metrics) *Domain {
 	clock := clockwork.NewRealClock()
+	ring.Locate(cfg.Region)
 	d := &Domain{Store: store, Log: log, Keyring: ring, Metrics: m}
 	d.Authorities = authority.New(store, log, d.Keyring, clock, rand.Reader,
 		authority.Options{Addresses: cfg.AddressesIn(store), NameResponder: cfg.PKIOCSP, KeepIssuers: !cfg.CARenewal,

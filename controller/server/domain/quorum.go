@@ -27,6 +27,9 @@ func (q Quorum) Remove(ctx context.Context, name, actor, reason string) error {
 		return fault.New(fault.Refused, "own-removal", "%s cannot replace the data key that it holds itself", name).
 			Do("ask another controller: --server https://…")
 	}
+	if err := q.Keyring.CheckRemoval(ctx, name); err != nil {
+		return err
+	}
 	removed := q.Node.Remove(ctx, name, actor, reason)
 	if removed != nil && !fault.Is(removed, fault.NotFound) {
 		return removed

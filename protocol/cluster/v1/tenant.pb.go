@@ -103,10 +103,12 @@ func (x *TenantQuota) GetRequestsPerSecond() uint32 {
 
 // CreateTenant creates a tenant. Here and below, tenant is the last segment of the tenant's name.
 type CreateTenant struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Tenant        string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
-	DisplayName   string                 `protobuf:"bytes,2,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`
-	Quota         *TenantQuota           `protobuf:"bytes,3,opt,name=quota,proto3" json:"quota,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Tenant      string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	DisplayName string                 `protobuf:"bytes,2,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`
+	Quota       *TenantQuota           `protobuf:"bytes,3,opt,name=quota,proto3" json:"quota,omitempty"`
+	// Regions to bind it to. Set only when schema 1330 is in force.
+	Regions       []string `protobuf:"bytes,4,rep,name=regions,proto3" json:"regions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -158,6 +160,13 @@ func (x *CreateTenant) GetDisplayName() string {
 func (x *CreateTenant) GetQuota() *TenantQuota {
 	if x != nil {
 		return x.Quota
+	}
+	return nil
+}
+
+func (x *CreateTenant) GetRegions() []string {
+	if x != nil {
+		return x.Regions
 	}
 	return nil
 }
@@ -728,11 +737,12 @@ const file_cluster_v1_tenant_proto_rawDesc = "" +
 	"\x05nodes\x18\x02 \x01(\rR\x05nodes\x12 \n" +
 	"\vauthorities\x18\x03 \x01(\rR\vauthorities\x120\n" +
 	"\x14certificates_per_day\x18\x04 \x01(\rR\x12certificatesPerDay\x12.\n" +
-	"\x13requests_per_second\x18\x05 \x01(\rR\x11requestsPerSecond\"\x85\x01\n" +
+	"\x13requests_per_second\x18\x05 \x01(\rR\x11requestsPerSecond\"\xa9\x01\n" +
 	"\fCreateTenant\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12*\n" +
 	"\fdisplay_name\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\vdisplayName\x121\n" +
-	"\x05quota\x18\x03 \x01(\v2\x1b.csm.cluster.v1.TenantQuotaR\x05quota\"[\n" +
+	"\x05quota\x18\x03 \x01(\v2\x1b.csm.cluster.v1.TenantQuotaR\x05quota\x12\"\n" +
+	"\aregions\x18\x04 \x03(\tB\b\xea\xe0\x18\x04\b?\x10\x10R\aregions\"[\n" +
 	"\x0eSetTenantQuota\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x121\n" +
 	"\x05quota\x18\x02 \x01(\v2\x1b.csm.cluster.v1.TenantQuotaR\x05quota\">\n" +

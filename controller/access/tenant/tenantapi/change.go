@@ -19,6 +19,7 @@ type NewTenant struct {
 	ID          string       `json:"id" maxLength:"63" example:"acme" doc:"last segment of the tenant's name"`
 	DisplayName string       `json:"displayName,omitempty" maxLength:"200" example:"ACME payments"`
 	Quota       tenant.Quota `json:"quota,omitzero" required:"false"`
+	Regions     []string     `json:"regions,omitempty" maxItems:"16" doc:"bind the tenant to these regions; default: none"`
 }
 
 // TenantReason is the body of a request that changes a tenant's state.
@@ -59,7 +60,7 @@ func (s *api) create(ctx context.Context, in *struct {
 	Body NewTenant
 }) (*rest.One[Tenant], error) {
 	b := in.Body
-	err := s.tenants.Create(ctx, b.ID, b.DisplayName, b.Quota, rest.Actor(ctx))
+	err := s.tenants.Create(ctx, b.ID, b.DisplayName, b.Quota, rest.Actor(ctx), b.Regions...)
 	if errors.Is(err, state.ErrTried) {
 		planned := Tenant{Name: resource.Tenant(b.ID), DisplayName: b.DisplayName, State: string(tenant.Active), Quota: b.Quota}
 		return &rest.One[Tenant]{Body: planned}, nil

@@ -10,10 +10,12 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/localkek"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Deps are the packages behind the routes.
@@ -43,8 +45,11 @@ func Feature(d Deps) feature.Feature {
 			s.plans()
 		}}
 	f.Jobs = []jobs.Kind{d.rotationJob()}
+	f.Events = []events.Type{keyring.EventBind}
+	f.Loops = []feature.Loop{{Name: "settle the keys of bound tenants", Every: 10 * time.Second, Rest: 50 * time.Millisecond,
+		Wake: []string{keyring.BindingsChanged, keyring.DEKs, keyring.KEKs, resource.Controller("")}, Run: d.Keyring.SettleBindings}}
 	if d.Keeper != nil { // the OpenAPI document is made without
-		f.Loops = []feature.Loop{{Name: "look after the key encryption key", Run: d.Keeper.Run}}
+		f.Loops = append(f.Loops, feature.Loop{Name: "look after the key encryption key", Run: d.Keeper.Run})
 	}
 	return f
 }
