@@ -218,6 +218,7 @@ var features = []struct {
 		migration.DeleteTenant,
 		servicelevel.DeleteTenant, compliance.DeleteTenant, scan.DeleteTenant),
 		Services.tenants},
+	{keyring.BindModule(), nil},
 	{scan.Module(), func(s Services) feature.Feature { return scanapi.Feature(s.Env) }},
 	{state.Module{Name: "inventory"}, func(s Services) feature.Feature { return inventoryapi.Feature(s.Env, s.Ledger) }},
 	{approval.Module(), Services.approvals},

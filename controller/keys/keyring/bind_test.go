@@ -26,7 +26,7 @@ type regions struct {
 }
 
 func newRegions(t *testing.T) *regions {
-	r := &regions{T: t, log: statetest.New(t, members.Module(), keyring.Module())}
+	r := &regions{T: t, log: statetest.New(t, members.Module(), keyring.Module(), keyring.BindModule())}
 	r.us1 = keyring.New(r.log.Store, r.log, kek(t), "us1")
 	r.us1.Locate("us")
 	public, share, err := keyring.NewRecovery()

@@ -2,6 +2,7 @@ package keyring
 
 import (
 	"bytes"
+	"context"
 	"slices"
 	"strings"
 
@@ -15,6 +16,24 @@ import (
 // EventBind is the audit event of a change of a tenant's regions.
 var EventBind = events.Type{Name: "tenant.bind", Severity: events.High, Security: true,
 	Doc: "A tenant was bound to regions, or its binding was changed or removed."}
+
+// BindGuard may refuse, in Apply, to bind an existing tenant to regions.
+type BindGuard func(ctx context.Context, q state.Querier, tenant string) error
+
+// BindModule registers the command that changes the regions of a tenant. It needs Module and the table of members.
+func BindModule(guards ...BindGuard) state.Module {
+	return state.Module{Name: "residency", Commands: func(r *state.Registry) {
+		state.HandleSince(r, Residency, func(a *state.Apply, c *clusterv1.BindTenant) (*clusterv1.Empty, error) {
+			for i := 0; i < len(guards) && len(c.Regions) > 0; i++ {
+				if err := guards[i](a.Context(), a.Querier(), c.Tenant); err != nil {
+					return nil, err
+				}
+			}
+			return bindTenant(a, c)
+		})
+		r.Audit(&clusterv1.BindTenant{}, EventBind)
+	}}
+}
 
 // BindNewTenant binds a tenant in the command that creates it, so that none of its keys is ever wrapped elsewhere.
 func BindNewTenant(a *state.Apply, tenant string, regions []string) error {

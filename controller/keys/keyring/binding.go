@@ -98,8 +98,8 @@ func scanBinding(row state.Scanner) (b Binding, err error) {
 // readKeys fills in what follows from the tenant's keys and from the controllers.
 func (b *Binding) readKeys(ctx context.Context, q state.Querier) error {
 	var usable int
-	err := q.QueryRowContext(ctx, `SELECT coalesce(max(iif(state = 'active', id, '')), ''), count(*) FILTER (state <> 'shredded'),
-		count(*) FILTER (state = 'shredded') > 0 FROM deks WHERE zone = ?`, b.scope()).Scan(&b.Active, &usable, &b.Shredded)
+	err := q.QueryRowContext(ctx, `SELECT coalesce(max(iif(state = 'active', id, '')), ''), count(*) FILTER (WHERE state <> 'shredded'),
+		count(*) FILTER (WHERE state = 'shredded') > 0 FROM deks WHERE zone = ?`, b.scope()).Scan(&b.Active, &usable, &b.Shredded)
 	if err != nil {
 		return err
 	}

@@ -39,10 +39,8 @@ func Module(guards ...ShredGuard) state.Module {
 			state.HandleSince(r, Renewals, replaceRecovery)
 			state.HandleSince(r, Renewals, rewrapDeks)
 			state.HandleSince(r, Rewraps, rewrapHeldKey)
-			state.HandleSince(r, Residency, bindTenant)
 			state.HandleSince(r, Residency, shareDEKs)
 			state.HandleSince(r, Residency, retireDEK)
-			r.Audit(&clusterv1.BindTenant{}, EventBind)
 		},
 	}
 }
