@@ -15,7 +15,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// Admit makes a controller an approved member. The state needs the module of package members.
+// Admit makes a controller an unsealed member. The state needs the module of package members.
 func Admit(t testing.TB, l *statetest.Log, name, region string, kekPublic []byte) {
 	t.Helper()
 	key := sha256.Sum256([]byte(name))
@@ -24,6 +24,7 @@ func Admit(t testing.TB, l *statetest.Log, name, region string, kekPublic []byte
 		&clusterv1.RequestAdmission{TokenHash: key[:], Member: &clusterv1.Member{Name: name, Id: name, Address: name + ":9642",
 			Region: region, Key: key[:], KekPublic: kekPublic}},
 		&clusterv1.ApproveMember{Name: name, Key: key[:]},
+		&clusterv1.ReportUnsealed{Name: name, Id: name},
 	} {
 		if _, err := l.Propose(t.Context(), state.Proposal{Command: command, Actor: "test"}); err != nil {
 			t.Fatal(err)
