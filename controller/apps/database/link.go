@@ -3,29 +3,20 @@ package database
 import (
 	"cmp"
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/sha256"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
+	"github.com/cassandra-security-manager/csm/controller/apps/database/ringtls"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
-	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 const (
-	// certificateLife is short, so that the controllers' certificates do not hold up the retirement of a CA.
-	certificateLife = 24 * time.Hour
 	// handshakeLimit bounds the work inside a TLS handshake, which outlives the request that began it.
 	handshakeLimit = 5 * time.Second
 	idleLimit      = 5 * time.Minute
@@ -39,11 +30,7 @@ type link struct {
 	// clusterAuthority is the cluster's CA when the link was made. A rotation waits until the controllers have a
 	// certificate of the new one, and only a new handshake asks for that.
 	clusterAuthority string
-
-	mu          sync.Mutex
-	certificate *tls.Certificate
-	authority   string
-	renewAt     time.Time
+	client           ringtls.Client
 }
 
 // ring is a link with the nodes to try first.
@@ -167,7 +154,7 @@ func (s *Service) tlsConfig(l *link, c Connection, host string) *tls.Config {
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			ctx, cancel := context.WithTimeout(context.Background(), handshakeLimit)
 			defer cancel()
-			return s.verifyNode(ctx, c.Cluster, host, cs.PeerCertificates)
+			return ringtls.VerifyNode(ctx, s.Store, c.Cluster, cs.PeerCertificates, s.Clock.Now(), host)
 		},
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			ctx, cancel := context.WithTimeout(context.Background(), handshakeLimit)
@@ -177,34 +164,6 @@ func (s *Service) tlsConfig(l *link, c Connection, host string) *tls.Config {
 	}
 }
 
-// verifyNode accepts a leaf that an agent of the cluster reports as installed, whoever issued it. Any other leaf must
-// lead to the cluster's anchors and name the host.
-func (s *Service) verifyNode(ctx context.Context, cluster, host string, chain []*x509.Certificate) error {
-	var installed bool
-	sum := sha256.Sum256(chain[0].Raw)
-	anchors, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([][]byte, error) {
-		if err := q.QueryRowContext(ctx, `SELECT count(*) > 0 FROM nodes n JOIN stores s ON s.node = n.name
-			WHERE n.cluster = ? AND s.leaf_sha256 = ?`, cluster, sum[:]).Scan(&installed); err != nil {
-			return nil, err
-		}
-		return state.Collect(ctx, q, state.Bytes, `SELECT der FROM trust_anchors JOIN clusters USING (trust_domain) WHERE name = ?`, cluster)
-	})
-	if err != nil || installed {
-		return err
-	}
-	options := x509.VerifyOptions{DNSName: host, Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(), CurrentTime: s.Clock.Now()}
-	for _, der := range anchors {
-		if anchor, err := x509.ParseCertificate(der); err == nil { // one with an unknown algorithm verifies nothing here
-			options.Roots.AddCert(anchor)
-		}
-	}
-	for _, c := range chain[1:] {
-		options.Intermediates.AddCert(c)
-	}
-	_, err = chain[0].Verify(options)
-	return err
-}
-
 func (s *Service) clientCertificate(ctx context.Context, l *link, c Connection) (*tls.Certificate, error) {
 	t, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (trust.Trust, error) {
 		return trust.TrustOf(ctx, q, c.Cluster)
@@ -212,32 +171,11 @@ func (s *Service) clientCertificate(ctx context.Context, l *link, c Connection) 
 	if err != nil {
 		return nil, err
 	}
-	authority := cmp.Or(c.Authority, t.Authority)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.authority == authority && s.Clock.Now().Before(l.renewAt) {
-		return l.certificate, nil
-	}
 	id, err := s.identity(ctx, c.Cluster)
 	if err != nil {
 		return nil, err
 	}
-	key, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
-	if err != nil {
-		return nil, err
-	}
-	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, key)
-	if err != nil {
-		return nil, err
-	}
-	issued, err := s.deps.Issuance.Issue(ctx, issuance.Request{Actor: systemActor, Reason: "login of " + s.Controller + " to " + c.Cluster,
-		Tenant: resource.Segment(c.Cluster, "tenants"), Authority: authority, Region: t.Region, Template: "application", CSR: csr,
-		Names: certificate.Names{URIs: []string{id}}, Reserved: id, Subject: fmt.Sprintf("csm-db.%.56s", resource.Last(c.Cluster)),
-		Validity: certificateLife})
-	if err != nil {
-		return nil, fmt.Errorf("failed to issue the controller's client certificate: %w", err)
-	}
-	l.certificate = &tls.Certificate{Certificate: issued.Chain, PrivateKey: key}
-	l.authority, l.renewAt = authority, s.Clock.Now().Add(certificateLife/2)
-	return l.certificate, nil
+	return l.client.Certificate(ctx, s.deps.Issuance, s.Clock.Now(), ringtls.Request{Tenant: resource.Segment(c.Cluster, "tenants"),
+		Authority: cmp.Or(c.Authority, t.Authority), Region: t.Region, Identity: id,
+		Subject: fmt.Sprintf("csm-db.%.56s", resource.Last(c.Cluster)), Reason: "login of " + s.Controller + " to " + c.Cluster})
 }
