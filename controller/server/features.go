@@ -53,6 +53,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/forecast"
 	"github.com/cassandra-security-manager/csm/controller/inventory/forecast/forecastapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory/inventoryapi"
+	"github.com/cassandra-security-manager/csm/controller/inventory/keyspace"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/inventory/report"
 	"github.com/cassandra-security-manager/csm/controller/inventory/report/reportapi"
@@ -99,6 +100,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing/otlp"
+	"github.com/cassandra-security-manager/csm/controller/server/domain"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/controller/web"
 )
@@ -129,6 +131,8 @@ type Services struct {
 	Logins *login.Service
 	// Database is built from Env if it is nil.
 	Database *database.Service
+	// Keyspace is the connection to the ledger on Cassandra. It is built from Config if it is nil.
+	Keyspace *keyspace.Keyspace
 	// Traces is nil if tracing is off.
 	Traces *otlp.Exporter
 	// APIPort holds the certificates of the API port; optional.
@@ -198,6 +202,7 @@ var features = []struct {
 	{jobs.Module(), Services.jobs},
 	{notify.Module(), Services.notify},
 	{alert.Module(), nil},
+	{state.Module{Name: "keyspace"}, Services.keyspace},
 	{archiveModule(), Services.archive},
 	{backup.Module(), Services.backup},
 	{report.Module(), Services.reports},
@@ -379,6 +384,9 @@ func (s Services) features() (out []feature.Feature) {
 	s.health = &health.Sources{}
 	if s.Logins == nil {
 		s.Logins = login.New(s.Env, s.Config.Login, s.Keyring, login.Costs{})
+	}
+	if s.Keyspace == nil {
+		s.Keyspace = domain.NewKeyspace(s.Config.Ledger)
 	}
 	if s.Database == nil {
 		s.Database = s.newDatabase()

@@ -294,7 +294,7 @@ func (s *Server) services() Services {
 		Issuance: s.dom.Issuance, Rules: s.dom.Rules, Handout: s.dom.Handout,
 		Fleet: s.dom.Fleet, Joining: s.dom.Joining, Rollouts: s.dom.Rollouts, Rotations: s.dom.Rotations,
 		SystemCA: s.dom.SystemCA, People: s.dom.People, Grace: s.dom.Grace, Backups: s.copies,
-		Archive: s.dom.Archive,
+		Archive: s.dom.Archive, Keyspace: s.dom.Keyspace,
 		Keyring: s.dom.Keyring, Keeper: s.keeper, Dialer: s.dom.Node, Tokens: s.tokens, Peers: s.peers, Uses: s.uses, VaultUse: s.vaultUse,
 		Unsealed: s.dom.Keyring.Unsealed, Stopping: s.drain.Stopping, AfterApprove: members.Approved, Logger: s.log}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
+	"github.com/cassandra-security-manager/csm/controller/inventory/keyspace"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/tlstickets"
@@ -48,6 +49,7 @@ type Domain struct {
 	Publisher   *revocation.Publisher
 	Ledger      ledger.Ledger
 	Archive     *archive.Archive
+	Keyspace    *keyspace.Keyspace
 	Issuance    *issuance.Issuance
 	Handout     *serverkeys.Handout
 	Rules       *rules.Rulebooks
@@ -123,6 +125,7 @@ func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, 
 			AllowBenchmark: benchmark})
 	d.Publisher = revocation.New(d.Authorities, store, ring, clock, rand.Reader,
 		revocation.Options{MaxStateAge: cfg.PKIMaxStateAge, RestoredAt: restoredAt})
+	d.Keyspace = NewKeyspace(cfg.Ledger)
 	d.Archive = archive.New(archive.Options{State: store, Log: log, Store: archive.FolderIn(cfg.DataDir), Keys: ring, Clock: clock})
 	certificates := ledger.NewReplicated(store, clock).WithArchive(d.Archive)
 	d.Ledger, d.Archive.Complete = certificates, certificates.CompleteArchived

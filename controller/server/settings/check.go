@@ -13,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory/keyspace/keyspaceapi"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
@@ -153,6 +154,7 @@ func (c *Config) checkHost(p *config.Problems) {
 			addFault(p, fmt.Sprintf("oidc[%d].ca", i), err)
 		}
 	}
+	keyspaceapi.CheckFiles(c.Ledger.TLS, func(key string, err error) { p.Add(key, err.Error(), "give a PEM file that this user can read") })
 	if _, err := c.Tracing.Roots(); err != nil {
 		addFault(p, "tracing.ca", err)
 	}

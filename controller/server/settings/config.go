@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push"
+	"github.com/cassandra-security-manager/csm/controller/inventory/keyspace"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
@@ -72,6 +73,8 @@ type Config struct {
 	LDAP []ldap.Config `yaml:"ldap"`
 	// OpenID Connect providers whose users can log in.
 	OIDC []oidc.Config `yaml:"oidc"`
+	// Where certificates and audit events are stored ([ledger.md](../guides/ledger.md)).
+	Ledger keyspace.Config `yaml:"ledger"`
 	// Backups that this controller writes.
 	Backup backup.Config `yaml:"backup"`
 	// `true`: grave changes, such as a freeze or a shred, need the hash of their plan from every client, not only from `csm`
@@ -132,6 +135,7 @@ func DefaultConfig() Config {
 		CARenewal: true,
 		Timers:    "lan",
 		Push:      push.DefaultConfig(),
+		Ledger:    keyspace.DefaultConfig(),
 		Backup:    backup.Config{Keep: 30},
 		Tenants:   tenant.Config{CreateOnWrite: true},
 		Vault:     vault.DefaultConfig(),
@@ -168,6 +172,7 @@ func (c *Config) Check(p *config.Problems) {
 	c.checkSeal(p)
 	c.Backup.Check(p)
 	c.Push.Check(p)
+	c.Ledger.Check(p)
 	c.Signer.check(p)
 	c.Login.Check(p)
 	c.checkLoginSources(p)
