@@ -42,7 +42,10 @@ type archiveFixture struct {
 }
 
 func newArchiveFixture(t *testing.T) *archiveFixture {
-	sources := []archive.Source{ledger.ArchiveSource()}
+	return newArchiveFixtureOf(t, ledger.ArchiveSource())
+}
+
+func newArchiveFixtureOf(t *testing.T, sources ...archive.Source) *archiveFixture {
 	log := statetest.New(t, append(archivetest.Modules(sources, ledger.PruneHistory), ledger.Module(ledgertest.AnyIssuer{}))...)
 	f := &archiveFixture{Fixture: archivetest.New(t, log, sources...), t: t, log: log}
 	f.ledger = ledger.NewReplicated(log.Store, log.Clock).WithArchive(f.Archive)
@@ -225,8 +228,8 @@ func TestWhatTheStateStillNeedsIsNotArchived(t *testing.T) {
 	report()
 	after(0, found)
 	after(730, latest)
-	if f.get(ca.Name).Archived || f.get(valid.Name).Archived || f.rows("certificate_names") != 4 || f.rows("certificate_name_uses") != 4 {
-		t.Errorf("%d names are left", f.rows("certificate_names"))
+	if f.get(ca.Name).Archived || f.get(valid.Name).Archived || f.rows("certificate_name_tail") != 4 {
+		t.Errorf("%d names are left", f.rows("certificate_name_tail"))
 	}
 }
 

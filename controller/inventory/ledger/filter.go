@@ -104,10 +104,10 @@ func (l *Replicated) where(f Filter) (*where, error) {
 	}
 	if f.NamePrefix != "" {
 		p := strings.ToLower(f.NamePrefix)
-		w.add(usesOf("n.value >= ? AND n.value < ?"), p, p+"\U0010FFFF")
+		w.named("n.value >= ? AND n.value < ?", p, p+"\U0010FFFF")
 	}
 	if f.NameContains != "" {
-		w.add(usesOf("instr(n.value, ?) > 0"), strings.ToLower(f.NameContains))
+		w.named("instr(n.value, ?) > 0", strings.ToLower(f.NameContains))
 	}
 	if f.Text != "" {
 		w.text(f.Text)
@@ -141,9 +141,10 @@ func (l *Replicated) whereState(w *where, s State) error {
 	return nil
 }
 
-// usesOf finds certificates by their distinct names.
-func usesOf(cond string) string {
-	return "c.seq IN (SELECT u.seq FROM certificate_name_uses u WHERE u.name IN (SELECT n.id FROM certificate_names n WHERE " + cond + "))"
+// named selects the certificates with a name n that meets cond.
+func (w *where) named(cond string, args ...any) {
+	cond, args = usesOf(cond, args...)
+	w.add(cond, args...)
 }
 
 // textQuery holds the readings of Filter.Text: part of a name, the beginning of a fingerprint or serial (8 or more hex
@@ -176,7 +177,7 @@ func parseText(text string) textQuery {
 
 func (w *where) text(text string) {
 	t := parseText(text)
-	cond, args := usesOf("instr(n.value, ?) > 0"), []any{t.name}
+	cond, args := usesOf("instr(n.value, ?) > 0", t.name)
 	for _, r := range t.prefixes {
 		cond += " OR (c." + r.column + " >= ? AND c." + r.column + " < ?)"
 		args = append(args, r.from, r.to)

@@ -87,7 +87,7 @@ type Certificate struct {
 	// RevokeTime and Reason (RFC 5280, 5.3.1) are set when State is Revoked.
 	RevokeTime time.Time
 	Reason     Reason
-	// Revision is the Raft index of the latest change, and Recorded the index at which the certificate was recorded.
+	// Revision is the Raft index of the latest change. Recorded orders certificates as they were recorded; see RevisionOf.
 	Revision, Recorded uint64
 	DER                []byte
 	// Archived means that the certificate has left the state. It can no longer be revoked.

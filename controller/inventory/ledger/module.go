@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
 // Module registers the tables and commands. Before it records a certificate, Apply calls issuers (authority.Issuers{})
@@ -12,7 +13,8 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 		Name: "ledger",
 		Migrations: []state.Migration{{Number: 400, SQL: schema}, {Number: 410, SQL: compromisedSchema},
 			{Number: foundSince, SQL: foundSinceSchema, Opens: "the inventory shows since when a certificate is in a file"},
-			{Number: SealedBodies, SQL: sealedSchema, Opens: "certificates that are readable only in their tenant's regions"}},
+			{Number: SealedBodies, SQL: sealedSchema, Opens: "certificates that are readable only in their tenant's regions"},
+			{Number: Batches, SQL: tailSchema, Opens: "faster issuing: many certificates share one write"}},
 		Alterations: []state.Alteration{
 			{Number: SerialsPerIssuer, Rebuild: "certificates", SQL: serialsPerIssuer,
 				Opens: "certificates of other CAs whose serial numbers another issuer uses too"},
@@ -22,6 +24,7 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, recorder(guards))
+			r.AllowGroups(Batches, &clusterv1.RecordCertificate{})
 			state.Handle(r, revoke)
 			state.HandleSince(r, BlockedKeys, revokeBatch)
 			state.HandleSince(r, Inheritance, inherit)
@@ -30,7 +33,7 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 	}
 }
 
-// seq is the Raft index that recorded the row. Newest-first is therefore the primary key in reverse, and every index
+// seq grows with each row (see Seq). Newest-first is therefore the primary key in reverse, and every index
 // has a total order without an extra column. Each name is stored once, however often it is renewed, so a search scans
 // distinct names instead of certificates.
 const schema = `

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/hex"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -17,7 +18,7 @@ type Earlier struct {
 	Node, Store, CommonName string
 	// Key is the SHA-256 of the SubjectPublicKeyInfo.
 	Key []byte
-	// Before is the revision of the given certificate, or 0 if it is not recorded yet.
+	// Before is Certificate.Recorded of the given certificate, or 0 if it is not recorded yet.
 	Before uint64
 }
 
@@ -62,6 +63,15 @@ func (l *Replicated) KeyUses(ctx context.Context, e Earlier) (n int64, err error
 	return n + archived, err
 }
 
+// newestByCommonName looks in the tail first, whose certificates are the newest. It takes the name and the bounds twice.
+const newestByCommonName = `SELECT ` + columns + ` FROM certificates c WHERE c.seq = coalesce(
+	(SELECT c.seq FROM certificate_name_tail n CROSS JOIN certificates c ON c.seq = n.seq
+		WHERE ` + earlierApplication + ` ORDER BY n.id DESC LIMIT 1),
+	(SELECT c.seq FROM certificate_names n JOIN certificate_name_uses u ON u.name = n.id JOIN certificates c ON c.seq = u.seq
+		WHERE ` + earlierApplication + ` ORDER BY u.seq DESC LIMIT 1))`
+
+const earlierApplication = `n.value = ? AND n.kind = 'cn' AND c.node = '' AND c.identity = '' AND ` + earlier
+
 // Newest returns the latest certificate for the same node and store, or with the same common name. It returns nil if
 // there is none. The result may lack its body, which no policy needs.
 func (l *Replicated) Newest(ctx context.Context, e Earlier) (*Certificate, error) {
@@ -76,10 +86,8 @@ func (l *Replicated) Newest(ctx context.Context, e Earlier) (*Certificate, error
 		if e.CommonName == "" {
 			return nil, nil
 		}
-		query, args = `SELECT `+columns+
-			` FROM certificate_names n JOIN certificate_name_uses u ON u.name = n.id JOIN certificates c ON c.seq = u.seq
-			WHERE n.value = ? AND n.kind = 'cn' AND c.node = '' AND c.identity = '' AND `+earlier+
-			` ORDER BY u.seq DESC LIMIT 1`, []any{strings.ToLower(e.CommonName)}
+		query, args = newestByCommonName, slices.Concat([]any{strings.ToLower(e.CommonName)}, e.bounds(),
+			[]any{strings.ToLower(e.CommonName)})
 		search = e.inArchive(l, Filter{NamePrefix: e.CommonName}, func(c *archived) bool {
 			return c.Node == "" && c.Identity == "" && c.CommonName == strings.ToLower(e.CommonName)
 		})

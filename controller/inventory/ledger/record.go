@@ -2,12 +2,11 @@ package ledger
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"database/sql"
 	"encoding/hex"
 	"errors"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -43,7 +42,11 @@ func recorder(guards []Guard) func(*state.Apply, *clusterv1.RecordCertificate) (
 			return nil, err
 		}
 		// Omit the DER: the proposer has it, and the reply is stored for as long as the request may be retried.
-		return &clusterv1.RecordedCertificate{Name: name, Issuer: c.Issuer, RenewAtMs: c.RenewAtMs}, nil
+		reply := &clusterv1.RecordedCertificate{Name: name, Issuer: c.Issuer, RenewAtMs: c.RenewAtMs}
+		if a.InForce(Batches) {
+			reply.Seq = uint64(Seq(a))
+		}
+		return reply, nil
 	}
 }
 
@@ -118,9 +121,10 @@ func count(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	return nil
 }
 
-// Recorded returns the certificate as the ledger holds it after Apply accepted c at the given index and time. The
-// caller must fill in Names.
-func Recorded(c *clusterv1.RecordCertificate, actor string, index uint64, at time.Time) *Certificate {
+// Recorded returns the certificate as the ledger holds it after Apply accepted c with this result. The caller
+// must fill in Names.
+func Recorded(c *clusterv1.RecordCertificate, actor string, res state.Result) *Certificate {
+	reply, _ := res.Reply.(*clusterv1.RecordedCertificate)
 	sum := sha256.Sum256(c.Der)
 	return &Certificate{Name: Name(c.Tenant, sum[:]), Tenant: c.Tenant, Zone: c.Zone, Serial: hex.EncodeToString(c.Serial),
 		Subject: c.Subject,
@@ -128,8 +132,8 @@ func Recorded(c *clusterv1.RecordCertificate, actor string, index uint64, at tim
 		Identity: c.Identity, Template: c.Template,
 		TemplateVersion: c.TemplateVersion, Algorithm: c.Algorithm, KeySHA256: hex.EncodeToString(c.KeySha256),
 		RequestID: c.RequestId, Actor: actor, NotBefore: state.Time(c.NotBeforeMs),
-		NotAfter: state.Time(c.NotAfterMs), RenewAt: state.Time(c.RenewAtMs), CreateTime: state.Time(at.UnixMilli()),
-		State: Active, Revision: index, Recorded: index, DER: c.Der}
+		NotAfter: state.Time(c.NotAfterMs), RenewAt: state.Time(c.RenewAtMs), CreateTime: state.Time(res.Time.UnixMilli()),
+		State: Active, Revision: res.Index, Recorded: cmp.Or(reply.GetSeq(), res.Index), DER: c.Der}
 }
 
 func clusterOf(node string) string {
@@ -162,7 +166,7 @@ func insert(a *state.Apply, c *clusterv1.RecordCertificate) (string, error) {
 		identity, template, template_version, algorithm, key_sha256, subject, actor, not_before, not_after, renew_at, create_time,
 		state, revoke_time, reason, revision, request_id, der)
 		VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,'active',0,0,?,?,?) ON CONFLICT DO NOTHING`,
-		int64(a.Index), sum, c.Serial, requestKey(c.Scope, c.RequestId), c.Tenant, c.Zone, c.Issuer, clusterOf(c.Node), c.Node, c.Store,
+		Seq(a), sum, c.Serial, requestKey(c.Scope, c.RequestId), c.Tenant, c.Zone, c.Issuer, clusterOf(c.Node), c.Node, c.Store,
 		int64(c.Incarnation), c.Identity, c.Template, c.TemplateVersion, c.Algorithm, bytesOf(c.KeySha256), c.Subject,
 		a.Envelope.GetActor(), c.NotBeforeMs, c.NotAfterMs, c.RenewAtMs, now, int64(a.Index), c.RequestId, bytesOf(c.Der))
 	if err != nil {
@@ -190,58 +194,4 @@ func bytesOf(b []byte) []byte {
 		return []byte{}
 	}
 	return b
-}
-
-// insertNames links the certificate to its names. A known value, as in every renewal, costs one statement, even if it
-// is both the common name and a DNS name.
-func insertNames(a *state.Apply, names []*clusterv1.CertificateName) error {
-	kinds := map[string][]string{}
-	var values []string
-	for _, n := range names {
-		value := strings.ToLower(n.Value)
-		if kinds[value] == nil {
-			values = append(values, value)
-		}
-		if !slices.Contains(kinds[value], n.Kind) {
-			kinds[value] = append(kinds[value], n.Kind)
-		}
-	}
-	for _, value := range values {
-		if err := insertValue(a, value, kinds[value]); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// insertValue records that this certificate contains value as each of the given kinds of name.
-func insertValue(a *state.Apply, value string, kinds []string) error {
-	if len(kinds) <= 2 {
-		n, err := useName(a, value, kinds[0], kinds[len(kinds)-1])
-		if err != nil || n == len(kinds) {
-			return err
-		}
-	}
-	for _, kind := range kinds {
-		if _, err := a.Exec(`INSERT INTO certificate_names (kind, value) VALUES (?, ?) ON CONFLICT DO NOTHING`, kind, value); err != nil {
-			return err
-		}
-		if _, err := useName(a, value, kind, kind); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// useName links this certificate to existing names with the given value and either kind, and returns the number of new
-// links. The plus signs stop the planner from building a table of the two kinds; a value has few kinds anyway. It uses
-// OR IGNORE because ON CONFLICT does not cover NOT NULL, and a statement that can fail halfway needs its own journal.
-func useName(a *state.Apply, value, kind, other string) (int, error) {
-	res, err := a.Exec(`INSERT OR IGNORE INTO certificate_name_uses (name, seq) SELECT id, ? FROM certificate_names WHERE value = ? AND (+kind = ? OR +kind = ?)`,
-		int64(a.Index), value, kind, other)
-	if err != nil {
-		return 0, err
-	}
-	n, err := res.RowsAffected()
-	return int(n), err
 }

@@ -39,11 +39,13 @@ func (w *where) scopes(table string, s *Scopes) {
 				exact = append(exact, strings.ToLower(name))
 			}
 		}
-		own := table + ".tenant = ? AND +" + table + ".node = '' AND "
-		either.add(own+usesOf("n.value"+inList), tenant, jsonList(exact))
+		own := func(cond string, list []string) {
+			cond, args := usesOf(cond, jsonList(list))
+			either.add(table+".tenant = ? AND +"+table+".node = '' AND "+cond, append([]any{tenant}, args...)...)
+		}
+		own("n.value"+inList, exact)
 		if len(suffixes) > 0 {
-			either.add(own+usesOf("EXISTS (SELECT 1 FROM json_each(?) s WHERE substr(n.value, -length(s.value)) = s.value)"),
-				tenant, jsonList(suffixes))
+			own("EXISTS (SELECT 1 FROM json_each(?) s WHERE substr(n.value, -length(s.value)) = s.value)", suffixes)
 		}
 	}
 	if len(either.parts) == 0 {

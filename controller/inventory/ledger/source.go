@@ -60,10 +60,7 @@ func nextBatch(ctx context.Context, q state.Querier, before, now time.Time) (b a
 		if err != nil {
 			return b, err
 		}
-		// Uses have no index by certificate, which would slow down issuing. They are found through the names.
-		ids, err := state.Collect(ctx, q, scanID, `SELECT DISTINCT n.id FROM json_each(?) v
-			CROSS JOIN certificate_names n ON n.value = v.value
-			CROSS JOIN certificate_name_uses u ON u.name = n.id AND u.seq = ?`, jsonList(names), due[0])
+		ids, err := nameIDs(ctx, q, due[0], names)
 		if err != nil {
 			return b, err
 		}
@@ -147,16 +144,7 @@ func removeArchived(a *state.Apply, seq, revision int64, names []int64) error {
 			return err
 		}
 	}
-	for _, name := range names {
-		if _, err := a.Exec(`DELETE FROM certificate_name_uses WHERE name = ? AND seq = ?`, name, seq); err != nil {
-			return err
-		}
-		if _, err := a.Exec(`DELETE FROM certificate_names WHERE id = ?1
-			AND NOT EXISTS (SELECT 1 FROM certificate_name_uses WHERE name = ?1)`, name); err != nil {
-			return err
-		}
-	}
-	return nil
+	return deleteNames(a, seq, names)
 }
 
 // archivedExpiry marks a revocation whose certificate is archived. No list includes it.

@@ -313,7 +313,7 @@ func (s *Issuance) attempt(ctx context.Context, o order) (*Issued, error) {
 	if rec.Repeated {
 		return s.repeated(ctx, rec)
 	}
-	out := ledger.Recorded(c, o.actor, res.Index, res.Time)
+	out := ledger.Recorded(c, o.actor, res)
 	if rec.Name != out.Name {
 		return nil, fault.New(fault.Internal, "other-record", "%s was recorded in place of %s; nothing was handed out", rec.Name, out.Name).
 			Do("ask again with a new request id")

@@ -126,9 +126,14 @@ func (q *Request) identify(r *http.Request) error {
 	if len(k) > 128 {
 		return fault.New(fault.Invalid, "bad-idempotency-key", "the Idempotency-Key is longer than 128 bytes").Do("use a random UUID")
 	}
-	sum := sha256.Sum256([]byte(strings.Join([]string{q.Caller.Actor, r.Method, r.URL.Path, k}, "\x00")))
-	q.Idempotency = hex.EncodeToString(sum[:16])
+	q.Idempotency = idempotencyOf(q.Caller.Actor, r.URL.Path, k)
 	return nil
+}
+
+// idempotencyOf ties a key to its caller and path, so that one caller cannot use up another's keys.
+func idempotencyOf(actor, path, key string) string {
+	sum := sha256.Sum256([]byte(strings.Join([]string{actor, http.MethodPost, path, key}, "\x00")))
+	return hex.EncodeToString(sum[:16])
 }
 
 // freshness applies the consistency parameter, "stale" (the default) or "linearizable", and sets the CSM-Age header.

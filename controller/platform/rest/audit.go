@@ -2,7 +2,7 @@ package rest
 
 import (
 	"context"
-	"net/http"
+	"crypto/tls"
 
 	"google.golang.org/grpc/peer"
 
@@ -38,12 +38,13 @@ func withOrigin(ctx context.Context, p state.Proposal) state.Proposal {
 }
 
 // auditRefusal records a request that was denied or refused, unless an event describes its failure already.
-func (s *API) auditRefusal(ctx context.Context, r *http.Request, f *fault.Error) {
+func (s *API) auditRefusal(ctx context.Context, method, path string, conn *tls.ConnectionState) {
 	q := RequestOf(ctx)
+	f := q.failure.Load()
 	if f == nil || s.Events == nil || q.failureRecorded.Load() {
 		return
 	}
-	name, limited := scopeOf(r.URL.Path), f.Reason == "rate-limit"
+	name, limited := scopeOf(path), f.Reason == "rate-limit"
 	e := RequestRefused.On(name).Failed(f)
 	switch {
 	case e.Result == events.Denied, f.Code == fault.Refused && q.Caller == anonymous:
@@ -56,12 +57,12 @@ func (s *API) auditRefusal(ctx context.Context, r *http.Request, f *fault.Error)
 	if e.Tenant != "" && (q.Caller == anonymous || limited || s.Exists != nil && s.Exists(ctx, e.Tenant, nil) != nil) {
 		e.Tenant = ""
 	}
-	if q.Caller == anonymous && r.TLS != nil && len(r.TLS.PeerCertificates) > 0 {
-		if uris := r.TLS.PeerCertificates[0].URIs; len(uris) > 0 {
+	if q.Caller == anonymous && conn != nil && len(conn.PeerCertificates) > 0 {
+		if uris := conn.PeerCertificates[0].URIs; len(uris) > 0 {
 			e = e.With("claimedIdentity", uris[0].String())
 		}
 	}
-	s.Events.Record(ctx, e.With("permission", q.permission).With("request", r.Method+" "+r.URL.Path))
+	s.Events.Record(ctx, e.With("permission", q.permission).With("request", method+" "+path))
 }
 
 // DeclareEvents adds a feature's types of events to the catalogue.

@@ -232,11 +232,7 @@ func Handle[I, O any](s *API, op huma.Operation, permission string, fn func(cont
 			return new(O), nil
 		}
 		if err != nil {
-			p := problemOf(ctx, err)
-			if p.Status == http.StatusInternalServerError {
-				s.Logger.Error("request failed", "error", err, "requestId", p.RequestID, "path", p.Instance)
-			}
-			return nil, p
+			return nil, s.reported(ctx, err)
 		}
 		return out, nil
 	})

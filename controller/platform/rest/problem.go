@@ -84,6 +84,15 @@ func problemOf(ctx context.Context, err error) *Problem {
 	return p
 }
 
+// reported returns the Problem for a handler's error, and logs the details that it hides.
+func (s *API) reported(ctx context.Context, err error) *Problem {
+	p := problemOf(ctx, err)
+	if p.Status == http.StatusInternalServerError {
+		s.Logger.Error("request failed", "error", err, "requestId", p.RequestID, "path", p.Instance)
+	}
+	return p
+}
+
 // huma's error hooks are global variables. Setting them is safe because this API is the program's only use of huma.
 func init() {
 	huma.NewErrorWithContext = func(c huma.Context, status int, msg string, errs ...error) huma.StatusError {

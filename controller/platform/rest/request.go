@@ -74,6 +74,10 @@ type Request struct {
 
 type requestKey struct{}
 
+func withRequest(ctx context.Context, q *Request) context.Context {
+	return events.WithRequest(context.WithValue(ctx, requestKey{}, q), q)
+}
+
 // RequestOf returns the request that ctx belongs to, or nil if there is none.
 func RequestOf(ctx context.Context) *Request {
 	r, _ := ctx.Value(requestKey{}).(*Request)
@@ -121,12 +125,12 @@ func (s *API) begin(next http.Handler) http.Handler {
 		h.Set("Strict-Transport-Security", "max-age=31536000")
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		sw := &statusWriter{ResponseWriter: w, status: http.StatusOK}
-		ctx := events.WithRequest(context.WithValue(r.Context(), requestKey{}, q), q)
+		ctx := withRequest(r.Context(), q)
 		if only, _ := strconv.ParseBool(r.URL.Query().Get("validateOnly")); only { // no proposal of the handler is applied
 			ctx = state.OnlyTry(ctx)
 		}
 		next.ServeHTTP(sw, r.WithContext(ctx))
-		s.auditRefusal(ctx, r, q.failure.Load())
+		s.auditRefusal(ctx, r.Method, r.URL.Path, r.TLS)
 		endSpan(span, r, q, sw.status)
 		s.Logger.LogAttrs(r.Context(), levelOf(sw.status, r.URL.Path), "request", logAttrs(q, r, sw.status, s.Clock.Since(q.start))...)
 	})

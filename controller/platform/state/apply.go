@@ -203,6 +203,9 @@ func (b *batch) entry(l *raft.Log) (*clusterv1.Outcome, error) {
 			"the command reached the log after its deadline; nothing was done").
 			Do("ask again; if it happens often, compare the controllers' clocks in `csm status`"))
 	}
+	if e.Kind == groupKind {
+		return b.performGroup(l, e)
+	}
 	return b.perform(l, e)
 }
 
@@ -217,56 +220,12 @@ func (b *batch) apply(index uint64, e *clusterv1.Envelope) *Apply {
 		memory: &b.store.memory, force: b.head.force, head: &b.head, registry: &b.store.registry}
 }
 
-// perform runs the handler and records the outcome. If the handler refuses, its writes are rolled back.
+// perform runs the handler and records the outcome.
 func (b *batch) perform(l *raft.Log, e *clusterv1.Envelope) (*clusterv1.Outcome, error) {
-	b.store.memory.begin(e.Kind)
 	a := b.apply(l.Index, e)
-	if b.careful {
-		if err := b.exec("SAVEPOINT command"); err != nil {
-			return nil, err
-		}
-	}
-	b.w.wrote = false
-	b.w.written.begin(b.trackedTables(e.Kind))
-	reply, err := b.handle(a, e)
-	b.w.written.end()
-	if n := b.w.settle(); n > 0 {
-		b.store.log.Error("internal error: a handler left rows open", "kind", e.Kind, "rows", n)
-	}
-	if b.w.broken != nil {
-		return nil, fmt.Errorf("%s: %w", e.Kind, b.w.broken)
-	}
-	if err == nil {
-		if len(a.touched) > maxTouched {
-			err = fault.New(fault.Invalid, "too-large", "the command touches %d resources, %d are allowed", len(a.touched), maxTouched).
-				Do("split the request into smaller ones")
-		}
-	} else if ofMachine(err) {
-		return nil, fmt.Errorf("%s: %w", e.Kind, err)
-	} else if errors.As(err, new(*crash)) || errors.As(err, new(unsound)) {
-		if !b.careful {
-			return nil, errUndo
-		}
-		return nil, fmt.Errorf("%s: %w", e.Kind, err)
-	}
-	var refusal, answer *fault.Error
+	reply, refusal, answer, err := b.attempt(l, a)
 	if err != nil {
-		if b.w.wrote && !b.careful {
-			return nil, errUndo
-		}
-		if b.w.wrote {
-			b.w.lists.forget() // SQLite reports only the rollback of a whole transaction
-			if err := b.exec("ROLLBACK TO command"); err != nil {
-				return nil, err
-			}
-		}
-		reply, a.touched, a.entering = nil, nil, nil
-		refusal, answer = b.verdict(l, e, err)
-	}
-	if b.careful {
-		if err := b.exec("RELEASE command"); err != nil {
-			return nil, err
-		}
+		return nil, err
 	}
 	// record must run before conclude, which could prune the outcome that reveals a repeat.
 	if err := b.record(l, e, reply, refusal); err != nil {
@@ -286,6 +245,59 @@ func (b *batch) perform(l *raft.Log, e *clusterv1.Envelope) (*clusterv1.Outcome,
 	b.head.force = b.head.force.with(a.entering)
 	b.marker = b.marker || (e.Kind == markerKind && refusal == nil)
 	return &clusterv1.Outcome{Reply: reply, Fault: EncodeFault(answer), Index: l.Index, Time: timestamppb.New(a.Now)}, nil
+}
+
+// attempt runs the handler. If the handler refuses, its writes are rolled back, and verdict gives refusal and answer.
+func (b *batch) attempt(l *raft.Log, a *Apply) (reply []byte, refusal, answer *fault.Error, err error) {
+	e := a.Envelope
+	b.store.memory.begin(e.Kind)
+	if b.careful {
+		if err := b.exec("SAVEPOINT command"); err != nil {
+			return nil, nil, nil, err
+		}
+	}
+	b.w.wrote = false
+	b.w.written.begin(b.trackedTables(e.Kind))
+	reply, err = b.handle(a, e)
+	b.w.written.end()
+	if n := b.w.settle(); n > 0 {
+		b.store.log.Error("internal error: a handler left rows open", "kind", e.Kind, "rows", n)
+	}
+	if b.w.broken != nil {
+		return nil, nil, nil, fmt.Errorf("%s: %w", e.Kind, b.w.broken)
+	}
+	if err == nil {
+		if len(a.touched) > maxTouched {
+			err = fault.New(fault.Invalid, "too-large", "the command touches %d resources, %d are allowed", len(a.touched), maxTouched).
+				Do("split the request into smaller ones")
+		}
+	} else if ofMachine(err) {
+		return nil, nil, nil, fmt.Errorf("%s: %w", e.Kind, err)
+	} else if errors.As(err, new(*crash)) || errors.As(err, new(unsound)) {
+		if !b.careful {
+			return nil, nil, nil, errUndo
+		}
+		return nil, nil, nil, fmt.Errorf("%s: %w", e.Kind, err)
+	}
+	if err != nil {
+		if b.w.wrote && !b.careful {
+			return nil, nil, nil, errUndo
+		}
+		if b.w.wrote {
+			b.w.lists.forget() // SQLite reports only the rollback of a whole transaction
+			if err := b.exec("ROLLBACK TO command"); err != nil {
+				return nil, nil, nil, err
+			}
+		}
+		reply, a.touched, a.entering = nil, nil, nil
+		refusal, answer = b.verdict(l, e, err)
+	}
+	if b.careful {
+		if err := b.exec("RELEASE command"); err != nil {
+			return nil, nil, nil, err
+		}
+	}
+	return reply, refusal, answer, nil
 }
 
 // verdict returns the fault to record and the fault to return. The text of a plain error may depend on a library

@@ -66,7 +66,8 @@ func (b *batch) writeEvents(a *Apply, refusal *fault.Error) error {
 		return err
 	}
 	envelope := a.Envelope
-	for part, e := range all {
+	for i, e := range all {
+		part := a.earlierEvents + i
 		if envelope.Kind != recordKind {
 			e.Command = envelope.Kind
 			e = e.From(events.Origin{Actor: envelope.Actor, Source: envelope.Source, Reason: envelope.Reason,

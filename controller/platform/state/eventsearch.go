@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
+	"encoding/json"
 	"math/bits"
 	"sort"
 	"time"
@@ -57,15 +58,20 @@ func (o *openBlock) collect(e events.Event) {
 	o.events++
 }
 
-// write lists a block under the collected terms. Their order does not matter.
+// write lists a block under the collected terms, with one statement. Their order does not matter.
 func (o *openBlock) write(w querier, block uint64) error {
+	keys := make([]int64, 0, len(o.terms))
 	for term := range o.terms {
-		if _, err := w.ExecContext(context.Background(), `INSERT INTO audit_index (span, term, blocks) VALUES (?, ?, ?)
-			ON CONFLICT DO UPDATE SET blocks = blocks | excluded.blocks`, block/64, termKey(term), int64(1)<<(block%64)); err != nil {
-			return err
-		}
+		keys = append(keys, termKey(term))
 	}
-	return nil
+	list, err := json.Marshal(keys)
+	if err != nil {
+		return err
+	}
+	_, err = w.ExecContext(context.Background(), `INSERT INTO audit_index (span, term, blocks)
+		SELECT ?, value, ? FROM json_each(?) WHERE true ON CONFLICT DO UPDATE SET blocks = blocks | excluded.blocks`,
+		block/64, int64(1)<<(block%64), string(list))
+	return err
 }
 
 func (o *openBlock) forget() { *o = openBlock{} }

@@ -43,6 +43,8 @@ type Registry struct {
 	// rules says how each kind of command is audited, and tracked which tables give values before and after.
 	rules   map[string]*auditRule
 	tracked map[string]TrackedTable
+	// grouped is the migration since which a kind of command may be part of a group.
+	grouped map[string]int
 
 	creationChecks []CreationCheck
 }
@@ -88,6 +90,8 @@ func HandleSince[C proto.Message, R proto.Message](r *Registry, number int, fn f
 type Apply struct {
 	// Index is the raft index of the entry: the revision of whatever the command writes.
 	Index uint64
+	// Part is the command's position in its group, or 0 if it has the entry to itself. See AllowGroups.
+	Part int
 	// Now is the state clock: max(previous, the leader's stamp). Stored as unix milliseconds.
 	Now time.Time
 	// Envelope holds the command's actor, reason and tenant.
@@ -104,6 +108,8 @@ type Apply struct {
 	keepTime       bool
 	head           *head
 	registry       *Registry
+	// earlierEvents counts the events of earlier commands in the same group.
+	earlierEvents int
 	// force is the current schema. entering is what this command adds to it.
 	force    force
 	entering []int

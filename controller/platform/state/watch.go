@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -34,8 +35,8 @@ func (w *Watch) Version() uint64 { return w.version.Load() }
 // Close ends the watch; it may be called twice.
 func (w *Watch) Close() { w.owner.remove(w) }
 
-// Watch watches resources by full name. A name that ends in "/" matches everything below it. The watch sees every
-// commit after the call returns. The caller must close it.
+// Watch watches resources by full name. A name that ends in "/" matches everything below it, except audit events.
+// The watch sees every commit after the call returns. The caller must close it.
 func (s *Store) Watch(names ...string) *Watch {
 	w := &Watch{c: make(chan struct{}, 1), names: names, owner: &s.watches}
 	s.watches.add(w)
@@ -93,6 +94,9 @@ func (ws *watches) notify(resources map[string]struct{}) {
 	names := map[string]struct{}{Everything: {}}
 	for r := range resources {
 		names[r] = struct{}{}
+		if r == events.Name { // nearly every command leaves an event, which changes nothing else below system/
+			continue
+		}
 		for i := 0; ; {
 			n := strings.IndexByte(r[i:], '/')
 			if n < 0 {

@@ -30,6 +30,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/systemca"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
+	"github.com/cassandra-security-manager/csm/controller/platform/grouping"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
@@ -96,7 +97,7 @@ func ConsensusConfig(cfg settings.Config, in datadir.Installation, id *datadir.I
 func Assemble(cfg settings.Config, in datadir.Installation, kek *keyring.KEK, store *state.Store, node *consensus.Node) *Domain {
 	m := metrics.New()
 	// Requests over REST carry their correlation, reason and idempotency into the log; other proposals pass unchanged.
-	log := rest.Log(m.Timed(node))
+	log := rest.Log(m.Timed(grouping.New(node, store)))
 	d := AssembleOn(cfg, keyring.New(store, log, kek, in.Name), store, log, m)
 	d.Node = node
 	d.Archive.Store = archive.Mirror{Folder: archive.FolderIn(cfg.DataDir), Peers: node}

@@ -43,6 +43,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/systemca"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/grouping"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
@@ -92,7 +93,7 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	t.Helper()
 	ctx := context.Background()
 	w := &World{t: t, Log: statetest.New(t, server.Modules()...)}
-	log := rest.Log(losingLog{w.Log, &w.untilLoss})
+	log := rest.Log(losingLog{grouping.New(w.Log, w.Log.Store), &w.untilLoss})
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
 	w.must(err)
 	ring := keyring.New(w.Log.Store, log, kek, "csm1")

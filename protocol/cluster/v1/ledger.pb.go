@@ -345,12 +345,14 @@ func (x *RecordCertificate) GetSealed() *SealedCertificate {
 
 // RecordedCertificate is what counts: on a repeat it is the certificate recorded first.
 type RecordedCertificate struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Der           []byte                 `protobuf:"bytes,2,opt,name=der,proto3" json:"der,omitempty"`
-	Issuer        string                 `protobuf:"bytes,3,opt,name=issuer,proto3" json:"issuer,omitempty"`
-	RenewAtMs     int64                  `protobuf:"varint,4,opt,name=renew_at_ms,json=renewAtMs,proto3" json:"renew_at_ms,omitempty"`
-	Repeated      bool                   `protobuf:"varint,5,opt,name=repeated,proto3" json:"repeated,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Name      string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Der       []byte                 `protobuf:"bytes,2,opt,name=der,proto3" json:"der,omitempty"`
+	Issuer    string                 `protobuf:"bytes,3,opt,name=issuer,proto3" json:"issuer,omitempty"`
+	RenewAtMs int64                  `protobuf:"varint,4,opt,name=renew_at_ms,json=renewAtMs,proto3" json:"renew_at_ms,omitempty"`
+	Repeated  bool                   `protobuf:"varint,5,opt,name=repeated,proto3" json:"repeated,omitempty"`
+	// Key of the new row in the ledger. 0 means the raft index, as before schema 1300.
+	Seq           uint64 `protobuf:"varint,130,opt,name=seq,proto3" json:"seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -418,6 +420,13 @@ func (x *RecordedCertificate) GetRepeated() bool {
 		return x.Repeated
 	}
 	return false
+}
+
+func (x *RecordedCertificate) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
 }
 
 // RevokeCertificate is final.
@@ -924,13 +933,14 @@ const file_cluster_v1_ledger_proto_rawDesc = "" +
 	"signedAtMs\x12\x1a\n" +
 	"\x04task\x18Z \x01(\tB\x06\xea\xe0\x18\x02\b@R\x04task\x12\x14\n" +
 	"\x05rules\x18[ \x01(\x04R\x05rules\x12:\n" +
-	"\x06sealed\x18\x86\x01 \x01(\v2!.csm.cluster.v1.SealedCertificateR\x06sealed\"\xab\x01\n" +
+	"\x06sealed\x18\x86\x01 \x01(\v2!.csm.cluster.v1.SealedCertificateR\x06sealed\"\xbe\x01\n" +
 	"\x13RecordedCertificate\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04name\x12\x1a\n" +
 	"\x03der\x18\x02 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x01R\x03der\x12\x1f\n" +
 	"\x06issuer\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06issuer\x12\x1e\n" +
 	"\vrenew_at_ms\x18\x04 \x01(\x03R\trenewAtMs\x12\x1a\n" +
-	"\brepeated\x18\x05 \x01(\bR\brepeated\"H\n" +
+	"\brepeated\x18\x05 \x01(\bR\brepeated\x12\x11\n" +
+	"\x03seq\x18\x82\x01 \x01(\x04R\x03seq\"H\n" +
 	"\x11RevokeCertificate\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04name\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\rR\x06reason\"\x82\x01\n" +

@@ -179,7 +179,7 @@ func (s *api) oneCertificate(ctx context.Context, name string) (*rest.One[Certif
 	}
 	out := s.wholeCertificate(c)
 	if c.Tenant != "" && c.Template != "root" && c.Template != "issuer" {
-		out.Policies, err = s.Rules.AppliedTo(ctx, c.Tenant, c.Recorded)
+		out.Policies, err = s.Rules.AppliedTo(ctx, c.Tenant, ledger.RevisionOf(c.Recorded))
 	}
 	return &rest.One[Certificate]{ETag: out.ETag, Body: out}, err
 }

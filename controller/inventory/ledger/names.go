@@ -1,0 +1,164 @@
+package ledger
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Batches is the migration since which several certificates can share a raft entry, and names are indexed in batches.
+const Batches = 1300
+
+// The tail holds the names that are not indexed yet. id starts at 1 whenever the tail is empty.
+const tailSchema = `
+CREATE TABLE certificate_name_tail (
+  id INTEGER PRIMARY KEY,
+  seq INTEGER NOT NULL,
+  value TEXT NOT NULL,
+  kind TEXT NOT NULL
+);
+`
+
+// tailRows is the size at which the tail is indexed. Every search by name scans the tail. The number decides what the
+// state holds, so it can change only with the schema.
+const tailRows = 1024
+
+// insertNames makes the certificate that Apply is recording searchable by its names.
+func insertNames(a *state.Apply, names []*clusterv1.CertificateName) error {
+	values, kinds := distinctValues(names)
+	if !a.InForce(Batches) {
+		for _, value := range values {
+			if err := indexValue(a, value, kinds[value]); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	var last int64
+	for _, value := range values {
+		kind := kinds[value][0]
+		if slices.Contains(kinds[value], "cn") { // the only kind that a search asks for
+			kind = "cn"
+		}
+		res, err := a.Exec(`INSERT INTO certificate_name_tail (seq, value, kind) VALUES (?, ?, ?)`, Seq(a), value, kind)
+		if err == nil {
+			last, err = res.LastInsertId()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if last < tailRows {
+		return nil
+	}
+	return indexTail(a)
+}
+
+// distinctValues returns the values in lower case and in order, and the kinds of name that each has.
+func distinctValues(names []*clusterv1.CertificateName) (values []string, kinds map[string][]string) {
+	kinds = map[string][]string{}
+	for _, n := range names {
+		value := strings.ToLower(n.Value)
+		if kinds[value] == nil {
+			values = append(values, value)
+		}
+		if !slices.Contains(kinds[value], n.Kind) {
+			kinds[value] = append(kinds[value], n.Kind)
+		}
+	}
+	return values, kinds
+}
+
+// indexTail moves the tail into the index, so that each page of the index is written once for many certificates. The
+// first ORDER BY makes the IDs of new names the same on every controller.
+func indexTail(a *state.Apply) error {
+	for _, statement := range []string{
+		`INSERT OR IGNORE INTO certificate_names (kind, value) SELECT kind, value FROM certificate_name_tail ORDER BY id`,
+		`INSERT OR IGNORE INTO certificate_name_uses (name, seq) SELECT n.id, t.seq FROM certificate_name_tail t
+			CROSS JOIN certificate_names n ON n.value = t.value AND n.kind = t.kind`,
+		`DELETE FROM certificate_name_tail`,
+	} {
+		if _, err := a.Exec(statement); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// usesOf returns a condition that selects the certificates with a name n that meets cond, and its arguments.
+func usesOf(cond string, args ...any) (string, []any) {
+	return "c.seq IN (SELECT u.seq FROM certificate_name_uses u WHERE u.name IN (SELECT n.id FROM certificate_names n WHERE " +
+		cond + ") UNION ALL SELECT n.seq FROM certificate_name_tail n WHERE " + cond + ")", slices.Concat(args, args)
+}
+
+// inTail is the ID that stands for all names of a certificate while they are in the tail.
+const inTail = 0
+
+// nameIDs returns what deleteNames needs. The index of uses cannot be searched by certificate, which would slow down
+// issuing, so the caller supplies the certificate's names in lower case.
+func nameIDs(ctx context.Context, q state.Querier, seq int64, values []string) ([]uint64, error) {
+	ids, err := state.Collect(ctx, q, scanID, `SELECT DISTINCT n.id FROM json_each(?) v
+		CROSS JOIN certificate_names n ON n.value = v.value
+		CROSS JOIN certificate_name_uses u ON u.name = n.id AND u.seq = ?`, jsonList(values), seq)
+	if err != nil || len(ids) > 0 {
+		return ids, err
+	}
+	return state.Collect(ctx, q, scanID, `SELECT ? FROM certificate_name_tail WHERE seq = ? LIMIT 1`, inTail, seq)
+}
+
+// deleteNames removes a certificate from the index or the tail, and the names that no other certificate has.
+func deleteNames(a *state.Apply, seq int64, ids []int64) error {
+	if len(ids) == 1 && ids[0] == inTail && a.InForce(Batches) {
+		n, err := state.Affected(a.Exec(`DELETE FROM certificate_name_tail WHERE seq = ?`, seq))
+		if err == nil && n == 0 {
+			return fault.New(fault.Stale, "certificate-changed", "a certificate was indexed while it was archived").Do("try again")
+		}
+		return err
+	}
+	for _, id := range ids {
+		if _, err := a.Exec(`DELETE FROM certificate_name_uses WHERE name = ? AND seq = ?`, id, seq); err != nil {
+			return err
+		}
+		if _, err := a.Exec(`DELETE FROM certificate_names WHERE id = ?1
+			AND NOT EXISTS (SELECT 1 FROM certificate_name_uses WHERE name = ?1)`, id); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// indexValue records that this certificate contains value as each of the given kinds of name, as before Batches.
+func indexValue(a *state.Apply, value string, kinds []string) error {
+	if len(kinds) <= 2 {
+		n, err := useName(a, value, kinds[0], kinds[len(kinds)-1])
+		if err != nil || n == len(kinds) {
+			return err
+		}
+	}
+	for _, kind := range kinds {
+		if _, err := a.Exec(`INSERT INTO certificate_names (kind, value) VALUES (?, ?) ON CONFLICT DO NOTHING`, kind, value); err != nil {
+			return err
+		}
+		if _, err := useName(a, value, kind, kind); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// useName links this certificate to existing names with the given value and either kind, and returns the number of new
+// links. The plus signs stop the planner from building a table of the two kinds; a value has few kinds anyway. It uses
+// OR IGNORE because ON CONFLICT does not cover NOT NULL, and a statement that can fail halfway needs its own journal.
+func useName(a *state.Apply, value, kind, other string) (int, error) {
+	res, err := a.Exec(`INSERT OR IGNORE INTO certificate_name_uses (name, seq) SELECT id, ? FROM certificate_names WHERE value = ? AND (+kind = ? OR +kind = ?)`,
+		int64(a.Index), value, kind, other)
+	if err != nil {
+		return 0, err
+	}
+	n, err := res.RowsAffected()
+	return int(n), err
+}
