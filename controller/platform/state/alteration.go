@@ -57,9 +57,10 @@ func (s *Store) InForce(number int) bool { return s.inForce.Load().has(number) }
 
 // InForce reports whether a migration or alteration is in force in the state that q reads. Use it in logic that Apply
 // and readers share. While releases are mixed, every controller follows the rules of the oldest.
-func InForce(ctx context.Context, q Querier, number int) (bool, error) {
-	in, err := readForce(ctx, q)
-	return in.has(number), err
+func InForce(ctx context.Context, q Querier, number int) (in bool, err error) {
+	err = q.QueryRowContext(ctx, "SELECT EXISTS (SELECT 1 FROM migrations WHERE number = ?1) AND NOT EXISTS "+
+		"(SELECT 1 FROM schema_rebuild WHERE number = ?1 AND phase = '"+copying+"')", number).Scan(&in)
+	return in, err
 }
 
 // Known returns the sorted numbers of all migrations and alterations in this binary.

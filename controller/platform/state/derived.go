@@ -14,7 +14,7 @@ import (
 )
 
 // Derived describes a list built from the rows of a resource's children, such as the nodes of a cluster. Apply caches
-// the list and rereads a child only after one of its rows was written. Readers read all children every time.
+// the list and rereads a child only after one of its rows was written. Readers read all children once per transaction.
 type Derived[T any] struct {
 	// Name distinguishes the lists of one parent.
 	Name string
@@ -27,55 +27,88 @@ type Derived[T any] struct {
 	Child func(*T) string
 }
 
-// Of returns the values of all children. The caller owns the slice but must not modify anything its values point to.
+// Of returns the values of all children, or of those in an Excerpt. The caller owns the slice but must not modify
+// anything its values point to.
 func (d Derived[T]) Of(ctx context.Context, q Querier, parent string) ([]T, error) {
-	all := func() ([]T, error) { return d.Read(ctx, q, parent+"/", parent+"0") } // '0' follows '/'
-	w, ok := q.(*session)
-	if !ok || w.lists == nil {
-		return all()
+	values, _, err := d.current(ctx, Whole(q), parent)
+	children, only := Excerpted(q)
+	if !only {
+		return append([]T(nil), values...), err
 	}
-	l, err := w.lists.find(ctx, w, parent, d.Name, d.From)
+	var out []T
+	for _, child := range children {
+		from, to := d.find(values, child)
+		out = append(out, values[from:to]...)
+	}
+	return out, err
+}
+
+func (d Derived[T]) version(ctx context.Context, q Querier, parent string) (uint64, error) {
+	_, version, err := d.current(ctx, q, parent)
+	return version, err
+}
+
+// current returns the cached list itself, and a number that changes whenever one of its values does.
+func (d Derived[T]) current(ctx context.Context, q Querier, parent string) (values []T, version uint64, err error) {
+	all := func() ([]T, error) { return d.Read(ctx, q, parent+"/", parent+"0") } // '0' follows '/'
+	ls := listsOf(q)
+	if ls == nil {
+		values, err = all()
+		return values, 0, err
+	}
+	l, err := ls.find(ctx, q, parent, d.Name, d.From)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	values, held := l.values.([]T)
 	l.values = nil // do not keep a half-updated list after an error
+	changed := true
 	if held {
-		values, err = d.refresh(ctx, q, values, l.written)
+		values, changed, err = d.refresh(ctx, q, values, l.written)
 	} else {
 		values, err = all()
 	}
 	if err != nil {
-		return nil, err
+		return nil, 0, err
+	}
+	if changed {
+		ls.versions++
+		l.version = ls.versions
 	}
 	l.values, l.size = values, len(values)
 	clear(l.written)
-	if held && w.lists.verify {
-		if fresh, err := all(); err != nil || len(fresh)+len(values) > 0 && !reflect.DeepEqual(fresh, values) {
-			panic(fmt.Sprintf("state: the list %q of %s differs from its rows (%v):\nkept %+v\nrows %+v", d.Name, parent,
-				err, values, fresh))
+	if held && ls.verify {
+		fresh, err := all()
+		if err != nil || len(fresh)+len(values) > 0 {
+			l.mustEqual(values, fresh, err)
 		}
 	}
-	return append([]T(nil), values...), nil
+	return values, l.version, nil
+}
+
+// find returns the bounds of a child's values.
+func (d Derived[T]) find(values []T, child string) (from, to int) {
+	return sort.Search(len(values), func(i int) bool { return d.Child(&values[i]) >= child }),
+		sort.Search(len(values), func(i int) bool { return d.Child(&values[i]) > child })
 }
 
 // refresh replaces the values of some children.
-func (d Derived[T]) refresh(ctx context.Context, q Querier, values []T, children map[string]bool) ([]T, error) {
+func (d Derived[T]) refresh(ctx context.Context, q Querier, values []T, children map[string]bool) (_ []T, changed bool, err error) {
 	for _, child := range slices.Sorted(maps.Keys(children)) { // sorted, so every controller hits the same error first
 		now, err := d.Read(ctx, q, child, child)
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
-		from := sort.Search(len(values), func(i int) bool { return d.Child(&values[i]) >= child })
-		to := sort.Search(len(values), func(i int) bool { return d.Child(&values[i]) > child })
+		from, to := d.find(values, child)
+		changed = changed || to-from != len(now) || len(now) > 0 && !reflect.DeepEqual(values[from:to], now)
 		values = slices.Replace(values, from, to, now...)
 	}
-	return values, nil
+	return values, changed, nil
 }
 
 const (
 	// maxLists is how many lists are cached: enough for about a dozen rings that change at the same time.
-	maxLists = 128
+	maxLists = 256
 	// fewWritten plus half the list is how many written children are reread one by one. Beyond that one query is cheaper.
 	fewWritten = 8
 )
@@ -88,18 +121,42 @@ type lists struct {
 	tables map[string]bool
 	// schema is SQLite's schema_version at the time the lists were built.
 	schema int64
-	verify bool
+	// checked is true if only SELECT statements have run since schema was read.
+	checked bool
+	// versions is the newest version of any list.
+	versions uint64
+	verify   bool
+	// reader is true in a read transaction, whose rows never change.
+	reader bool
+}
+
+// listsOf returns the cache behind q, or nil.
+func listsOf(q Querier) *lists {
+	if s, ok := Whole(q).(*session); ok {
+		return s.lists
+	}
+	return nil
 }
 
 type list struct {
 	parent, name string
 	// columns is Derived.From, with positions in place of names.
 	columns map[string]int
-	// values is a []T of length size, or nil if the whole list must be reread.
-	values any
-	size   int
+	// values covers size children. It is nil if the whole list must be reread.
+	values  any
+	size    int
+	version uint64
+	// key holds the other inputs of an Index or a Summary.
+	key string
 	// written are the children whose values are out of date.
 	written map[string]bool
+}
+
+// mustEqual panics if a cached value differs from the one that was just built from the rows.
+func (l *list) mustEqual(kept, fresh any, err error) {
+	if err != nil || !reflect.DeepEqual(kept, fresh) {
+		panic(fmt.Sprintf("state: the list %q of %s differs from its rows (%v):\nkept %+v\nrows %+v", l.name, l.parent, err, kept, fresh))
+	}
 }
 
 // keepLists installs the hooks that keep the cache current. Call it before preparing any statement: without a hook,
@@ -134,13 +191,17 @@ func (ls *lists) forget() {
 
 // find returns the cached list, or a new one without values.
 func (ls *lists) find(ctx context.Context, q Querier, parent, name string, from map[string]string) (*list, error) {
-	var schema int64
-	if err := q.QueryRowContext(ctx, `SELECT schema_version FROM pragma_schema_version`).Scan(&schema); err != nil {
-		return nil, err
-	}
-	if schema != ls.schema {
-		ls.forget()
-		ls.schema = schema
+	if ls.reader {
+		from = nil
+	} else if !ls.checked {
+		var schema int64
+		if err := q.QueryRowContext(ctx, `SELECT schema_version FROM pragma_schema_version`).Scan(&schema); err != nil {
+			return nil, err
+		}
+		if schema != ls.schema {
+			ls.forget()
+		}
+		ls.schema, ls.checked = schema, true
 	}
 	if i := slices.IndexFunc(ls.kept, func(l *list) bool { return l.name == name && l.parent == parent }); i >= 0 {
 		l := ls.kept[i]

@@ -178,7 +178,9 @@ func (s *Store) View(ctx context.Context, fn func(ctx context.Context, q Querier
 	if _, err := r.ExecContext(context.Background(), "BEGIN"); err != nil {
 		return err
 	}
+	r.lists = &lists{reader: true}
 	err = fn(bounded, r)
+	r.lists = nil
 	cancel() // closes rows that fn left open; they would keep the transaction alive
 	_, rollback := r.ExecContext(context.Background(), "ROLLBACK")
 	spoiled = rollback != nil

@@ -78,7 +78,7 @@ type session struct {
 	// When track is set, rows collects the result sets returned since the last call to settle.
 	track bool
 	rows  []*sql.Rows
-	// lists is nil except in the writer.
+	// lists is set in the writer, and in a reader during a View.
 	lists *lists
 	// written collects the rows that a command changes. indexed collects the terms of the newest audit events.
 	written rowLog
@@ -111,7 +111,7 @@ func (s *session) close() error {
 		}
 	}
 	s.execs = nil
-	if s.lists != nil {
+	if s.lists != nil && !s.lists.reader {
 		_ = s.hook(nil, nil) // the driver would leak the hooks; an error means the connection is already closed
 	}
 	// ErrBadConn makes the pool close the connection, not keep it.
@@ -151,8 +151,12 @@ func inUse(err error) bool {
 
 // mark sets s.wrote unless the statement is a plain SELECT.
 func (s *session) mark(query string) {
-	if !s.wrote && !reads(query) {
-		s.wrote = true
+	if reads(query) {
+		return
+	}
+	s.wrote = true
+	if s.lists != nil {
+		s.lists.checked = false
 	}
 }
 

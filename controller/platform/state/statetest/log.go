@@ -61,10 +61,17 @@ func Released(t testing.TB, modules ...state.Module) *Log {
 	return open(t, Start, modules...)
 }
 
+// Measured marks a test that counts work. Its Log, like a benchmark's, does not compare cached lists with their rows.
+type Measured struct{ testing.TB }
+
 func open(t testing.TB, start time.Time, modules ...state.Module) *Log {
 	t.Helper()
 	clock := clockwork.NewFakeClockAt(start)
-	_, measured := t.(*testing.B)
+	measured := false
+	switch t.(type) {
+	case *testing.B, Measured:
+		measured = true
+	}
 	store, err := state.Open(context.Background(), state.Options{
 		Dir: t.TempDir(), ClusterID: "testcluster00000", NodeID: "controller-1", Modules: modules, Clock: clock, VerifyDerived: !measured,
 		Logger: slog.New(slog.NewTextHandler(writer{t}, nil)),
