@@ -16,6 +16,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/login/loginapi"
+	"github.com/cassandra-security-manager/csm/controller/access/residency/residencyapi"
+	"github.com/cassandra-security-manager/csm/controller/access/residency/routing"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant/tenantapi"
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
@@ -146,6 +148,8 @@ type Services struct {
 	// Keeper looks after the key encryption key of this controller, and Dialer reaches those of others.
 	Keeper *localkek.Keeper
 	Dialer vaultapi.Members
+	// Router takes the work of bound tenants to their regions; optional.
+	Router *routing.Router
 	// Vault is nil without one.
 	Vault *vault.Client
 	// VaultUse is what administrators see of it, also on a controller without one.
@@ -223,7 +227,7 @@ var features = []struct {
 		migration.DeleteTenant,
 		servicelevel.DeleteTenant, compliance.DeleteTenant, scan.DeleteTenant),
 		Services.tenants},
-	{keyring.BindModule(), nil},
+	{keyring.BindModule(), func(s Services) feature.Feature { return residencyapi.Feature(s.Env, s.Keyring, s.Router) }},
 	{scan.Module(), func(s Services) feature.Feature { return scanapi.Feature(s.Env) }},
 	{state.Module{Name: "inventory"}, func(s Services) feature.Feature { return inventoryapi.Feature(s.Env, s.Ledger) }},
 	{approval.Module(), Services.approvals},

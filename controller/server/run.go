@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
+	"github.com/cassandra-security-manager/csm/controller/access/residency/routing"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
@@ -53,6 +54,8 @@ type Server struct {
 	in  datadir.Installation
 	id  *datadir.Identity
 	dom *domain.Domain
+	// router takes the work of bound tenants to their regions.
+	router *routing.Router
 	// jobs runs long work.
 	jobs *jobs.Jobs
 	// copies makes and verifies backups.
@@ -175,7 +178,9 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 	}
 	s.keeper = &localkek.Keeper{Controller: s.in.Name, KEK: kek, Ring: s.dom.Keyring, Quorum: node, Store: store,
 		Clock: clockwork.NewRealClock(), Logger: s.log, Outside: s.cfg.Seal.Outside()}
-	s.jobs = jobs.New(jobs.Options{Controller: s.in.Name, Store: store, Log: s.dom.Log, Clock: clockwork.NewRealClock(), Logger: s.log})
+	s.router = &routing.Router{Controller: s.in.Name, Region: s.cfg.Region, Store: store, Quorum: node, Unsealed: s.dom.Keyring.Unsealed}
+	s.jobs = jobs.New(jobs.Options{Controller: s.in.Name, Store: store, Log: s.dom.Log, Clock: clockwork.NewRealClock(), Logger: s.log,
+		Serves: s.router.Serves})
 	if s.copies, err = s.backups(kek); err != nil {
 		return err
 	}
@@ -200,11 +205,11 @@ func (s *Server) serve(stop context.Context, ready func()) error {
 	services.PushPort, services.AgentAddresses = push.NewPort(), s.agentAddresses
 	services.APIPort.Refresh(ctx)
 	routes, served := API(s.restDeps(), services)
-	s.dom.Node.ServePeers(peerServices(served)...)
-	api := ports.HTTPServer(s.drain.Serve(ports.EndingWatches(watches, routes)), s.log)
+	api := ports.HTTPServer(s.drain.Serve(ports.EndingWatches(watches, s.router.API(routes))), s.log)
 	api.TLSConfig = services.APIPort.TLSConfig(rest.TLSConfig(s.id.Certificate))
-	pki := ports.HTTPServer(s.dom.Publisher.PKIHandler(), s.log)
+	pki := ports.HTTPServer(s.router.PKI(s.dom.Publisher.PKIHandler()), s.log)
 	agents := s.agentAPI()
+	s.dom.Node.ServePeers(append(peerServices(served), s.router.ServePeers)...)
 	agentServer := agents.GRPCServer(agents.TLSConfig(s.id.Certificate, s.id.Roots))
 	lost := s.drill.Simulator.Door // in a drill that loses this controller, its clients lose it too
 	open := []listener{
@@ -283,7 +288,7 @@ func (s *Server) restDeps() rest.Deps {
 
 func (s *Server) env() feature.Env {
 	return feature.Env{Controller: s.in.Name, Region: s.cfg.Region, SystemID: s.in.SystemID, DataDir: s.cfg.DataDir,
-		Store: s.dom.Store, Log: s.dom.Log, Quorum: s.dom.Node, Jobs: s.jobs, Events: s.events,
+		Store: s.dom.Store, Log: s.dom.Log, Quorum: s.dom.Node, WhileOnDuty: s.router.WhileOnDuty, Jobs: s.jobs, Events: s.events,
 		Clock: clockwork.NewRealClock(), Logger: s.log}
 }
 
@@ -294,7 +299,7 @@ func (s *Server) services() Services {
 		Issuance: s.dom.Issuance, Rules: s.dom.Rules, Handout: s.dom.Handout,
 		Fleet: s.dom.Fleet, Joining: s.dom.Joining, Rollouts: s.dom.Rollouts, Rotations: s.dom.Rotations,
 		SystemCA: s.dom.SystemCA, People: s.dom.People, Grace: s.dom.Grace, Backups: s.copies,
-		Archive: s.dom.Archive, Keyspace: s.dom.Keyspace,
+		Archive: s.dom.Archive, Keyspace: s.dom.Keyspace, Router: s.router,
 		Keyring: s.dom.Keyring, Keeper: s.keeper, Dialer: s.dom.Node, Tokens: s.tokens, Peers: s.peers, Uses: s.uses, VaultUse: s.vaultUse,
 		Unsealed: s.dom.Keyring.Unsealed, Stopping: s.drain.Stopping, AfterApprove: members.Approved, Logger: s.log}
 }
@@ -302,7 +307,7 @@ func (s *Server) services() Services {
 func (s *Server) agentAPI() *agentapi.Server {
 	d := agentapi.Deps{
 		Tracer: s.traces.Tracer(), Events: s.events,
-		Fleet: s.dom.Fleet, Joining: s.dom.Joining, Store: s.dom.Store, Log: s.dom.Node, Issuer: s.dom.Issuance,
+		Fleet: s.dom.Fleet, Joining: s.dom.Joining, Store: s.dom.Store, Log: s.dom.Node, Issuer: s.router.Issuer(s.dom.Issuance),
 		Linearize: s.dom.Node.Linearize, Grace: s.dom.Grace.Open,
 		SystemCA: s.dom.SystemCA, RetiredRoots: s.upkeep.RetiredRoots,
 		Emergency:  s.dom.Rotations.Emergency,

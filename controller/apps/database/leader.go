@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
@@ -54,7 +55,9 @@ func (s *Service) dueTasks(ctx context.Context) (map[task]uint64, error) {
 		_, err := state.Collect(ctx, q, func(row state.Scanner) (t task, err error) {
 			var generation uint64
 			err = row.Scan(&t.kind, &t.cluster, &generation)
-			due[t] = generation
+			if duty.Covers(ctx, t.cluster) {
+				due[t] = generation
+			}
 			return t, err
 		}, selectTasks, s.Clock.Now().UnixMilli())
 		return due, err
@@ -118,7 +121,7 @@ func (s *Service) runTask(ctx context.Context, t task) time.Duration {
 // Loops returns the background work of the service.
 func (s *Service) Loops() []feature.Loop {
 	return []feature.Loop{
-		{Name: "update database roles", Leader: true, Every: 2 * time.Second, Wake: []string{workSignal}, Run: s.lead},
+		{Name: "update database roles", Leader: true, ByTenant: true, Every: 2 * time.Second, Wake: []string{workSignal}, Run: s.lead},
 		{Name: "close idle CQL sessions", Run: s.closeIdle},
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -76,7 +77,9 @@ func (l *leader) tick(ctx context.Context) error {
 	}
 	clusters, known := map[string][]Target{}, map[string]bool{}
 	for _, t := range targets {
-		clusters[t.Cluster], known[t.Name] = append(clusters[t.Cluster], t), true
+		if duty.Covers(ctx, t.Cluster) {
+			clusters[t.Cluster], known[t.Name] = append(clusters[t.Cluster], t), true
+		}
 	}
 	for name, s := range l.sessions {
 		if !known[name] {

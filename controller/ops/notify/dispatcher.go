@@ -2,9 +2,11 @@ package notify
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"github.com/cassandra-security-manager/csm/controller/audit"
+	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 )
 
@@ -60,6 +62,7 @@ func (n *Notifier) reconcile(ctx context.Context, workers map[string]running, sh
 	if err != nil {
 		return err
 	}
+	channels = slices.DeleteFunc(channels, func(c Channel) bool { return !duty.Covers(ctx, c.Name) })
 	wanted := map[string]running{}
 	for _, c := range channels {
 		r := running{revision: c.Revision}

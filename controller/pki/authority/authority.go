@@ -276,7 +276,7 @@ func (s *Authorities) choose(ctx context.Context, a *Authority, region string) *
 func (s *Authorities) reached(ctx context.Context, i *Issuer) bool {
 	first, err := s.keys.Signer(ctx, i.Key)
 	if err != nil {
-		return false
+		return fault.HasReason(err, keyring.ReasonElsewhere) // the tenant's regions sign for this controller
 	}
 	second, err := s.Second(ctx, i)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -93,6 +94,9 @@ func (s *Authorities) Upkeep(ctx context.Context) error {
 		return err
 	})
 	for k := range all {
+		if !duty.Covers(ctx, all[k].Name) {
+			continue
+		}
 		u := all[k].upkeep(s.clock.Now())
 		for _, i := range u.replace {
 			err = errors.Join(err, s.succeed(ctx, &all[k], i))

@@ -60,6 +60,8 @@ func (s *Issuance) exists(ctx context.Context, tenant, kind, name string) (bool,
 	switch kind {
 	case policy.ClusterKind:
 		return s.options.Facts.HasCluster(ctx, resource.Cluster(tenant, name))
+	case policy.RegionKind:
+		return s.issuesIn(ctx, tenant, name)
 	case policy.AuthorityKind:
 		_, err := s.authorities.Get(ctx, resource.Authority(tenant, name))
 		if fault.Is(err, fault.NotFound) {

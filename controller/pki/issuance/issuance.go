@@ -121,6 +121,7 @@ func (i *Issued) Leaf() []byte { return i.Chain[0] }
 // Authorities is what issuance needs of package authority.
 type Authorities interface {
 	Get(ctx context.Context, name string) (*authority.Authority, error)
+	List(ctx context.Context, tenant string) ([]authority.Authority, error)
 	IssuerFor(ctx context.Context, authority, region string) (*authority.Issuer, error)
 	Issuer(ctx context.Context, name string) (*authority.Issuer, error)
 	Signer(ctx context.Context, i *authority.Issuer) (keyring.Signer, error)

@@ -130,7 +130,11 @@ func (s *Issuance) order(ctx context.Context, r *Request) (order, error) {
 	if err != nil {
 		return order{}, err
 	}
-	t, own, err := templates(book, r.Template, r.Authority, r.Node)
+	ruledIn, err := s.ruleRegion(ctx, book, r)
+	if err != nil {
+		return order{}, err
+	}
+	t, own, err := templates(book, r.Template, r.Authority, ruledIn, r.Node)
 	if err != nil {
 		return order{}, err
 	}
@@ -163,7 +167,7 @@ func (s *Issuance) order(ctx context.Context, r *Request) (order, error) {
 		scope += "/probes"
 	}
 	o := order{template: t, parsedRequest: w, names: names, authority: r.Authority, region: r.Region, validity: r.Validity, due: r.Due,
-		subject: subject, onlyCommonName: r.OnlyCommonName, actor: r.Actor, reason: r.Reason, past: past{at: r.rehearsedAt},
+		subject: subject, onlyCommonName: r.OnlyCommonName, actor: r.Actor, reason: r.Reason, past: past{at: r.rehearsedAt}, ruledIn: ruledIn,
 		record: &clusterv1.RecordCertificate{RequestId: r.RequestID, Scope: scope, Tenant: r.Tenant, Zone: r.Zone, Node: r.Node,
 			Incarnation: r.Incarnation, Store: r.Store, Claim: r.Claim, Task: r.Task}}
 	if r.FromCSR {
@@ -211,6 +215,8 @@ type order struct {
 	due               time.Time
 	actor, reason     string
 	record            *clusterv1.RecordCertificate
+	// ruledIn is the region that templates and policies saw, or empty if they name none.
+	ruledIn string
 	// above are the bytes of the CAs that are sent with the leaf.
 	above int
 	// extensions are those of the tenant's template.
@@ -250,6 +256,9 @@ func (s *Issuance) produce(ctx context.Context, o order) (*Issued, error) {
 func (s *Issuance) attempt(ctx context.Context, o order) (*Issued, error) {
 	issuer, err := s.authorities.IssuerFor(ctx, o.authority, o.region)
 	if err != nil {
+		return nil, err
+	}
+	if err := o.checkRegion(issuer); err != nil {
 		return nil, err
 	}
 	chain, err := s.chainAbove(ctx, issuer, o)

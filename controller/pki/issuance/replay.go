@@ -53,12 +53,20 @@ func (s *Issuance) Replay(ctx context.Context, b *rules.Book, c *ledger.Certific
 			base = made.Base
 		}
 	}
-	t, own, err := templates(b, base, c.Issuer, c.Node)
+	var region string
+	if b.ByRegion() {
+		issuer, err := s.authorities.Issuer(ctx, c.Issuer)
+		if err != nil {
+			return out, err
+		}
+		region = issuer.Region
+	}
+	t, own, err := templates(b, base, c.Issuer, region, c.Node)
 	if err != nil { // an old template of which nothing is left
 		t, own = appTemplate, nil
 	}
 	o := order{template: t, parsedRequest: &parsedRequest{algorithm: algorithm.Key(c.Algorithm)}, names: names,
-		subject: leaf.Subject, authority: resource.Parent(c.Issuer),
+		subject: leaf.Subject, authority: resource.Parent(c.Issuer), ruledIn: region,
 		validity: c.NotAfter.Sub(c.CreateTime).Round(time.Minute), actor: c.Actor,
 		past:   past{at: c.CreateTime, before: c.Recorded, key: key},
 		record: &clusterv1.RecordCertificate{Tenant: c.Tenant, Node: c.Node, Store: c.Store}}

@@ -50,10 +50,10 @@ func (s *Issuance) book(ctx context.Context, tenant string) (*rules.Book, error)
 }
 
 // templates finds the built-in template of a request, and the tenant's own that stands on it, nil where there is none.
-func templates(b *rules.Book, name, authority, node string) (Template, *template.Template, error) {
+func templates(b *rules.Book, name, authority, region, node string) (Template, *template.Template, error) {
 	own := b.Template(name)
 	if own == nil {
-		own = template.Choose(b.Templates, name, resource.Segment(node, "clusters"), resource.Segment(authority, "authorities"))
+		own = template.Choose(b.Templates, name, resource.Segment(node, "clusters"), region, resource.Segment(authority, "authorities"))
 	}
 	if own != nil {
 		name = own.Base
@@ -127,7 +127,7 @@ func (o *order) fill(own *template.Template) (err error) {
 // input is what the policies see of an order.
 func (s *Issuance) input(ctx context.Context, b *rules.Book, o *order, base string) (*policy.Input, error) {
 	c := o.record
-	in := &policy.Input{Tenant: c.Tenant, Authority: resource.Last(o.authority),
+	in := &policy.Input{Tenant: c.Tenant, Authority: resource.Last(o.authority), Region: o.ruledIn,
 		Names:    policy.Names{DNS: o.names.DNS, IPs: o.names.IPStrings(), URIs: o.names.URIs},
 		Key:      policy.Key{Algorithm: string(o.parsedRequest.algorithm)},
 		Template: policy.Template{Name: o.template.Name, Base: base, Version: int64(o.template.Version)},
@@ -188,6 +188,9 @@ func callerOf(actor string) policy.Caller {
 // rulesChanged reports whether Apply refused a certificate because the rules had changed, and waits until this
 // controller knows the new ones.
 func (s *Issuance) rulesChanged(ctx context.Context, o order, err error, attempt int) bool {
+	if fault.HasReason(err, regionChanged) {
+		return attempt <= 2
+	}
 	if !fault.HasReason(err, rules.Changed) || attempt > 2 || s.options.Rules == nil {
 		return false
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -34,7 +35,7 @@ type Due struct {
 
 func dueOf(at time.Time, err error) Due {
 	if err != nil {
-		return Due{Unsigned: !fault.HasReason(err, "sealed")}
+		return Due{Unsigned: !fault.HasReason(err, "sealed") && !fault.HasReason(err, keyring.ReasonElsewhere)}
 	}
 	return Due{At: at}
 }

@@ -16,6 +16,9 @@ import (
 // From schema Known on, tenants have templates and policies.
 const Known = 751
 
+// From schema regional on, every controller can read rules that name regions.
+const regional = 1331
+
 // One row of rulebooks stands for all templates and policies of a tenant: its revision is the index of the newest change.
 const schema = `
 CREATE TABLE rulebooks (
@@ -47,7 +50,8 @@ const (
 // Module is the tables and their command.
 func Module() state.Module {
 	return state.Module{Name: "rulebook",
-		Migrations: []state.Migration{{Number: Known, SQL: schema, Opens: "certificate templates and policies of tenants"}},
+		Migrations:  []state.Migration{{Number: Known, SQL: schema, Opens: "certificate templates and policies of tenants"}},
+		Alterations: []state.Alteration{{Number: regional, Opens: "templates and policies that differ by region"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, Known, set)
 		}}

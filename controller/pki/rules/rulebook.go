@@ -8,6 +8,7 @@ package rules
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -71,6 +72,11 @@ func (b *Book) Uses(fact string) bool {
 		}
 	}
 	return false
+}
+
+// ByRegion reports whether a template or a policy depends on the region of the issuing CA.
+func (b *Book) ByRegion() bool {
+	return b.Uses("region") || slices.ContainsFunc(b.Templates, func(t *template.Template) bool { return len(t.Replaces.Regions) > 0 })
 }
 
 // Rulebooks reads and sets them. It is safe for concurrent use.

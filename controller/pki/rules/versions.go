@@ -159,17 +159,22 @@ const maxCost = 5 * policy.MaxCost
 // Set records the next version, which applies from then on. after is the newest version that the caller knows.
 func (r *Rulebooks) Set(ctx context.Context, tenant string, k Kind, name, text string, after uint32, actor string) (uint32, error) {
 	var grants []string
+	var byRegion bool
 	if k == Templates {
 		t, err := template.Compile(name, after+1, text, r.bases, nil)
 		if err != nil {
 			return 0, err
 		}
-		grants = t.Grants()
+		grants, byRegion = t.Grants(), len(t.Replaces.Regions) > 0
 	}
 	noRules := false
 	if k == Policies {
 		p, err := policy.CompileStored(ctx, name, after+1, text)
 		noRules = err == nil && len(p.Rules()) == 0
+		byRegion = err == nil && p.Uses("region")
+	}
+	if byRegion && !r.store.InForce(regional) { // an earlier release could not read the version, and would stop issuing
+		return 0, fault.New(fault.Unavailable, "not-upgraded", "a %s can name regions once the upgrade is finalized", k).Do(state.NotFinalized)
 	}
 	set, err := state.Reply[*clusterv1.RulesSet](ctx, r.log, state.Proposal{Actor: actor, Tenant: tenant,
 		Command: &clusterv1.SetRules{Tenant: tenant, Kind: string(k), Name: name, Text: text, After: after, Grants: grants,

@@ -177,6 +177,9 @@ func shorten(text string, limit int) string {
 }
 
 // writeProblem writes an error response from a handler outside huma.
+// WriteProblem answers with an error, for a handler in front of the API.
+func WriteProblem(w http.ResponseWriter, r *http.Request, err error) { writeProblem(w, r, err) }
+
 func writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	p := problemOf(r.Context(), err)
 	for k, v := range p.GetHeaders() {

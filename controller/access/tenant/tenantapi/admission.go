@@ -26,7 +26,7 @@ var urgentVerbs = []string{"revoke", "freeze", "pause", "abort", "rollback", "su
 var suspendedVerbs = []string{
 	"export", "test", "plan", "planRetire", "askHealth", "build",
 	"renew", "resume", "unfreeze", "rejoin", "replace", "setAside", "cycleLinks",
-	"remove", "forget", "release", "shred", "delete", "setQuota", "approve", "deny", "cancel",
+	"remove", "forget", "release", "shred", "delete", "setQuota", "bind", "recoverKeys", "approve", "deny", "cancel",
 }
 
 // admission applies the tenant in the URL to the routes of all features.

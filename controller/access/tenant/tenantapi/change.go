@@ -62,7 +62,8 @@ func (s *api) create(ctx context.Context, in *struct {
 	b := in.Body
 	err := s.tenants.Create(ctx, b.ID, b.DisplayName, b.Quota, rest.Actor(ctx), b.Regions...)
 	if errors.Is(err, state.ErrTried) {
-		planned := Tenant{Name: resource.Tenant(b.ID), DisplayName: b.DisplayName, State: string(tenant.Active), Quota: b.Quota}
+		planned := Tenant{Name: resource.Tenant(b.ID), DisplayName: b.DisplayName, State: string(tenant.Active), Quota: b.Quota,
+			Regions: b.Regions}
 		return &rest.One[Tenant]{Body: planned}, nil
 	}
 	if err != nil {

@@ -11,7 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -24,6 +26,7 @@ type Tenant struct {
 	DisplayName string         `json:"displayName,omitempty" example:"ACME payments"`
 	State       string         `json:"state" enum:"active,frozen,suspended" doc:"a suspension hides a freeze; see frozen"`
 	Clusters    int            `json:"clusters" doc:"the same as usage.clusters; 0 if usage is missing"`
+	Regions     []string       `json:"regions,omitempty" doc:"regions that the tenant is bound to"`
 	Frozen      *freeze.Freeze `json:"frozen,omitempty"`
 	Suspended   *Suspension    `json:"suspended,omitempty"`
 	Quota       tenant.Quota   `json:"quota" doc:"a missing field means no limit"`
@@ -99,6 +102,12 @@ func (s *api) describe(ctx context.Context, t tenant.Tenant) (out Tenant, err er
 	out = Tenant{Name: t.Name(), Revision: t.Revision, CreateTime: t.CreateTime, DisplayName: t.DisplayName,
 		State: string(t.State), Quota: t.Quota}
 	usage, err := s.tenants.Usage(ctx, t.ID)
+	if err != nil {
+		return out, err
+	}
+	out.Regions, err = state.Read(ctx, s.env.Store, func(ctx context.Context, q state.Querier) ([]string, error) {
+		return keyring.RegionsOf(ctx, q, t.ID)
+	})
 	if err != nil {
 		return out, err
 	}

@@ -21,11 +21,13 @@ import (
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("tenant", "Manage tenants, which own CAs, keys, templates, policies and clusters",
 		create(a), list(a), get(a), setQuota(a), suspend(a), resume(a), export(a), remove(a),
+		residency(a), bind(a), unbind(a),
 		fleetcli.FreezeCommand(a, "tenant", "freeze"), fleetcli.FreezeCommand(a, "tenant", "unfreeze"))
 }
 
 type tenantView struct {
 	Name, ETag, DisplayName, State string
+	Regions                        []string
 	Clusters                       int
 	CreateTime                     time.Time
 	Frozen                         *view.Freeze
@@ -90,6 +92,9 @@ func show(s *cli.Session, body []byte) error {
 		return err
 	}
 	notes := []string{s.Notes(v.Frozen, nil), quotaNote(v)}
+	if len(v.Regions) > 0 {
+		notes = append(notes, "bound to "+strings.Join(v.Regions, ", "))
+	}
 	if x := v.Suspended; x != nil {
 		notes = append(notes, fmt.Sprintf("suspended since %s by %s: %s", s.At(x.Since), cli.ActorName(x.Actor), x.Reason))
 	}
@@ -103,9 +108,14 @@ func create(a *cli.App) *cobra.Command {
 		Long:    "A new tenant is empty. Give it a CA with `csm ca create -T NAME`, and give its users roles with `csm access grant`.",
 		Example: "  csm tenant create acme\n  csm tenant create payments --display-name 'Payments team' --max-clusters 3 --max-nodes 60"}
 	c.Flags().StringVar(&displayName, "display-name", "", "name for people to read")
+	regions := c.Flags().StringSlice("regions", nil, "bind the tenant to these regions; see csm tenant bind")
 	quota := quotaFlags(c)
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		ans, err := s.Post("tenants", map[string]any{"id": args[0], "displayName": displayName, "quota": quota(nil)})
+		body := map[string]any{"id": args[0], "displayName": displayName, "quota": quota(nil)}
+		if len(*regions) > 0 { // earlier releases refuse the field
+			body["regions"] = *regions
+		}
+		ans, err := s.Post("tenants", body)
 		if err != nil || s.DryRun {
 			return explainOldController(err)
 		}

@@ -37,7 +37,7 @@ func Feature(s *lifecycle.Service) feature.Feature {
 		Events:      bundle.Events,
 		Routes:      func(a *rest.API) { (&api{a, s}).routes() },
 		Public:      map[string]http.Handler{"GET " + linkPath: linkHandler(s)},
-		Loops: []feature.Loop{{Name: "end bundles", Leader: true, Every: time.Second, Rest: 100 * time.Millisecond,
+		Loops: []feature.Loop{{Name: "end bundles", Leader: true, ByTenant: true, Every: time.Second, Rest: 100 * time.Millisecond,
 			Wake: []string{bundle.EndingSignal}, Run: s.Sweep}},
 		Conditions: conditions(s),
 		Metrics:    []feature.Metrics{metrics(s)},

@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -29,6 +30,9 @@ func (s *Service) Sweep(ctx context.Context) error {
 	}
 	ending, err := state.Read(ctx, s.Store, bundle.BeingEnded)
 	for _, b := range ending {
+		if !duty.Covers(ctx, b.Name) {
+			continue
+		}
 		for _, v := range b.Versions {
 			err = errors.Join(err, s.finish(ctx, b, v))
 		}

@@ -36,7 +36,7 @@ func Feature(p *push.Pusher) feature.Feature {
 			api{a, p}.settingsRoutes()
 			api{a, p}.targetRoutes()
 		},
-		Loops:      []feature.Loop{{Name: "push over SSH", Leader: true, Every: time.Second, Run: p.Lead}},
+		Loops:      []feature.Loop{{Name: "push over SSH", Leader: true, ByTenant: true, Every: time.Second, Run: p.Lead}},
 		Conditions: p.Conditions,
 		Metrics:    []feature.Metrics{metrics(p)},
 	}

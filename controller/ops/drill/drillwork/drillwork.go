@@ -32,6 +32,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Work is the part of drills that needs a whole controller.
@@ -103,14 +104,15 @@ func inHSM(i authority.Issuer) bool {
 func inAnyPlace(authority.Issuer) bool { return true }
 
 // signLists has each active issuer that which selects sign its first revocation list again, and verifies the
-// signatures.
+// signatures. It leaves out tenants that are bound to other regions.
 func signLists(ctx context.Context, dom *domain.Domain, which func(authority.Issuer) bool) (signed int, err error) {
 	all, err := dom.Authorities.Active(ctx)
 	if err != nil {
 		return 0, err
 	}
 	for _, i := range all {
-		if !which(i) {
+		elsewhere := fault.HasReason(dom.Keyring.CheckResident(ctx, resource.Segment(i.Name, "tenants")), keyring.ReasonElsewhere)
+		if elsewhere || !which(i) {
 			continue
 		}
 		l, err := dom.Publisher.BuildCRL(ctx, i.PublicID, 0, false)

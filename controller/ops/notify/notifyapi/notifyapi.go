@@ -60,7 +60,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 			s.settingsRoutes()
 		},
 		Loops: []feature.Loop{
-			{Name: "deliver notifications", Leader: true, Every: time.Second, Run: n.Dispatch},
+			{Name: "deliver notifications", Leader: true, ByTenant: true, Every: time.Second, Run: n.Dispatch},
 			paced(n, "announce changes of health conditions", 6, func(ctx context.Context, s notify.Settings) error {
 				return conditions.Run(ctx, s.Delays)
 			}),

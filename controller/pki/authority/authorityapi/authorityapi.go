@@ -38,9 +38,9 @@ func Feature(d Deps) feature.Feature {
 	return feature.Feature{Conditions: d.conditions, Diagnose: d.diagnose,
 		Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
 		Loops: []feature.Loop{
-			{Name: "replace issuing CAs in time", Leader: true, Every: 10 * time.Minute, Run: d.Authorities.Upkeep},
+			{Name: "replace issuing CAs in time", Leader: true, ByTenant: true, Every: 10 * time.Minute, Run: d.Authorities.Upkeep},
 			{Name: "refresh revocation lists", Every: 5 * time.Minute, Run: d.Publisher.RefreshLists},
-			{Name: "renew issuing CAs under Vault in time", Leader: true, Every: time.Hour, Run: d.renewDueInVault},
+			{Name: "renew issuing CAs under Vault in time", Leader: true, ByTenant: true, Every: time.Hour, Run: d.renewDueInVault},
 		}}
 }
 

@@ -26,7 +26,7 @@ var environment = sync.OnceValue(func() *cel.Env {
 			reflect.TypeFor[Template](), reflect.TypeFor[Node](), reflect.TypeFor[Caller](),
 			reflect.TypeFor[Previous](), ext.ParseStructTags(true)),
 		cel.Variable("tenant", cel.StringType), cel.Variable("authority", cel.StringType),
-		cel.Variable("cluster", cel.StringType), cel.Variable("reason", cel.StringType),
+		cel.Variable("cluster", cel.StringType), cel.Variable("reason", cel.StringType), cel.Variable("region", cel.StringType),
 		cel.Variable("validity", cel.DurationType), cel.Variable("now", cel.TimestampType),
 	}
 	for name, t := range map[string]string{"names": "Names", "subject": "Subject", "key": "Key", "template": "Template",

@@ -10,6 +10,8 @@ import (
 type Input struct {
 	Tenant    string
 	Authority string
+	// Region is that of the issuing CA that signs.
+	Region string
 	// Names and Subject of the certificate.
 	Names    Names
 	Subject  Subject
@@ -94,6 +96,8 @@ func (v variables) ResolveName(name string) (any, bool) {
 		return in.Tenant, true
 	case "authority":
 		return in.Authority, true
+	case "region":
+		return in.Region, true
 	case "names":
 		return &in.Names, true
 	case "subject":

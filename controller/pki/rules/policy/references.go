@@ -18,6 +18,8 @@ const (
 	ClusterKind   = "cluster"
 	AuthorityKind = "authority"
 	TemplateKind  = "template"
+	// RegionKind is a region in which the tenant has an issuing CA.
+	RegionKind = "region"
 )
 
 // Exists reports whether the tenant has a resource of this kind and short name.
@@ -25,7 +27,12 @@ type Exists func(kind, name string) bool
 
 // Require adds a problem unless the resource exists. A nil Exists checks nothing.
 func (e Exists) Require(p *config.Problems, key, kind, name string) {
-	if e != nil && !e(kind, name) {
+	switch {
+	case e == nil || e(kind, name):
+	case kind == RegionKind:
+		p.Add(key, fmt.Sprintf("the tenant has no issuing CA in region %.63q", name),
+			"create one with `csm ca create-issuer`, or add --force if it is created later")
+	default:
 		noun := strings.Replace(kind, AuthorityKind, "ca", 1)
 		p.Add(key, fmt.Sprintf("the tenant has no %s %.63q", kind, name),
 			fmt.Sprintf("use a name from `csm %s list`, or add --force if the %s is created later", noun, kind))
@@ -35,6 +42,7 @@ func (e Exists) Require(p *config.Problems, key, kind, name string) {
 // resources are the variables that hold the name of a resource.
 var resources = map[string]string{
 	"cluster": ClusterKind, "authority": AuthorityKind, "template.name": TemplateKind, "previous.template": TemplateKind,
+	"region": RegionKind,
 }
 
 // words are the variables that have few values. [] stands for an item of a list.

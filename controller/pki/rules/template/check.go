@@ -250,7 +250,8 @@ func (t *Template) checkReplaces(p *config.Problems, exists policy.Exists) {
 	for _, l := range []struct {
 		key, kind string
 		list      []string
-	}{{"clusters", policy.ClusterKind, t.Replaces.Clusters}, {"authorities", policy.AuthorityKind, t.Replaces.Authorities}} {
+	}{{"clusters", policy.ClusterKind, t.Replaces.Clusters}, {"authorities", policy.AuthorityKind, t.Replaces.Authorities},
+		{"regions", policy.RegionKind, t.Replaces.Regions}} {
 		for i, name := range l.list {
 			key := fmt.Sprintf("replaces.%s[%d]", l.key, i)
 			if err := resource.CheckID("name", name); err != nil {

@@ -31,6 +31,8 @@ type Document struct {
 type Replaces struct {
 	Clusters    []string `yaml:"clusters"`
 	Authorities []string `yaml:"authorities"`
+	// Regions are those of the issuing CA that signs.
+	Regions []string `yaml:"regions"`
 }
 
 // Subject replaces attributes of the subject; each may hold variables.

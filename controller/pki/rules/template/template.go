@@ -95,19 +95,21 @@ func (t *Template) compile(name string, p *config.Problems, bases Bases, exists 
 // reserved are names that certificates carry which are not made by a template of a tenant.
 var reserved = []string{"root", "issuer", "identity", "probe"}
 
-// Choose finds the template that takes the place of a built-in one; nil: none does. One for the cluster goes before one for the authority.
-func Choose(all []*Template, base, cluster, authority string) *Template {
-	for _, t := range all {
-		if t.Base == base && cluster != "" && slices.Contains(t.Replaces.Clusters, cluster) {
-			return t
-		}
-	}
-	for _, t := range all {
-		if t.Base == base && authority != "" && slices.Contains(t.Replaces.Authorities, authority) {
-			return t
+// Choose returns the template that replaces a built-in one, or nil. One for the cluster goes first, then one for the
+// region, then one for the authority.
+func Choose(all []*Template, base, cluster, region, authority string) *Template {
+	for i, name := range []string{cluster, region, authority} {
+		for _, t := range all {
+			if t.Base == base && name != "" && slices.Contains(t.Replaces.byPrecedence()[i], name) {
+				return t
+			}
 		}
 	}
 	return nil
+}
+
+func (r Replaces) byPrecedence() [3][]string {
+	return [3][]string{r.Clusters, r.Regions, r.Authorities}
 }
 
 // Clash refuses a template that replaces the same as another one.
@@ -116,9 +118,9 @@ func (t *Template) Clash(all []*Template) error {
 		if o.Name == t.Name || o.Base != t.Base {
 			continue
 		}
-		for _, pair := range [][2][]string{{t.Replaces.Clusters, o.Replaces.Clusters}, {t.Replaces.Authorities, o.Replaces.Authorities}} {
-			for _, x := range pair[0] {
-				if slices.Contains(pair[1], x) {
+		for i, names := range t.Replaces.byPrecedence() {
+			for _, x := range names {
+				if slices.Contains(o.Replaces.byPrecedence()[i], x) {
 					return fault.New(fault.Conflict, "template-clash", "template %s replaces %s for %s already", o.Name, o.Base, x).
 						Do("take %s out of one of the two", x)
 				}

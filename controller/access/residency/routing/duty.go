@@ -1,0 +1,83 @@
+package routing
+
+import (
+	"context"
+	"maps"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/duty"
+)
+
+const (
+	// dutyEvery is how often a running loop checks that its tenants are still its own.
+	dutyEvery = 500 * time.Millisecond
+	// dutyMaxAge is how long a controller that hears no leader keeps its tenants. The others soon replace it.
+	dutyMaxAge = 4 * time.Second
+)
+
+// assignment is a controller's part of the leader's work.
+type assignment struct {
+	leads bool
+	// bound says for each bound tenant whether its work is this controller's.
+	bound map[string]bool
+}
+
+func (a assignment) covers(tenant string) bool {
+	if mine, bound := a.bound[tenant]; bound {
+		return mine
+	}
+	return a.leads
+}
+
+func (a assignment) idle() bool {
+	for _, mine := range a.bound {
+		if mine {
+			return false
+		}
+	}
+	return !a.leads
+}
+
+// assignment gives each bound tenant to the first of its ready holders.
+func (r *Router) assignment(ctx context.Context) (assignment, error) {
+	leading, cancel := r.Quorum.WhileLeader(ctx)
+	defer cancel()
+	a := assignment{leads: leading.Err() == nil, bound: map[string]bool{}}
+	all, err := r.bindings(ctx)
+	for tenant, b := range all {
+		ready := r.Ready(b)
+		a.bound[tenant] = len(ready) > 0 && ready[0] == r.Controller && r.holds(b) && r.Quorum.Age() <= dutyMaxAge
+	}
+	return a, err
+}
+
+// WhileOnDuty implements feature.Env.WhileOnDuty. The context says which tenants this controller works for, and ends when
+// that changes. If there are none, it has already ended.
+func (r *Router) WhileOnDuty(ctx context.Context) (context.Context, context.CancelFunc) {
+	a, err := r.assignment(ctx)
+	while := context.WithCancel
+	if a.leads {
+		while = r.Quorum.WhileLeader
+	}
+	ctx, cancel := while(ctx)
+	if err != nil || a.idle() {
+		cancel()
+		return ctx, cancel
+	}
+	go func() {
+		defer cancel()
+		tick := time.NewTicker(dutyEvery)
+		defer tick.Stop()
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-tick.C:
+			}
+			if now, err := r.assignment(ctx); err != nil || now.leads != a.leads || !maps.Equal(now.bound, a.bound) {
+				return
+			}
+		}
+	}()
+	return duty.With(ctx, a.covers), cancel
+}

@@ -1,0 +1,122 @@
+// Package routing takes the work of a tenant that is bound to regions to a controller there: HTTP requests, the
+// certificates of nodes, jobs and the leader's loops.
+//
+// It owns no state. A forwarded call is served by the handler behind the router, so it is never forwarded again. The
+// router is no guard: a controller that serves a request without the tenant's keys is stopped by the keyring.
+package routing
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Quorum is the router's view of the controllers. *consensus.Node implements it.
+type Quorum interface {
+	Doors() []consensus.Door
+	Answers(controller string) bool
+	Age() time.Duration
+	Dial(ctx context.Context, controller string) (grpc.ClientConnInterface, error)
+	WhileLeader(ctx context.Context) (context.Context, context.CancelFunc)
+}
+
+// Router routes for one controller. Set its fields before the first call.
+type Router struct {
+	Controller, Region string
+	Store              *state.Store
+	Quorum             Quorum
+	// Unsealed reports whether this controller's keyring is open.
+	Unsealed func() bool
+
+	// Forwarded counts the calls that a holder answered, and Unreached those that found none.
+	Forwarded, Unreached atomic.Uint64
+
+	mu      sync.Mutex
+	watch   *state.Watch
+	version uint64
+	cached  map[string]keyring.Binding
+
+	peers service
+}
+
+// bindings returns the bindings by tenant. It runs for every request, so it reads them only after a change.
+func (r *Router) bindings(ctx context.Context) (map[string]keyring.Binding, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.watch == nil {
+		r.watch = r.Store.Watch(keyring.BindingsChanged, keyring.DEKs, resource.Controller(""))
+	}
+	version := r.watch.Version()
+	if r.cached != nil && version == r.version {
+		return r.cached, nil
+	}
+	all, err := state.Read(ctx, r.Store, keyring.Bindings)
+	if err != nil {
+		return nil, err
+	}
+	r.cached, r.version = make(map[string]keyring.Binding, len(all)), version
+	for _, b := range all {
+		r.cached[b.Tenant] = b
+	}
+	return r.cached, nil
+}
+
+// elsewhere returns the binding of a tenant whose keys this controller cannot use, or else nil.
+func (r *Router) elsewhere(ctx context.Context, tenant string) (*keyring.Binding, error) {
+	all, err := r.bindings(ctx)
+	if b, bound := all[tenant]; bound && !r.holds(b) {
+		return &b, nil
+	}
+	return nil, err
+}
+
+func (r *Router) holds(b keyring.Binding) bool {
+	return b.Allows(r.Region) && slices.Contains(b.Holders, r.Controller) && r.Unsealed()
+}
+
+// Serves reports whether this controller can do all work of a tenant.
+func (r *Router) Serves(tenant string) bool {
+	b, err := r.elsewhere(context.Background(), tenant)
+	return err == nil && b == nil
+}
+
+// Ready returns the holders that answer, are unsealed and follow a leader, by name.
+func (r *Router) Ready(b keyring.Binding) []string {
+	doors := r.Quorum.Doors()
+	return slices.DeleteFunc(slices.Clone(b.Holders), func(name string) bool {
+		return !slices.ContainsFunc(doors, func(d consensus.Door) bool { return d.Name == name && d.Ready })
+	})
+}
+
+// candidates returns the other holders in the order in which to try them. After the ready ones come those that merely
+// answer: they have just started, or can still serve reads.
+func (r *Router) candidates(b keyring.Binding) []string {
+	names := r.Ready(b)
+	for _, name := range b.Holders {
+		if !slices.Contains(names, name) && r.Quorum.Answers(name) {
+			names = append(names, name)
+		}
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return name == r.Controller })
+}
+
+// catchUpWithin bounds the wait for writes that the other controller has seen. After it the reply is merely stale.
+const catchUpWithin = 2 * time.Second
+
+func (r *Router) catchUp(ctx context.Context, index uint64) {
+	if r.Store.Applied() >= index {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, catchUpWithin)
+	defer cancel()
+	_ = r.Store.WaitApplied(ctx, index)
+}
