@@ -137,6 +137,7 @@ export async function populate(text) {
     certificate.name,
     approval.name,
     'tenants',
+    `${tenant}/residency`,
     'system/users',
     user.name,
     'account',

@@ -27,7 +27,7 @@ func Command(a *cli.App) *cobra.Command {
 
 func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the data encryption keys", Args: cobra.NoArgs, Example: "  csm key list",
-		Long: "Each tenant has a data encryption key of its own. Every controller, and the recovery share, can open each."}
+		Long: "Each tenant has a data encryption key of its own. Every controller, and the recovery share, can open each,\nunless the tenant is bound to regions."}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		items, raws, doc, err := cli.List[keyView](s, "system/deks", nil, 0)
 		if err != nil {

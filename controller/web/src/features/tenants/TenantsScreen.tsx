@@ -10,6 +10,7 @@ import type { Field } from '@/ui/Fields'
 import { NameLink } from '@/ui/NameLink'
 import { Note, Page, Section } from '@/ui/Page'
 import { Status } from '@/ui/Status'
+import { splitRegions } from './regions'
 
 type Tenant = Schemas['Tenant']
 
@@ -27,9 +28,10 @@ export default function TenantsScreen() {
       fields={[
         { key: 'id', label: 'Name', placeholder: 'payments', required: true, half: true },
         { key: 'displayName', label: 'Display name', half: true },
+        { key: 'regions', label: 'Bind to regions', placeholder: 'eu-west, eu-north' },
       ]}
-      body={({ id = '', displayName }) => ({ id, displayName })}
-      command={({ id = 'NAME', displayName }) => ['tenant', 'create', id, ['--display-name', displayName]]}
+      body={({ id = '', displayName, regions }) => ({ id, displayName, regions: splitRegions(regions) })}
+      command={({ id = 'NAME', displayName, regions }) => ['tenant', 'create', id, ['--display-name', displayName], ['--regions', splitRegions(regions).join(',') || undefined]]}
     />
   )
   return (
@@ -47,6 +49,7 @@ export default function TenantsScreen() {
               </>
             ),
             State: ({ state }) => <Status state={state} />,
+            Regions: ({ name, regions, usage }) => usage && <NameLink name={`${name}/residency`}>{regions?.join(', ') ?? 'All'}</NameLink>,
             Rings: ({ usage, quota }) => used(usage?.clusters, quota.clusters),
             Nodes: ({ usage, quota }) => used(usage?.nodes, quota.nodes),
             Authorities: ({ usage, quota }) => used(usage?.authorities, quota.authorities),

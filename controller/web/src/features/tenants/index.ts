@@ -6,5 +6,6 @@ export const tenants: Feature = {
   menu: [{ label: 'Tenants', icon: Building2, group: 'Access', path: '/tenants', exact: true, needs: api.listTenants }],
   screens: {
     '/tenants': () => import('./TenantsScreen'),
+    '/tenants/$tenant/residency': () => import('./ResidencyScreen'),
   },
 }
