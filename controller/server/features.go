@@ -315,7 +315,7 @@ func (s Services) rotation() feature.Feature {
 }
 
 func (s Services) readiness() readiness.Sources {
-	return readiness.Sources{Fleet: s.Fleet, Ledger: s.Ledger, Rules: s.Rules}
+	return readiness.Sources{Fleet: s.Fleet, Ledger: s.Ledger, Rules: s.Rules, Clusters: s.Fleet, Issuers: s.Authorities}
 }
 
 func (s Services) people() feature.Feature {

@@ -33,7 +33,7 @@ var Readable = []Data{
 	{"Every certificate: fingerprint, serial, key hash and algorithm, issuer, template, validity, revocation, requester, request ID",
 		[]string{"certificates", "revocations", "compromised_keys", "issue_counts", "offered_keys"}},
 	{"Whole certificates of nodes, and of applications if issued before the binding, with their names",
-		[]string{"certificates", "certificate_names", "certificate_name_uses"}},
+		[]string{"certificates", "certificate_names", "certificate_name_uses", "certificate_name_tail"}},
 	{"Whole certificates that agents or scans find or users import, even if CSM issued them",
 		[]string{"found_certificates", "found_bodies", "found_scans", "found_since", "served_certificates", "served_bodies"}},
 	{"Audit events: time, type, result, actor, source address, resource names and changed values; all of those before the binding",

@@ -10,9 +10,11 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/template"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -27,11 +29,14 @@ type Inventory interface {
 	Found(ctx context.Context, f ledger.FoundFilter, p ledger.Page) ([]ledger.Found, string, error)
 }
 
-// Sources are what the report is made from. Rules may be nil.
+// Sources are what the report is made from. Rules may be nil. Only rules that name regions need Clusters and Issuers.
 type Sources struct {
 	Fleet  Facts
 	Ledger Inventory
 	Rules  *rules.Rulebooks
+
+	Clusters *fleet.Fleet
+	Issuers  *authority.Authorities
 }
 
 // pageSize is the page size for reading the inventory. Only one page of raw certificates is in memory at a time.
@@ -102,8 +107,29 @@ func (s Sources) allowedKeys(ctx context.Context, cluster, authority string) ([]
 	if err != nil {
 		return nil, err
 	}
-	if t := template.Choose(book.Templates, fleet.TemplateNode, resource.Last(cluster), resource.Last(authority)); t != nil {
+	var region string
+	if book.ByRegion() {
+		if region, err = s.signingRegion(ctx, cluster, authority); err != nil {
+			return nil, err
+		}
+	}
+	if t := template.Choose(book.Templates, fleet.TemplateNode, resource.Last(cluster), region, resource.Last(authority)); t != nil {
 		return t.Algorithms, nil
 	}
 	return nil, nil
+}
+
+// signingRegion returns the region of the issuer that signs for a cluster, or "" if the authority has none.
+func (s Sources) signingRegion(ctx context.Context, cluster, authority string) (string, error) {
+	c, err := s.Clusters.GetCluster(ctx, cluster)
+	if err != nil {
+		return "", err
+	}
+	issuer, err := s.Issuers.IssuerFor(ctx, authority, c.Region)
+	if fault.HasReason(err, "no-issuer") {
+		return "", nil
+	} else if err != nil {
+		return "", err
+	}
+	return issuer.Region, nil
 }

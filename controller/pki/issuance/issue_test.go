@@ -227,8 +227,8 @@ func TestOpenSSLVerifiesTheChainAndSeesTheRevocation(t *testing.T) {
 			signer *authority.Issuer
 			serial *big.Int
 		}{{i, chain[0].SerialNumber}, {root, chain[1].SerialNumber}} {
-			lists := revocation.New(w.authorities, w.log.Store, w.keyring, w.log.Clock, rand.Reader, revocation.Options{})
-			l, err := lists.CRL(ctx, x.signer.PublicID, x.signer.Shard(x.serial))
+			publisher := revocation.New(w.authorities, w.log.Store, w.keyring, w.log.Clock, rand.Reader, revocation.Options{})
+			l, err := publisher.CRL(ctx, x.signer.PublicID, x.signer.Shard(x.serial))
 			must(t, err)
 			b, err := exec.Command(bin, "crl", "-inform", "DER", "-in", write("crl.der", l.DER)).Output()
 			must(t, err)
