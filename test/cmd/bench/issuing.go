@@ -69,7 +69,7 @@ const most = 64
 func (b *bench) compare(ctx context.Context, alg string, curve elliptic.Curve, three, one *controllers.Plane, peer *stepCA,
 	csrs [][]byte) error {
 	for _, clients := range []int{1, 16, most} {
-		var ours, alone, theirs, twice result
+		var ours, alone, theirs, twice, batched result
 		turns := []turn{{"three voters", &ours, issue(three, alg, csrs), spent(three)}}
 		if clients == most && alg == "P-384" {
 			if err := three.API.Do(ctx, http.MethodPost, "/v1/tenants/default/authorities",
@@ -95,6 +95,13 @@ func (b *bench) compare(ctx context.Context, alg string, curve elliptic.Curve, t
 					return fmt.Errorf("%s: %w", t.who, err)
 				}
 				t.sum.add(r)
+			}
+			if alg == "P-256" && clients == most {
+				r, err := turn{call: issueBatches(three, alg, csrs), usage: spent(three)}.drive(ctx, batchClients, b.phase()/2)
+				if err != nil {
+					return fmt.Errorf("batches: %w", err)
+				}
+				batched.add(r)
 			}
 			if alg != "P-256" && clients == most {
 				r, err := ceiling(ctx, curve, b.phase()/2)
@@ -128,6 +135,9 @@ func (b *bench) compare(ctx context.Context, alg string, curve elliptic.Curve, t
 			cost.Peer, cost.PeerValue = "step-ca", num(ms(theirs.cpu))
 		}
 		b.add(cost)
+		if batched.rate > 0 {
+			b.batches(alg, batched, theirs)
+		}
 		if twice.rate > 0 {
 			b.add(figure{Name: fmt.Sprintf("hybrid certificates/s, %d clients", clients), Value: twice.rate, Unit: "1/s",
 				Load: load, Peer: "classical certificates, P-384", PeerValue: num(ours.rate),

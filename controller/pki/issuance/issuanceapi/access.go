@@ -118,18 +118,26 @@ func (s *api) keyInReach(ctx context.Context, reach rest.Reach, name string) boo
 	return s.nameCertificate(ctx, &k) == nil && k.Certificate != "" && s.certificateInReach(ctx, reach, k.Certificate)
 }
 
-// restrict limits a request to the caller's applications, unless the caller may issue in the whole tenant.
-func (s *api) restrict(ctx context.Context, r *issuance.Request, storeAs string) error {
+// ownApplications returns the applications that the caller may issue for, or nil if it may issue in the whole tenant.
+func (s *api) ownApplications(ctx context.Context, tenant string) ([]*access.Application, error) {
 	v, err := s.visibility(ctx, "certificate:issue")
-	collection := resource.Tenant(r.Tenant) + "/certificates"
+	collection := resource.Tenant(tenant) + "/certificates"
 	if err != nil || v.reach.Covers(collection) {
-		return err
+		return nil, err
 	}
 	own := slices.DeleteFunc(v.applications, func(app *access.Application) bool {
-		return resource.Segment(app.Name, "tenants") != r.Tenant
+		return resource.Segment(app.Name, "tenants") != tenant
 	})
 	if len(own) == 0 {
-		return rest.Refusal(ctx, "certificate:issue", collection)
+		return nil, rest.Refusal(ctx, "certificate:issue", collection)
+	}
+	return own, nil
+}
+
+// restrict limits a request to the result of ownApplications.
+func restrict(r *issuance.Request, own []*access.Application, storeAs string) {
+	if own == nil {
+		return
 	}
 	r.OnlyCommonName = true
 	r.Permit = func(g issuance.Granted) error {
@@ -139,7 +147,6 @@ func (s *api) restrict(ctx context.Context, r *issuance.Request, storeAs string)
 		}
 		return checkUse(own[i], g, storeAs)
 	}
-	return nil
 }
 
 // foreignNames explains a refusal by the application that fits best.

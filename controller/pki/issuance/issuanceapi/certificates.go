@@ -163,6 +163,7 @@ func (s *api) certificates() {
 			return s.oneCertificate(ctx, "system/certificates/"+in.Certificate)
 		})
 	s.issuing()
+	s.issuingBatches()
 	s.challenging()
 	s.serverKeys()
 	s.exporting()

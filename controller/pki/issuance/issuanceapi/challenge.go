@@ -8,7 +8,6 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -31,7 +30,7 @@ func (s *api) challenging() {
 				PublicKey string `json:"publicKey" minLength:"1" maxLength:"8192" doc:"PEM"`
 			}
 		}) (*rest.Body[KeyChallenge], error) {
-			if err := s.restrict(ctx, &issuance.Request{Tenant: in.Tenant}, ""); err != nil {
+			if _, err := s.ownApplications(ctx, in.Tenant); err != nil {
 				return nil, err
 			}
 			key, err := receiver(in.Body.PublicKey)

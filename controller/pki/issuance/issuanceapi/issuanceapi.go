@@ -6,6 +6,7 @@ import (
 	"log/slog"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -30,6 +31,7 @@ type Deps struct {
 	Handout     *serverkeys.Handout
 	Keyring     challenge.Keyring
 	Rules       *rules.Rulebooks
+	Approvals   *approval.Approvals
 	// Delivery is Vault; nil without one.
 	Delivery Delivery
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -78,29 +79,18 @@ func (s *api) issuing() {
 				}
 			}
 			if in.ValidateOnly {
-				p, err := s.Issuance.Validate(ctx, req)
+				whole, err := s.preview(ctx, req)
 				if err != nil {
 					return nil, err
 				}
-				return &rest.One[IssuedCertificate]{Body: IssuedCertificate{Certificate: Certificate{State: "active",
-					DNS: p.Names.DNS, IPs: p.Names.IPStrings(), URIs: p.Names.URIs,
-					Template: p.Template, Subject: p.Subject, Issuer: p.Issuer}, Changes: p.Changes, Warnings: p.Warnings}}, nil
+				return &rest.One[IssuedCertificate]{Body: *whole}, nil
 			}
 			req.Examined = rest.RequestOf(ctx).Leave
-			issued, err := s.Issuance.Issue(ctx, req)
+			whole, err := s.issue(ctx, req)
 			if err != nil {
 				return nil, err
 			}
-			c := issued.Record
-			if c == nil {
-				_ = s.Quorum.CatchUp(ctx)
-				if c, err = s.Ledger.Get(ctx, issued.Name); err != nil {
-					return nil, err
-				}
-			}
-			out := s.wholeCertificate(c)
-			out.Chain = out.PEM + string(certificate.EncodeDER(issued.Chain[1:]...))
-			whole := IssuedCertificate{Certificate: out, Changes: issued.Changes, Warnings: issued.Warnings}
+			out := whole.Certificate
 			if in.Body.ServerKey != "" {
 				whole.Key = s.waitingKey(in.Tenant, out, in.Body.ServerKey)
 			}
@@ -112,7 +102,7 @@ func (s *api) issuing() {
 					whole.Stored, whole.Problem = "", err.Error()
 				}
 			}
-			return &rest.One[IssuedCertificate]{ETag: out.ETag, Body: whole}, nil
+			return &rest.One[IssuedCertificate]{ETag: out.ETag, Body: *whole}, nil
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "importCertificate", Method: http.MethodPost,
 		Path: "/v1/tenants/{tenant}/certificates:import", Tags: tags,
@@ -135,7 +125,43 @@ func (s *api) issuing() {
 		})
 }
 
+// preview answers a dry run.
+func (s *api) preview(ctx context.Context, req issuance.Request) (*IssuedCertificate, error) {
+	p, err := s.Issuance.Validate(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	return &IssuedCertificate{Certificate: Certificate{State: "active", DNS: p.Names.DNS, IPs: p.Names.IPStrings(), URIs: p.Names.URIs,
+		Template: p.Template, Subject: p.Subject, Issuer: p.Issuer}, Changes: p.Changes, Warnings: p.Warnings}, nil
+}
+
+func (s *api) issue(ctx context.Context, req issuance.Request) (*IssuedCertificate, error) {
+	issued, err := s.Issuance.Issue(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	c := issued.Record
+	if c == nil {
+		_ = s.Quorum.CatchUp(ctx)
+		if c, err = s.Ledger.Get(ctx, issued.Name); err != nil {
+			return nil, err
+		}
+	}
+	out := s.wholeCertificate(c)
+	out.Chain = out.PEM + string(certificate.EncodeDER(issued.Chain[1:]...))
+	return &IssuedCertificate{Certificate: out, Changes: issued.Changes, Warnings: issued.Warnings}, nil
+}
+
 func (s *api) issueRequest(ctx context.Context, tenant string, b IssueBody) (issuance.Request, error) {
+	own, err := s.ownApplications(ctx, tenant)
+	if err != nil {
+		return issuance.Request{}, err
+	}
+	return s.restrictedRequest(ctx, tenant, b, own)
+}
+
+// restrictedRequest reads a body for a caller whose result of ownApplications is own.
+func (s *api) restrictedRequest(ctx context.Context, tenant string, b IssueBody, own []*access.Application) (issuance.Request, error) {
 	var der, key []byte
 	var err error
 	if b.PublicKey != "" {
@@ -165,8 +191,8 @@ func (s *api) issueRequest(ctx context.Context, tenant string, b IssueBody) (iss
 		Reason: rest.RequestOf(ctx).Reason, Tenant: tenant, Authority: rest.FullName(tenant, "authority", b.Authority), Region: b.Region,
 		Template: cmp.Or(b.Template, b.Profile), CSR: der, FromCSR: true, Names: names, Subject: b.Subject, Validity: validity,
 		Key: key, Possession: func() error { return s.challenges.Check(ctx, tenant, key, b.Challenge, b.Answer) }}
-	err = s.restrict(ctx, &r, b.StoreAs)
-	return r, err
+	restrict(&r, own, b.StoreAs)
+	return r, nil
 }
 
 // dueOf is when the certificate ends that is to be replaced; zero when it is none, or one that must not be relied on.

@@ -20,7 +20,7 @@ import (
 // Command is the noun certificate.
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("certificate", "Issued certificates, and certificates that agents found", certificateList(a),
-		certificateGet(a), certificateShow(a), certificateIssue(a),
+		certificateGet(a), certificateShow(a), certificateIssue(a), certificateIssueBatch(a),
 		certificateRenew(a), certificateTakeKey(a), certificateKeys(a), certificateExport(a), certificateRevoke(a),
 		certificateSearch(a), certificateImport(a), verifycli.Command())
 }
