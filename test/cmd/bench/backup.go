@@ -140,6 +140,11 @@ func (b *bench) copyState(ctx context.Context, p *controllers.Plane, c *controll
 // fill puts rows with these numbers into the ledger of a controller that is stopped, by SQL: through the log it would
 // take minutes, and what is measured here depends on the rows and not on how they came.
 func fill(ctx context.Context, stateDir string, first, rows int) (size int64, err error) {
+	return fillWith(ctx, stateDir, first, rows, nil)
+}
+
+// fillWith is fill with the same DER in every row, or with random bytes if der is nil.
+func fillWith(ctx context.Context, stateDir string, first, rows int, der []byte) (size int64, err error) {
 	db, err := openState(stateDir)
 	if err != nil {
 		return 0, err
@@ -156,7 +161,7 @@ func fill(ctx context.Context, stateDir string, first, rows int) (size int64, er
 				key_sha256, subject, actor, not_before, not_after, renew_at, create_time, state, revoke_time, reason, revision, request_id, der)
 			SELECT -1 - i, randomblob(32), randomblob(19), randomblob(32), 'default', '', ?3, 'tenants/default/clusters/c' || (i % 20), 'tenants/default/clusters/c' || (i % 20) || '/nodes/n' || (i % 6000),
 				'node', 1, '', 'node', 1, 'P-384', randomblob(32), '', 'spiffe://bench.csm/agent/' || (i % 6000) || '/1', 1764000000000 + i, 1771776000000 + i, 1769000000000 + i,
-				1764000000000 + i, 'active', 0, 0, 1, hex(randomblob(16)), randomblob(780) FROM n`, from, min(from+step, rows), issuer)
+				1764000000000 + i, 'active', 0, 0, 1, hex(randomblob(16)), coalesce(nullif(?4, x''), randomblob(780)) FROM n`, from, min(from+step, rows), issuer, der)
 		if err != nil {
 			return 0, err
 		}

@@ -5,11 +5,15 @@ package main
 import (
 	"context"
 	"crypto/elliptic"
+	"encoding/pem"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
@@ -35,7 +39,7 @@ func (b *bench) growth(ctx context.Context) error {
 		return err
 	}
 	c := p.Controllers[0]
-	questions, err := ledgerQuestions(ctx, p)
+	questions, der, err := ledgerQuestions(ctx, p)
 	if err != nil {
 		return err
 	}
@@ -44,7 +48,7 @@ func (b *bench) growth(ctx context.Context) error {
 		if err := c.Stop(ctx); err != nil {
 			return err
 		}
-		if _, err := fill(ctx, filepath.Join(c.Data(), "state"), from, to); err != nil {
+		if _, err := fillWith(ctx, filepath.Join(c.Data(), "state"), from, to, der); err != nil {
 			return err
 		}
 		if err := nameAndRevoke(ctx, filepath.Join(c.Data(), "state"), from, to); err != nil {
@@ -66,6 +70,40 @@ func (b *bench) growth(ctx context.Context) error {
 		}
 		b.grown(questions, before, took, few, to, "certificates")
 	}
+	return b.searches(ctx, p, 10*few, len(der))
+}
+
+const searchesEach = 40
+
+// searches adds the p95 of each kind of search, and of all of them together. N in a query differs from call to call.
+func (b *bench) searches(ctx context.Context, p *controllers.Plane, rows, size int) error {
+	load := fmt.Sprintf("REST, pages of 100, certificates of %d bytes, %d names, %d searches of each kind", size, rows/10, searchesEach)
+	add := func(kind string, took []time.Duration) {
+		r, _ := summary(took, time.Second) // took is not empty
+		b.add(figure{Name: fmt.Sprintf("search by %s, with %d certificates, p95", kind, rows), Value: ms(r.p95), Unit: "ms",
+			Goal: "<= 20 ms", Holds: yes(r.p95 <= 20*time.Millisecond), Load: load})
+	}
+	var all []time.Duration
+	for _, s := range []struct{ kind, query string }{
+		{"a fingerprint", ":search?query=0123456789abcN"},
+		{"part of a name", ":search?query=appN.gro"},
+		{"an unused name", ":search?query=nowhereN.example"},
+		{"a name that all have", ":search?query=.example"},
+		{"a node", "?filter=node%3Dc0/nN"},
+	} {
+		var took []time.Duration
+		for i := range searchesEach {
+			path := "/v1/tenants/default/certificates" + strings.ReplaceAll(s.query, "N", strconv.Itoa(20*i))
+			began := time.Now()
+			if err := p.API.On(ctx, p.Controllers[0].Address(9640), http.MethodGet, path, nil, nil); err != nil {
+				return fmt.Errorf("search by %s: %w", s.kind, err)
+			}
+			took = append(took, time.Since(began))
+		}
+		add(s.kind, took)
+		all = append(all, took...)
+	}
+	add("any of these", all)
 	return nil
 }
 
@@ -95,15 +133,21 @@ func (q question) method() string {
 	return http.MethodGet
 }
 
-// ledgerQuestions issues the one certificate that is exported: those of fill are random bytes.
-func ledgerQuestions(ctx context.Context, p *controllers.Plane) ([]question, error) {
+// ledgerQuestions issues the one certificate that is exported, and returns its DER for the other rows.
+func ledgerQuestions(ctx context.Context, p *controllers.Plane) ([]question, []byte, error) {
 	const all = "/v1/tenants/default/certificates"
 	csrs, err := requests(elliptic.P384())
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	var made struct{ Name, Issuer string }
-	err = p.API.Do(ctx, http.MethodPost, all+":issue", bodyFor(authorityID("P-384"), csrs[0]), &made)
+	var made struct{ Name, Issuer, PEM string }
+	if err := p.API.Do(ctx, http.MethodPost, all+":issue", bodyFor(authorityID("P-384"), csrs[0]), &made); err != nil {
+		return nil, nil, err
+	}
+	leaf, _ := pem.Decode([]byte(made.PEM))
+	if leaf == nil {
+		return nil, nil, errors.New("the answer holds no certificate")
+	}
 	return []question{
 		{"newest certificates", all, nil},
 		{"certificates that end next", all + "?orderBy=notAfter", nil},
@@ -115,7 +159,7 @@ func ledgerQuestions(ctx context.Context, p *controllers.Plane) ([]question, err
 		{"search by an unused name", all + ":search?query=nowhere.example", nil},
 		{"export of a certificate", "/v1/" + made.Name + ":export", struct{}{}},
 		{"revocation lists of a CA built", "/v1/" + made.Issuer + "/crls:build", struct{}{}},
-	}, err
+	}, leaf.Bytes, nil
 }
 
 // fleetQuestions are about the whole fleet, and about one of its rings.
@@ -128,8 +172,8 @@ var fleetQuestions = []question{
 	{"plan of a rotation", "/v1/tenants/default/trustDomains/ring1/rotations:plan", map[string]string{"authority": nextAuthority}},
 }
 
-// nameAndRevoke returns the certificates that fill has made DNS names, each to ten of them, and puts one in a hundred
-// on the revocation lists.
+// nameAndRevoke gives DNS names to the certificates that fill has made, each to ten of them, and puts one in a hundred
+// on the revocation lists. It also fills the tail of unindexed names, as the worst case for a search.
 func nameAndRevoke(ctx context.Context, stateDir string, first, rows int) error {
 	db, err := openState(stateDir)
 	if err != nil {
@@ -139,6 +183,7 @@ func nameAndRevoke(ctx context.Context, stateDir string, first, rows int) error 
 	for _, q := range []string{
 		`WITH RECURSIVE n(i) AS (SELECT ?1 UNION ALL SELECT i + 10 FROM n WHERE i + 10 < ?2) INSERT INTO certificate_names (id, kind, value) SELECT 1000000 + i / 10, 'dns', 'app' || (i / 10) || '.growth.example' FROM n`,
 		`INSERT INTO certificate_name_uses (name, seq) SELECT 1000000 + (-1 - seq) / 10, seq FROM certificates WHERE seq <= -1 - ?1 AND seq > -1 - ?2`,
+		`INSERT INTO certificate_name_tail (seq, value, kind) SELECT seq, 'tail' || -seq || '.growth.example', 'dns' FROM certificates WHERE seq <= -1 - ?1 AND seq > max(-1 - ?2, -1000)`,
 		`INSERT INTO revocations (issuer, serial, serial_low, revoke_time, reason, not_after, revision)
 			SELECT issuer, serial, -seq / 100, create_time, 4, unixepoch('now', '+1 day') * 1000, 1 FROM certificates WHERE seq <= -1 - ?1 AND seq > -1 - ?2 AND seq % 100 = 0`,
 	} {
