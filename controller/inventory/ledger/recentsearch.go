@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"math"
@@ -39,20 +40,30 @@ func (l *Replicated) searchRecent(ctx context.Context, q state.Querier, f Filter
 	defer rows.Close()
 	var found []*Certificate
 	for rows.Next() {
-		c, err := l.scan(rows)
+		c, err := scanCertificate(rows)
 		if err != nil {
 			return nil, err
 		}
 		if len(c.DER) == 0 { // its names are elsewhere
 			return nil, nil
 		}
-		if hasNamePart(c, parts[0]) && hasNamePart(c, parts[1]) {
+		if !mayHaveNamePart(c, parts[0]) || !mayHaveNamePart(c, parts[1]) {
+			continue
+		}
+		if l.complete(c); hasNamePart(c, parts[0]) && hasNamePart(c, parts[1]) {
 			if found = append(found, c); len(found) == limit {
 				return found, nil
 			}
 		}
 	}
 	return nil, rows.Err()
+}
+
+// mayHaveNamePart rules most certificates out without parsing them, which would take longer than the rest of a search.
+// Names stand in the DER as text, except addresses and the subjects of some imported CAs.
+func mayHaveNamePart(c *Certificate, part string) bool {
+	maybeAddress := strings.Trim(part, "0123456789abcdef.:") == ""
+	return maybeAddress || c.Template == "root" || c.Template == "issuer" || bytes.Contains(bytes.ToLower(c.DER), []byte(part))
 }
 
 func hasNamePart(c *Certificate, part string) bool {
