@@ -281,7 +281,7 @@ func (s Services) authority() feature.Feature {
 func (s Services) issuance() feature.Feature {
 	d := issuanceapi.Deps{Region: s.Region, Store: s.Store, Issuance: s.Issuance, Handout: s.Handout, Keyring: s.Keyring,
 		Rules: s.Rules, Authorities: s.Authorities, Ledger: s.Ledger, Fleet: s.Fleet, Logger: s.Logger,
-		Approvals: approval.New(s.Store, s.Log, s.Clock)}
+		Approvals: approval.New(s.Store, s.Env.Log, s.Env.Clock)}
 	if s.Vault != nil {
 		d.Delivery = s.Vault
 	}
