@@ -193,7 +193,7 @@ func (n *Node) append(ctx context.Context, e *clusterv1.Envelope) attempt {
 		return attempt{class: refused, why: fault.Wrap(err, fault.Invalid, "bad-envelope", "the command cannot be encoded")}
 	}
 	done := make(chan attempt, 1)
-	n.gather.Add(gather.Write{Data: data, Deadline: deadline, Done: func(response any, err error) {
+	n.gather.Add(gather.Write{Data: data, Deadline: deadline, Grouped: groupSize(e), Done: func(response any, err error) {
 		n.appending.Release(size)
 		done <- attemptOf(response, err)
 	}})
@@ -203,6 +203,17 @@ func (n *Node) append(ctx context.Context, e *clusterv1.Envelope) attempt {
 	case <-ctx.Done():
 		return missed(unknown, "timeout", "the log did not take it in time")
 	}
+}
+
+var runGroup = state.Kind(&clusterv1.RunGroup{})
+
+// groupSize returns the number of commands in a group, or 0 for another command. Apply refuses a malformed group.
+func groupSize(e *clusterv1.Envelope) int {
+	group := &clusterv1.RunGroup{}
+	if e.Kind != runGroup || proto.Unmarshal(e.Command, group) != nil {
+		return 0
+	}
+	return len(group.Envelopes)
 }
 
 // attemptOf converts raft's response for an entry to an attempt.

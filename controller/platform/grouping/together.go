@@ -19,6 +19,7 @@ func Together(ctx context.Context, n, width int, do func(ctx context.Context, i 
 		m.running = running
 		returned.Go(func() {
 			defer m.arrive(nil)
+			growStack(i)
 			do(context.WithValue(ctx, memberKey{}, m), i)
 		})
 	}
@@ -35,6 +36,15 @@ func Together(ctx context.Context, n, width int, do func(ctx context.Context, i 
 		held[0].log.send(held)
 	}
 	returned.Wait()
+}
+
+// growStack enlarges a new goroutine's stack while it is empty. The runtime would otherwise copy it several times, deep
+// in a parser, which took 3 % of a batch's processor time.
+//
+//go:noinline
+func growStack(i int) byte {
+	var frame [20 << 10]byte
+	return frame[i%len(frame)]
 }
 
 // member is one call of Together.

@@ -13,6 +13,8 @@ const (
 	gatherMost = 20 * time.Millisecond
 	// crowdFor is the window over which the peak number of concurrent writes is measured.
 	crowdFor = 100 * time.Millisecond
+	// largeGroup is the number of commands from which an entry gains too little by waiting for others.
+	largeGroup = 32
 )
 
 // Write is an entry on its way into the log. Done is called once, with its outcome.
@@ -20,7 +22,12 @@ type Write struct {
 	Data     []byte
 	Deadline time.Time
 	Done     func(response any, err error)
+	// Grouped is the number of commands in the entry if it is a group. Each counts as a writer, or the leader would wait
+	// in vain whenever the same writers form fewer groups.
+	Grouped int
 }
+
+func (w Write) writers() int { return max(w.Grouped, 1) }
 
 // Batcher passes writes to raft in batches. Syncing, sending and committing a batch costs about as much as two
 // certificates, regardless of its size. A batch is full at half of the recent peak of concurrent writers, so the other
@@ -32,7 +39,9 @@ type Batcher struct {
 	mu    sync.Mutex
 	batch []Write
 	late  *time.Timer
-	// open counts writes without an outcome. crowd is its peak in the window that began at since, and before is its
+	// batched counts the writers in batch.
+	batched int
+	// open counts writers without an outcome. crowd is its peak in the window that began at since, and before is its
 	// peak in the previous window.
 	open, crowd, before int
 	since               time.Time
@@ -42,15 +51,15 @@ type Batcher struct {
 func (g *Batcher) Add(w Write) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.open++
+	g.open += w.writers()
 	if passed := time.Since(g.since); passed > 2*crowdFor {
 		g.before, g.crowd, g.since = 0, 0, time.Now()
 	} else if passed > crowdFor {
 		g.before, g.crowd, g.since = g.crowd, 0, time.Now()
 	}
 	g.crowd = max(g.crowd, g.open)
-	g.batch = append(g.batch, w)
-	if len(g.batch) >= max(g.crowd, g.before)/2 {
+	g.batch, g.batched = append(g.batch, w), g.batched+w.writers()
+	if g.batched >= max(g.crowd, g.before)/2 || w.Grouped >= largeGroup {
 		g.release()
 	} else if g.late == nil {
 		g.late = time.AfterFunc(gatherMost, func() {
@@ -67,7 +76,7 @@ func (g *Batcher) release() {
 		g.late.Stop()
 	}
 	go g.send(g.batch)
-	g.batch, g.late = nil, nil
+	g.batch, g.batched, g.late = nil, 0, nil
 }
 
 func (g *Batcher) send(batch []Write) {
@@ -82,7 +91,7 @@ func (g *Batcher) send(batch []Write) {
 			response = f.Response()
 		}
 		g.mu.Lock()
-		g.open--
+		g.open -= batch[i].writers()
 		g.mu.Unlock()
 		batch[i].Done(response, err)
 	}

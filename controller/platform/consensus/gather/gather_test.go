@@ -69,3 +69,19 @@ func TestWritesGatherOnlyBehindOthersAndNeverLong(t *testing.T) {
 		expect("one after a pause", 1, 0)
 	})
 }
+
+func TestAGroupCountsAsItsWriters(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := Batcher{Apply: func(data []byte, _ time.Duration) raft.ApplyFuture { return echo{data: data} }}
+		for _, c := range []struct {
+			grouped int
+			wait    time.Duration
+		}{{20, 0}, {10, 0}, {9, gatherMost}, {100, 0}, {largeGroup, 0}} {
+			began, done := time.Now(), make(chan struct{})
+			g.Add(Write{Data: []byte{1}, Grouped: c.grouped, Done: func(any, error) { close(done) }})
+			if <-done; time.Since(began) != c.wait {
+				t.Errorf("a group of %d waited %s, want %s", c.grouped, time.Since(began), c.wait)
+			}
+		}
+	})
+}
