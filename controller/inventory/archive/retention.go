@@ -110,3 +110,20 @@ func setRetention(a *state.Apply, c *clusterv1.SetRetention) (*clusterv1.Empty, 
 	a.Record(retentionSet.On(r.Name()).Changed(before.values(), r.values()))
 	return &clusterv1.Empty{}, err
 }
+
+// DeletingRetentions returns the retentions that have a period and that no legal hold suspends.
+func DeletingRetentions(ctx context.Context, q state.Querier) (all []Retention, err error) {
+	tenants, err := state.Collect(ctx, q, state.Text, `SELECT tenant FROM retention_periods p WHERE (certificates_ms > 0 OR audit_ms > 0)
+		AND NOT EXISTS (SELECT 1 FROM legal_holds h WHERE h.tenant IN (p.tenant, '')) ORDER BY tenant`)
+	if err != nil {
+		return nil, err
+	}
+	for _, tenant := range tenants {
+		r, err := ReadRetention(ctx, q, tenant)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, r)
+	}
+	return all, nil
+}
