@@ -1,0 +1,97 @@
+// Package ledgercli is `csm ledger`.
+package ledgercli
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+const path = "system/ledger"
+
+// Command returns the `csm ledger` command.
+func Command(a *cli.App) *cobra.Command {
+	return cli.Group("ledger", "Where certificates and audit events are stored: embedded, or on Cassandra",
+		status(a), migrate(a), verify(a))
+}
+
+type ledger struct {
+	Phase, Keyspace, Job string
+	Outbox               struct {
+		Certificates, Limit int64
+		OldestTime          time.Time
+	}
+	Controllers []struct{ Controller, Problem string }
+	Conditions  []struct{ Severity, Message, Remedy string }
+}
+
+func status(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "status", Short: "Show the kind of the ledger, its outbox, and which controllers reach Cassandra",
+		Args: cobra.NoArgs, Example: "  csm ledger status"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		ans, err := s.Get(path, nil)
+		if err != nil {
+			return err
+		}
+		var l ledger
+		if err := cli.Decode(ans.Body, &l); err != nil {
+			return err
+		}
+		var p ui.Pairs
+		p.Add("kind", "%s", l.Phase)
+		if l.Job != "" {
+			p.Add("job", "%s", l.Job)
+		}
+		if l.Keyspace != "" {
+			p.Add("keyspace", "%s", l.Keyspace)
+		}
+		if l.Phase == "cassandra" {
+			p.Add("outbox", "%d of %d certificates", l.Outbox.Certificates, l.Outbox.Limit)
+		}
+		if !l.Outbox.OldestTime.IsZero() {
+			p.Add("oldest in outbox", "%s", s.Ago(l.Outbox.OldestTime))
+		}
+		if l.Keyspace != "" || l.Phase != "embedded" {
+			for _, c := range l.Controllers {
+				p.Add("controller "+c.Controller, "%s", cmp.Or(c.Problem, "connected"))
+			}
+		}
+		for _, c := range l.Conditions {
+			p.Add(c.Severity, "%s: %s", c.Message, c.Remedy)
+		}
+		return s.Print(ui.View{Object: ans.Body, Pairs: p})
+	})
+}
+
+func migrate(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "migrate --to KIND", Short: "Move the ledger to or from Cassandra while the system serves", Args: cobra.NoArgs,
+		Long: "The command starts a job that copies and verifies every record. If the job stops, run the command again, in either\n" +
+			"direction: it continues from what is stored.",
+		Example: "  csm ledger migrate --to cassandra --wait\n  csm ledger migrate --to embedded --wait"}
+	to := c.Flags().String("to", "", "the new kind: cassandra or embedded")
+	abandon := c.Flags().Bool("abandon-missing", false, "give up the certificates that Cassandra has lost (needs --reason)")
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		if *to != "cassandra" && *to != "embedded" {
+			return fault.New(fault.Invalid, "usage", "--to must be cassandra or embedded").Do("run `csm ledger migrate --to cassandra`")
+		}
+		body := map[string]any{"to": *to, "abandonMissing": *abandon, "reason": s.Reason}
+		if err := s.ConfirmPost(path+":migrate", body); err != nil {
+			return err
+		}
+		return jobscli.Start(s, path+":migrate", body)
+	})
+}
+
+func verify(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "verify", Short: "Check every certificate on Cassandra against the state", Args: cobra.NoArgs,
+		Long: "The command starts a job that reads, decrypts and hashes each certificate. It writes again what the state still has,\n" +
+			"and fails if any other certificate is missing or damaged.",
+		Example: "  csm ledger verify --wait"}
+	return a.Run(c, func(s *cli.Session, _ []string) error { return jobscli.Start(s, path+":verify", nil) })
+}
