@@ -20,40 +20,40 @@ import (
 
 // Ledger says where certificates and audit events are stored.
 type Ledger struct {
-	Name      string    
-	Phase     string    
-	SinceTime time.Time 
-	Keyspace  string    
-	Job       string    
+	Name      string    `json:"name" example:"system/ledger"`
+	Phase     string    `json:"phase" enum:"embedded,migrating-to-cassandra,cassandra,migrating-to-embedded" doc:"the kind, or a migration"`
+	SinceTime time.Time `json:"sinceTime,omitzero" doc:"when the phase began; absent if the ledger was never migrated"`
+	Keyspace  string    `json:"keyspace,omitempty" example:"csm" doc:"as the answering controller is configured"`
+	Job       string    `json:"job,omitempty" example:"system/jobs/ledger-4f2a9c1e" doc:"an unfinished migration or verification"`
 
-	Outbox      LedgerOutbox       
-	Controllers []LedgerAccess     
-	Conditions  []health.Condition 
+	Outbox      LedgerOutbox       `json:"outbox"`
+	Controllers []LedgerAccess     `json:"controllers"`
+	Conditions  []health.Condition `json:"conditions"`
 }
 
 // LedgerOutbox counts the certificates that Cassandra does not hold yet. It is empty unless the phase is cassandra.
 type LedgerOutbox struct {
-	Certificates int64     
-	Limit        int64     
-	OldestTime   time.Time 
+	Certificates int64     `json:"certificates" example:"12"`
+	Limit        int64     `json:"limit" example:"100000" doc:"at this number, application certificates are refused"`
+	OldestTime   time.Time `json:"oldestTime,omitzero" doc:"when the oldest of them was issued"`
 }
 
 // LedgerAccess is what a controller last reported about its connection to Cassandra.
 type LedgerAccess struct {
-	Controller string    
-	Problem    string    
-	SinceTime  time.Time 
+	Controller string    `json:"controller" example:"csm1"`
+	Problem    string    `json:"problem,omitempty" example:"ledger-unreachable" doc:"absent if it can read the ledger"`
+	SinceTime  time.Time `json:"sinceTime,omitzero"`
 }
 
 // LedgerMigration asks for another kind of ledger.
 type LedgerMigration struct {
-	To             string 
-	AbandonMissing bool   
-	Reason         string 
+	To             string `json:"to" enum:"embedded,cassandra" example:"cassandra"`
+	AbandonMissing bool   `json:"abandonMissing,omitempty" doc:"to embedded only: give up the certificate bodies that Cassandra has lost"`
+	Reason         string `json:"reason,omitempty" maxLength:"1024" example:"the state outgrew its disk" doc:"required with abandonMissing"`
 }
 
 type migrateRequest struct {
-	rest.Write
+	rest.Created
 	Body LedgerMigration
 }
 
@@ -139,7 +139,7 @@ func (s service) checkMigration(ctx context.Context, m LedgerMigration) (outbox.
 
 func (s service) describeMigration(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	m := rest.BodyOf[LedgerMigration](c)
-	status, err := s.checkMigration(ctx, *m)
+	status, err := s.checkMigration(ctx, m)
 	if err != nil {
 		return err
 	}
@@ -157,7 +157,7 @@ func (s service) describeMigration(ctx context.Context, c *rest.Call, p *plan.Pl
 	return nil
 }
 
-func (s service) verify(ctx context.Context, _ *struct{ rest.Write }) (*rest.One[jobsapi.Job], error) {
+func (s service) verify(ctx context.Context, _ *struct{ rest.Created }) (*rest.One[jobsapi.Job], error) {
 	status, err := s.status(ctx)
 	if err != nil {
 		return nil, err
