@@ -27,7 +27,7 @@ func (s *Store) Fill(ctx context.Context, missing []*ledger.Certificate) error {
 		if !intact {
 			return incomplete("the certificate %s is missing or damaged on Cassandra", c.Name)
 		}
-		c.DER, c.BodyLost = der, der == nil
+		c.DER, c.Withheld = der, der == nil
 	}
 	return nil
 }
@@ -53,7 +53,7 @@ func (s *Store) locate(ctx context.Context, missing []*ledger.Certificate) (remo
 			case len(r.DER) > 0:
 				c.DER = r.DER
 			case inState && r.Seq > status.CertificatesThrough:
-				c.BodyLost = true
+				c.Withheld = true
 			case inState || status.Phase != outbox.Embedded: // the archive may just have taken the row
 				remote, sums = append(remote, c), append(sums, sum)
 			}

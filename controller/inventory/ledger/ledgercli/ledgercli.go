@@ -51,11 +51,10 @@ func status(a *cli.App) *cobra.Command {
 		if l.Keyspace != "" {
 			p.Add("keyspace", "%s", l.Keyspace)
 		}
-		if l.Phase == "cassandra" {
-			p.Add("outbox", "%d of %d certificates", l.Outbox.Certificates, l.Outbox.Limit)
-		}
 		if !l.Outbox.OldestTime.IsZero() {
-			p.Add("oldest in outbox", "%s", s.Ago(l.Outbox.OldestTime))
+			p.Add("outbox", "%d of %d certificates, the oldest from %s", l.Outbox.Certificates, l.Outbox.Limit, s.Ago(l.Outbox.OldestTime))
+		} else if l.Phase == "cassandra" {
+			p.Add("outbox", "empty; it can hold %d certificates", l.Outbox.Limit)
 		}
 		if l.Keyspace != "" || l.Phase != "embedded" {
 			for _, c := range l.Controllers {

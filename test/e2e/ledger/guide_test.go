@@ -1,0 +1,77 @@
+//go:build linux
+
+package ledger_test
+
+import (
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+)
+
+func TestTheLedgerGuide(t *testing.T) {
+	const limit = 40
+	node := startNode(t)
+	s := newSite(t, node.YAML("csm")+fmt.Sprintf("  outbox_limit: %d\n", limit), "eu-west", "us-east")
+	s.issueMany(2 * limit)
+	s.follow("Connect", "embedded")
+	s.awaitConnected()
+	s.underLoad(func() { s.follow("Migrate", "succeeded", "outbox") })
+	s.await("empty")
+	s.prints("csm ledger migrate --to cassandra --yes", 1, "already")
+
+	node.Kill()
+	outage := s.blocks("When Cassandra is down")
+	s.holds(s.Follow(t, outage[0]), fmt.Sprintf("1 of %d", limit))
+	s.issueMany(limit - 1)
+	var refusal *controllers.Problem
+	if _, err := s.issue(); !errors.As(err, &refusal) || refusal.Reason != "outbox-full" {
+		t.Fatalf("a full outbox answers %v", err)
+	}
+	s.await("ledger-unreachable", "application certificates are refused")
+	s.servesWithoutCassandra()
+
+	must(t, node.Restart(t.Context()))
+	s.await("empty")
+	s.Follow(t, outage[1])
+	s.awaitConnected()
+	s.issueMany(1)
+	s.findAll()
+	var again certificate
+	must(t, s.API.Do(t.Context(), http.MethodPost, certificatesPath+":issue", s.request(s.issued[1].DNS[0]), &again))
+	if again.PEM != s.issued[1].PEM {
+		t.Error("a repeated request got another certificate")
+	}
+	s.follow("Verify", "succeeded")
+
+	s.underLoad(func() { s.follow("Go back", "succeeded") })
+	node.Kill()
+	s.findAll()
+	s.prints("csm audit search --action ledger.migrate", 0, "ledger.migrate")
+	var sums struct{ Consistent bool }
+	if err := s.API.Do(t.Context(), http.MethodPost, "/v1/system:verify", struct{}{}, &sums); err != nil || !sums.Consistent {
+		t.Errorf("the controllers hold different states: %v", err)
+	}
+}
+
+// servesWithoutCassandra checks the guide's table, with a full outbox and a certificate whose body is on Cassandra.
+func (s *site) servesWithoutCassandra() {
+	t, old := s.t, s.issued[0]
+	_, err := s.Controllers[0].Command(t.Context(), "admin", "add", "bob", "--role", "admin", "--out", filepath.Join(s.Shell.Dir, "bob.pem"))
+	must(t, err)
+	s.prints("csm certificate search app1.ledger", 0, "cannot be read")
+	s.prints("csm certificate export "+old.Name+" --out old.pem", 5, "Cassandra")
+	s.prints("csm certificate revoke "+old.Name+" --why superseded --yes --reason test", 0)
+
+	_, issuer := pem.Decode([]byte(old.Chain))
+	must(t, os.WriteFile(filepath.Join(s.Shell.Dir, "issuer.pem"), issuer, 0o600))
+	must(t, os.WriteFile(filepath.Join(s.Shell.Dir, "revoked.pem"), []byte(old.PEM), 0o600))
+	s.prints("OCSPCHECK", 0, "revoked")
+	_ = time.Second
+}

@@ -1,0 +1,238 @@
+//go:build linux
+
+package ledger_test
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/ledgerring"
+	"github.com/cassandra-security-manager/csm/test/harness/manual"
+	"github.com/cassandra-security-manager/csm/test/harness/process"
+	"github.com/cassandra-security-manager/csm/test/harness/programs"
+)
+
+const (
+	certificatesPath = "/v1/tenants/default/certificates"
+	patience         = 3 * time.Minute
+)
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func fullTier(t *testing.T) {
+	if os.Getenv("CSM_TEST_FULL") == "" {
+		t.Skip("set CSM_TEST_FULL=1 to run it")
+	}
+}
+
+func startNode(t *testing.T) *ledgerring.Node {
+	if testing.Short() {
+		t.Skip("real programs are left out of -short runs")
+	}
+	n, err := ledgerring.Start(context.Background(), t.TempDir())
+	must(t, err)
+	t.Cleanup(func() { n.Stop() })
+	return n
+}
+
+// site is the reader of the guide: an administrator of controllers that know a Cassandra node.
+type site struct {
+	*controllers.Plane
+	manual.Shell
+	t   *testing.T
+	key *ecdsa.PrivateKey
+
+	count atomic.Int64
+	mu    sync.Mutex
+	// issued holds every certificate that a controller has handed out.
+	issued []certificate
+}
+
+type certificate struct {
+	Name, PEM, Chain, State, Issuer string
+	DNS                             []string
+	Withheld                        bool
+}
+
+func newSite(t *testing.T, section string, regions ...string) *site {
+	bin := programs.Dir(t)
+	addresses, err := process.Claim(180, len(regions), 9640, 9641, 9642, 9643, 9644)
+	must(t, err)
+	t.Cleanup(addresses.Release)
+	p, err := controllers.Start(t.Context(), controllers.Options{Dir: t.TempDir(), Bin: bin, Host: addresses.Host, Root: "lab",
+		Regions: regions, Extra: section + fmt.Sprintf("backup: {to: \"file://%s\"}\n", t.TempDir())})
+	if p != nil {
+		t.Cleanup(func() {
+			if t.Failed() {
+				t.Log(p.Tails(20))
+			}
+			p.Stop()
+		})
+	}
+	must(t, err)
+	s := &site{Plane: p, Shell: manual.Shell{Dir: t.TempDir(), Bin: bin}, t: t}
+	s.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	must(t, err)
+	s.Shell.Env = []string{"CSM_CONFIG=" + filepath.Join(s.Shell.Dir, "csm.yaml")}
+	s.Run(t, fmt.Sprintf("csm context set all --server https://%s --ca-pin %s --cert %[3]s --key %[3]s",
+		p.Controllers[0].Address(9640), p.API.Pin, p.AdminFile))
+	return s
+}
+
+func (s *site) request(name string) map[string]string {
+	csr, _ := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{DNSNames: []string{name}}, s.key)
+	return map[string]string{"authority": "root", "requestId": name,
+		"csr": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr}))}
+}
+
+func (s *site) issue() (c certificate, err error) {
+	body := s.request(fmt.Sprintf("app%d.ledger.example", s.count.Add(1)))
+	if err = s.API.Do(s.t.Context(), http.MethodPost, certificatesPath+":issue", body, &c); err == nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.issued = append(s.issued, c)
+	}
+	return c, err
+}
+
+func (s *site) issueMany(n int) {
+	s.t.Helper()
+	for range n {
+		_, err := s.issue()
+		must(s.t, err)
+	}
+}
+
+// underLoad issues certificates and reads them back for as long as work runs. No request may fail.
+func (s *site) underLoad(work func()) {
+	done := make(chan struct{})
+	var clients sync.WaitGroup
+	defer clients.Wait()
+	defer close(done)
+	clients.Go(func() {
+		for tick := time.Tick(50 * time.Millisecond); ; {
+			c, err := s.issue()
+			if err == nil {
+				err = s.check(c)
+			}
+			if err == nil {
+				err = s.check(s.issued[len(s.issued)/2])
+			}
+			if err != nil {
+				s.t.Errorf("under load: %v", err)
+				return
+			}
+			select {
+			case <-done:
+				return
+			case <-tick:
+			}
+		}
+	})
+	work()
+}
+
+func (s *site) check(want certificate) error {
+	var got certificate
+	err := s.API.Do(s.t.Context(), http.MethodGet, "/v1/"+want.Name, nil, &got)
+	if err == nil && got.PEM != want.PEM {
+		err = fmt.Errorf("%s has another PEM than when it was issued", want.Name)
+	}
+	return err
+}
+
+// findAll requires that each controller finds every issued certificate by its name, with all its content.
+func (s *site) findAll() {
+	s.t.Helper()
+	for _, c := range s.Controllers {
+		var page struct{ Items []certificate }
+		must(s.t, controllers.Eventually(s.t.Context(), patience, func() error {
+			page.Items = nil
+			path := certificatesPath + ":search?query=.ledger.example&pageSize=1000&orderBy=createTime"
+			if err := s.API.On(s.t.Context(), c.Address(9640), http.MethodGet, path, nil, &page); err != nil {
+				return err
+			}
+			if !slices.EqualFunc(page.Items, s.issued, func(a, b certificate) bool { return a.Name == b.Name && slices.Equal(a.DNS, b.DNS) }) {
+				return fmt.Errorf("%s finds %d of %d certificates, or not their names", c.Name, len(page.Items), len(s.issued))
+			}
+			return nil
+		}))
+	}
+	for _, c := range s.issued {
+		must(s.t, s.check(c))
+	}
+}
+
+func (s *site) holds(out string, words ...string) {
+	s.t.Helper()
+	for _, word := range words {
+		if !strings.Contains(out, word) {
+			s.t.Errorf("%q is not in:\n%s", word, out)
+		}
+	}
+}
+
+func (s *site) prints(script string, code int, words ...string) {
+	s.t.Helper()
+	out, got := s.Try(s.t, script)
+	s.holds(out, words...)
+	if got != code {
+		s.t.Fatalf("%s: exit code %d, want %d: %s", script, got, code, out)
+	}
+}
+
+// await repeats `csm ledger status` until it prints all the words.
+func (s *site) await(words ...string) {
+	s.t.Helper()
+	must(s.t, controllers.Eventually(s.t.Context(), patience, func() error {
+		out, _ := s.Try(s.t, "csm ledger status")
+		if slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(out, word) }) {
+			return fmt.Errorf("the status does not have %q: %s", words, out)
+		}
+		return nil
+	}))
+}
+
+// awaitConnected returns when every controller has reported that it reads the ledger.
+func (s *site) awaitConnected() {
+	s.t.Helper()
+	must(s.t, controllers.Eventually(s.t.Context(), patience, func() error {
+		if out, _ := s.Try(s.t, "csm ledger status"); strings.Count(out, "connected") != len(s.Controllers) {
+			return fmt.Errorf("not all controllers are connected: %s", out)
+		}
+		return nil
+	}))
+}
+
+func (s *site) blocks(section string) []manual.Block {
+	return manual.Read(s.t, "guides/ledger.md").Section(s.t, section).Blocks("sh")
+}
+
+func (s *site) follow(section string, words ...string) {
+	s.t.Helper()
+	var out string
+	for _, b := range s.blocks(section) {
+		out += s.Follow(s.t, b)
+	}
+	s.holds(out, words...)
+}
