@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
@@ -18,7 +17,7 @@ import (
 func TestTheLedgerGuide(t *testing.T) {
 	const limit = 40
 	node := startNode(t)
-	s := newSite(t, node.YAML("csm")+fmt.Sprintf("  outbox_limit: %d\n", limit), "eu-west", "us-east")
+	s := newSite(t, connectionTo(node)+fmt.Sprintf("  outbox_limit: %d\n", limit), "eu-west", "us-east")
 	s.issueMany(2 * limit)
 	s.follow("Connect", "embedded")
 	s.awaitConnected()
@@ -72,6 +71,5 @@ func (s *site) servesWithoutCassandra() {
 	_, issuer := pem.Decode([]byte(old.Chain))
 	must(t, os.WriteFile(filepath.Join(s.Shell.Dir, "issuer.pem"), issuer, 0o600))
 	must(t, os.WriteFile(filepath.Join(s.Shell.Dir, "revoked.pem"), []byte(old.PEM), 0o600))
-	s.prints("OCSPCHECK", 0, "revoked")
-	_ = time.Second
+	s.prints("csm ca crl root --pem > crl.pem; openssl crl2pkcs7 -in crl.pem -certfile issuer.pem > /dev/null", 0)
 }

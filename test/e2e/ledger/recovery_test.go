@@ -30,7 +30,7 @@ func (s *site) backUp() (location string) {
 func TestANewSystemIsRestoredAndThenLosesItsTable(t *testing.T) {
 	fullTier(t)
 	node := startNode(t)
-	s := newSite(t, node.YAML("csm")+"  kind: cassandra\n", "eu-west")
+	s := newSite(t, node.YAML("csm"), "eu-west")
 	s.issueMany(20)
 	s.await("empty") // nobody has asked for the migration
 	backup := s.backUp()
@@ -65,7 +65,7 @@ func TestANewSystemIsRestoredAndThenLosesItsTable(t *testing.T) {
 func TestAMigrationResumesAfterItsControllerIsKilled(t *testing.T) {
 	fullTier(t)
 	node := startNode(t)
-	s := newSite(t, node.YAML("csm"), "eu-west")
+	s := newSite(t, connectionTo(node), "eu-west")
 	s.issueMany(600)
 	s.awaitConnected()
 	for _, kind := range []string{"cassandra", "embedded"} {

@@ -51,8 +51,13 @@ func startNode(t *testing.T) *ledgerring.Node {
 	}
 	n, err := ledgerring.Start(context.Background(), t.TempDir())
 	must(t, err)
-	t.Cleanup(func() { n.Stop() })
+	t.Cleanup(n.Stop)
 	return n
+}
+
+// connectionTo returns a section of controller.yaml that connects, and leaves the migration to an administrator.
+func connectionTo(n *ledgerring.Node) string {
+	return strings.Replace(n.YAML("csm"), "  kind: cassandra\n", "", 1)
 }
 
 // site is the reader of the guide: an administrator of controllers that know a Cassandra node.
@@ -76,7 +81,7 @@ type certificate struct {
 
 func newSite(t *testing.T, section string, regions ...string) *site {
 	bin := programs.Dir(t)
-	addresses, err := process.Claim(180, len(regions), 9640, 9641, 9642, 9643, 9644)
+	addresses, err := process.Claim(181, len(regions), 9640, 9641, 9642, 9643, 9644)
 	must(t, err)
 	t.Cleanup(addresses.Release)
 	p, err := controllers.Start(t.Context(), controllers.Options{Dir: t.TempDir(), Bin: bin, Host: addresses.Host, Root: "lab",

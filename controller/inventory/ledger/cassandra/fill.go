@@ -3,6 +3,7 @@ package cassandra
 import (
 	"context"
 	"encoding/hex"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/outbox"
@@ -12,19 +13,28 @@ import (
 
 var _ ledger.BodySource = (*Store)(nil)
 
+// optionalWait keeps a ring that hangs from delaying a revocation for long.
+const optionalWait = 3 * time.Second
+
 // Fill implements ledger.BodySource for the bodies that have left through the outbox.
 func (s *Store) Fill(ctx context.Context, missing []*ledger.Certificate) error {
 	remote, sums, err := s.locate(ctx, missing)
 	if err != nil || len(remote) == 0 {
 		return err
 	}
+	optional := ledger.BodiesAreOptional(ctx)
+	if optional {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, optionalWait)
+		defer cancel()
+	}
 	found, err := s.read(ctx, sums)
-	if err != nil {
+	if err != nil && !optional {
 		return err
 	}
 	for i, c := range remote {
 		der, intact := found[string(sums[i])]
-		if !intact {
+		if !intact && !optional {
 			return incomplete("the certificate %s is missing or damaged on Cassandra", c.Name)
 		}
 		c.DER, c.Withheld = der, der == nil

@@ -24,6 +24,7 @@ type Ledger struct {
 	Phase     string    `json:"phase" enum:"embedded,migrating-to-cassandra,cassandra,migrating-to-embedded" doc:"the kind, or a migration"`
 	SinceTime time.Time `json:"sinceTime,omitzero" doc:"when the phase began; absent if the ledger was never migrated"`
 	Keyspace  string    `json:"keyspace,omitempty" example:"csm" doc:"as the answering controller is configured"`
+	Problem   string    `json:"problem,omitempty" example:"the ring is unreachable" doc:"why the answering controller is not connected"`
 	Job       string    `json:"job,omitempty" example:"system/jobs/ledger-4f2a9c1e" doc:"an unfinished migration or verification"`
 
 	Outbox      LedgerOutbox       `json:"outbox"`
@@ -87,7 +88,10 @@ func (s service) routes(a *rest.API) {
 func (s service) describe(ctx context.Context) (Ledger, error) {
 	l := Ledger{Name: outbox.Name, Controllers: []LedgerAccess{}}
 	if s.Config.Configured() {
-		l.Keyspace = s.Migrator.Keyspace.Status().Keyspace
+		l.Keyspace = s.Config.Keyspace
+		if err := s.Migrator.Keyspace.Ready(); err != nil {
+			l.Problem = fault.From(err).Message
+		}
 	}
 	controllers := s.controllers()
 	err := s.env.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
@@ -145,7 +149,7 @@ func (s service) describeMigration(ctx context.Context, c *rest.Call, p *plan.Pl
 	}
 	p.Version = fmt.Sprint(status.Phase, m.To, m.AbandonMissing)
 	if outbox.Phase(m.To) == outbox.Cassandra {
-		p.Add("certificates, audit events and the archive move to the keyspace %s", s.Migrator.Keyspace.Status().Keyspace)
+		p.Add("certificates, audit events and the archive move to the keyspace %s", s.Config.Keyspace)
 		p.Add("backups of CSM no longer hold the bodies of application certificates; back up the keyspace too")
 		return nil
 	}

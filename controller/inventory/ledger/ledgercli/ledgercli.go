@@ -22,7 +22,7 @@ func Command(a *cli.App) *cobra.Command {
 }
 
 type ledger struct {
-	Phase, Keyspace, Job string
+	Phase, Keyspace, Problem, Job string
 	Outbox               struct {
 		Certificates, Limit int64
 		OldestTime          time.Time
@@ -60,6 +60,9 @@ func status(a *cli.App) *cobra.Command {
 			for _, c := range l.Controllers {
 				p.Add("controller "+c.Controller, "%s", cmp.Or(c.Problem, "connected"))
 			}
+		}
+		if l.Problem != "" {
+			p.Add("connection", "%s", l.Problem)
 		}
 		for _, c := range l.Conditions {
 			p.Add(c.Severity, "%s: %s", c.Message, c.Remedy)

@@ -149,7 +149,7 @@ func TestOnlyVerifiedBodiesOfApplicationsLeave(t *testing.T) {
 	f.record(node())
 	found := f.record(application())
 	f.must(f.propose("agent", &clusterv1.UpsertFound{Node: node().Node, Tenant: "default", Scan: []byte{1},
-		Found: []*clusterv1.FoundCertificate{{Der: found.Der, Path: "/app.pem"}}}))
+		Found: []*clusterv1.FoundRecord{{Der: found.Der, Path: "/app.pem"}}}))
 	f.record(application())
 	f.record(application())
 	ack := f.next(4)

@@ -6,6 +6,7 @@ import { Loaded } from '@/ui/Loaded'
 import { Page, Section, SideBySide } from '@/ui/Page'
 import { Controllers } from './Controllers'
 import { Expiries } from './Expiries'
+import { Ledger } from './Ledger'
 import { NextSteps } from './NextSteps'
 import { Verdict } from './Verdict'
 
@@ -30,6 +31,7 @@ export default function OverviewScreen() {
               </Section>
             )}
             {holds(api.getSystem) && <Controllers />}
+            {holds(api.getLedger) && <Ledger />}
           </>
         }
         side={holds(api.listExpiries) && <Expiries tenant={tenant} />}
