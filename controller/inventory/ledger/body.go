@@ -25,6 +25,17 @@ func (l *Replicated) WithBodies(s BodySource) *Replicated {
 	return &with
 }
 
+type optionalKey struct{}
+
+// OptionalBodies returns a context in which a source that is down or has lost a body sets Withheld instead of failing.
+// It is for callers that need only the row, such as a revocation.
+func OptionalBodies(ctx context.Context) context.Context {
+	return context.WithValue(ctx, optionalKey{}, true)
+}
+
+// BodiesAreOptional reports whether ctx comes from OptionalBodies.
+func BodiesAreOptional(ctx context.Context) bool { return ctx.Value(optionalKey{}) != nil }
+
 // Fill gives each certificate that lacks them its DER, subject and names. It sets Withheld instead if the tenant's key
 // was shredded, or if the key is in another region and ctx allows partial results.
 func (l *Replicated) Fill(ctx context.Context, all []*Certificate) error {

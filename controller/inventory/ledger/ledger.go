@@ -93,7 +93,8 @@ type Certificate struct {
 	// Archived means that the certificate has left the state. It can no longer be revoked.
 	Archived bool
 	// Sealed means that the state holds the DER, Subject and Names only under the tenant's key. Never copy them into a
-	// command. Withheld means that they are empty, because that key is shredded or in another region.
+	// command. Withheld means that they are empty, because that key is shredded or in another region, or that the
+	// DER and Names are lost or out of reach on Cassandra.
 	Sealed, Withheld bool
 }
 

@@ -45,13 +45,14 @@ func (e *Endpoint) revoke(ctx context.Context, q *request) (response, error) {
 		return response{}, malformed("the certificate is not DER in base64url")
 	}
 	sum := sha256.Sum256(der)
-	c, err := e.Ledger.Get(ctx, ledger.Name(q.directory.Tenant, sum[:]))
+	c, err := e.Ledger.Get(ledger.OptionalBodies(ctx), ledger.Name(q.directory.Tenant, sum[:]))
 	if fault.Is(err, fault.NotFound) || err == nil && !fromACME(c) {
 		err = noCertificate()
 	}
 	if err != nil {
 		return response{}, err
 	}
+	c.DER = der // it has the same SHA-256, so a revocation does not wait for Cassandra
 	if err := e.checkMayRevoke(ctx, q, c, in.Reason); err != nil {
 		return response{}, err
 	}

@@ -80,6 +80,9 @@ func (s *api) listVisible(ctx context.Context, f ledger.Filter, page ledger.Page
 		return nil, "", err
 	}
 	f.Scopes = v.scopes(f.Tenant)
+	if len(v.applications) == 0 { // only their certificates are recognised by the body
+		ctx = ledger.OptionalBodies(ctx)
+	}
 	items, next, err := s.Ledger.List(ctx, f, page)
 	// The ledger also finds certificates that share only some of their names with an application.
 	return slices.DeleteFunc(items, func(c ledger.Certificate) bool { return !v.includes(&c) }), next, err
@@ -93,6 +96,9 @@ func (s *api) authorizeCertificate(ctx context.Context, permission, name string)
 		return err
 	}
 	if v.reach.Touches(name) {
+		if len(v.applications) == 0 {
+			ctx = ledger.OptionalBodies(ctx)
+		}
 		c, err := s.issued(ctx, name)
 		if err == nil && v.includes(c) {
 			return nil

@@ -51,7 +51,7 @@ type Certificate struct {
 	RevokeTime      time.Time         `json:"revokeTime,omitzero"`
 	RevokeReason    string            `json:"revokeReason,omitempty"`
 	Archived        bool              `json:"archived,omitempty" doc:"it has moved to the archive, and can no longer be revoked"`
-	Withheld        bool              `json:"withheld,omitempty" doc:"its subject and names are left out, because its tenant's key is in other regions or shredded"`
+	Withheld        bool              `json:"withheld,omitempty" doc:"its names are left out: its tenant's key is in other regions or shredded, or Cassandra does not return it"`
 	PEM             string            `json:"pem,omitempty" doc:"the certificate; in the answer to one, not in lists"`
 	Chain           string            `json:"chain,omitempty" doc:"PEM, leaf first, without the root; in the answer to :issue"`
 }
@@ -93,7 +93,7 @@ func (p CertificatePath) name() string {
 
 func (s *api) certificates() {
 	s.Kind("certificates", func(ctx context.Context, name string) (any, error) {
-		c, err := s.Ledger.Get(partial.Allow(ctx), name)
+		c, err := s.Ledger.Get(ledger.OptionalBodies(partial.Allow(ctx)), name)
 		if err != nil {
 			return nil, err
 		}

@@ -36,9 +36,12 @@ func (s *api) unblockedKeyWarning(reason ledger.Reason, template string) string 
 	return "WARNING: the compromised key can get new certificates until the upgrade is finalized: " + state.NotFinalized + ". "
 }
 
+// withoutBodies lets a revocation work while Cassandra or the tenant's regions are down.
+func withoutBodies(ctx context.Context) context.Context { return ledger.OptionalBodies(partial.Allow(ctx)) }
+
 // refuseArchived leaves all other errors to the revocation: a lagging controller must not delay one.
 func (s *api) refuseArchived(ctx context.Context, name string) error {
-	if c, err := s.Ledger.Get(ctx, name); err == nil && c.Archived {
+	if c, err := s.Ledger.Get(withoutBodies(ctx), name); err == nil && c.Archived {
 		return fault.New(fault.Refused, "certificate-archived", "the certificate expired on %s and is archived",
 			c.NotAfter.Format(time.DateOnly)).
 			Do("no client accepts it; to find valid ones with the same key, filter by keySha256=%s", c.KeySHA256)
@@ -76,7 +79,7 @@ func (s *api) revoking() {
 						r.Time.Format(time.RFC3339), r.Reason) + out.Notice
 				}
 			}
-			c, err := s.oneCertificate(partial.Allow(ctx), in.name()) // revoking works while the tenant's regions are down
+			c, err := s.oneCertificate(withoutBodies(ctx), in.name())
 			if err != nil {
 				return nil, err
 			}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
-	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -52,7 +51,7 @@ func (s *api) revokingMany() {
 					"bulk revocation works when the upgrade is finalized; nothing was revoked").
 					Do("revoke each certificate by its fingerprint now (`csm certificate list`), or " + state.NotFinalized)
 			}
-			ctx = partial.Allow(ctx) // the selection needs no names
+			ctx = withoutBodies(ctx) // the selection needs no names
 			out := RevokedMany{Notice: issuance.RevocationNote}
 			if in.ValidateOnly {
 				out.Matching, out.Selection, err = s.selection(ctx, f)

@@ -145,7 +145,7 @@ type Proof struct {
 type Certificate struct {
 	Name, State, Serial, Subject, Issuer, Cluster, Node, Store, Template, Identity, Algorithm, Actor, PEM, Chain, RevokeReason string
 
-	Archived bool
+	Archived, Withheld bool
 
 	DNS, IPs, URIs, Policies                               []string
 	TemplateVersion                                        uint32
