@@ -57,6 +57,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/inventoryapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory/keyspace"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/outbox"
 	"github.com/cassandra-security-manager/csm/controller/inventory/report"
 	"github.com/cassandra-security-manager/csm/controller/inventory/report/reportapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory/report/trend"
@@ -186,7 +187,7 @@ var features = []struct {
 	{state.Module{Name: "tracing"}, func(s Services) feature.Feature { return s.Traces.Feature() }},
 	{authority.Module(), Services.authority},
 	{rules.Module(), Services.rules},
-	{ledger.Module(authority.Issuers{}, rules.Guard(move.Guard), tenant.Guard, acme.Guard), Services.issuance},
+	{ledger.Module(authority.Issuers{}, rules.Guard(move.Guard), tenant.Guard, acme.Guard, outbox.Guard), Services.issuance},
 	{serverkeys.Module(), nil},
 	{acme.Module(), Services.acme},
 	{fleet.Module(rollout.Gate{}, rotation.Guard(), migration.Gate{}), Services.fleet},
@@ -207,6 +208,7 @@ var features = []struct {
 	{notify.Module(), Services.notify},
 	{alert.Module(), nil},
 	{state.Module{Name: "keyspace"}, Services.keyspace},
+	{outbox.Module(), Services.ledger},
 	{archiveModule(), Services.archive},
 	{backup.Module(), Services.backup},
 	{report.Module(), Services.reports},
@@ -227,7 +229,9 @@ var features = []struct {
 		migration.DeleteTenant,
 		servicelevel.DeleteTenant, compliance.DeleteTenant, scan.DeleteTenant),
 		Services.tenants},
-	{keyring.BindModule(), func(s Services) feature.Feature { return residencyapi.Feature(s.Env, s.Keyring, s.Router) }},
+	{keyring.BindModule(outbox.CheckNoBodiesOutside), func(s Services) feature.Feature {
+		return residencyapi.Feature(s.Env, s.Keyring, s.Router)
+	}},
 	{scan.Module(), func(s Services) feature.Feature { return scanapi.Feature(s.Env) }},
 	{state.Module{Name: "inventory"}, func(s Services) feature.Feature { return inventoryapi.Feature(s.Env, s.Ledger) }},
 	{approval.Module(), Services.approvals},

@@ -1,14 +1,19 @@
 package server
 
 import (
-	"context"
-
 	"github.com/cassandra-security-manager/csm/controller/inventory/keyspace/keyspaceapi"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/cassandra"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/ledgerapi"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/outbox"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 func (s Services) keyspace() feature.Feature {
 	return keyspaceapi.Feature(s.Env, keyspaceapi.Deps{Keyspace: s.Keyspace, Authorities: s.Authorities, Issuance: s.Issuance,
-		InUse: func(context.Context, state.Querier) (bool, error) { return false, nil }})
+		InUse: outbox.InUse})
+}
+
+func (s Services) ledger() feature.Feature {
+	store := &cassandra.Store{Keyspace: s.Keyspace, State: s.Env.Store, Log: s.Env.Log, Keys: s.Keyring, Clock: s.Env.Clock}
+	return ledgerapi.Feature(s.Env, ledgerapi.Deps{Config: s.Config.Ledger, Migrator: cassandra.Migrator{Store: store}})
 }

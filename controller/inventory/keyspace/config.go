@@ -24,7 +24,7 @@ const (
 
 // Config is the section ledger of controller.yaml.
 type Config struct {
-	// `embedded` or `cassandra`. Records that exist move only with `csm ledger migrate`.
+	// `cassandra` starts the first migration by itself. After that, only `csm ledger migrate` changes the kind.
 	Kind string `yaml:"kind"`
 	// Nodes of `datacenter` to contact first, `host` or `host:port`. The controller connects whenever this is set.
 	Hosts []string `yaml:"hosts"`
@@ -42,6 +42,8 @@ type Config struct {
 	Password config.Reference `yaml:"password"`
 	// Time limit of a connection attempt and of a statement, 1s to 1m.
 	Timeout time.Duration `yaml:"timeout"`
+	// Certificates that may wait for the ring, up to 10,000,000. Applications then get no more. The leader's value counts.
+	OutboxLimit int `yaml:"outbox_limit"`
 	// How the controller and the ring verify each other.
 	TLS TLS `yaml:"tls"`
 }
@@ -71,11 +73,13 @@ const (
 	defaultReplicas = 3
 	maxReplicas     = 9
 	maxHosts        = 16
+	maxOutbox       = 10_000_000
 )
 
 // DefaultConfig returns the configuration of the embedded ledger.
 func DefaultConfig() Config {
-	return Config{Kind: Embedded, Keyspace: "csm", CreateSchema: true, Timeout: 10 * time.Second, TLS: TLS{Tenant: "default"}}
+	return Config{Kind: Embedded, Keyspace: "csm", CreateSchema: true, Timeout: 10 * time.Second, OutboxLimit: 100_000,
+		TLS: TLS{Tenant: "default"}}
 }
 
 // Configured reports whether the controller connects to a ring.
@@ -108,6 +112,9 @@ func (c *Config) Check(p *config.Problems) {
 	}
 	if c.Timeout < time.Second || c.Timeout > time.Minute {
 		p.Add("ledger.timeout", fmt.Sprintf("%s is not between 1s and 1m", c.Timeout), "for example timeout: 10s")
+	}
+	if c.OutboxLimit < 1 || c.OutboxLimit > maxOutbox {
+		p.Add("ledger.outbox_limit", fmt.Sprintf("%d is not between 1 and %d", c.OutboxLimit, maxOutbox), "for example outbox_limit: 100000")
 	}
 	c.TLS.check(p)
 }

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"strings"
 
@@ -108,6 +109,26 @@ func nameIDs(ctx context.Context, q state.Querier, seq int64, values []string) (
 		return ids, err
 	}
 	return state.Collect(ctx, q, scanID, `SELECT ? FROM certificate_name_tail WHERE seq = ? LIMIT 1`, inTail, seq)
+}
+
+// nameIDsOfReleased is nameIDs for those of the certificates whose body is on Cassandra, so that their names are not at
+// hand. It reads the whole index of uses, but only if there is such a certificate.
+func nameIDsOfReleased(ctx context.Context, q state.Querier, seqs []int64) (map[int64][]uint64, error) {
+	list, _ := json.Marshal(seqs) // numbers always encode
+	released, err := state.Collect(ctx, q, scanID, `SELECT c.seq FROM json_each(?) v CROSS JOIN certificates c ON c.seq = v.value
+		WHERE length(c.der) = 0 AND NOT EXISTS (SELECT 1 FROM sealed_certificates s WHERE s.seq = c.seq)`, string(list))
+	if err != nil || len(released) == 0 {
+		return nil, err
+	}
+	uses, err := state.Collect(ctx, q, func(row state.Scanner) (use [2]int64, err error) {
+		err = row.Scan(&use[0], &use[1])
+		return use, err
+	}, `SELECT seq, name FROM certificate_name_uses WHERE +seq IN (SELECT value FROM json_each(?))`, string(list))
+	ids := map[int64][]uint64{}
+	for _, use := range uses {
+		ids[use[0]] = append(ids[use[0]], uint64(use[1]))
+	}
+	return ids, err
 }
 
 // deleteNames removes a certificate from the index or the tail, and the names that no other certificate has.

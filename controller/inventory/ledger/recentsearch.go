@@ -15,22 +15,54 @@ import (
 const recentRows = 500
 
 // searchRecent answers a search for a common part of names, such as a domain, from the newest rows. The index of names
-// would first collect every match, which takes seconds among a million. It returns nil unless it finds limit matches.
-func (l *Replicated) searchRecent(ctx context.Context, q state.Querier, f Filter, after *position, limit int) ([]*Certificate, error) {
-	text := parseText(f.Text)
-	parts := []string{text.name, strings.ToLower(f.NameContains)}
+// would first collect every match, which takes seconds among a million. It returns nil unless it fills the page.
+func (l *Replicated) searchRecent(ctx context.Context, s *archiveSearch) ([]*Certificate, error) {
+	text := parseText(s.filter.Text)
+	parts := [2]string{text.name, strings.ToLower(s.filter.NameContains)}
 	onlyNames := text.prefixes == nil && text.serial == nil
-	if !onlyNames || parts[0]+parts[1] == "" || cmp.Or(f.Order, ByNewest) != ByNewest || limit > recentRows {
+	if !onlyNames || parts[0]+parts[1] == "" || cmp.Or(s.filter.Order, ByNewest) != ByNewest || s.limit > recentRows {
 		return nil, nil
 	}
+	found, err := state.Read(ctx, l.store, func(ctx context.Context, q state.Querier) ([]*Certificate, error) {
+		found, err := l.recentCandidates(ctx, q, s, parts)
+		if found == nil {
+			return nil, err
+		}
+		return found, s.selectSegments(ctx, q, found[len(found)-s.limit:])
+	})
+	if err != nil || found == nil {
+		return nil, err
+	}
+	unread := slices.DeleteFunc(slices.Clone(found), func(c *Certificate) bool { return len(c.DER) > 0 })
+	if err := l.Fill(ctx, unread); err != nil {
+		return nil, err
+	}
+	for _, c := range unread {
+		if c.Withheld {
+			return nil, nil
+		}
+		if !hasNamePart(c, parts[0]) || !hasNamePart(c, parts[1]) {
+			found = slices.DeleteFunc(found, func(other *Certificate) bool { return other == c })
+		}
+	}
+	if len(found) < s.limit {
+		return nil, nil
+	}
+	return found[:s.limit], nil
+}
+
+// recentCandidates returns the newest rows that match or have no body, if enough of them are likely to match. Without a
+// body, the subject is the only hint.
+func (l *Replicated) recentCandidates(ctx context.Context, q state.Querier, s *archiveSearch, parts [2]string) ([]*Certificate, error) {
+	f := s.filter
 	f.Text, f.NameContains = "", ""
 	w, err := l.where(f)
 	if err != nil {
 		return nil, err
 	}
 	before := int64(math.MaxInt64)
-	if after != nil {
-		before = int64(after.seq)
+	if s.after != nil {
+		before = int64(s.after.seq)
 	}
 	w.add("c.seq IN (SELECT seq FROM certificates WHERE seq < ? ORDER BY seq DESC LIMIT ?)", before, recentRows)
 	rows, err := q.QueryContext(ctx, `SELECT `+columns+` FROM certificates c NOT INDEXED`+w.String()+` ORDER BY c.seq DESC`, w.args...)
@@ -39,19 +71,21 @@ func (l *Replicated) searchRecent(ctx context.Context, q state.Querier, f Filter
 	}
 	defer rows.Close()
 	var found []*Certificate
-	for rows.Next() {
+	for likely := 0; rows.Next(); {
 		c, err := scanCertificate(rows)
-		if err != nil {
+		if err != nil || len(c.DER) == 0 && c.Subject == "" { // a sealed row has a search of its own
 			return nil, err
 		}
-		if len(c.DER) == 0 { // its names are elsewhere
-			return nil, nil
-		}
-		if !mayHaveNamePart(c, parts[0]) || !mayHaveNamePart(c, parts[1]) {
+		unread := len(c.DER) == 0
+		if !unread && (!mayHaveNamePart(c, parts[0]) || !mayHaveNamePart(c, parts[1])) {
 			continue
 		}
-		if l.complete(c); hasNamePart(c, parts[0]) && hasNamePart(c, parts[1]) {
-			if found = append(found, c); len(found) == limit {
+		if l.complete(c); !unread && (!hasNamePart(c, parts[0]) || !hasNamePart(c, parts[1])) {
+			continue
+		}
+		found = append(found, c)
+		if subject := strings.ToLower(c.Subject); !unread || strings.Contains(subject, parts[0]) && strings.Contains(subject, parts[1]) {
+			if likely++; likely == s.limit {
 				return found, nil
 			}
 		}

@@ -157,25 +157,10 @@ func (l *Replicated) List(ctx context.Context, f Filter, p Page) ([]Certificate,
 			w.add(order.after, key, seq)
 		}
 	}
-	var found []*Certificate
-	err = l.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		if found, err = l.searchRecent(ctx, q, f, search.after, size+1); err != nil || found != nil {
-			return cmp.Or(err, search.selectSegments(ctx, q, found))
-		}
-		if order.key == "" || f.Authority != "" {
-			if err := l.inOrder(ctx, q, f, w); err != nil {
-				return err
-			}
-		}
-		query := `SELECT ` + columns + ` FROM certificates c` + w.String() + ` ORDER BY ` + order.by + ` LIMIT ` + strconv.Itoa(size+1)
-		if found, err = state.Collect(ctx, q, l.scan, query, w.args...); err != nil {
-			return err
-		}
-		if found, err = l.addSealed(ctx, q, &search, found); err != nil {
-			return err
-		}
-		return search.selectSegments(ctx, q, found)
-	})
+	found, err := l.searchRecent(ctx, &search)
+	if err == nil && found == nil {
+		found, err = l.searchIndexes(ctx, &search, w, order)
+	}
 	if err != nil {
 		return nil, "", err
 	}
@@ -195,6 +180,26 @@ func (l *Replicated) List(ctx context.Context, f Filter, p Page) ([]Certificate,
 		out = append(out, *c)
 	}
 	return out, next, nil
+}
+
+// searchIndexes returns the state's part of a page, and selects the segments that may add to it.
+func (l *Replicated) searchIndexes(ctx context.Context, s *archiveSearch, w *where, order ordering) ([]*Certificate, error) {
+	return state.Read(ctx, l.store, func(ctx context.Context, q state.Querier) ([]*Certificate, error) {
+		if order.key == "" || s.filter.Authority != "" {
+			if err := l.inOrder(ctx, q, s.filter, w); err != nil {
+				return nil, err
+			}
+		}
+		query := `SELECT ` + columns + ` FROM certificates c` + w.String() + ` ORDER BY ` + order.by + ` LIMIT ` + strconv.Itoa(s.limit)
+		found, err := state.Collect(ctx, q, l.scan, query, w.args...)
+		if err != nil {
+			return nil, err
+		}
+		if found, err = l.addSealed(ctx, q, s, found); err != nil {
+			return nil, err
+		}
+		return found, s.selectSegments(ctx, q, found)
+	})
 }
 
 // sortedAtMost is the largest number of a CA's certificates that SQLite may sort to produce one page.

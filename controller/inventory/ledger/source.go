@@ -51,6 +51,10 @@ func nextBatch(ctx context.Context, q state.Querier, before, now time.Time) (b a
 	if err != nil {
 		return b, err
 	}
+	released, err := nameIDsOfReleased(ctx, q, due)
+	if err != nil {
+		return b, err
+	}
 	for size := 0; len(due) > 0 && size < batchBytes && len(b.Receipt) < batchReceipt; due = due[1:] {
 		c, err := scanCertificate(q.QueryRowContext(ctx, `SELECT `+columns+` FROM certificates c WHERE c.seq = ?`, due[0]))
 		if err != nil {
@@ -60,9 +64,11 @@ func nextBatch(ctx context.Context, q state.Querier, before, now time.Time) (b a
 		if err != nil {
 			return b, err
 		}
-		ids, err := nameIDs(ctx, q, due[0], names)
-		if err != nil {
-			return b, err
+		ids := released[due[0]]
+		if ids == nil {
+			if ids, err = nameIDs(ctx, q, due[0], names); err != nil {
+				return b, err
+			}
 		}
 		for _, n := range append([]uint64{c.Recorded, c.Revision, uint64(len(ids))}, ids...) {
 			b.Receipt = binary.AppendUvarint(b.Receipt, n)

@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
 	"github.com/cassandra-security-manager/csm/controller/inventory/keyspace"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/cassandra"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/tlstickets"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -129,6 +130,7 @@ func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, 
 	d.Keyspace = NewKeyspace(cfg.Ledger)
 	d.Archive = archive.New(archive.Options{State: store, Log: log, Store: archive.FolderIn(cfg.DataDir), Keys: ring, Clock: clock})
 	certificates := ledger.NewReplicated(store, clock).WithArchive(d.Archive)
+	certificates = certificates.WithBodies(&cassandra.Store{Keyspace: d.Keyspace, State: store, Keys: ring})
 	d.Ledger, d.Archive.Complete = certificates, certificates.CompleteArchived
 	d.Turns = signqueue.New(signqueue.Options{Rate: cfg.Signer.RateLimit, Clock: clock, Observe: d.Metrics.ObserveTurn})
 	d.Rules = rules.New(store, log, clock, issuance.Bases)

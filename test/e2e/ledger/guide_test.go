@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"path"
 	"path/filepath"
 	"testing"
 
@@ -64,12 +65,25 @@ func (s *site) servesWithoutCassandra() {
 	t, old := s.t, s.issued[0]
 	_, err := s.Controllers[0].Command(t.Context(), "admin", "add", "bob", "--role", "admin", "--out", filepath.Join(s.Shell.Dir, "bob.pem"))
 	must(t, err)
-	s.prints("csm certificate search app1.ledger", 0, "cannot be read")
+	s.prints("csm certificate search app1.ledger", 0, "(withheld)")
 	s.prints("csm certificate export "+old.Name+" --out old.pem", 5, "Cassandra")
 	s.prints("csm certificate revoke "+old.Name+" --why superseded --yes --reason test", 0)
 
 	_, issuer := pem.Decode([]byte(old.Chain))
 	must(t, os.WriteFile(filepath.Join(s.Shell.Dir, "issuer.pem"), issuer, 0o600))
 	must(t, os.WriteFile(filepath.Join(s.Shell.Dir, "revoked.pem"), []byte(old.PEM), 0o600))
-	s.prints("csm ca crl root --pem > crl.pem; openssl crl2pkcs7 -in crl.pem -certfile issuer.pem > /dev/null", 0)
+	var ca struct {
+		Issuers []struct{ Name, PublicID string }
+	}
+	must(t, s.API.Do(t.Context(), http.MethodGet, "/v1/"+path.Dir(path.Dir(old.Issuer)), nil, &ca))
+	for _, i := range ca.Issuers {
+		if i.Name == old.Issuer {
+			s.prints(fmt.Sprintf("openssl ocsp -noverify -issuer issuer.pem -cert revoked.pem -url http://%s/ocsp/%s",
+				s.Controllers[0].Address(9643), i.PublicID), 0, "revoked.pem: revoked")
+			s.prints("csm ca crl root --build > /dev/null; csm ca crl root --pem > crl.pem\n"+
+				"openssl verify -crl_check -partial_chain -CAfile issuer.pem -CRLfile crl.pem revoked.pem", 2, "certificate revoked")
+			return
+		}
+	}
+	t.Errorf("the CA has no issuer %s", old.Issuer)
 }

@@ -58,7 +58,7 @@ func TestANewSystemIsRestoredAndThenLosesItsTable(t *testing.T) {
 	s.prints("csm ledger migrate --to embedded --abandon-missing --yes", 2, "reason")
 	s.prints(`csm ledger migrate --to embedded --abandon-missing --reason lost --wait --yes \
 		--plan "$(csm ledger migrate --to embedded --abandon-missing --reason lost --dry-run 2>&1 | grep -Eo '[0-9a-f-]{39}' | head -1)"`, 0)
-	s.prints("csm certificate search app1.ledger", 0, "cannot be read")
+	s.prints("csm certificate search app1.ledger", 0, "(withheld)")
 	s.prints("csm audit search --action ledger.abandon-bodies", 0, "ledger.abandon-bodies")
 }
 

@@ -106,7 +106,7 @@ func newSite(t *testing.T, section string, regions ...string) *site {
 
 func (s *site) request(name string) map[string]string {
 	csr, _ := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{DNSNames: []string{name}}, s.key)
-	return map[string]string{"authority": "root", "requestId": name,
+	return map[string]string{"authority": "root", "subject": name, "requestId": name,
 		"csr": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr}))}
 }
 

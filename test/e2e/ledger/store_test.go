@@ -75,12 +75,12 @@ type fixture struct {
 func newFixture(t *testing.T, k *keyspace.Keyspace) *fixture {
 	sources := []archive.Source{ledger.ArchiveSource()}
 	f := &fixture{t: t}
-	f.log = statetest.New(t, append(archivetest.Modules(sources), ledger.Module(ledgertest.AnyIssuer{}, outbox.Guard()), outbox.Module())...)
+	f.log = statetest.New(t, append(archivetest.Modules(sources), ledger.Module(ledgertest.AnyIssuer{}, outbox.Guard), outbox.Module())...)
 	f.Fixture = archivetest.New(t, f.log, sources...)
 	f.store = &cassandra.Store{Keyspace: k, State: f.log.Store, Log: f, Keys: f.Keyring, Clock: f.log.Clock}
 	f.ledger = ledger.NewReplicated(f.log.Store, f.log.Clock).WithArchive(f.Archive).WithBodies(f.store)
 	f.Archive.Complete = f.ledger.CompleteArchived
-	m := cassandra.Migrator{Store: f.store, MoveHistory: func(context.Context, func(int64, int64)) error { return nil }}
+	m := cassandra.Migrator{Store: f.store}
 	f.Jobs.Register(jobs.Kind{Name: cassandra.JobKind, Run: m.Run})
 	return f
 }

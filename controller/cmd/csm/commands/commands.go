@@ -25,6 +25,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/compliancecli"
 	"github.com/cassandra-security-manager/csm/controller/inventory/forecast/forecastcli"
 	"github.com/cassandra-security-manager/csm/controller/inventory/inventorycli"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/ledgercli"
 	"github.com/cassandra-security-manager/csm/controller/inventory/report/reportcli"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan/scancli"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmcli"
@@ -84,6 +85,7 @@ func Root() *cobra.Command {
 		backupcli.Command,
 		jobscli.Command,
 		archivecli.Command,
+		ledgercli.Command,
 		drillcli.Command,
 		ceremonycli.Command,
 		hsmcli.Command,

@@ -13,7 +13,7 @@ var groups = []struct{ title, commands string }{
 	{"Rings and nodes", "cluster node push pod-rule rollout rotation migration trust gateway emergency"},
 	{"Certificates and CAs", "certificate inventory scan app bundle request acme pipeline template policy ca ceremony offline"},
 	{"People and tenants", "login logout whoami account user session apikey trust-rule group role access approval tenant directory db"},
-	{"Audit and notifications", "audit compliance finding report notify retention"},
+	{"Audit and notifications", "audit compliance finding report notify retention ledger"},
 	{"Keys", "key hsm vault"},
 	{"Controllers", "system backup upgrade drill"},
 	{"This program", "context get api version completion help"},

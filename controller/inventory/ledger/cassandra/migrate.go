@@ -25,7 +25,7 @@ type Task struct {
 // Migrator runs the jobs. Each step follows from the phase and the cursor in the state, so a job resumes anywhere.
 type Migrator struct {
 	*Store
-	// MoveHistory moves archive segments and audit events to where the phase says that they belong.
+	// MoveHistory moves archive segments and audit events to where the phase says that they belong. It may be nil.
 	MoveHistory func(ctx context.Context, report func(done, total int64)) error
 }
 
@@ -63,6 +63,9 @@ func (m Migrator) setPhase(ctx context.Context, run *jobs.Run, p outbox.Phase) e
 }
 
 func (m Migrator) moveHistory(ctx context.Context, run *jobs.Run) error {
+	if m.MoveHistory == nil {
+		return nil
+	}
 	return m.MoveHistory(ctx, func(done, total int64) { run.Report(done, total, "moving audit events and the archive") })
 }
 

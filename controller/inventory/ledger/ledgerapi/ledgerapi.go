@@ -2,7 +2,6 @@
 package ledgerapi
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -100,8 +99,8 @@ func (s service) drain(ctx context.Context) error {
 	if status.Since.IsZero() {
 		return s.startFirstMigration(ctx)
 	}
-	if limit := cmp.Or(s.Config.OutboxLimit, outbox.DefaultLimit); int64(limit) != status.Limit {
-		cmd := &clusterv1.SetOutboxLimit{Certificates: uint32(limit)}
+	if int64(s.Config.OutboxLimit) != status.Limit {
+		cmd := &clusterv1.SetOutboxLimit{Certificates: uint32(s.Config.OutboxLimit)}
 		if _, err := s.env.Log.Propose(ctx, state.Proposal{Command: cmd, Actor: "system"}); err != nil {
 			return err
 		}

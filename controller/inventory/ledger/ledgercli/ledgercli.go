@@ -23,7 +23,7 @@ func Command(a *cli.App) *cobra.Command {
 
 type ledger struct {
 	Phase, Keyspace, Problem, Job string
-	Outbox               struct {
+	Outbox                        struct {
 		Certificates, Limit int64
 		OldestTime          time.Time
 	}

@@ -3,7 +3,6 @@ package outbox
 import (
 	"context"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -12,38 +11,26 @@ import (
 // ReasonFull is the reason of the fault that refuses a certificate because the outbox is full.
 const ReasonFull = "outbox-full"
 
-// Backlog returns a fault if too many records of another kind wait for Cassandra. It runs in Apply for each application
-// certificate, so it must be cheap.
-type Backlog func(*state.Apply) error
-
-// Guard counts the certificates that enter the outbox, and refuses those of applications when it is full.
+// Guard is a ledger.Guard. It counts the certificates that enter the outbox, and refuses those of applications when it
+// is full.
 //
 // Certificates of nodes, of system identities and of the controllers' own logins always pass. The ring that holds the
 // ledger may need them in order to return, and the outbox cannot drain before it does.
-func Guard(backlogs ...Backlog) ledger.Guard {
-	return func(a *state.Apply, c *clusterv1.RecordCertificate) error {
-		onCassandra, err := state.Recall(a, "ledger on Cassandra", func() (bool, error) {
-			s, err := ReadStatus(a.Context(), a.Querier())
-			return s.Phase == Cassandra, err
-		})
-		if err != nil || !onCassandra {
-			return err
-		}
-		essential := c.Tenant == "" || c.Node != "" || c.Identity != "" || a.Envelope.GetActor() == "system"
-		for _, check := range backlogs {
-			if !essential {
-				if err := check(a); err != nil {
-					return err
-				}
-			}
-		}
-		admitted, err := state.Affected(a.Exec(`UPDATE outbox SET waiting = waiting + 1 WHERE ? OR waiting < max_waiting`, essential))
-		if err != nil || admitted > 0 {
-			return err
-		}
-		return fault.New(fault.Unavailable, ReasonFull, "the ledger's outbox is full, because certificates do not reach Cassandra").
-			Do("run `csm ledger status` for the cause; issuing resumes when the outbox drains")
+func Guard(a *state.Apply, c *clusterv1.RecordCertificate) error {
+	onCassandra, err := state.Recall(a, "ledger on Cassandra", func() (bool, error) {
+		s, err := ReadStatus(a.Context(), a.Querier())
+		return s.Phase == Cassandra, err
+	})
+	if err != nil || !onCassandra {
+		return err
 	}
+	essential := c.Tenant == "" || c.Node != "" || c.Identity != "" || a.Envelope.GetActor() == "system"
+	admitted, err := state.Affected(a.Exec(`UPDATE outbox SET waiting = waiting + 1 WHERE ? OR waiting < max_waiting`, essential))
+	if err != nil || admitted > 0 {
+		return err
+	}
+	return fault.New(fault.Unavailable, ReasonFull, "the ledger's outbox is full, because certificates do not reach Cassandra").
+		Do("run `csm ledger status` for the cause; issuing resumes when the outbox drains")
 }
 
 // CheckNoBodiesOutside returns a fault if Cassandra holds the only copy of one of a tenant's certificates. It may be

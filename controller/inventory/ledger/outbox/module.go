@@ -22,8 +22,8 @@ const Schema = 1310
 // Name is the ledger's resource name.
 const Name = "system/ledger"
 
-// DefaultLimit is how many certificates may wait for Cassandra unless the configuration sets another number.
-const DefaultLimit = 100_000
+// initialLimit applies until the leader has set the limit from its configuration.
+const initialLimit = 100_000
 
 // outbox has no row until the first migration. outbox_tenants lists the tenants of which a body has left the state.
 const schema = `
@@ -115,12 +115,9 @@ type Status struct {
 	Waiting, Limit int64
 }
 
-// Full reports whether the outbox refuses application certificates.
-func (s Status) Full() bool { return s.Phase == Cassandra && s.Waiting >= s.Limit }
-
 // ReadStatus may be called in Apply.
 func ReadStatus(ctx context.Context, q state.Querier) (Status, error) {
-	s, since := Status{Phase: Embedded, Limit: DefaultLimit}, int64(0)
+	s, since := Status{Phase: Embedded, Limit: initialLimit}, int64(0)
 	_, err := state.Found(q.QueryRowContext(ctx, `SELECT phase, since_ms, certificates_through, revocations_through, waiting,
 		max_waiting FROM outbox`).Scan(&s.Phase, &since, &s.CertificatesThrough, &s.RevocationsThrough, &s.Waiting, &s.Limit))
 	s.Since = state.Time(since)
@@ -131,6 +128,12 @@ func ReadStatus(ctx context.Context, q state.Querier) (Status, error) {
 func ToCassandra(ctx context.Context, q state.Querier) (bool, error) {
 	s, err := ReadStatus(ctx, q)
 	return s.Phase.Target() == Cassandra, err
+}
+
+// InUse reports whether the state may count on records in the keyspace.
+func InUse(ctx context.Context, q state.Querier) (bool, error) {
+	s, err := ReadStatus(ctx, q)
+	return s.Phase != Embedded, err
 }
 
 // setPhase lets a migration begin in any phase, and end only from its own.

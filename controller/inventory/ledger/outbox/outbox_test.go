@@ -29,7 +29,7 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T, phases ...outbox.Phase) fixture {
-	modules := append(archivetest.Modules(nil), ledger.Module(ledgertest.AnyIssuer{}, outbox.Guard()), outbox.Module())
+	modules := append(archivetest.Modules(nil), ledger.Module(ledgertest.AnyIssuer{}, outbox.Guard), outbox.Module())
 	f := fixture{Log: statetest.New(t, modules...), t: t}
 	runner, leases := archivetest.New(t, f.Log).Jobs, make(chan *clusterv1.JobLease)
 	runner.Register(jobs.Kind{Name: "wait", Run: func(_ context.Context, run *jobs.Run) (any, error) {
@@ -186,7 +186,9 @@ func TestTheWayBackEndsOnlyWithEveryBody(t *testing.T) {
 	if !bytes.Equal(f.after(0)[0].DER, c.Der) {
 		t.Error("the body did not return")
 	}
-	f.view(func(ctx context.Context, q state.Querier) error { return outbox.CheckNoBodiesOutside(ctx, q, "default") })
+	f.view(func(ctx context.Context, q state.Querier) error {
+		return outbox.CheckNoBodiesOutside(ctx, q, "default")
+	})
 }
 
 func TestRevocationsOfAllIssuersComeOncePerChange(t *testing.T) {

@@ -112,6 +112,10 @@ func (s *api) exported(ctx context.Context, name string, b ExportBody) ([]*x509.
 	if err != nil {
 		return nil, err
 	}
+	if c.Withheld {
+		return nil, fault.New(fault.Refused, "certificate-withheld", "the content of this certificate was shredded or lost").
+			Do("issue a new one; this one can still be revoked")
+	}
 	leaf, err := certificate.Parse(c.DER)
 	if err != nil {
 		return nil, err

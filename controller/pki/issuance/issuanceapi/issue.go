@@ -206,7 +206,7 @@ func (s *api) dueOf(ctx context.Context, tenant, renews string) (time.Time, erro
 	if err := s.authorizeCertificate(ctx, "certificate:issue", renews); err != nil {
 		return time.Time{}, err
 	}
-	c, err := s.Ledger.Get(ctx, renews)
+	c, err := s.Ledger.Get(ledger.OptionalBodies(ctx), renews)
 	if err != nil {
 		return time.Time{}, err
 	}

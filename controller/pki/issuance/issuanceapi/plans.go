@@ -45,7 +45,7 @@ func describeIssue(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 }
 
 func (s *api) describeRevoke(ctx context.Context, c *rest.Call, p *plan.Plan) error {
-	cert, err := s.oneCertificate(ctx, c.Name)
+	cert, err := s.oneCertificate(withoutBodies(ctx), c.Name)
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,9 @@ func (s *api) unblockedKeyWarning(reason ledger.Reason, template string) string 
 }
 
 // withoutBodies lets a revocation work while Cassandra or the tenant's regions are down.
-func withoutBodies(ctx context.Context) context.Context { return ledger.OptionalBodies(partial.Allow(ctx)) }
+func withoutBodies(ctx context.Context) context.Context {
+	return ledger.OptionalBodies(partial.Allow(ctx))
+}
 
 // refuseArchived leaves all other errors to the revocation: a lagging controller must not delay one.
 func (s *api) refuseArchived(ctx context.Context, name string) error {

@@ -38,7 +38,11 @@ func certificateTable(s *cli.Session, cs []view.Certificate) *ui.Table {
 		case c.Identity != "":
 			who = cli.ActorName(c.Identity)
 		}
-		t.Add(cli.Finger(resource.Last(c.Name)), c.State, who, cli.NamesCell(c.DNS, c.IPs), s.Ago(c.NotAfter),
+		names := cli.NamesCell(c.DNS, c.IPs)
+		if c.Withheld {
+			names = "(withheld)"
+		}
+		t.Add(cli.Finger(resource.Last(c.Name)), c.State, who, names, s.Ago(c.NotAfter),
 			s.Ago(c.CreateTime), resource.Last(c.Issuer), c.Template, c.Algorithm, c.Serial, cli.ActorName(c.Actor))
 	}
 	return t
@@ -183,6 +187,9 @@ func certificatePairs(s *cli.Session, v view.Certificate) ui.Pairs {
 	p.Add("state", "%s", v.State)
 	if v.Archived {
 		p.Add("archived", "yes")
+	}
+	if v.Withheld {
+		p.Add("withheld", "its content was shredded or lost")
 	}
 	if !v.RevokeTime.IsZero() {
 		p.Add("revoked", "%s: %s", s.At(v.RevokeTime), v.RevokeReason)
