@@ -6,6 +6,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archiveapi"
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivebucket"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -19,9 +20,17 @@ func archiveModule() state.Module {
 }
 
 func (s Services) archive() feature.Feature {
-	d := archiveapi.Deps{Archive: s.Archive, Sources: archiveSources}
+	d := archiveapi.Deps{Archive: s.Archive, Sources: archiveSources, Bucket: s.ArchiveBucket}
 	if s.Backups != nil {
 		d.FromBackups = s.Backups.RecoverSegments
 	}
 	return archiveapi.Feature(s.Env, d)
+}
+
+// useArchiveBucket adds the configured bucket to the archive's store. The temporary system of a drill must not have it.
+func (s *Server) useArchiveBucket() (err error) {
+	if s.archiveBucket, err = s.cfg.Archive.Open(s.cfg.S3, s.in.SystemID); s.archiveBucket != nil {
+		s.dom.Archive.Store = archivebucket.Copied{Store: s.dom.Archive.Store, Copy: s.archiveBucket}
+	}
+	return err
 }

@@ -49,6 +49,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivebucket"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/complianceapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory/expiryapi"
@@ -145,7 +146,9 @@ type Services struct {
 	AgentAddresses func() []string
 	// Backups of this controller; optional.
 	Backups *backup.Backups
-	Keyring *keyring.Keyring
+	// ArchiveBucket is the archive's further copy; optional.
+	ArchiveBucket *archivebucket.Store
+	Keyring       *keyring.Keyring
 	// Keeper looks after the key encryption key of this controller, and Dialer reaches those of others.
 	Keeper *localkek.Keeper
 	Dialer vaultapi.Members
@@ -211,6 +214,7 @@ var features = []struct {
 	{outbox.Module(), Services.ledger},
 	{archiveModule(), Services.archive},
 	{backup.Module(), Services.backup},
+	{state.Module{Name: "s3"}, Services.buckets},
 	{report.Module(), Services.reports},
 	{trend.Module(), nil},
 	{systemca.Module(), Services.systemCA},

@@ -19,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/residency/routing"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push"
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivebucket"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
@@ -60,6 +61,8 @@ type Server struct {
 	jobs *jobs.Jobs
 	// copies makes and verifies backups.
 	copies *backup.Backups
+	// archiveBucket is nil unless archive.to is set.
+	archiveBucket *archivebucket.Store
 	// tokens are the HSMs of this controller, and peers the way to those of others.
 	tokens *hsm.Tokens
 	peers  *hsmapi.Peers
@@ -158,6 +161,9 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 	}
 	defer node.Close()
 	s.dom = domain.Assemble(s.cfg, s.in, kek, store, node)
+	if err := s.useArchiveBucket(); err != nil {
+		return err
+	}
 	s.upkeep.Domain = s.dom
 	s.dom.Publisher.SaveLists(datadir.Dir(s.cfg.DataDir).Path(datadir.CRLs), s.log)
 	s.dom.Issuance.Report(s.log)
@@ -299,7 +305,7 @@ func (s *Server) services() Services {
 		Issuance: s.dom.Issuance, Rules: s.dom.Rules, Handout: s.dom.Handout,
 		Fleet: s.dom.Fleet, Joining: s.dom.Joining, Rollouts: s.dom.Rollouts, Rotations: s.dom.Rotations,
 		SystemCA: s.dom.SystemCA, People: s.dom.People, Grace: s.dom.Grace, Backups: s.copies,
-		Archive: s.dom.Archive, Keyspace: s.dom.Keyspace, Router: s.router,
+		Archive: s.dom.Archive, ArchiveBucket: s.archiveBucket, Keyspace: s.dom.Keyspace, Router: s.router,
 		Keyring: s.dom.Keyring, Keeper: s.keeper, Dialer: s.dom.Node, Tokens: s.tokens, Peers: s.peers, Uses: s.uses, VaultUse: s.vaultUse,
 		Unsealed: s.dom.Keyring.Unsealed, Stopping: s.drain.Stopping, AfterApprove: members.Approved, Logger: s.log}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/ops/recovery"
+	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -60,8 +62,8 @@ func (o *openers) secret() (keyring.Secret, error) {
 }
 
 func snapshotCommand() *cobra.Command {
-	group := &cobra.Command{Use: "snapshot", Short: "Inspect or restore a backup"}
-	group.AddCommand(snapshotInspect(), snapshotRestore())
+	group := &cobra.Command{Use: "snapshot", Short: "List, inspect or restore backups"}
+	group.AddCommand(snapshotList(), snapshotInspect(), snapshotRestore())
 	return group
 }
 
@@ -70,7 +72,7 @@ func snapshotInspect() *cobra.Command {
 	c := &cobra.Command{
 		Use: "inspect FILE", Short: "Show what a backup contains, and check that it is complete", Args: cobra.ExactArgs(1),
 		Long: "Without a key the command reads the header and verifies the checksum. With the recovery share (or an age identity) it also decrypts the backup and restores it as a\n" +
-			"test in a temporary folder. It needs no controller.",
+			"test in a temporary folder. It needs no controller. FILE may be s3://BUCKET/KEY, with the section s3 of the configuration.",
 		Example: "  csm-controller snapshot inspect /var/backups/csm/20261122t043000z-1842.csmbackup --recovery-share recovery.key",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			keys, err := o.identities()
@@ -88,27 +90,44 @@ func snapshotInspect() *cobra.Command {
 				}
 				keys = append(keys, backup.Key(kek))
 			}
-			res, err := recovery.InspectBackup(cmd.Context(), args[0], keys...)
+			cfg, err := load(cmd)
+			if err != nil && s3.IsLocation(args[0]) { // a local file needs no configuration
+				return err
+			}
+			file, err := backup.Locate(cmd.Context(), cfg.S3, args[0])
 			if err != nil {
 				return err
 			}
-			var p cli.Pairs
-			p.Add("backup", "%s", res.ID)
-			p.Add("system", "%s", res.SystemID)
-			p.Add("created", "%s by %s, csm-controller %s", res.Created.Format(time.RFC3339), res.Controller, res.Version)
-			p.Add("newest entry", "%d (term %d)", res.Index, res.Term)
-			p.Add("size", "%d bytes, checksum right", res.Size)
-			p.Add("opens for", "%s", strings.Join(res.Opens, ", "))
-			if res.Verified {
-				p.Add("verified", "decrypted, restored for a trial, read to its end")
-			} else {
-				p.Add("verified", "no key was given: only the checksum was compared")
+			res, err := recovery.InspectBackup(cmd.Context(), file, keys...)
+			if err != nil {
+				return err
 			}
-			return cli.Of(cmd).Print(cli.View{Object: res, Pairs: p})
+			return cli.Of(cmd).Print(cli.View{Object: res, Pairs: describeBackup(res)})
 		},
 	}
 	o.flags(c)
 	return c
+}
+
+func describeBackup(res recovery.Inspection) (p cli.Pairs) {
+	p.Add("backup", "%s", res.ID)
+	p.Add("system", "%s", res.SystemID)
+	p.Add("created", "%s by %s, csm-controller %s", res.Created.Format(time.RFC3339), res.Controller, res.Version)
+	p.Add("newest entry", "%d (term %d)", res.Index, res.Term)
+	p.Add("size", "%d bytes, checksum right", res.Size)
+	p.Add("opens for", "%s", strings.Join(res.Opens, ", "))
+	if res.Archive != "" {
+		p.Add("archive in", "%s", res.Archive)
+	}
+	if res.MissingSegments > 0 {
+		p.Add("missing", "%d archive segments", res.MissingSegments)
+	}
+	if res.Verified {
+		p.Add("verified", "decrypted, restored for a trial, read to its end")
+	} else {
+		p.Add("verified", "no key was given: only the checksum was compared")
+	}
+	return p
 }
 
 func snapshotRestore() *cobra.Command {
@@ -117,7 +136,7 @@ func snapshotRestore() *cobra.Command {
 		Use: "restore FILE", Short: "Restore a backup on this controller", Args: cobra.ExactArgs(1),
 		Long: "The data folder must be empty (see reset-identity). This controller becomes the only one; all others are shut out and must join again.\n" +
 			"The system keeps its id, CAs, administrators and agents. Everything that was written after the backup is lost.\n" +
-			"If the command is interrupted, run it again.",
+			"If the command is interrupted, run it again. FILE may be s3://BUCKET/KEY, as `snapshot list` prints it.",
 		Example: "  csm-controller snapshot restore /var/backups/csm/20261122t043000z-1842.csmbackup --recovery-share recovery.key",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cfg, err := load(cmd)
@@ -146,6 +165,10 @@ func snapshotRestore() *cobra.Command {
 			p.Add("controller", "%s, key %s", res.Controller, res.Fingerprint)
 			p.Add("state", "of %s, entry %d; what came later is lost", res.Created.Format(time.RFC3339), res.Index)
 			p.Add("shut out", "%s", strings.Join(res.Removed, ", "))
+			if res.MissingSegments > 0 {
+				p.Add("archive", "%d segments are missing: %s; `csm status` says what to do", res.MissingSegments,
+					cmp.Or(res.ArchiveProblem, "they were lost or deleted"))
+			}
 			g.Say("next: csm-controller run; then let the others join with new tokens, and repeat revocations made after %s",
 				res.Created.Format(time.RFC3339))
 			return g.Print(cli.View{Object: res, Pairs: p})

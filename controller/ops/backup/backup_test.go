@@ -71,7 +71,7 @@ func (f *fixture) write(o backup.Order) backup.Written {
 }
 
 func (f *fixture) verify(path string, key age.Identity) error {
-	_, err := backup.Verify(context.Background(), path, f.t.TempDir(), f.migrations, key)
+	_, err := backup.File{Path: path}.Verify(context.Background(), f.t.TempDir(), f.migrations, key)
 	return err
 }
 
@@ -127,7 +127,7 @@ func TestEveryDamageIsFound(t *testing.T) {
 		if !fault.HasReason(err, "backup-broken") && !fault.HasReason(err, "backup-foreign") {
 			t.Errorf("%s: %v", what, err)
 		}
-		if _, _, err := backup.Inspect(path, true); err == nil {
+		if _, _, err := (backup.File{Path: path}).Inspect(t.Context(), true); err == nil {
 			t.Errorf("%s: inspect found nothing", what)
 		}
 	}
@@ -151,7 +151,7 @@ func TestAChangedDescriptionIsFoundEvenWithANewChecksum(t *testing.T) {
 	b = bytes.Replace(b, []byte(`"version":"v1"`), []byte(`"version":"v0"`), 1)
 	b = backup.Resum(b)
 	f.must(os.WriteFile(w.Path, b, 0o600))
-	if _, _, err := backup.Inspect(w.Path, true); err != nil {
+	if _, _, err := (backup.File{Path: w.Path}).Inspect(t.Context(), true); err != nil {
 		t.Fatal(err)
 	}
 	if err := f.verify(w.Path, backup.Key(f.kek)); !fault.HasReason(err, "backup-broken") {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -11,8 +12,10 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivebucket"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
+	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -27,15 +30,18 @@ type Store interface {
 
 // Options configures the backups of one controller.
 type Options struct {
-	// Folder is where this controller writes backups; empty disables them on this controller.
+	// Folder or Bucket is where this controller writes backups. With neither, it writes none.
 	Folder string
+	Bucket *s3.Bucket
+	// S3 reaches the bucket to which a backup leaves its segments.
+	S3 s3.Config
 	// Every is the interval between scheduled backups, which the leader makes; 0 disables the schedule.
 	Every time.Duration
-	// Keep is how many are kept in Folder; 0 keeps all.
+	// Keep is how many are kept; 0 keeps all.
 	Keep int
 	// Further lists recipients that can open backups, in addition to the controllers and the recovery share.
 	Further []age.Recipient
-	// Scratch is the folder for test restores. Its disk must have room for the state.
+	// Scratch is the folder for test restores, and for a backup before its upload. Its disk must have room for the state.
 	Scratch    string
 	Controller string
 	SystemID   string
@@ -45,11 +51,14 @@ type Options struct {
 	Jobs *jobs.Jobs
 	// Archive supplies the segments of a backup. It is nil if the state has no catalog.
 	Archive *archive.Archive
+	// ArchiveBucket is the archive's further copy, or nil.
+	ArchiveBucket *archivebucket.Store
 }
 
 // Backups makes, verifies and lists the backups of one controller.
 type Backups struct {
 	Options
+	dest   destination
 	store  Store
 	log    state.Log
 	kek    *keyring.KEK
@@ -73,30 +82,50 @@ func New(store Store, log state.Log, kek *keyring.KEK, who func(ctx context.Cont
 	b := &Backups{Options: o, store: store, log: log, kek: kek, who: who, leads: leads, clock: clock, logger: logger}
 	b.slot = make(chan struct{}, 1)
 	b.life, b.stop = context.WithCancel(context.Background())
+	if o.Bucket != nil {
+		b.dest = &bucket{store: o.Bucket, access: o.S3, system: o.SystemID, spool: filepath.Join(o.Scratch, "backup-upload"), logger: logger}
+	} else if o.Folder != "" {
+		b.dest = folder{path: o.Folder, system: o.SystemID, access: o.S3}
+	}
 	return b
 }
 
+// Enabled reports whether this controller has a destination for backups.
+func (b *Backups) Enabled() bool { return b.dest != nil }
+
+// CheckEnabled returns a fault unless Enabled.
+func (b *Backups) CheckEnabled() error {
+	if b.Enabled() {
+		return nil
+	}
+	return fault.New(fault.Refused, "no-backup-folder", "%s has no folder or bucket for backups", b.Controller).
+		Do("set backup.to in its controller.yaml, for example file:///var/backups/csm, and start it again")
+}
+
+// listTimeout keeps the list of backups available while the store is not.
+const listTimeout = 5 * time.Second
+
 // List returns the backups recorded in the state, newest first, followed by any unrecorded ones in this controller's
-// folder. After a restore, those are newer than the state.
-func (b *Backups) List(ctx context.Context) (out []Backup, err error) {
-	err = b.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		out, err = list(ctx, q)
-		return err
-	})
-	if err != nil || b.Folder == "" {
+// destination. After a restore, those are newer than the state.
+func (b *Backups) List(ctx context.Context) ([]Backup, error) {
+	out, err := state.Read(ctx, b.store, list)
+	if err != nil || !b.Enabled() {
 		return out, err
 	}
-	known := map[string]bool{}
-	for _, k := range out {
-		known[k.ID] = true
-	}
-	files, err := Files(b.Folder, b.SystemID)
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	files, err := b.dest.files(ctx)
 	if err != nil {
-		b.logger.Debug("failed to read the backup folder", "error", err)
-		return out, nil
+		b.logger.Debug("failed to list the backup files", "error", err)
+	}
+	position := map[string]int{}
+	for i, k := range out {
+		position[k.ID] = i
 	}
 	for _, f := range files {
-		if !known[f.Header.ID] {
+		if i, recorded := position[f.Header.ID]; recorded {
+			out[i].Lock = f.Lock
+		} else {
 			out = append(out, found(f))
 		}
 	}
@@ -106,7 +135,7 @@ func (b *Backups) List(ctx context.Context) (out []Backup, err error) {
 func found(f File) Backup {
 	return Backup{ID: f.Header.ID, State: Ready, Controller: f.Header.Controller, Location: f.Path, Index: f.Header.Index,
 		Term: f.Header.Term,
-		Size: f.Size, Version: f.Header.Version, Created: f.Header.Created, Problem: ""}
+		Size: f.Size, Version: f.Header.Version, Created: f.Header.Created, Lock: f.Lock}
 }
 
 // Get returns a backup by its ID.
@@ -136,25 +165,41 @@ func (b *Backups) LastVerified(ctx context.Context) (at time.Time, err error) {
 	return at, err
 }
 
-// here returns a backup and the path of its file, if this controller can read it.
-func (b *Backups) here(ctx context.Context, id string) (Backup, string, error) {
+// Open opens a ready backup with this controller's key.
+func (b *Backups) Open(ctx context.Context, id string) (*Reader, error) {
+	_, f, err := b.here(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	return f.Open(ctx, Key(b.kek))
+}
+
+// here returns a backup and its file, if this controller can read it.
+func (b *Backups) here(ctx context.Context, id string) (Backup, File, error) {
 	if err := resource.CheckID("backup", id); err != nil {
-		return Backup{}, "", err
+		return Backup{}, File{}, err
 	}
 	k, err := b.Get(ctx, id)
 	if err != nil {
-		return k, "", err
+		return k, File{}, err
 	}
 	if k.State != Ready {
-		return k, "", fault.New(fault.Refused, "backup-not-ready", "the backup %s is %s", id, k.State).
+		return k, File{}, fault.New(fault.Refused, "backup-not-ready", "the backup %s is %s", id, k.State).
 			Do("choose another one from `csm backup list`")
 	}
-	if b.Folder != "" {
-		path := filepath.Join(b.Folder, id+Extension)
-		if _, _, err := Inspect(path, false); err == nil {
-			return k, path, nil
+	if b.Enabled() {
+		files, err := b.dest.files(ctx)
+		if err != nil && b.Bucket != nil {
+			return k, File{}, err
+		}
+		if i := slices.IndexFunc(files, func(f File) bool { return f.Header.ID == id }); i >= 0 {
+			return k, files[i], nil
+		}
+		if b.Bucket != nil && k.Location == b.dest.location(id) {
+			return k, File{}, fault.New(fault.NotFound, "backup-gone", "%s was deleted or is no longer a backup", k.Location).
+				Do("check who else writes to the bucket, and its lifecycle rules; then run `csm backup create`")
 		}
 	}
-	return k, "", fault.New(fault.Unavailable, "backup-elsewhere", "%s cannot read the file of backup %s", b.Controller, id).
+	return k, File{}, fault.New(fault.Unavailable, "backup-elsewhere", "%s cannot read the file of backup %s", b.Controller, id).
 		Do("it was written by %s to %s: ask that controller with --server", k.Controller, k.Location)
 }

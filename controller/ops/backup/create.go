@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -29,9 +28,8 @@ func (b *Backups) Create(ctx context.Context, actor, reason string) (Backup, err
 }
 
 func (b *Backups) begin(ctx context.Context, actor, reason string, scheduled bool) (Backup, error) {
-	if b.Folder == "" {
-		return Backup{}, fault.New(fault.Refused, "no-backup-folder", "%s has no folder for backups", b.Controller).
-			Do("set backup.to in its controller.yaml, for example file:///var/backups/csm, and start it again")
+	if err := b.CheckEnabled(); err != nil {
+		return Backup{}, err
 	}
 	if !b.tryAcquire() {
 		return Backup{}, busy(b.Controller)
@@ -61,10 +59,10 @@ func (b *Backups) prepare(ctx context.Context, params jobParams, actor, reason s
 		return nil, err
 	}
 	p := &prepared{
-		order: Order{ID: params.Backup, Folder: b.Folder, Controller: b.Controller, Version: b.Version, Holders: holders,
+		order: Order{ID: params.Backup, Controller: b.Controller, Version: b.Version, Holders: holders,
 			Further: b.Further, Now: b.clock.Now()},
 		record: &clusterv1.RecordBackup{Id: params.Backup, State: Running, Controller: b.Controller, Version: b.Version,
-			Scheduled: params.Scheduled, Location: filepath.Join(b.Folder, params.Backup+Extension)},
+			Scheduled: params.Scheduled, Location: b.dest.location(params.Backup)},
 	}
 	// Propose before pinning the state. This controller may be a follower, and the write ensures that it has applied
 	// everything that was acknowledged earlier.
@@ -81,9 +79,14 @@ func (b *Backups) prepare(ctx context.Context, params jobParams, actor, reason s
 // write writes a prepared backup and records the result.
 func (b *Backups) write(ctx context.Context, run *jobs.Run, p *prepared) error {
 	defer p.pinned.Release()
-	removeStrays(b.Folder, p.order.Now)
+	defer b.dest.discard(p.order.ID)
 	began := b.clock.Now()
 	w, err := b.writeFile(ctx, run, p)
+	p.pinned.Release() // the rest may wait for a store or a leader
+	if err == nil {
+		run.Report(writeShare, 100, "storing "+p.order.ID)
+		err = b.dest.publish(ctx, w)
+	}
 	if err != nil {
 		p.record.State, p.record.Problem = Failed, clip(err.Error())
 		if cause := context.Cause(ctx); cause != nil {
@@ -94,11 +97,13 @@ func (b *Backups) write(ctx context.Context, run *jobs.Run, p *prepared) error {
 		p.record.State, p.record.Size, p.record.Sha256 = Ready, w.Size, w.SHA256[:]
 		b.logger.Info("backup written", "backup", p.record.Id, "bytes", w.Size, "took", b.clock.Since(began))
 	}
-	p.pinned.Release() // recording may wait for a leader
 	return errors.Join(err, b.recordResult(p.record, run.Actor))
 }
 
-func (b *Backups) writeFile(ctx context.Context, run *jobs.Run, p *prepared) (Written, error) {
+func (b *Backups) writeFile(ctx context.Context, run *jobs.Run, p *prepared) (w Written, err error) {
+	if p.order.Folder, err = b.dest.stage(ctx, p.order.Now); err != nil {
+		return w, err
+	}
 	run.Report(0, 100, "copying the state")
 	size, err := state.Read(ctx, b.store, func(ctx context.Context, q state.Querier) (n int64, err error) {
 		err = q.QueryRowContext(ctx, `SELECT page_count * page_size FROM pragma_page_count, pragma_page_size`).Scan(&n)
@@ -111,7 +116,7 @@ func (b *Backups) writeFile(ctx context.Context, run *jobs.Run, p *prepared) (Wr
 		if p.order.Segments, err = archive.Segments(ctx, p.pinned.Querier(), archive.Query{}); err != nil {
 			return Written{}, err
 		}
-		p.order.ReadSegment = func(id string) ([]byte, error) { return b.Archive.File(ctx, id) }
+		b.addSegments(ctx, &p.order)
 	}
 	for _, s := range p.order.Segments {
 		size += s.Size
@@ -155,13 +160,16 @@ func (b *Backups) Verify(ctx context.Context, id, actor string) (Backup, error) 
 
 // verify restores a backup as a test and records the result. A backup that fails stays listed as ready, with a problem.
 func (b *Backups) verify(ctx context.Context, id, actor string) error {
-	k, path, err := b.here(ctx, id)
-	if err != nil {
+	k, file, err := b.here(ctx, id)
+	if k.State != Ready {
 		return err
 	}
 	record, began := k.command(), b.clock.Now()
-	record.Location = path
-	report, err := Verify(ctx, path, b.Scratch, b.Migrations, Key(b.kek))
+	var report Report
+	if err == nil {
+		record.Location = file.Path
+		report, err = file.Verify(ctx, b.Scratch, b.Migrations, Key(b.kek))
+	}
 	if err != nil {
 		record.Problem = clip("not verified: " + err.Error())
 		b.logger.Error("failed to verify a backup", "backup", id, "error", err)
@@ -169,7 +177,7 @@ func (b *Backups) verify(ctx context.Context, id, actor string) error {
 		record.Verified = true
 		b.logger.Info("backup verified", "backup", id, "took", b.clock.Since(began))
 	}
-	if len(report.Lacks) > 0 { // everything else can be restored, so the backup counts as verified
+	if record.Verified && len(report.Lacks) > 0 { // everything else can be restored, so the backup counts as verified
 		record.Problem = lacking(report.Lacks)
 		err = fault.New(fault.Partial, "backup-incomplete", "backup %s %s", id, record.Problem).Do("see `csm status`")
 	}

@@ -45,6 +45,8 @@ type Header struct {
 	Opens []string `json:"opens"`
 	// Segments is the number of archive segments in the state's catalog.
 	Segments int `json:"segments,omitempty"`
+	// Archive is the s3:// location of the segments that the backup leaves out.
+	Archive string `json:"archive,omitempty"`
 }
 
 func (h Header) magic() string {
@@ -97,36 +99,6 @@ func readHeader(path string, r io.Reader) (h Header, raw []byte, err error) {
 	return h, raw, nil
 }
 
-// Inspect reads the header of a backup. If whole is set, it also checks the file's checksum. It needs no key.
-func Inspect(path string, whole bool) (h Header, size int64, err error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return h, 0, unreadable(path, err)
-	}
-	defer f.Close()
-	if h, _, err = readHeader(path, f); err != nil {
-		return h, 0, err
-	}
-	st, err := f.Stat()
-	if err != nil {
-		return h, 0, unreadable(path, err)
-	}
-	if !whole {
-		return h, st.Size(), nil
-	}
-	if _, err := f.Seek(0, io.SeekStart); err != nil {
-		return h, 0, unreadable(path, err)
-	}
-	b, err := body(path, f, st.Size())
-	if err != nil {
-		return h, 0, err
-	}
-	if _, err := io.Copy(io.Discard, b); err != nil {
-		return h, 0, unreadable(path, err)
-	}
-	return h, st.Size(), b.check()
-}
-
 func unreadable(path string, err error) error {
 	if errors.Is(err, os.ErrNotExist) {
 		return fault.New(fault.NotFound, "no-backup", "there is no file %s", path).
@@ -139,30 +111,27 @@ func unreadable(path string, err error) error {
 // summed reads all of a backup but its last 32 bytes, which are the sum of the rest.
 type summed struct {
 	io.Reader
-	path string
-	file io.ReaderAt
-	end  int64
+	file *content
 	sum  hash.Hash
 }
 
-func body(path string, f *os.File, size int64) (*summed, error) {
-	end := size - sha256.Size
+func (c *content) body() (*summed, error) {
+	end := c.size - sha256.Size
 	if end < int64(len(magic)) {
-		return nil, foreign(path)
+		return nil, foreign(c.path)
 	}
-	s := &summed{path: path, file: f, end: end, sum: sha256.New()}
-	s.Reader = io.TeeReader(io.LimitReader(f, end), s.sum)
-	return s, nil
+	sum := sha256.New()
+	return &summed{Reader: io.TeeReader(io.LimitReader(c, end), sum), file: c, sum: sum}, nil
 }
 
-// check verifies the checksum. Call it only after reading to the end.
+// check verifies the checksum. Call it once, after reading to the end.
 func (s *summed) check() error {
 	want := make([]byte, sha256.Size)
-	if _, err := s.file.ReadAt(want, s.end); err != nil {
-		return broken(s.path, err)
+	if _, err := io.ReadFull(s.file, want); err != nil {
+		return broken(s.file.path, err)
 	}
 	if !bytes.Equal(want, s.sum.Sum(nil)) {
-		return broken(s.path, errors.New("its checksum differs"))
+		return broken(s.file.path, errors.New("its checksum differs"))
 	}
 	return nil
 }

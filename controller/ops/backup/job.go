@@ -23,7 +23,7 @@ type jobParams struct {
 // JobKinds returns the kinds of jobs that create and verify backups.
 func (b *Backups) JobKinds() []jobs.Kind {
 	return []jobs.Kind{
-		{Name: createJob, Permission: "backup:create", Run: b.runCreate, CanRun: func(jobs.Job) bool { return b.Folder != "" }},
+		{Name: createJob, Permission: "backup:create", Run: b.runCreate, CanRun: func(jobs.Job) bool { return b.Enabled() }},
 		{Name: verifyJob, Permission: "backup:verify", Run: b.runVerify, CanRun: b.canVerify},
 	}
 }
@@ -126,7 +126,9 @@ func (b *Backups) canVerify(job jobs.Job) bool {
 	if job.Params(&params) != nil {
 		return false
 	}
-	_, _, err := b.here(b.life, params.Backup)
+	ctx, cancel := context.WithTimeout(b.life, listTimeout)
+	defer cancel()
+	_, _, err := b.here(ctx, params.Backup)
 	return err == nil || fault.Is(err, fault.NotFound) // the job of a deleted backup fails instead of waiting
 }
 

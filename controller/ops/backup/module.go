@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -68,6 +69,8 @@ type Backup struct {
 	// Created is by the state's clock. Verified is zero until the backup is verified.
 	Created, Verified time.Time
 	Revision          uint64
+	// Lock is what the bucket reports. It is not part of the state.
+	Lock s3.Retention
 }
 
 // command returns the command that records the backup as it is.

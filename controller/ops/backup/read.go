@@ -6,13 +6,13 @@ import (
 	"errors"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"filippo.io/age"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
+	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -24,31 +24,34 @@ type Reader struct {
 	Size int64
 	// Archive receives the segments during Restore. If it is nil, they are only checked.
 	Archive archive.Store
-	// Lacks lists, after Restore, the segments that were already lost when the backup was made.
+	// Lacks lists, after Restore, the segments that the backup does not hold. After FetchArchive, only lost ones are left.
 	Lacks []string
 
-	state io.Reader
-	body  *summed
-	file  *os.File
-	path  string
+	state  io.Reader
+	body   *summed
+	file   *content
+	path   string
+	access s3.Config
 }
 
-// Open opens a backup with any of these keys and compares its two headers.
-func Open(path string, keys ...age.Identity) (r *Reader, err error) {
-	f, err := os.Open(path)
+// Open is File.Open for a local file.
+func Open(path string, keys ...age.Identity) (*Reader, error) {
+	return File{Path: path}.Open(context.Background(), keys...)
+}
+
+// Open opens a backup with any of these keys and compares its two headers. ctx must last until the Reader is closed.
+func (f File) Open(ctx context.Context, keys ...age.Identity) (r *Reader, err error) {
+	path := f.Path
+	c, err := f.open(ctx)
 	if err != nil {
-		return nil, unreadable(path, err)
+		return nil, err
 	}
 	defer func() {
-		if err != nil {
-			f.Close()
+		if c.blame(&err); err != nil {
+			c.Close()
 		}
 	}()
-	st, err := f.Stat()
-	if err != nil {
-		return nil, unreadable(path, err)
-	}
-	b, err := body(path, f, st.Size())
+	b, err := c.body()
 	if err != nil {
 		return nil, err
 	}
@@ -73,17 +76,18 @@ func Open(path string, keys ...age.Identity) (r *Reader, err error) {
 	if !bytes.Equal(inner, raw) {
 		return nil, broken(path, errors.New("its description was changed"))
 	}
-	return &Reader{Header: h, Size: st.Size(), state: plain, body: b, file: f, path: path}, nil
+	return &Reader{Header: h, Size: c.size, state: plain, body: b, file: c, path: path, access: f.access}, nil
 }
 
 // Restore writes the state into dir and verifies every checksum. migrations lists this program's migrations. A state
 // from a newer release is refused before anything is written. A state from an older release is migrated later, by
 // state.Open.
-func (r *Reader) Restore(ctx context.Context, dir string, migrations []int) (state.FileInfo, error) {
+func (r *Reader) Restore(ctx context.Context, dir string, migrations []int) (_ state.FileInfo, err error) {
+	defer r.file.blame(&err)
 	if err := r.Header.readable(migrations); err != nil {
 		return state.FileInfo{}, err
 	}
-	if err := r.restoreSegments(ctx); err != nil {
+	if err := r.readSegments(ctx, r.store); err != nil {
 		return state.FileInfo{}, err
 	}
 	info, err := state.RestoreFile(ctx, dir, r.state)
@@ -141,8 +145,9 @@ type Report struct {
 }
 
 // Verify restores a backup into a temporary folder inside scratch, reads every page of it, and removes the folder.
-func Verify(ctx context.Context, path, scratch string, migrations []int, keys ...age.Identity) (rep Report, err error) {
-	r, err := Open(path, keys...)
+// It also reads the segments that the backup leaves to a bucket.
+func (f File) Verify(ctx context.Context, scratch string, migrations []int, keys ...age.Identity) (rep Report, err error) {
+	r, err := f.Open(ctx, keys...)
 	if err != nil {
 		return rep, err
 	}
@@ -159,40 +164,12 @@ func Verify(ctx context.Context, path, scratch string, migrations []int, keys ..
 	}
 	info, have, err := state.Examine(ctx, dir)
 	if err != nil {
-		return rep, broken(path, err)
+		return rep, broken(f.Path, err)
 	}
 	if !slices.Equal(have, r.Header.Migrations) {
-		return rep, broken(path, errors.New("its description does not fit its content"))
+		return rep, broken(f.Path, errors.New("its description does not fit its content"))
 	}
+	err = r.FetchArchive(ctx)
 	rep.State, rep.Lacks = info, r.Lacks
-	return rep, nil
-}
-
-// File is a backup file in a folder, with its header.
-type File struct {
-	Header Header
-	Path   string
-	Size   int64
-}
-
-// Files returns a system's backups in a folder, oldest first. It skips all other files.
-func Files(folder, system string) ([]File, error) {
-	entries, err := os.ReadDir(folder)
-	if err != nil {
-		return nil, unreadable(folder, err)
-	}
-	var out []File
-	for _, e := range entries {
-		if !e.Type().IsRegular() || !strings.HasSuffix(e.Name(), Extension) || strings.HasPrefix(e.Name(), ".") {
-			continue
-		}
-		path := filepath.Join(folder, e.Name())
-		h, size, err := Inspect(path, false)
-		if err != nil || h.SystemID != system || h.ID+Extension != e.Name() {
-			continue
-		}
-		out = append(out, File{h, path, size})
-	}
-	slices.SortFunc(out, func(a, b File) int { return a.Header.Created.Compare(b.Header.Created) })
-	return out, nil
+	return rep, err
 }

@@ -2,9 +2,6 @@ package backup
 
 import (
 	"context"
-	"os"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -28,7 +25,7 @@ func (b *Backups) Run(ctx context.Context) error {
 	defer tick.Stop()
 	for {
 		b.settle(ctx)
-		if b.Folder != "" && b.leads() {
+		if b.Enabled() && b.leads() {
 			b.onSchedule(ctx)
 		}
 		select {
@@ -40,8 +37,11 @@ func (b *Backups) Run(ctx context.Context) error {
 }
 
 func (b *Backups) onSchedule(ctx context.Context) {
-	all, err := b.List(ctx)
-	if err != nil || !due(all, b.Every, b.clock.Now()) {
+	// The records usually decide, which saves a request to the store.
+	if recorded, err := state.Read(ctx, b.store, list); err != nil || !due(recorded, b.Every, b.clock.Now()) {
+		return
+	}
+	if all, err := b.List(ctx); err != nil || !due(all, b.Every, b.clock.Now()) {
 		return
 	}
 	if _, err := b.begin(ctx, scheduler, "every "+b.Every.String(), true); err != nil {
@@ -87,10 +87,10 @@ func (b *Backups) settle(ctx context.Context) {
 	}
 }
 
-// abandon records a running backup as failed, and removes its partial file if that is in this controller's folder.
+// abandon records a running backup as failed, and removes its partial file if this controller has it.
 func (b *Backups) abandon(ctx context.Context, k Backup, actor, problem string) error {
-	if b.Folder != "" {
-		os.Remove(partialPath(b.Folder, k.ID))
+	if b.Enabled() {
+		b.dest.discard(k.ID)
 	}
 	cmd := k.command()
 	cmd.State, cmd.Problem = Failed, problem
@@ -118,12 +118,12 @@ func surplus(files []File, keep int, verified map[string]bool) []File {
 }
 
 func (b *Backups) prune(ctx context.Context, actor string) {
-	files, err := Files(b.Folder, b.SystemID)
+	files, err := b.dest.files(ctx)
 	if err != nil {
 		b.logger.Warn("failed to remove old backups", "error", err)
 		return
 	}
-	all, err := b.List(ctx)
+	all, err := state.Read(ctx, b.store, list)
 	if err != nil {
 		b.logger.Warn("failed to remove old backups", "error", err)
 		return
@@ -132,8 +132,13 @@ func (b *Backups) prune(ctx context.Context, actor string) {
 	for _, k := range all {
 		verified[k.ID] = !k.Verified.IsZero()
 	}
+	locked := 0
 	for _, f := range surplus(files, b.Keep, verified) {
-		if err := os.Remove(f.Path); err != nil {
+		if f.Lock.Active(time.Now()) { // it stays listed, with its lock
+			locked++
+			continue
+		}
+		if err := b.dest.remove(ctx, f); err != nil {
 			b.logger.Warn("failed to remove an old backup", "file", f.Path, "error", err)
 			continue
 		}
@@ -143,20 +148,7 @@ func (b *Backups) prune(ctx context.Context, actor string) {
 			b.logger.Warn("removed an old backup, but failed to record that", "backup", f.Header.ID, "error", err)
 		}
 	}
-}
-
-// removeStrays removes partial files left by a crash, once they are too old to be still in progress.
-func removeStrays(folder string, now time.Time) {
-	entries, err := os.ReadDir(folder)
-	if err != nil {
-		return
-	}
-	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), ".") || !strings.HasSuffix(e.Name(), Extension+partial) {
-			continue
-		}
-		if st, err := e.Info(); err == nil && now.Sub(st.ModTime()) > lost {
-			os.Remove(filepath.Join(folder, e.Name()))
-		}
+	if locked > 0 {
+		b.logger.Info("object lock keeps more backups than backup.keep", "keep", b.Keep, "more", locked)
 	}
 }

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"bufio"
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -40,9 +41,10 @@ type Order struct {
 	Holders []keyring.Recipient
 	Further []age.Recipient
 	Now     time.Time
-	// Segments is the catalog of the state, and ReadSegment returns the file of one.
+	// Segments is the catalog of the state, and ReadSegment returns the file of one, or nil to leave it to Archive.
 	Segments    []archive.Segment
 	ReadSegment func(id string) ([]byte, error)
+	Archive     string
 	// Progress gets the number of bytes written so far. An error from it stops the backup. It may be nil.
 	Progress func(written int64) error
 }
@@ -62,7 +64,7 @@ func Write(src Source, o Order) (w Written, err error) {
 	w.Header = Header{ID: o.ID, SystemID: info.ClusterID, Index: info.Applied, Term: info.AppliedTerm,
 		StateFormat: info.Format, Migrations: src.Migrations(), Version: o.Version, Created: o.Now.UTC().Truncate(time.Second),
 		Controller: o.Controller}
-	w.Header.Segments = len(o.Segments)
+	w.Header.Segments, w.Header.Archive = len(o.Segments), o.Archive
 	recipients := slices.Clone(o.Further)
 	for _, h := range o.Holders {
 		recipients = append(recipients, holder(h))
@@ -140,16 +142,12 @@ func fill(out io.Writer, src Source, o Order, h Header, recipients []age.Recipie
 
 // hashFile reads the file back from disk, checks its trailing checksum, and returns its size and SHA-256.
 func hashFile(path string) (size int64, sum [32]byte, err error) {
-	f, err := os.Open(path)
+	f, err := File{Path: path}.open(context.Background())
 	if err != nil {
 		return 0, sum, err
 	}
 	defer f.Close()
-	st, err := f.Stat()
-	if err != nil {
-		return 0, sum, err
-	}
-	b, err := body(path, f, st.Size())
+	b, err := f.body()
 	if err != nil {
 		return 0, sum, err
 	}
@@ -161,7 +159,7 @@ func hashFile(path string) (size int64, sum [32]byte, err error) {
 		return 0, sum, err
 	}
 	all.Write(b.sum.Sum(nil))
-	return st.Size(), [32]byte(all.Sum(nil)), nil
+	return f.size, [32]byte(all.Sum(nil)), nil
 }
 
 func cannotWrite(folder string, err error) error {

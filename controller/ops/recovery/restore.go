@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"log/slog"
 	"os"
 	"time"
@@ -32,7 +31,7 @@ import (
 
 // RestoreOptions names the backup to restore and the keys that open it.
 type RestoreOptions struct {
-	// File is the backup.
+	// File is the backup: a path or an s3:// location.
 	File string
 	// Share is the system's recovery share. It opens the data keys, and also the backup unless Identities do.
 	Share keyring.Secret
@@ -56,6 +55,9 @@ type RestoreResult struct {
 	// Removed lists the previous controllers, which can return only by joining again.
 	Removed    []string `json:"removed"`
 	APIAddress string   `json:"apiAddress"`
+	// MissingSegments counts the archive segments that were not restored. ArchiveProblem is set if their bucket failed.
+	MissingSegments int    `json:"missingSegments,omitempty"`
+	ArchiveProblem  string `json:"archiveProblem,omitempty"`
 }
 
 const restorer = "restore"
@@ -75,7 +77,11 @@ func Restore(ctx context.Context, cfg settings.Config, opt RestoreOptions, log *
 		return res, err
 	}
 	// Check the backup and its keys before touching the folder.
-	file, err := backup.Open(opt.File, append(opt.Identities, backup.Key(recovery))...)
+	located, err := backup.Locate(ctx, cfg.S3, opt.File)
+	if err != nil {
+		return res, err
+	}
+	file, err := located.Open(ctx, append(opt.Identities, backup.Key(recovery))...)
 	if err != nil {
 		return res, wrongShare(err)
 	}
@@ -93,13 +99,14 @@ func Restore(ctx context.Context, cfg settings.Config, opt RestoreOptions, log *
 	if _, err := file.Restore(ctx, scratch, migrations); err != nil {
 		return res, errors.Join(err, d.Abandon())
 	}
-	if len(file.Lacks) > 0 {
-		opt.Step(fmt.Sprintf("warning: %d archive segments were already lost when this backup was made", len(file.Lacks)))
+	// The CAs matter more than the archive, and a running controller fetches what is missing.
+	if err := file.FetchArchive(ctx); err != nil {
+		res.ArchiveProblem = err.Error()
 	}
+	res.MissingSegments = len(file.Lacks)
 	in := datadir.Installation{SystemID: file.Header.SystemID, NodeID: uuid.NewString(), Name: cfg.Name}
-	res = RestoreResult{SystemID: in.SystemID, Controller: in.Name, Backup: file.Header.ID, Index: file.Header.Index,
-		Created:    file.Header.Created,
-		APIAddress: cfg.APIAddress()}
+	res.SystemID, res.Controller, res.APIAddress = in.SystemID, in.Name, cfg.APIAddress()
+	res.Backup, res.Index, res.Created = file.Header.ID, file.Header.Index, file.Header.Created
 	w := &restoration{cfg: cfg, dir: d, in: in, recovery: recovery, log: log, step: opt.Step, res: &res}
 	if err := w.run(ctx, scratch, backup.File{Header: file.Header, Path: opt.File, Size: file.Size}); err != nil {
 		return res, errors.Join(wrongShare(err), d.Abandon())
@@ -196,13 +203,15 @@ type Inspection struct {
 	// a test.
 	Whole    bool `json:"whole"`
 	Verified bool `json:"verified"`
+	// MissingSegments counts the archive segments that a verification found neither in the backup nor in its bucket.
+	MissingSegments int `json:"missingSegments,omitempty"`
 }
 
 // InspectBackup reads a backup's header and checks its checksum, which needs no key. Given keys, it also verifies the
 // content.
-func InspectBackup(ctx context.Context, path string, keys ...age.Identity) (Inspection, error) {
-	h, size, err := backup.Inspect(path, true)
-	out := Inspection{Header: h, File: path, Size: size, Whole: err == nil}
+func InspectBackup(ctx context.Context, file backup.File, keys ...age.Identity) (Inspection, error) {
+	h, size, err := file.Inspect(ctx, true)
+	out := Inspection{Header: h, File: file.Path, Size: size, Whole: err == nil}
 	if err != nil || len(keys) == 0 {
 		return out, err
 	}
@@ -210,9 +219,7 @@ func InspectBackup(ctx context.Context, path string, keys ...age.Identity) (Insp
 	if err != nil {
 		return out, err
 	}
-	if _, err := backup.Verify(ctx, path, "", migrations, keys...); err != nil {
-		return out, err
-	}
-	out.Verified = true
-	return out, nil
+	report, err := file.Verify(ctx, "", migrations, keys...)
+	out.Verified, out.MissingSegments = err == nil, len(report.Lacks)
+	return out, err
 }

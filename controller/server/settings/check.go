@@ -158,6 +158,7 @@ func (c *Config) checkHost(p *config.Problems) {
 	if _, err := c.Tracing.Roots(); err != nil {
 		addFault(p, "tracing.ca", err)
 	}
+	c.S3.CheckHost(p)
 	if err := c.APITLS.CheckFile(); err != nil {
 		addFault(p, "api_tls.certificate", err)
 	}

@@ -15,11 +15,13 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push"
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivebucket"
 	"github.com/cassandra-security-manager/csm/controller/inventory/keyspace"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
+	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing/otlp"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
@@ -77,6 +79,10 @@ type Config struct {
 	Ledger keyspace.Config `yaml:"ledger"`
 	// Backups that this controller writes.
 	Backup backup.Config `yaml:"backup"`
+	// A further copy of the archive, in a bucket ([s3.md](../guides/s3.md)).
+	Archive archivebucket.Config `yaml:"archive"`
+	// The S3-compatible store that holds the buckets of `backup.to` and `archive.to`.
+	S3 s3.Config `yaml:"s3"`
 	// `true`: grave changes, such as a freeze or a shred, need the hash of their plan from every client, not only from `csm`
 	// ([approvals.md](../guides/approvals.md)).
 	RequirePlan bool `yaml:"require_plan"`
@@ -171,6 +177,8 @@ func (c *Config) Check(p *config.Problems) {
 	}
 	c.checkSeal(p)
 	c.Backup.Check(p)
+	c.Archive.Check(p)
+	c.S3.Check(p, s3.IsLocation(c.Backup.To) || s3.IsLocation(c.Archive.To))
 	c.Push.Check(p)
 	c.Ledger.Check(p)
 	c.Signer.check(p)

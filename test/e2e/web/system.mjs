@@ -138,6 +138,7 @@ export async function populate(text) {
     approval.name,
     'tenants',
     `${tenant}/residency`,
+    'system/backups',
     'system/users',
     user.name,
     'account',

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivebucket"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
@@ -31,12 +32,15 @@ type Deps struct {
 	Sources []archive.Source
 	// FromBackups is archive.Checker.FromBackups. It may be nil.
 	FromBackups func(ctx context.Context, ids []string, into archive.Store) error
+	// Bucket is the archive's further copy, or nil.
+	Bucket *archivebucket.Store
 }
 
 type service struct {
 	env     feature.Env
 	archive *archive.Archive
 	mover   archive.Mover
+	bucket  *archivebucket.Store
 }
 
 type api struct {
@@ -46,10 +50,10 @@ type api struct {
 
 // Feature returns the routes, loops, job and metrics of the archive.
 func Feature(env feature.Env, d Deps) feature.Feature {
-	s := service{env, d.Archive, archive.Mover{Archive: d.Archive, Sources: d.Sources, Jobs: env.Jobs}}
+	s := service{env, d.Archive, archive.Mover{Archive: d.Archive, Sources: d.Sources, Jobs: env.Jobs}, d.Bucket}
 	checker := &archive.Checker{Archive: d.Archive, Controller: env.Controller, FromBackups: d.FromBackups,
 		Linearize: func(ctx context.Context) error { return env.Quorum.Linearize(ctx) }, Record: env.Events.Record, Logger: env.Logger}
-	return feature.Feature{
+	f := feature.Feature{
 		Permissions: permissions,
 		Events:      archive.Events(),
 		Routes: func(a *rest.API) {
@@ -70,6 +74,14 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		Conditions: s.conditions,
 		Metrics:    []feature.Metrics{s.metrics()},
 	}
+	if d.Bucket != nil {
+		copier := archivebucket.Copier{Archive: d.Archive, Store: d.Bucket}
+		f.Diagnose = copier.Diagnose
+		f.Loops = append(f.Loops,
+			feature.Loop{Name: "copy the archive to its bucket", Leader: true, Every: time.Minute, Run: copier.Copy},
+			feature.Loop{Name: "delete unlocked archive segments", Leader: true, Every: time.Hour, Run: copier.Purge})
+	}
+	return f
 }
 
 func (s service) maintain(ctx context.Context) error {

@@ -32,6 +32,28 @@ type Retention struct {
 
 	Certificates ArchiveUsage `json:"certificates" doc:"archived certificates"`
 	Audit        ArchiveUsage `json:"audit" doc:"archived audit events"`
+
+	Bucket *ArchiveBucket `json:"bucket,omitempty" doc:"the further copy of the archive, as configured on the controller that answers"`
+}
+
+// ArchiveBucket describes the archive's copy in an S3 store.
+type ArchiveBucket struct {
+	LockMode   string `json:"lockMode,omitempty" enum:"governance,compliance" example:"compliance"`
+	LockPeriod string `json:"lockPeriod,omitempty" example:"2555d" doc:"how long a copy cannot be deleted after it was written"`
+}
+
+func (s api) describeBucket() *ArchiveBucket {
+	if s.bucket == nil {
+		return nil
+	}
+	lock := s.bucket.Bucket.Lock
+	v := &ArchiveBucket{LockMode: lock.Mode}
+	if lock.Period%(24*time.Hour) != 0 {
+		v.LockPeriod = lock.Period.String()
+	} else if lock.Period > 0 {
+		v.LockPeriod = archive.FormatPeriod(lock.Period)
+	}
+	return v
 }
 
 // ArchiveUsage sums up archive segments.
@@ -175,7 +197,7 @@ func (s api) retention(ctx context.Context, tenant string) (*rest.One[Retention]
 		return Retention{Name: r.Name(), ETag: rest.Etag(r.Revision), Revision: r.Revision, Held: hold != nil,
 			ArchiveAfter: archive.FormatPeriod(r.ArchiveAfter), KeepCertificates: archive.FormatPeriod(r.Certificates),
 			KeepAudit: archive.FormatPeriod(r.Audit), Certificates: ArchiveUsage(usage[archive.Certificates]),
-			Audit: ArchiveUsage(usage[archive.AuditEvents])}, err
+			Audit: ArchiveUsage(usage[archive.AuditEvents]), Bucket: s.describeBucket()}, err
 	})
 	return &rest.One[Retention]{ETag: v.ETag, Body: v}, err
 }
@@ -214,6 +236,10 @@ func (s api) describeRetention(ctx context.Context, c *rest.Call, p *plan.Plan) 
 			p.Add("%d archived certificates and %d audit events are older, and are deleted within the hour; this cannot be undone",
 				usage[archive.Certificates].Records, usage[archive.AuditEvents].Records)
 			p.Grave = true
+		}
+		if b := s.describeBucket(); b != nil && b.LockMode != "" {
+			p.Add("whatever these periods say, object lock (%s) keeps each copy in the bucket for %s after it was written",
+				b.LockMode, b.LockPeriod)
 		}
 		return err
 	})

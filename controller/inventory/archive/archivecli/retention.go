@@ -60,6 +60,7 @@ func show(s *cli.Session, raw json.RawMessage) error {
 		Name, ArchiveAfter, KeepCertificates, KeepAudit string
 		Held                                            bool
 		Certificates, Audit                             usage
+		Bucket                                          *struct{ LockMode, LockPeriod string }
 	}
 	if err := cli.Decode(raw, &r); err != nil {
 		return err
@@ -72,6 +73,11 @@ func show(s *cli.Session, raw json.RawMessage) error {
 	p.Add("legal hold", "%s", cli.YesNo(r.Held))
 	p.Add("archived certificates", "%d (%s)", r.Certificates.Records, cli.Bytes(r.Certificates.Bytes))
 	p.Add("archived audit events", "%d (%s)", r.Audit.Records, cli.Bytes(r.Audit.Bytes))
+	if b := r.Bucket; b != nil && b.LockMode != "" {
+		p.Add("copy in a bucket", "yes; each file is locked for %s after it was written (%s)", b.LockPeriod, b.LockMode)
+	} else if b != nil {
+		p.Add("copy in a bucket", "yes")
+	}
 	return s.Print(ui.View{Object: raw, Pairs: p})
 }
 

@@ -4,47 +4,87 @@ import (
 	"context"
 	"encoding/hex"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Backup is one encrypted copy of the state of the system.
 type Backup struct {
-	Name       string    `json:"name"`
-	UID        string    `json:"uid"`
-	ETag       string    `json:"etag"`
-	Revision   uint64    `json:"revision"`
-	CreateTime time.Time `json:"createTime"`
-	State      string    `json:"state" enum:"running,ready,failed"`
-	Controller string    `json:"controller" doc:"that wrote it"`
-	Location   string    `json:"location" doc:"file on that controller, or on what it mounts"`
-	Index      uint64    `json:"index" doc:"of the newest entry in it"`
-	Size       int64     `json:"size" doc:"bytes"`
-	SHA256     string    `json:"sha256,omitempty"`
-	Version    string    `json:"version,omitempty" doc:"of the controller that wrote it"`
-	Scheduled  bool      `json:"scheduled"`
-	VerifyTime time.Time `json:"verifyTime,omitzero" doc:"when it was last decrypted, restored for a trial and read to its end"`
-	Problem    string    `json:"problem,omitempty"`
+	Name       string      `json:"name"`
+	UID        string      `json:"uid"`
+	ETag       string      `json:"etag"`
+	Revision   uint64      `json:"revision"`
+	CreateTime time.Time   `json:"createTime"`
+	State      string      `json:"state" enum:"running,ready,failed"`
+	Controller string      `json:"controller" doc:"that wrote it"`
+	Location   string      `json:"location" doc:"file on that controller, or on what it mounts, or s3://BUCKET/KEY"`
+	Index      uint64      `json:"index" doc:"of the newest entry in it"`
+	Size       int64       `json:"size" doc:"bytes"`
+	SHA256     string      `json:"sha256,omitempty"`
+	Version    string      `json:"version,omitempty" doc:"of the controller that wrote it"`
+	Scheduled  bool        `json:"scheduled"`
+	VerifyTime time.Time   `json:"verifyTime,omitzero" doc:"when it was last decrypted, restored for a trial and read to its end"`
+	Problem    string      `json:"problem,omitempty"`
+	Lock       *BackupLock `json:"lock,omitempty" doc:"object lock that keeps the file from being deleted now"`
 }
 
-func backupOf(b backup.Backup) Backup {
+// BackupLock is an active object lock, as the bucket reported it within the last hour.
+type BackupLock struct {
+	Mode       string    `json:"mode,omitempty" enum:"governance,compliance" example:"compliance"`
+	ExpireTime time.Time `json:"expireTime,omitzero"`
+	LegalHold  bool      `json:"legalHold,omitempty" doc:"the store's own legal hold, which has no end"`
+}
+
+func (s *api) lockOf(b backup.Backup) *BackupLock {
+	if !b.Lock.Active(s.Env.Clock.Now()) {
+		return nil
+	}
+	return &BackupLock{Mode: b.Lock.Mode, ExpireTime: b.Lock.Until, LegalHold: b.Lock.LegalHold}
+}
+
+func (s *api) backupOf(b backup.Backup) Backup {
 	return Backup{Name: resource.Backup(b.ID), UID: b.ID, ETag: rest.Etag(b.Revision), Revision: b.Revision,
 		CreateTime: b.Created, State: b.State, Controller: b.Controller,
 		Location: b.Location, Index: b.Index, Size: b.Size, SHA256: hex.EncodeToString(b.SHA256), Version: b.Version,
 		Scheduled:  b.Scheduled,
-		VerifyTime: b.Verified, Problem: b.Problem}
+		VerifyTime: b.Verified, Problem: b.Problem, Lock: s.lockOf(b)}
+}
+
+func (s *api) list(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[Backup], error) {
+	plain, newestFirst := in.List, in.OrderBy == "name desc"
+	if newestFirst {
+		plain.OrderBy = ""
+	}
+	if err := rest.PlainList(plain, "backups"); err != nil {
+		return nil, err
+	}
+	all, err := s.Backups.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	name := func(b backup.Backup) string { return b.ID }
+	all = rest.ByName(all, name)
+	return rest.Paged(ctx, s.API, in.List, s.backupOf, func(token string) ([]backup.Backup, string, error) {
+		if newestFirst {
+			all = slices.DeleteFunc(all, func(b backup.Backup) bool { return token != "" && b.ID >= token })
+			slices.Reverse(all)
+			token = ""
+		}
+		page, next := rest.SlicePage(all, name, in.Size(), token)
+		return page, next, nil
+	})
 }
 
 func (s *api) backups() {
 	s.Kind("backups", func(ctx context.Context, name string) (any, error) {
 		b, err := s.Backups.Get(ctx, resource.Last(name))
-		return backupOf(b), err
+		return s.backupOf(b), err
 	})
 	tags := []string{"backups"}
 	const base = "/v1/system/backups"
@@ -52,25 +92,12 @@ func (s *api) backups() {
 		Backup string `path:"backup" maxLength:"63"`
 	}
 	one := func(b backup.Backup, err error) (*rest.One[Backup], error) {
-		v := backupOf(b)
+		v := s.backupOf(b)
 		return &rest.One[Backup]{ETag: v.ETag, Body: v}, err
 	}
 	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listBackups", Method: http.MethodGet, Path: base, Tags: tags,
-		Summary: "List recorded backups, and other backups in the folder of the controller that answers"}), "backup:list",
-		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[Backup], error) {
-			if err := rest.PlainList(in.List, "backups"); err != nil {
-				return nil, err
-			}
-			all, err := s.Backups.List(ctx)
-			if err != nil {
-				return nil, err
-			}
-			name := func(b backup.Backup) string { return b.ID }
-			return rest.Paged(ctx, s.API, in.List, backupOf, func(token string) ([]backup.Backup, string, error) {
-				page, next := rest.SlicePage(rest.ByName(all, name), name, in.Size(), token)
-				return page, next, nil
-			})
-		})
+		Summary:     "List recorded backups, and other backups in the folder or bucket of the controller that answers",
+		Description: "`orderBy=name desc` lists the newest first."}), "backup:list", s.list)
 	rest.Handle(s.API, huma.Operation{OperationID: "getBackup", Method: http.MethodGet, Path: base + "/{backup}",
 		Tags: tags, Summary: "Get a backup"}, "backup:get",
 		func(ctx context.Context, in *struct {
@@ -89,11 +116,7 @@ func (s *api) backups() {
 			}
 		}) (*rest.One[Backup], error) {
 			if in.ValidateOnly {
-				if s.Backups.Folder == "" {
-					return nil, fault.New(fault.Refused, "no-backup-folder", "%s has no folder for backups", s.Name).
-						Do("set backup.to in its controller.yaml")
-				}
-				return &rest.One[Backup]{}, nil
+				return &rest.One[Backup]{}, s.Backups.CheckEnabled()
 			}
 			return one(s.Backups.Create(ctx, rest.Actor(ctx), in.Body.Reason))
 		})

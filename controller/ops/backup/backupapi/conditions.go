@@ -29,7 +29,7 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 	}
 	c := health.Condition{Type: "no-backup", Severity: health.Warning, Resource: "system"}
 	switch {
-	case d.Backups.Folder == "":
+	case !d.Backups.Enabled():
 		c.Message = "no backup is configured: when all controllers are lost, so are the CAs"
 		c.Remedy = "set `backup: {to: \"file:///…\", every: 6h, keep: 30}` in controller.yaml on each controller and " +
 			"restart it"

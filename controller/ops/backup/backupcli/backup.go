@@ -21,6 +21,23 @@ type backupView struct {
 	Size                                                              int64
 	Scheduled                                                         bool
 	CreateTime, VerifyTime                                            time.Time
+	Lock                                                              *lockView
+}
+
+type lockView struct {
+	Mode       string
+	ExpireTime time.Time
+	LegalHold  bool
+}
+
+func (l *lockView) text() string {
+	switch {
+	case l == nil:
+		return "no"
+	case l.LegalHold:
+		return "legal hold"
+	}
+	return "until " + l.ExpireTime.Format("2006-01-02 15:04 MST") + " (" + l.Mode + ")"
 }
 
 // Command returns the `csm backup` command.
@@ -45,6 +62,13 @@ func table(s *cli.Session, items []backupView) *ui.Table {
 		t.Add(resource.Last(b.Name), b.State, s.Ago(b.CreateTime), verified, cli.Bytes(b.Size), b.Controller, b.Problem,
 			fmt.Sprint(b.Index), b.SHA256, b.Location, b.Version)
 	}
+	if slices.ContainsFunc(items, func(b backupView) bool { return b.Lock != nil }) {
+		const beforeProblem = 6
+		t.Columns = slices.Insert(t.Columns, beforeProblem, ui.Column{Name: "LOCKED"})
+		for i, b := range items {
+			t.Rows[i] = slices.Insert(t.Rows[i], beforeProblem, b.Lock.text())
+		}
+	}
 	return t
 }
 
@@ -64,8 +88,8 @@ func list(a *cli.App) *cobra.Command {
 
 func create(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "create", Short: "Create a backup on the controller that answers, and verify it", Args: cobra.NoArgs,
-		Long: "The controller copies the current state, encrypts it to every controller and to the recovery share, and writes it into the folder of\n" +
-			"backup.to. Then it decrypts the backup and restores it as a test. With --wait the command returns after that.",
+		Long: "The controller copies the current state, encrypts it to every controller and to the recovery share, and writes it into the folder\n" +
+			"or bucket of backup.to. Then it decrypts the backup and restores it as a test. With --wait the command returns after that.",
 		Example: "  csm backup create --wait --timeout 10m\n  csm backup create --server https://csm2.example:9640"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		ans, err := s.Post("system/backups", map[string]any{"reason": s.Reason})

@@ -12,7 +12,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
@@ -139,7 +138,7 @@ func (w *Work) Restore(ctx context.Context, _ drill.Duty, tell func(string)) (er
 	if err != nil {
 		return err
 	}
-	file, err := backup.Open(strings.TrimPrefix(b.Location, "file://"), backup.Key(w.KEK))
+	file, err := w.Backups.Open(ctx, b.ID)
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import { applications } from './applications'
 import { approvals } from './approvals'
 import { audit } from './audit'
 import { authorities } from './authorities'
+import { backups } from './backups'
 import { bundles } from './bundles'
 import { certificates } from './certificates'
 import { compliance } from './compliance'
@@ -49,6 +50,7 @@ export const features: Feature[] = [
   tenants,
   audit,
   jobs,
+  backups,
   notifications,
   account,
   manual,

@@ -1,0 +1,56 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/platform/s3"
+	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+type listedBackup struct {
+	backup.Header
+	File string `json:"file"`
+	Size int64  `json:"size"`
+	Lock string `json:"lock,omitempty"`
+}
+
+func snapshotList() *cobra.Command {
+	return &cobra.Command{
+		Use: "list [LOCATION]", Short: "List the backups in a folder or bucket, newest first", Args: cobra.MaximumNArgs(1),
+		Long: "LOCATION defaults to backup.to. The command needs no controller and no key, and shows the backups of all systems there.\n" +
+			"It reads only their headers; `snapshot inspect` checks that one is complete.",
+		Example: "  csm-controller snapshot list\n  csm-controller snapshot list s3://acme-backups/csm",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			cfg, err := load(cmd)
+			if err != nil && (len(args) == 0 || s3.IsLocation(args[0])) { // a folder needs no configuration
+				return err
+			}
+			location := append(args, cfg.Backup.To)[0]
+			if location == "" {
+				return fault.New(fault.Invalid, "usage", "the configuration has no backup.to").Do("name a folder or s3://BUCKET/PREFIX")
+			}
+			files, err := backup.Search(cmd.Context(), cfg.S3, location)
+			if err != nil {
+				return err
+			}
+			items := []listedBackup{}
+			table := &cli.Table{Columns: []cli.Column{{Name: "CREATED"}, {Name: "BYTES", Right: true}, {Name: "FILE"}, {Name: "LOCK"},
+				{Name: "SYSTEM", Wide: true}, {Name: "VERSION", Wide: true}}}
+			for _, f := range slices.Backward(files) {
+				b := listedBackup{Header: f.Header, File: f.Path, Size: f.Size}
+				if f.Lock.Active(time.Now()) {
+					b.Lock = f.Lock.String()
+				}
+				items = append(items, b)
+				table.Add(b.Created.Format(time.RFC3339), fmt.Sprint(b.Size), b.File, b.Lock, b.SystemID, b.Version)
+			}
+			return cli.Of(cmd).Print(cli.View{Object: map[string]any{"items": items}, Table: table})
+		},
+	}
+}

@@ -1,0 +1,78 @@
+package backup
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/s3"
+)
+
+// destination is where a controller keeps its backups: a folder or a bucket.
+type destination interface {
+	location(id string) string
+	// stage returns the local folder into which Write puts the next backup.
+	stage(ctx context.Context, now time.Time) (string, error)
+	// publish makes a written backup visible at its location.
+	publish(ctx context.Context, w Written) error
+	// discard removes what writing a backup has left, but never a published backup.
+	discard(id string)
+	// files returns the system's backups, oldest first, and skips all other files. With an error it may return the last
+	// known ones.
+	files(ctx context.Context) ([]File, error)
+	// remove returns a fault with the reason s3.Locked if a lock keeps the file.
+	remove(ctx context.Context, f File) error
+}
+
+// folder is a destination on a disk or mount. Without a system, it lists the backups of all.
+type folder struct {
+	path, system string
+	access       s3.Config
+}
+
+func (d folder) location(id string) string              { return filepath.Join(d.path, id+Extension) }
+func (d folder) publish(context.Context, Written) error { return nil }
+func (d folder) discard(id string)                      { os.Remove(partialPath(d.path, id)) }
+func (d folder) remove(_ context.Context, f File) error { return os.Remove(f.Path) }
+
+// stage removes partial files left by a crash, once they are too old to be still in progress.
+func (d folder) stage(_ context.Context, now time.Time) (string, error) {
+	entries, _ := os.ReadDir(d.path) // Write reports a missing folder
+	for _, e := range entries {
+		if !strings.HasPrefix(e.Name(), ".") || !strings.HasSuffix(e.Name(), Extension+partial) {
+			continue
+		}
+		if st, err := e.Info(); err == nil && now.Sub(st.ModTime()) > lost {
+			os.Remove(filepath.Join(d.path, e.Name()))
+		}
+	}
+	return d.path, nil
+}
+
+func (d folder) files(ctx context.Context) (out []File, err error) {
+	entries, err := os.ReadDir(d.path)
+	if err != nil {
+		return nil, unreadable(d.path, err)
+	}
+	for _, e := range entries {
+		if e.Type().IsRegular() && strings.HasSuffix(e.Name(), Extension) && !strings.HasPrefix(e.Name(), ".") {
+			f := File{Path: filepath.Join(d.path, e.Name()), access: d.access}
+			if f.Header, f.Size, err = f.Inspect(ctx, false); err == nil {
+				out = append(out, f)
+			}
+		}
+	}
+	return ofSystem(out, d.system), nil
+}
+
+// ofSystem keeps the backups of a system, or of all for "", that still have their own name. It sorts them by age.
+func ofSystem(files []File, system string) []File {
+	files = slices.DeleteFunc(files, func(f File) bool {
+		return system != "" && f.Header.SystemID != system || f.Header.ID+Extension != filepath.Base(f.Path)
+	})
+	slices.SortStableFunc(files, func(a, b File) int { return a.Header.Created.Compare(b.Header.Created) })
+	return files
+}

@@ -1,0 +1,91 @@
+// Package s3api watches the buckets that a controller uses, and reports on them in conditions and metrics.
+package s3api
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/s3"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+const (
+	checkEvery   = time.Minute
+	checkTimeout = 30 * time.Second
+)
+
+// Use is a bucket and the section of controller.yaml that names it. Bucket is nil if the section names none.
+type Use struct {
+	Section string
+	Bucket  *s3.Bucket
+}
+
+type monitor struct {
+	Use
+	env feature.Env
+	// problem is the result of the last check, or nil if that succeeded.
+	problem atomic.Pointer[health.Condition]
+}
+
+type monitors []*monitor
+
+// Feature returns the loops, conditions and metrics of the buckets.
+func Feature(env feature.Env, uses ...Use) feature.Feature {
+	var all monitors
+	var loops []feature.Loop
+	for _, use := range uses {
+		if use.Bucket != nil {
+			m := &monitor{Use: use, env: env}
+			all, loops = append(all, m), append(loops, feature.Loop{Name: "check the " + use.Section + " bucket", Run: m.run})
+		}
+	}
+	return feature.Feature{Loops: loops, Conditions: all.conditions,
+		Metrics: []feature.Metrics{{Descs: []*prometheus.Desc{usable, requests, failures}, Collect: all.collect}}}
+}
+
+// run checks at once, so that a mistake in the settings shows right after the start.
+func (m *monitor) run(ctx context.Context) error {
+	for {
+		m.check(ctx)
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-m.env.Clock.After(checkEvery):
+		}
+	}
+}
+
+func (m *monitor) check(life context.Context) {
+	ctx, cancel := context.WithTimeout(life, checkTimeout)
+	defer cancel()
+	err := m.Bucket.Check(ctx)
+	if err == nil || life.Err() != nil {
+		m.problem.Store(nil)
+		return
+	}
+	f := fault.From(err)
+	c := &health.Condition{Type: m.Section + "-bucket-unusable", Severity: health.Error, Resource: resource.Controller(m.env.Controller),
+		Message: m.env.Controller + " cannot use the bucket of " + m.Section + ".to: " + f.Message, Remedy: f.Remedy,
+		Since: m.env.Clock.Now()}
+	if previous := m.problem.Load(); previous != nil {
+		c.Since = previous.Since
+	} else {
+		m.env.Logger.Error("a bucket cannot be used", "section", m.Section, "error", err)
+	}
+	m.problem.Store(c)
+}
+
+func (all monitors) conditions(context.Context) (out []health.Condition, _ error) {
+	for _, m := range all {
+		if c := m.problem.Load(); c != nil {
+			out = append(out, *c)
+		}
+	}
+	return out, nil
+}

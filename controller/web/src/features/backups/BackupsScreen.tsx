@@ -1,0 +1,93 @@
+import { DatabaseBackup, Plus } from 'lucide-react'
+import { api, type Schemas, useList } from '@/api'
+import { isSet } from '@/text/format'
+import { lastId } from '@/text/names'
+import { Action, optionalReasonField } from '@/ui/Action'
+import { type Columns, ListTable } from '@/ui/DataTable'
+import { Empty } from '@/ui/Empty'
+import { Note, Page, Section } from '@/ui/Page'
+import { Prose } from '@/ui/Prose'
+import { Status } from '@/ui/Status'
+import { Time } from '@/ui/Time'
+
+function Lock({ lock }: { lock: Schemas['Backup']['lock'] }) {
+  if (!lock) return 'No'
+  if (lock.legalHold) return 'Legal hold of the store'
+  return (
+    <>
+      Until <Time value={lock.expireTime} exact />
+      <Note>{lock.mode}</Note>
+    </>
+  )
+}
+
+const columns: Columns<Schemas['Backup']> = {
+  Backup: ({ name, location }) => (
+    <>
+      {lastId(name)}
+      <Note>{location.startsWith('s3://') ? location.split('/', 3).join('/') : 'Folder'}</Note>
+    </>
+  ),
+  State: ({ state, problem }) => (
+    <div>
+      <Status state={state} tone={state === 'ready' && problem ? 'warn' : undefined} />
+      {problem && (
+        <Note>
+          <Prose text={problem} />
+        </Note>
+      )}
+    </div>
+  ),
+  Created: ({ createTime, controller }) => (
+    <>
+      <Time value={createTime} />
+      <Note>by {controller}</Note>
+    </>
+  ),
+  Verified: ({ verifyTime }) => (isSet(verifyTime) ? <Time value={verifyTime} /> : 'Never'),
+  Size: ({ size }) => size > 0 && `${(size / 2 ** 20).toFixed(1)} MiB`,
+  Locked: ({ lock }) => <Lock lock={lock} />,
+  '': ({ name, state }) => (
+    <Action
+      operation={api.verifyBackup}
+      name={name}
+      label="Verify"
+      title={`Verify ${lastId(name)}`}
+      description="The controller decrypts the backup and restores it as a test."
+      small
+      hidden={state !== 'ready'}
+      command={() => ['backup', 'verify', lastId(name)]}
+    />
+  ),
+}
+
+export default function BackupsScreen() {
+  const backups = useList(api.listBackups, '', { query: { orderBy: 'name desc' } })
+  const create = (
+    <Action
+      operation={api.createBackup}
+      name=""
+      label="Back up now"
+      icon={Plus}
+      primary
+      fields={[optionalReasonField]}
+      command={({ reason }) => ['backup', 'create', ...(reason ? ['--reason', reason] : [])]}
+    />
+  )
+  return (
+    <Page
+      title="Backups"
+      description="Encrypted copies of the whole state. A locked backup stays until its lock ends, even beyond the number to keep."
+      actions={create}
+    >
+      <Section>
+        <ListTable
+          label="Backups"
+          list={backups}
+          columns={columns}
+          empty={<Empty icon={DatabaseBackup} title="No backups" hint="Set backup.to and backup.every in controller.yaml." />}
+        />
+      </Section>
+    </Page>
+  )
+}
