@@ -106,6 +106,8 @@ func TestABadFileNamesItsLineAndCause(t *testing.T) {
 	for text, want := range map[string]string{
 		"roles:\n  - name: o'neil":                                                     ":2: roles[0].name",
 		"roles: [{name: a}, {name: a}]":                                                "declared twice",
+		"roles: [{name: a, owner: alice}]":                                             "does not begin with a kind",
+		"roles: [{name: a, owner: 'group:DB Admins'}]":                                 "a local name has",
 		"roles: [{name: a, identities: [spiffe://x/a]}]":                               "may not log in",
 		`roles: [{name: a, login: true, identities: ["spiffe://x/a'"]}]`:               "not a SPIFFE ID",
 		`roles: [{name: a, grants: [{keyspace: 'a" TO b', permissions: [SELECT]}]}]`:   "not the name of a keyspace",

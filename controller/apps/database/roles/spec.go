@@ -12,7 +12,9 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/shared/config"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // Bounds of one role.
@@ -145,11 +147,9 @@ func checkIdentity(p *config.Problems, key, id string) {
 	}
 }
 
-var subject = regexp.MustCompile(`^(user|group|certificate|apikey|trustrule):\PC{1,250}$`)
-
 func checkOwner(p *config.Problems, key, owner string) {
-	if owner != "" && !subject.MatchString(owner) {
-		p.Add(key, fmt.Sprintf("%.80q is not a subject", owner), "write it like user:alice or group:corp/dbas")
+	if _, err := rbac.ParseSubject(owner); owner != "" && err != nil {
+		p.Add(key, fault.From(err).Message, fault.From(err).Remedy)
 	}
 }
 
