@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -30,8 +31,13 @@ func defaultSeverity(t sender.Type) events.Severity {
 	return events.Medium
 }
 
+// alertPrefix marks the type of an alert in a rule. Those types have no catalogue, so a bare one could be any typo.
+const alertPrefix = "alert:"
+
+const typeForms = "a type (certificate.revoke), its noun (certificate) or the type of an alert (alert:agent-away)"
+
 var (
-	typePattern     = regexp.MustCompile(`^[a-z0-9-]+(\.[a-z0-9-]+)?$`)
+	typePattern     = regexp.MustCompile(`^([a-z0-9-]+(\.[a-z0-9-]+)?|` + alertPrefix + `[a-z0-9-]+)$`)
 	resourcePattern = regexp.MustCompile(`^(system|tenants/[a-z0-9][a-z0-9-]*)(/[^/*\s]+)*$`)
 )
 
@@ -62,8 +68,7 @@ func completeRule(r *clusterv1.ChannelRule, c Channel) error {
 	}
 	for _, t := range r.Types {
 		if !typePattern.MatchString(t) {
-			return badRule("%.80q is not a type of events", t).
-				Do("write a type (certificate.revoke), its noun (certificate) or the type of an alert (agent-away)")
+			return badRule("%.80q is not a type of events", t).Do("write " + typeForms)
 		}
 	}
 	for _, name := range r.Resources {
@@ -73,6 +78,23 @@ func completeRule(r *clusterv1.ChannelRule, c Channel) error {
 		}
 	}
 	return nil
+}
+
+// CheckEventType refuses a type or noun in a rule that no declared event has.
+func CheckEventType(word string, declared []events.Type) error {
+	var known []string
+	for _, t := range declared {
+		noun, _, _ := strings.Cut(t.Name, ".")
+		known = append(known, t.Name, noun)
+	}
+	if strings.HasPrefix(word, alertPrefix) || slices.Contains(known, word) {
+		return nil
+	}
+	unknown := badRule("there are no events of type %.80q", word)
+	if near := config.Nearest(word[:min(len(word), 80)], known); near != "" {
+		unknown.Message += "; did you mean " + near + "?"
+	}
+	return unknown.Do("write " + typeForms + "; `csm audit actions` lists the types")
 }
 
 // describeRule returns a rule in one line. Audit events store it, so its format must not change.
@@ -125,7 +147,7 @@ func matches(r *clusterv1.ChannelRule, e events.Event) bool {
 	}
 	return severity >= least &&
 		(len(r.Tenants) == 0 || containsAny(r.Tenants, e.Tenant)) &&
-		(len(r.Types) == 0 || containsAny(r.Types, e.Type, noun, e.Details[alert.DetailType])) &&
+		(len(r.Types) == 0 || containsAny(r.Types, e.Type, noun, alertPrefix+e.Details[alert.DetailType])) &&
 		(len(r.Resources) == 0 || slices.ContainsFunc(r.Resources, within))
 }
 

@@ -27,23 +27,26 @@ func TestNotifyExplainsMistakesAndNeverShowsASecret(t *testing.T) {
 	u.ok(run("create system/chat --type slack --secret-file FILE --dry-run"))
 	shown := u.ok(run("create system/chat --type slack --secret-file FILE")).out
 	for line, want := range map[string]string{
-		"create system/chat --type slack --secret-file FILE":                "already exists",
-		"create chat --type slack --secret-file FILE":                       "csm notify settings --allow",
-		"create chat --type slack --secret-file FILE -T nope":               "nope",
-		"create system/Chat! --type slack --secret-file FILE":               "channel",
-		"create system/x --type smtp":                                       "use email, webhook",
-		"create system/x --type slack --secret-file FILE --severity urgent": "info, low, medium",
-		"rule add system/chat --for-tenant nope":                            "nope",
-		"rule add system/chat --owner alice":                                "user:",
-		"rule add system/chat --resource prod-eu":                           "tenants/default/clusters/prod-eu",
-		"rule remove system/chat 1":                                         "at least one rule",
-		"rule remove system/chat 2":                                         "no rule",
-		"get chat":                                                          "system/NAME",
-		"update system/chat":                                                "no flag",
-		"settings --allow https://example.net":                              "not an address",
-		"settings --disallow 10.0.0.1":                                      "not in the list",
-		"settings --expiry-thresholds 30":                                   "not a time span",
-		"settings --expiry-thresholds 90m":                                  "whole hours",
+		"create system/chat --type slack --secret-file FILE":                 "already exists",
+		"create chat --type slack --secret-file FILE":                        "csm notify settings --allow",
+		"create chat --type slack --secret-file FILE -T nope":                "nope",
+		"create system/Chat! --type slack --secret-file FILE":                "channel",
+		"create system/x --type smtp":                                        "use email, webhook",
+		"create system/x --type slack --secret-file FILE --severity urgent":  "info, low, medium",
+		"rule add system/chat --for-tenant nope":                             "nope",
+		"rule add system/chat --owner alice":                                 "user:",
+		"rule add system/chat --resource prod-eu":                            "tenants/default/clusters/prod-eu",
+		"rule add system/chat --event certificate.revoked":                   "did you mean certificate.revoke?",
+		"rule add system/chat --event certficate":                            "did you mean certificate?",
+		"create system/x --type slack --secret-file FILE --event agent-away": "alert:agent-away",
+		"rule remove system/chat 1":                                          "at least one rule",
+		"rule remove system/chat 2":                                          "no rule",
+		"get chat":                                                           "system/NAME",
+		"update system/chat":                                                 "no flag",
+		"settings --allow https://example.net":                               "not an address",
+		"settings --disallow 10.0.0.1":                                       "not in the list",
+		"settings --expiry-thresholds 30":                                    "not a time span",
+		"settings --expiry-thresholds 90m":                                   "whole hours",
 	} {
 		if r := run(line); r.code < 2 || !strings.Contains(r.err, want) || strings.Contains(r.err, secret) {
 			t.Errorf("%s: exit %d: %s", line, r.code, r.err)
@@ -51,6 +54,7 @@ func TestNotifyExplainsMistakesAndNeverShowsASecret(t *testing.T) {
 	}
 	u.wantText(u.ok(run("rule add system/chat --owner group:dba --event alert")).out,
 		"--severity info --owner group:dba --event alert")
+	u.ok(run("rule add system/chat --event channel.update,alert:agent-away"))
 	u.wantText(u.ok(run("settings --allow 10.0.0.0/8 --expiry-thresholds 36h,60d")).out, "10.0.0.0/8", "60d, 36h")
 	u.ok(run("create chat --type slack --secret-file FILE"))
 	shown += u.ok(run("list -o json")).out + u.ok(u.run("audit", "search", "-o", "json")).out

@@ -38,7 +38,7 @@ type ChannelRule struct {
 	Severity  string   `json:"severity,omitempty" maxLength:"16" example:"high" doc:"at least info, low, medium, high or critical; the default depends on the type of the channel"`
 	Tenants   []string `json:"tenants,omitempty" maxItems:"32" example:"acme"`
 	Owners    []string `json:"owners,omitempty" maxItems:"32" example:"group:orders" doc:"owners of the application or certificate that the event is about"`
-	Types     []string `json:"types,omitempty" maxItems:"32" example:"alert" doc:"types of events, their nouns, or types of alerts"`
+	Types     []string `json:"types,omitempty" maxItems:"32" example:"alert" doc:"types of events, their nouns, or types of alerts as alert:TYPE"`
 	Resources []string `json:"resources,omitempty" maxItems:"32" example:"tenants/acme/clusters/prod-eu" doc:"full names; each includes what is below it"`
 }
 

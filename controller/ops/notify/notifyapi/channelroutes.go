@@ -95,18 +95,26 @@ func (s *api) createChannel(ctx context.Context, in *struct {
 			return nil, err
 		}
 	}
-	if err := s.checkRuleTenants(ctx, name, in.Body.Rules); err != nil {
+	if err := s.checkRules(ctx, name, in.Body.Rules); err != nil {
 		return nil, err
 	}
 	return s.answer(ctx, name, s.notifier.Create(ctx, name, spec, secrets, rest.Actor(ctx)))
 }
 
-// checkRuleTenants refuses a mistyped tenant in the rules of a system channel.
-func (s *api) checkRuleTenants(ctx context.Context, channel string, rules *[]ChannelRule) error {
-	if rules == nil || events.TenantOf(channel) != "" {
+// checkRules refuses a mistyped type of events, and a mistyped tenant in the rules of a system channel.
+func (s *api) checkRules(ctx context.Context, channel string, rules *[]ChannelRule) error {
+	if rules == nil {
 		return nil
 	}
 	for _, r := range *rules {
+		for _, word := range r.Types {
+			if err := notify.CheckEventType(word, s.EventTypes()); err != nil {
+				return err
+			}
+		}
+		if events.TenantOf(channel) != "" {
+			continue
+		}
 		for _, tenant := range r.Tenants {
 			if err := s.Exists(ctx, tenant, nil); err != nil {
 				return err
@@ -129,7 +137,7 @@ func (s *api) updateChannel(ctx context.Context, in *struct {
 	if err := checkETag(in.IfMatch, old.Name, old.Revision); err != nil {
 		return nil, err
 	}
-	if err := s.checkRuleTenants(ctx, old.Name, in.Body.Rules); err != nil {
+	if err := s.checkRules(ctx, old.Name, in.Body.Rules); err != nil {
 		return nil, err
 	}
 	spec := proto.CloneOf(old.Spec)

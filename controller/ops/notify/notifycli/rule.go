@@ -24,7 +24,7 @@ func (r *rule) addFlags(c *cobra.Command) {
 	c.Flags().StringSliceVar(&r.Tenants, "for-tenant", nil, "only events of these tenants")
 	c.Flags().StringArrayVar(&r.Owners, "owner", nil,
 		"only events about applications of this owner, and their certificates (repeatable)")
-	c.Flags().StringSliceVar(&r.Types, "event", nil, "only these types of events, nouns of types, or types of alerts")
+	c.Flags().StringSliceVar(&r.Types, "event", nil, "only these types of events, nouns of types, or types of alerts as alert:TYPE")
 	c.Flags().StringSliceVar(&r.Resources, "resource", nil, "only events at or below these full resource names")
 }
 
