@@ -4,8 +4,10 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -116,7 +118,7 @@ func applyRevokeRole(a *state.Apply, c *clusterv1.RevokeRole) (*clusterv1.Empty,
 		return nil, fault.New(fault.NotFound, "no-binding", "%.100s does not have the role %s on %s", b.Subject,
 			resource.Last(b.Role), b.Scope).Do("`csm access list` shows the bindings and their scopes")
 	}
-	return &clusterv1.Empty{}, keepAdministrator(a, func() error {
+	return &clusterv1.Empty{}, KeepAdministrator(a, func() error {
 		return unbind(a, `subject = ? AND role = ? AND scope = ?`, b.Subject, b.Role, b.Scope)
 	})
 }
@@ -137,23 +139,38 @@ func unbind(a *state.Apply, where string, args ...any) error {
 	return err
 }
 
-// keepAdministrator makes a change, and refuses it if it removed the system's last administrator. API keys, trust rules
-// and revoked certificates do not count. A group of a directory counts, because its members are unknown.
-func keepAdministrator(a *state.Apply, change func() error) error {
+// hasAdministrator reports whether an administrator of the system can log in. API keys, trust rules, revoked certificates
+// and disabled users do not count. A group of a directory counts, because its members are unknown.
+func hasAdministrator(a *state.Apply) (found bool, err error) {
+	disabled, err := login.DisabledSubjects(a)
+	if err != nil {
+		return false, err
+	}
+	list, err := json.Marshal(append([]string{}, disabled...))
+	if err != nil {
+		return false, err
+	}
 	canLogIn := func(column string) string {
-		return column + ` NOT GLOB 'apikey:*' AND ` + column + ` NOT GLOB 'trustrule:*' AND NOT ` + isRevoked(column)
+		return column + ` NOT GLOB 'apikey:*' AND ` + column + ` NOT GLOB 'trustrule:*' AND NOT ` + isRevoked(column) +
+			` AND ` + column + ` NOT IN (SELECT value FROM json_each(?1))`
 	}
 	query := `SELECT EXISTS (SELECT 1 FROM role_bindings b WHERE role = 'administrator' AND scope = 'system' AND ` +
 		canLogIn("b.subject") + ` AND (b.subject NOT GLOB 'group:*' OR b.subject GLOB '*/*' OR EXISTS (
 			SELECT 1 FROM group_members m WHERE 'group:' || m.group_id = b.subject AND ` + canLogIn("m.member") + `)))`
-	var before, after bool
-	if err := a.QueryRow(query).Scan(&before); err != nil {
+	err = a.QueryRow(query, string(list)).Scan(&found)
+	return found, err
+}
+
+// KeepAdministrator makes a change, and refuses it if it removed the system's last administrator.
+func KeepAdministrator(a *state.Apply, change func() error) error {
+	before, err := hasAdministrator(a)
+	if err != nil {
 		return err
 	}
 	if err := change(); err != nil {
 		return err
 	}
-	if err := a.QueryRow(query).Scan(&after); err != nil || after || !before {
+	if after, err := hasAdministrator(a); err != nil || after || !before {
 		return err
 	}
 	return fault.New(fault.Refused, "last-administrator", "this would leave the system without an administrator").
@@ -163,7 +180,7 @@ func keepAdministrator(a *state.Apply, change func() error) error {
 // ForgetSubject removes a subject's bindings, group memberships and ownerships, so that a later user of the same name
 // inherits nothing. Call it in the command that deletes a user or an API key. It refuses for the last administrator.
 func ForgetSubject(a *state.Apply, subject string) error {
-	return keepAdministrator(a, func() error {
+	return KeepAdministrator(a, func() error {
 		if err := unbind(a, `subject = ?`, subject); err != nil {
 			return err
 		}

@@ -61,7 +61,7 @@ func applyChangeGroup(a *state.Apply, c *clusterv1.ChangeGroup) (*clusterv1.Empt
 			return nil, err
 		}
 	}
-	return &clusterv1.Empty{}, keepAdministrator(a, func() error { return changeGroup(a, c.Id, c.Add, c.Remove) })
+	return &clusterv1.Empty{}, KeepAdministrator(a, func() error { return changeGroup(a, c.Id, c.Add, c.Remove) })
 }
 
 func changeGroup(a *state.Apply, id string, add, remove []string) error {

@@ -204,7 +204,7 @@ var features = []struct {
 	{access.Module(), Services.people},
 	{grace.Module(), nil},
 	{trustrule.Module(), func(s Services) feature.Feature { return trustruleapi.Feature(s.Env, s.Logins) }}, // before logins
-	{login.Module(access.ForgetSubject), Services.logins},
+	{login.Module(login.Hooks{Forget: access.ForgetSubject, KeepAdministrator: access.KeepAdministrator}), Services.logins},
 	{state.Module{Name: "directory"}, Services.directories},
 	{audit.Module(), Services.audit},
 	{jobs.Module(), Services.jobs},

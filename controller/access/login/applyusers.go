@@ -101,16 +101,34 @@ func disable(a *state.Apply, u User, by string) error {
 	return errors.Join(logOut(a, u.ID, ""), updateUser(a, u.ID, `disabled_by = ?,`, by))
 }
 
-type userChanger []OnDelete
+// DisabledSubjects returns the subjects of the users who cannot log in, and so do not count as administrators.
+func DisabledSubjects(a *state.Apply) ([]string, error) {
+	if !a.InForce(schemaKeepAdministrator) {
+		return nil, nil
+	}
+	return state.Collect(a.Context(), a.Querier(), func(row state.Scanner) (string, error) {
+		var u User
+		err := row.Scan(&u.Source, &u.Username)
+		return u.Subject(), err
+	}, `SELECT source, username FROM login_users WHERE disabled_by <> '' ORDER BY id`)
+}
 
-func (hooks userChanger) apply(a *state.Apply, c *clusterv1.ChangeUser) (*clusterv1.Empty, error) {
+func (hooks Hooks) disable(a *state.Apply, u User) error {
+	change := func() error { return disable(a, u, byAdministrator) }
+	if hooks.KeepAdministrator == nil {
+		return change()
+	}
+	return hooks.KeepAdministrator(a, change)
+}
+
+func (hooks Hooks) changeUser(a *state.Apply, c *clusterv1.ChangeUser) (*clusterv1.Empty, error) {
 	u, err := loadUser(a.Context(), a.Querier(), c.Id)
 	if err != nil {
 		return nil, err
 	}
 	switch c.Action {
 	case clusterv1.ChangeUser_ACTION_DISABLE:
-		err = disable(a, u, byAdministrator)
+		err = hooks.disable(a, u)
 	case clusterv1.ChangeUser_ACTION_ENABLE:
 		record(a, userEnabled, u)
 		a.Touch(state.Signalled, credentialsChanged)
@@ -133,9 +151,9 @@ func (hooks userChanger) apply(a *state.Apply, c *clusterv1.ChangeUser) (*cluste
 	return &clusterv1.Empty{}, err
 }
 
-func (hooks userChanger) delete(a *state.Apply, u User) error {
-	for _, hook := range hooks {
-		if err := hook(a, u.Subject()); err != nil {
+func (hooks Hooks) delete(a *state.Apply, u User) error {
+	if hooks.Forget != nil {
+		if err := hooks.Forget(a, u.Subject()); err != nil {
 			return err
 		}
 	}

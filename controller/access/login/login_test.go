@@ -192,7 +192,7 @@ func TestAFloodOfLoginsIsThrottledAndWritesAlmostNothing(t *testing.T) {
 
 func TestLoginsWaitForTheUpgradeToBeFinalized(t *testing.T) {
 	f := newFixture(t)
-	released := statetest.Released(t, login.Module())
+	released := statetest.Released(t, login.Module(login.Hooks{}))
 	f.Env.Store, f.Env.Log = released.Store, released
 	s := f.Controller(login.DefaultConfig())
 	f.refused("not-upgraded")(s.CreateUser(f.ctx, login.NewUser{Username: "ada"}, admin))

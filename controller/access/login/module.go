@@ -11,6 +11,9 @@ import (
 // schemaLogins is the migration that adds all tables of this package.
 const schemaLogins = 920
 
+// schemaKeepAdministrator is the alteration since which a disabled user does not count as an administrator.
+const schemaKeepAdministrator = 1360
+
 // The collections of this package, as prefixes of resource names.
 const (
 	UserPrefix     = "system/users/"
@@ -111,18 +114,24 @@ CREATE TABLE login_token_keys (
 	revision INTEGER NOT NULL
 ) STRICT, WITHOUT ROWID;`
 
-// OnDelete runs in Apply when a user is deleted, and removes what other packages store for the user's subject.
-type OnDelete func(a *state.Apply, subject string) error
+// Hooks let the package that binds roles take part in changes of users. They run in Apply, and either may be nil.
+type Hooks struct {
+	// Forget removes what is stored for the subject of a deleted user.
+	Forget func(a *state.Apply, subject string) error
+	// KeepAdministrator makes a change, and refuses it if no administrator is left.
+	KeepAdministrator func(a *state.Apply, change func() error) error
+}
 
 // Module returns this package's tables and commands for the state machine.
-func Module(onDelete ...OnDelete) state.Module {
+func Module(hooks Hooks) state.Module {
 	return state.Module{
-		Name:       "login",
-		Migrations: []state.Migration{{Number: schemaLogins, SQL: schema, Opens: "users, logins, sessions and API keys"}},
+		Name:        "login",
+		Migrations:  []state.Migration{{Number: schemaLogins, SQL: schema, Opens: "users, logins, sessions and API keys"}},
+		Alterations: []state.Alteration{{Number: schemaKeepAdministrator, Opens: "the last administrator cannot be disabled"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, schemaLogins, applyCreateUser)
 			state.HandleSince(r, schemaLogins, applySyncUser)
-			state.HandleSince(r, schemaLogins, userChanger(onDelete).apply)
+			state.HandleSince(r, schemaLogins, hooks.changeUser)
 			state.HandleSince(r, schemaLogins, applySetPassword)
 			state.HandleSince(r, schemaLogins, applyFailure)
 			state.HandleSince(r, schemaLogins, applyAddFactor)

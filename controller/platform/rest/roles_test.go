@@ -51,6 +51,27 @@ func TestRolesBindingsGroupsAndApplicationsGiveNoEscalation(t *testing.T) {
 		ada.do("POST", "/v1/system/roleBindings:revoke", `{"subject":"certificate:ada","role":"administrator"}`))
 }
 
+func TestTheLastAdministratorCannotBeDisabled(t *testing.T) {
+	w := resttest.New(t, nil)
+	ada := as(t, w, &w.Ada)
+	const bindings, password = "/v1/system/roleBindings", `"password":"tulip gravel moon tax"`
+	users := map[string]string{}
+	for _, name := range []string{"Jürgen", "bob"} {
+		users[name] = "/v1/" + ada.post(201, "/v1/system/users", `{"username":"`+name+`",`+password+`}`).text("name")
+		ada.post(201, bindings, `{"subject":"user:`+name+`","role":"administrator"}`)
+	}
+	ada.post(200, users["Jürgen"]+":disable", "{}")
+	if a := ada.do("POST", bindings+":revoke", `{"subject":"certificate:ada","role":"administrator"}`); a.status >= 300 {
+		t.Fatal(string(a.body))
+	}
+	bob := as(t, w, nil)
+	bob.c.Transport = bearer{bob.c.Transport, bob.post(200, "/v1/auth:login", `{"username":"bob",`+password+`}`).text("accessToken")}
+	bob.refused(403, "last-administrator", bob.do("POST", users["bob"]+":disable", "{}"))
+	bob.refused(403, "last-administrator", bob.do("POST", bindings+":revoke", `{"subject":"user:bob","role":"administrator"}`))
+	bob.post(200, users["Jürgen"]+":enable", "{}")
+	bob.post(200, users["bob"]+":disable", "{}")
+}
+
 func TestADeveloperReachesOnlyTheCertificatesOfTheirApplications(t *testing.T) {
 	w := resttest.New(t, unlimited)
 	ada, dora := as(t, w, &w.Ada), holder(t, w, "dora", "developer", "tenants/default")

@@ -44,7 +44,7 @@ func New(t testing.TB) *Fixture {
 			t.Fatal(err)
 		}
 	}
-	log, logger := statetest.New(t, keyring.Module(), login.Module()), slog.New(slog.DiscardHandler)
+	log, logger := statetest.New(t, keyring.Module(), login.Module(login.Hooks{})), slog.New(slog.DiscardHandler)
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
 	must(err)
 	recovery, _, err := keyring.NewRecovery()
