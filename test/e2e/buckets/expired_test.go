@@ -15,6 +15,8 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -55,7 +57,8 @@ func (s *system) importCA() (*signed, string) {
 	must(s.t, os.WriteFile(filepath.Join(s.shell.Dir, "ca.key"), encode("PRIVATE KEY", key), 0o600))
 	must(s.t, os.WriteFile(filepath.Join(s.shell.Dir, "ca.pem"), append(encode("CERTIFICATE", issuer.Raw), encode("CERTIFICATE", root.Raw)...), 0o600))
 	out := s.shell.Run(s.t, "csm ca import old --key-file ca.key --chain ca.pem --region eu-west --reason test --yes && csm ca get old -o json")
-	return issuer, regexp.MustCompile(`tenants/default/authorities/old/issuers/[\w.-]+`).FindString(out)
+	names := regexp.MustCompile(`tenants/default/authorities/old/issuers/[\w.-]+`).FindAllString(out, -1)
+	return issuer, slices.DeleteFunc(names, func(name string) bool { return strings.Contains(name, "/external-") })[0]
 }
 
 // recordExpiredCertificate returns the ID of a certificate that is due for the archive. CSM issues none for less than a

@@ -60,7 +60,7 @@ func Start(t testing.TB) *Server {
 	program, dir := filepath.Join(thirdparty.Conda(t, "seaweedfs=4.18"), "bin", "weed"), t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600))
 	args := []string{"server", "-ip=127.0.0.1", "-dir=" + dir, "-master.telemetry=false", "-master.volumeSizeLimitMB=64",
-		"-master.electionTimeout=1s", "-volume.max=1000", "-volume.minFreeSpace=0", "-s3", "-s3.port.iceberg=0",
+		"-master.peers=none", "-volume.max=1000", "-volume.minFreeSpace=0", "-s3", "-s3.port.iceberg=0",
 		"-s3.config=" + filepath.Join(dir, "s3.json")}
 	ports := map[string]int{}
 	for _, service := range []string{"master", "volume", "filer", "s3"} {

@@ -3,6 +3,7 @@ package archivebucket
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
@@ -84,6 +85,9 @@ const strayAge = 3 * time.Hour
 func (c Copier) Diagnose(ctx context.Context) (out []health.Condition, err error) {
 	readable, others, err := c.survey(ctx)
 	if err != nil {
+		if strings.HasPrefix(fault.From(err).Reason, "s3-") { // package s3api reports a store that fails
+			err = nil
+		}
 		return nil, err
 	}
 	var missing, hidden, stray int
