@@ -92,7 +92,8 @@ func Standings(ctx context.Context, q state.Querier, cluster string, now time.Ti
 		err = r.Scan(&c.node, &c.Store, &since, &until)
 		c.Since, c.Until = state.Time(since), state.Time(until)
 		return c, err
-	}, `SELECT node, store, opened_ms, expires_ms FROM moves WHERE cluster = ? AND state = 'open' AND expires_ms > ? ORDER BY opened`,
+	}, `SELECT node, store, opened_ms, expires_ms FROM moves INDEXED BY moves_open
+		WHERE cluster = ? AND state = 'open' AND expires_ms > ? ORDER BY opened`,
 		cluster, now.UnixMilli())
 	for _, c := range claims {
 		if n := StandingOf(out, c.node); n != nil {
@@ -100,6 +101,13 @@ func Standings(ctx context.Context, q state.Querier, cluster string, now time.Ti
 		}
 	}
 	return out, err
+}
+
+// Claimants returns the nodes of a cluster that have an open claim.
+func Claimants(ctx context.Context, q state.Querier, cluster string, now time.Time) ([]string, error) {
+	return state.Collect(ctx, q, state.Text,
+		`SELECT node FROM moves INDEXED BY moves_open WHERE cluster = ? AND state = 'open' AND expires_ms > ? ORDER BY opened`,
+		cluster, now.UnixMilli())
 }
 
 // StandingOf finds a node in the result of Standings. It returns nil if the node is absent.

@@ -91,29 +91,12 @@ func Health(ctx context.Context, q state.Querier, cluster string) (RingHealth, e
 		return h, err
 	}
 	h.Asked = state.Time(asked)
-	views, err := Views(ctx, q, cluster)
-	if err != nil {
-		return h, err
-	}
 	all, err := toldOf(ctx, q, cluster)
 	if err != nil {
 		return h, err
 	}
-	enrolled, left, err := joinedIn(ctx, q, cluster)
-	if err != nil {
+	if h.Members, err = membersHealth(ctx, q, cluster, all); err != nil {
 		return h, err
-	}
-	h.Members = membersOf(views, enrolled)
-	tell := tellersOf(views, all)
-	for i := range h.Members {
-		m := &h.Members[i]
-		m.Witnesses = tell.of(*m)
-		m.Outside = left.is(*m)
-		if own, ok := all[m.Node]; ok && own.counts {
-			m.Works, m.Unseen, m.Look, m.Seen = worksOf(own.facts), own.facts.WorksUnseen, own.look, own.seen
-		} else if m.Node != "" {
-			m.Unseen = "its agent has not told, or is not connected"
-		}
 	}
 	for _, t := range all {
 		if t.counts {
@@ -123,6 +106,30 @@ func Health(ctx context.Context, q state.Querier, cluster string) (RingHealth, e
 	slices.Sort(h.SingleReplica)
 	h.SingleReplica = slices.Compact(h.SingleReplica)
 	return h, nil
+}
+
+// membersHealth joins the views of a cluster's nodes with the given health reports.
+func membersHealth(ctx context.Context, q state.Querier, cluster string, all map[string]told) ([]MemberHealth, error) {
+	views, err := Views(ctx, q, cluster)
+	if err != nil {
+		return nil, err
+	}
+	enrolled, left, err := joinedIn(ctx, q, cluster)
+	if err != nil {
+		return nil, err
+	}
+	members, tell := membersOf(views, enrolled), tellersOf(views, all)
+	for i := range members {
+		m := &members[i]
+		m.Witnesses = tell.of(*m)
+		m.Outside = left.is(*m)
+		if own, ok := all[m.Node]; ok && own.counts {
+			m.Works, m.Unseen, m.Look, m.Seen = worksOf(own.facts), own.facts.WorksUnseen, own.look, own.seen
+		} else if m.Node != "" {
+			m.Unseen = "its agent has not told, or is not connected"
+		}
+	}
+	return members, nil
 }
 
 // membersOf returns the enrolled nodes and all other members of the views that count. It is pure.

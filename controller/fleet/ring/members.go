@@ -56,21 +56,61 @@ type Doubt struct {
 
 // Of reads the members of a cluster's ring as its nodes report them, for gates. If the views that count disagree about
 // a member, Of lists the member and adds a Doubt. Both Apply and readers may call it.
+//
+// In a state.Excerpt, Members holds only the nodes of the excerpt and the members without a node, and Witnesses is empty.
 func Of(ctx context.Context, q state.Querier, cluster string) (Membership, error) {
-	views, err := Views(ctx, q, cluster)
+	all, err := membershipOf(ctx, q, cluster)
 	if err != nil {
 		return Membership{}, err
 	}
-	known, err := enrolledNodes.Of(ctx, q, cluster)
-	if err != nil {
-		return Membership{}, err
+	r := Membership{Doubts: slices.Clone(all.Doubts), Coordinators: slices.Clone(all.Coordinators)}
+	nodes, only := state.Excerpted(q)
+	if !only {
+		r.Witnesses, r.Members = slices.Clone(all.Witnesses), slices.Clone(all.Members)
+		return r, nil
 	}
-	r := ringFrom(views, known)
-	if minds, err := MindsLeavers(ctx, q); err != nil || !minds {
-		return r, err
+	positions := slices.Clone(all.byNode[""])
+	for _, node := range nodes {
+		positions = append(positions, all.byNode[node]...)
 	}
-	r.Coordinators = coordinators(views, known)
+	slices.Sort(positions)
+	for _, i := range slices.Compact(positions) {
+		r.Members = append(r.Members, all.Members[i])
+	}
 	return r, nil
+}
+
+// indexedMembership adds each node's positions in Members. Members without a node are under "".
+type indexedMembership struct {
+	Membership
+	byNode map[string][]int
+}
+
+// membershipOf is cached, because a move changes no view.
+func membershipOf(ctx context.Context, q state.Querier, cluster string) (indexedMembership, error) {
+	minds, err := MindsLeavers(ctx, q)
+	if err != nil {
+		return indexedMembership{}, err
+	}
+	return state.Summary[indexedMembership]{Name: "membership", From: []state.Source{viewRows, enrolledNodes}, Key: fmt.Sprint(minds),
+		Build: func(ctx context.Context, q state.Querier) (r indexedMembership, err error) {
+			views, err := Views(ctx, q, cluster)
+			if err != nil {
+				return r, err
+			}
+			known, err := enrolledNodes.Of(ctx, q, cluster)
+			if err != nil {
+				return r, err
+			}
+			r.Membership, r.byNode = ringFrom(views, known), make(map[string][]int, len(known))
+			if minds {
+				r.Coordinators = coordinators(views, known)
+			}
+			for i, m := range r.Members {
+				r.byNode[m.Node] = append(r.byNode[m.Node], i)
+			}
+			return r, nil
+		}}.Of(ctx, q, cluster)
 }
 
 // enrolledNode is a node that CSM knows, with the host ID that it last reported.

@@ -1,17 +1,14 @@
 package rollout
 
 import (
-	"context"
 	"encoding/hex"
 	"fmt"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -140,7 +137,7 @@ func advance(a *state.Apply, r *row) error {
 	if !live(r.state) {
 		return nil
 	}
-	f, from, err := factsOf(a.Context(), a.Querier(), *r, a.Now)
+	f, from, err := factsInApply(a, *r)
 	if err != nil {
 		return err
 	}
@@ -545,35 +542,4 @@ func contains(all []string, s string) bool {
 		}
 	}
 	return false
-}
-
-// due is the leader's pending work: rollouts whose decision has changed, and clusters that need a new health check
-// because a rollout waits for their ring.
-type due struct{ rollouts, clusters []string }
-
-func dueNow(ctx context.Context, q state.Querier, now time.Time) (out due, err error) {
-	rows, err := state.Collect(ctx, q, scanRow, rowColumns+`WHERE end_ms = 0 ORDER BY name`)
-	if err != nil {
-		return out, err
-	}
-	for _, r := range rows {
-		f, _, err := factsOf(ctx, q, r, now)
-		if err != nil {
-			return out, err
-		}
-		act, reasons := decide(f)
-		if act.Do != Wait || key(reasons) != r.awaits || f.gone {
-			out.rollouts = append(out.rollouts, r.name)
-		}
-		if act.Do != Wait || !slices.ContainsFunc(reasons, Reason.OfRing) {
-			continue
-		}
-		switch again, err := ring.MayLookAgain(ctx, q, r.spec.Cluster, now); {
-		case err != nil:
-			return out, err
-		case again && !slices.Contains(out.clusters, r.spec.Cluster):
-			out.clusters = append(out.clusters, r.spec.Cluster)
-		}
-	}
-	return out, nil
 }

@@ -79,7 +79,15 @@ func (f *Facts) look(ctx context.Context, q state.Querier, r row) error {
 	if len(next) == 0 {
 		return nil
 	}
-	h, err := ring.Health(ctx, q, r.spec.Cluster)
+	if _, only := state.Excerpted(q); only {
+		if !begun {
+			return nil // briefFacts discards these facts
+		}
+		if calm, err := ring.Calm(ctx, q, r.spec.Cluster); err != nil || calm {
+			return err
+		}
+	}
+	h, err := ring.Health(ctx, state.Whole(q), r.spec.Cluster)
 	if err != nil {
 		return err
 	}
@@ -101,10 +109,13 @@ func (f *Facts) look(ctx context.Context, q state.Querier, r row) error {
 	return nil
 }
 
+// spareCandidates is how many more nodes than the width are weighed, in case the first ones cannot begin.
+const spareCandidates = 4
+
 // candidates returns the nodes of a wave that may begin next: those in phase Told, and a few more pending nodes than
 // the width. It marks the rest of a large rack as Later.
 func (f *Facts) candidates(wave int) (out []*Node) {
-	places := f.Spec.Width + 4
+	places := f.Spec.Width + spareCandidates
 	for i := range f.Nodes {
 		n := &f.Nodes[i]
 		switch {

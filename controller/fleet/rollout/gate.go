@@ -50,7 +50,7 @@ func (Gate) MayMove(a *state.Apply, m move.Moving) (owned bool, err error) {
 	case storeDone:
 		return false, nil
 	}
-	f, _, err := factsOf(a.Context(), a.Querier(), *r, a.Now)
+	f, _, err := factsInApply(a, *r)
 	if err != nil {
 		return false, err
 	}

@@ -211,29 +211,6 @@ func (r *Rollouts) Set(ctx context.Context, name, verb, reason, actor string) er
 	return err
 }
 
-// Watch advances each active rollout whose decision has changed. The leader calls it periodically, because neither the
-// passing of time nor an agent's report advances a rollout.
-func (r *Rollouts) Watch(ctx context.Context) error {
-	var due due
-	err := r.read.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		due, err = dueNow(ctx, q, r.clock.Now())
-		return err
-	})
-	for _, c := range due.clusters {
-		if err == nil {
-			_, err = state.Reply[*clusterv1.AskedHealth](ctx, r.log,
-				state.Proposal{Command: &clusterv1.AskHealth{Cluster: c}, Actor: "rollout watch", Tenant: resource.Segment(c, "tenants")})
-		}
-	}
-	for _, name := range due.rollouts {
-		if err != nil {
-			return err
-		}
-		_, err = r.propose(ctx, name, "rollout watch", "", &clusterv1.AdvanceRollout{Rollout: name})
-	}
-	return err
-}
-
 // nameOf returns the full name of a rollout.
 func nameOf(cluster, id string) string { return cluster + "/rollouts/" + id }
 

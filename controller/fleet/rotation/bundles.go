@@ -43,13 +43,18 @@ func (r row) breakingBundles(all []bundle.Bundle, named map[string]bool) (out []
 // withoutBundles drops the seen clients that logged in with a bundle. What a bundle trusts is known, and the role of an
 // ended version never connects again.
 func withoutBundles(clients []ring.Client, bundles []bundle.Bundle) []ring.Client {
+	roles := bundleRoles(bundles)
+	return slices.DeleteFunc(clients, func(c ring.Client) bool { return roles[c.User] })
+}
+
+func bundleRoles(bundles []bundle.Bundle) map[string]bool {
 	roles := map[string]bool{}
 	for _, b := range bundles {
 		for _, v := range b.Versions {
 			roles[v.Role] = true
 		}
 	}
-	return slices.DeleteFunc(clients, func(c ring.Client) bool { return roles[c.User] })
+	return roles
 }
 
 // judgeBundle reports whether the rotation would break a version.

@@ -1,6 +1,8 @@
 package rotation
 
 import (
+	"fmt"
+
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
@@ -27,21 +29,33 @@ func (g MoveGuard) MayMove(a *state.Apply, mv move.Moving) (owned bool, err erro
 	if err != nil || !ok || mv.Kind == agentv1.MoveKind_MOVE_KIND_TRUST || r.kind == Rekey {
 		return false, err
 	}
-	s := look(a.Context(), a.Querier(), a.Now, r)
+	ctx, q := a.Context(), a.Querier()
+	granted, err := g.grantsBriefly(ctx, q, a.Now, r, mv)
+	if err != nil || granted && !state.Verifies(q) {
+		return false, err
+	}
+	s := look(ctx, q, a.Now, r)
 	v, err := s.ringView(nil)
 	if err != nil {
 		return false, err
 	}
-	stores, err := s.stores()
-	if err != nil {
-		return false, err
+	if x, ok := s.store(mv); ok {
+		err = g.judge(r, v, x, mv)
 	}
-	for _, x := range stores[mv.Node] {
+	if granted && err != nil {
+		panic(fmt.Sprintf("rotation: a few nodes allow a claim of %s that all refuse: %v", mv.Node, err))
+	}
+	return false, err
+}
+
+// store returns the store of a claim, after the view was read.
+func (s *viewLoader) store(mv move.Moving) (Store, bool) {
+	for _, x := range s.stored[mv.Node] {
 		if x.Name == mv.Store {
-			return false, g.judge(r, v, x, mv)
+			return x, true
 		}
 	}
-	return false, nil
+	return Store{}, false
 }
 
 // judge weighs one claim. Pure.

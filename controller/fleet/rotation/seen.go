@@ -42,14 +42,7 @@ func (v View) awaited(node string) (out []Seen) {
 
 // seen reads the seen clients. There are none in a rekey or a rollback, because clients already trust the root.
 func (s *viewLoader) seen(members []Member, bundles []bundle.Bundle) ([]Seen, error) {
-	speak := make(map[string]bool, len(members))
-	for _, m := range members {
-		if m.Node != "" && slices.ContainsFunc(m.Stores, func(x Store) bool {
-			return slices.ContainsFunc(x.Ports, func(p Port) bool { return p.CQL })
-		}) {
-			speak[m.Node] = true
-		}
-	}
+	speak := speakers(members)
 	if s.r.kind == Rekey || s.r.phase.Undo() || s.r.phase == phases.Retire || len(speak) == 0 {
 		return nil, nil
 	}
@@ -67,6 +60,17 @@ func (s *viewLoader) seen(members []Member, bundles []bundle.Bundle) ([]Seen, er
 		out = append(out, *x)
 	}
 	return out, err
+}
+
+// speakers returns the nodes that serve applications over TLS.
+func speakers(members []Member) map[string]bool {
+	speak := make(map[string]bool, len(members))
+	for _, m := range members {
+		if m.Node != "" && m.hasPort(func(p Port) bool { return p.CQL }) {
+			speak[m.Node] = true
+		}
+	}
+	return speak
 }
 
 // seenOf merges the nodes' reports of each client across TLS versions, and drops clients that have reconnected.
@@ -185,7 +189,7 @@ func canaryGate(v View, who string) (out []Reason) {
 	if v.Phase != phases.Reissue || v.relaxes(relaxCanary) || len(v.awaited("")) == 0 || who != "" && who == v.Canary {
 		return nil
 	}
-	if !slices.ContainsFunc(v.Members, func(m Member) bool { return m.Node == v.Canary && m.Node != "" && m.counts() && m.Up }) {
+	if !v.canaryUp() {
 		return []Reason{{Message: "clients of the ring may not trust the new CA: one node gets a leaf of it first, and none is chosen or it is down",
 			Remedy: "wait, or start that node"}}
 	}
@@ -196,6 +200,10 @@ func canaryGate(v View, who string) (out []Reason) {
 				x.Name + " --reason ...`"})
 	}
 	return out
+}
+
+func (v View) canaryUp() bool {
+	return slices.ContainsFunc(v.Members, func(m Member) bool { return m.Node == v.Canary && m.Node != "" && m.counts() && m.Up })
 }
 
 // seenGate waits for seen clients before the retire makes the rotation irreversible.

@@ -3,14 +3,12 @@ package rotation
 import (
 	"context"
 	"encoding/hex"
-	"slices"
 	"time"
 
 	"github.com/jonboulle/clockwork"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -206,87 +204,6 @@ func (r *Rotations) Retire(ctx context.Context, name, planHash string, except []
 		return Rotation{}, err
 	}
 	return r.Get(ctx, name)
-}
-
-// Watch advances each rotation that has something to do. The leader calls it regularly, and Apply repeats the decision.
-func (r *Rotations) Watch(ctx context.Context) error {
-	due, err := state.Read(ctx, r.read, r.due)
-	for _, c := range due {
-		if err == nil {
-			err = r.propose(ctx, c.of, "rotation watch", "", c.command)
-		}
-	}
-	return err
-}
-
-// lateMemberCommands returns the commands for members that were set aside and have returned after their rotation ended.
-func (r *Rotations) lateMemberCommands(ctx context.Context, q state.Querier) (out []due, err error) {
-	ended, err := endedWithAsides(ctx, q)
-	if err != nil {
-		return nil, err
-	}
-	for _, x := range ended {
-		switch here, err := x.asideAgentConnected(ctx, q); {
-		case err != nil:
-			return nil, err
-		case !here:
-			continue
-		}
-		v, err := look(ctx, q, r.clock.Now(), x).phaseView(r.waves)
-		if err != nil {
-			return nil, err
-		}
-		pendingRequests, err := x.pendingRequests(ctx, q, r.waves, v)
-		if err != nil {
-			return nil, err
-		}
-		if len(pendingRequests)+len(x.caughtUp(v)) > 0 {
-			out = append(out, due{x.name, &clusterv1.AdvanceRotation{Name: x.name}})
-		}
-	}
-	return out, nil
-}
-
-// due is a command to propose now, about the resource of.
-type due struct {
-	of      string
-	command proto.Message
-}
-
-func (r *Rotations) due(ctx context.Context, q state.Querier) (out []due, err error) {
-	rows, err := many(ctx, q, `WHERE ended_ms = 0 ORDER BY name`)
-	if err != nil {
-		return nil, err
-	}
-	if out, err = r.lateMemberCommands(ctx, q); err != nil {
-		return nil, err
-	}
-	for _, x := range rows {
-		v, err := look(ctx, q, r.clock.Now(), x).phaseView(r.waves)
-		if err != nil {
-			return nil, err
-		}
-		d := r.gates.Decide(v)
-		pendingRequests, err := x.pendingRequests(ctx, q, r.waves, v)
-		if err != nil {
-			return nil, err
-		}
-		if d.Action == Begin || d.Action == Enter || d.Action == Cycle || slices.ContainsFunc(v.Members, Member.back) ||
-			len(pendingRequests) > 0 {
-			out = append(out, due{x.name, &clusterv1.AdvanceRotation{Name: x.name}})
-			continue
-		}
-		if !slices.ContainsFunc(d.Reasons, Reason.OfRing) {
-			continue
-		}
-		switch again, err := ring.MayLookAgain(ctx, q, x.cluster, r.clock.Now()); {
-		case err != nil:
-			return nil, err
-		case again:
-			out = append(out, due{x.cluster, &clusterv1.AskHealth{Cluster: x.cluster}})
-		}
-	}
-	return out, err
 }
 
 // Get returns a rotation with its reasons and timeline.

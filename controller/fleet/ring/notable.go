@@ -1,0 +1,86 @@
+package ring
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
+
+// overview is what a gate needs to know about all views of a ring before it looks at a few nodes only.
+type overview struct {
+	notable []string
+	// unseen is true if a view lacks a member that has not left the ring.
+	unseen bool
+}
+
+func overviewOf(ctx context.Context, q state.Querier, cluster string) (overview, error) {
+	minds, err := MindsLeavers(ctx, q)
+	if err != nil {
+		return overview{}, err
+	}
+	return state.Summary[overview]{Name: "overview", From: []state.Source{viewRows, enrolledNodes, joinedNodes}, Key: fmt.Sprint(minds),
+		Build: func(ctx context.Context, q state.Querier) (o overview, err error) {
+			r, err := membershipOf(ctx, q, cluster)
+			if err != nil {
+				return o, err
+			}
+			members, err := membersHealth(ctx, q, cluster, nil) // health reports do not change which views lack a member
+			for _, m := range members {
+				o.unseen = o.unseen || !m.Outside && slices.ContainsFunc(m.Witnesses, func(w Witness) bool { return w.Lacks })
+				if m.Node != "" && len(r.byNode[m.Node]) == 0 {
+					o.notable = append(o.notable, m.Node)
+				}
+			}
+			o.notable = append(o.notable, notableMembers(r.Members)...)
+			return o, err
+		}}.Of(ctx, q, cluster)
+}
+
+// notableMembers returns the nodes that are not up, normal and active, and of the others one for each version.
+func notableMembers(members []Member) (nodes []string) {
+	versions := map[string]bool{}
+	for _, m := range members {
+		switch {
+		case m.Node == "":
+		case !m.Up || m.State != "normal" || !m.Active:
+			nodes = append(nodes, m.Node)
+		case !versions[m.Version]:
+			nodes, versions[m.Version] = append(nodes, m.Node), true
+		}
+	}
+	return nodes
+}
+
+// Notable returns the nodes that a state.Excerpt needs for gates on the membership. Every other node that has joined
+// is a member that is up, normal and active, and runs the same Cassandra version as one of these.
+func Notable(ctx context.Context, q state.Querier, cluster string) ([]string, error) {
+	o, err := overviewOf(ctx, q, cluster)
+	return slices.Clone(o.notable), err
+}
+
+// Calm reports that Weighed.Holds has none of the reasons member-unseen, quorum-failed and busy, for any node and Need.
+// False means that it may have one.
+func Calm(ctx context.Context, q state.Querier, cluster string) (bool, error) {
+	o, err := overviewOf(ctx, q, cluster)
+	if err != nil || o.unseen {
+		return false, err
+	}
+	troubled, err := state.Index{Name: "troubled", From: toldRows.From,
+		Mark: func(ctx context.Context, q state.Querier) (marks []state.Mark, err error) {
+			reports, err := toldRows.Of(ctx, q, cluster)
+			for _, t := range reports {
+				if t.counts && (len(t.facts.Works) > 0 || slices.ContainsFunc(t.facts.Probes, failedQuorum)) {
+					marks = append(marks, state.Mark{Child: t.node})
+				}
+			}
+			return marks, err
+		}}.Of(ctx, q, cluster)
+	return len(troubled) == 0, err
+}
+
+func failedQuorum(p *agentv1.RangeProbe) bool {
+	return slices.ContainsFunc(p.Answers, func(a *agentv1.ProbeAnswer) bool { return !a.Ok && a.Consistency != "ALL" })
+}

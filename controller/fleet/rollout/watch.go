@@ -1,0 +1,87 @@
+package rollout
+
+import (
+	"context"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// MaxCached is the most rings that a loop checks with state.ViewCached. More would evict each other's lists.
+const MaxCached = 12
+
+// Watch advances each active rollout whose decision has changed. The leader calls it periodically, because neither the
+// passing of time nor an agent's report advances a rollout.
+func (r *Rollouts) Watch(ctx context.Context) error {
+	names, err := state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) ([]string, error) {
+		return state.Collect(ctx, q, state.Text, `SELECT name FROM rollouts WHERE end_ms = 0 ORDER BY name`)
+	})
+	for _, name := range names {
+		if err == nil {
+			err = r.watch(ctx, name, len(names) <= MaxCached)
+		}
+	}
+	return err
+}
+
+func (r *Rollouts) watch(ctx context.Context, name string, cached bool) (err error) {
+	var d due
+	if cached {
+		err = state.ViewCached(ctx, r.read, func(ctx context.Context, q state.Querier) (err error) {
+			d, err = r.due(ctx, q, name, true)
+			return err
+		})
+	}
+	if err == nil && !d.known {
+		d, err = state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (due, error) { return r.due(ctx, q, name, false) })
+	}
+	if cluster := resource.Parent(name); err == nil && d.look {
+		_, err = state.Reply[*clusterv1.AskedHealth](ctx, r.log, state.Proposal{Command: &clusterv1.AskHealth{Cluster: cluster},
+			Actor: "rollout watch", Tenant: resource.Segment(cluster, "tenants")})
+	}
+	if err == nil && d.advance {
+		_, err = r.propose(ctx, name, "rollout watch", "", &clusterv1.AdvanceRollout{Rollout: name})
+	}
+	return err
+}
+
+// due is the leader's pending work for one rollout.
+type due struct {
+	// known is false if brief facts were not enough to tell.
+	known bool
+	// advance is true if the decision has changed. look is true if the rollout waits for its ring and needs a new
+	// health check.
+	advance, look bool
+}
+
+func (r *Rollouts) due(ctx context.Context, q state.Querier, name string, brief bool) (d due, err error) {
+	x, err := readRow(ctx, q, name)
+	if d.known = true; err != nil || !live(x.state) {
+		return d, err
+	}
+	var f Facts
+	now := r.clock.Now()
+	if brief {
+		f, _, d.known, err = briefFacts(ctx, q, x, now)
+	} else {
+		f, _, err = factsOf(ctx, q, x, now)
+	}
+	if err != nil || !d.known {
+		return d, err
+	}
+	act, reasons := decide(f)
+	d.advance = act.Do != Wait || key(reasons) != x.awaits || f.gone
+	if act.Do == Wait && slices.ContainsFunc(reasons, Reason.OfRing) {
+		d.look, err = ring.MayLookAgain(ctx, q, x.spec.Cluster, now)
+	}
+	return d, err
+}
+
+// Runs reports whether a rollout exists and is in state Running.
+func Runs(ctx context.Context, q state.Querier, name string) (runs bool, err error) {
+	err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM rollouts WHERE name = ? AND state = ?)`, name, Running).Scan(&runs)
+	return runs, err
+}

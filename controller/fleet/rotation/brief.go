@@ -1,0 +1,152 @@
+package rotation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
+
+// labelNotable marks a node whose stores may close a gate or need a request. The index also marks nodes whose clients
+// the canary may wait for, with the exception that covers them: exceptSeen or exceptUnseen.
+const labelNotable = "notable"
+
+// grantsBriefly reports whether the nodes that could close a gate allow a claim. If not, the view of all nodes decides
+// and gives the reasons.
+func (g MoveGuard) grantsBriefly(ctx context.Context, q state.Querier, now time.Time, r row, mv move.Moving) (bool, error) {
+	s, marks, err := g.gates.brief(ctx, q, now, r, mv.Node, r.canary)
+	if err != nil || s == nil {
+		return false, err
+	}
+	v, err := s.ringView(nil)
+	if err != nil {
+		return false, err
+	}
+	x, ok := s.store(mv)
+	step, _ := stepOf(r, x, mv.Kind)
+	if !ok || step != "" && step != r.claimStep() || g.judge(r, v, x, mv) != nil {
+		return false, nil
+	}
+	// While the canary is up, only its own clients matter. Otherwise the clients of any node do.
+	if step != StepLeaf || v.canaryUp() && len(v.Seen) < maxClients {
+		return true, nil
+	}
+	named, err := exceptionsOf(ctx, q, r.name)
+	covered := func(label string) bool { return named[label] || len(marks.First(label, 1)) == 0 }
+	return err == nil && covered(exceptSeen) && covered(exceptUnseen), err
+}
+
+// claimStep returns the step that the claims of this phase's waves must pass.
+func (r row) claimStep() Step {
+	switch r.phase {
+	case phases.Reissue, phases.Reissued:
+		return StepLeaf
+	case phases.Retire:
+		return StepShrink
+	case phases.Withdrawing:
+		return StepUnshrink
+	}
+	return StepBack
+}
+
+// brief returns a loader that sees the given nodes, those that may close a gate of claimStep, and those that may need a
+// request outside the waves. It returns nil if a node's part depends on the time or on other nodes.
+func (g Gates) brief(ctx context.Context, q state.Querier, now time.Time, r row, nodes ...string) (*viewLoader, state.Marks, error) {
+	if missed, err := r.missed(ctx, q); err != nil || len(missed) > 0 || r.kind == Takeover && r.phase.Undo() {
+		return nil, nil, err
+	}
+	asides, err := r.asides(ctx, q)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, a := range asides {
+		nodes = append(nodes, a.Node)
+	}
+	members, err := ring.Notable(ctx, q, r.cluster)
+	if err != nil {
+		return nil, nil, err
+	}
+	index, err := g.index(ctx, q, now, r)
+	if err != nil {
+		return nil, nil, err
+	}
+	marks, err := index.Of(ctx, q, r.cluster)
+	return look(ctx, state.Excerpt(q, slices.Concat(nodes, members, marks.All(labelNotable))), now, r), marks, err
+}
+
+func (g Gates) index(ctx context.Context, q state.Querier, now time.Time, r row) (x state.Index, err error) {
+	byReload, err := look(ctx, q, now, r).trustsByReload()
+	if err != nil {
+		return x, err
+	}
+	withdrawn, err := trust.Withdrawn(ctx, q, r.trust)
+	if err != nil {
+		return x, err
+	}
+	bundles, err := bundle.OfCluster(ctx, q, r.cluster)
+	if err != nil {
+		return x, err
+	}
+	x = state.Index{Name: "rotation", Key: fmt.Sprint(r.name, r.phase, r.generation, byReload, withdrawn, bundleRoles(bundles)),
+		From: map[string]string{"clusters": "name", "nodes": "name", "agents": "node", "ring_seen": "node", "stores": "node",
+			"port_proofs": "node", "moves": "node", "certificates": "node", "clients_seen": "node", "clients_looked": "node"}}
+	x.Mark = func(ctx context.Context, q state.Querier) (marks []state.Mark, err error) {
+		s := look(ctx, q, now, r)
+		stores, err := s.stores()
+		if err != nil {
+			return nil, err
+		}
+		var members []Member
+		for _, n := range s.standings {
+			m := Member{Node: n.Node, Active: true, Up: true, State: "normal", Stores: stores[n.Node]}
+			if members = append(members, m); n.Incarnation > 0 && g.notable(r, m) {
+				marks = append(marks, state.Mark{Label: labelNotable, Child: n.Node})
+			}
+		}
+		if r.phase != phases.Reissue || (View{Emergency: r.emergency, Relaxed: r.relaxed}).relaxes(relaxCanary) {
+			return marks, nil
+		}
+		clients, err := ring.Clients(ctx, q, r.cluster)
+		return append(marks, r.clientMarks(clients, bundles, speakers(members))...), err
+	}
+	return x, nil
+}
+
+// notable reports whether the stores of an otherwise healthy member close a gate of claimStep or need a request. It is
+// pure.
+func (g Gates) notable(r row, m Member) bool {
+	weighsLeaves := r.phase == phases.Reissued || r.phase == phases.Retire || r.phase == phases.Withdrawing
+	for _, s := range m.Stores {
+		// The index notices changes in the ledger only for leaves that were issued for this node.
+		if weighsLeaves && s.Leaf != s.Files || r.moveRequest(m, s).Move != agentv1.MoveKind_MOVE_KIND_UNSPECIFIED {
+			return true
+		}
+	}
+	// ring.Notable names a node for each version.
+	return len(g.Without("one-version").Ask(r.claimStep(), View{Phase: r.phase, Kind: r.kind, Members: []Member{m}}, "")) > 0
+}
+
+// clientMarks marks the nodes that may have a client in View.Seen. It is pure.
+func (r row) clientMarks(all ring.SeenClients, bundles []bundle.Bundle, speak map[string]bool) (marks []state.Mark) {
+	for _, c := range withoutBundles(all.Clients, bundles) {
+		for _, x := range c.Sights {
+			if c.TLS != "" && !x.Last.Before(r.created.Add(-seenSince)) {
+				marks = append(marks, state.Mark{Label: exceptSeen, Child: x.Node})
+			}
+		}
+	}
+	if unseen := unseenClients(all.Looks, speak); unseen != nil {
+		for _, node := range unseen.Nodes {
+			marks = append(marks, state.Mark{Label: exceptUnseen, Child: node})
+		}
+	}
+	return marks
+}

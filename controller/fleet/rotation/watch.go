@@ -1,0 +1,147 @@
+package rotation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+)
+
+// Watch advances each rotation that has something to do. The leader calls it regularly, and Apply repeats the decision.
+func (r *Rotations) Watch(ctx context.Context) error {
+	var rows []row
+	commands, err := state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (_ []due, err error) {
+		if rows, err = many(ctx, q, `WHERE ended_ms = 0 ORDER BY name`); err != nil {
+			return nil, err
+		}
+		return r.lateMemberCommands(ctx, q)
+	})
+	for _, x := range rows {
+		if err == nil {
+			var more []due
+			more, err = r.due(ctx, x.name, len(rows) <= rollout.MaxCached)
+			commands = append(commands, more...)
+		}
+	}
+	for _, c := range commands {
+		if err == nil {
+			err = r.propose(ctx, c.of, "rotation watch", "", c.command)
+		}
+	}
+	return err
+}
+
+// lateMemberCommands returns the commands for members that were set aside and have returned after their rotation ended.
+func (r *Rotations) lateMemberCommands(ctx context.Context, q state.Querier) (out []due, err error) {
+	ended, err := endedWithAsides(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	for _, x := range ended {
+		switch here, err := x.asideAgentConnected(ctx, q); {
+		case err != nil:
+			return nil, err
+		case !here:
+			continue
+		}
+		v, err := look(ctx, q, r.clock.Now(), x).phaseView(r.waves)
+		if err != nil {
+			return nil, err
+		}
+		pendingRequests, err := x.pendingRequests(ctx, q, r.waves, v)
+		if err != nil {
+			return nil, err
+		}
+		if len(pendingRequests)+len(x.caughtUp(v)) > 0 {
+			out = append(out, due{x.name, &clusterv1.AdvanceRotation{Name: x.name}})
+		}
+	}
+	return out, nil
+}
+
+// due is a command to propose now, about the resource of.
+type due struct {
+	of      string
+	command proto.Message
+}
+
+// due returns the commands for a running rotation.
+func (r *Rotations) due(ctx context.Context, name string, cached bool) (out []due, err error) {
+	known := false
+	if cached {
+		err = state.ViewCached(ctx, r.read, func(ctx context.Context, q state.Querier) (err error) {
+			out, known, err = r.dueDuringWaves(ctx, q, name)
+			return err
+		})
+	}
+	if err != nil || known {
+		return out, err
+	}
+	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) ([]due, error) { return r.dueOfAll(ctx, q, name) })
+}
+
+func (r *Rotations) dueOfAll(ctx context.Context, q state.Querier, name string) ([]due, error) {
+	x, err := get(ctx, q, name)
+	if err != nil || x.phase.Ended() {
+		return nil, err
+	}
+	v, err := look(ctx, q, r.clock.Now(), x).phaseView(r.waves)
+	if err != nil {
+		return nil, err
+	}
+	return r.commands(ctx, q, x, v)
+}
+
+// dueDuringWaves is like dueOfAll, from a few nodes. That is enough while waves run, because the phase cannot end then.
+func (r *Rotations) dueDuringWaves(ctx context.Context, q state.Querier, name string) (out []due, known bool, err error) {
+	x, err := get(ctx, q, name)
+	if err != nil || x.phase.Ended() || x.phase == phases.Reissued {
+		return nil, false, err
+	}
+	if runs, err := rollout.Runs(ctx, q, x.rollout); err != nil || !runs {
+		return nil, false, err
+	}
+	s, _, err := r.gates.brief(ctx, q, r.clock.Now(), x)
+	if err != nil || s == nil {
+		return nil, false, err
+	}
+	v, err := s.ringView(nil)
+	if err != nil || v.Rollout.State != "" { // the phase does not wait for these waves
+		return nil, false, err
+	}
+	v.Rollout.State = rolloutRunning
+	if out, err = r.commands(ctx, q, x, v); err == nil && state.Verifies(q) {
+		all, err := r.dueOfAll(ctx, q, name)
+		if err != nil || !slices.EqualFunc(out, all, func(a, b due) bool { return proto.Equal(a.command, b.command) }) {
+			panic(fmt.Sprintf("rotation: a few nodes need %v, all need %v (%v)", out, all, err))
+		}
+	}
+	return out, true, err
+}
+
+// commands returns what the leader proposes for a view: at most one command.
+func (r *Rotations) commands(ctx context.Context, q state.Querier, x row, v View) ([]due, error) {
+	d := r.gates.Decide(v)
+	pendingRequests, err := x.pendingRequests(ctx, q, r.waves, v)
+	if err != nil {
+		return nil, err
+	}
+	if d.Action == Begin || d.Action == Enter || d.Action == Cycle || slices.ContainsFunc(v.Members, Member.back) ||
+		len(pendingRequests) > 0 {
+		return []due{{x.name, &clusterv1.AdvanceRotation{Name: x.name}}}, nil
+	}
+	if !slices.ContainsFunc(d.Reasons, Reason.OfRing) {
+		return nil, nil
+	}
+	if again, err := ring.MayLookAgain(ctx, q, x.cluster, r.clock.Now()); err != nil || !again {
+		return nil, err
+	}
+	return []due{{x.cluster, &clusterv1.AskHealth{Cluster: x.cluster}}}, nil
+}
