@@ -19,7 +19,7 @@ func BenchmarkTheViewOfARingOf250(b *testing.B) {
 	}
 }
 
-// The cost of a move must not grow faster than the ring.
+// The cost of a move must not grow with the ring.
 func BenchmarkARotation(b *testing.B) {
 	for _, size := range []int{60, 240, 1000} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {
@@ -27,14 +27,15 @@ func BenchmarkARotation(b *testing.B) {
 			w.racks, w.placement = 3, &agentv1.Placement{Replicas: 3}
 			w.grow(size)
 			for b.Loop() {
-				b.ReportMetric(float64(w.rotate(w.start(young)).Milliseconds())/float64(3*size), "ms/move")
+				took := w.rotate(w.start(young), func(_ phases.Phase, m *member) error { return m.move() })
+				b.ReportMetric(float64(took.Milliseconds())/float64(3*size), "ms/move")
 			}
 		})
 	}
 }
 
 // rotate moves a ring through a rotation, node by node, and returns the time taken.
-func (w *world) rotate(r rotation.Rotation) time.Duration {
+func (w *world) rotate(r rotation.Rotation, move func(phases.Phase, *member) error) time.Duration {
 	for _, m := range w.nodes {
 		m.installed = m.target().Stores[0].Generation
 	}
@@ -50,7 +51,7 @@ func (w *world) rotate(r rotation.Rotation) time.Duration {
 			w.must(w.retire(r.Name))
 		}
 		for _, m := range w.nodes {
-			if t := m.target().Stores[0]; t.Generation > m.installed && m.move() == nil {
+			if t := m.target().Stores[0]; t.Generation > m.installed && move(r.Phase, m) == nil {
 				m.installed = t.Generation
 			}
 		}

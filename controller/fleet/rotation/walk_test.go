@@ -113,7 +113,7 @@ func TestNoOrderOfEventsCutsTwoLiveMembers(t *testing.T) {
 		if rapid.Bool().Draw(r, "eager waves") {
 			waves = eager{}
 		}
-		size := rapid.SampledFrom([]int{3, 3, 2, 1}).Draw(r, "members")
+		size := rapid.SampledFrom([]int{3, 3, 2, 1, 5}).Draw(r, "members")
 		k := &walk{world: newWorldWith(t, size, "", waves), behind: map[*member]bool{}}
 		defer k.log.Close()
 		if size == 3 && rapid.Bool().Draw(r, "a member missed a rotation") { // few walks come so far by themselves
