@@ -50,9 +50,12 @@ type Fleet struct {
 	// targets is a semaphore that limits concurrent reads of targets.
 	targets chan struct{}
 
-	mu                    sync.Mutex
-	bundles               map[string]bundle
-	summary, alertSummary summary
+	mu      sync.Mutex
+	bundles map[string]bundle
+	// lastProber is, by cluster, the last candidate that probers returned.
+	lastProber map[string]string
+
+	verdicts verdicts
 }
 
 type bundle struct {
@@ -63,7 +66,7 @@ type bundle struct {
 // New returns a Fleet. It calls anchors when a cluster is created and in GrowTrust.
 func New(read Reader, log state.Log, clock clockwork.Clock, anchors Anchors) *Fleet {
 	return &Fleet{read: read, log: log, clock: clock, rand: rand.Reader, anchors: anchors,
-		targets: make(chan struct{}, targetsAtOnce), bundles: map[string]bundle{}}
+		targets: make(chan struct{}, targetsAtOnce), bundles: map[string]bundle{}, lastProber: map[string]string{}}
 }
 
 // Holders sets the function that reports whether a controller is reachable. A stream on an unreachable controller

@@ -14,7 +14,6 @@ import (
 
 const (
 	// awayFor is how long an agent may be without a stream. A restart or a switch to another controller takes less.
-	// Together with summaryFor, every view shows a missing agent within a minute.
 	awayFor = 40 * time.Second
 	// lateFor and urgentFor are remaining lifetimes of a certificate. At lateFor, renewal has failed for weeks. At
 	// urgentFor, an operator must act today.

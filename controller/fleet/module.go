@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Module returns the tables and commands of this package (migrations 500 to 559, and 1110). asked are the gates of higher
+// Module returns the tables and commands of this package (migrations 500 to 559, 1110 and 1350). asked are the gates of higher
 // packages that take part in moves.
 func Module(asked ...move.Gates) state.Module {
 	g := gated{move.AllGates(asked)}
@@ -29,6 +29,7 @@ func Module(asked ...move.Gates) state.Module {
 			{Number: schemaPrunedAlarms, SQL: prunedAlarmsSchema, Opens: "a bound on the list of alarms"},
 			{Number: SchemaPods, SQL: podTables, Opens: "nodes that join with a Kubernetes service account token"},
 			{Number: ring.Leavers, SQL: ring.LeaversSchema, Opens: "rollouts that do not wait for nodes outside the ring"},
+			{Number: 1350, SQL: largeRingIndexes, Opens: "indexes for rings of hundreds of nodes"},
 			{Number: nodenames.SchemaShared, SQL: nodenames.SharedSchema, Opens: "names that all nodes of a cluster share"},
 		},
 		Alterations: []state.Alteration{
@@ -250,6 +251,12 @@ CREATE TABLE fleet_alarms (
 const tokenAges = `
 CREATE INDEX node_tokens_expiry ON node_tokens (expires_ms, name);
 CREATE INDEX node_token_uses_time ON node_token_uses (used_ms);
+`
+
+// largeRingIndexes find a ring's unproved stores and count its connected agents without reading the nodes' rows.
+const largeRingIndexes = `
+CREATE INDEX stores_unproved ON stores (name) WHERE unproved = 1;
+CREATE INDEX agents_connected ON agents (node, controller) WHERE connected = 1;
 `
 
 // freezeSchema holds the number of expiring stores in each freeze's newest alarm.

@@ -14,6 +14,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // RequestProofs asks a neighbour to prove each port. tasks is empty if no prober is available now.
@@ -41,26 +42,49 @@ func (f *Fleet) RequestProofs(ctx context.Context, c record.Caller, r *agentv1.R
 	return out.Tasks, out.Prober, nil
 }
 
-func (f *Fleet) probers(ctx context.Context, node, cluster string, present move.Present) ([]string, error) {
-	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]string, error) {
-		rows, err := q.QueryContext(ctx, `SELECT g.node, CASE WHEN g.connected = 1 THEN g.controller ELSE '' END `+
-			move.Neighbours+` ORDER BY g.asked, g.node`, move.NeighbourArgs(node, cluster)...)
-		if err != nil {
+// probers returns the connected neighbours among which Apply chooses. In a large ring each call continues after the
+// previous one's last name, so that the nodes take turns and a repeated request gets other candidates.
+func (f *Fleet) probers(ctx context.Context, node, cluster string, present move.Present) (out []string, err error) {
+	f.mu.Lock()
+	after := f.lastProber[cluster]
+	f.mu.Unlock()
+	err = f.read.View(ctx, func(ctx context.Context, q state.Querier) error {
+		for _, names := range [][2]string{{after, cluster + "0"}, {"", after}} { // '0' follows '/'
+			if out, err = appendProbers(ctx, q, out, node, names[0], names[1], present); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if len(out) == move.MaxPresent {
+		f.mu.Lock()
+		f.lastProber[cluster] = out[len(out)-1]
+		f.mu.Unlock()
+	}
+	return out, err
+}
+
+// appendProbers appends the connected neighbours named after after and up to last, until there are MaxPresent.
+func appendProbers(ctx context.Context, q state.Querier, out []string, node, after, last string, present move.Present) ([]string, error) {
+	if len(out) == move.MaxPresent || last == "" {
+		return out, nil
+	}
+	rows, err := q.QueryContext(ctx, `SELECT n.name, iif(g.connected = 1, g.controller, '') `+move.Neighbours+
+		` AND n.name > ? AND n.name <= ? ORDER BY n.name`, append(move.NeighbourArgs(node, resource.Parent(node)), after, last)...)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	for len(out) < move.MaxPresent && rows.Next() {
+		var name, controller string
+		if err := rows.Scan(&name, &controller); err != nil {
 			return nil, err
 		}
-		defer rows.Close()
-		var out []string
-		for rows.Next() && len(out) < move.MaxPresent {
-			var name, controller string
-			if err := rows.Scan(&name, &controller); err != nil {
-				return nil, err
-			}
-			if present(name, controller) {
-				out = append(out, name)
-			}
+		if present(name, controller) {
+			out = append(out, name)
 		}
-		return out, rows.Err()
-	})
+	}
+	return out, rows.Err()
 }
 
 // RecordProof records a prober's result.

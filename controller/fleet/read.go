@@ -88,8 +88,8 @@ func (f *Fleet) clusters(ctx context.Context, q state.Querier, where string, lim
 			break
 		}
 		if c.Moving, err = state.Collect(ctx, q, state.Text,
-			`SELECT DISTINCT node FROM moves WHERE cluster = ? AND state = 'open' AND expires_ms > ? ORDER BY node`, c.Name,
-			now); err != nil {
+			`SELECT DISTINCT node FROM moves INDEXED BY moves_open WHERE cluster = ? AND state = 'open' AND expires_ms > ? ORDER BY node`,
+			c.Name, now); err != nil {
 			break
 		}
 		c.Anchors, err = state.Collect(ctx, q, state.Text,
@@ -100,11 +100,12 @@ func (f *Fleet) clusters(ctx context.Context, q state.Querier, where string, lim
 
 // idlePushed counts the nodes of a cluster that are between two pushes.
 func idlePushed(ctx context.Context, q state.Querier, cluster string) (n int, err error) {
-	pushed, err := record.IsPushedSQL(ctx, q)
-	if err == nil {
-		err = q.QueryRowContext(ctx, `SELECT count(*) FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
-			WHERE `+pushed+` AND n.cluster = ? AND g.state = 'active' AND g.connected = 0`, cluster).Scan(&n)
+	if in, err := state.InForce(ctx, q, record.PushSchema); !in {
+		return 0, err
 	}
+	err = q.QueryRowContext(ctx, `SELECT count(*) FROM push_targets t CROSS JOIN nodes n ON n.name = t.node
+		JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
+		WHERE t.node BETWEEN ? AND ? AND g.state = 'active' AND g.connected = 0`, cluster+"/", cluster+"0").Scan(&n)
 	return n, err
 }
 
@@ -117,8 +118,8 @@ func (f *Fleet) connected(ctx context.Context, q state.Querier, cluster string) 
 	all, err := state.Collect(ctx, q, func(r state.Scanner) (h held, err error) {
 		err = r.Scan(&h.controller, &h.streams)
 		return h, err
-	}, `SELECT g.controller, count(*) FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
-		WHERE n.cluster = ? AND g.connected = 1 GROUP BY g.controller`, cluster)
+	}, `SELECT controller, count(*) FROM agents WHERE connected = 1 AND node BETWEEN ? AND ? GROUP BY controller`,
+		cluster+"/", cluster+"0") // only the agent of a node's current incarnation can be connected
 	sum := 0
 	for _, h := range all {
 		if f.holds(h.controller) {

@@ -140,6 +140,9 @@ func (k *walk) again(t *rapid.T) {
 }
 
 func (k *walk) check(t *rapid.T) {
+	if _, err := k.troublesOfAll(k.Fleet, nil); err != nil {
+		t.Fatal(err)
+	}
 	open := map[string]bool{}
 	moves, _, err := k.ListMoves(ctx, cluster, fleet.Page{Size: 1000})
 	if err != nil {

@@ -66,7 +66,10 @@ func ExpiringUnder(ctx context.Context, q state.Querier, scope string, z Freeze,
 	if !z.Until.IsZero() {
 		limit = z.Until.Add(expireMargin)
 	}
-	const where = ` FROM stores WHERE installed > 0 AND not_after_ms > 0 AND not_after_ms < ?1 AND (?2 = 'system' OR node = ?2 OR substr(node, 1, length(?2) + 1) = ?2 || '/')`
+	const where = ` FROM stores WHERE installed > 0 AND not_after_ms > 0 AND not_after_ms < ?1 AND name BETWEEN ?2 || '/' AND ?2 || '0'`
+	if scope == record.System {
+		scope = "tenants"
+	}
 	if err := q.QueryRowContext(ctx, `SELECT count(*)`+where, limit.UnixMilli(), scope).Scan(&e.Stores); err != nil || e.Stores == 0 {
 		return e, err
 	}

@@ -268,8 +268,8 @@ func Blocker(ctx context.Context, q state.Querier, node, cluster string, now int
 	var b Blocking
 	var since, until int64
 	ok, err := state.Found(q.QueryRowContext(ctx,
-		`SELECT node, opened_ms, expires_ms FROM moves WHERE cluster = ? AND state = 'open' AND alone = 1 AND node <> ? AND expires_ms > ?
-		ORDER BY opened LIMIT 1`, cluster, node, now).Scan(&b.Node, &since, &until))
+		`SELECT node, opened_ms, expires_ms FROM moves INDEXED BY moves_open
+		WHERE cluster = ? AND state = 'open' AND alone = 1 AND node <> ? AND expires_ms > ? ORDER BY opened LIMIT 1`, cluster, node, now).Scan(&b.Node, &since, &until))
 	if err != nil {
 		return nil, err
 	}

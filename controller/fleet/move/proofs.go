@@ -20,8 +20,8 @@ import (
 // according to the state, and is empty if none does.
 type Present func(node, controller string) bool
 
-// MaxPresent limits the candidate probers in a command. The least recently asked come first.
-const MaxPresent = 64
+// MaxPresent limits the candidate probers in a command.
+const MaxPresent = 16
 
 // Neighbours is the SQL that selects the other nodes of a cluster that can act as probers. A neighbour's agent is
 // active and in mode manage. It has a certificate to probe with: ours or, in an onboarded cluster, the one in use. It

@@ -36,7 +36,7 @@ func (d Deps) AllConditions(ctx context.Context) ([]health.Condition, error) {
 	if err != nil {
 		return nil, err
 	}
-	troubles, err := d.Fleet.TroublesForAlerts(ctx)
+	troubles, err := d.Fleet.Troubles(ctx)
 	for _, t := range troubles {
 		c, nodes := t.First, resource.Short(t.First.Resource)
 		if t.Nodes > 1 {

@@ -1,0 +1,209 @@
+package fleet
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+const (
+	// verdictPage is how many nodes are judged in one read transaction, and changesPage how many changes are read.
+	verdictPage, changesPage = 500, 10_000
+	// Each call also renews up to oldVerdicts that are older than verdictFor, in case a change left no trace in the feed.
+	verdictFor, oldVerdicts = 10 * time.Minute, 50
+)
+
+// verdicts caches the conditions of every node, because judging a large fleet takes seconds. A node is judged again
+// when the change feed names it, when its controller is lost or back, or when one of its deadlines has passed.
+type verdicts struct {
+	mu     sync.Mutex
+	byNode map[string]*verdict
+	// revision is the state that byNode is at least as new as.
+	revision uint64
+}
+
+// verdict is the judgement of one node, and what can outdate it apart from its own rows.
+type verdict struct {
+	conditions []Condition
+	version    string
+	// controller holds the agent's stream according to the state. orphaned is true if it was unreachable.
+	controller string
+	orphaned   bool
+	leaves     []string
+	// deadline is the first time at which the conditions may differ without a command, or zero.
+	made, deadline time.Time
+}
+
+func verdictOf(n Node, now time.Time) *verdict {
+	v := &verdict{conditions: n.Conditions, version: n.Agent.Version, orphaned: n.Agent.orphaned, made: now}
+	if n.Agent.Connected || n.Agent.orphaned {
+		v.controller = n.Agent.Controller
+	}
+	deadlines := []time.Time{n.Agent.Transition.Add(awayFor), n.Agent.Joined.Add(awayFor)}
+	if n.Agent.Connected {
+		deadlines = nil
+	}
+	for _, s := range n.Stores {
+		v.leaves = append(v.leaves, s.Leaf)
+		deadlines = append(deadlines, s.NotAfter.Add(-lateFor), s.NotAfter.Add(-urgentFor), s.NotAfter.Add(-24*time.Hour), s.NotAfter)
+	}
+	if n.Claim != nil {
+		deadlines = append(deadlines, n.Claim.Expires)
+	}
+	if n.Frozen != nil {
+		deadlines = append(deadlines, n.Frozen.Until)
+	}
+	if n.failures > 0 { // they stop counting after a day
+		deadlines = append(deadlines, now.Add(time.Minute))
+	}
+	if deadlines = slices.DeleteFunc(deadlines, now.After); len(deadlines) > 0 {
+		v.deadline = slices.MinFunc(deadlines, time.Time.Compare)
+	}
+	return v
+}
+
+// changeFeed is the part of *state.Store that lists changes. Without it, every node is judged each time.
+type changeFeed interface {
+	Changes(ctx context.Context, prefix string, since uint64, limit int) (changes []state.Change, oldest uint64, err error)
+}
+
+// eachVerdict brings the verdicts up to date and visits them in any order.
+func (f *Fleet) eachVerdict(ctx context.Context, visit func(node string, v *verdict)) error {
+	c := &f.verdicts
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	ctx = context.WithoutCancel(ctx) // finish even if the caller gives up, so its retry finds the verdicts; each read has a timeout
+	revision, err := state.Read(ctx, f.read, state.Revision)
+	if err != nil {
+		return err
+	}
+	changed, err := f.changedSince(ctx, revision)
+	if err != nil {
+		return err
+	}
+	nodes, err := f.outdated(ctx, changed)
+	if err != nil {
+		return err
+	}
+	for page := range slices.Chunk(nodes, verdictPage) {
+		if err := f.judgeAgain(ctx, page); err != nil {
+			return err
+		}
+	}
+	c.revision = revision
+	for node, v := range c.byNode {
+		visit(node, v)
+	}
+	return nil
+}
+
+// changedNames is what the change feed names.
+type changedNames struct {
+	// scopes are the system, tenants, clusters and trust domains. leaves are fingerprints of certificates.
+	nodes, scopes, leaves map[string]bool
+}
+
+func (c changedNames) add(change state.Change) {
+	switch name := change.Resource; {
+	case name == record.System:
+		c.scopes[name] = true
+	case !strings.HasPrefix(name, "tenants/"):
+	case resource.Segment(name, "nodes") == resource.Last(name):
+		c.nodes[name] = true
+	case resource.Segment(name, "pushTargets") != "":
+		c.nodes[resource.Parent(name)+"/nodes/"+resource.Last(name)] = true
+	case resource.Segment(name, "certificates") != "":
+		if change.Verb != state.Created {
+			c.leaves[resource.Last(name)] = true
+		}
+	case resource.Segment(name, "rotations") != "": // it names the authority of every store
+		c.scopes[resource.Parent(name)] = true
+	case resource.Segment(name, "clusters") == resource.Last(name), name == resource.Tenant(resource.Last(name)):
+		c.scopes[name] = true
+	}
+}
+
+// changedSince reads the changes after the revision of the verdicts. If some are unknown, it names the whole system.
+func (f *Fleet) changedSince(ctx context.Context, revision uint64) (changedNames, error) {
+	c := changedNames{map[string]bool{}, map[string]bool{}, map[string]bool{}}
+	feed, ok := f.read.(changeFeed)
+	since := f.verdicts.revision
+	complete := ok && since > 0 && since <= revision
+	for complete && since < revision {
+		changes, oldest, err := feed.Changes(ctx, state.Everything, since, changesPage)
+		if err != nil {
+			return c, err
+		}
+		for _, change := range changes {
+			c.add(change)
+		}
+		if complete = since >= oldest; len(changes) < changesPage {
+			break
+		}
+		since = changes[len(changes)-1].Revision
+	}
+	if !complete {
+		f.verdicts.byNode, f.verdicts.revision, c.scopes[record.System] = map[string]*verdict{}, 0, true
+	}
+	return c, nil
+}
+
+// outdated returns the nodes to judge again, sorted. Some may no longer exist.
+func (f *Fleet) outdated(ctx context.Context, c changedNames) ([]string, error) {
+	now, old, lost := f.clock.Now(), 0, map[string]bool{"": false}
+	for node, v := range f.verdicts.byNode {
+		if _, known := lost[v.controller]; !known {
+			lost[v.controller] = !f.holds(v.controller)
+		}
+		switch {
+		case lost[v.controller] != v.orphaned, !v.deadline.IsZero() && !now.Before(v.deadline), now.Before(v.made),
+			slices.ContainsFunc(v.leaves, func(leaf string) bool { return c.leaves[leaf] }):
+			c.nodes[node] = true
+		case old < oldVerdicts && now.Sub(v.made) > verdictFor:
+			c.nodes[node], old = true, old+1
+		}
+	}
+	for scope := range c.scopes {
+		nodes, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]string, error) {
+			return state.Collect(ctx, q, state.Text, `SELECT n.name FROM clusters c CROSS JOIN nodes n ON n.cluster = c.name
+				WHERE ?1 IN (?2, c.name, c.trust_domain) OR c.name BETWEEN ?1 || '/' AND ?1 || '0'`, scope, record.System)
+		})
+		if err != nil {
+			return nil, err
+		}
+		for _, node := range nodes {
+			c.nodes[node] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(c.nodes)), nil
+}
+
+// judgeAgain replaces the verdicts of some nodes, and drops those of nodes that no longer exist.
+func (f *Fleet) judgeAgain(ctx context.Context, names []string) error {
+	list, err := json.Marshal(names)
+	if err != nil {
+		return err
+	}
+	now := f.clock.Now()
+	nodes, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]Node, error) {
+		return f.nodes(ctx, q, (*nodeReading).assess, `n.name IN (SELECT value FROM json_each(?))`, verdictPage, string(list))
+	})
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		delete(f.verdicts.byNode, name)
+	}
+	for _, n := range nodes {
+		f.verdicts.byNode[n.Name] = verdictOf(n, now)
+	}
+	return nil
+}

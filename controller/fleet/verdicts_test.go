@@ -1,0 +1,92 @@
+package fleet_test
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"reflect"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+)
+
+// troublesOfAll compares the cached troubles with those of a Fleet that judges every node.
+func (w *world) troublesOfAll(cached *fleet.Fleet, holds func(string) bool) ([]fleet.Trouble, error) {
+	got, err := cached.Troubles(ctx)
+	if err != nil {
+		return nil, err
+	}
+	fresh := fleet.New(w.log.Store, w.log, w.log.Clock, nil)
+	fresh.Holders(holds)
+	want, err := fresh.Troubles(ctx)
+	if err == nil && !reflect.DeepEqual(got, want) {
+		err = fmt.Errorf("cached troubles %+v, of all nodes %+v", got, want)
+	}
+	return got, err
+}
+
+// countingStore counts the queries of its readers.
+type countingStore struct {
+	*state.Store
+	queries int
+}
+
+type countingQuerier struct {
+	state.Querier
+	queries *int
+}
+
+func (s *countingStore) View(ctx context.Context, fn func(context.Context, state.Querier) error) error {
+	return s.Store.View(ctx, func(ctx context.Context, q state.Querier) error { return fn(ctx, countingQuerier{q, &s.queries}) })
+}
+
+func (q countingQuerier) QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
+	*q.queries++
+	return q.Querier.QueryContext(ctx, query, args...)
+}
+
+func TestTheStatusJudgesOnlyTheNodesThatChanged(t *testing.T) {
+	w := newWorld(t)
+	var m *member
+	for i := range 30 {
+		m = w.joined(fmt.Sprint("n", i))
+	}
+	store, reachable := &countingStore{Store: w.log.Store}, true
+	holds := func(string) bool { return reachable }
+	f := fleet.New(store, w.log, w.log.Clock, nil)
+	f.Holders(holds)
+	const all = 200
+	after := func(what, trouble string, mostQueries int) {
+		t.Helper()
+		store.queries = 0
+		got, err := w.troublesOfAll(f, holds)
+		types := ""
+		for _, x := range got {
+			types += x.Type
+		}
+		if err != nil || types != trouble || store.queries > mostQueries {
+			t.Fatalf("%s: %q after %d queries, want %q after at most %d: %v", what, types, store.queries, trouble, mostQueries, err)
+		}
+	}
+	after("at first", "", all)
+	after("no change", "", 0)
+	m.agent.Hold = "maintenance"
+	m.must(m.connect())
+	after("a report", "held", 10)
+	m.agent.Hold, m.store.NotAfter = "", timestamppb.New(w.log.Clock.Now().Add(21*24*time.Hour+time.Minute))
+	m.must(m.connect())
+	after("another report", "", 10)
+	w.log.Clock.Advance(time.Minute)
+	after("a deadline", "leaf-expires", 10)
+	m.must(w.Freeze(ctx, "system", "a test", w.log.Clock.Now().Add(time.Minute), ann))
+	after("a freeze", "", all)
+	w.log.Clock.Advance(time.Minute)
+	after("its end", "leaf-expires", all)
+	reachable = false
+	after("a lost controller", "agent-awayleaf-expires", all)
+	after("no change", "agent-awayleaf-expires", 0)
+}
