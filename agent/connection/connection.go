@@ -39,13 +39,16 @@ const (
 	// may be down. answerFor limits the wait for the first answer after that: a controller queues agents when thousands
 	// connect at once.
 	openFor, hurriedFor, answerFor = 10 * time.Second, 3 * time.Second, time.Minute
+	// rebalanceAfter is the earliest age at which a controller closes a connection, so that agents spread again. After
+	// a younger one the agent prefers the same controller, which then needs to record nothing.
+	rebalanceAfter = 54 * time.Minute
 	// hopelessPause is the pause between rounds while Options.Hopeless is true.
 	hopelessPause = 2 * time.Minute
 )
 
 // Handler receives the messages of the stream. Its methods must not block.
 type Handler interface {
-	// Hello returns the first message of a stream.
+	// Hello returns the first message of a stream. The client adds to it.
 	Hello() *agentv1.Hello
 	Target(*agentv1.Target)
 	ProofTask(*agentv1.ProofTask)
@@ -94,13 +97,17 @@ type Client struct {
 	// address of conn.
 	address string
 
+	// target is the last one received. Only Run uses it.
+	target *agentv1.Target
+
 	learnt learnt
 }
 
 // New returns a client. Run starts it.
 func New(o Options) *Client {
 	return &Client{o: o, report: make(chan *agentv1.Report, 1), again: make(chan struct{}, 1), ready: make(chan struct{}),
-		learnt: learnt{known: o.Known, names: map[string]string{}, failed: map[string]time.Time{}}}
+		learnt: learnt{known: o.Known, names: map[string]string{}, failed: map[string]time.Time{},
+			silent: map[string]time.Time{}}}
 }
 
 // Run keeps a stream open until ctx ends, and then returns nil. It logs a failure once per controller and cause.
@@ -122,7 +129,9 @@ func (c *Client) Run(ctx context.Context) error {
 
 // round tries each controller once. It returns true after a stream that stayed open for at least settled.
 func (c *Client) round(ctx context.Context, patience time.Duration, said map[string]string) bool {
-	for _, address := range c.order() {
+	tried := map[string]bool{}
+	for address := c.nextAddress(tried); address != ""; address = c.nextAddress(tried) {
+		tried[address] = true
 		began := c.o.Clock.Now()
 		opened, err := c.stream(ctx, address, nil, patience)
 		for next := c.takeNext(); next != nil && ctx.Err() == nil; next = c.takeNext() {
@@ -144,6 +153,12 @@ func (c *Client) round(ctx context.Context, patience time.Duration, said map[str
 		c.o.Logger.Log(ctx, level, "no stream", "controller", address, "error", err)
 		lived := opened && c.o.Clock.Since(began) >= settled
 		c.tried(address, lived)
+		if fault.HasReason(err, "no-answer") {
+			c.wentSilent(address)
+		}
+		if opened {
+			c.prefer(address, c.o.Clock.Since(began) < rebalanceAfter)
+		}
 		if lived {
 			return true
 		}
@@ -211,7 +226,7 @@ func (c *Client) stream(ctx context.Context, address string, conn *grpc.ClientCo
 	tooLate := time.AfterFunc(answerFor, cancel)
 	if conn == nil {
 		tooLate.Stop()
-		if conn, tooLate, err = dialOnce(address, c.o.TLS, c.o.Dialer, patience, cancel); err != nil {
+		if conn, tooLate, err = dialOnce(address, c.o.TLS, c.o.Dialer, patience, cancel, c.wentSilent); err != nil {
 			return false, err
 		}
 	}
@@ -219,9 +234,13 @@ func (c *Client) stream(ctx context.Context, address string, conn *grpc.ClientCo
 	defer conn.Close()
 	s, err := agentv1.NewAgentServiceClient(conn).Sync(ctx)
 	if err != nil {
+		if ctx.Err() != nil {
+			return false, noAnswer(address)
+		}
 		return false, fault.FromGRPC(err)
 	}
 	hello := c.o.Handler.Hello()
+	hello.TargetSha256 = targetSum(c.target)
 	if err := s.Send(&agentv1.SyncRequest{Message: &agentv1.SyncRequest_Hello{Hello: hello}}); err != nil && !errors.Is(err, io.EOF) {
 		return false, fault.FromGRPC(err)
 	}
@@ -239,7 +258,9 @@ func (c *Client) stream(ctx context.Context, address string, conn *grpc.ClientCo
 	c.o.Logger.Info("stream open", "controller", address)
 	c.dispatch(ctx, address, first)
 	sent := make(chan error, 1)
-	go func() { sent <- c.send(ctx, s) }()
+	go func() {
+		sent <- c.send(ctx, s, &sentRing{hello.GetInstance().GetRing(), first.GetControl().GetKeepsRing()})
+	}()
 	for {
 		m, err := s.Recv()
 		if err != nil {
@@ -255,10 +276,12 @@ func (c *Client) stream(ctx context.Context, address string, conn *grpc.ClientCo
 }
 
 // dialOnce opens a lazy connection. It calls giveUp if the transport does not connect within patience, or if the
-// returned timer is not stopped within answerFor after that.
-func dialOnce(address string, t *tls.Config, through Dialer, patience time.Duration, giveUp func()) (*grpc.ClientConn, *time.Timer, error) {
+// returned timer is not stopped within answerFor after that. It calls silent if the controller's host stops answering.
+func dialOnce(address string, t *tls.Config, through Dialer, patience time.Duration, giveUp func(),
+	silent func(address string)) (*grpc.ClientConn, *time.Timer, error) {
 	tooLate := time.AfterFunc(patience, giveUp)
-	conn, err := Dial(address, answered{credentials.NewTLS(identity.ForDial(t)), func() { tooLate.Reset(answerFor) }}, through)
+	conn, err := Dial(address, answered{credentials.NewTLS(identity.ForDial(t)), func() { tooLate.Reset(answerFor) },
+		func() { silent(address) }}, through)
 	if err != nil {
 		tooLate.Stop()
 	}
@@ -268,7 +291,7 @@ func dialOnce(address string, t *tls.Config, through Dialer, patience time.Durat
 // answered calls say when the transport has connected and the TLS handshake starts.
 type answered struct {
 	credentials.TransportCredentials
-	say func()
+	say, silent func()
 }
 
 // Clone implements credentials.TransportCredentials.
@@ -280,20 +303,19 @@ func (a answered) Clone() credentials.TransportCredentials {
 // ClientHandshake implements credentials.TransportCredentials.
 func (a answered) ClientHandshake(ctx context.Context, authority string, c net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	a.say()
-	// TCP keepalives detect a dead host without work for either program. An error here only delays the detection.
 	if t, ok := c.(*net.TCPConn); ok {
-		_ = t.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: deadIdle, Interval: deadAgain, Count: 2})
+		closeWhenSilent(t, a.silent)
 	}
 	return a.TransportCredentials.ClientHandshake(ctx, authority, c)
 }
 
-func (c *Client) send(ctx context.Context, s grpc.BidiStreamingClient[agentv1.SyncRequest, agentv1.SyncResponse]) error {
+func (c *Client) send(ctx context.Context, s grpc.BidiStreamingClient[agentv1.SyncRequest, agentv1.SyncResponse], ring *sentRing) error {
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case r := <-c.report:
-			if err := s.Send(&agentv1.SyncRequest{Message: &agentv1.SyncRequest_Report{Report: r}}); err != nil {
+			if err := s.Send(&agentv1.SyncRequest{Message: &agentv1.SyncRequest_Report{Report: ring.shorten(r)}}); err != nil {
 				return err // Recv tells the reason
 			}
 		}
@@ -304,7 +326,10 @@ func (c *Client) dispatch(ctx context.Context, address string, m *agentv1.SyncRe
 	h := c.o.Handler
 	switch {
 	case m.GetTarget() != nil:
-		h.Target(m.GetTarget())
+		c.target = m.GetTarget()
+		h.Target(c.target)
+	case m.GetControl().GetTargetUnchanged() && c.target != nil:
+		h.Target(c.target)
 	case m.GetProofTask() != nil:
 		h.ProofTask(m.GetProofTask())
 	case m.GetProofResult() != nil:
@@ -370,7 +395,7 @@ func (a Apart) Call(ctx context.Context, call func(context.Context, agentv1.Agen
 func (a Apart) one(outer context.Context, address string, call func(context.Context, agentv1.AgentServiceClient) error) error {
 	ctx, cancel := context.WithCancel(outer)
 	defer cancel()
-	conn, tooLate, err := dialOnce(address, a.TLS, a.Dialer, openFor, cancel)
+	conn, tooLate, err := dialOnce(address, a.TLS, a.Dialer, openFor, cancel, func(string) {})
 	if err != nil {
 		return err
 	}

@@ -112,14 +112,11 @@ func nodeOf(id *state.Identity) string {
 // Dialer opens the transport to a controller. Nil means plain TCP.
 type Dialer func(ctx context.Context, address string) (net.Conn, error)
 
-// TCP keepalives start after deadIdle and repeat every deadAgain.
-const deadIdle, deadAgain = 8 * time.Second, 2 * time.Second
-
 // Dial opens a lazy connection to one controller.
 func Dial(address string, c credentials.TransportCredentials, through Dialer) (*grpc.ClientConn, error) {
 	options := []grpc.DialOption{grpc.WithTransportCredentials(c),
-		// A controller pings every 30 s, so these pings start only when it hangs. The timeout also sets
-		// TCP_USER_TIMEOUT, which ends a connection whose peer stops acknowledging.
+		// A controller pings every 30 s, so these pings start only when it hangs. closeWhenSilent detects a host that
+		// stops answering.
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 45 * time.Second, Timeout: 10 * time.Second}),
 		// Messages from a controller have the same limits as messages to it.
 		grpc.WithUnaryInterceptor(bounds.UnaryClient), grpc.WithStreamInterceptor(bounds.StreamClient),

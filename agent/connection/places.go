@@ -85,9 +85,9 @@ type candidate struct {
 
 // candidates lists controller addresses in the order to try: the agent's region, other regions, then those that failed
 // recently. It includes every address in agent.yaml. names maps those addresses to the controllers that answered there.
-// start, in [0, 1), rotates the list to spread a region's agents over its controllers.
+// start, in [0, 1), rotates the list to spread a region's agents over its controllers. preferred comes first among equals.
 func (k Known) candidates(configured []string, names map[string]string, own string, failed func(address string) bool,
-	start float64) []candidate {
+	start float64, preferred string) []candidate {
 	var out []candidate
 	covered := map[string]bool{}
 	for _, a := range configured {
@@ -108,6 +108,9 @@ func (k Known) candidates(configured []string, names map[string]string, own stri
 	if n := len(out); n > 0 {
 		first := int(start * float64(n))
 		out = slices.Concat(out[first:], out[:first])
+	}
+	if i := slices.IndexFunc(out, func(c candidate) bool { return c.address == preferred }); i > 0 {
+		out = slices.Concat(out[i:i+1], out[:i], out[i+1:])
 	}
 	rank := func(c candidate) int {
 		switch {

@@ -75,7 +75,7 @@ func TestControllersOfTheOwnRegionComeFirstAndThoseThatDidNotAnswerLast(t *testi
 			[]string{"10.2.0.1:9641", "csm1.eu:9641", "10.1.0.1:9641", "10.1.0.2:9641", "10.3.0.1:9641"}},
 	} {
 		var got []string
-		for _, x := range c.known.candidates(yaml, c.names, c.own, func(a string) bool { return a == c.failed }, 0) {
+		for _, x := range c.known.candidates(yaml, c.names, c.own, func(a string) bool { return a == c.failed }, 0, "") {
 			got = append(got, x.address)
 		}
 		if !slices.Equal(got, c.want) {
@@ -84,7 +84,7 @@ func TestControllersOfTheOwnRegionComeFirstAndThoseThatDidNotAnswerLast(t *testi
 	}
 	first := map[string]int{}
 	for k := range 100 {
-		first[three.candidates(nil, nil, "eu", func(string) bool { return false }, float64(k)/100)[0].address]++
+		first[three.candidates(nil, nil, "eu", func(string) bool { return false }, float64(k)/100, "")[0].address]++
 	}
 	if len(first) != 2 || first["10.1.0.1:9641"] < 20 || first["10.1.0.2:9641"] < 20 {
 		t.Errorf("agents do not spread over the controllers of their region: %v", first)

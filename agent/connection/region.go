@@ -32,6 +32,10 @@ type learnt struct {
 	names map[string]string
 	// failed is when each address last failed to answer.
 	failed map[string]time.Time
+	// silent is when each address last gave no answer at all, not even a refusal.
+	silent map[string]time.Time
+	// preferred is tried first among equals.
+	preferred string
 	// turn is true if the controllers asked this agent to return to its region.
 	turn bool
 	// measuring is true while a measurement runs.
@@ -60,8 +64,12 @@ func (c *Client) Own() Own { return c.Known().own(c.o.Region, c.datacenter()) }
 func (c *Client) RegionOf(address string) string {
 	c.learnt.mu.Lock()
 	defer c.learnt.mu.Unlock()
-	for _, p := range c.learnt.known.Places {
-		if p.Address == address || p.Name == c.learnt.names[address] {
+	return c.learnt.regionOf(address)
+}
+
+func (l *learnt) regionOf(address string) string {
+	for _, p := range l.known.Places {
+		if p.Address == address || p.Name == l.names[address] {
 			return p.Region
 		}
 	}
@@ -88,12 +96,50 @@ func (c *Client) order() (out []string) {
 	c.learnt.mu.Lock()
 	defer c.learnt.mu.Unlock()
 	l := &c.learnt
-	for _, x := range l.known.candidates(c.o.Controllers, l.names, own.Region, func(a string) bool {
-		return !l.failed[a].IsZero() && now.Sub(l.failed[a]) < avoidFor
-	}, c.o.Jitter()) {
+	for _, x := range l.known.candidates(c.o.Controllers, l.names, own.Region, func(a string) bool { return l.avoids(a, now) },
+		c.o.Jitter(), l.preferred) {
 		out = append(out, x.address)
 	}
 	return out
+}
+
+// avoids reports whether an address has failed recently, or two others of its region were silent. Each attempt in a
+// silent region takes seconds.
+func (l *learnt) avoids(address string, now time.Time) bool {
+	recent := func(t time.Time) bool { return !t.IsZero() && now.Sub(t) < avoidFor }
+	region, silent := l.regionOf(address), 0
+	for other, at := range l.silent {
+		if recent(at) && region != "" && l.regionOf(other) == region {
+			silent++
+		}
+	}
+	return recent(l.failed[address]) || recent(l.silent[address]) || silent >= 2
+}
+
+// nextAddress returns the best address that was not tried, or "". Each failure may change the order.
+func (c *Client) nextAddress(tried map[string]bool) string {
+	for _, address := range c.order() {
+		if !tried[address] {
+			return address
+		}
+	}
+	return ""
+}
+
+// wentSilent records that an address gave no answer at all.
+func (c *Client) wentSilent(address string) {
+	c.learnt.mu.Lock()
+	defer c.learnt.mu.Unlock()
+	c.learnt.silent[address] = c.o.Clock.Now()
+}
+
+// prefer sets whether the address of a stream that has ended is tried first among equals. A silent one never is.
+func (c *Client) prefer(address string, again bool) {
+	c.learnt.mu.Lock()
+	defer c.learnt.mu.Unlock()
+	if c.learnt.preferred = ""; again && c.o.Clock.Since(c.learnt.silent[address]) >= avoidFor {
+		c.learnt.preferred = address
+	}
 }
 
 // tried records whether an address answered.
@@ -171,7 +217,7 @@ func (c *Client) takeNext() *standing {
 func (c *Client) stand(ctx context.Context, address string) (*grpc.ClientConn, error) {
 	ctx, cancel := context.WithTimeout(ctx, standFor)
 	defer cancel()
-	conn, tooLate, err := dialOnce(address, c.o.TLS, c.o.Dialer, standFor, cancel)
+	conn, tooLate, err := dialOnce(address, c.o.TLS, c.o.Dialer, standFor, cancel, c.wentSilent)
 	if err != nil {
 		return nil, err
 	}

@@ -568,7 +568,7 @@ func (n *Node) sendFacts() {
 	n.mu.Unlock()
 	r := &agentv1.Report{Agent: proto.CloneOf(h.Agent), Instance: h.Instance, Stores: h.Stores, Trusts: h.Trusts}
 	r.Agent.Clock = nil
-	if !connected || n.sent != nil && proto.Equal(n.sent, r) {
+	if !connected || n.sent != nil && connection.SameReport(n.sent, r) {
 		return
 	}
 	n.sent = r

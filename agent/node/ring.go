@@ -110,7 +110,9 @@ func (n *Node) listRing(ctx context.Context) {
 	}
 	n.mu.Lock()
 	same := proto.Equal(n.ring.view, v)
-	n.ring.view, n.ring.took = v, took
+	if n.ring.took = took; !same { // an unchanged view keeps its identity, so reports can leave it out
+		n.ring.view = v
+	}
 	n.mu.Unlock()
 	if !same {
 		n.poke()

@@ -3,12 +3,14 @@ package node
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"strconv"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/agent/connection"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
@@ -179,10 +181,14 @@ func (n *Node) Disconnected(why error) {
 	if n.online.Connected || n.online.Since.IsZero() {
 		n.online.Since = now
 	}
+	// Each step rewrites the status file, which is not worth it for the same failure at another controller.
+	news := n.online.Connected || n.online.Error == "" || connection.Kind(why) != connection.Kind(errors.New(n.online.Error))
 	n.online.Connected, n.online.Controller, n.skew = false, "", skew{}
 	if why != nil {
 		n.online.Error = why.Error()
 	}
 	n.mu.Unlock()
-	n.poke()
+	if news {
+		n.poke()
+	}
 }

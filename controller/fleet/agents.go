@@ -83,6 +83,10 @@ func (f *Fleet) tell(ctx context.Context, report *clusterv1.AgentReported, comma
 	}
 	actor := record.AgentActor(report.Uid, report.Incarnation)
 	r, err := state.ReplyAs[*clusterv1.AgentReportedReply](f.propose(ctx, "", actor, "", command(short)))
+	if err == nil && r.RingWanted && len(report.Ring) == 0 {
+		return fault.New(fault.Stale, "ring-view-lost", "the report names a view of the ring that the state no longer has").
+			Do("connect again")
+	}
 	if err == nil && r.RingWanted {
 		r, err = state.ReplyAs[*clusterv1.AgentReportedReply](f.propose(ctx, "", actor, "", command(report)))
 	}

@@ -1,6 +1,7 @@
 package agentapi
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -36,9 +37,15 @@ type pusher struct {
 	x      *session
 	stream agentv1.AgentService_SyncServer
 
+	// watches.wave is nil unless the node waits for its turn: every move in the cluster fires it.
 	watches struct{ target, proofs, agent, wave *state.Watch }
 	leaves  []string // certificates that the watch of the target covers
 	timer   clockwork.Timer
+
+	// resumed is true if the stream took over a recorded one.
+	resumed bool
+	// heldTarget is the hash of the target that the agent had at Hello. ringSum is the hash of its last ring view.
+	heldTarget, ringSum []byte
 
 	lastTarget sum
 	generation uint64 // of lastTarget
@@ -104,14 +111,12 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 	}
 	connected := false
 	defer func() { s.closeSession(x, connected) }()
-	p := &pusher{s: s, x: x, stream: stream, at: map[string]time.Time{}, reported: sumOf(report), reportedAt: s.Clock.Now(),
-		region: hello.GetAgent().GetChoice().GetRegion()}
+	p := &pusher{s: s, x: x, stream: stream, at: map[string]time.Time{}, reported: sumOfReport(report), reportedAt: s.Clock.Now(),
+		region: hello.GetAgent().GetChoice().GetRegion(), heldTarget: hello.TargetSha256, ringSum: report.RingSha256}
 	p.watch(certificates(c.Node, hello.Stores))
 	p.watches.proofs = s.Store.Watch(record.ProofSignal(c.Node))
-	p.watches.agent = s.Store.Watch(record.AgentSignal(c.UID))
-	p.watches.wave = s.Store.Watch(record.WaveSignal(c.Cluster))
 	defer p.close()
-	if err := s.Fleet.Connected(ctx, report, s.Controller, x.stream); err != nil {
+	if err := p.connect(ctx, report); err != nil {
 		if fault.HasReason(err, "agent-suspended") {
 			return s.dismiss(stream, record.Caller{State: record.Suspended, Reason: fault.From(err).Message}, err)
 		}
@@ -136,7 +141,7 @@ func (p *pusher) close() {
 	p.watches.target.Close()
 	p.watches.proofs.Close()
 	p.watches.agent.Close()
-	p.watches.wave.Close()
+	p.stopWaiting()
 	if p.timer != nil {
 		p.timer.Stop()
 	}
@@ -168,7 +173,7 @@ func (p *pusher) receive(ctx context.Context) <-chan received {
 
 func (p *pusher) run(ctx context.Context) error {
 	in := p.receive(ctx)
-	if err := p.send(&agentv1.Control{ServerTime: timestamppb.New(p.s.Clock.Now())}); err != nil {
+	if err := p.send(&agentv1.Control{ServerTime: timestamppb.New(p.s.Clock.Now()), KeepsRing: true}); err != nil {
 		return err
 	}
 	for _, push := range []func(context.Context) error{p.agent, p.system, p.target, p.proofs, p.controllers} {
@@ -187,7 +192,7 @@ func (p *pusher) run(ctx context.Context) error {
 			err = p.proofs(ctx)
 		case <-p.watches.agent.C():
 			err = p.agent(ctx)
-		case <-p.watches.wave.C():
+		case <-p.moveEnded():
 			err = p.wave(ctx)
 		case <-p.x.wave:
 			err = p.refused(ctx)
@@ -240,9 +245,10 @@ func (p *pusher) received(ctx context.Context, r received) error {
 	if err != nil {
 		return err
 	}
+	p.completeRing(m, report)
 	// Skip an unchanged report only if none is pending. If the facts changed and changed back, record them again: a
 	// move's report may have stored the intermediate facts.
-	if sumOf(report) == p.reported && p.pending == nil {
+	if sumOfReport(report) == p.reported && p.pending == nil {
 		return nil
 	}
 	p.pending = report
@@ -271,7 +277,7 @@ func (p *pusher) report(ctx context.Context) error {
 	err := p.s.Fleet.Reported(ctx, p.pending)
 	switch {
 	case err == nil:
-		p.reported, p.pending = sumOf(p.pending), nil
+		p.reported, p.pending = sumOfReport(p.pending), nil
 	case fault.Is(err, fault.Unavailable) || fault.Is(err, fault.Unknown):
 		p.at["report"] = now.Add(5 * time.Second)
 	case fault.HasReason(err, "agent-suspended"):
@@ -303,7 +309,11 @@ func (p *pusher) target(ctx context.Context) error {
 	if t.Incarnation != p.x.Incarnation || t.Generation < p.generation || now == p.lastTarget {
 		return nil
 	}
-	p.lastTarget, p.generation = now, t.Generation
+	held := bytes.Equal(p.heldTarget, now[:])
+	p.lastTarget, p.generation, p.heldTarget = now, t.Generation, nil
+	if held {
+		return p.send(&agentv1.Control{TargetUnchanged: true})
+	}
 	return p.stream.Send(&agentv1.SyncResponse{Message: &agentv1.SyncResponse_Target{Target: t}})
 }
 
@@ -368,8 +378,9 @@ func (p *pusher) agent(ctx context.Context) error {
 	if err := c.Allowed(); err != nil {
 		return p.s.dismiss(p.stream, c, err)
 	}
-	if c.Ended == p.x.stream { // suspended and resumed between two checks: only a new stream counts as connected
-		return fault.New(fault.Unavailable, "stream-ended", "the agent was suspended and resumed").Do("connect again")
+	// The agent may have been suspended and resumed between two checks. Only a new stream counts as connected then.
+	if c.Ended == p.x.stream || p.resumed && c.Open != p.x.stream {
+		return fault.New(fault.Unavailable, "stream-ended", "the state records this stream as ended").Do("connect again")
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
@@ -52,6 +53,9 @@ type waiting struct {
 // refused starts waiting after a refused claim.
 func (p *pusher) refused(ctx context.Context) error {
 	p.waits.is, p.waits.planned = true, p.x.planned.Load()
+	if p.watches.wave == nil {
+		p.watches.wave = p.s.Store.Watch(record.WaveSignal(p.x.Cluster))
+	}
 	if p.waits.planned {
 		p.at["wave"] = p.s.Clock.Now().Add(plannedPause)
 		return nil
@@ -87,6 +91,21 @@ func (p *pusher) wave(ctx context.Context) error {
 			return nil
 		}
 	}
-	p.waits = waiting{}
+	p.stopWaiting()
 	return p.send(&agentv1.Control{ClaimsOpen: true, ServerTime: timestamppb.New(p.s.Clock.Now())})
+}
+
+// moveEnded fires when a move in the cluster ends while the node waits.
+func (p *pusher) moveEnded() <-chan struct{} {
+	if p.watches.wave == nil {
+		return nil
+	}
+	return p.watches.wave.C()
+}
+
+func (p *pusher) stopWaiting() {
+	if p.watches.wave != nil {
+		p.watches.wave.Close()
+	}
+	p.waits, p.watches.wave = waiting{}, nil
 }

@@ -2,6 +2,7 @@ package move
 
 import (
 	"bytes"
+	"context"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -45,6 +46,21 @@ func ReportStores(a *state.Apply, n record.Node, encoded [][]byte, begins bool) 
 	_, err = a.Exec(`UPDATE nodes SET changed = ? WHERE name = ?`, a.Index, n.Name)
 	record.SignalTarget(a, n.Name)
 	return err
+}
+
+// StoresRecorded reports whether ReportStores would change nothing.
+func StoresRecorded(ctx context.Context, q state.Querier, node string, encoded [][]byte) (bool, error) {
+	if len(encoded) == 0 {
+		return true, nil
+	}
+	same, err := state.Collect(ctx, q, func(r state.Scanner) (bool, error) {
+		var held record.Store
+		var facts []byte
+		var s agentv1.StoreFacts
+		err := r.Scan(&facts, &held.State, &held.Proven)
+		return record.Contains(encoded, facts) && proto.Unmarshal(facts, &s) == nil && believable(&s, held) == held.State, err
+	}, `SELECT facts, state, proven_sha256 FROM stores WHERE node = ?`, node)
+	return len(same) == len(encoded) && !slices.Contains(same, false), err
 }
 
 func reportStore(a *state.Apply, n record.Node, s *agentv1.StoreFacts, facts []byte, begins bool) (isNew bool, err error) {

@@ -19,6 +19,8 @@ type Caller struct {
 	Reason      string
 	// Ended is the agent's last stream if the state records it as ended, and empty otherwise.
 	Ended string
+	// Open is its stream if the state records it as open.
+	Open string
 }
 
 // Allowed returns an error if the agent is suspended, revoked or replaced.
@@ -39,8 +41,9 @@ func (c Caller) Allowed() error {
 func CallerOf(ctx context.Context, q state.Querier, uid string, incarnation uint64) (Caller, error) {
 	c := Caller{UID: uid, Incarnation: incarnation}
 	ok, err := state.Found(q.QueryRowContext(ctx,
-		`SELECT node, state, reason, iif(connected, '', stream) FROM agents WHERE uid = ? AND incarnation = ?`, uid, incarnation).
-		Scan(&c.Node, &c.State, &c.Reason, &c.Ended))
+		`SELECT node, state, reason, iif(connected, '', stream), iif(connected, stream, '') FROM agents WHERE uid = ? AND incarnation = ?`,
+		uid, incarnation).
+		Scan(&c.Node, &c.State, &c.Reason, &c.Ended, &c.Open))
 	if err != nil {
 		return c, err
 	}

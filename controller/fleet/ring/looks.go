@@ -125,6 +125,16 @@ func ReportHealth(a *state.Apply, n Reporter, c *clusterv1.AgentReported) error 
 	return err
 }
 
+// Recorded reports whether the state already has the view, the health and the clients of a report.
+func Recorded(ctx context.Context, q state.Querier, node string, c *clusterv1.AgentReported) (bool, error) {
+	var view, health, clients []byte
+	err := q.QueryRowContext(ctx, `SELECT (SELECT sha256 FROM ring_seen WHERE node = ?1 AND incarnation = ?2),
+		(SELECT health FROM ring_health WHERE node = ?1 AND incarnation = ?2), (SELECT facts FROM clients_looked WHERE node = ?1)`,
+		node, c.Incarnation).Scan(&view, &health, &clients)
+	same := func(held, reported []byte) bool { return len(reported) == 0 || bytes.Equal(held, reported) }
+	return same(view, c.RingSha256) && same(health, c.Health) && same(clients, c.Clients), err
+}
+
 // LookOf returns the number of a cluster's newest health request, or 0 if there is none.
 func LookOf(ctx context.Context, q state.Querier, cluster string) (look uint64, err error) {
 	_, err = state.Found(q.QueryRowContext(ctx, `SELECT look FROM ring_looks WHERE cluster = ?`, cluster).Scan(&look))

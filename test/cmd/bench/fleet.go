@@ -207,6 +207,18 @@ func (e *crowd) usage() (sum process.Usage, err error) {
 	return sum, nil
 }
 
+// agentsCPU returns the processor time of all simulators together.
+func (e *crowd) agentsCPU() (sum time.Duration, err error) {
+	for _, f := range e.sims {
+		u, err := f.Usage()
+		if err != nil {
+			return 0, err
+		}
+		sum += u.CPU
+	}
+	return sum, nil
+}
+
 // bounce ends every controller without warning and starts it again.
 func (e *crowd) bounce() (at time.Time, err error) {
 	for _, c := range e.p.Controllers {
@@ -310,6 +322,10 @@ func (e *crowd) word(ctx context.Context) error {
 
 // restart kills all controllers at once and counts until each agent has its target again.
 func (e *crowd) restart(ctx context.Context) error {
+	agentsBefore, err := e.agentsCPU()
+	if err != nil {
+		return err
+	}
 	at, err := e.bounce()
 	if err != nil {
 		return err
@@ -318,6 +334,10 @@ func (e *crowd) restart(ctx context.Context) error {
 		return err
 	}
 	spent, err := e.usage()
+	if err != nil {
+		return err
+	}
+	agentsAfter, err := e.agentsCPU()
 	if err != nil {
 		return err
 	}
@@ -337,6 +357,8 @@ func (e *crowd) restart(ctx context.Context) error {
 		Holds: yes(p99 < 30), Load: load})
 	e.b.add(figure{Name: "restart of all controllers to agents healthy, last", Value: took[len(took)-1], Unit: "s", Load: load})
 	e.b.add(figure{Name: "restart of all controllers to agents healthy, CPU of the controllers", Value: spent.CPU.Seconds(),
+		Unit: "s", Load: load})
+	e.b.add(figure{Name: "restart of all controllers to agents healthy, CPU of the agents", Value: (agentsAfter - agentsBefore).Seconds(),
 		Unit: "s", Load: load})
 	return nil
 }

@@ -198,7 +198,7 @@ func (e *crowd) replaced(ctx context.Context, c change) error {
 	}
 	load := fmt.Sprintf("%d simulated nodes in three data centres with three racks each, a reload takes 3 s, no rest between waves; three controllers, which used %.0f s of CPU",
 		e.agents, (after.CPU - before.CPU).Seconds())
-	e.b.add(figure{Name: "root of a simulated ring replaced", Value: took.Minutes(), Unit: "min", Goal: "< 60 min",
-		Holds: yes(took < time.Hour), Load: load})
+	e.b.add(figure{Name: "root of a simulated ring replaced", Value: took.Minutes(), Unit: "min", Goal: "< 10 min",
+		Holds: yes(took < 10*time.Minute), Load: load})
 	return nil
 }

@@ -1,0 +1,82 @@
+package connection
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/jonboulle/clockwork"
+
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
+
+func TestARingViewIsSentOnlyWhenItIsNewOrTheControllerIsOld(t *testing.T) {
+	first, second := &agentv1.RingView{Source: "first"}, &agentv1.RingView{Source: "second"}
+	for kept, want := range map[bool][]string{true: {"-", "second", "-", "", "second"}, false: {"first", "second", "second", "", "second"}} {
+		sent := &sentRing{first, kept}
+		var got []string
+		for _, view := range []*agentv1.RingView{first, second, second, nil, second} {
+			whole := &agentv1.Report{Instance: &agentv1.InstanceFacts{Rack: "r1", Ring: view}}
+			r := sent.shorten(whole)
+			if r.Instance.Rack != "r1" || whole.Instance.Ring != view {
+				t.Fatalf("sent %v of %v", r, whole)
+			}
+			if got = append(got, r.Instance.Ring.GetSource()); r.RingUnchanged {
+				got[len(got)-1] += "-"
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("kept %v: %q, want %q", kept, got, want)
+		}
+	}
+}
+
+// targets records the targets that a client passes on.
+type targets struct {
+	Handler
+	got []*agentv1.Target
+}
+
+func (h *targets) Target(t *agentv1.Target) { h.got = append(h.got, t) }
+
+func TestAnUnchangedTargetIsPassedOnAgain(t *testing.T) {
+	h, target := &targets{}, &agentv1.Target{Generation: 7}
+	c := New(Options{Handler: h})
+	if targetSum(c.target) != nil {
+		t.Error("a new client names a target")
+	}
+	c.dispatch(t.Context(), "", &agentv1.SyncResponse{Message: &agentv1.SyncResponse_Target{Target: target}})
+	c.dispatch(t.Context(), "", &agentv1.SyncResponse{Message: &agentv1.SyncResponse_Control{Control: &agentv1.Control{TargetUnchanged: true}}})
+	if len(h.got) != 2 || h.got[1] != target || len(targetSum(c.target)) != 32 {
+		t.Errorf("got %v", h.got)
+	}
+}
+
+func TestAnAgentReturnsToItsControllerUnlessThatWasSilent(t *testing.T) {
+	var known Known
+	for _, name := range []string{"eu1", "eu2", "eu3", "us1"} {
+		known.Places = append(known.Places, Place{Name: name, Region: name[:2], Address: name, Ready: true})
+	}
+	c := New(Options{Known: known, Region: "eu", Clock: clockwork.NewFakeClock(), Jitter: func() float64 { return 0 }})
+	first := func(when, want string) {
+		t.Helper()
+		if got := c.nextAddress(nil); got != want {
+			t.Errorf("%s: %s comes first, want %s", when, got, want)
+		}
+	}
+	c.prefer("eu3", true)
+	first("after a stream", "eu3")
+	for _, p := range known.Places {
+		c.tried(p.Address, false)
+	}
+	first("when all refuse", "eu3")
+	for _, p := range known.Places {
+		c.tried(p.Address, true)
+	}
+	c.prefer("eu3", false)
+	first("after an hour", "eu1")
+	c.wentSilent("eu1")
+	c.prefer("eu1", true)
+	first("after one silent host", "eu2")
+	c.wentSilent("eu2")
+	first("after two", "us1")
+}

@@ -1,0 +1,47 @@
+package agentapi
+
+import (
+	"context"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+)
+
+// connect makes sure that the state records this stream and the facts of its Hello. If the agent has returned to the
+// same controller with the same facts, the stream takes over the recorded one, without a command.
+//
+// The end of the recorded stream may be on its way into the log. A resumed stream therefore also watches its node, and
+// ends as soon as the state no longer names it.
+func (p *pusher) connect(ctx context.Context, report *clusterv1.AgentReported) error {
+	s, x := p.s, p.x
+	p.watches.agent = s.Store.Watch(record.AgentSignal(x.UID), x.Node)
+	stream, err := s.Fleet.RecordedStream(ctx, report, s.Controller)
+	if err != nil {
+		return err
+	}
+	if p.resumed = stream != ""; p.resumed {
+		x.stream = stream
+		return s.Linearize(ctx) // like a command, this keeps agents off a controller without a quorum
+	}
+	p.watches.agent.Close()
+	p.watches.agent = s.Store.Watch(record.AgentSignal(x.UID))
+	return s.Fleet.Connected(ctx, report, s.Controller, x.stream)
+}
+
+// completeRing names the ring view in a report that left it out. The state has that view, unless the report that
+// brought it is still pending.
+func (p *pusher) completeRing(m *agentv1.Report, report *clusterv1.AgentReported) {
+	if m.RingUnchanged && len(report.RingSha256) == 0 {
+		report.RingSha256, report.Ring = p.ringSum, p.pending.GetRing()
+	}
+	p.ringSum = report.RingSha256
+}
+
+// sumOfReport hashes a report without the body of its ring view, which the view's own hash stands for.
+func sumOfReport(r *clusterv1.AgentReported) sum {
+	body := r.Ring
+	defer func() { r.Ring = body }()
+	r.Ring = nil
+	return sumOf(r)
+}
