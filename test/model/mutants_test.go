@@ -223,7 +223,7 @@ var mutants = []mutant{
 	{seenFile, `if side == phases.After {`, `if side != phases.Unknown {`},
 	{seenFile, `|| back[who] {`, `|| back[who] || true {`},
 	{seenFile, `if len(x.Nodes) == 0 {`, `if true {`},
-	{seenFile, `return m.Node == v.Canary && m.Node != "" && m.counts() && m.Up }) {`, `return true }) {`},
+	{seenFile, `if !v.canaryUp() {`, `if false {`},
 
 	{applyFile, `if len(p.Blockers) > 0 {`, `if false {`},
 	{applyFile, `if !bytes.Equal(p.sum(), c.PlanHash) {`, `if false && !bytes.Equal(p.sum(), c.PlanHash) {`},
