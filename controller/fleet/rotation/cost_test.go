@@ -1,13 +1,18 @@
 package rotation_test
 
 import (
+	"context"
 	"runtime"
 	"slices"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
 // bytesPerMove rotates a ring, and returns for each phase the median of the bytes that a move and the leader's next
@@ -32,6 +37,34 @@ func bytesPerMove(t *testing.T, size int) map[phases.Phase]uint64 {
 		medians[phase] = bytes[len(bytes)/2]
 	}
 	return medians
+}
+
+func TestTheWavesOfALargeRingAreWiderAfterTheUpgrade(t *testing.T) {
+	rotation.MoveOneIn(t, 1)
+	w := emptyWorld(statetest.Measured{TB: t}, statetest.Released, "", rotation.Rollouts{}, algorithm.P384)
+	w.racks, w.placement = 3, &agentv1.Placement{Replicas: 3}
+	w.grow(18)
+	r := w.start(young)
+	widthIn := func(phase phases.Phase) int {
+		for range 20 {
+			w.tick()
+			if r = w.get(r.Name); r.Phase == phase && r.Rollout != "" {
+				waves, err := state.Read(ctx, w.log.Store, func(ctx context.Context, q state.Querier) (rollout.Rollout, error) {
+					return rollout.Get(ctx, q, r.Rollout, w.log.Clock.Now())
+				})
+				w.must(err)
+				return waves.Spec.Width
+			}
+			w.lookAgain()
+			w.run(1)
+		}
+		return 0
+	}
+	before := widthIn(phases.Distribute)
+	w.log.Upgrade(t)
+	if after := widthIn(phases.Reissue); before != 16 || after != 18 {
+		t.Errorf("%d nodes at once before the upgrade and %d after it, want 16 and 18", before, after)
+	}
 }
 
 func TestAMoveCostsNoMoreInALargerRing(t *testing.T) {

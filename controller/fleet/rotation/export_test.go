@@ -30,3 +30,10 @@ func NameAtMost(t testing.TB, n int) {
 
 // GuardWithout returns the guard without one gate.
 func GuardWithout(gate string) MoveGuard { return MoveGuard{All().Without(gate)} }
+
+// MoveOneIn sets the share of a large ring that moves at once, until the test ends.
+func MoveOneIn(t testing.TB, n int) {
+	was := nodesPerMove
+	nodesPerMove = n
+	t.Cleanup(func() { nodesPerMove = was })
+}

@@ -60,7 +60,7 @@ type machine struct {
 	waves Waves
 }
 
-// Module returns the tables and commands of this package (schema numbers 570 to 579).
+// Module returns the tables and commands of this package (schema numbers 570 to 579, 800 and 1351).
 func Module(w Waves) state.Module { return machine{All(), w}.module() }
 
 // Guard returns the checks that fleet runs on each move: fleet.Module(rotation.Guard()).
@@ -74,6 +74,7 @@ func (m machine) module() state.Module {
 			{Number: schemaRackWide, Opens: "rotations that change several nodes of a rack at once"},
 			{Number: schemaCatchUp, Opens: "rotations that renew a node which missed an earlier one"},
 			{Number: schemaTrustByReload, Opens: "take-overs of rings whose internode port asks for no certificate"},
+			{Number: schemaWideRings, Opens: "wider waves in rotations of rings with more than 512 nodes"},
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, m.applyStart)

@@ -53,7 +53,11 @@ func (s *viewLoader) notes(v View) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, pace(s.standings, p))
+		width, err := ringWidth(s.ctx, s.q, s.standings)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, pace(s.standings, p, width))
 	}
 	return out, nil
 }

@@ -72,7 +72,11 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 	if v.Members, v.Doubts, err = s.members(); err != nil {
 		return v, err
 	}
-	v.Wide = wide(s.standings)
+	if v.Wide = wide(s.standings); v.Wide > 1 {
+		if v.Wide, err = ringWidth(s.ctx, s.q, s.standings); err != nil {
+			return v, err
+		}
+	}
 	if v.Signer, err = s.signer(); err != nil {
 		return v, err
 	}

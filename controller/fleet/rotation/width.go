@@ -2,6 +2,7 @@ package rotation
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"strings"
 
@@ -19,6 +20,24 @@ const (
 	wideLeaf    = 16
 	fewestRacks = 3
 )
+
+// From schemaWideRings on, the width grows with a ring of more than 512 nodes. It changes no table.
+const schemaWideRings = 1351
+
+// nodesPerMove keeps the share of a large ring that moves at once at 1 in 32, as in a ring of 512 nodes.
+var nodesPerMove = 32
+
+// ringWidth returns how many nodes move at once where several may.
+func ringWidth(ctx context.Context, q state.Querier, nodes []move.Standing) (int, error) {
+	width := min(len(nodes)/nodesPerMove, wideTrust)
+	if width <= wideLeaf {
+		return wideLeaf, nil
+	}
+	if on, err := state.InForce(ctx, q, schemaWideRings); err != nil || !on {
+		return wideLeaf, err
+	}
+	return width, nil
+}
 
 // racks returns the smallest number of racks in any data centre. odd names a node whose rack is unknown, if there is
 // one.
@@ -67,9 +86,8 @@ func RackWidth(nodes []move.Standing, p ring.Placement) (width int, why string) 
 }
 
 // pace tells people how fast leaves go.
-func pace(nodes []move.Standing, p ring.Placement) string {
-	width, why := maxParallelNodes(nodes, p)
-	if width == 1 {
+func pace(nodes []move.Standing, p ring.Placement, width int) string {
+	if most, why := maxParallelNodes(nodes, p); most == 1 {
 		return "new certificates go to one node after the other: " + why
 	}
 	return fmt.Sprintf("new certificates go to at most %d nodes of one rack at once, never to more than have been proved: no two of them hold the same data", width)
@@ -78,14 +96,20 @@ func pace(nodes []move.Standing, p ring.Placement) string {
 // widen moves a rack's nodes together if that affects at most one replica of each range, starting with one node. A
 // rollback stays at one node, because other replicas may be down.
 func (w *Wave) widen(a *state.Apply, nodes []move.Standing) error {
-	if w.Width > 0 || w.Kind == waveTrust || w.Undo || !a.InForce(schemaRackWide) {
+	if w.Width > 0 || w.Undo || !a.InForce(schemaRackWide) {
 		return nil
+	}
+	width, err := ringWidth(a.Context(), a.Querier(), nodes)
+	if w.Width = width; err != nil || w.Kind == waveTrust {
+		return err
 	}
 	p, err := ring.PlacementOf(a.Context(), a.Querier(), w.Cluster)
 	if err != nil {
 		return err
 	}
-	w.Width, _ = maxParallelNodes(nodes, p)
+	if most, _ := maxParallelNodes(nodes, p); most == 1 {
+		w.Width = 1
+	}
 	w.Gradual = true
 	return nil
 }
