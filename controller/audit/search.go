@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/audit/auditfile"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -131,4 +132,21 @@ func (l Log) searchStep(ctx context.Context, q state.Querier, f events.Filter, c
 		c.before = 0
 	}
 	return found, c, err
+}
+
+// Event decodes a record that is not withheld. It adds the text of a refused command, which is not part of the record.
+func (l Log) Event(ctx context.Context, r auditfile.Record) (events.Event, error) {
+	e, err := r.Event()
+	if err != nil || e.Result == events.OK || e.Message != "" {
+		return e, err
+	}
+	err = l.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		f := events.Filter{Tenant: e.Tenant, Result: e.Result, From: e.Time}
+		found, _, err := l.searchStep(partial.Allow(ctx), q, f, cursor{before: e.Seq + 1}, 1)
+		if len(found) == 1 && found[0].Seq == e.Seq {
+			e.Message = found[0].Message
+		}
+		return err
+	})
+	return e, err
 }

@@ -377,7 +377,7 @@ func (s Services) approvals() feature.Feature {
 // Forecaster returns the forecasts of this controller.
 func (s Services) Forecaster() *forecast.Forecaster {
 	return &forecast.Forecaster{Env: s.Env, Fleet: s.Fleet, Authorities: s.Authorities, Issuance: s.Issuance,
-		Members: s.Members, SignerLimit: s.Config.Signer.RateLimit}
+		Members: s.Members, SignerLimit: s.Config.Signer.RateLimit, Archive: auditarchive.Reader{Archive: s.Archive}}
 }
 
 func (s Services) drills() feature.Feature {

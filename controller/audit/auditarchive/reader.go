@@ -23,6 +23,8 @@ import (
 const (
 	searchEffort = 16 * batchEvents
 	termsEffort  = 32
+	// ledgerEffort is added for a segment on Cassandra, whose terms may cost a round trip.
+	ledgerEffort = 256
 )
 
 // Reader implements audit.Archive.
@@ -99,6 +101,9 @@ func (r Reader) Search(ctx context.Context, q state.Querier, f events.Filter, be
 		if err := partial.Omit(ctx, s.Tenant, err); err != nil {
 			return nil, 0, err
 		}
+		if s.InLedger {
+			effort += ledgerEffort
+		}
 		if effort += termsEffort; err != nil || !filter.MayHave(terms...) {
 			continue
 		}
@@ -124,12 +129,13 @@ func (r Reader) matches(ctx context.Context, s archive.Segment, f events.Filter,
 		return nil, err
 	}
 	var found []events.Event
+	var texts map[uint64][]byte
 	substring := f.Substring()
 	for _, record := range slices.Backward(records) {
 		if record.Key >= before || !bytes.Contains(record.Data, substring) {
 			continue
 		}
-		e, err := entryOf(record).Event()
+		e, err := r.decode(ctx, s, record, &texts)
 		if err != nil {
 			return nil, err
 		}

@@ -74,22 +74,22 @@ func readBlock(ctx context.Context, q state.Querier, first uint64) ([]archive.Re
 	if err != nil {
 		return nil, err
 	}
+	decoded, err := state.ReadEvents(ctx, q, first, audit.Block)
+	if err != nil {
+		return nil, err
+	}
 	if len(entries) != audit.Block {
 		return nil, fault.New(fault.Internal, "audit-event-missing", "audit events are missing after position %d", first).
 			Do("run `csm status --verify` to compare the controllers")
 	}
 	hashes := archive.Record{Kind: archive.AuditHashes, Key: first, Time: entries[0].Time}
 	var records []archive.Record
-	for _, entry := range entries {
-		e, err := entry.Event()
-		if err != nil {
-			return nil, err
-		}
-		hash := entry.Hash()
+	for i, entry := range entries {
+		e, hash := decoded[i], entry.Hash()
 		hashes.Data = append(hashes.Data, hash[:]...)
 		records = append(records, archive.Record{Kind: archive.AuditEvents, Tenant: e.Tenant, Key: entry.Seq, Time: entry.Time,
-			Terms: append(e.Terms(), correlationTerm(e.Correlation)),
-			Data:  append(binary.BigEndian.AppendUint64(nil, entry.Revision), entry.Body...)})
+			Terms: append(e.Terms(), correlationTerm(e.Correlation)), Body: refusalText(e),
+			Data: append(binary.BigEndian.AppendUint64(nil, entry.Revision), entry.Body...)})
 	}
 	return append(records, hashes), nil
 }

@@ -55,8 +55,10 @@ type Options struct {
 	State state.Viewer
 	Log   state.Log
 	Store Store
-	Keys  Keys
-	Clock clockwork.Clock
+	// Ledger holds the segments that are InLedger.
+	Ledger Store
+	Keys   Keys
+	Clock  clockwork.Clock
 	// Complete may be nil.
 	Complete Completer
 	// Holders returns the controllers that open a bound tenant's key, and Peers reaches them. Both are nil without a quorum.
@@ -103,7 +105,7 @@ func (a *Archive) part(ctx context.Context, s Segment, p part) ([]byte, error) {
 	}
 	b, err := a.readPart(ctx, s, p)
 	if isLost(err) {
-		if err = a.repair(ctx, s.ID, err); err == nil {
+		if err = repair(ctx, a.storeOf(s), s.ID, err); err == nil {
 			b, err = a.readPart(ctx, s, p)
 		}
 	}
@@ -117,7 +119,7 @@ func (a *Archive) part(ctx context.Context, s Segment, p part) ([]byte, error) {
 }
 
 func (a *Archive) readPart(ctx context.Context, s Segment, p part) ([]byte, error) {
-	file, err := a.Store.Open(ctx, s.ID)
+	file, err := a.storeOf(s).Open(ctx, s.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -128,21 +130,26 @@ func (a *Archive) readPart(ctx context.Context, s Segment, p part) ([]byte, erro
 // File returns a segment's encrypted file, checked against its ID. The error has the reason Unreadable if no intact
 // copy is in reach.
 func (a *Archive) File(ctx context.Context, id string) ([]byte, error) {
-	b, err := ReadVerified(ctx, a.Store, id)
+	s, err := a.Get(ctx, id)
+	if err != nil && !fault.Is(err, fault.NotFound) { // a backup also reads segments that were deleted after it began
+		return nil, err
+	}
+	store := a.storeOf(s)
+	b, err := ReadVerified(ctx, store, id)
 	if isLost(err) {
-		if err = a.repair(ctx, id, err); err == nil {
-			b, err = ReadVerified(ctx, a.Store, id)
+		if err = repair(ctx, store, id, err); err == nil {
+			b, err = ReadVerified(ctx, store, id)
 		}
 	}
-	if isLost(err) {
+	if isLost(err) || s.InLedger && isUnreachable(err) {
 		return nil, unreadable(id, err)
 	}
 	return b, err
 }
 
 // repair returns nil if the store has replaced its copy, and otherwise the problem with the reason added.
-func (a *Archive) repair(ctx context.Context, id string, problem error) error {
-	store, ok := a.Store.(Repairer)
+func repair(ctx context.Context, s Store, id string, problem error) error {
+	store, ok := s.(Repairer)
 	if !ok {
 		return problem
 	}

@@ -26,6 +26,8 @@ const (
 const (
 	missing = "missing"
 	damaged = "damaged"
+	// onRing follows either for a segment on Cassandra.
+	onRing = "-on-ring"
 )
 
 // Checker keeps one controller's copy of the archive equal to the catalog.
@@ -43,6 +45,7 @@ type Checker struct {
 	verified     map[string]verification
 	orphans      map[string]time.Time
 	lastSearched time.Time
+	ledger       ledgerListing
 }
 
 type verification struct{ at, modified time.Time }
@@ -66,46 +69,54 @@ func (c *Checker) Check(ctx context.Context) error {
 		readable[s.ID] = !s.Shredded
 	}
 	c.Archive.cache.keep(readable)
-	problems := c.inspect(ctx, catalog, files)
+	copies := c.ledger.copies(ctx, c.Archive, catalog)
 	for _, s := range catalog {
-		delete(files, s.ID)
+		if !s.InLedger {
+			copies[s.ID] = files[s.ID]
+			delete(files, s.ID)
+		}
 	}
+	problems := c.inspect(ctx, catalog, copies)
 	if len(problems) > 0 {
 		// Report first, because fetching a whole archive takes long. Repair even if there is no quorum for the report.
 		if err := c.report(ctx, problems, false); err != nil {
 			c.Logger.Warn("failed to report problems of the archive", "error", err)
 		}
-		problems = c.repair(ctx, problems)
+		problems, c.ledger = c.repair(ctx, problems), ledgerListing{}
 	}
 	return errors.Join(c.report(ctx, problems, true), c.removeOrphans(ctx, files))
 }
 
-// inspect ignores shredded segments: no copy of them can be read.
+// inspect looks at the segments that have an entry in files, which is empty for a missing one. It ignores shredded
+// segments: no copy of them can be read.
 func (c *Checker) inspect(ctx context.Context, catalog []Segment, files map[string]Object) (found []*clusterv1.SegmentProblem) {
 	now, budget := c.Archive.Clock.Now(), int64(scrubBytes)
 	verified := make(map[string]verification, len(catalog))
 	for _, s := range catalog {
-		file, exists := files[s.ID]
+		file, listed := files[s.ID]
 		last, known := c.verified[s.ID]
 		stale := !known || !last.modified.Equal(file.Modified) || now.Sub(last.at) > scrubEvery
 		problem := ""
 		switch {
-		case s.Shredded:
-		case !exists:
+		case s.Shredded || !listed:
+		case file.ID == "":
 			problem = missing
 		case file.Size != s.Size:
 			problem = damaged
 		case stale && budget > 0:
 			budget -= s.Size
-			if _, err := ReadVerified(ctx, c.Archive.Store, s.ID); err != nil {
-				problem = damaged
-			} else {
+			if _, err := ReadVerified(ctx, c.Archive.storeOf(s), s.ID); err == nil {
 				verified[s.ID] = verification{now, file.Modified}
+			} else if !isUnreachable(err) {
+				problem = damaged
 			}
 		case known:
 			verified[s.ID] = last
 		}
 		if problem != "" {
+			if s.InLedger {
+				problem += onRing
+			}
 			found = append(found, &clusterv1.SegmentProblem{Id: s.ID, Problem: problem})
 		}
 	}
@@ -143,7 +154,7 @@ func (c *Checker) repair(ctx context.Context, problems []*clusterv1.SegmentProbl
 	return slices.DeleteFunc(problems, repaired)
 }
 
-// removeOrphans removes the files of deleted segments and of interrupted jobs.
+// removeOrphans removes the files of deleted segments, of interrupted jobs, and of segments that have moved to Cassandra.
 func (c *Checker) removeOrphans(ctx context.Context, files map[string]Object) error {
 	now, orphans := c.Archive.Clock.Now(), map[string]time.Time{}
 	var old []string
@@ -167,7 +178,7 @@ func (c *Checker) removeOrphans(ctx context.Context, files map[string]Object) er
 	}
 	for _, id := range old {
 		found, err := c.Archive.List(ctx, Query{ID: id, Shredded: true})
-		if err == nil && len(found) == 0 {
+		if err == nil && (len(found) == 0 || c.Archive.ledgerHolds(ctx, found[0])) {
 			err = c.Archive.Store.Delete(ctx, id)
 		}
 		if err != nil {

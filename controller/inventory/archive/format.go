@@ -99,6 +99,9 @@ func scope(tenant string) string {
 // openPart reads one part of a file. Encryption authenticates it, so the rest of the file need not be read.
 func openPart(ctx context.Context, keys Keys, s Segment, file io.Reader, p part) ([]byte, error) {
 	sealed, err := readSealed(file, p, s.Size)
+	if isUnreachable(err) {
+		return nil, err
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w (%v)", ErrDamaged, err)
 	}

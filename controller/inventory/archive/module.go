@@ -119,7 +119,16 @@ func commit(a *state.Apply, c *clusterv1.CommitSegments, sources []Source) error
 	if err := sources[i].Remove(a, c.Receipt); err != nil {
 		return err
 	}
-	for _, s := range c.Segments {
+	if err := AddSegments(a, c.Segments); err != nil {
+		return err
+	}
+	a.Record(segmentsAdded.On(Catalog).With("source", c.Source).With("job", c.Lease.Job))
+	return nil
+}
+
+// AddSegments adds segments to the catalog. The caller removes their records from the state in the same command.
+func AddSegments(a *state.Apply, segments []*clusterv1.ArchiveSegment) error {
+	for _, s := range segments {
 		if _, err := a.Exec(`INSERT INTO archive_segments (id, kind, tenant, first_key, last_key, oldest_ms, newest_ms, records,
 			size, create_ms, dek) VALUES (?,?,?,?,?,?,?,?,?,?,?)`, s.Id, s.Kind, s.Tenant, int64(s.FirstKey), int64(s.LastKey),
 			s.OldestMs, s.NewestMs, s.Records, s.Size, a.Now.UnixMilli(), s.Dek); err != nil {
@@ -127,7 +136,6 @@ func commit(a *state.Apply, c *clusterv1.CommitSegments, sources []Source) error
 		}
 		a.Touch(state.Created, Segment{ID: s.Id}.Name())
 	}
-	a.Record(segmentsAdded.On(Catalog).With("source", c.Source).With("job", c.Lease.Job))
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -26,6 +27,10 @@ type Report struct {
 
 func (r Report) names(id string) bool {
 	return slices.ContainsFunc(r.Problems, func(p *clusterv1.SegmentProblem) bool { return p.Id == id })
+}
+
+func (r Report) inLedger(id string) bool {
+	return slices.ContainsFunc(r.Problems, func(p *clusterv1.SegmentProblem) bool { return p.Id == id && strings.HasSuffix(p.Problem, onRing) })
 }
 
 // Reports returns the reports of those of the given controllers that have a problem.
@@ -93,8 +98,12 @@ func Lost(reports []Report, controllers int) (ids []string) {
 func Conditions(reports []Report, controllers int) (out []health.Condition) {
 	lost := Lost(reports, controllers)
 	for _, id := range lost {
+		message := "no controller has an intact copy of archive segment " + id
+		if reports[0].inLedger(id) {
+			message = "Cassandra has lost archive segment " + id + ", and no controller has a copy"
+		}
 		out = append(out, health.Condition{Type: "archive-segment-lost", Severity: health.Error, Resource: Segment{ID: id}.Name(),
-			Since: reports[0].Since, Message: "no controller has an intact copy of archive segment " + id,
+			Since: reports[0].Since, Message: message,
 			Remedy: "put a backup that holds it into a controller's backup folder and restart that controller, " +
 				"or give it up with `csm retention abandon " + id + "`"})
 	}
@@ -107,12 +116,19 @@ func Conditions(reports []Report, controllers int) (out []health.Condition) {
 		c := health.Condition{Type: "archive-incomplete", Severity: health.Warning, Resource: resource.Controller(r.Controller),
 			Since: r.Since, Message: fmt.Sprintf("archive segment %s is %s on %s", p.Id, p.Problem, r.Controller),
 			Remedy: "the controller is fetching it from the others; remove no controller meanwhile"}
+		problem, inLedger := strings.CutSuffix(p.Problem, onRing)
+		if inLedger {
+			c.Message = fmt.Sprintf("archive segment %s is %s on Cassandra", p.Id, problem)
+		}
 		if r.Total > 1 {
 			c.Message += fmt.Sprintf(", and %d more need a repair", r.Total-1)
 		}
 		if p.Detail != "" {
 			c.Message += ": " + p.Detail
 			c.Remedy = "start the controllers that are down, and check the disk of " + r.Controller + "; it keeps trying"
+		}
+		if inLedger {
+			c.Remedy = "restore the ledger's table segments, or let the controllers repair it from their backups"
 		}
 		out = append(out, c)
 	}

@@ -65,6 +65,9 @@ func ReadVerified(ctx context.Context, s Store, id string) ([]byte, error) {
 	}
 	defer r.Close()
 	file, err := io.ReadAll(io.LimitReader(r, MaxSegment))
+	if isUnreachable(err) {
+		return nil, err
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w (%v)", ErrDamaged, err)
 	}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
@@ -27,6 +28,8 @@ type Forecaster struct {
 	Members     interface {
 		Status(ctx context.Context) (consensus.Status, error)
 	}
+	// Archive holds the audit events that have left the state.
+	Archive audit.Archive
 	// SignerLimit is signer.rate_limit in signatures per second, or 0 if there is none.
 	SignerLimit float64
 }

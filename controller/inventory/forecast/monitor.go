@@ -5,11 +5,14 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
+	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/inventory/forecast/anomaly"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -139,59 +142,58 @@ func (m *Monitor) nextInterval(ctx context.Context, last time.Time) (time.Time, 
 	if last.IsZero() || !newest.After(last.Add(Interval)) {
 		return newest, nil
 	}
-	return state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (time.Time, error) {
-		from, err := firstEventAt(ctx, q, later(last.Add(Interval), newest.Add(-samplesKept)))
-		if err != nil {
-			return newest, err
+	oldest := later(last.Add(Interval), newest.Add(-samplesKept))
+	intervals := int(newest.Sub(oldest)/Interval) + 1
+	var err error
+	empty := sort.Search(intervals, func(i int) (found bool) {
+		if err == nil {
+			err = m.eachEvent(ctx, oldest, oldest.Add(time.Duration(i+1)*Interval), 1, func(events.Event) bool {
+				found = true
+				return false
+			})
 		}
-		next, err := state.ReadEvents(ctx, q, from, 1)
-		if len(next) > 0 && next[0].Time.Before(newest.Add(Interval)) {
-			return next[0].Time.Truncate(Interval), nil
-		}
-		if m.runningSince.After(newest) { // it may be empty only because no controller could write
-			return last, err
-		}
-		return newest, err
+		return found
 	})
+	switch {
+	case empty < intervals:
+		return oldest.Add(time.Duration(empty) * Interval), err
+	case m.runningSince.After(newest): // it may be empty only because no controller could write
+		return last, err
+	}
+	return newest, err
 }
 
-func firstEventAt(ctx context.Context, q state.Querier, at time.Time) (uint64, error) {
-	bounds, err := state.ReadEventBounds(ctx, q)
-	if err != nil {
-		return 0, err
+// eachEvent passes the events with from <= time < to to more, until it returns false. It searches the whole log,
+// because events leave the state within minutes if the ledger is on Cassandra.
+func (m *Monitor) eachEvent(ctx context.Context, from, to time.Time, pageSize int, more func(events.Event) bool) error {
+	log := audit.Log{Store: m.Store, Archive: m.Archive}
+	ctx = partial.Allow(ctx) // otherwise one segment that opens only in other regions would stop all sampling
+	for query := (audit.Query{Filter: events.Filter{From: from, To: to}, Limit: pageSize}); ; {
+		page, token, err := log.Search(ctx, query)
+		for _, e := range page {
+			if !more(e) {
+				return nil
+			}
+		}
+		if query.Token = token; err != nil || token == "" {
+			return err
+		}
 	}
-	return bounds.FirstAtTime(ctx, q, at)
 }
 
 // countEvents counts the events of an interval for the system and for each tenant.
 func (m *Monitor) countEvents(ctx context.Context, start time.Time) (map[seriesKey]float64, error) {
 	counts := map[seriesKey]float64{}
-	next, err := state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (uint64, error) {
-		return firstEventAt(ctx, q, start)
+	err := m.eachEvent(ctx, start, start.Add(Interval), 1000, func(e events.Event) bool {
+		if series, n := classify(e); n > 0 {
+			counts[seriesKey{system, series}] += float64(n)
+			if e.Tenant != "" {
+				counts[seriesKey{resource.Tenant(e.Tenant), series}] += float64(n)
+			}
+		}
+		return true
 	})
-	if err != nil {
-		return nil, err
-	}
-	for {
-		page, err := state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) ([]events.Event, error) {
-			return state.ReadEvents(ctx, q, next, 1000)
-		})
-		if err != nil || len(page) == 0 {
-			return counts, err
-		}
-		for _, e := range page {
-			if !e.Time.Before(start.Add(Interval)) {
-				return counts, nil
-			}
-			if series, n := classify(e); n > 0 {
-				counts[seriesKey{system, series}] += float64(n)
-				if e.Tenant != "" {
-					counts[seriesKey{resource.Tenant(e.Tenant), series}] += float64(n)
-				}
-			}
-			next = e.Seq + 1
-		}
-	}
+	return counts, err
 }
 
 // addDetectors gives a detector to each series that has events now or had some before, and lets it read its history.

@@ -12,6 +12,8 @@ type Table struct {
 	Name string
 	// Partition, Clustering and Columns hold entries such as "fingerprint blob", with types as system_schema spells them.
 	Partition, Clustering, Columns []string
+	// Static columns have one value for each partition.
+	Static []string
 	// Descending is the order of all clustering columns.
 	Descending bool
 	// Options follow WITH. They are not compared, so a DBA may tune them.
@@ -39,8 +41,12 @@ func Literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "'
 
 func (t Table) cql(keyspace string) string {
 	key := append([]string{"(" + strings.Join(names(t.Partition), ", ") + ")"}, names(t.Clustering)...)
+	columns := slices.Concat(t.Partition, t.Clustering, t.Columns)
+	for _, c := range t.Static {
+		columns = append(columns, c+" STATIC")
+	}
 	cql := fmt.Sprintf("CREATE TABLE IF NOT EXISTS %q.%s (%s, PRIMARY KEY (%s))", keyspace, t.Name,
-		strings.Join(slices.Concat(t.Partition, t.Clustering, t.Columns), ", "), strings.Join(key, ", "))
+		strings.Join(columns, ", "), strings.Join(key, ", "))
 	var options []string
 	if t.Descending {
 		options = append(options, "CLUSTERING ORDER BY ("+strings.Join(names(t.Clustering), " DESC, ")+" DESC)")
@@ -93,6 +99,9 @@ func (t Table) columns() map[string]column {
 	}
 	for i, entry := range t.Clustering {
 		add(entry, column{kind: "clustering", order: order, position: i})
+	}
+	for _, entry := range t.Static {
+		add(entry, column{kind: "static", order: "none", position: -1})
 	}
 	for _, entry := range t.Columns {
 		add(entry, column{kind: "regular", order: "none", position: -1})

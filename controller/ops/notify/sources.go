@@ -51,7 +51,7 @@ func (l StoredLog) archived(ctx context.Context, from uint64, limit int) (out []
 			Severity: events.Medium,
 			Actor:    "system", Result: events.OK, Message: "this event was archived before it was delivered, and is deleted or readable only in its tenant's regions"}
 		if len(r.Body) > 0 {
-			if e, err = r.Event(); err != nil {
+			if e, err = l.Event(ctx, r); err != nil {
 				return nil, err
 			}
 		}

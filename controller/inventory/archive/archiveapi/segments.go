@@ -19,6 +19,7 @@ type ArchiveSegment struct {
 	State      string    `json:"state" enum:"stored,shredded" example:"stored" doc:"shredded: its key was destroyed"`
 	Kind       string    `json:"kind" enum:"certificates,audit,audit-hashes" example:"certificates"`
 	Tenant     string    `json:"tenant,omitempty" example:"acme" doc:"empty for records of the system"`
+	Place      string    `json:"place" enum:"controllers,cassandra" example:"controllers" doc:"where the file is"`
 	Records    int       `json:"records" example:"500" doc:"a record of audit-hashes covers 256 events"`
 	Size       int64     `json:"size" example:"2031616" doc:"bytes"`
 	OldestTime time.Time `json:"oldestTime" doc:"earliest expiry of a certificate, or time of an event"`
@@ -28,7 +29,10 @@ type ArchiveSegment struct {
 
 func segmentOf(s archive.Segment) ArchiveSegment {
 	v := ArchiveSegment{Name: s.Name(), State: "stored", Kind: string(s.Kind), Tenant: s.Tenant, Records: s.Records, Size: s.Size,
-		OldestTime: s.Oldest, NewestTime: s.Newest, CreateTime: s.CreateTime}
+		OldestTime: s.Oldest, NewestTime: s.Newest, CreateTime: s.CreateTime, Place: "controllers"}
+	if s.InLedger {
+		v.Place = "cassandra"
+	}
 	if s.Shredded {
 		v.State = "shredded"
 	}
