@@ -50,6 +50,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivebucket"
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivering"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/complianceapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory/expiryapi"
@@ -213,6 +214,7 @@ var features = []struct {
 	{state.Module{Name: "keyspace"}, Services.keyspace},
 	{outbox.Module(), Services.ledger},
 	{archiveModule(), Services.archive},
+	{archivering.Module(auditarchive.Source(), outbox.ToCassandra), Services.history},
 	{backup.Module(), Services.backup},
 	{state.Module{Name: "s3"}, Services.buckets},
 	{report.Module(), Services.reports},

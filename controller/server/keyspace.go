@@ -1,6 +1,8 @@
 package server
 
 import (
+	"github.com/cassandra-security-manager/csm/controller/audit/auditarchive"
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivering"
 	"github.com/cassandra-security-manager/csm/controller/inventory/keyspace/keyspaceapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/cassandra"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/ledgerapi"
@@ -15,5 +17,14 @@ func (s Services) keyspace() feature.Feature {
 
 func (s Services) ledger() feature.Feature {
 	store := &cassandra.Store{Keyspace: s.Keyspace, State: s.Env.Store, Log: s.Env.Log, Keys: s.Keyring, Clock: s.Env.Clock}
-	return ledgerapi.Feature(s.Env, ledgerapi.Deps{Config: s.Config.Ledger, Migrator: cassandra.Migrator{Store: store}})
+	return ledgerapi.Feature(s.Env, ledgerapi.Deps{Config: s.Config.Ledger,
+		Migrator: cassandra.Migrator{Store: store, MoveHistory: s.historyMover().Migrate}})
+}
+
+func (s Services) historyMover() archivering.Mover {
+	return archivering.Mover{Archive: s.Archive, Events: auditarchive.Source(), ToCassandra: outbox.ToCassandra}
+}
+
+func (s Services) history() feature.Feature {
+	return archivering.Feature(s.Env, s.historyMover(), s.Keyspace)
 }

@@ -114,7 +114,7 @@ func run(a *cli.App) *cobra.Command {
 }
 
 type segment struct {
-	Name, State, Kind, Tenant          string
+	Name, State, Kind, Tenant, Place   string
 	Records, Size                      int64
 	OldestTime, NewestTime, CreateTime time.Time
 }
@@ -139,10 +139,11 @@ func segments(a *cli.App) *cobra.Command {
 		}
 		slices.SortStableFunc(items, func(a, b segment) int { return b.NewestTime.Compare(a.NewestTime) })
 		t := &ui.Table{Columns: []ui.Column{{Name: "SEGMENT"}, {Name: "KIND"}, {Name: "TENANT"}, {Name: "STATE"},
-			{Name: "RECORDS", Right: true}, {Name: "SIZE", Right: true}, {Name: "FROM"}, {Name: "TO"}, {Name: "CREATED", Wide: true}}}
+			{Name: "RECORDS", Right: true}, {Name: "SIZE", Right: true}, {Name: "FROM"}, {Name: "TO"}, {Name: "CREATED", Wide: true},
+			{Name: "PLACE", Wide: true}}}
 		for _, g := range items {
 			t.Add(resource.Last(g.Name), g.Kind, g.Tenant, g.State, fmt.Sprint(g.Records), cli.Bytes(g.Size),
-				g.OldestTime.Format(time.DateOnly), g.NewestTime.Format(time.DateOnly), s.Ago(g.CreateTime))
+				g.OldestTime.Format(time.DateOnly), g.NewestTime.Format(time.DateOnly), s.Ago(g.CreateTime), g.Place)
 		}
 		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
 	})

@@ -18,7 +18,7 @@ const path = "system/ledger"
 // Command returns the `csm ledger` command.
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("ledger", "Where certificates and audit events are stored: embedded, or on Cassandra",
-		status(a), migrate(a), verify(a))
+		status(a), migrate(a), verify(a), schema(a))
 }
 
 type ledger struct {

@@ -1,0 +1,25 @@
+package ledgercli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+)
+
+func schema(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "schema", Short: "Print the CQL that prepares a ring for the ledger", Args: cobra.NoArgs,
+		Long: "The statements create the keyspace, its tables and the controllers' role, as controller.yaml describes them.\n" +
+			"A superuser runs them, and can repeat them. They set no password.",
+		Example: "  csm ledger schema > ledger.cql\n  cqlsh -f ledger.cql"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		v, raw, err := cli.Read[struct{ Keyspace, Role []string }](s, path+"/schema", nil)
+		if err != nil {
+			return err
+		}
+		return s.Print(ui.View{Object: raw, Text: strings.Join(slices.Concat(v.Keyspace, v.Role), ";\n") + ";\n"})
+	})
+}
