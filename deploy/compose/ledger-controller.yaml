@@ -1,3 +1,5 @@
+# Replaces the file of the image, whose health check asks the metrics port.
+metrics: ":9644"
 ledger:
   kind: cassandra
   hosts: [cassandra]

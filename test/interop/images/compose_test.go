@@ -61,6 +61,13 @@ func (e engine) compose() {
 	e.query(dir, "CREATE TABLE kept.rows (id int PRIMARY KEY)")
 
 	shell("docker compose down")
+	shell(e.guideSteps("docker compose -f"))
+	e.awaitHealthy(cassandraName)
+	shell(`for _ in $(seq 100); do
+		docker compose run --rm -T csm ledger status -o json | grep -q '"phase": "cassandra"' && exit; sleep 2
+	done; docker compose run --rm -T csm ledger status; exit 1`)
+
+	shell("docker compose down")
 	e.podman("volume", "rm", "compose_cassandra")
 	shell("docker compose up -d")
 	e.eventually(cassandraName, "exited", "inspect", "--format", "{{.State.Status}}", cassandraName)
