@@ -72,8 +72,11 @@ func (s ledgerStore) Repair(ctx context.Context, id string) error {
 
 // ledgerHolds reports whether a controller can do without its own file of a segment.
 func (a *Archive) ledgerHolds(ctx context.Context, s Segment) bool {
-	if !s.InLedger || s.Shredded || a.Ledger == nil {
-		return s.InLedger && s.Shredded
+	if !s.InLedger || a.Ledger == nil {
+		return false
+	}
+	if s.Shredded {
+		return true
 	}
 	_, err := ReadVerified(ctx, a.Ledger, s.ID)
 	return err == nil

@@ -8,6 +8,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"log/slog"
+	"slices"
 	"testing"
 	"time"
 
@@ -214,7 +215,7 @@ func (f *fixture) answers() map[string]any {
 	consistency, err := log.ProveConsistency(ctx, 300, f.size)
 	add("consistency", consistency, err)
 	custody, err := log.Custody(ctx, nil, "tenants/a/things/4")
-	add("custody", custody, err)
+	add("custody", slices.DeleteFunc(custody.Events, func(e events.Event) bool { return e.Seq >= f.size }), err)
 	delivered, err := notify.StoredLog{Log: log}.Events(ctx, 10, int(f.size)-10)
 	add("a channel's cursor", delivered, err)
 	return all
