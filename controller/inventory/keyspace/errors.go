@@ -47,7 +47,7 @@ func (c Config) explain(err error) error {
 	switch answer.Code() {
 	case gocql.ErrCodeCredentials, gocql.ErrCodeUnauthorized:
 		return fault.Wrap(err, fault.Unavailable, LoginRefused, "the ledger's ring refused this controller's login").
-			Do("check ledger.username and ledger.password, and the role and grants that `csm ledger schema` prints")
+			Do("have a superuser run the output of `csm ledger schema`, and check ledger.password if it is set")
 	case gocql.ErrCodeInvalid, gocql.ErrCodeSyntax, gocql.ErrCodeConfig:
 		return fault.Wrap(err, fault.Unavailable, SchemaDiffers, "the ledger's ring refused a statement on the keyspace %s", c.Keyspace).
 			Do("compare the keyspace with `csm ledger schema`")
