@@ -43,7 +43,7 @@ func newManagedSite(t *testing.T) managedSite {
 	must(t, err)
 	s := managedSite{&site{Plane: system.Plane, t: t,
 		Shell: manual.Shell{Dir: t.TempDir(), Bin: system.Bin, Env: []string{"HOME=" + system.Dir, "CSM_CLUSTER=prod"}}}, system}
-	s.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	s.key, err = ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
 	must(t, err)
 	c := s.Controllers[0]
 	config, err := os.ReadFile(c.Config)
