@@ -103,7 +103,7 @@ func (s managedSite) auditSurvives(kind string) {
 	answers := func() string {
 		must(s.t, os.RemoveAll(filepath.Join(s.Shell.Dir, "audit.jsonl")))
 		return s.Run(s.t, "csm audit export --out audit.jsonl >/dev/null 2>&1; csm audit verify audit.jsonl >/dev/null 2>&1\n"+
-			"sed -n 2,257p audit.jsonl; csm audit search --action cluster.create -o json\n"+
+			"sed -n 2,257p audit.jsonl; csm audit search --action cluster.create -o jsonl\n"+
 			"csm audit custody "+s.issued[0].Name+" -o json | grep -E '\"(seq|action)\"'; csm audit prove 3 >/dev/null 2>&1")
 	}
 	before := answers()
