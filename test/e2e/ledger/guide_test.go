@@ -24,7 +24,7 @@ func TestTheLedgerGuide(t *testing.T) {
 	s.awaitConnected()
 	s.underLoad(func() { s.follow("Migrate", "succeeded", "outbox") })
 	s.await("empty")
-	s.prints("csm ledger migrate --to cassandra --yes", 1, "already")
+	s.prints("csm ledger migrate --to cassandra --yes", 3, "already")
 
 	node.Kill()
 	outage := s.blocks("When Cassandra is down")
@@ -43,10 +43,8 @@ func TestTheLedgerGuide(t *testing.T) {
 	s.awaitConnected()
 	s.issueMany(1)
 	s.findAll()
-	var again certificate
-	must(t, s.API.Do(t.Context(), http.MethodPost, certificatesPath+":issue", s.request(s.issued[1].DNS[0]), &again))
-	if again.PEM != s.issued[1].PEM {
-		t.Error("a repeated request got another certificate")
+	if again, err := s.request(s.issued[1].DNS[0]); err != nil || again.PEM != s.issued[1].PEM {
+		t.Errorf("a repeated request got another certificate: %v", err)
 	}
 	s.follow("Verify", "succeeded")
 

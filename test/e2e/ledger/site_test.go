@@ -65,7 +65,7 @@ type site struct {
 	*controllers.Plane
 	manual.Shell
 	t   *testing.T
-	key *ecdsa.PrivateKey
+	csr string
 
 	count atomic.Int64
 	mu    sync.Mutex
@@ -89,30 +89,33 @@ func newSite(t *testing.T, section string, regions ...string) *site {
 	if p != nil {
 		t.Cleanup(func() {
 			if t.Failed() {
-				t.Log(p.Tails(20))
+				t.Log(p.Tails(10))
 			}
 			p.Stop()
 		})
 	}
 	must(t, err)
 	s := &site{Plane: p, Shell: manual.Shell{Dir: t.TempDir(), Bin: bin}, t: t}
-	s.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
+	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, key)
+	must(t, err)
+	s.csr = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr}))
 	s.Shell.Env = []string{"CSM_CONFIG=" + filepath.Join(s.Shell.Dir, "csm.yaml")}
 	s.Run(t, fmt.Sprintf("csm context set all --server https://%s --ca-pin %s --cert %[3]s --key %[3]s",
 		p.Controllers[0].Address(9640), p.API.Pin, p.AdminFile))
 	return s
 }
 
-func (s *site) request(name string) map[string]string {
-	csr, _ := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{DNSNames: []string{name}}, s.key)
-	return map[string]string{"authority": "root", "subject": name, "requestId": name,
-		"csr": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr}))}
+// request asks for a certificate. The name is also the idempotency key, so a second call repeats the request.
+func (s *site) request(name string) (c certificate, err error) {
+	body := map[string]any{"authority": "root", "subject": name, "dns": []string{name}, "csr": s.csr}
+	err = s.API.Once(s.t.Context(), s.Controllers[0].Address(9640), certificatesPath+":issue", name, body, &c)
+	return c, err
 }
 
 func (s *site) issue() (c certificate, err error) {
-	body := s.request(fmt.Sprintf("app%d.ledger.example", s.count.Add(1)))
-	if err = s.API.Do(s.t.Context(), http.MethodPost, certificatesPath+":issue", body, &c); err == nil {
+	if c, err = s.request(fmt.Sprintf("app%d.ledger.example", s.count.Add(1))); err == nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.issued = append(s.issued, c)
@@ -202,7 +205,7 @@ func (s *site) prints(script string, code int, words ...string) {
 	out, got := s.Try(s.t, script)
 	s.holds(out, words...)
 	if got != code {
-		s.t.Fatalf("%s: exit code %d, want %d: %s", script, got, code, out)
+		s.t.Errorf("%s: exit code %d, want %d: %s", script, got, code, out)
 	}
 }
 
