@@ -3,9 +3,6 @@
 package ledger_test
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -36,15 +33,14 @@ func newManagedSite(t *testing.T) managedSite {
 		Datacenters: []string{"dc1"}, Certificates: true})
 	t.Cleanup(func() {
 		if t.Failed() && system.Plane != nil {
-			t.Log(system.Plane.Tails(30))
+			t.Log(system.Plane.Tails(10))
 		}
 		system.Stop()
 	})
 	must(t, err)
 	s := managedSite{&site{Plane: system.Plane, t: t,
 		Shell: manual.Shell{Dir: t.TempDir(), Bin: system.Bin, Env: []string{"HOME=" + system.Dir, "CSM_CLUSTER=prod"}}}, system}
-	s.key, err = ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
-	must(t, err)
+	s.csr = s.Run(t, "openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-384 -nodes -keyout app.key -subj /CN=app 2>/dev/null")
 	c := s.Controllers[0]
 	config, err := os.ReadFile(c.Config)
 	must(t, err)
@@ -74,7 +70,7 @@ func (s managedSite) planned(plan, command string) {
 		if hash == nil {
 			return errors.New(out)
 		}
-		if out, code := s.Try(s.t, command+" --reason test --except unseen --wait --timeout 10m --plan "+hash[1]); code != 0 {
+		if out, code := s.Try(s.t, command+" --reason test --except unseen --plan "+hash[1]); code != 0 {
 			return errors.New(out)
 		}
 		return nil
@@ -119,8 +115,8 @@ func (s managedSite) auditSurvives(kind string) {
 func (s managedSite) rotates() {
 	mark := len(s.log())
 	s.Run(s.t, "csm ca create next --region eu")
+	s.planned("csm rotation plan --to next", "csm rotation start --to next --bake 0s") // each new certificate changes the plan
 	s.underLoad(func() {
-		s.planned("csm rotation plan --to next", "csm rotation start --to next --bake 0s")
 		must(s.t, controllers.Eventually(s.t.Context(), patience, func() error {
 			if !strings.Contains(s.log()[mark:], "connected to the ledger's keyspace") {
 				return errors.New("the connection has its first certificate")
@@ -129,6 +125,12 @@ func (s managedSite) rotates() {
 		}))
 	})
 	s.await("empty")
+	must(s.t, controllers.Eventually(s.t.Context(), patience, func() error {
+		if out, _ := s.Try(s.t, "csm rotation status"); !strings.Contains(out, "reissued") {
+			return errors.New(out)
+		}
+		return nil
+	}))
 	for line := range strings.Lines(s.log()[mark:]) {
 		if strings.Contains(line, "ledger") && strings.Contains(line, "failed") {
 			s.t.Errorf("during the rotation: %s", line)
