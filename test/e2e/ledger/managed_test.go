@@ -126,7 +126,7 @@ func (s managedSite) rotates() {
 	})
 	s.await("empty")
 	must(s.t, controllers.Eventually(s.t.Context(), patience, func() error {
-		if out, _ := s.Try(s.t, "csm rotation status"); !strings.Contains(out, "reissued") {
+		if out, _ := s.Try(s.t, "csm rotation status -o json"); !strings.Contains(out, `"phase": "reissued"`) {
 			return errors.New(out)
 		}
 		return nil
