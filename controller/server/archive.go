@@ -30,7 +30,7 @@ func (s Services) archive() feature.Feature {
 // useArchiveBucket adds the configured bucket to the archive's store. The temporary system of a drill must not have it.
 func (s *Server) useArchiveBucket() (err error) {
 	if s.archiveBucket, err = s.cfg.Archive.Open(s.cfg.S3, s.in.SystemID); s.archiveBucket != nil {
-		s.dom.Archive.Store = archivebucket.Copied{Store: s.dom.Archive.Store, Copy: s.archiveBucket}
+		s.dom.Archive.Store = archivebucket.Copied{Store: s.dom.Archive.Store, Copy: s.archiveBucket, Catalog: s.dom.Archive}
 	}
 	return err
 }

@@ -43,8 +43,8 @@ func TestABucketKeepsTheContract(t *testing.T) {
 	t.Run("beside a folder", func(t *testing.T) {
 		bucket := server.NewBucket(t, true)
 		archivetest.Run(t, func(t *testing.T) archivetest.Subject {
-			folder := archive.FolderIn(t.TempDir())
-			return subject(t, archivebucket.Copied{Store: folder, Copy: openBucket(t, proxy, bucket, "one", compliance)}, folder)
+			f := newFixture(t).copyTo(openBucket(t, proxy, bucket, "one", compliance))
+			return subject(t, f.Archive.Store, f.Folder)
 		})
 	})
 }
@@ -56,7 +56,7 @@ type copiedFixture struct {
 }
 
 func (f *fixture) copyTo(store *archivebucket.Store) copiedFixture {
-	f.Archive.Store = archivebucket.Copied{Store: f.Folder, Copy: store}
+	f.Archive.Store = archivebucket.Copied{Store: f.Folder, Copy: store, Catalog: f.Archive}
 	return copiedFixture{f, archivebucket.Copier{Archive: f.Archive, Store: store}}
 }
 
@@ -122,7 +122,10 @@ func TestAnArchiveWithABucket(t *testing.T) {
 		f.wantConditions("")
 
 		server.Overwrite(t, f.Store.Bucket.Location(id+".segment"), "ransom")
-		must(t, os.Remove(archivetest.Path(f.Folder, id)))
+		must(t, f.Archive.Store.Delete(t.Context(), id)) // as after a move: the catalog still names it
+		if f.wantStored(1)[0].Hidden {
+			t.Error("the copy of a listed segment was deleted")
+		}
 		f.want(0, "acme")
 		must(t, f.Copy(t.Context()))
 		_, err := archive.ReadVerified(t.Context(), f.Store, id)

@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivetest"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/test/harness/seaweedfs"
 )
@@ -185,10 +186,10 @@ func outageWhileReading(f bucketFixture) {
 }
 
 func segmentsInABucket(f bucketFixture) {
-	ctx, folder := f.t.Context(), archive.FolderIn(f.t.TempDir())
+	ctx := f.t.Context()
+	f.Archive = archivetest.New(f.t, statetest.New(f.t, archivetest.Modules(nil)...)).Archive
 	id, file := archivetest.RandomFile(1 << 20)
-	f.must(folder.Put(ctx, id, file))
-	f.Archive = archive.New(archive.Options{Store: folder})
+	f.must(f.Archive.Store.Put(ctx, id, file))
 	for i, c := range []struct {
 		backups, archive s3.Lock
 		fault            seaweedfs.Fault

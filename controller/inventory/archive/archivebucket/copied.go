@@ -12,6 +12,8 @@ import (
 type Copied struct {
 	archive.Store
 	Copy *Store
+	// Catalog tells a segment that was deleted from one that has only moved to another Store.
+	Catalog *archive.Archive
 }
 
 // Put succeeds when both hold the file.
@@ -24,7 +26,11 @@ func (c Copied) Put(ctx context.Context, id string, file []byte) error {
 
 // Delete removes the local file last, because that file makes the checker try again.
 func (c Copied) Delete(ctx context.Context, id string) error {
-	if err := c.Copy.Delete(ctx, id); err != nil {
+	listed, err := c.Catalog.List(ctx, archive.Query{ID: id, Shredded: true})
+	if err == nil && len(listed) == 0 {
+		err = c.Copy.Delete(ctx, id)
+	}
+	if err != nil {
 		return err
 	}
 	return c.Store.Delete(ctx, id)
