@@ -47,7 +47,8 @@ func (s *system) sign(template *x509.Certificate, parent *signed) *signed {
 func (s *system) importCA() (*signed, string) {
 	ca := func(name string) *x509.Certificate {
 		return &x509.Certificate{Subject: pkix.Name{CommonName: name}, IsCA: true, BasicConstraintsValid: true,
-			KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, NotBefore: time.Now().AddDate(-1, 0, 0), NotAfter: time.Now().AddDate(3, 0, 0)}
+			KeyUsage:  x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
+			NotBefore: time.Now().AddDate(-1, 0, 0), NotAfter: time.Now().AddDate(3, 0, 0)}
 	}
 	root := s.sign(ca("Old Root"), nil)
 	issuer := s.sign(ca("Old Issuer"), root)
@@ -55,7 +56,8 @@ func (s *system) importCA() (*signed, string) {
 	must(s.t, err)
 	encode := func(kind string, der []byte) []byte { return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}) }
 	must(s.t, os.WriteFile(filepath.Join(s.shell.Dir, "ca.key"), encode("PRIVATE KEY", key), 0o600))
-	must(s.t, os.WriteFile(filepath.Join(s.shell.Dir, "ca.pem"), append(encode("CERTIFICATE", issuer.Raw), encode("CERTIFICATE", root.Raw)...), 0o600))
+	chain := append(encode("CERTIFICATE", issuer.Raw), encode("CERTIFICATE", root.Raw)...)
+	must(s.t, os.WriteFile(filepath.Join(s.shell.Dir, "ca.pem"), chain, 0o600))
 	out := s.shell.Run(s.t, "csm ca import old --key-file ca.key --chain ca.pem --region eu-west --reason test --yes && csm ca get old -o json")
 	names := regexp.MustCompile(`tenants/default/authorities/old/issuers/[\w.-]+`).FindAllString(out, -1)
 	return issuer, slices.DeleteFunc(names, func(name string) bool { return strings.Contains(name, "/external-") })[0]
