@@ -85,7 +85,9 @@ export default function BackupsScreen() {
           label="Backups"
           list={backups}
           columns={columns}
-          empty={<Empty icon={DatabaseBackup} title="No backups" hint="Set backup.to and backup.every in controller.yaml." />}
+          empty={
+            <Empty icon={DatabaseBackup} title="No backups" hint="Set backup.to and backup.every in controller.yaml." />
+          }
         />
       </Section>
     </Page>
