@@ -26,7 +26,7 @@ var Protected = []Data{
 // Readable is what every controller, snapshot and backup holds of a tenant in readable form, even if it is bound.
 var Readable = []Data{
 	{"The tenant: name, display name, state with its reason, regions, quota and daily counts",
-		[]string{"tenants", "tenant_issue_counts", "tenant_bindings"}},
+		[]string{"tenants", "tenant_issue_counts", "tenant_bindings", "outbox_tenants"}},
 	{"CAs: names, certificates, public keys, and where their private keys are",
 		[]string{"authorities", "issuers", "cross_certificates", "crl_floors", "vault_parents", "named_responders", "keys",
 			"key_protections", "deks", "dek_wraps"}},

@@ -17,7 +17,7 @@ var ofTheSystem = strings.Fields(`
 	meta local_meta migrations local_migrations local_since finalized_schema schema_rebuild schema_cursor revision_times
 	members removed_members controller_join_tokens eras renewal_grace backups
 	keks custodians ticket_keys login_token_keys system_rotations system_rotation_events
-	audit_bounds audit_checkpoints audit_keys notification_settings
+	audit_bounds audit_checkpoints audit_keys notification_settings outbox ledger_access
 	drill_runs drill_marks drill_schedules service_level_cursor forecast_intervals
 `)
 

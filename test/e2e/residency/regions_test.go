@@ -4,8 +4,12 @@ package residency
 
 import (
 	"bufio"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
 	"crypto/x509"
 	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -19,6 +23,7 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/crypto/acme"
 	"golang.org/x/crypto/ocsp"
 
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -43,6 +48,7 @@ func TestATenantWithDataIsBoundMovedAndRecovered(t *testing.T) {
 	s.csm("certificate search old.example", "old.example")
 	s.watchOutside()
 	s.revocationOutside()
+	s.acmeOutside()
 	s.notifyFromHome()
 	s.agentsOutside()
 	s.csm("key rotate default" + change)
@@ -151,6 +157,26 @@ func (s system) revocationOutside() {
 		return e.SerialNumber.Cmp(chain[0].SerialNumber) == 0
 	}) {
 		s.t.Error("the list lacks the revoked certificate")
+	}
+}
+
+// acmeOutside registers an ACME account through a controller outside. The secret of its key opens only at home.
+func (s system) acmeOutside() {
+	s.csm("acme create web --ca root --domain *.example")
+	var made struct{ KeyID, HMACKey string }
+	must(s.t, json.Unmarshal([]byte(s.csm("acme key create web -o json")), &made))
+	secret, err := base64.RawURLEncoding.DecodeString(made.HMACKey)
+	must(s.t, err)
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	must(s.t, err)
+	base := "https://" + s.outside.Address(9640) + "/acme/default/web/"
+	client := &acme.Client{Key: key, HTTPClient: s.API.Client, DirectoryURL: base + "directory"}
+	_, err = client.Register(s.t.Context(), &acme.Account{ExternalAccountBinding: &acme.ExternalAccountBinding{KID: made.KeyID, Key: secret}},
+		acme.AcceptTOS)
+	must(s.t, err)
+	order, err := client.AuthorizeOrder(s.t.Context(), acme.DomainIDs("web.example"))
+	if must(s.t, err); !strings.HasPrefix(order.FinalizeURL, base) {
+		s.t.Errorf("the order sends the client to %s", order.FinalizeURL)
 	}
 }
 
