@@ -162,7 +162,7 @@ func (s system) revocationOutside() {
 
 // acmeOutside registers an ACME account through a controller outside. The secret of its key opens only at home.
 func (s system) acmeOutside() {
-	s.csm("acme create web --ca root --domain *.example")
+	s.csm("acme create web --ca root --domain *.apps.example.com")
 	var made struct{ KeyID, HMACKey string }
 	must(s.t, json.Unmarshal([]byte(s.csm("acme key create web -o json")), &made))
 	secret, err := base64.RawURLEncoding.DecodeString(made.HMACKey)
@@ -174,7 +174,7 @@ func (s system) acmeOutside() {
 	_, err = client.Register(s.t.Context(), &acme.Account{ExternalAccountBinding: &acme.ExternalAccountBinding{KID: made.KeyID, Key: secret}},
 		acme.AcceptTOS)
 	must(s.t, err)
-	order, err := client.AuthorizeOrder(s.t.Context(), acme.DomainIDs("web.example"))
+	order, err := client.AuthorizeOrder(s.t.Context(), acme.DomainIDs("web.apps.example.com"))
 	if must(s.t, err); !strings.HasPrefix(order.FinalizeURL, base) {
 		s.t.Errorf("the order sends the client to %s", order.FinalizeURL)
 	}

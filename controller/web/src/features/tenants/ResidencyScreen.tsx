@@ -87,7 +87,13 @@ function Actions({ tenant, regions }: { tenant: string; regions: string[] }) {
         title={`Bind ${id}`}
         primary
         fields={[
-          { key: 'regions', label: 'Regions', placeholder: 'eu-west, eu-north', required: true, initial: regions.join(', ') },
+          {
+            key: 'regions',
+            label: 'Regions',
+            placeholder: 'eu-west, eu-north',
+            required: true,
+            initial: regions.join(', '),
+          },
           reasonField,
         ]}
         body={({ regions, reason = '' }) => ({ regions: splitRegions(regions), reason })}

@@ -31,7 +31,13 @@ export default function TenantsScreen() {
         { key: 'regions', label: 'Bind to regions', placeholder: 'eu-west, eu-north' },
       ]}
       body={({ id = '', displayName, regions }) => ({ id, displayName, regions: splitRegions(regions) })}
-      command={({ id = 'NAME', displayName, regions }) => ['tenant', 'create', id, ['--display-name', displayName], ['--regions', splitRegions(regions).join(',') || undefined]]}
+      command={({ id = 'NAME', displayName, regions }) => [
+        'tenant',
+        'create',
+        id,
+        ['--display-name', displayName],
+        ['--regions', splitRegions(regions).join(',') || undefined],
+      ]}
     />
   )
   return (
@@ -49,7 +55,8 @@ export default function TenantsScreen() {
               </>
             ),
             State: ({ state }) => <Status state={state} />,
-            Regions: ({ name, regions, usage }) => usage && <NameLink name={`${name}/residency`}>{regions?.join(', ') ?? 'All'}</NameLink>,
+            Regions: ({ name, regions, usage }) =>
+              usage && <NameLink name={`${name}/residency`}>{regions?.join(', ') ?? 'All'}</NameLink>,
             Rings: ({ usage, quota }) => used(usage?.clusters, quota.clusters),
             Nodes: ({ usage, quota }) => used(usage?.nodes, quota.nodes),
             Authorities: ({ usage, quota }) => used(usage?.authorities, quota.authorities),
