@@ -41,6 +41,9 @@ full)
   need podman podman
   need runc runc
   need debootstrap debootstrap
+  need systemd-nspawn systemd-container
+  need puppet puppet-agent
+  need ansible-playbook ansible-core
   [ -x /usr/lib/podman/aardvark-dns ] || missing+=(netavark aardvark-dns iptables)
   need samba-tool "samba samba-ad-provision samba-dsdb-modules samba-vfs-modules"
   [ -x /usr/sbin/mkfs.ext4 ] || need mkfs.ext4 e2fsprogs

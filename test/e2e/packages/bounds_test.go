@@ -17,14 +17,13 @@ func TestUnitsUnderSystemd(t *testing.T) {
 		t.Skip("boots a machine of its own as root; runs with make test-packages")
 	}
 	build(t, "csm-agent", "deb")
-	s := site{boot(t, filepath.Join(source(t), "build/packages")+":/packages"), t}
-	s.limit()
+	s := site{bootWithLimits(t, filepath.Join(source(t), "build/packages")+":/packages"), t}
 	s.do("dpkg -i /packages/csm-agent_*.deb /packages/csm-controller_*.deb")
 	t.Run("closed", func(t *testing.T) { closed(s.as(t)) })
 	t.Run("bounded", func(t *testing.T) { bounded(s.as(t)) })
 }
 
-func (s site) as(t *testing.T) site { return site{&machine{t: t, root: s.root, leader: s.leader}, t} }
+func (s site) as(t *testing.T) site { return site{&machine{t: t, root: s.root, init: s.init}, t} }
 
 func closed(s site) {
 	for unit, most := range exposure {

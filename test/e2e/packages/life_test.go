@@ -14,7 +14,7 @@ func TestLifeUnderSystemd(t *testing.T) {
 	if os.Getenv("CSM_TEST_PACKAGES") == "" {
 		t.Skip("boots a machine of its own as root; runs with make test-packages")
 	}
-	s := newSite(t)
+	s := site{boot(t, append(twoVersions(t), cassandraBinds(t)...)...), t}
 	s.withCassandra()
 	for _, step := range []struct {
 		name string

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,9 +19,9 @@ import (
 
 // machine is a Debian with systemd as its first process and a network of its own, in systemd-nspawn.
 type machine struct {
-	t      *testing.T
-	root   string
-	leader string // pid of its first process, as this machine counts
+	t    *testing.T
+	root string
+	init *os.File // /proc/PID of its systemd; unlike a pid, it never comes to mean another process
 }
 
 // debian is the root of a small Debian, made once by debootstrap.
@@ -44,7 +45,8 @@ func debian(t *testing.T) string {
 	if err := os.MkdirAll(half, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	run(t, "debootstrap", "--variant=minbase", "--include=systemd,systemd-sysv,dbus,iproute2,rpm,softhsm2,openssh-server,sudo", "bookworm", half)
+	run(t, "unshare", slices.Concat(isolated, []string{"--ipc", "--uts", "debootstrap", "--variant=minbase",
+		"--include=systemd,systemd-sysv,dbus,iproute2,rpm,softhsm2,openssh-server,sudo", "bookworm", half})...)
 	if err := os.Rename(half, base); err != nil {
 		t.Fatal(err)
 	}
@@ -54,11 +56,11 @@ func debian(t *testing.T) string {
 // boot starts a machine on a throw-away layer over debian, with no network but its own loopback. binds are HOST:INSIDE, read-only.
 func boot(t *testing.T, binds ...string) *machine {
 	t.Helper()
-	return bootWith(t, []string{"--private-network"}, binds)
+	return bootWith(t, []string{"--private-network"}, nil, binds)
 }
 
-// bootWith starts a machine with options for its network.
-func bootWith(t *testing.T, network, binds []string) *machine {
+// bootWith starts a machine with options for its network, and with control groups of its own for the given controllers.
+func bootWith(t *testing.T, network, controllers, binds []string) *machine {
 	t.Helper()
 	base := debian(t)
 	dir, err := os.MkdirTemp(filepath.Dir(base), "machine-")
@@ -78,47 +80,42 @@ func bootWith(t *testing.T, network, binds []string) *machine {
 		t.Fatal("mount: ", err)
 	}
 	t.Cleanup(func() { syscall.Unmount(m.root, syscall.MNT_DETACH) })
-	m.start(filepath.Base(dir), filepath.Join(dir, "console"), network, binds)
+	m.start(filepath.Join(dir, "console"), makeCgroups(t, "csm-"+filepath.Base(dir), controllers), network, binds)
 	return m
 }
 
-// Its own part of each hierarchy of control groups, or two machines would share /payload.
-const nspawn = `for h in /sys/fs/cgroup /sys/fs/cgroup/unified /sys/fs/cgroup/systemd /sys/fs/cgroup/memory /sys/fs/cgroup/cpu /sys/fs/cgroup/cpuacct; do
-  [ ! -e $h/cgroup.procs ] || { mkdir -p $h/csm-$0 && echo $$ >$h/csm-$0/cgroup.procs; }
-done
-exec systemd-nspawn "$@" </dev/null`
-
-func (m *machine) start(name, console string, network, binds []string) {
+func (m *machine) start(console string, cgroups, network, binds []string) {
 	m.t.Helper()
-	args := []string{"-c", nspawn, name, "-D", m.root, "--boot", "--register=no", "--keep-unit", "--console=pipe", "--settings=no"}
-	args = append(args, network...)
+	const joinCgroups = `while [ "$1" != -- ]; do echo $$ >"$1/cgroup.procs"; shift; done; shift; exec unshare "$@" </dev/null`
+	args := slices.Concat([]string{"-euc", joinCgroups, "sh"}, cgroups, []string{"--"}, isolated, []string{"systemd-nspawn", "-D", m.root,
+		"--boot", "--register=no", "--keep-unit", "--console=pipe", "--settings=no", "--link-journal=no",
+		"--drop-capability=CAP_SYS_BOOT,CAP_MKNOD"}, network)
 	for _, b := range binds {
 		args = append(args, "--bind-ro="+b)
 	}
-	p, err := process.Start(process.Spec{Name: name, Path: "/bin/sh", Args: args, Dir: m.root, Log: console})
+	p, err := process.Start(process.Spec{Name: "systemd-nspawn", Path: "/bin/sh", Args: args, Dir: m.root, Log: console})
 	if err != nil {
 		m.t.Fatal(err)
 	}
 	m.t.Cleanup(func() {
+		if m.t.Failed() && m.init != nil {
+			journal, _ := m.try("journalctl --no-pager -n 60 -u 'csm-*'")
+			m.t.Log(journal)
+		}
 		ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 		defer cancel()
-		if err := p.Stop(ctx); err != nil { // SIGTERM is a clean halt; the machine's init outlives a SIGKILL
+		if err := p.Stop(ctx); err != nil { // SIGTERM is a clean halt
 			m.t.Log("the machine did not halt: ", err)
 		}
-		for _, h := range []string{"", "unified", "systemd", "memory", "cpu", "cpuacct"} {
-			groups, _ := filepath.Glob(filepath.Join("/sys/fs/cgroup", h, "csm-"+name))
-			for _, g := range groups {
-				_ = exec.Command("find", g, "-depth", "-type", "d", "-exec", "rmdir", "{}", ";").Run()
-			}
-		}
+		m.init.Close()
 	})
-	ctx, cancel := context.WithTimeout(m.t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(m.t.Context(), 3*time.Minute)
 	defer cancel()
 	err = p.Settle(ctx, 100*time.Millisecond, func() bool {
-		children, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", p.Pid()))
-		m.leader, _, _ = strings.Cut(strings.TrimSpace(string(children)), " ")
-		if m.leader == "" {
-			return false
+		if m.init == nil {
+			if m.init = findInit(p.Pid(), m.root); m.init == nil {
+				return false
+			}
 		}
 		out, _ := m.try("systemctl is-system-running")
 		return strings.TrimSpace(out) == "running"
@@ -128,19 +125,20 @@ func (m *machine) start(name, console string, network, binds []string) {
 	}
 }
 
-// limit lets the machine's systemd set limits: a container may not where control groups are of version 1; this one may, in its own
-// part of them.
-func (m *machine) limit() {
-	m.t.Helper()
+// bootWithLimits boots a machine whose systemd can set limits. With control groups of version 1, a container gets them read-only.
+func bootWithLimits(t *testing.T, binds ...string) *machine {
+	t.Helper()
+	m := bootWith(t, []string{"--private-network"}, []string{"memory", "cpu", "cpuacct"}, binds)
 	m.do("for c in memory cpu cpuacct; do [ ! -e /sys/fs/cgroup/$c ] || mount -o remount,bind,rw /sys/fs/cgroup/$c; done; systemctl daemon-reexec")
 	m.until("systemctl is-system-running", is("running"))
+	return m
 }
 
 // try runs a script inside, as root.
 func (m *machine) try(script string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 	defer cancel()
-	c := exec.CommandContext(ctx, "nsenter", "-t", m.leader, "-m", "-p", "-n", "-i", "-u", "-C", "--", "sh", "-euc", script)
+	c := m.enter(ctx, script)
 	c.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "NO_COLOR=1", "DEBIAN_FRONTEND=noninteractive",
 		"CSM_CONFIG=/root/csm.yaml"}
 	out, err := c.CombinedOutput()
@@ -182,7 +180,7 @@ func (m *machine) patient(most time.Duration, script string, wanted func(string)
 func (m *machine) write(path, content string, mode os.FileMode) {
 	m.t.Helper()
 	// Through the machine's own eyes: the overlay must not be changed behind its back.
-	c := exec.Command("nsenter", "-t", m.leader, "-m", "--", "sh", "-euc", fmt.Sprintf("cat >%[1]s && chmod %#[2]o %[1]s", path, mode))
+	c := m.enter(m.t.Context(), fmt.Sprintf("cat >%[1]s && chmod %#[2]o %[1]s", path, mode))
 	c.Stdin = strings.NewReader(content)
 	if out, err := c.CombinedOutput(); err != nil {
 		m.t.Fatalf("%s: %v\n%s", path, err, out)

@@ -43,7 +43,7 @@ func address(number int) string { return fmt.Sprintf("10.88.0.%d", number) }
 // bootOnBridge boots a machine with an address of its own.
 func bootOnBridge(t *testing.T, number int, binds ...string) *machine {
 	t.Helper()
-	m := bootWith(t, []string{"--network-bridge=" + bridge, fmt.Sprintf("--machine=csm-host%d", number)}, binds)
+	m := bootWith(t, []string{"--network-bridge=" + bridge, fmt.Sprintf("--machine=csm-host%d", number)}, nil, binds)
 	m.do(fmt.Sprintf("ip addr add %s/24 dev host0 && ip link set host0 up", address(number)))
 	return m
 }

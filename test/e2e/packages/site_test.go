@@ -55,7 +55,8 @@ func twoVersions(t *testing.T) []string {
 // newSite boots a machine with Java, Cassandra's jars and the packages.
 func newSite(t *testing.T) site {
 	t.Helper()
-	return site{boot(t, append(twoVersions(t), cassandraBinds(t)...)...), t}
+	build(t, "csm", "deb")
+	return site{boot(t, append(cassandraBinds(t), filepath.Join(source(t), "build/packages")+":/packages")...), t}
 }
 
 // cassandraBinds are binds of Java and of Cassandra's jars.
