@@ -110,8 +110,11 @@ const (
 	threw      = 2
 )
 
-// call makes one call on a new connection. A remote exception has the reason "jmx-refused", and any other error
-// "jmx-unknown".
+// tlsAlert is the first byte of a TLS server's answer to plaintext (RFC 8446, 5.1).
+const tlsAlert = 0x15
+
+// call makes one call on a new connection. A remote exception has the reason "jmx-refused", a port with TLS "jmx-tls", and
+// any other error "jmx-unknown".
 func (c *Conn) call(ctx context.Context, to remote, operation int32, hash int64, arguments ...[]byte) (any, error) {
 	ctx, cancel := context.WithTimeout(ctx, maxWait)
 	defer cancel()
@@ -136,7 +139,11 @@ func (c *Conn) call(ctx context.Context, to remote, operation int32, hash int64,
 		return nil, unknown(err, "JMX was not asked")
 	}
 	r := newReader(conn)
-	if word := r.byte(); r.err == nil && word != returnWord {
+	switch word := r.byte(); {
+	case r.err != nil:
+	case word == tlsAlert:
+		return nil, fault.New(fault.Unavailable, "jmx-tls", "JMX requires TLS").Do("run nodetool --ssl")
+	case word != returnWord:
 		return nil, unknown(nil, fmt.Sprintf("what listens there does not speak RMI: it begins with %#x", word))
 	}
 	kind, value := r.reply()

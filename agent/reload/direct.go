@@ -38,7 +38,7 @@ type target struct {
 var errIndirect = errors.New("not by plain JMX")
 
 // direct runs the command over JMX from this process, without starting a JVM. ok is false if it cannot (TLS, a refused
-// login, an unknown answer format). The caller then runs a program instead.
+// login, an unknown answer format). The caller then runs a program instead, and err may say why.
 func (c Command) direct(ctx context.Context) (out Output, ok bool, err error) {
 	if c.Way != Auto && c.Way != JMX && c.Way != Poll {
 		return out, false, nil
@@ -64,7 +64,7 @@ func (c Command) direct(ctx context.Context) (out Output, ok bool, err error) {
 		out.ExitCode, out.Stderr = 2, t.word+" failed: "+fault.From(err).Message
 		return out, true, nil
 	}
-	return out, false, nil
+	return out, false, err
 }
 
 // targetOf reads the options that ByNodetool writes.

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,8 +24,12 @@ const maxRing = 192 << 10
 func (c Command) run(ctx context.Context, kept int) (Output, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.limit())
 	defer cancel()
-	if out, did, err := c.direct(ctx); did {
+	switch out, did, err := c.direct(ctx); {
+	case did:
 		return out, err
+	case fault.HasReason(err, "jmx-tls"):
+		// JMX changes to TLS at a restart of Cassandra, and no edit of agent.yaml can be timed to that.
+		c.Args = slices.Insert(slices.Clone(c.Args), len(c.Args)-1, "--ssl")
 	}
 	c, done, err := c.ready()
 	if err != nil {

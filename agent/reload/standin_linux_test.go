@@ -116,6 +116,10 @@ func TestOurOwnClientBehindTLSAndALogin(t *testing.T) {
 		t.Errorf("%v %v of %s", busy, err, streams)
 	}
 
+	if got, err := with(home, login[1:]...).(reload.Lister).Ring(t.Context()); err != nil || got != listed {
+		t.Errorf("without --ssl in the configuration: %q, %v", got, err)
+	}
+
 	for name, c := range map[string]struct {
 		r    reload.Reloader
 		says string
@@ -126,7 +130,6 @@ func TestOurOwnClientBehindTLSAndALogin(t *testing.T) {
 		"no file of passwords":      {with(home, "--ssl", "-u", "csm", "-pwf", "/no/such/file"), "NoSuchFileException"},
 		"no login":                  {with(home, "--ssl"), "Credentials required"},
 		"no trust":                  {with(t.TempDir(), login...), "PKIX path building failed"},
-		"no TLS":                    {with(home, login[1:]...), "cannot connect to JMX"},
 	} {
 		out, err := c.r.Reload(t.Context())
 		if err != nil || out.ExitCode != 1 || !strings.Contains(out.Stderr, c.says) {
