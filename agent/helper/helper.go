@@ -87,7 +87,9 @@ func receive(r io.Reader, m *message) error {
 		return fault.New(fault.Invalid, "frame-too-large", "a message of %d bytes", n)
 	}
 	b := make([]byte, n)
-	if _, err := io.ReadFull(r, b); err != nil {
+	if _, err := io.ReadFull(r, b); errors.Is(err, io.EOF) {
+		return io.ErrUnexpectedEOF
+	} else if err != nil {
 		return err
 	}
 	return json.Unmarshal(b, m)
