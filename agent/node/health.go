@@ -108,8 +108,11 @@ func (n *Node) untilLook() time.Duration {
 	asked := n.isAsked()
 	n.mu.Lock()
 	rested, reloaded := n.o.Clock.Since(n.health.looked), n.o.Clock.Since(n.health.reloaded)
+	migrating := n.target.GetMigration() != nil
 	n.mu.Unlock()
 	switch {
+	case asked && migrating: // the next restart waits for this answer, and the migration paces its own requests
+		return n.spread()
 	case asked:
 		return max(healthPause-rested, 0) + n.spread()
 	case reloaded < ringSoon:

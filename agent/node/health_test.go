@@ -27,6 +27,10 @@ func TestAQuestionOfTheControllersIsAnsweredAtOnce(t *testing.T) {
 	if got := n.untilLook(); got != healthPause/2 {
 		t.Errorf("half a pause after a look the next one waits %s", got)
 	}
+	n.target = &agentv1.Target{Migration: &agentv1.MigrationTarget{}}
+	if got := n.untilLook(); got != 0 {
+		t.Errorf("the question of a migration waits %s", got)
+	}
 	n.health.facts = &agentv1.HealthFacts{Look: 7}
 	if got := n.untilLook(); got != ringSoon {
 		t.Errorf("it was answered, and the next look comes after %s", got)
