@@ -14,11 +14,26 @@ import (
 )
 
 // format names the variable that holds the settings, and how its tool looks up the store password.
-type format struct{ variable, password string }
+type format struct {
+	variable, password string
+	// literal keeps the tool from evaluating a quoted string. Paths come from the nodes, and a template can run programs.
+	literal func(quoted string) string
+}
 
 var formats = map[string]format{
-	"ansible": {"csm_cassandra_yaml", `"{{ csm_store_password }}"`},
-	"puppet":  {"csm::cassandra_yaml", `"%{lookup('csm::store_password')}"`},
+	"ansible": {"csm_cassandra_yaml", `"{{ csm_store_password }}"`, func(s string) string { return "!unsafe " + s }},
+	"puppet":  {"csm::cassandra_yaml", `"%{lookup('csm::store_password')}"`, strings.NewReplacer("%", "%{literal('%')}").Replace},
+}
+
+// value returns the new value of a key as the tool reads it.
+func (f format) value(c tlschange.KeyChange) string {
+	switch {
+	case c.Password:
+		return f.password
+	case strings.HasPrefix(c.To, `"`):
+		return f.literal(c.To)
+	}
+	return c.To
 }
 
 // export writes dir/pass-N/NODE.yaml. Each file includes the earlier passes, because a tool merges it into the original
@@ -49,9 +64,7 @@ func (f format) render(changes []tlschange.KeyChange) string {
 		if sections[c.Section] == nil {
 			sections[c.Section] = map[string]string{}
 		}
-		if sections[c.Section][c.Key] = c.To; c.Password {
-			sections[c.Section][c.Key] = f.password
-		}
+		sections[c.Section][c.Key] = f.value(c)
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "# Written by csm migration plan. Merge it recursively into the settings of cassandra.yaml.\n%s:\n", f.variable)
