@@ -1,12 +1,13 @@
-import { Stack } from '@mantine/core'
+import { Stack, Title } from '@mantine/core'
 import { api, type Schemas } from '@/api'
+import { count, duration, exactTime } from '@/text/format'
 import { actorName, lastId } from '@/text/names'
 import { Action, reasonField } from '@/ui/Action'
 import { DataTable } from '@/ui/DataTable'
 import { NameLink } from '@/ui/NameLink'
-import { Findings } from '@/ui/Notice'
-import { Section } from '@/ui/Page'
-import { Status } from '@/ui/Status'
+import { type Finding, Findings } from '@/ui/Notice'
+import { Note, Section } from '@/ui/Page'
+import { Status, type Tone } from '@/ui/Status'
 import { Time } from '@/ui/Time'
 import { type Step, Steps } from './Steps'
 
@@ -36,9 +37,17 @@ const verbs = [
   },
 ] as const
 
+const phaseTones: Record<Schemas['MigrationNode']['phase'], Tone> = {
+  pending: 'idle',
+  preparing: 'busy',
+  ready: 'busy',
+  restarting: 'busy',
+  done: 'ok',
+  failed: 'bad',
+}
+
 /** A migration that is under way: its passes, each node's links, and the clients that still use plaintext. */
 export function MigrationProgress({ migration }: { migration: Migration }) {
-  const clients = migration.plaintextClients ?? []
   return (
     <Section
       title={migration.goal === 'restart' ? 'Rolling restart' : migration.back ? 'Migration, going back' : 'Migration'}
@@ -71,33 +80,61 @@ export function MigrationProgress({ migration }: { migration: Migration }) {
     >
       <Stack>
         <Steps label="Passes" steps={(migration.passes ?? []).map((pass) => stepOf(pass, migration))} />
-        <Findings findings={migration.awaits} tone={migration.state === 'running' ? 'busy' : 'warn'} />
+        <Findings findings={findingsOf(migration)} tone="busy" />
         <DataTable
           label="Nodes and their links"
           rows={migration.nodes ?? []}
           rowKey={({ node }) => node}
           columns={{
-            Node: ({ node }) => <NameLink name={node} />,
-            'In this pass': ({ phase }) => <Status state={phase} />,
+            Node: ({ node }) => <NameLink name={node}>{lastId(node)}</NameLink>,
+            'In this pass': ({ phase }) => <Status state={phase} tone={phaseTones[phase]} />,
             'Links to it': ({ links }) => <Links links={links} />,
             'Plaintext from': ({ links }) => links?.plaintextFrom?.join(', '),
           }}
         />
-        {clients.length > 0 && (
-          <DataTable
-            label="Plaintext clients"
-            rows={clients}
-            rowKey={(c) => [c.address, c.user, c.driver, c.driverVersion, c.protocol].join(' ')}
-            columns={{
-              'Plaintext client': ({ address }) => address,
-              User: ({ user }) => user,
-              Driver: ({ driver = '', driverVersion = '' }) => `${driver} ${driverVersion}`,
-              'Last seen': ({ lastSeenTime }) => <Time value={lastSeenTime} />,
-            }}
-          />
-        )}
+        {migration.goal !== 'restart' && !migration.back && <PlaintextClients migration={migration} />}
       </Stack>
     </Section>
+  )
+}
+
+/** What the migration waits for. Plaintext clients have a table, so they share one finding. */
+function findingsOf({ awaits, quietSeconds }: Migration): Finding[] {
+  const clients = (awaits ?? []).filter(({ code }) => code === 'plaintext-client').length
+  return (awaits ?? []).map(({ code, message, remedy, until }) => {
+    if (code === 'plaintext-client') {
+      return {
+        severity: 'warning',
+        message: `the next pass would cut off ${count(clients, 'plaintext client')}`,
+        remedy: 'move each to TLS with a certificate, or allow it: `csm migration resume --allow-client ADDRESS`',
+      }
+    }
+    if (code === 'quiet-period' && until) {
+      return { message: `watching the clients for ${duration(1000 * quietSeconds)}, until ${exactTime(until)}` }
+    }
+    // A reason with a remedy needs an operator. The others end by themselves.
+    return { message, remedy, severity: code === 'halted' ? 'error' : remedy && 'warning' }
+  })
+}
+
+function PlaintextClients({ migration: { plaintextClients, allowedClients } }: { migration: Migration }) {
+  if (!plaintextClients?.length) return null
+  return (
+    <Stack gap="xs" mt="sm">
+      <Title order={3}>Plaintext clients</Title>
+      {allowedClients && <Note>These do not block the next pass: {allowedClients.join(', ')}</Note>}
+      <DataTable
+        label="Plaintext clients"
+        rows={plaintextClients}
+        rowKey={(c) => [c.address, c.user, c.driver, c.driverVersion, c.protocol].join(' ')}
+        columns={{
+          Address: ({ address }) => address,
+          User: ({ user }) => user,
+          Driver: ({ driver, driverVersion = '' }) => (driver ? `${driver} ${driverVersion}` : 'Not reported'),
+          'Last seen': ({ lastSeenTime }) => <Time value={lastSeenTime} />,
+        }}
+      />
+    </Stack>
   )
 }
 
