@@ -19,12 +19,13 @@ import (
 const pushCluster = "/v1/tenants/default/clusters/pushed"
 
 // push measures the first push to 100 hosts: upload, join, first certificate, removal. One sshd serves all their addresses.
+// It shares the controller's network namespace, because the lab's switch would use as much processor time as the controller.
 func (b *bench) push(ctx context.Context) error {
 	hosts := 100
 	if b.short {
 		hosts = 10
 	}
-	lab, err := netlab.New("eu-west", "hosts")
+	lab, err := netlab.New("eu-west")
 	if err != nil {
 		return err
 	}
@@ -32,13 +33,13 @@ func (b *bench) push(ctx context.Context) error {
 	if err := os.Chmod(b.work, 0o755); err != nil {
 		return err
 	}
-	server, err := sshd.Start(ctx, lab.Host(2), filepath.Join(b.work, "sshd"))
+	server, err := sshd.Start(ctx, lab.Host(1), filepath.Join(b.work, "sshd"))
 	if err != nil {
 		return err
 	}
 	defer server.Stop()
 	p, err := controllers.Start(ctx, controllers.Options{Dir: filepath.Join(b.work, "push"), Bin: b.bin, Root: "lab",
-		Regions: []string{"eu-west"}, From: lab.Host(1), Place: lab.Host, Extra: "push: {allow: [10.2.0.0/24], parallel: 20}\n"})
+		Regions: []string{"eu-west"}, From: lab.Host(1), Place: lab.Host, Extra: "push: {allow: [10.1.0.0/24], parallel: 20}\n"})
 	if p != nil {
 		defer p.Stop()
 	}
@@ -80,7 +81,7 @@ func addPushTargets(ctx context.Context, api *controllers.API, server *sshd.Serv
 	err = cmp.Or(err, server.Authorize(settings.PublicKey), server.Sudoers(settings.SudoRule),
 		os.Mkdir(server.Home()+"-tmp", 0o755), os.Chmod(server.Home()+"-tmp", os.ModeSticky|0o777))
 	for i := 1; i <= hosts && err == nil; i++ {
-		node, address := fmt.Sprint("n", i), fmt.Sprint("10.2.0.", i)
+		node, address := fmt.Sprint("n", i), fmt.Sprint("10.1.0.", i)
 		dir := filepath.Join(server.Home(), node)
 		err = cmp.Or(os.Mkdir(dir, 0o755), os.Chown(dir, sshd.CassandraUID, sshd.CassandraUID),
 			os.WriteFile(dir+"/cassandra.yaml", fmt.Appendf(nil, pushedCassandraYAML, address, dir), 0o644),
