@@ -62,7 +62,7 @@ func main() {
 	flag.StringVar(&b.bin, "bin", "build/bin", "folder of the programs")
 	flag.BoolVar(&b.short, "short", false, "a tenth of the time: to see that it works, not to quote")
 	only := flag.String("only", "",
-		"issue, acme, tokens, failover, regions, agent, backup (or start: its first figures), report, observe, rotation, root, migration, handshake, gateway, images, fleet, storm, upgrade, hsm, directory, tracing, certificates, login-flood, database-plan, growth, forecast, anomalies, audit or faults, several with commas; all but start, root, storm and upgrade when empty")
+		"issue, acme, tokens, failover, regions, agent, backup (or start: its first figures), report, observe, rotation, root, migration, handshake, gateway, images, fleet, storm, upgrade, hsm, directory, tracing, certificates, login-flood, database-plan, growth, ledger, forecast, anomalies, audit or faults, several with commas; all but start, root, storm, upgrade and ledger when empty")
 	flag.IntVar(&b.agents, "agents", 0,
 		fmt.Sprintf("agents of the simulated fleet, in rings of %d (default %d), or of the ring whose root is replaced (%d)",
 			ringNodes, fleetAgents, rootNodes))
@@ -121,6 +121,7 @@ func (b *bench) run(ctx context.Context, only, out string) (err error) {
 		{"login-flood", b.loginFlood},
 		{"growth", b.growth},
 		{"retention", b.retention},
+		{"ledger", b.ledgerOnCassandra},
 		{"audit", b.auditLog},
 		{"compliance", b.compliance},
 		{"database-plan", b.databasePlan},
@@ -138,7 +139,7 @@ func (b *bench) run(ctx context.Context, only, out string) (err error) {
 	}
 	var failed error
 	for _, p := range parts {
-		if slices.Contains(wanted, p.name) || only == "" && !slices.Contains([]string{"start", "root", "storm", "upgrade"}, p.name) {
+		if slices.Contains(wanted, p.name) || only == "" && !slices.Contains([]string{"start", "root", "storm", "upgrade", "ledger"}, p.name) {
 			fmt.Fprintf(os.Stderr, "%s ...\n", p.name)
 			if err := b.inOwnFolder(ctx, p.run); err != nil {
 				failed = fmt.Errorf("%s: %w", p.name, err)
