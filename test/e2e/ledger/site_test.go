@@ -96,7 +96,7 @@ func newSite(t *testing.T, section string, regions ...string) *site {
 	}
 	must(t, err)
 	s := &site{Plane: p, Shell: manual.Shell{Dir: t.TempDir(), Bin: bin}, t: t}
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	key, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
 	must(t, err)
 	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, key)
 	must(t, err)

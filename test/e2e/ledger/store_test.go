@@ -97,7 +97,7 @@ func (f *fixture) Propose(ctx context.Context, p state.Proposal) (state.Result, 
 	return state.Result{}, errStopped
 }
 
-// drainingLog empties the outbox after each command, so that every read needs Cassandra.
+// drainingLog empties the outbox after each command.
 type drainingLog struct{ *fixture }
 
 func (l drainingLog) Propose(ctx context.Context, p state.Proposal) (state.Result, error) {
@@ -136,10 +136,15 @@ func (f *fixture) record(tenant string, n int) {
 		name := fmt.Sprintf("secret%d.example", len(f.ders))
 		x := &x509.Certificate{SerialNumber: big.NewInt(int64(len(f.ders) + 1)), DNSNames: []string{name}, NotAfter: f.log.Clock.Now().Add(24 * time.Hour),
 			OCSPServer: []string{string(bytes.Repeat([]byte("x"), 600))}}
+		subject := "CN=" + name
+		if len(f.ders)%7 == 0 {
+			subject = "CN=unlike its names"
+		}
 		der, err := x509.CreateCertificate(rand.Reader, x, x, public, key)
 		must(f.t, err)
 		r, err := state.Reply[*clusterv1.RecordedCertificate](f.t.Context(), f.log, state.Proposal{Actor: "ada",
-			Command: &clusterv1.RecordCertificate{Tenant: tenant, Scope: name, Template: "application", Der: der, Serial: x.SerialNumber.Bytes(),
+			Command: &clusterv1.RecordCertificate{Tenant: tenant, Scope: name, Template: "application", Der: der,
+				Subject: subject, Serial: x.SerialNumber.Bytes(),
 				Issuer: "tenants/" + tenant + "/authorities/a/issuers/1", KeySha256: public, NotAfterMs: x.NotAfter.UnixMilli(),
 				Names: []*clusterv1.CertificateName{{Kind: "dns", Value: name}}}})
 		must(f.t, err)
@@ -190,6 +195,12 @@ func stoppedAtEachStep(t *testing.T, f *fixture) {
 	f.migrate(outbox.Cassandra)
 	f.wantCount(bodiesInState, 0)
 	f.readAll()
+	newest, _, err := f.ledger.List(t.Context(), ledger.Filter{Text: ".example"}, ledger.Page{})
+	must(t, err)
+	slices.Reverse(newest)
+	if !slices.EqualFunc(newest, f.names[len(f.names)-100:], func(c ledger.Certificate, name string) bool { return c.Name == name }) {
+		t.Error("a search for a common name does not return the newest hundred")
+	}
 }
 
 func tableContent(t *testing.T, f *fixture) {
