@@ -5,7 +5,9 @@ package main
 import (
 	"bytes"
 	"context"
+	"crypto/ecdsa"
 	"crypto/elliptic"
+	"crypto/rand"
 	"crypto/sha256"
 	"database/sql"
 	"encoding/pem"
@@ -133,13 +135,17 @@ func (b *bench) fillLedger(ctx context.Context, p *controllers.Plane, rows int) 
 	if err := b.authority(ctx, p, "P-384"); err != nil {
 		return 0, err
 	}
-	csrs, err := requests(elliptic.P384())
+	key, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
 	if err != nil {
 		return 0, err
 	}
 	name := fmt.Sprintf(ledgerName, 9_999_999)
+	csr, err := request(key, name)
+	if err != nil {
+		return 0, err
+	}
 	var made struct{ PEM string }
-	body := map[string]any{"authority": authorityID("P-384"), "csr": bodyFor("", csrs[0])["csr"], "subject": name, "dns": []string{name}}
+	body := map[string]any{"authority": authorityID("P-384"), "csr": bodyFor("", csr)["csr"], "subject": name, "dns": []string{name}}
 	if err := p.API.Do(ctx, http.MethodPost, "/v1/tenants/default/certificates:issue", body, &made); err != nil {
 		return 0, err
 	}

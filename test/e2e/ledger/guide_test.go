@@ -64,7 +64,7 @@ func (s *site) servesWithoutCassandra() {
 	_, err := s.Controllers[0].Command(t.Context(), "admin", "add", "bob", "--role", "admin", "--out", filepath.Join(s.Shell.Dir, "bob.pem"))
 	must(t, err)
 	s.prints("csm certificate search app1.ledger", 0, "(withheld)")
-	s.prints("csm certificate export "+old.Name+" --out old.pem", 5, "Cassandra")
+	s.prints("csm certificate export "+old.Name+" --out old.pem", 5, "cannot reach the ledger's ring")
 	s.prints("csm certificate revoke "+old.Name+" --why superseded --yes --reason test", 0)
 
 	_, issuer := pem.Decode([]byte(old.Chain))
