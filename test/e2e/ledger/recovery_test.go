@@ -53,8 +53,8 @@ func TestANewSystemIsRestoredAndThenLosesItsTable(t *testing.T) {
 	must(t, node.Exec(t.Context(), "TRUNCATE csm.certificates"))
 	s.await("has lost rows")
 	s.prints("csm certificate export "+s.issued[0].Name+" --out lost.pem", 5, "missing or damaged")
-	s.prints("csm ledger verify --wait", 5, "25 certificates")
-	s.prints("csm ledger migrate --to embedded --yes --wait", 5, "--abandon-missing")
+	s.prints("csm ledger verify --wait", 1, "25 certificates")
+	s.prints("csm ledger migrate --to embedded --yes --wait", 1, "--abandon-missing")
 	s.prints("csm ledger migrate --to embedded --abandon-missing --yes", 2, "reason")
 	s.prints(`csm ledger migrate --to embedded --abandon-missing --reason lost --wait --yes \
 		--plan "$(csm ledger migrate --to embedded --abandon-missing --reason lost --dry-run 2>&1 | grep -Eo '[0-9a-f-]{39}' | head -1)"`, 0)
