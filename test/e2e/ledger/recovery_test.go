@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"os"
+	"regexp"
 	"testing"
 	"time"
 
@@ -56,8 +57,9 @@ func TestANewSystemIsRestoredAndThenLosesItsTable(t *testing.T) {
 	s.prints("csm ledger verify --wait", 1, "25 certificates")
 	s.prints("csm ledger migrate --to embedded --yes --wait", 1, "--abandon-missing")
 	s.prints("csm ledger migrate --to embedded --abandon-missing --yes", 2, "reason")
-	s.prints(`csm ledger migrate --to embedded --abandon-missing --reason lost --wait --yes \
-		--plan "$(csm ledger migrate --to embedded --abandon-missing --reason lost --dry-run 2>&1 | grep -Eo '[0-9a-f-]{39}' | head -1)"`, 0)
+	const abandon = "csm ledger migrate --to embedded --abandon-missing --reason lost"
+	hash := regexp.MustCompile(`--plan (\w+)`).FindStringSubmatch(s.Run(t, abandon+" --dry-run"))[1]
+	s.prints(abandon+" --wait --plan "+hash, 0)
 	s.prints("csm certificate search app1.ledger", 0, "(withheld)")
 	s.prints("csm audit search --action ledger.abandon-bodies", 0, "ledger.abandon-bodies")
 }
