@@ -1,12 +1,12 @@
 package ledger
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"math"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
@@ -65,6 +65,8 @@ func (l *Replicated) recentCandidates(ctx context.Context, q state.Querier, s *a
 		before = int64(s.after.seq)
 	}
 	w.add("c.seq IN (SELECT seq FROM certificates WHERE seq < ? ORDER BY seq DESC LIMIT ?)", before, recentRows)
+	w.mayHaveNamePart(parts[0])
+	w.mayHaveNamePart(parts[1])
 	rows, err := q.QueryContext(ctx, `SELECT `+columns+` FROM certificates c NOT INDEXED`+w.String()+` ORDER BY c.seq DESC`, w.args...)
 	if err != nil {
 		return nil, err
@@ -72,15 +74,12 @@ func (l *Replicated) recentCandidates(ctx context.Context, q state.Querier, s *a
 	defer rows.Close()
 	var found []*Certificate
 	for likely := 0; rows.Next(); {
-		c, err := scanCertificate(rows)
+		c, err := l.scan(rows)
 		if err != nil || len(c.DER) == 0 && c.Subject == "" { // a sealed row has a search of its own
 			return nil, err
 		}
 		unread := len(c.DER) == 0
-		if !unread && (!mayHaveNamePart(c, parts[0]) || !mayHaveNamePart(c, parts[1])) {
-			continue
-		}
-		if l.complete(c); !unread && (!hasNamePart(c, parts[0]) || !hasNamePart(c, parts[1])) {
+		if !unread && (!hasNamePart(c, parts[0]) || !hasNamePart(c, parts[1])) {
 			continue
 		}
 		found = append(found, c)
@@ -93,11 +92,14 @@ func (l *Replicated) recentCandidates(ctx context.Context, q state.Querier, s *a
 	return nil, rows.Err()
 }
 
-// mayHaveNamePart rules most certificates out without parsing them, which would take longer than the rest of a search.
-// Names stand in the DER as text, except addresses and the subjects of some imported CAs.
-func mayHaveNamePart(c *Certificate, part string) bool {
+// mayHaveNamePart rules most rows out before they are read and parsed, which would take longer than the rest of a
+// search. Names stand in the DER as text, except addresses and the subjects of some imported CAs. SQLite's lower knows
+// only ASCII.
+func (w *where) mayHaveNamePart(part string) {
 	maybeAddress := strings.Trim(part, "0123456789abcdef.:") == ""
-	return maybeAddress || c.Template == "root" || c.Template == "issuer" || bytes.Contains(bytes.ToLower(c.DER), []byte(part))
+	if !maybeAddress && utf8.RuneCountInString(part) == len(part) {
+		w.add("(instr(lower(CAST(c.der AS TEXT)), ?) > 0 OR length(c.der) = 0 OR c.template IN ('root', 'issuer'))", part)
+	}
 }
 
 func hasNamePart(c *Certificate, part string) bool {
