@@ -146,6 +146,9 @@ func (k *Keyring) CreateHeldKey(ctx context.Context, p Protection, name string, 
 	if !k.Unsealed() {
 		return KeyInfo{}, sealed()
 	}
+	if err := k.CheckResident(ctx, resource.Segment(name, "tenants")); err != nil {
+		return KeyInfo{}, err
+	}
 	if err := k.protecting(ctx); err != nil { // before a key is made that could not be recorded
 		return KeyInfo{}, err
 	}
