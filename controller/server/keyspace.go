@@ -2,6 +2,7 @@ package server
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/audit/auditarchive"
+	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivebucket"
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivering"
 	"github.com/cassandra-security-manager/csm/controller/inventory/keyspace/keyspaceapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/cassandra"
@@ -26,5 +27,9 @@ func (s Services) historyMover() archivering.Mover {
 }
 
 func (s Services) history() feature.Feature {
-	return archivering.Feature(s.Env, s.historyMover(), s.Keyspace)
+	f := archivering.Feature(s.Env, s.historyMover(), s.Keyspace)
+	if s.ArchiveBucket != nil {
+		s.Archive.Ledger = archivebucket.Copied{Store: s.Archive.Ledger, Copy: s.ArchiveBucket, Catalog: s.Archive}
+	}
+	return f
 }

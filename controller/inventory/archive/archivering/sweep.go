@@ -43,7 +43,7 @@ func (s Store) Sweep(ctx context.Context, a *archive.Archive, linearize func(con
 		case inherited && isKnown:
 			err = s.touch(ctx, o.ID, era.Begun)
 		case !inherited && !segment.InLedger && s.Clock.Since(o.Modified) > orphanAge:
-			err = s.Delete(ctx, o.ID)
+			err = a.Ledger.Delete(ctx, o.ID) // also deletes a copy in a bucket
 		}
 		if err != nil {
 			return err
