@@ -13,6 +13,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -42,6 +43,9 @@ const (
 	// rebalanceAfter is the earliest age at which a controller closes a connection, so that agents spread again. After
 	// a younger one the agent prefers the same controller, which then needs to record nothing.
 	rebalanceAfter = 54 * time.Minute
+	// restartFor is how long an agent tries only that controller once all have failed. They are probably restarting, and
+	// the first one to listen would otherwise get every agent.
+	restartFor = 15 * time.Second
 	// hopelessPause is the pause between rounds while Options.Hopeless is true.
 	hopelessPause = 2 * time.Minute
 )
@@ -113,13 +117,14 @@ func New(o Options) *Client {
 // Run keeps a stream open until ctx ends, and then returns nil. It logs a failure once per controller and cause.
 func (c *Client) Run(ctx context.Context) error {
 	said := map[string]string{}
+	var lost time.Time // when the last long-lived stream ended
 	for round := 0; ctx.Err() == nil; round++ {
 		patience := hurriedFor
 		if round > 0 {
 			patience = openFor
 		}
-		if c.round(ctx, patience, said) {
-			round = -1 // a long-lived stream ended, which is not a failure: reconnect at once
+		if c.round(ctx, patience, said, round > 0 && c.o.Clock.Since(lost) < restartFor) {
+			round, lost = -1, c.o.Clock.Now() // a long-lived stream ended, which is not a failure: reconnect at once
 			continue
 		}
 		c.rest(ctx, round)
@@ -127,9 +132,15 @@ func (c *Client) Run(ctx context.Context) error {
 	return nil
 }
 
-// round tries each controller once. It returns true after a stream that stayed open for at least settled.
-func (c *Client) round(ctx context.Context, patience time.Duration, said map[string]string) bool {
+// round tries each controller once or, if loyal is set and there is one, only the preferred one. It returns true after a
+// stream that stayed open for at least settled.
+func (c *Client) round(ctx context.Context, patience time.Duration, said map[string]string, loyal bool) bool {
 	tried := map[string]bool{}
+	if preferred, all := c.preferred(), c.order(); loyal && slices.Contains(all, preferred) {
+		for _, address := range all {
+			tried[address] = address != preferred
+		}
+	}
 	for address := c.nextAddress(tried); address != ""; address = c.nextAddress(tried) {
 		tried[address] = true
 		began := c.o.Clock.Now()

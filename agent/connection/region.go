@@ -130,7 +130,15 @@ func (c *Client) nextAddress(tried map[string]bool) string {
 func (c *Client) wentSilent(address string) {
 	c.learnt.mu.Lock()
 	defer c.learnt.mu.Unlock()
-	c.learnt.silent[address] = c.o.Clock.Now()
+	if c.learnt.silent[address] = c.o.Clock.Now(); c.learnt.preferred == address {
+		c.learnt.preferred = ""
+	}
+}
+
+func (c *Client) preferred() string {
+	c.learnt.mu.Lock()
+	defer c.learnt.mu.Unlock()
+	return c.learnt.preferred
 }
 
 // prefer sets whether the address of a stream that has ended is tried first among equals. A silent one never is.
@@ -155,18 +163,20 @@ func (c *Client) tried(address string, answered bool) {
 func (c *Client) heard(address string, m *agentv1.Controllers) {
 	l := &c.learnt
 	l.mu.Lock()
+	places, name := l.known.Places, l.names[address]
 	l.known.Places = nil
 	for _, p := range m.GetPlaces() {
 		l.known.Places = append(l.known.Places, Place{Name: p.Name, Region: p.Region, Address: p.Address, Ready: p.Ready})
 	}
-	if name, answered := l.names[address]; answered && name != m.GetFrom() {
+	if _, answered := l.names[address]; answered && name != m.GetFrom() {
 		l.names[address] = ""
 	} else {
 		l.names[address] = m.GetFrom()
 	}
 	l.turn = l.turn || m.GetReturn()
+	news := l.turn || name != l.names[address] || !slices.Equal(places, l.known.Places)
 	l.mu.Unlock()
-	if c.o.Learnt != nil {
+	if news && c.o.Learnt != nil {
 		c.o.Learnt()
 	}
 }

@@ -1,8 +1,14 @@
 package connection
 
 import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"log/slog"
+	"net"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/jonboulle/clockwork"
 
@@ -79,4 +85,29 @@ func TestAnAgentReturnsToItsControllerUnlessThatWasSilent(t *testing.T) {
 	first("after one silent host", "eu2")
 	c.wentSilent("eu2")
 	first("after two", "us1")
+}
+
+// refusals counts the attempts of a client.
+type refusals struct {
+	Handler
+	count int
+}
+
+func (h *refusals) Disconnected(error) { h.count++ }
+
+func TestALoyalRoundTriesOnlyThePreferredController(t *testing.T) {
+	h := &refusals{}
+	c := New(Options{Controllers: []string{"127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"}, TLS: &tls.Config{}, Handler: h,
+		Dialer: func(context.Context, string) (net.Conn, error) { return nil, errors.New("refused") },
+		Clock:  clockwork.NewFakeClock(), Jitter: func() float64 { return 0 }, Logger: slog.New(slog.DiscardHandler)})
+	attempts := func(loyal bool) int {
+		h.count = 0
+		c.round(t.Context(), time.Minute, map[string]string{}, loyal)
+		return h.count
+	}
+	without := attempts(true)
+	c.prefer("127.0.0.1:2", true)
+	if loyal, usual := attempts(true), attempts(false); without != 3 || loyal != 1 || usual != 3 {
+		t.Errorf("%d attempts without a preferred controller, %d in a loyal round, %d in a usual one", without, loyal, usual)
+	}
 }

@@ -53,6 +53,7 @@ func (n *Node) Target(t *agentv1.Target) {
 		n.log.Error("failed to store the freeze: after a restart without controllers the agent would not know it", "error", err)
 	}
 	n.mu.Lock()
+	news := t != n.target // after a reconnect, the client passes an unchanged target on again
 	n.target, n.roots, n.wanted, n.frozenBy, n.released = t, t.Anchors, nil, t.Frozen, t.Released
 	for _, a := range t.Anchors {
 		n.wanted = append(n.wanted, hex.EncodeToString(fingerprint(a)))
@@ -61,7 +62,9 @@ func (n *Node) Target(t *agentv1.Target) {
 	n.askHealth(t.Look)
 	n.mu.Unlock()
 	n.log.Info("target", "generation", t.Generation, "stores", len(t.Stores), "frozen", t.Frozen.GetActive())
-	n.poke()
+	if news {
+		n.poke()
+	}
 }
 
 // ProofTask queues a probe of a neighbour. If the queue is full it drops the task, and the controller asks another node
@@ -167,11 +170,10 @@ func (n *Node) Control(c *agentv1.Control) {
 func (n *Node) Connected(controller string) {
 	now := n.o.Clock.Now()
 	n.mu.Lock()
-	// A suspension stays in force until the controller's first message, which is a Control.
+	// A suspension stays in force until the controller's first message, which is a Control. That also wakes the main loop.
 	n.online = nodestatus.Link{Connected: true, Controller: controller, Since: now, LastContact: now}
 	n.reopen = true // this controller does not know what another one refused
 	n.mu.Unlock()
-	n.poke()
 }
 
 // Disconnected records that no stream is open.
