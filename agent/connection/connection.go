@@ -164,12 +164,7 @@ func (c *Client) round(ctx context.Context, patience time.Duration, said map[str
 		c.o.Logger.Log(ctx, level, "no stream", "controller", address, "error", err)
 		lived := opened && c.o.Clock.Since(began) >= settled
 		c.tried(address, lived)
-		if fault.HasReason(err, "no-answer") {
-			c.wentSilent(address)
-		}
-		if opened {
-			c.prefer(address, c.o.Clock.Since(began) < rebalanceAfter)
-		}
+		c.ended(address, opened, c.o.Clock.Since(began), err)
 		if lived {
 			return true
 		}

@@ -126,6 +126,18 @@ func (c *Client) nextAddress(tried map[string]bool) string {
 	return ""
 }
 
+// ended updates the preferred and the silent controllers after an attempt or a stream of the given age.
+func (c *Client) ended(address string, opened bool, age time.Duration, err error) {
+	switch {
+	case opened:
+		c.prefer(address, age < rebalanceAfter)
+	case fault.HasReason(err, "no-answer"):
+		c.wentSilent(address)
+	case !fault.HasReason(err, "unreachable") && address != c.preferred(): // another one runs, so not all are restarting
+		c.prefer(address, false)
+	}
+}
+
 // wentSilent records that an address gave no answer at all.
 func (c *Client) wentSilent(address string) {
 	c.learnt.mu.Lock()

@@ -13,6 +13,7 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 func TestARingViewIsSentOnlyWhenItIsNewOrTheControllerIsOld(t *testing.T) {
@@ -107,7 +108,11 @@ func TestALoyalRoundTriesOnlyThePreferredController(t *testing.T) {
 	}
 	without := attempts(true)
 	c.prefer("127.0.0.1:2", true)
-	if loyal, usual := attempts(true), attempts(false); without != 3 || loyal != 1 || usual != 3 {
+	if loyal, usual := attempts(true), attempts(false); without != 3 || loyal != 1 || usual != 3 || c.preferred() == "" {
 		t.Errorf("%d attempts without a preferred controller, %d in a loyal round, %d in a usual one", without, loyal, usual)
+	}
+	c.ended("127.0.0.1:1", false, 0, fault.New(fault.Unavailable, "no-quorum", "an election runs"))
+	if n := attempts(true); n != 3 {
+		t.Errorf("%d attempts after another controller has answered", n)
 	}
 }
