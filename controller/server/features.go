@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/login/loginapi"
 	"github.com/cassandra-security-manager/csm/controller/access/residency/residencyapi"
 	"github.com/cassandra-security-manager/csm/controller/access/residency/routing"
+	"github.com/cassandra-security-manager/csm/controller/access/residency/sealing"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant/tenantapi"
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
@@ -191,7 +192,8 @@ var features = []struct {
 	{state.Module{Name: "tracing"}, func(s Services) feature.Feature { return s.Traces.Feature() }},
 	{authority.Module(), Services.authority},
 	{rules.Module(), Services.rules},
-	{ledger.Module(authority.Issuers{}, rules.Guard(move.Guard), tenant.Guard, acme.Guard, outbox.Guard), Services.issuance},
+	{ledger.Module(authority.Issuers{}, sealing.Guard, rules.Guard(move.Guard), tenant.Guard, acme.Guard, outbox.Guard),
+		Services.issuance},
 	{serverkeys.Module(), nil},
 	{acme.Module(), Services.acme},
 	{fleet.Module(rollout.Gate{}, rotation.Guard(), migration.Gate{}), Services.fleet},
@@ -238,6 +240,7 @@ var features = []struct {
 	{keyring.BindModule(outbox.CheckNoBodiesOutside), func(s Services) feature.Feature {
 		return residencyapi.Feature(s.Env, s.Keyring, s.Router)
 	}},
+	{sealing.Module(), nil},
 	{scan.Module(), func(s Services) feature.Feature { return scanapi.Feature(s.Env) }},
 	{state.Module{Name: "inventory"}, func(s Services) feature.Feature { return inventoryapi.Feature(s.Env, s.Ledger) }},
 	{approval.Module(), Services.approvals},
@@ -334,7 +337,8 @@ func (s Services) people() feature.Feature {
 }
 
 func (s Services) audit() feature.Feature {
-	return auditapi.Feature(s.Env, auditapi.Deps{Ledger: s.Ledger, Archive: auditarchive.Reader{Archive: s.Archive}})
+	return auditapi.Feature(s.Env, auditapi.Deps{Ledger: s.Ledger, Archive: auditarchive.Reader{Archive: s.Archive},
+		Open: sealing.Reader{Store: s.Env.Store, Keyring: s.Keyring}.OpenEvent})
 }
 
 func (s Services) jobs() feature.Feature { return jobsapi.Feature(s.Env) }
@@ -351,7 +355,8 @@ func (s Services) notify() feature.Feature {
 
 func (s Services) reports() feature.Feature {
 	return reportapi.Feature(s.Env, reportapi.Deps{Keyring: s.Keyring, Ledger: s.Ledger,
-		Audit: audit.Log{Store: s.Env.Store, Archive: auditarchive.Reader{Archive: s.Archive}}})
+		Audit: audit.Log{Store: s.Env.Store, Archive: auditarchive.Reader{Archive: s.Archive},
+			Open: sealing.Reader{Store: s.Env.Store, Keyring: s.Keyring}.OpenEvent}})
 }
 
 func (s Services) backup() feature.Feature {

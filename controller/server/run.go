@@ -167,7 +167,7 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 	s.upkeep.Domain = s.dom
 	s.dom.Publisher.SaveLists(datadir.Dir(s.cfg.DataDir).Path(datadir.CRLs), s.log)
 	s.dom.Issuance.Report(s.log)
-	s.events = events.NewRecorder(state.AppendEvents(store, node), clockwork.NewRealClock(), s.log)
+	s.events = events.NewRecorder(s.dom.Sealing.Events(state.AppendEvents(store, node)), clockwork.NewRealClock(), s.log)
 	s.uses = hsmlog.NewRecorder(s.in.Name, node, clockwork.NewRealClock())
 	s.tokens.Observe(s.uses.Note)
 	s.dom.Keyring.LogUses(s.uses)

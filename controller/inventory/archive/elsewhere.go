@@ -10,12 +10,10 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
-
-// reasonElsewhere is keyring.ReasonElsewhere.
-const reasonElsewhere = "resident-elsewhere"
 
 // Completer adds what the state does not hold in readable form to records of one kind and tenant. It runs on the
 // controller that encrypts them.
@@ -25,7 +23,7 @@ type Completer func(ctx context.Context, records []Record) error
 // only what the state holds, and returns only ciphertext.
 func (a *Archive) encode(ctx context.Context, records []Record) (Segment, []byte, error) {
 	s, file, err := a.encodeHere(ctx, records)
-	if !fault.HasReason(err, reasonElsewhere) || a.Peers == nil {
+	if !fault.HasReason(err, keyring.ReasonElsewhere) || a.Peers == nil {
 		return s, file, err
 	}
 	var request bytes.Buffer
@@ -43,7 +41,7 @@ func (a *Archive) encode(ctx context.Context, records []Record) (Segment, []byte
 		}
 		problems = append(problems, peer+": "+fault.From(fault.FromGRPC(err)).Message)
 	}
-	return s, nil, fault.New(fault.Unavailable, reasonElsewhere, "no controller in the regions of tenant %s encrypted its records (%s)",
+	return s, nil, fault.New(fault.Unavailable, keyring.ReasonElsewhere, "no controller in the regions of tenant %s encrypted its records (%s)",
 		records[0].Tenant, strings.Join(problems, "; ")).Do("start a controller in those regions; the records stay in the state")
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
+	"github.com/cassandra-security-manager/csm/controller/access/residency/sealing"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
@@ -43,9 +44,11 @@ import (
 
 // Domain holds the services that one controller runs on top of its state.
 type Domain struct {
-	Store       *state.Store
-	Log         state.Log
-	Node        *consensus.Node
+	Store *state.Store
+	Log   state.Log
+	Node  *consensus.Node
+	// Sealing is the part of Log that seals the data of bound tenants. It is nil without a quorum.
+	Sealing     *sealing.Log
 	Keyring     *keyring.Keyring
 	Authorities *authority.Authorities
 	Publisher   *revocation.Publisher
@@ -98,9 +101,11 @@ func ConsensusConfig(cfg settings.Config, in datadir.Installation, id *datadir.I
 func Assemble(cfg settings.Config, in datadir.Installation, kek *keyring.KEK, store *state.Store, node *consensus.Node) *Domain {
 	m := metrics.New()
 	// Requests over REST carry their correlation, reason and idempotency into the log; other proposals pass unchanged.
-	log := rest.Log(m.Timed(grouping.New(node, store)))
+	sealed := sealing.NewLog(store, m.Timed(grouping.New(node, store)))
+	log := rest.Log(sealed)
 	d := AssembleOn(cfg, keyring.New(store, log, kek, in.Name), store, log, m)
-	d.Node = node
+	d.Node, d.Sealing, sealed.Keyring = node, sealed, d.Keyring
+	d.Archive.Peers, d.Archive.Holders = node, sealed.Holders
 	d.Archive.Store = archive.Mirror{Folder: archive.FolderIn(cfg.DataDir), Peers: node}
 	d.Fleet.Holders(node.Answers)
 	d.Fleet.Regions(node.RegionOf)
@@ -129,7 +134,7 @@ func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, 
 		revocation.Options{MaxStateAge: cfg.PKIMaxStateAge, RestoredAt: restoredAt})
 	d.Keyspace = NewKeyspace(cfg.Ledger)
 	d.Archive = archive.New(archive.Options{State: store, Log: log, Store: archive.FolderIn(cfg.DataDir), Keys: ring, Clock: clock})
-	certificates := ledger.NewReplicated(store, clock).WithArchive(d.Archive)
+	certificates := ledger.NewReplicated(store, clock).WithArchive(d.Archive).WithSealed(sealing.Reader{Store: store, Keyring: ring})
 	certificates = certificates.WithBodies(&cassandra.Store{Keyspace: d.Keyspace, State: store, Keys: ring})
 	d.Ledger, d.Archive.Complete = certificates, certificates.CompleteArchived
 	d.Turns = signqueue.New(signqueue.Options{Rate: cfg.Signer.RateLimit, Clock: clock, Observe: d.Metrics.ObserveTurn})

@@ -24,6 +24,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
+	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
@@ -88,7 +89,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 			s.remediationRoutes(a)
 		},
 		Loops: []feature.Loop{
-			{Name: "assess compliance", Leader: true, Every: time.Minute, Run: s.assessDue},
+			{Name: "assess compliance", Leader: true, ByTenant: true, Every: time.Minute, Run: s.assessDue},
 			{Name: "follow remediations", Leader: true, Every: 2 * time.Second, Run: s.remedies.Follow},
 			{Name: "start remediations", Leader: true, Every: time.Minute, Run: s.remedies.Automate},
 		},
@@ -125,7 +126,9 @@ func (s *service) assessDue(ctx context.Context) error {
 	var tenants []string
 	due := false
 	for id, standing := range all {
-		tenants, due = append(tenants, id), due || s.env.Clock.Since(standing.Assessed) >= interval
+		if duty.Covers(ctx, resource.Tenant(id)) {
+			tenants, due = append(tenants, id), due || s.env.Clock.Since(standing.Assessed) >= interval
+		}
 	}
 	if err != nil || !due {
 		return err

@@ -10,6 +10,7 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -33,12 +34,17 @@ type lineage [16]byte
 // scanPage is how many rows one read transaction examines.
 const scanPage = 2000
 
-// Run examines all certificates once, and announces those that have passed a threshold.
+// Run examines all certificates once, and announces those that have passed a threshold. Only the certificates of
+// applications need their tenant's key. The leader examines all others, so their alerts outlast a tenant's regions.
 func (t *ExpiryTracker) Run(ctx context.Context, thresholds []time.Duration) error {
 	now := t.Clock.Now()
 	w := window{now: now, from: now.Add(-expiredFor), to: now.Add(slices.Max(thresholds))}
 	var all []Certificate
-	for _, source := range []func(context.Context, window) ([]Certificate, error){t.onNodes, t.issued, t.found, t.served} {
+	sources := []func(context.Context, window) ([]Certificate, error){t.issued}
+	if duty.Covers(ctx, "system") {
+		sources = append(sources, t.onNodes, t.found, t.served)
+	}
+	for _, source := range sources {
 		certs, err := source(ctx, w)
 		if err != nil {
 			return err
@@ -49,6 +55,12 @@ func (t *ExpiryTracker) Run(ctx context.Context, thresholds []time.Duration) err
 	if err != nil {
 		return err
 	}
+	open = slices.DeleteFunc(open, func(a Alert) bool {
+		if a.Type == IssuedExpiry {
+			return !duty.Covers(ctx, a.Resource)
+		}
+		return !duty.Covers(ctx, "system")
+	})
 	for _, c := range compareExpiry(all, open, thresholds, now) {
 		if err := propose(ctx, t.Log, c); err != nil {
 			return err

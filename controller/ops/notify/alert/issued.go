@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -67,7 +68,7 @@ func (t *ExpiryTracker) latestOfEachLineage(ctx context.Context, w window) (map[
 		if !last {
 			after = rows[scanPage-1]
 		}
-		rows = slices.DeleteFunc(rows, func(r issuedRow) bool { return !r.eligible })
+		rows = slices.DeleteFunc(rows, func(r issuedRow) bool { return !r.eligible || !duty.Covers(ctx, resource.Tenant(r.tenant)) })
 		if err := t.addLineages(ctx, rows, lineages); err != nil {
 			return nil, err
 		}

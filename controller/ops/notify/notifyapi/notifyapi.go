@@ -50,6 +50,10 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 	n := &notify.Notifier{Env: env, Keyring: d.Keyring, Audit: notify.StoredLog{Log: d.Audit}, Owners: ownership.Owners}
 	conditions := &alert.ConditionTracker{Store: env.Store, Log: env.Log, Clock: env.Clock, Observe: d.Conditions}
 	expiry := &alert.ExpiryTracker{Store: env.Store, Log: env.Log, Clock: env.Clock, Bodies: d.Ledger, Application: ownership.Application}
+	warn := paced(n, "warn of expiring certificates", 1, func(ctx context.Context, s notify.Settings) error {
+		return expiry.Run(ctx, s.ExpiryThresholds)
+	})
+	warn.ByTenant = true
 	return feature.Feature{
 		Permissions: permissions, Events: notify.EventTypes, Conditions: n.Conditions,
 		Metrics: []feature.Metrics{metrics(n)},
@@ -64,9 +68,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 			paced(n, "announce changes of health conditions", 6, func(ctx context.Context, s notify.Settings) error {
 				return conditions.Run(ctx, s.Delays)
 			}),
-			paced(n, "warn of expiring certificates", 1, func(ctx context.Context, s notify.Settings) error {
-				return expiry.Run(ctx, s.ExpiryThresholds)
-			}),
+			warn,
 		},
 	}
 }

@@ -14,7 +14,7 @@ import type { Certificate } from './describe'
 export function Custody({ certificate: { name } }: { certificate: Certificate }) {
   const tenant = ancestor(name, 'tenants')
   const enabled = useHolds(tenant)(api.listTenantAuditEntries)
-  const custody = useRead(api.getCustody, '', { query: { name }, follows: [tenant], enabled })
+  const custody = useRead(api.getTenantCustody, tenant, { query: { name }, follows: [tenant], enabled })
   if (!enabled) return null
   return (
     <Section title="Custody" description="From the audit log, oldest first.">
