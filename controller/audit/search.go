@@ -84,10 +84,10 @@ func (l Log) Search(ctx context.Context, query Query) (found []events.Event, tok
 
 // openAll leaves a payload sealed if its key is shredded, or if the key is elsewhere and ctx allows partial results.
 func (l Log) openAll(ctx context.Context, all []events.Event) (err error) {
+	if l.Open == nil {
+		return nil
+	}
 	for i, e := range all {
-		if len(e.Sealed) == 0 || l.Open == nil {
-			continue
-		}
 		if all[i], err = l.Open(ctx, e); err != nil && !fault.HasReason(err, "shredded") {
 			if err := partial.Omit(ctx, cmp.Or(e.Tenant, events.TenantOf(e.Resource)), err); err != nil {
 				return err

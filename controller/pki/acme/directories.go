@@ -33,7 +33,11 @@ func DirectoryName(tenant, id string) string {
 func (d Directory) Path() string { return "/acme/" + d.Tenant + "/" + resource.Last(d.Name) }
 
 // Reader reads the state of ACME.
-type Reader struct{ Store state.Viewer }
+type Reader struct {
+	Store state.Viewer
+	// Open decrypts the names and failures in the orders of a tenant that is bound to regions. It may be nil.
+	Open func(ctx context.Context, text string) (string, error)
+}
 
 func collect[T any](ctx context.Context, r Reader, scan func(state.Scanner) (T, error), query string, args ...any) ([]T, error) {
 	return state.Read(ctx, r.Store, func(ctx context.Context, q state.Querier) ([]T, error) {

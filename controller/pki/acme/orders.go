@@ -89,7 +89,14 @@ func (o Order) Status(now time.Time) string {
 
 // Order returns an order by its ID.
 func (r Reader) Order(ctx context.Context, id string) (Order, error) {
-	return state.Read(ctx, r.Store, func(ctx context.Context, q state.Querier) (Order, error) { return readOrder(ctx, q, id) })
+	o, err := state.Read(ctx, r.Store, func(ctx context.Context, q state.Querier) (Order, error) { return readOrder(ctx, q, id) })
+	for i := 0; i < len(o.Authorizations) && err == nil && r.Open != nil; i++ {
+		z := &o.Authorizations[i]
+		if z.Name, err = r.Open(ctx, z.Name); err == nil {
+			z.Detail, err = r.Open(ctx, z.Detail)
+		}
+	}
+	return o, err
 }
 
 func readOrder(ctx context.Context, q state.Querier, id string) (Order, error) {

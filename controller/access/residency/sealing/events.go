@@ -51,7 +51,7 @@ func (l *Log) sealEvent(ctx context.Context, e events.Event) (events.Event, erro
 		return rest.WithSealed(sealed), err
 	}
 	// Without the key, this controller knows a tenant's names only from a request that it could not pass on.
-	if e.Source != "" && e.Result != events.OK {
+	if e.Actor != "system" && e.Result != events.OK {
 		if e.Message = withheldText; e.Reason != "" {
 			e.Reason = withheldText
 		}
@@ -61,7 +61,10 @@ func (l *Log) sealEvent(ctx context.Context, e events.Event) (events.Event, erro
 
 // OpenEvent returns the event with its payloads put back. If it fails, it returns the event unchanged.
 func (r Reader) OpenEvent(ctx context.Context, e events.Event) (events.Event, error) {
-	opened := e
+	opened, err := r.openDecision(ctx, e)
+	if err != nil {
+		return e, err
+	}
 	for _, text := range e.Sealed {
 		sealed, err := base64.StdEncoding.DecodeString(text)
 		if err != nil {

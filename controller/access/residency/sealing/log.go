@@ -74,10 +74,16 @@ func (l *Log) Propose(ctx context.Context, p state.Proposal) (state.Result, erro
 }
 
 func (l *Log) seal(ctx context.Context, tenant string, p state.Proposal) (_ state.Proposal, err error) {
-	if c, ok := p.Command.(*clusterv1.RecordCertificate); ok {
-		if p.Command, err = l.sealCertificate(ctx, c); err != nil {
-			return p, err
-		}
+	switch c := p.Command.(type) {
+	case *clusterv1.RecordCertificate:
+		p.Command, err = l.sealCertificate(ctx, c)
+	case *clusterv1.CreateAcmeOrder:
+		p.Command, err = l.sealOrder(ctx, tenant, c)
+	case *clusterv1.DecideAcmeAuthorization:
+		p.Command, err = l.sealDecision(ctx, tenant, c)
+	}
+	if err != nil {
+		return p, err
 	}
 	// The reasons of the system are fixed texts. One of them belongs to the command that creates the tenant's key.
 	if p.Reason == "" || len(p.Reason) > state.MaxReason || p.Actor == "system" || keepsReason(p.Command) {

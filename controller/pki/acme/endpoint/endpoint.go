@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/residency/sealing"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/pki/acme"
@@ -64,7 +65,8 @@ type Endpoint struct {
 
 // New returns an Endpoint.
 func New(d Deps) *Endpoint {
-	return &Endpoint{Deps: d, Nonces: nonce.New(d.Env.Controller, d.Env.Quorum), read: acme.Reader{Store: d.Env.Store},
+	read := acme.Reader{Store: d.Env.Store, Open: sealing.Reader{Store: d.Env.Store, Keyring: d.Keyring}.OpenText}
+	return &Endpoint{Deps: d, Nonces: nonce.New(d.Env.Controller, d.Env.Quorum), read: read,
 		validations: make(chan struct{}, maxValidations)}
 }
 
