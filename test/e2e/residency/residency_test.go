@@ -29,7 +29,7 @@ import (
 )
 
 // markers are the ends of the texts that a tenant gives CSM: host names, and the reasons of two requests.
-var markers = []string{"payrollhost", "refusedhost", "expiredhost", "expiringhost", "issuereason", "refusereason"}
+var markers = []string{"payrollhost", "refusedhost", "expiredhost", "expiringhost", "acmehost", "issuereason", "refusereason"}
 
 // TestABoundTenantLeavesNoNamesOrKeysInOtherRegions does the same for the bound tenant bank and the unbound tenant shop.
 func TestABoundTenantLeavesNoNamesOrKeysInOtherRegions(t *testing.T) {
@@ -43,6 +43,7 @@ func TestABoundTenantLeavesNoNamesOrKeysInOtherRegions(t *testing.T) {
 		s.csm("ca create main --region " + s.home.Region + " -T " + tenant)
 		s.csm("policy set names -f policy.yaml -T " + tenant)
 		s.useCertificates(tenant)
+		s.useACME(tenant)
 	}
 	s.listAcrossTenants()
 	keys := s.keysAtHome()
