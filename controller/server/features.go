@@ -337,8 +337,13 @@ func (s Services) people() feature.Feature {
 }
 
 func (s Services) audit() feature.Feature {
-	return auditapi.Feature(s.Env, auditapi.Deps{Ledger: s.Ledger, Archive: auditarchive.Reader{Archive: s.Archive},
-		Open: sealing.Reader{Store: s.Env.Store, Keyring: s.Keyring}.OpenEvent})
+	log := s.auditLog()
+	return auditapi.Feature(s.Env, auditapi.Deps{Ledger: s.Ledger, Archive: log.Archive, Open: log.Open})
+}
+
+func (s Services) auditLog() audit.Log {
+	return audit.Log{Store: s.Env.Store, Archive: auditarchive.Reader{Archive: s.Archive},
+		Open: sealing.Reader{Store: s.Env.Store, Keyring: s.Keyring}.OpenEvent}
 }
 
 func (s Services) jobs() feature.Feature { return jobsapi.Feature(s.Env) }
@@ -350,13 +355,12 @@ func (s Services) directories() feature.Feature {
 func (s Services) logins() feature.Feature { return loginapi.Feature(s.Logins) }
 func (s Services) notify() feature.Feature {
 	return notifyapi.Feature(s.Env, notifyapi.Deps{Keyring: s.Keyring, Ledger: s.Ledger,
-		Audit: audit.Log{Store: s.Env.Store, Archive: auditarchive.Reader{Archive: s.Archive}}, Conditions: s.systemDeps().AllConditions})
+		Audit: s.auditLog(), Conditions: s.systemDeps().AllConditions})
 }
 
 func (s Services) reports() feature.Feature {
 	return reportapi.Feature(s.Env, reportapi.Deps{Keyring: s.Keyring, Ledger: s.Ledger,
-		Audit: audit.Log{Store: s.Env.Store, Archive: auditarchive.Reader{Archive: s.Archive},
-			Open: sealing.Reader{Store: s.Env.Store, Keyring: s.Keyring}.OpenEvent}})
+		Audit: s.auditLog()})
 }
 
 func (s Services) backup() feature.Feature {

@@ -73,6 +73,8 @@ type Notifier struct {
 	feature.Env
 	Keyring Sealer
 	Audit   AuditLog
+	// Open is audit.Log.Open. Only a tenant's own channels get its sealed payloads.
+	Open func(context.Context, events.Event) (events.Event, error)
 	// Owners returns the owners of a resource, which most resources do not have.
 	Owners func(ctx context.Context, name string) ([]string, error)
 	// Timeout replaces sender.DefaultTimeout.

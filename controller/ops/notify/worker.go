@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 const (
@@ -143,6 +144,9 @@ func (w *worker) deliver(ctx context.Context) (more bool, err error) {
 			return false, err
 		}
 		if selected {
+			if e, err = w.opened(ctx, e); err != nil {
+				return false, err
+			}
 			batch = append(batch, eventMessage(w.SystemID, e))
 		}
 		if len(batch) > 0 && len(batch) < w.channel.kind().BatchSize() && i < len(page)-1 {
@@ -157,6 +161,18 @@ func (w *worker) deliver(ctx context.Context) (more bool, err error) {
 		}
 	}
 	return more || len(page) == eventPage, w.sendCheckpoint(ctx)
+}
+
+// opened returns an event as the channel may see it. A payload whose key is shredded stays sealed.
+func (w *worker) opened(ctx context.Context, e events.Event) (events.Event, error) {
+	if w.Open == nil || w.channel.tenant() == "" {
+		return e, nil
+	}
+	e, err := w.Open(ctx, e)
+	if fault.HasReason(err, "shredded") {
+		return e, nil
+	}
+	return e, err
 }
 
 // sendOpenAlerts tells a new channel about the alerts that began before it. A SIEM gets only the log.

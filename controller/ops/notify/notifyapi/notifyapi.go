@@ -47,7 +47,8 @@ type api struct {
 // Feature returns the routes, loops, conditions and metrics of notifications.
 func Feature(env feature.Env, d Deps) feature.Feature {
 	ownership := notify.Ownership{Store: env.Store, Applications: access.NewApplications(env.Store), Ledger: d.Ledger}
-	n := &notify.Notifier{Env: env, Keyring: d.Keyring, Audit: notify.StoredLog{Log: d.Audit}, Owners: ownership.Owners}
+	n := &notify.Notifier{Env: env, Keyring: d.Keyring, Audit: notify.StoredLog{Log: d.Audit}, Open: d.Audit.Open,
+		Owners: ownership.Owners}
 	conditions := &alert.ConditionTracker{Store: env.Store, Log: env.Log, Clock: env.Clock, Observe: d.Conditions}
 	expiry := &alert.ExpiryTracker{Store: env.Store, Log: env.Log, Clock: env.Clock, Bodies: d.Ledger, Application: ownership.Application}
 	warn := paced(n, "warn of expiring certificates", 1, func(ctx context.Context, s notify.Settings) error {
