@@ -4,6 +4,7 @@
 package residency
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -76,8 +77,9 @@ func (s system) run(on *controllers.Controller, line string) (stdout, stderr str
 func (s system) csm(line string, want ...string) string {
 	s.t.Helper()
 	stdout, stderr, err := s.run(s.outside, line)
-	must(s.t, err)
-	must(s.t, lacks(stdout+stderr, want))
+	if err := errors.Join(err, lacks(stdout+stderr, want)); err != nil {
+		s.t.Errorf("csm %s: %v", line, err)
+	}
 	return strings.TrimSpace(stdout)
 }
 
@@ -85,22 +87,24 @@ func (s system) csm(line string, want ...string) string {
 func (s system) fails(line string, want ...string) {
 	s.t.Helper()
 	_, stderr, err := s.run(s.outside, line)
-	if err == nil {
-		s.t.Fatalf("csm %s succeeded", line)
+	if missing := lacks(stderr, want); err == nil || missing != nil {
+		s.t.Errorf("csm %s must fail: %v, %v", line, err, missing)
 	}
-	must(s.t, lacks(stderr, want))
 }
 
 // eventually repeats a command until it prints each of want, and returns its stdout.
 func (s system) eventually(on *controllers.Controller, line string, want ...string) (stdout string) {
 	s.t.Helper()
-	must(s.t, controllers.Eventually(s.t.Context(), 2*time.Minute, func() (err error) {
+	err := controllers.Eventually(s.t.Context(), 90*time.Second, func() (err error) {
 		var stderr string
 		if stdout, stderr, err = s.run(on, line); err != nil {
 			return err
 		}
 		return lacks(stdout+stderr, want)
-	}))
+	})
+	if err != nil {
+		s.t.Errorf("csm %s on %s: %v", line, on.Name, err)
+	}
 	return stdout
 }
 
