@@ -17,14 +17,14 @@ import (
 
 // useACME fails one challenge and passes another, through the controller outside.
 func (s system) useACME(tenant string) {
-	ctx, host := s.t.Context(), tenant+"acmehost.example"
+	ctx, host := s.t.Context(), tenant+"acmehost.apps.example"
 	dns, err := acmetest.NewDNS(nil)
 	must(s.t, err)
 	defer dns.Close()
 	responder := acmetest.NewResponder()
 	defer responder.Close()
 	must(s.t, s.API.On(ctx, s.outside.Address(9640), http.MethodPost, "/v1/tenants/"+tenant+"/acmeDirectories", map[string]any{
-		"id": "web", "open": true, "authority": "main", "domains": []string{"*.example"}, "networks": []string{"127.0.0.1"},
+		"id": "web", "open": true, "authority": "main", "domains": []string{"*.apps.example"}, "networks": []string{"127.0.0.1"},
 		"httpPort": responder.Port(), "resolver": dns.Address()}, nil))
 	client := &acme.Client{DirectoryURL: "https://" + s.outside.Address(9640) + "/acme/" + tenant + "/web/directory",
 		HTTPClient: s.API.Client, Key: s.newKey()}

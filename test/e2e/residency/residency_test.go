@@ -78,12 +78,12 @@ func (s system) useCertificates(tenant string) {
 	s.fails("certificate issue --ca main --server-key P-384 --dns "+tenant+"refusedhost --reason "+tenant+"refusereason"+in, "reserved")
 	first := s.csm("certificate search PAYROLL -o name" + in)
 	s.csm("certificate renew " + first + " --server-key P-384 --out " + tenant + "2.pem" + in)
-	s.csm("certificate revoke " + first + " --why superseded --yes --reason replaces-" + host + in)
+	s.csm("certificate revoke " + first + " --why superseded --yes" + in)
 	s.csm("certificate get "+first+in, host, "revoked")
 	s.csm("certificate export "+first+in, "BEGIN CERTIFICATE")
 	s.csm("certificate list --filter state=active"+in, host)
 	s.csm("inventory list"+in, host)
-	s.csm("audit custody "+first+" -o json"+in, tenant+"issuereason", "replaces-"+host)
+	s.csm("audit custody "+first+" -o json"+in, tenant+"issuereason", `"reason": "superseded"`)
 	s.eventually(s.outside, "audit search --result refused -o json"+in, tenant+"refusereason", "reserved")
 }
 

@@ -69,7 +69,7 @@ func (s system) run(on *controllers.Controller, line string) (stdout, stderr str
 	c.Env = append(os.Environ(), "HOME="+s.Dir, "CSM_SERVER="+on.Address(9640), "CSM_CA_PIN="+s.API.Pin,
 		"CSM_CERT="+s.AdminFile, "CSM_KEY="+s.AdminFile)
 	out, err := c.Output()
-	s.t.Logf("$ csm %s\n%.1500s%s", line, out, &errs)
+	s.t.Logf("$ csm %s\n%.4000s%s", line, out, &errs)
 	return string(out), errs.String(), err
 }
 
