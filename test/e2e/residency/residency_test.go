@@ -6,6 +6,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/rsa"
 	"crypto/sha256"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -16,6 +17,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -124,7 +126,7 @@ func (s system) importCertificate(keys secrets.Opened, tenant, marker string, le
 	host, now := tenant+marker, time.Now().Truncate(time.Second)
 	serial, err := certificate.Serial(rand.Reader)
 	must(s.t, err)
-	own, err := ecdsa.GenerateKey(elliptic.P224(), rand.Reader)
+	own, err := rsa.GenerateKey(rand.Reader, 1024)
 	must(s.t, err)
 	template := &x509.Certificate{SerialNumber: serial, Subject: pkix.Name{CommonName: host}, DNSNames: []string{host},
 		NotBefore: now.AddDate(0, -1, 0), NotAfter: now.Add(left)}
@@ -169,7 +171,12 @@ func (s system) archive() {
 		Controller string
 		Result     struct{ Certificates, AuditEvents int }
 	}
-	must(s.t, json.Unmarshal([]byte(s.csm("retention run --older-than 1ms --wait -o json")), &job))
+	// Any controller may claim the job, so the one at home pauses until another has.
+	must(s.t, s.home.Signal(syscall.SIGSTOP))
+	name := s.csm("retention run --older-than 1ms -o name")
+	s.eventually(s.outside, "job get "+name+" -o json", `"controller": "csm`)
+	must(s.t, s.home.Signal(syscall.SIGCONT))
+	must(s.t, json.Unmarshal([]byte(s.csm("job watch "+name+" -o json")), &job))
 	if job.Controller == s.home.Name || job.Result.Certificates != 2 || job.Result.AuditEvents < 256 {
 		s.t.Fatalf("%+v", job)
 	}
