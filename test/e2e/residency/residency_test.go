@@ -203,7 +203,7 @@ func (s system) verifyAuditLog(on *controllers.Controller, flags string) {
 
 // loseHome checks what is left without the tenant's region.
 func (s system) loseHome() {
-	active := strings.Fields(s.csm("certificate search payroll --filter state=active -o name -T bank"))[0]
+	active := strings.Fields(s.csm("certificate search payroll -o name -T bank"))[0]
 	s.home.Kill()
 	s.fails("certificate issue --ca main --server-key P-384 --dns bankpayrollhost --reason bankissuereason -T bank", "bound to")
 	s.fails("certificate search bankpayrollhost -T bank", "bound to")
