@@ -77,7 +77,8 @@ func TestABoundTenantLeavesNoNamesOrKeysInOtherRegions(t *testing.T) {
 func (s system) useCertificates(tenant string) {
 	in, host := " -T "+tenant, tenant+"payrollhost"
 	s.csm("certificate issue --ca main --server-key P-384 --dns " + host + " --out " + tenant + ".pem --reason " + tenant + "issuereason" + in)
-	s.fails("certificate issue --ca main --server-key P-384 --dns "+tenant+"refusedhost --reason "+tenant+"refusereason"+in, "reserved")
+	refused := tenant + "refusedhost"
+	s.fails("certificate issue --ca main --server-key P-384 --dns "+refused+" --reason "+tenant+"refusereason:"+refused+in, "reserved")
 	first := s.csm("certificate search PAYROLL -o name" + in)
 	s.csm("certificate renew " + first + " --server-key P-384 --out " + tenant + "2.pem" + in)
 	s.csm("certificate revoke " + first + " --why superseded --yes" + in)
