@@ -38,7 +38,7 @@ var Readable = []Data{
 		[]string{"certificates", "certificate_names", "certificate_name_uses", "certificate_name_tail"}},
 	{"Whole certificates that agents or scans find or users import, even if CSM issued them",
 		[]string{"found_certificates", "found_bodies", "found_scans", "found_since", "served_certificates", "served_bodies"}},
-	{"Audit events: time, type, result, actor, source address, resource names and changed values; reasons that a resource listed "+
+	{"Audit events: time, type, result, actor, source address, resource names and changed values; reasons that a resource listed " +
 		"here keeps, or that a controller outside recorded; whole events from before the binding",
 		[]string{"audit", "audit_events", "audit_index", "audit_hashes", "outcomes", "kept_outcomes", "kept_counts", "local_changes"}},
 	{"Uses of keys in HSMs and Vault: key, operation and actor", []string{"hsm_uses"}},
