@@ -45,20 +45,20 @@ func TestAnEndIsProvedOnlyByTheNodeItself(t *testing.T) {
 	node, has := ringdb.Node{Address: "n1", Datacenter: "dc2"}, map[string]bool{"app": true}
 	for _, c := range []struct {
 		proved  time.Time
-		seen    sighting
+		seen    observation
 		want    time.Time
 		problem string
 	}{
-		{seen: sighting{forgets: now}, want: now},
-		{seen: sighting{err: errors.New("down")}, problem: "not proved on n1 in dc2"},
-		{seen: sighting{forgets: now, existing: has}, problem: "still has the role"},
-		{seen: sighting{forgets: now, connected: has}, problem: "open session"},
-		{proved: earlier, seen: sighting{err: errors.New("down")}, want: earlier},
-		{proved: earlier, seen: sighting{forgets: now, existing: has}, problem: "still has the role"},
+		{seen: observation{forgets: now}, want: now},
+		{seen: observation{err: errors.New("down")}, problem: "not proved on n1 in dc2"},
+		{seen: observation{forgets: now, existing: has}, problem: "still has the role"},
+		{seen: observation{forgets: now, connected: has}, problem: "open session"},
+		{proved: earlier, seen: observation{err: errors.New("down")}, want: earlier},
+		{proved: earlier, seen: observation{forgets: now, existing: has}, problem: "still has the role"},
 	} {
 		r := Role{Spec: roles.Spec{Name: "app"}, Progress: Progress{Proofs: []EndProof{{Node: "n1", EndTime: c.proved}, {Node: "removed"}}}}
 		c.seen.node = node
-		if got := proofsOf(r, []sighting{c.seen}, nil); len(got.Proofs) != 1 || !got.Proofs[0].EndTime.Equal(c.want) || !says(got.Problem, c.problem) {
+		if got := proofsOf(r, []observation{c.seen}, nil); len(got.Proofs) != 1 || !got.Proofs[0].EndTime.Equal(c.want) || !says(got.Problem, c.problem) {
 			t.Errorf("%+v: got %+v", c, got)
 		}
 	}

@@ -36,8 +36,8 @@ func (s *Service) drop(ctx context.Context, cluster string) error {
 	return s.advance(ctx, cluster, ending, dropped, result, err)
 }
 
-// sighting is what one node says about the dropped roles.
-type sighting struct {
+// observation is what one node says about the dropped roles.
+type observation struct {
 	node ringdb.Node
 	// existing are the roles that the node can still read. connected are those with a session that it never checks again.
 	existing, connected map[string]bool
@@ -69,13 +69,13 @@ func (s *Service) prove(ctx context.Context, cluster string) error {
 }
 
 func (s *Service) collectProofs(ctx context.Context, cluster string, open []Role) error {
-	sightings, err := s.sight(ctx, cluster, open)
+	observations, err := s.observe(ctx, cluster, open)
 	if err != nil {
 		return s.advance(ctx, cluster, open, dropped, settlement{}, err)
 	}
 	// A node that missed the write must coordinate the next DROP ROLE, because the others see no role to drop.
 	var stale []ringdb.Node
-	for _, seen := range sightings {
+	for _, seen := range observations {
 		if len(seen.existing) > 0 {
 			stale = append(stale, seen.node)
 		}
@@ -87,7 +87,7 @@ func (s *Service) collectProofs(ctx context.Context, cluster string, open []Role
 	var out reports
 	var unfinished error
 	for _, r := range open {
-		progress := proofsOf(r, sightings, failure)
+		progress := proofsOf(r, observations, failure)
 		if out.add(r, dropped, progress); progress.Problem != "" {
 			unfinished = errUnfinished
 		}
@@ -95,7 +95,7 @@ func (s *Service) collectProofs(ctx context.Context, cluster string, open []Role
 	return cmp.Or(s.report(ctx, cluster, systemActor, out), unfinished)
 }
 
-func (s *Service) sight(ctx context.Context, cluster string, open []Role) ([]sighting, error) {
+func (s *Service) observe(ctx context.Context, cluster string, open []Role) ([]observation, error) {
 	r, err := s.open(ctx, cluster)
 	if err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func (s *Service) sight(ctx context.Context, cluster string, open []Role) ([]sig
 	for _, role := range open {
 		names = append(names, role.Name)
 	}
-	all := make([]sighting, len(members))
+	all := make([]observation, len(members))
 	errs := r.Each(ctx, members, func(i int, c *ringdb.Conn) error {
 		settings, err := c.Settings(ctx)
 		if err != nil {
@@ -129,16 +129,16 @@ func (s *Service) sight(ctx context.Context, cluster string, open []Role) ([]sig
 	return all, ctx.Err()
 }
 
-// proofsOf adds new sightings to the proofs that a role has. A node that has left the ring no longer counts.
+// proofsOf adds new observations to the proofs that a role has. A node that has left the ring no longer counts.
 // redrop is the error of the latest repeated DROP ROLE.
-func proofsOf(r Role, sightings []sighting, redrop error) (p Progress) {
+func proofsOf(r Role, observations []observation, redrop error) (p Progress) {
 	proved := map[string]time.Time{}
 	for _, proof := range r.Proofs {
 		proved[proof.Node] = proof.EndTime
 	}
 	var waiting []string
 	var cause string
-	for _, seen := range sightings {
+	for _, seen := range observations {
 		proof, why := EndProof{Node: seen.node.Address, Datacenter: seen.node.Datacenter}, ""
 		switch earlier := proved[proof.Node]; {
 		case seen.existing[r.Name] && redrop != nil:

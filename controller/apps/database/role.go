@@ -158,7 +158,7 @@ func (s *Service) roles(ctx context.Context, condition string, args ...any) ([]R
 	})
 }
 
-// LastUses returns when each role of a cluster last had an open session, whoever owns it.
+// LastUses returns when each role of a cluster last had an open session, regardless of its owner.
 func (s *Service) LastUses(ctx context.Context, cluster string) (map[string]time.Time, error) {
 	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (map[string]time.Time, error) {
 		uses := map[string]time.Time{}

@@ -1,4 +1,4 @@
-// Package localadmin serves the commands of whoever owns a controller's data folder: add or revoke an administrator, and unseal.
+// Package localadmin serves the commands of the owner of a controller's data folder: add or revoke an administrator, and unseal.
 package localadmin
 
 import (

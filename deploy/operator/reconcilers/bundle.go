@@ -96,7 +96,7 @@ func (o operator) ensureBundle(ctx context.Context, name string, spec objects.Bu
 	return b, err
 }
 
-// downloadInto writes a version that nobody has downloaded yet. CSM hands each version out only once.
+// downloadInto writes a version that was not downloaded yet. CSM hands each version out only once.
 func (o operator) downloadInto(ctx context.Context, s *secret, name string, b bundle) (bundle, error) {
 	if err := s.checkWritable(ctx, bundleKeys); err != nil {
 		return b, err

@@ -1,0 +1,70 @@
+//go:build linux
+
+package main
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// The page has one block for each part. A run replaces the blocks of the parts that it measured, and no other text.
+const blockEnd = "<!-- end -->"
+
+func blockStart(part string) string { return "<!-- figures: " + part + " -->" }
+
+// fillPage returns page with a table of figures in the block of part.
+func fillPage(page, part string, figures []figure) (string, error) {
+	before, rest, found := strings.Cut(page, blockStart(part))
+	old, after, ends := strings.Cut(rest, blockEnd)
+	if !found || !ends || strings.Contains(old, "<!--") {
+		return "", fmt.Errorf("the page needs the lines %s and %s", blockStart(part), blockEnd)
+	}
+	return before + blockStart(part) + "\n" + table(figures) + blockEnd + after, nil
+}
+
+// table returns figures in Markdown, without the columns that are empty.
+func table(figures []figure) string {
+	head := []string{"Figure", "Value", "Beside it, same run", "Goal", "Holds", "Load"}
+	var rows [][]string
+	for _, f := range figures {
+		rows = append(rows, cells(f))
+	}
+	var used []int
+	for column := range head {
+		if slices.ContainsFunc(rows, func(row []string) bool { return row[column] != "" }) {
+			used = append(used, column)
+		}
+	}
+	var out strings.Builder
+	for _, row := range append([][]string{head, slices.Repeat([]string{"---"}, len(head))}, rows...) {
+		for _, column := range used {
+			out.WriteString("| " + cellText.Replace(row[column]) + " ")
+		}
+		out.WriteString("|\n")
+	}
+	return out.String()
+}
+
+var cellText = strings.NewReplacer("|", `\|`, "\n", " ")
+
+func cells(f figure) []string {
+	peer, holds := "", ""
+	if f.PeerValue != nil {
+		peer = number(*f.PeerValue) + " (" + f.Peer + ")"
+	}
+	if f.Holds != nil {
+		holds = map[bool]string{true: "yes", false: "no"}[*f.Holds]
+	}
+	return []string{f.Name, strings.TrimSpace(number(f.Value) + " " + f.Unit), peer, f.Goal, holds, f.Load}
+}
+
+// number has three significant digits, or all that stand before the point.
+func number(v float64) string {
+	if math.Abs(v) >= 100 {
+		return strconv.FormatFloat(v, 'f', 0, 64)
+	}
+	return strconv.FormatFloat(v, 'g', 3, 64)
+}
