@@ -93,6 +93,21 @@ func TestAKeySignsOnEveryControllerThatItsDEKIsWrappedTo(t *testing.T) {
 	wantReason(t, one.WrapFor(ctx, "c3", []byte("rubbish"), "test"), "bad-kek")
 }
 
+func TestANewControllerGetsTheKeysOfManyTenants(t *testing.T) {
+	l, one, _ := ring(t)
+	name := func(i int) string { return fmt.Sprintf("tenants/t%d/keys/k", i) }
+	for i := range 130 {
+		_, err := one.CreateKey(ctx, name(i), algorithm.P384, "test")
+		must(t, err)
+	}
+	two := keyring.New(l.Store, l, kek(t), "c2")
+	must(t, one.WrapFor(ctx, "c2", two.Public(), "test"))
+	must(t, two.Unseal(ctx))
+	for i := range 130 {
+		signs(t, two, name(i))
+	}
+}
+
 func TestAKeyringIsInitialisedOnceAndAKeysNameIsUsedOnce(t *testing.T) {
 	l, one, _ := ring(t)
 	public, _, err := keyring.NewRecovery()

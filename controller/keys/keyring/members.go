@@ -32,30 +32,63 @@ func again(do func() error) (err error) {
 	return err
 }
 
+// wrapsAtOnce is the bound of WrapDeks.wraps.
+const wrapsAtOnce = 64
+
+// wrapAll starts with the system's active key. From then on every new key must be wrapped to the controller too, so the
+// second pass finds all that were made in between.
 func (k *Keyring) wrapAll(ctx context.Context, controllerName string, kekPublic []byte, actor string) error {
-	if err := k.Unseal(ctx); err != nil { // DEKs that others made since
-		return err
-	}
-	var ids []string
-	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		for _, id := range k.opened() {
-			if allowed, err := mayReceive(ctx, q, id, controllerName); err != nil {
+	const (
+		all     = `SELECT id FROM deks WHERE ? <> '' ORDER BY zone = '' AND state = 'active' DESC, id`
+		missing = `SELECT id FROM deks d WHERE NOT EXISTS (SELECT 1 FROM dek_wraps WHERE dek = d.id AND recipient = ?) ORDER BY id`
+	)
+	reason := fmt.Sprintf("key encryption key of %s, sha256 %s", controllerName, Fingerprint(kekPublic))
+	for _, query := range []string{all, missing} {
+		ids, err := k.wrappable(ctx, query, controllerName)
+		if err != nil {
+			return err
+		}
+		for some := range slices.Chunk(ids, wrapsAtOnce) {
+			cmd := &clusterv1.WrapDeks{}
+			if cmd.Wraps, err = k.wrapSome(some, controllerName, kekPublic); err != nil {
 				return err
-			} else if allowed {
+			}
+			if err := k.propose(ctx, state.Proposal{Command: cmd, Actor: actor, Reason: reason}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// wrappable returns those keys of a query that this controller has opened and the other one may receive.
+func (k *Keyring) wrappable(ctx context.Context, query, controllerName string) (ids []string, err error) {
+	if err := k.Unseal(ctx); err != nil { // DEKs that others made since
+		return nil, err
+	}
+	opened := k.opened()
+	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		all, err := state.Collect(ctx, q, state.Text, query, controllerName)
+		if err != nil {
+			return err
+		}
+		for _, id := range all {
+			allowed, err := mayReceive(ctx, q, id, controllerName)
+			if err != nil {
+				return err
+			}
+			if _, open := slices.BinarySearch(opened, id); open && allowed {
 				ids = append(ids, id)
 			}
 		}
-		return nil
+		many, err := state.InForce(ctx, q, schemaManyKeys)
+		if err == nil && !many && len(ids) > wrapsAtOnce {
+			err = fault.New(fault.Unavailable, "upgrade-unfinished", "the system has %d data keys, and a new controller can get only %d so far",
+				len(ids), wrapsAtOnce).Do(state.NotFinalized)
+		}
+		return err
 	})
-	if err != nil {
-		return err
-	}
-	cmd := &clusterv1.WrapDeks{}
-	if cmd.Wraps, err = k.wrapSome(ids, controllerName, kekPublic); err != nil {
-		return err
-	}
-	return k.propose(ctx, state.Proposal{Command: cmd, Actor: actor,
-		Reason: fmt.Sprintf("key encryption key of %s, sha256 %s", controllerName, Fingerprint(kekPublic))})
+	return ids, err
 }
 
 // opened returns the IDs of the data encryption keys in memory, sorted.

@@ -22,7 +22,10 @@ func Module(guards ...ShredGuard) state.Module {
 			{Number: Renewals, SQL: renewalSchema, Opens: "custodians, and replacement of key encryption keys and of the recovery share"},
 			{Number: Residency, SQL: residencySchema, Opens: "binding tenants to regions"},
 		},
-		Alterations: []state.Alteration{{Number: Rewraps, Opens: "`csm vault rewrap` for post-quantum keys"}},
+		Alterations: []state.Alteration{
+			{Number: Rewraps, Opens: "`csm vault rewrap` for post-quantum keys"},
+			{Number: schemaManyKeys, Opens: "new controllers in a system with more than 64 data keys"},
+		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, initialise)
 			state.Handle(r, wrapDeks)
@@ -152,7 +155,26 @@ func wrapDeks(a *state.Apply, c *clusterv1.WrapDeks) (*clusterv1.Empty, error) {
 	if !a.InForce(schemaProtections) {
 		return &clusterv1.Empty{}, nil
 	}
+	if a.InForce(schemaManyKeys) {
+		return &clusterv1.Empty{}, checkSystemKeyWrapped(a, c.Wraps)
+	}
 	return &clusterv1.Empty{}, checkAllKeysWrapped(a, c.Wraps)
+}
+
+// From schemaManyKeys on, a controller can get its wraps in several commands. It changes no table.
+const schemaManyKeys = 1380
+
+// checkSystemKeyWrapped refuses wraps for a recipient that lacks the system's active key, which was replaced after the
+// proposer's read.
+func checkSystemKeyWrapped(a *state.Apply, wraps []*clusterv1.DekWrap) error {
+	for _, w := range wraps {
+		if public, err := wrappedTo(a, w.Recipient); err != nil {
+			return err
+		} else if public == nil {
+			return fault.New(fault.Stale, "dek-rotated", "a data encryption key was made meanwhile").Do("try again")
+		}
+	}
+	return nil
 }
 
 // knownPublic is the public key that a recipient has; nil for a new one.
