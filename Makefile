@@ -250,14 +250,14 @@ screenshots: ## write the pictures of the README into docs/images
 	@test/setup.sh e2e
 	CSM_SCREENSHOTS=$(CURDIR)/docs/images $(TEST) -count=1 -run Screenshots ./test/e2e/web
 
-bench: setup pkcs11 ## the figures, as a table and build/bench.json
+bench: setup pkcs11 ## measure the figures into docs/bench.md and build/bench.json (ONLY=scan,web: only these parts)
 	@mkdir -p $(BIN)
 	@$(BUILD) -o $(BIN)/ $(PROGRAMS) ./test/cmd/bench ./test/faults ./test/harness/fleetsim/cmd/fleetsim
 	@mkdir -p $(BIN)/benchmark && $(BUILD) -tags benchmark -o $(BIN)/benchmark/ ./controller/cmd/csm-controller
-	@$(BIN)/bench -bin $(BIN) -out build/bench.json
+	@$(BIN)/bench -bin $(BIN) -out build/bench.json -page docs/bench.md -only "$(ONLY)"
 
 bench-full: bench ## bench, and the figures of 10,000 agents and 30,000 renewals at once: 20 minutes more, into build/bench-full.json
-	@$(BIN)/bench -bin $(BIN) -out build/bench-full.json -only fleet,storm -agents 10000
+	@$(BIN)/bench -bin $(BIN) -out build/bench-full.json -page docs/bench.md -only fleet,storm -agents 10000
 
 drill-rotation: setup ## replace the root of a real ring of two data centres under load while things break (7 to 17 minutes)
 	@mkdir -p $(BIN)

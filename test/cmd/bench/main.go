@@ -14,7 +14,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"syscall"
 	"text/tabwriter"
@@ -59,10 +58,11 @@ func main() {
 	netlab.Enter()
 	b := &bench{}
 	out := flag.String("out", "build/bench.json", "file for the figures")
+	page := flag.String("page", "", "Markdown file whose tables get the figures, such as docs/bench.md")
 	flag.StringVar(&b.bin, "bin", "build/bin", "folder of the programs")
 	flag.BoolVar(&b.short, "short", false, "a tenth of the time: to see that it works, not to quote")
-	only := flag.String("only", "",
-		"issue, acme, tokens, failover, regions, agent, backup (or start: its first figures), report, observe, rotation, root, migration, handshake, gateway, images, fleet, storm, upgrade, hsm, directory, tracing, certificates, login-flood, database-plan, growth, ledger, forecast, anomalies, audit or faults, several with commas; all but start, root, storm, upgrade and ledger when empty")
+	only := flag.String("only", "", "parts to measure, with commas between them: "+strings.Join(b.partNames(), ", ")+
+		"; when empty, all but "+strings.Join(onRequest, ", "))
 	flag.IntVar(&b.agents, "agents", 0,
 		fmt.Sprintf("agents of the simulated fleet, in rings of %d (default %d), or of the ring whose root is replaced (%d)",
 			ringNodes, fleetAgents, rootNodes))
@@ -77,74 +77,28 @@ func main() {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if err := b.run(ctx, *only, *out); err != nil {
+	if err := b.run(ctx, *only, *out, *page); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
 		os.Exit(1)
 	}
 }
 
-func (b *bench) run(ctx context.Context, only, out string) (err error) {
+func (b *bench) run(ctx context.Context, only, out, page string) (err error) {
 	if b.bin, err = filepath.Abs(b.bin); err != nil {
 		return err
 	}
-	type part struct {
-		name string
-		run  func(context.Context) error
-	}
-	parts := []part{
-		{"issue", b.issuing},
-		{"acme", b.acmeOrders},
-		{"tokens", b.tokens},
-		{"failover", b.failover},
-		{"regions", b.regions},
-		{"agent", b.agent},
-		{"backup", b.backup},
-		{"start", b.starts},
-		{"report", b.report},
-		{"observe", b.observe},
-		{"rotation", b.rotation},
-		{"root", b.root},
-		{"migration", b.migration},
-		{"handshake", b.handshakes},
-		{"gateway", b.gateway},
-		{"images", b.images},
-		{"fleet", b.fleet},
-		{"storm", b.storm},
-		{"upgrade", b.upgrade},
-		{"hsm", b.hsm},
-		{"directory", b.directory},
-		{"tracing", b.tracing},
-		{"scan", b.scan},
-		{"push", b.push},
-		{"bundles", b.bundles},
-		{"certificates", b.certificates},
-		{"login-flood", b.loginFlood},
-		{"growth", b.growth},
-		{"retention", b.retention},
-		{"ledger", b.ledgerOnCassandra},
-		{"audit", b.auditLog},
-		{"compliance", b.compliance},
-		{"database-plan", b.databasePlan},
-		{"forecast", b.forecast}, {"anomalies", b.anomalies}, {"faults", b.availability},
-		{"web", b.web},
-	}
-	var wanted []string
-	if only != "" {
-		wanted = strings.Split(only, ",")
-	}
-	for _, name := range wanted {
-		if !slices.ContainsFunc(parts, func(p part) bool { return p.name == name }) {
-			return fmt.Errorf("there is nothing called %q to measure; see -help", name)
-		}
+	parts, err := b.selectParts(only)
+	if err != nil {
+		return err
 	}
 	var failed error
 	for _, p := range parts {
-		if slices.Contains(wanted, p.name) || only == "" && !slices.Contains([]string{"start", "root", "storm", "upgrade", "ledger"}, p.name) {
-			fmt.Fprintf(os.Stderr, "%s ...\n", p.name)
-			if err := b.inOwnFolder(ctx, p.run); err != nil {
-				failed = fmt.Errorf("%s: %w", p.name, err)
-				break // what was measured before is told all the same
-			}
+		if ctx.Err() != nil {
+			break
+		}
+		if err := b.measure(ctx, p, page); err != nil { // a run takes long, so the other parts go on
+			fmt.Fprintf(os.Stderr, "  %s failed: %v\n", p.name, err)
+			failed = errors.Join(failed, fmt.Errorf("%s: %w", p.name, err))
 		}
 	}
 	b.print()
@@ -152,7 +106,21 @@ func (b *bench) run(ctx context.Context, only, out string) (err error) {
 	if err != nil {
 		return err
 	}
-	return errors.Join(failed, os.WriteFile(out, append(j, '\n'), 0o644))
+	return errors.Join(failed, ctx.Err(), os.WriteFile(out, append(j, '\n'), 0o644))
+}
+
+// measure runs one part, and writes its figures into page unless that is empty.
+func (b *bench) measure(ctx context.Context, p part, page string) error {
+	fmt.Fprintf(os.Stderr, "%s ...\n", p.name)
+	before, began := len(b.figures), time.Now()
+	if err := b.inOwnFolder(ctx, p.run); err != nil {
+		return err
+	}
+	fmt.Fprintf(os.Stderr, "  took %s\n", time.Since(began).Round(time.Second))
+	if page == "" || p.name == partOfBackup {
+		return nil
+	}
+	return updatePage(page, p.name, b.figures[before:])
 }
 
 // inOwnFolder runs one part in an empty folder and removes it afterwards. Parts use the same file names, and some write gigabytes.

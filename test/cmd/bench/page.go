@@ -5,6 +5,7 @@ package main
 import (
 	"fmt"
 	"math"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +15,19 @@ import (
 const blockEnd = "<!-- end -->"
 
 func blockStart(part string) string { return "<!-- figures: " + part + " -->" }
+
+// updatePage replaces the table of part in the file at path.
+func updatePage(path, part string, figures []figure) error {
+	old, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	page, err := fillPage(string(old), part, figures)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(path, []byte(page), 0o644)
+}
 
 // fillPage returns page with a table of figures in the block of part.
 func fillPage(page, part string, figures []figure) (string, error) {

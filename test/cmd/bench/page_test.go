@@ -13,7 +13,7 @@ func TestEveryPartHasABlockOnThePage(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, p := range (&bench{}).parts() {
-		if _, err := fillPage(string(page), p.name, nil); err != nil && p.name != "start" {
+		if _, err := fillPage(string(page), p.name, nil); err != nil && p.name != partOfBackup {
 			t.Error(err)
 		}
 	}
