@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -32,7 +33,7 @@ func again(do func() error) (err error) {
 	return err
 }
 
-// wrapsAtOnce is the bound of WrapDeks.wraps.
+// wrapsAtOnce keeps a WrapDeks far below the size limit of a command, which holds a few hundred.
 const wrapsAtOnce = 64
 
 // wrapAll starts with the system's active key. From then on every new key must be wrapped to the controller too, so the
@@ -42,13 +43,23 @@ func (k *Keyring) wrapAll(ctx context.Context, controllerName string, kekPublic 
 		all     = `SELECT id FROM deks WHERE ? <> '' ORDER BY zone = '' AND state = 'active' DESC, id`
 		missing = `SELECT id FROM deks d WHERE NOT EXISTS (SELECT 1 FROM dek_wraps WHERE dek = d.id AND recipient = ?) ORDER BY id`
 	)
+	many, err := state.Read(ctx, k.store, func(ctx context.Context, q state.Querier) (bool, error) {
+		return state.InForce(ctx, q, schemaManyKeys)
+	})
+	if err != nil {
+		return err
+	}
+	atOnce := wrapsAtOnce
+	if !many { // Apply still wants all active keys in one command
+		atOnce = math.MaxInt
+	}
 	reason := fmt.Sprintf("key encryption key of %s, sha256 %s", controllerName, Fingerprint(kekPublic))
 	for _, query := range []string{all, missing} {
 		ids, err := k.wrappable(ctx, query, controllerName)
 		if err != nil {
 			return err
 		}
-		for some := range slices.Chunk(ids, wrapsAtOnce) {
+		for some := range slices.Chunk(ids, atOnce) {
 			cmd := &clusterv1.WrapDeks{}
 			if cmd.Wraps, err = k.wrapSome(some, controllerName, kekPublic); err != nil {
 				return err
@@ -81,12 +92,7 @@ func (k *Keyring) wrappable(ctx context.Context, query, controllerName string) (
 				ids = append(ids, id)
 			}
 		}
-		many, err := state.InForce(ctx, q, schemaManyKeys)
-		if err == nil && !many && len(ids) > wrapsAtOnce {
-			err = fault.New(fault.Unavailable, "upgrade-unfinished", "the system has %d data keys, and a new controller can get only %d so far",
-				len(ids), wrapsAtOnce).Do(state.NotFinalized)
-		}
-		return err
+		return nil
 	})
 	return ids, err
 }

@@ -24,7 +24,7 @@ func Module(guards ...ShredGuard) state.Module {
 		},
 		Alterations: []state.Alteration{
 			{Number: Rewraps, Opens: "`csm vault rewrap` for post-quantum keys"},
-			{Number: schemaManyKeys, Opens: "new controllers in a system with more than 64 data keys"},
+			{Number: schemaManyKeys, Opens: "new controllers in a system with several hundred data keys"},
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, initialise)

@@ -38,7 +38,7 @@ func (s *Issuance) Revoke(ctx context.Context, name string, reason ledger.Reason
 	tenant := resource.Segment(name, "tenants")
 	// Every release of the controller applies this command in the same way, so it works during an upgrade too.
 	r, err := state.Reply[*clusterv1.RevokedCertificate](ctx, s.log, state.Proposal{Actor: actor, Tenant: tenant,
-		Reason: reason.String(), Command: &clusterv1.RevokeCertificate{Name: name, Reason: uint32(reason)}})
+		Reason: reason.String(), ReasonIsDefault: true, Command: &clusterv1.RevokeCertificate{Name: name, Reason: uint32(reason)}})
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func (s *Issuance) RevokeAll(ctx context.Context, tenant string, names []string,
 			c.Sha256 = append(c.Sha256, sum)
 		}
 		r, err := state.Reply[*clusterv1.RevokedCertificates](ctx, s.log,
-			state.Proposal{Actor: actor, Tenant: tenant, Reason: reason.String(), Command: c})
+			state.Proposal{Actor: actor, Tenant: tenant, Reason: reason.String(), ReasonIsDefault: true, Command: c})
 		if err != nil {
 			return out, err
 		}

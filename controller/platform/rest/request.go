@@ -234,7 +234,7 @@ func (l requestLog) Propose(ctx context.Context, p state.Proposal) (state.Result
 	if p.CorrelationID == "" {
 		p.CorrelationID = q.correlation
 	}
-	if p.Reason == "" {
+	if p.Reason == "" || p.ReasonIsDefault && q.Reason != "" {
 		p.Reason = q.Reason
 	}
 	n := q.proposals.Add(1)

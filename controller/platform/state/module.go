@@ -195,6 +195,8 @@ type Proposal struct {
 	// Whole means that the caller needs only the reply. Propose may then return before the effect is readable on this
 	// controller, so local readers must call consensus.Node.CatchUp first.
 	Whole bool
+	// ReasonIsDefault lets a reason that the caller of a request gave replace Reason.
+	ReasonIsDefault bool
 }
 
 // Result is the result of an applied command.
