@@ -259,6 +259,16 @@ components:
           - mutual-tls-1841
         maxLength: 63
         type: string
+    name:
+      description: full name of a certificate, a key or an issuer
+      explode: false
+      in: query
+      name: name
+      required: true
+      schema:
+        maxLength: 512
+        minLength: 1
+        type: string
     node:
       example: n1
       in: path
@@ -1888,6 +1898,22 @@ components:
       required:
         - fingerprint
       type: object
+    ArchiveBucket:
+      additionalProperties: false
+      properties:
+        lockMode:
+          enum:
+            - governance
+            - compliance
+          examples:
+            - compliance
+          type: string
+        lockPeriod:
+          description: how long a copy cannot be deleted after it was written
+          examples:
+            - 2555d
+          type: string
+      type: object
     ArchiveSegment:
       additionalProperties: false
       properties:
@@ -1913,6 +1939,14 @@ components:
         oldestTime:
           description: earliest expiry of a certificate, or time of an event
           format: date-time
+          type: string
+        place:
+          description: where the file is
+          enum:
+            - controllers
+            - cassandra
+          examples:
+            - controllers
           type: string
         records:
           description: a record of audit-hashes covers 256 events
@@ -1943,6 +1977,7 @@ components:
         - name
         - state
         - kind
+        - place
         - records
         - size
         - oldestTime
@@ -2207,6 +2242,9 @@ components:
           format: int64
           minimum: 0
           type: integer
+        sealed:
+          description: its reason, message or values are left out, because its tenant's key is in other regions or shredded
+          type: boolean
         security:
           description: of interest to a security team
           type: boolean
@@ -2399,8 +2437,11 @@ components:
           minimum: 0
           type: integer
         location:
-          description: file on that controller, or on what it mounts
+          description: file on that controller, or on what it mounts, or s3://BUCKET/KEY
           type: string
+        lock:
+          $ref: '#/components/schemas/BackupLock'
+          description: object lock that keeps the file from being deleted now
         name:
           type: string
         problem:
@@ -2444,6 +2485,126 @@ components:
         - index
         - size
         - scheduled
+      type: object
+    BackupLock:
+      additionalProperties: false
+      properties:
+        expireTime:
+          format: date-time
+          type: string
+        legalHold:
+          description: the store's own legal hold, which has no end
+          type: boolean
+        mode:
+          enum:
+            - governance
+            - compliance
+          examples:
+            - compliance
+          type: string
+      type: object
+    BatchIssueBody:
+      additionalProperties: false
+      properties:
+        requests:
+          items:
+            $ref: '#/components/schemas/BatchIssueRequest'
+          maxItems: 100
+          minItems: 1
+          type: array
+      required:
+        - requests
+      type: object
+    BatchIssueRequest:
+      additionalProperties: false
+      properties:
+        authority:
+          description: name or id
+          maxLength: 256
+          minLength: 1
+          type: string
+        csr:
+          description: 'one PKCS#10 request: PEM, or base64 of PEM or DER'
+          maxLength: 65536
+          minLength: 1
+          type: string
+        dns:
+          items:
+            type: string
+          maxItems: 64
+          type:
+            - array
+            - "null"
+        ips:
+          items:
+            type: string
+          maxItems: 64
+          type:
+            - array
+            - "null"
+        region:
+          description: prefer the issuer of this region; default the region of the controller
+          maxLength: 63
+          type: string
+        renews:
+          description: name or id of the certificate that this one replaces
+          maxLength: 256
+          type: string
+        requestId:
+          description: 'makes a repeat return the same certificate, in any batch or as the Idempotency-Key of :issue. Default: derived from the batch''s Idempotency-Key and the position'
+          examples:
+            - orders-2027-01
+          maxLength: 128
+          type: string
+        subject:
+          description: common name
+          maxLength: 64
+          type: string
+        template:
+          description: application, server, or a template of the tenant. Default server when the request asks for serverAuth, else application
+          maxLength: 63
+          type: string
+        uris:
+          items:
+            type: string
+          maxItems: 8
+          type:
+            - array
+            - "null"
+        validity:
+          description: time span; the template's default when empty
+          examples:
+            - 720h
+          type: string
+      required:
+        - csr
+        - authority
+      type: object
+    BatchIssueResult:
+      additionalProperties: false
+      properties:
+        certificate:
+          $ref: '#/components/schemas/IssuedCertificate'
+        error:
+          $ref: '#/components/schemas/Problem'
+        requestId:
+          description: as in the request
+          examples:
+            - orders-2027-01
+          type: string
+      type: object
+    BatchIssued:
+      additionalProperties: false
+      properties:
+        results:
+          description: one for each request, in the same order
+          items:
+            $ref: '#/components/schemas/BatchIssueResult'
+          type:
+            - array
+            - "null"
+      required:
+        - results
       type: object
     BeginWebauthnLoginRequest:
       additionalProperties: false
@@ -2888,6 +3049,9 @@ components:
           type:
             - array
             - "null"
+        withheld:
+          description: 'its names are left out: its tenant''s key is in other regions or shredded, or Cassandra does not return it'
+          type: boolean
       required:
         - name
         - uid
@@ -3307,7 +3471,7 @@ components:
             - array
             - "null"
         types:
-          description: types of events, their nouns, or types of alerts
+          description: types of events, their nouns, or types of alerts as alert:TYPE
           examples:
             - - alert
           items:
@@ -4284,6 +4448,24 @@ components:
       required:
         - days
       type: object
+    Data:
+      additionalProperties: false
+      properties:
+        tables:
+          description: tables of the replicated state that hold it
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        what:
+          examples:
+            - 'Clusters and nodes: names, addresses and health'
+          type: string
+      required:
+        - what
+        - tables
+      type: object
     DataGrant:
       additionalProperties: false
       properties:
@@ -5176,6 +5358,13 @@ components:
           examples:
             - 2027-01
           type: string
+        unreachable:
+          description: tenants whose application certificates are not counted, because they are readable only in their regions
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - month
         - days
@@ -5319,6 +5508,25 @@ components:
       required:
         - path
         - paged
+      type: object
+    ExposedIssuer:
+      additionalProperties: false
+      properties:
+        name:
+          examples:
+            - tenants/acme/authorities/internal/issuers/eu-1
+          type: string
+        remedy:
+          description: how to replace the key
+          examples:
+            - csm ca rekey internal/eu-1
+          type: string
+        root:
+          type: boolean
+      required:
+        - name
+        - root
+        - remedy
       type: object
     Factor:
       additionalProperties: false
@@ -5830,6 +6038,20 @@ components:
           type: string
       required:
         - reason
+      type: object
+    Holder:
+      additionalProperties: false
+      properties:
+        controller:
+          examples:
+            - csm1
+          type: string
+        ready:
+          description: it answers, is unsealed and follows a leader
+          type: boolean
+      required:
+        - controller
+        - ready
       type: object
     HostNames:
       additionalProperties: false
@@ -6567,6 +6789,9 @@ components:
           type:
             - array
             - "null"
+        withheld:
+          description: 'its names are left out: its tenant''s key is in other regions or shredded, or Cassandra does not return it'
+          type: boolean
       required:
         - name
         - uid
@@ -7170,6 +7395,144 @@ components:
       required:
         - items
         - more
+      type: object
+    Ledger:
+      additionalProperties: false
+      properties:
+        conditions:
+          items:
+            $ref: '#/components/schemas/Condition'
+          type:
+            - array
+            - "null"
+        controllers:
+          items:
+            $ref: '#/components/schemas/LedgerAccess'
+          type:
+            - array
+            - "null"
+        job:
+          description: an unfinished migration or verification
+          examples:
+            - system/jobs/ledger-4f2a9c1e
+          type: string
+        keyspace:
+          description: as the answering controller is configured
+          examples:
+            - csm
+          type: string
+        name:
+          examples:
+            - system/ledger
+          type: string
+        outbox:
+          $ref: '#/components/schemas/LedgerOutbox'
+        phase:
+          description: the kind, or a migration
+          enum:
+            - embedded
+            - migrating-to-cassandra
+            - cassandra
+            - migrating-to-embedded
+          type: string
+        problem:
+          description: why the answering controller is not connected
+          examples:
+            - the ring is unreachable
+          type: string
+        sinceTime:
+          description: when the phase began; absent if the ledger was never migrated
+          format: date-time
+          type: string
+      required:
+        - name
+        - phase
+        - outbox
+        - controllers
+        - conditions
+      type: object
+    LedgerAccess:
+      additionalProperties: false
+      properties:
+        controller:
+          examples:
+            - csm1
+          type: string
+        problem:
+          description: absent if it can read the ledger
+          examples:
+            - ledger-unreachable
+          type: string
+        sinceTime:
+          format: date-time
+          type: string
+      required:
+        - controller
+      type: object
+    LedgerMigration:
+      additionalProperties: false
+      properties:
+        abandonMissing:
+          description: 'to embedded only: give up the certificate bodies that Cassandra has lost'
+          type: boolean
+        reason:
+          description: required with abandonMissing
+          examples:
+            - the state outgrew its disk
+          maxLength: 1024
+          type: string
+        to:
+          enum:
+            - embedded
+            - cassandra
+          examples:
+            - cassandra
+          type: string
+      required:
+        - to
+      type: object
+    LedgerOutbox:
+      additionalProperties: false
+      properties:
+        certificates:
+          examples:
+            - 12
+          format: int64
+          type: integer
+        limit:
+          description: at this number, application certificates are refused
+          examples:
+            - 100000
+          format: int64
+          type: integer
+        oldestTime:
+          description: when the oldest of them was issued
+          format: date-time
+          type: string
+      required:
+        - certificates
+        - limit
+      type: object
+    LedgerSchema:
+      additionalProperties: false
+      properties:
+        keyspace:
+          description: statements that create the keyspace and its tables
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        role:
+          description: statements that let the controllers log in and use them; a password is set apart
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - keyspace
+        - role
       type: object
     Left:
       additionalProperties: false
@@ -8682,6 +9045,14 @@ components:
           type: string
         quota:
           $ref: '#/components/schemas/Quota'
+        regions:
+          description: 'bind the tenant to these regions; default: none'
+          items:
+            type: string
+          maxItems: 16
+          type:
+            - array
+            - "null"
       required:
         - id
       type: object
@@ -9107,6 +9478,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9128,6 +9506,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9149,6 +9534,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9170,6 +9562,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9191,6 +9590,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9212,6 +9618,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9233,6 +9646,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9254,6 +9674,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9275,6 +9702,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9296,6 +9730,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9317,6 +9758,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9338,6 +9786,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9359,6 +9814,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9380,6 +9842,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9401,6 +9870,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9422,6 +9898,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9443,6 +9926,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9464,6 +9954,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9485,6 +9982,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9506,6 +10010,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9527,6 +10038,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9548,6 +10066,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9569,6 +10094,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9590,6 +10122,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9611,6 +10150,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9632,6 +10178,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9653,6 +10206,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9674,6 +10234,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9695,6 +10262,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9716,6 +10290,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9737,6 +10318,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9758,6 +10346,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9779,6 +10374,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9800,6 +10402,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9821,6 +10430,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9842,6 +10458,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9863,6 +10486,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9884,6 +10514,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9905,6 +10542,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9926,6 +10570,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9947,6 +10598,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9968,6 +10626,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -9989,6 +10654,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10010,6 +10682,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10031,6 +10710,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10052,6 +10738,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10073,6 +10766,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10094,6 +10794,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10115,6 +10822,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10136,6 +10850,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10157,6 +10878,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10178,6 +10906,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10199,6 +10934,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10220,6 +10962,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10241,6 +10990,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10262,6 +11018,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10283,6 +11046,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10304,6 +11074,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10325,6 +11102,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10346,6 +11130,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10367,6 +11158,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10388,6 +11186,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10409,6 +11214,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10430,6 +11242,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10451,6 +11270,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10472,6 +11298,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10493,6 +11326,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10514,6 +11354,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10535,6 +11382,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -10556,6 +11410,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - items
         - revision
@@ -12544,6 +13405,73 @@ components:
       required:
         - region
       type: object
+    Residency:
+      additionalProperties: false
+      properties:
+        exposedIssuers:
+          description: active CAs whose keys controllers outside could open before the binding
+          items:
+            $ref: '#/components/schemas/ExposedIssuer'
+          type:
+            - array
+            - "null"
+        holders:
+          description: controllers in the regions that have the tenant's keys
+          items:
+            $ref: '#/components/schemas/Holder'
+          type:
+            - array
+            - "null"
+        name:
+          examples:
+            - tenants/acme/residency
+          type: string
+        pending:
+          description: what the holders have yet to do
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        protected:
+          description: what only the holders of a bound tenant can read
+          items:
+            $ref: '#/components/schemas/Data'
+          type:
+            - array
+            - "null"
+        readable:
+          description: what every controller holds in readable form, even of a bound tenant
+          items:
+            $ref: '#/components/schemas/Data'
+          type:
+            - array
+            - "null"
+        readableCertificates:
+          description: application certificates in the state that every controller can read
+          format: int64
+          type: integer
+        regions:
+          description: 'empty if the tenant is not bound: then every controller can read all its data'
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        since:
+          description: when the regions last changed
+          format: date-time
+          type: string
+      required:
+        - name
+        - regions
+        - holders
+        - pending
+        - exposedIssuers
+        - readableCertificates
+        - protected
+        - readable
+      type: object
     ResumeBody:
       additionalProperties: false
       properties:
@@ -12578,6 +13506,9 @@ components:
         audit:
           $ref: '#/components/schemas/ArchiveUsage'
           description: archived audit events
+        bucket:
+          $ref: '#/components/schemas/ArchiveBucket'
+          description: the further copy of the archive, as configured on the controller that answers
         certificates:
           $ref: '#/components/schemas/ArchiveUsage'
           description: archived certificates
@@ -15555,6 +16486,13 @@ components:
         quota:
           $ref: '#/components/schemas/Quota'
           description: a missing field means no limit
+        regions:
+          description: regions that the tenant is bound to
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         revision:
           format: int64
           minimum: 0
@@ -15578,6 +16516,27 @@ components:
         - state
         - clusters
         - quota
+      type: object
+    TenantBinding:
+      additionalProperties: false
+      properties:
+        reason:
+          examples:
+            - contract requires the EU
+          maxLength: 1024
+          minLength: 1
+          type: string
+        regions:
+          description: all regions of the tenant; empty to remove the binding
+          items:
+            type: string
+          maxItems: 16
+          type:
+            - array
+            - "null"
+      required:
+        - regions
+        - reason
       type: object
     TenantExport:
       additionalProperties: false
@@ -15604,6 +16563,35 @@ components:
         - exportTime
         - revision
         - parts
+      type: object
+    TenantKeyRecovery:
+      additionalProperties: false
+      properties:
+        reason:
+          examples:
+            - contract requires the EU
+          maxLength: 1024
+          minLength: 1
+          type: string
+        recoveryShare:
+          description: the line in the file of the recovery share; it is not stored
+          examples:
+            - csm-recovery-1:AAAA
+          maxLength: 4096
+          minLength: 1
+          type: string
+        regions:
+          description: all regions of the tenant; empty to remove the binding
+          items:
+            type: string
+          maxItems: 16
+          type:
+            - array
+            - "null"
+      required:
+        - recoveryShare
+        - regions
+        - reason
       type: object
     TenantReason:
       additionalProperties: false
@@ -18359,15 +19347,7 @@ paths:
       operationId: getCustody
       parameters:
         - $ref: '#/components/parameters/consistency'
-        - description: full name of a certificate, a key or an issuer
-          explode: false
-          in: query
-          name: name
-          required: true
-          schema:
-            maxLength: 512
-            minLength: 1
-            type: string
+        - $ref: '#/components/parameters/name'
       responses:
         "200":
           content:
@@ -18981,7 +19961,10 @@ paths:
       x-csm-permission: systemRotation:plan
   /v1/system/backups:
     get:
-      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
+      description: |-
+        `orderBy=name desc` lists the newest first.
+
+        With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.
       operationId: listBackups
       parameters:
         - $ref: '#/components/parameters/consistency'
@@ -19018,7 +20001,7 @@ paths:
       security:
         - bearer: []
         - administrator: []
-      summary: List recorded backups, and other backups in the folder of the controller that answers
+      summary: List recorded backups, and other backups in the folder or bucket of the controller that answers
       tags:
         - backups
       x-csm-permission: backup:list
@@ -20960,6 +21943,176 @@ paths:
       tags:
         - keys
       x-csm-permission: kek:rotate
+  /v1/system/ledger:
+    get:
+      operationId: getLedger
+      parameters:
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Ledger'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get the kind of the ledger and the state of its outbox
+      tags:
+        - ledger
+      x-csm-permission: ledger:get
+  /v1/system/ledger/schema:
+    get:
+      operationId: getLedgerSchema
+      parameters:
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/LedgerSchema'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get the CQL that prepares a ring for the ledger
+      tags:
+        - ledger
+      x-csm-permission: ledgerSchema:get
+  /v1/system/ledger:migrate:
+    post:
+      operationId: migrateLedger
+      parameters:
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      requestBody:
+        content:
+          application/json:
+            example:
+              to: cassandra
+            schema:
+              $ref: '#/components/schemas/LedgerMigration'
+        required: true
+      responses:
+        "200":
+          content:
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: the plan, with planOnly=true
+        "202":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Job'
+          description: Accepted
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Start a job that moves the ledger to or from Cassandra
+      tags:
+        - ledger
+      x-csm-permission: ledger:migrate
+  /v1/system/ledger:verify:
+    post:
+      operationId: verifyLedger
+      parameters:
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      responses:
+        "202":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Job'
+          description: Accepted
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Start a job that checks every certificate on Cassandra
+      tags:
+        - ledger
+      x-csm-permission: ledger:migrate
   /v1/system/legalHolds:
     get:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
@@ -24945,6 +26098,42 @@ paths:
       tags:
         - audit
       x-csm-permission: auditEntry:list
+  /v1/tenants/{tenant}/auditEntries:custody:
+    get:
+      description: For a tenant that is bound to regions, a controller there answers.
+      operationId: getTenantCustody
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/name'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/AuditCustody'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get the chain of custody of a tenant's key or certificate
+      tags:
+        - audit
+      x-csm-permission: auditEntry:list
   /v1/tenants/{tenant}/authorities:
     get:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
@@ -26979,6 +28168,63 @@ paths:
       tags:
         - certificates
       x-csm-permission: certificateKey:take
+  /v1/tenants/{tenant}/certificates:batchIssue:
+    post:
+      description: Each request is checked, counted and audited as by :issue, and succeeds or fails alone. The status is 200 even if all fail. A request that needs a second person's approval is refused.
+      operationId: batchIssueCertificates
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example:
+              requests:
+                - authority: root
+                  csr: |
+                    -----BEGIN CERTIFICATE REQUEST-----
+                    MIIB…
+                    -----END CERTIFICATE REQUEST-----
+            schema:
+              $ref: '#/components/schemas/BatchIssueBody'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/BatchIssued'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Issue up to 100 certificates from CSRs
+      tags:
+        - certificates
+      x-csm-permission: certificate:issue
   /v1/tenants/{tenant}/certificates:challengeKey:
     post:
       description: Changes nothing. Any controller takes the answer, with :issue.
@@ -35113,6 +36359,40 @@ paths:
       tags:
         - requests
       x-csm-permission: request:deny
+  /v1/tenants/{tenant}/residency:
+    get:
+      operationId: getResidency
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Residency'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Show a tenant's regions, and what is readable outside them
+      tags:
+        - tenants
+      x-csm-permission: tenant:get
   /v1/tenants/{tenant}/retention:
     get:
       operationId: getRetention
@@ -37434,6 +38714,64 @@ paths:
       tags:
         - trustRules
       x-csm-permission: trustRule:update
+  /v1/tenants/{tenant}:bind:
+    post:
+      operationId: bindTenant
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      requestBody:
+        content:
+          application/json:
+            example:
+              reason: contract requires the EU
+              regions:
+                - eu-west-1
+            schema:
+              $ref: '#/components/schemas/TenantBinding'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Residency'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Bind a tenant to regions, change them, or remove the binding
+      tags:
+        - tenants
+      x-csm-permission: tenant:bind
   /v1/tenants/{tenant}:delete:
     post:
       operationId: deleteTenant
@@ -37593,6 +38931,65 @@ paths:
       tags:
         - tenants
       x-csm-permission: tenant:freeze
+  /v1/tenants/{tenant}:recoverKeys:
+    post:
+      operationId: recoverTenantKeys
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      requestBody:
+        content:
+          application/json:
+            example:
+              reason: contract requires the EU
+              recoveryShare: csm-recovery-1:AAAA
+              regions:
+                - eu-west-1
+            schema:
+              $ref: '#/components/schemas/TenantKeyRecovery'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Residency'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Bind a tenant whose controllers are lost, with the recovery share; send it to a controller in the new regions
+      tags:
+        - tenants
+      x-csm-permission: tenant:bind
   /v1/tenants/{tenant}:resume:
     post:
       operationId: resumeTenant

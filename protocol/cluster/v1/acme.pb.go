@@ -640,7 +640,7 @@ type CreateAcmeOrder struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Id      string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Account string                 `protobuf:"bytes,2,opt,name=account,proto3" json:"account,omitempty"`
-	// DNS names and IP addresses.
+	// DNS names and IP addresses. For a tenant that is bound to regions, each is sealed.
 	Names []string `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`
 	// The certificate that the order replaces, as RFC 9773 identifies it.
 	Replaces      string `protobuf:"bytes,4,opt,name=replaces,proto3" json:"replaces,omitempty"`
@@ -885,7 +885,7 @@ const file_cluster_v1_acme_proto_rawDesc = "" +
 	"\x0fCreateAcmeOrder\x12\x16\n" +
 	"\x02id\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x02id\x12 \n" +
 	"\aaccount\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b?R\aaccount\x12\x1f\n" +
-	"\x05names\x18\x03 \x03(\tB\t\xea\xe0\x18\x05\b\xfd\x01\x10@R\x05names\x12#\n" +
+	"\x05names\x18\x03 \x03(\tB\t\xea\xe0\x18\x05\b\x80\x04\x10@R\x05names\x12#\n" +
 	"\breplaces\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\breplaces\"\xd2\x01\n" +
 	"\x17DecideAcmeAuthorization\x12\x1c\n" +
 	"\x05order\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x05order\x12\x14\n" +
@@ -893,7 +893,7 @@ const file_cluster_v1_acme_proto_rawDesc = "" +
 	"\x06status\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x06status\x12$\n" +
 	"\tchallenge\x18\x04 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\tchallenge\x12\x1c\n" +
 	"\x05error\x18\x05 \x01(\tB\x06\xea\xe0\x18\x02\b R\x05error\x12\x1f\n" +
-	"\x06detail\x18\x06 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06detail\"\v\n" +
+	"\x06detail\x18\x06 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x10R\x06detail\"\v\n" +
 	"\tPruneAcme2e\n" +
 	"\vAcmeService\x12V\n" +
 	"\vRedeemNonce\x12\".csm.cluster.v1.RedeemNonceRequest\x1a#.csm.cluster.v1.RedeemNonceResponseBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"

@@ -226,7 +226,7 @@ func (x *InitialiseKeyring) GetWraps() []*DekWrap {
 	return nil
 }
 
-// WrapDeks gives one recipient every data encryption key.
+// WrapDeks gives one recipient data encryption keys.
 type WrapDeks struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Wraps         []*DekWrap             `protobuf:"bytes,1,rep,name=wraps,proto3" json:"wraps,omitempty"`

@@ -48,7 +48,10 @@ func TestACertificateIsRevokedBySerialThenForAGraverReason(t *testing.T) {
 	u := newUser(t)
 	_, c := u.issued(u.w.CSR("app.example"))
 	serial := c["serial"].(string)
-	u.ok(u.run("certificate", "revoke", "serial="+strings.ToUpper(serial), "--why", "superseded", "--yes"))
+	u.ok(u.run("certificate", "revoke", "serial="+strings.ToUpper(serial), "--why", "superseded", "--reason", "INC-7", "--yes"))
+	if events := u.auditEntries("--action", "certificate.revoke"); len(events) != 1 || events[0].Reason != "INC-7" {
+		t.Errorf("the audit log has %+v", events)
+	}
 	r := u.ok(u.run("certificate", "revoke", "0x"+serial, "--why", "keyCompromise", "--yes"))
 	if got := u.reason(c); got != "keyCompromise" || !strings.Contains(r.err, "revoked before") {
 		t.Errorf("%v; %s", got, r.err)

@@ -249,7 +249,7 @@ func (m Methods) GetSystemAuthority(ctx context.Context, authority string, opts 
 	return callJSON[Authority](ctx, m, "GET", fillPath("/v1/system/authorities/%s", authority), nil, opts)
 }
 
-// ListBackups: List recorded backups, and other backups in the folder of the controller that answers.
+// ListBackups: List recorded backups, and other backups in the folder or bucket of the controller that answers.
 func (m Methods) ListBackups(ctx context.Context, opts ...option.Option) iter.Seq2[Backup, error] {
 	return callPages[Backup](ctx, m, "GET", "/v1/system/backups", nil, opts)
 }
@@ -462,6 +462,26 @@ func (m Methods) ReplaceRecoveryKey(ctx context.Context, body ReplaceRecoveryKey
 // RotateKeks: Have controllers replace their key encryption keys. Each does it by itself, as soon as it is open.
 func (m Methods) RotateKeks(ctx context.Context, body RotateKeksRequest, opts ...option.Option) error {
 	return callEmpty(ctx, m, "POST", "/v1/system/keks:rotate", body, opts)
+}
+
+// GetLedger: Get the kind of the ledger and the state of its outbox.
+func (m Methods) GetLedger(ctx context.Context, opts ...option.Option) (*Ledger, error) {
+	return callJSON[Ledger](ctx, m, "GET", "/v1/system/ledger", nil, opts)
+}
+
+// GetLedgerSchema: Get the CQL that prepares a ring for the ledger.
+func (m Methods) GetLedgerSchema(ctx context.Context, opts ...option.Option) (*LedgerSchema, error) {
+	return callJSON[LedgerSchema](ctx, m, "GET", "/v1/system/ledger/schema", nil, opts)
+}
+
+// MigrateLedger: Start a job that moves the ledger to or from Cassandra.
+func (m Methods) MigrateLedger(ctx context.Context, body LedgerMigration, opts ...option.Option) (*Job, error) {
+	return callJSON[Job](ctx, m, "POST", "/v1/system/ledger:migrate", body, opts)
+}
+
+// VerifyLedger: Start a job that checks every certificate on Cassandra.
+func (m Methods) VerifyLedger(ctx context.Context, opts ...option.Option) (*Job, error) {
+	return callJSON[Job](ctx, m, "POST", "/v1/system/ledger:verify", nil, opts)
 }
 
 // ListSystemLegalHolds: List the legal holds of the system.
@@ -889,6 +909,11 @@ func (m Methods) ListTenantAuditEntries(ctx context.Context, tenant string, opts
 	return callPages[AuditEntry](ctx, m, "GET", fillPath("/v1/tenants/%s/auditEntries", tenant), nil, opts)
 }
 
+// GetTenantCustody: Get the chain of custody of a tenant's key or certificate. For option.Query: name (required).
+func (m Methods) GetTenantCustody(ctx context.Context, tenant string, opts ...option.Option) (*AuditCustody, error) {
+	return callJSON[AuditCustody](ctx, m, "GET", fillPath("/v1/tenants/%s/auditEntries:custody", tenant), nil, opts)
+}
+
 // ListAuthorities: List a tenant's authorities.
 func (m Methods) ListAuthorities(ctx context.Context, tenant string, opts ...option.Option) iter.Seq2[Authority, error] {
 	return callPages[Authority](ctx, m, "GET", fillPath("/v1/tenants/%s/authorities", tenant), nil, opts)
@@ -1077,6 +1102,11 @@ func (m Methods) RevokeCertificate(ctx context.Context, tenant, certificate stri
 // TakeCertificateKey: Take the private key that a controller made for a certificate, once.
 func (m Methods) TakeCertificateKey(ctx context.Context, tenant, certificate string, body TakeKeyBody, opts ...option.Option) (*TakenKey, error) {
 	return callJSON[TakenKey](ctx, m, "POST", fillPath("/v1/tenants/%s/certificates/%s:takeKey", tenant, certificate), body, opts)
+}
+
+// BatchIssueCertificates: Issue up to 100 certificates from CSRs.
+func (m Methods) BatchIssueCertificates(ctx context.Context, tenant string, body BatchIssueBody, opts ...option.Option) (*BatchIssued, error) {
+	return callJSON[BatchIssued](ctx, m, "POST", fillPath("/v1/tenants/%s/certificates:batchIssue", tenant), body, opts)
 }
 
 // ChallengeKey: Ask for a proof that you have a private key of ML-KEM, which cannot sign a CSR.
@@ -1884,6 +1914,11 @@ func (m Methods) DenyRequest(ctx context.Context, tenant, request string, body W
 	return callJSON[JoinRequest](ctx, m, "POST", fillPath("/v1/tenants/%s/requests/%s:deny", tenant, request), body, opts)
 }
 
+// GetResidency: Show a tenant's regions, and what is readable outside them.
+func (m Methods) GetResidency(ctx context.Context, tenant string, opts ...option.Option) (*Residency, error) {
+	return callJSON[Residency](ctx, m, "GET", fillPath("/v1/tenants/%s/residency", tenant), nil, opts)
+}
+
 // GetRetention: Get the retention periods of a tenant.
 func (m Methods) GetRetention(ctx context.Context, tenant string, opts ...option.Option) (*Retention, error) {
 	return callJSON[Retention](ctx, m, "GET", fillPath("/v1/tenants/%s/retention", tenant), nil, opts)
@@ -2114,6 +2149,11 @@ func (m Methods) UpdateTrustRule(ctx context.Context, tenant, trustRule string, 
 	return callJSON[TrustRule](ctx, m, "POST", fillPath("/v1/tenants/%s/trustRules/%s:update", tenant, trustRule), body, opts)
 }
 
+// BindTenant: Bind a tenant to regions, change them, or remove the binding.
+func (m Methods) BindTenant(ctx context.Context, tenant string, body TenantBinding, opts ...option.Option) (*Residency, error) {
+	return callJSON[Residency](ctx, m, "POST", fillPath("/v1/tenants/%s:bind", tenant), body, opts)
+}
+
 // DeleteTenant: Delete a suspended tenant without clusters, and destroy its keys; this cannot be undone.
 func (m Methods) DeleteTenant(ctx context.Context, tenant string, body TenantReason, opts ...option.Option) error {
 	return callEmpty(ctx, m, "POST", fillPath("/v1/tenants/%s:delete", tenant), body, opts)
@@ -2127,6 +2167,11 @@ func (m Methods) ExportTenant(ctx context.Context, tenant string, opts ...option
 // FreezeTenant: Stop all changes on the nodes of a tenant.
 func (m Methods) FreezeTenant(ctx context.Context, tenant string, body Why, opts ...option.Option) (*Tenant, error) {
 	return callJSON[Tenant](ctx, m, "POST", fillPath("/v1/tenants/%s:freeze", tenant), body, opts)
+}
+
+// RecoverTenantKeys: Bind a tenant whose controllers are lost, with the recovery share; send it to a controller in the new regions.
+func (m Methods) RecoverTenantKeys(ctx context.Context, tenant string, body TenantKeyRecovery, opts ...option.Option) (*Residency, error) {
+	return callJSON[Residency](ctx, m, "POST", fillPath("/v1/tenants/%s:recoverKeys", tenant), body, opts)
 }
 
 // ResumeTenant: End the suspension of a tenant.

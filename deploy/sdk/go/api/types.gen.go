@@ -309,12 +309,18 @@ type ApproveControllerRequest struct {
 	Fingerprint string `json:"fingerprint"` // SHA-256 of its public key, as the joining controller prints it
 }
 
+type ArchiveBucket struct {
+	LockMode   string `json:"lockMode,omitzero"`   // (known values: governance, compliance)
+	LockPeriod string `json:"lockPeriod,omitzero"` // how long a copy cannot be deleted after it was written
+}
+
 type ArchiveSegment struct {
 	CreateTime time.Time `json:"createTime"`
 	Kind       string    `json:"kind"` // (known values: certificates, audit, audit-hashes)
 	Name       string    `json:"name"`
 	NewestTime time.Time `json:"newestTime"`      // latest one; the retention period of the segment counts from it
 	OldestTime time.Time `json:"oldestTime"`      // earliest expiry of a certificate, or time of an event
+	Place      string    `json:"place"`           // where the file is (known values: controllers, cassandra)
 	Records    int64     `json:"records"`         // a record of audit-hashes covers 256 events
 	Size       int64     `json:"size"`            // bytes
 	State      string    `json:"state"`           // shredded: its key was destroyed (known values: stored, shredded)
@@ -393,6 +399,7 @@ type AuditEntry struct {
 	Resource      string            `json:"resource,omitzero"`
 	Result        string            `json:"result"`            // (known values: ok, denied, refused, failed)
 	Revision      int64             `json:"revision"`          // raft index of the command that recorded it
+	Sealed        bool              `json:"sealed,omitzero"`   // its reason, message or values are left out, because its tenant's key is in other regions or shredded
 	Security      bool              `json:"security,omitzero"` // of interest to a security team
 	Seq           int64             `json:"seq,omitzero"`      // position in the log, for proofs; absent until an upgrade has sealed the entry
 	Severity      string            `json:"severity"`          // (known values: info, low, medium, high, critical)
@@ -438,21 +445,56 @@ type Authority struct {
 }
 
 type Backup struct {
-	Controller string    `json:"controller"` // that wrote it
-	CreateTime time.Time `json:"createTime"`
-	ETag       string    `json:"etag"`
-	Index      int64     `json:"index"`    // of the newest entry in it
-	Location   string    `json:"location"` // file on that controller, or on what it mounts
-	Name       string    `json:"name"`
-	Problem    string    `json:"problem,omitzero"`
-	Revision   int64     `json:"revision"`
-	Scheduled  bool      `json:"scheduled"`
-	SHA256     string    `json:"sha256,omitzero"`
-	Size       int64     `json:"size"`  // bytes
-	State      string    `json:"state"` // (known values: running, ready, failed)
-	UID        string    `json:"uid"`
-	VerifyTime time.Time `json:"verifyTime,omitzero"` // when it was last decrypted, restored for a trial and read to its end
-	Version    string    `json:"version,omitzero"`    // of the controller that wrote it
+	Controller string      `json:"controller"` // that wrote it
+	CreateTime time.Time   `json:"createTime"`
+	ETag       string      `json:"etag"`
+	Index      int64       `json:"index"`         // of the newest entry in it
+	Location   string      `json:"location"`      // file on that controller, or on what it mounts, or s3://BUCKET/KEY
+	Lock       *BackupLock `json:"lock,omitzero"` // object lock that keeps the file from being deleted now
+	Name       string      `json:"name"`
+	Problem    string      `json:"problem,omitzero"`
+	Revision   int64       `json:"revision"`
+	Scheduled  bool        `json:"scheduled"`
+	SHA256     string      `json:"sha256,omitzero"`
+	Size       int64       `json:"size"`  // bytes
+	State      string      `json:"state"` // (known values: running, ready, failed)
+	UID        string      `json:"uid"`
+	VerifyTime time.Time   `json:"verifyTime,omitzero"` // when it was last decrypted, restored for a trial and read to its end
+	Version    string      `json:"version,omitzero"`    // of the controller that wrote it
+}
+
+type BackupLock struct {
+	ExpireTime time.Time `json:"expireTime,omitzero"`
+	LegalHold  bool      `json:"legalHold,omitzero"` // the store's own legal hold, which has no end
+	Mode       string    `json:"mode,omitzero"`      // (known values: governance, compliance)
+}
+
+type BatchIssueBody struct {
+	Requests []BatchIssueRequest `json:"requests"`
+}
+
+type BatchIssueRequest struct {
+	Authority string   `json:"authority"` // name or id
+	CSR       string   `json:"csr"`       // one PKCS#10 request: PEM, or base64 of PEM or DER
+	DNS       []string `json:"dns,omitzero"`
+	IPs       []string `json:"ips,omitzero"`
+	Region    *string  `json:"region,omitzero"`    // prefer the issuer of this region; default the region of the controller
+	Renews    *string  `json:"renews,omitzero"`    // name or id of the certificate that this one replaces
+	RequestID *string  `json:"requestId,omitzero"` // makes a repeat return the same certificate, in any batch or as the Idempotency-Key of :issue. Default: derived from the batch's Idempotency-Key and the position
+	Subject   *string  `json:"subject,omitzero"`   // common name
+	Template  *string  `json:"template,omitzero"`  // application, server, or a template of the tenant. Default server when the request asks for serverAuth, else application
+	URIs      []string `json:"uris,omitzero"`
+	Validity  *string  `json:"validity,omitzero"` // time span; the template's default when empty
+}
+
+type BatchIssueResult struct {
+	Certificate *IssuedCertificate `json:"certificate,omitzero"`
+	Error       *Problem           `json:"error,omitzero"`
+	RequestID   string             `json:"requestId,omitzero"` // as in the request
+}
+
+type BatchIssued struct {
+	Results []BatchIssueResult `json:"results"` // one for each request, in the same order
 }
 
 type BeginWebauthnLoginRequest struct {
@@ -584,6 +626,7 @@ type Certificate struct {
 	UID             string            `json:"uid"`                      // SHA-256 of the DER in hex
 	UpdateTime      time.Time         `json:"updateTime"`
 	URIs            []string          `json:"uris,omitzero"`
+	Withheld        bool              `json:"withheld,omitzero"` // its names are left out: its tenant's key is in other regions or shredded, or Cassandra does not return it
 }
 
 type CertificateKey struct {
@@ -686,7 +729,7 @@ type ChannelRule struct {
 	Resources []string `json:"resources,omitzero"` // full names; each includes what is below it
 	Severity  *string  `json:"severity,omitzero"`  // at least info, low, medium, high or critical; the default depends on the type of the channel
 	Tenants   []string `json:"tenants,omitzero"`
-	Types     []string `json:"types,omitzero"` // types of events, their nouns, or types of alerts
+	Types     []string `json:"types,omitzero"` // types of events, their nouns, or types of alerts as alert:TYPE
 }
 
 type ChannelTest struct {
@@ -961,6 +1004,11 @@ type DailyFiguresList struct {
 	Days []DailyFigures `json:"days"` // oldest first; a day on which no controller led is missing
 }
 
+type Data struct {
+	Tables []string `json:"tables"` // tables of the replicated state that hold it
+	What   string   `json:"what"`
+}
+
 type DataGrant struct {
 	Keyspace    string   `json:"keyspace"` // * for all keyspaces
 	Permissions []string `json:"permissions"`
@@ -1199,8 +1247,9 @@ type Expiry struct {
 }
 
 type ExpiryCalendar struct {
-	Days  []ExpiryDay `json:"days"` // only days on which a certificate expires
-	Month string      `json:"month"`
+	Days        []ExpiryDay `json:"days"` // only days on which a certificate expires
+	Month       string      `json:"month"`
+	Unreachable []string    `json:"unreachable,omitzero"` // tenants whose application certificates are not counted, because they are readable only in their regions
 }
 
 type ExpiryDay struct {
@@ -1242,6 +1291,12 @@ type ExportBody struct {
 type ExportPart struct {
 	Paged bool   `json:"paged"` // it takes pageSize and pageToken
 	Path  string `json:"path"`  // below the tenant's name; * stands for each item of the collection before it
+}
+
+type ExposedIssuer struct {
+	Name   string `json:"name"`
+	Remedy string `json:"remedy"` // how to replace the key
+	Root   bool   `json:"root"`
 }
 
 type Factor struct {
@@ -1404,6 +1459,11 @@ type HeldRequest struct {
 
 type HoldRelease struct {
 	Reason string `json:"reason"`
+}
+
+type Holder struct {
+	Controller string `json:"controller"`
+	Ready      bool   `json:"ready"` // it answers, is unsealed and follows a leader
 }
 
 type HostNames struct {
@@ -1605,6 +1665,7 @@ type IssuedCertificate struct {
 	UpdateTime      time.Time         `json:"updateTime"`
 	URIs            []string          `json:"uris,omitzero"`
 	Warnings        []string          `json:"warnings,omitzero"` // peers that refuse this certificate
+	Withheld        bool              `json:"withheld,omitzero"` // its names are left out: its tenant's key is in other regions or shredded, or Cassandra does not return it
 }
 
 type Issuer struct {
@@ -1760,6 +1821,41 @@ type KeyChange struct {
 type KeyListBody struct {
 	Items []TokenKey `json:"items"`
 	More  bool       `json:"more"` // the token holds more keys than are listed
+}
+
+type Ledger struct {
+	Conditions  []Condition    `json:"conditions"`
+	Controllers []LedgerAccess `json:"controllers"`
+	Job         string         `json:"job,omitzero"`      // an unfinished migration or verification
+	Keyspace    string         `json:"keyspace,omitzero"` // as the answering controller is configured
+	Name        string         `json:"name"`
+	Outbox      LedgerOutbox   `json:"outbox"`
+	Phase       string         `json:"phase"`              // the kind, or a migration (known values: embedded, migrating-to-cassandra, cassandra, migrating-to-embedded)
+	Problem     string         `json:"problem,omitzero"`   // why the answering controller is not connected
+	SinceTime   time.Time      `json:"sinceTime,omitzero"` // when the phase began; absent if the ledger was never migrated
+}
+
+type LedgerAccess struct {
+	Controller string    `json:"controller"`
+	Problem    string    `json:"problem,omitzero"` // absent if it can read the ledger
+	SinceTime  time.Time `json:"sinceTime,omitzero"`
+}
+
+type LedgerMigration struct {
+	AbandonMissing *bool   `json:"abandonMissing,omitzero"` // to embedded only: give up the certificate bodies that Cassandra has lost
+	Reason         *string `json:"reason,omitzero"`         // required with abandonMissing
+	To             string  `json:"to"`                      // (known values: embedded, cassandra)
+}
+
+type LedgerOutbox struct {
+	Certificates int64     `json:"certificates"`
+	Limit        int64     `json:"limit"`               // at this number, application certificates are refused
+	OldestTime   time.Time `json:"oldestTime,omitzero"` // when the oldest of them was issued
+}
+
+type LedgerSchema struct {
+	Keyspace []string `json:"keyspace"` // statements that create the keyspace and its tables
+	Role     []string `json:"role"`     // statements that let the controllers log in and use them; a password is set apart
 }
 
 type Left struct {
@@ -2145,9 +2241,10 @@ type NewScanRange struct {
 }
 
 type NewTenant struct {
-	DisplayName *string `json:"displayName,omitzero"`
-	ID          string  `json:"id"` // last segment of the tenant's name
-	Quota       *Quota  `json:"quota,omitzero"`
+	DisplayName *string  `json:"displayName,omitzero"`
+	ID          string   `json:"id"` // last segment of the tenant's name
+	Quota       *Quota   `json:"quota,omitzero"`
+	Regions     []string `json:"regions,omitzero"` // bind the tenant to these regions; default: none
 }
 
 type NewTrustRule struct {
@@ -2804,6 +2901,18 @@ type RequestIssuerRequest struct {
 	Signatures    *string `json:"signatures,omitzero"` // hybrid: the request names a post-quantum key in the extension 2.5.29.72, which the external CA must copy; default that of the root, or classical (known values: hybrid, classical)
 }
 
+type Residency struct {
+	ExposedIssuers       []ExposedIssuer `json:"exposedIssuers"` // active CAs whose keys controllers outside could open before the binding
+	Holders              []Holder        `json:"holders"`        // controllers in the regions that have the tenant's keys
+	Name                 string          `json:"name"`
+	Pending              []string        `json:"pending"`              // what the holders have yet to do
+	Protected            []Data          `json:"protected"`            // what only the holders of a bound tenant can read
+	Readable             []Data          `json:"readable"`             // what every controller holds in readable form, even of a bound tenant
+	ReadableCertificates int64           `json:"readableCertificates"` // application certificates in the state that every controller can read
+	Regions              []string        `json:"regions"`              // empty if the tenant is not bound: then every controller can read all its data
+	Since                time.Time       `json:"since,omitzero"`       // when the regions last changed
+}
+
 type ResumeBody struct {
 	Keep   *string `json:"keep,omitzero"`   // when two machines came with one identity: the one that stays, by the beginning of its hash
 	Reason *string `json:"reason,omitzero"` // for the audit entry
@@ -2814,15 +2923,16 @@ type ResumeRolloutRequest struct {
 }
 
 type Retention struct {
-	ArchiveAfter     string       `json:"archiveAfter"` // how long records stay in the state; the same for all tenants
-	Audit            ArchiveUsage `json:"audit"`        // archived audit events
-	Certificates     ArchiveUsage `json:"certificates"` // archived certificates
-	ETag             string       `json:"etag"`
-	Held             bool         `json:"held"`             // a legal hold stops all deletion
-	KeepAudit        string       `json:"keepAudit"`        // how long an audit event is kept
-	KeepCertificates string       `json:"keepCertificates"` // how long a certificate is kept after it expires
-	Name             string       `json:"name"`
-	Revision         int64        `json:"revision"` // raft index of the last change; 0 for the defaults
+	ArchiveAfter     string         `json:"archiveAfter"`    // how long records stay in the state; the same for all tenants
+	Audit            ArchiveUsage   `json:"audit"`           // archived audit events
+	Bucket           *ArchiveBucket `json:"bucket,omitzero"` // the further copy of the archive, as configured on the controller that answers
+	Certificates     ArchiveUsage   `json:"certificates"`    // archived certificates
+	ETag             string         `json:"etag"`
+	Held             bool           `json:"held"`             // a legal hold stops all deletion
+	KeepAudit        string         `json:"keepAudit"`        // how long an audit event is kept
+	KeepCertificates string         `json:"keepCertificates"` // how long a certificate is kept after it expires
+	Name             string         `json:"name"`
+	Revision         int64          `json:"revision"` // raft index of the last change; 0 for the defaults
 }
 
 type RetentionChange struct {
@@ -3583,11 +3693,17 @@ type Tenant struct {
 	ETag        string      `json:"etag"`
 	Frozen      *Freeze     `json:"frozen,omitzero"`
 	Name        string      `json:"name"`
-	Quota       Quota       `json:"quota"` // a missing field means no limit
+	Quota       Quota       `json:"quota"`            // a missing field means no limit
+	Regions     []string    `json:"regions,omitzero"` // regions that the tenant is bound to
 	Revision    int64       `json:"revision"`
 	State       string      `json:"state"` // a suspension hides a freeze; see frozen (known values: active, frozen, suspended)
 	Suspended   *Suspension `json:"suspended,omitzero"`
 	Usage       *Usage      `json:"usage,omitzero"` // missing for a caller with a role in only a part of the tenant
+}
+
+type TenantBinding struct {
+	Reason  string   `json:"reason"`
+	Regions []string `json:"regions"` // all regions of the tenant; empty to remove the binding
 }
 
 type TenantExport struct {
@@ -3595,6 +3711,12 @@ type TenantExport struct {
 	Parts      []ExportPart `json:"parts"`    // a collection comes before the collections of its items
 	Revision   int64        `json:"revision"` // state at the start; later changes may be part of the export
 	Tenant     Tenant       `json:"tenant"`
+}
+
+type TenantKeyRecovery struct {
+	Reason        string   `json:"reason"`
+	RecoveryShare string   `json:"recoveryShare"` // the line in the file of the recovery share; it is not stored
+	Regions       []string `json:"regions"`       // all regions of the tenant; empty to remove the binding
 }
 
 type TenantReason struct {

@@ -1,1 +1,0 @@
-import{L as e,R as t,_o as r}from"./index-o1dPZhlq.js";import{n}from"./BundleTable-DP-RHRIr.js";var i=r();function a(){return i.jsx(e,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(t,{children:i.jsx(n,{})})})}export{a as default};

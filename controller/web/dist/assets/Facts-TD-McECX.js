@@ -1,1 +1,0 @@
-import{$o as e,B as t,Ko as n,_o as r}from"./index-o1dPZhlq.js";var i=e(n(),1),a=r();function o({facts:e}){return a.jsx(`dl`,{className:t.facts,children:Object.entries(e).filter(([,e])=>e||e===0).map(([e,t])=>a.jsxs(i.Fragment,{children:[a.jsx(`dt`,{children:e}),a.jsx(`dd`,{children:t})]},e))})}export{o as t};

@@ -1,1 +1,0 @@
-import{L as e,R as t,Wn as o,_o as r,i,sa as a}from"./index-o1dPZhlq.js";import{n}from"./RingTable-DXjNfSON.js";var s=r();function c(){let r=a(o,i());return s.jsx(e,{title:`Rings`,description:`The Cassandra clusters whose certificates CSM manages.`,children:s.jsx(t,{children:s.jsx(n,{clusters:r})})})}export{c as default};

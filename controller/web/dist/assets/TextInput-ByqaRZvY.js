@@ -1,1 +1,0 @@
-import{Ha as e,_o as t,co as n,ho as r}from"./index-o1dPZhlq.js";var i=t(),a=n(t=>{let n=r([`Input`,`InputWrapper`,`TextInput`],null,t);return i.jsx(e,{component:`input`,...n,__staticSelector:`TextInput`})});a.classes=e.classes,a.displayName=`@mantine/core/TextInput`;export{a as t};
