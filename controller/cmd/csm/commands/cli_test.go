@@ -83,7 +83,7 @@ func (u user) exits(code int, r result) result {
 	return r
 }
 
-var changing = regexp.MustCompile(`[0-9a-f]{64}|csm[tj]_[A-Za-z0-9_-]+|sha256:\S+|\b[0-9a-f]{12}\b|\b[a-z2-7]{26}\b|https://127[0-9.:]+|applied: .*|-> \d+`)
+var changing = regexp.MustCompile(`[0-9a-f]{64}|csm[tj]_[A-Za-z0-9_-]+|sha256:\S+|\b[0-9a-f]{12}\b|\b[a-z2-7]{26}\b|https://127[0-9.:]+|applied: .*|-> \d+ *`)
 
 // golden compares got with a file in testdata, after blanking values that vary between runs.
 func (u user) golden(name, got string) {
@@ -100,7 +100,7 @@ func (u user) golden(name, got string) {
 		u.t.Fatal(err)
 	}
 	if got != string(want) {
-		u.t.Errorf("%s differs; go test ./controller/platform/cli -update writes it\ngot:\n%s\nwant:\n%s", path, got, want)
+		u.t.Errorf("%s differs; go test ./controller/cmd/csm/commands -update writes it\ngot:\n%s\nwant:\n%s", path, got, want)
 	}
 }
 
