@@ -57,8 +57,8 @@ func TestTheLastAdministratorCannotBeDisabled(t *testing.T) {
 	const bindings, password = "/v1/system/roleBindings", `"password":"tulip gravel moon tax"`
 	users := map[string]string{}
 	for _, name := range []string{"Jürgen", "bob"} {
-		users[name] = "/v1/" + ada.post(201, "/v1/system/users", `{"username":"`+name+`",`+password+`}`).text("name")
-		ada.post(201, bindings, `{"subject":"user:`+name+`","role":"administrator"}`)
+		users[name] = "/v1/" + ada.post(201, "/v1/system/users", `{"username":%q,%s}`, name, password).text("name")
+		ada.post(201, bindings, `{"subject":"user:%s","role":"administrator"}`, name)
 	}
 	ada.post(200, users["Jürgen"]+":disable", "{}")
 	if a := ada.do("POST", bindings+":revoke", `{"subject":"certificate:ada","role":"administrator"}`); a.status >= 300 {

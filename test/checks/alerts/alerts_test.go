@@ -63,7 +63,7 @@ func TestEachAlertHasATestAndARunbook(t *testing.T) {
 func TestEachMetricOfARuleIsOneThatAControllerGives(t *testing.T) {
 	var code strings.Builder
 	if err := filepath.WalkDir("../../../controller", func(path string, _ fs.DirEntry, err error) error {
-		if err == nil && strings.HasSuffix(path, "metrics.go") {
+		if err == nil && (strings.HasSuffix(path, "metrics.go") || strings.Contains(path, "/server/metrics/")) {
 			code.WriteString(read(t, path))
 		}
 		return err
