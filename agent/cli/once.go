@@ -161,7 +161,8 @@ func prepareOnce(cmd *cobra.Command, r tunnel.Request) (*setup.Host, error) {
 	if err != nil {
 		return nil, err
 	}
-	if h.Identity == nil && r.Token == "" {
+	// If the answer to a join was lost, the controller sends no new token. The stored token and key get the same identity again.
+	if h.Identity == nil && r.Token == "" && !state.HasNextKey(h.StateFolder()) {
 		return nil, notJoined
 	}
 	wait, cancel := context.WithTimeout(cmd.Context(), previousAgentWait)

@@ -1,6 +1,9 @@
 package state
 
-import "path/filepath"
+import (
+	"os"
+	"path/filepath"
+)
 
 // IdentityFile is the file that holds the identity of a state folder.
 func IdentityFile(dir string) string { return filepath.Join(dir, "identity.json") }
@@ -17,4 +20,13 @@ func ReadIdentity(dir string) (*Identity, error) {
 		return nil, unreadable("identity.json", dir, err)
 	}
 	return id, nil
+}
+
+// nextKeyFile holds the key of a join or renewal until its certificate is stored.
+const nextKeyFile = "next.key"
+
+// HasNextKey reports whether a join or renewal was begun in dir and not finished.
+func HasNextKey(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, nextKeyFile))
+	return err == nil
 }

@@ -310,7 +310,7 @@ func (f *Folder) SaveIdentity(i *Identity) error {
 	if err := f.saveIdentity(i); err != nil {
 		return err
 	}
-	if err := os.Remove(filepath.Join(f.dir, "next.key")); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(filepath.Join(f.dir, nextKeyFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return unwritable(f.dir, err)
 	}
 	return nil
@@ -346,7 +346,7 @@ func (f *Folder) SaveBundle(roots []*x509.Certificate) error {
 // NextKey returns the key for the identity being requested. The key stays the same until SaveIdentity, so that a retry
 // after a lost answer sends the same token with the same key.
 func (f *Folder) NextKey() (crypto.Signer, error) {
-	path := filepath.Join(f.dir, "next.key")
+	path := filepath.Join(f.dir, nextKeyFile)
 	data, err := os.ReadFile(path)
 	if err == nil {
 		if k, err := certificate.DecodeKeyPEM(data); err == nil {
