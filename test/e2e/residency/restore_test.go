@@ -39,7 +39,8 @@ func TestABackupOpensABoundTenantOnlyInItsRegion(t *testing.T) {
 
 	restore(s.outside)
 	s.fails(issue+"new.example -T bank", "no controller there has its keys", "--recovery-share")
-	s.csm("tenant bind bank --regions " + s.outside.Region + " --recovery-share recovery.key --reason lost --yes")
+	// A controller reports itself ready up to a second after its first answer.
+	s.eventually(s.outside, "tenant bind bank --regions "+s.outside.Region+" --recovery-share recovery.key --reason lost --yes")
 	s.csm(issue + "moved.example --out moved.pem -T bank")
 
 	restore(s.home)
