@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -97,24 +98,27 @@ func (b *Backups) abandon(ctx context.Context, k Backup, actor, problem string) 
 	return b.propose(ctx, cmd, actor, "interrupted")
 }
 
-// surplus returns the files to delete, oldest first: all but the newest keep files and the newest verified one.
-func surplus(files []File, keep int, verified map[string]bool) []File {
+// surplus returns the files to delete, oldest first. It spares the newest keep files, the newest verified one, and the
+// newest that lacks no segment, because all backups of a long outage of the ledger's ring lack some.
+func surplus(files []File, keep int, records []Backup) []File {
 	if keep <= 0 || len(files) <= keep {
 		return nil
 	}
-	last := ""
+	byID := map[string]Backup{}
+	for _, k := range records {
+		byID[k.ID] = k
+	}
+	var verified, whole string
 	for _, f := range files {
-		if verified[f.Header.ID] {
-			last = f.Header.ID
+		if k := byID[f.Header.ID]; !k.Verified.IsZero() {
+			if verified = k.ID; k.Problem == "" {
+				whole = k.ID
+			}
 		}
 	}
-	var out []File
-	for _, f := range files[:len(files)-keep] {
-		if f.Header.ID != last {
-			out = append(out, f)
-		}
-	}
-	return out
+	return slices.DeleteFunc(slices.Clone(files[:len(files)-keep]), func(f File) bool {
+		return f.Header.ID == verified || f.Header.ID == whole
+	})
 }
 
 func (b *Backups) prune(ctx context.Context, actor string) {
@@ -128,12 +132,8 @@ func (b *Backups) prune(ctx context.Context, actor string) {
 		b.logger.Warn("failed to remove old backups", "error", err)
 		return
 	}
-	verified := map[string]bool{}
-	for _, k := range all {
-		verified[k.ID] = !k.Verified.IsZero()
-	}
 	locked := 0
-	for _, f := range surplus(files, b.Keep, verified) {
+	for _, f := range surplus(files, b.Keep, all) {
 		if f.Lock.Active(time.Now()) { // it stays listed, with its lock
 			locked++
 			continue

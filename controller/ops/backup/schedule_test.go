@@ -30,7 +30,7 @@ func TestWhenABackupIsDue(t *testing.T) {
 	}
 }
 
-func TestTheNewestVerifiedBackupAlwaysStays(t *testing.T) {
+func TestTheNewestVerifiedAndTheNewestWholeBackupAlwaysStay(t *testing.T) {
 	file := func(id string) File { return File{Header: Header{ID: id}} }
 	files := []File{file("a"), file("b"), file("c"), file("d")}
 	ids := func(fs []File) (s string) {
@@ -40,16 +40,21 @@ func TestTheNewestVerifiedBackupAlwaysStays(t *testing.T) {
 		return s
 	}
 	for _, c := range []struct {
-		keep     int
-		verified map[string]bool
-		want     string
+		keep                    int
+		whole, incomplete, want string
 	}{
-		{0, nil, ""}, {4, nil, ""}, {2, nil, "ab"}, {2, map[string]bool{"a": true}, "b"},
-		{2, map[string]bool{"a": true, "b": true}, "a"}, {2, map[string]bool{"a": true, "d": true}, "ab"},
-		{1, map[string]bool{"b": true}, "ac"},
+		{0, "", "", ""}, {4, "", "", ""}, {2, "", "", "ab"}, {2, "a", "", "b"}, {2, "ab", "", "a"}, {2, "ad", "", "ab"},
+		{1, "b", "", "ac"}, {1, "a", "bcd", "bc"}, {1, "a", "c", "b"},
 	} {
-		if got := ids(surplus(files, c.keep, c.verified)); got != c.want {
-			t.Errorf("keep %d, verified %v: %q goes, want %q", c.keep, c.verified, got, c.want)
+		var records []Backup
+		for _, id := range c.whole {
+			records = append(records, Backup{ID: string(id), Verified: time.Unix(1, 0)})
+		}
+		for _, id := range c.incomplete {
+			records = append(records, Backup{ID: string(id), Verified: time.Unix(1, 0), Problem: lacking([]string{"s"})})
+		}
+		if got := ids(surplus(files, c.keep, records)); got != c.want {
+			t.Errorf("%+v: %q goes", c, got)
 		}
 	}
 }

@@ -126,6 +126,10 @@ func verify(a *cli.App) *cobra.Command {
 func follow(s *cli.Session, raw json.RawMessage, b backupView, since time.Time) error {
 	was := b.Revision
 	for s.Wait && !s.DryRun {
+		if b.VerifyTime.After(since) && b.Problem != "" {
+			return fault.New(fault.Partial, "backup-incomplete", "backup %s %s", resource.Last(b.Name), b.Problem).
+				Do("everything else can be restored from it; see `csm status`, and make another backup afterwards")
+		}
 		if b.State == "failed" || b.Revision > was && b.Problem != "" {
 			return fault.New(fault.Internal, "backup-failed", "%s: %s", resource.Last(b.Name), b.Problem).
 				Do("the log of %s says more; earlier backups are untouched", b.Controller)
