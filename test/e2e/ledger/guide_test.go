@@ -19,7 +19,7 @@ func TestTheLedgerGuide(t *testing.T) {
 	const limit = 40
 	node := startNode(t)
 	s := newSite(t, connectionTo(node)+fmt.Sprintf("  outbox_limit: %d\n", limit), "eu-west", "us-east")
-	s.issueMany(2 * limit)
+	s.issueMany(300) // more than a block of the audit log, so that the migration moves a segment
 	s.follow("Connect", "embedded")
 	s.awaitConnected()
 	s.underLoad(func() { s.follow("Migrate", "succeeded", "outbox") })
@@ -41,7 +41,8 @@ func TestTheLedgerGuide(t *testing.T) {
 	s.await("empty")
 	s.Follow(t, outage[1])
 	s.awaitConnected()
-	s.issueMany(1)
+	s.issueBatch(5)
+	s.await("empty")
 	s.findAll()
 	if again, err := s.request(s.issued[1].DNS[0]); err != nil || again.PEM != s.issued[1].PEM {
 		t.Errorf("a repeated request got another certificate: %v", err)
@@ -65,6 +66,7 @@ func (s *site) servesWithoutCassandra() {
 	must(t, err)
 	s.prints("csm certificate search app1.ledger", 0, "(withheld)")
 	s.prints("csm certificate export "+old.Name+" --out old.pem", 5, "cannot reach the ledger's ring")
+	s.prints("csm backup create --wait", 8, "archive segments")
 	s.prints("csm certificate revoke "+old.Name+" --why superseded --yes --reason test", 0)
 
 	_, issuer := pem.Decode([]byte(old.Chain))

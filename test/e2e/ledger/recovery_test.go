@@ -4,6 +4,7 @@ package ledger_test
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"os"
 	"regexp"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/seaweedfs"
 )
 
 func (s *site) backUp() (location string) {
@@ -28,6 +30,36 @@ func (s *site) backUp() (location string) {
 	return b.Location
 }
 
+// restore replaces the only controller by a new one.
+func (s *site) restore(backup string) {
+	c := s.Controllers[0]
+	c.Kill()
+	must(s.t, os.RemoveAll(c.Data()))
+	_, err := c.Command(s.t.Context(), "snapshot", "restore", backup, "--recovery-share", s.Recovery())
+	must(s.t, err)
+	must(s.t, c.Start())
+	must(s.t, s.Wait(s.t.Context(), 1))
+}
+
+func TestANewSystemIsRestoredFromABucket(t *testing.T) {
+	store := seaweedfs.StartInFullTier(t)
+	node, access, bucket := startNode(t), store.Proxy(t).Config, store.NewBucket(t, true)
+	s := newSite(t, connectionTo(node)+fmt.Sprintf("s3: {endpoint: %q, path_style: true, ca: %q, credentials_file: %q}\n"+
+		"backup: {to: \"s3://%[4]s\", lock: {mode: governance, period: 1d}}\n"+
+		"archive: {to: \"s3://%[4]s\", lock: {mode: governance, period: 2d}}\n",
+		access.Endpoint, access.CA, access.CredentialsFile, bucket), "eu-west")
+	s.issueMany(300)
+	s.awaitConnected()
+	s.follow("Migrate", "succeeded")
+	s.await("empty")
+	s.prints("csm retention segments -o wide", 0, "audit", "cassandra")
+	s.restore(s.backUp())
+	s.awaitConnected()
+	s.findAll()
+	s.prints("csm ledger verify --wait", 0)
+	s.prints("csm audit export > audit.jsonl && csm audit verify audit.jsonl && grep -c app1.ledger.example audit.jsonl", 0)
+}
+
 func TestANewSystemIsRestoredAndThenLosesItsTable(t *testing.T) {
 	fullTier(t)
 	node := startNode(t)
@@ -38,13 +70,7 @@ func TestANewSystemIsRestoredAndThenLosesItsTable(t *testing.T) {
 	s.issueMany(5)
 	s.await("empty")
 
-	c := s.Controllers[0]
-	c.Kill()
-	must(t, os.RemoveAll(c.Data()))
-	_, err := c.Command(t.Context(), "snapshot", "restore", backup, "--recovery-share", s.Recovery())
-	must(t, err)
-	must(t, c.Start())
-	must(t, s.Wait(t.Context(), 1))
+	s.restore(backup)
 	s.issued = s.issued[:20]
 	s.issueMany(5)
 	s.await("empty")

@@ -10,6 +10,7 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -84,8 +85,11 @@ func newSite(t *testing.T, section string, regions ...string) *site {
 	addresses, err := process.Claim(181, len(regions), 9640, 9641, 9642, 9643, 9644)
 	must(t, err)
 	t.Cleanup(addresses.Release)
+	if !strings.Contains(section, "backup:") {
+		section += fmt.Sprintf("backup: {to: \"file://%s\"}\n", t.TempDir())
+	}
 	p, err := controllers.Start(t.Context(), controllers.Options{Dir: t.TempDir(), Bin: bin, Host: addresses.Host, Root: "lab",
-		Regions: regions, Extra: section + fmt.Sprintf("backup: {to: \"file://%s\"}\n", t.TempDir())})
+		Regions: regions, Extra: section})
 	if p != nil {
 		t.Cleanup(func() {
 			if t.Failed() {
@@ -128,6 +132,22 @@ func (s *site) issueMany(n int) {
 	for range n {
 		_, err := s.issue()
 		must(s.t, err)
+	}
+}
+
+func (s *site) issueBatch(n int) {
+	s.t.Helper()
+	var requests []map[string]any
+	for range n {
+		name := fmt.Sprintf("app%d.ledger.example", s.count.Add(1))
+		requests = append(requests, map[string]any{"authority": "root", "subject": name, "dns": []string{name}, "csr": s.csr})
+	}
+	var answer struct {
+		Results []struct{ Certificate certificate }
+	}
+	must(s.t, s.API.Do(s.t.Context(), http.MethodPost, certificatesPath+":batchIssue", map[string]any{"requests": requests}, &answer))
+	for _, r := range answer.Results {
+		s.issued = append(s.issued, r.Certificate)
 	}
 }
 
@@ -176,11 +196,11 @@ func (s *site) findAll() {
 		var page struct{ Items []certificate }
 		must(s.t, controllers.Eventually(s.t.Context(), patience, func() error {
 			page.Items = nil
-			path := certificatesPath + ":search?query=.ledger.example&pageSize=1000&orderBy=createTime"
+			path := certificatesPath + ":search?query=.ledger.example&pageSize=1000"
 			if err := s.API.On(s.t.Context(), c.Address(9640), http.MethodGet, path, nil, &page); err != nil {
 				return err
 			}
-			if !slices.EqualFunc(page.Items, s.issued, func(a, b certificate) bool { return a.Name == b.Name && slices.Equal(a.DNS, b.DNS) }) {
+			if !maps.EqualFunc(namesOf(page.Items), namesOf(s.issued), slices.Equal) {
 				return fmt.Errorf("%s finds %d of %d certificates, or not their names", c.Name, len(page.Items), len(s.issued))
 			}
 			return nil
@@ -189,6 +209,14 @@ func (s *site) findAll() {
 	for _, c := range s.issued {
 		must(s.t, s.check(c))
 	}
+}
+
+func namesOf(certificates []certificate) map[string][]string {
+	names := map[string][]string{}
+	for _, c := range certificates {
+		names[c.Name] = c.DNS
+	}
+	return names
 }
 
 func (s *site) holds(out string, words ...string) {

@@ -51,6 +51,9 @@ func TestATenantWithDataIsBoundMovedAndRecovered(t *testing.T) {
 	s.acmeOutside()
 	s.notifyFromHome()
 	s.agentsOutside()
+	s.authorityOutside()
+	s.csm("report run expiry --days 3650 --format csv --out expiry.csv")
+	s.fileHolds("expiry.csv", "watched.example")
 	s.csm("key rotate default" + change)
 	s.csm("key rotate" + change)
 	s.csm("key kek rotate --wait" + change)
@@ -201,6 +204,22 @@ func (s system) notifyFromHome() {
 	}))
 }
 
+// authorityOutside has the bound tenant's root sign, for requests that arrive outside.
+func (s system) authorityOutside() {
+	issuer := "root/" + s.home.Region + "-1"
+	s.csm("ca renew " + issuer + " --reason audit --yes")
+	s.csm("ca rekey " + issuer + " --reason audit --yes")
+	s.csm(issue + "rekeyed.example --out rekeyed.pem --region " + s.home.Region)
+	s.csm("certificate search rekeyed.example -o json", "issuers/"+s.home.Region+"-2")
+}
+
+func (s system) fileHolds(name string, want ...string) {
+	content, err := os.ReadFile(filepath.Join(s.Dir, name))
+	if err := errors.Join(err, lacks(string(content), want)); err != nil {
+		s.t.Errorf("%s: %v", name, err)
+	}
+}
+
 // agentsOutside has agents that join through a controller outside install certificates, and prove them to each other.
 func (s system) agentsOutside() {
 	s.csm("cluster create prod --ca root --cassandra-name prod")
@@ -222,4 +241,7 @@ func (s system) agentsOutside() {
 		return err
 	}))
 	s.csm("node list -c prod -o wide")
+	s.csm("app register orders --ca root")
+	s.csm("bundle create orders -c prod --allow-unrevocable --out orders.zip")
+	s.csm("bundle list", "orders-prod")
 }

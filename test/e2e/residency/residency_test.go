@@ -11,6 +11,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/json"
+	"encoding/pem"
 	"fmt"
 	"maps"
 	"net/http"
@@ -31,7 +32,7 @@ import (
 )
 
 // markers are the ends of the texts that a tenant gives CSM: host names, and the reasons of two requests.
-var markers = []string{"payrollhost", "refusedhost", "expiredhost", "expiringhost", "acmehost", "issuereason", "refusereason"}
+var markers = []string{"payrollhost", "refusedhost", "expiredhost", "expiringhost", "acmehost", "batchhost", "issuereason", "refusereason"}
 
 // TestABoundTenantLeavesNoNamesOrKeysInOtherRegions does the same for the bound tenant bank and the unbound tenant shop.
 func TestABoundTenantLeavesNoNamesOrKeysInOtherRegions(t *testing.T) {
@@ -45,6 +46,7 @@ func TestABoundTenantLeavesNoNamesOrKeysInOtherRegions(t *testing.T) {
 		s.csm("ca create main --region " + s.home.Region + " -T " + tenant)
 		s.csm("policy set names -f policy.yaml -T " + tenant)
 		s.useCertificates(tenant)
+		s.useBatch(tenant)
 		s.useACME(tenant)
 	}
 	s.listAcrossTenants()
@@ -88,6 +90,20 @@ func (s system) useCertificates(tenant string) {
 	s.csm("inventory list"+in, host)
 	s.csm("audit custody "+first+" -o json"+in, tenant+"issuereason", `"reason": "superseded"`)
 	s.eventually(s.outside, "audit search --result refused -o json"+in, tenant+"refusereason", "reserved")
+}
+
+func (s system) useBatch(tenant string) {
+	key, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
+	must(s.t, err)
+	files := ""
+	for _, host := range []string{"first." + tenant + "batchhost", "second." + tenant + "batchhost"} {
+		csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{DNSNames: []string{host}}, key)
+		must(s.t, err)
+		s.write(host+".csr", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr})))
+		files += " " + host + ".csr"
+	}
+	s.csm("certificate issue-batch --ca main --out-dir batch -T " + tenant + files)
+	s.csm("certificate search batchhost -T "+tenant, "first."+tenant+"batchhost", "second."+tenant+"batchhost")
 }
 
 func (s system) listAcrossTenants() {
