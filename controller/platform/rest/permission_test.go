@@ -114,7 +114,7 @@ func TestAViewerKeepsItsReleasedRights(t *testing.T) {
 
 func TestViewersAndAuditorsHoldOnlyReads(t *testing.T) {
 	w := resttest.New(t, nil)
-	// A report only reads, with the rights of whoever runs it.
+	// A report only reads, with the rights of its caller.
 	reads := regexp.MustCompile(`:(get|list|watch|check|prove|verify|export|search|review)\w*$|^report:run$`)
 	for _, role := range []string{"viewer", "auditor"} {
 		for _, permission := range holder(t, w, role, role, "system").permissions() {

@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Retention is the lock that the store reports for a version, whoever set it. Until may have passed.
+// Retention is the lock that the store reports for a version, even if CSM did not set it. Until may have passed.
 type Retention struct {
 	Mode  string
 	Until time.Time

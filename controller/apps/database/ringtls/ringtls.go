@@ -69,7 +69,7 @@ func (c *Client) Certificate(ctx context.Context, issuer *issuance.Issuance, now
 	return c.certificate, nil
 }
 
-// VerifyNode accepts a leaf that an agent of the cluster reports as installed, whoever issued it. Any other leaf must
+// VerifyNode accepts a leaf that an agent of the cluster reports as installed, from any CA. Any other leaf must
 // lead to the cluster's anchors and carry one of names.
 func VerifyNode(ctx context.Context, store state.Viewer, cluster string, chain []*x509.Certificate, now time.Time, names ...string) error {
 	var installed bool
